@@ -4,6 +4,7 @@ import {
   type ConsumeOptions,
   type ConsumerHandle,
   type GotMessage,
+  type MemoryRefusal,
   type QueueError,
   type QueueHandle,
   REPLY_QUEUE,
@@ -95,14 +96,15 @@ export class Consumers {
     // Registered before the queue responds, because a delivery may follow `done` immediately.
     this.byTag.set(tag, consumer)
     scope.begin()
-    const subscribed = (result: Result<ConsumerHandle, QueueError>): void => {
+    const subscribed = (result: Result<ConsumerHandle, QueueError | MemoryRefusal>): void => {
       if (result.ok) consumer.subscribed(result.value)
       else this.deliveries.retireSource(consumer.source)
       scope.finish(
         () => {
           if (!result.ok) {
             this.#unregister(consumer)
-            throw queueRefusal(scope, queue.record, result.error)
+            const { error } = result
+            throw error.kind === 'memoryLimit' ? new Refusal(error) : queueRefusal(scope, queue.record, error)
           }
           if (this.byTag.get(tag) === consumer) scope.host.grants.hold(consumer, grants, this.#abort)
           scope.broker.events.consumer('created', scope, consumer.options)

@@ -298,7 +298,7 @@ export class OpenStreams {
   }
 
   #take(bytes: number): number {
-    const refusal = this.scope.host.account.take('subscription', bytes)
+    const refusal = this.scope.host.takeSubscription(bytes)
     if (refusal !== undefined) throw new Refusal(refusal)
     return bytes
   }

@@ -16,6 +16,7 @@ import {
   type Protocol,
   type ProtocolConnection,
   type ProtocolFacts,
+  type Session,
   type SessionError,
   type Transport,
   toAmqpError,
@@ -54,6 +55,7 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   readonly #liveness: Liveness
   /** Undefined until the connection is open. */
   #commands: StreamCommands | undefined = undefined
+  #session: Session | undefined = undefined
   #isClosed = false
   #awaitsOutput = false
   #hasReceived = false
@@ -69,10 +71,10 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
     this.frames = new FrameWriter(writer, this.output)
     this.responder = new Responder(this.frames, broker.counters.streamErrors)
     this.address = advertisedAddress(config, transport.facts)
-    this.#splitter = new FrameSplitter(shared.initialFrameMax, this)
     this.#handshake = new Handshake(this, config)
     this.#liveness = new Liveness(clock.nowMs(), shared.handshakeTimeoutMs)
     this.client = broker.connect(NAMES, transport, this)
+    this.#splitter = new FrameSplitter(shared.initialFrameMax, this, this.client.input)
   }
 
   receive(chunk: Buffer, length: number): void {
@@ -80,6 +82,8 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
     this.#receivedBytes += length
     this.#receivedCount += 1
     this.#splitter.receive(chunk, length)
+    // During an alarm, a large part must not be read to its end.
+    if (this.#splitter.isInPublish) this.#session?.holdsPublishes()
     this.client.inputHandled(length)
   }
 
@@ -139,7 +143,6 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
       hasSent: output.hasSent,
       isReadingPaused: this.client.reading.isPaused && !this.#awaitsOutput,
     })
-    if (!this.#hasReceived) this.#splitter.trim()
     this.#hasReceived = false
     output.hasSent = false
     if (outcome === 'heartbeatDue') this.frames.command(Key.heartbeat).send()
@@ -224,7 +227,8 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
     this.#liveness.setHeartbeat(this.#handshake.heartbeatSeconds)
   }
 
-  opened(createChannel: CreateChannel): void {
+  opened(session: Session, createChannel: CreateChannel): void {
+    this.#session = session
     this.#liveness.setDeadline(undefined)
     // As in RabbitMQ, the negotiated frame size does not limit the client.
     const frameBytesMax = Math.max(this.config.frameMax, DEFAULT_STREAM_PROTOCOL_CONFIG.frameMax)
@@ -282,6 +286,7 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   #stop(waitMs: number): void {
     this.#isClosed = true
     this.#splitter.stop()
+    this.#commands?.close()
     this.#liveness.setHeartbeat(0)
     this.#liveness.setDeadline(this.broker.services.clock.nowMs() + waitMs)
     this.client.close()

@@ -1,6 +1,6 @@
 /** The commands from PeerProperties to Open, and the later replacement of the secret. The session authenticates. */
 import { EMPTY_TABLE, type FieldTable, longstr } from '@warren/codec'
-import type { Broker, ClientConnection, CreateChannel } from '@warren/session'
+import type { Broker, ClientConnection, CreateChannel, Session } from '@warren/session'
 import type { StreamProtocolConfig } from '../config.ts'
 import type { AdvertisedAddress } from '../wire/advertised-address.ts'
 import { Code, Key, ProtocolError, RESPONSE_BIT } from '../wire/commands.ts'
@@ -15,7 +15,7 @@ export interface HandshakeHost {
   readonly responder: Responder
   readonly address: AdvertisedAddress
   tuned(): void
-  opened(createChannel: CreateChannel): void
+  opened(session: Session, createChannel: CreateChannel): void
   /** Responds to the current request with `code`, and closes. */
   refuse(code: number, reason: string): void
 }
@@ -99,7 +99,7 @@ export class Handshake {
     client.openSession(vhost, (session) =>
       session.admitChannel((createChannel) => {
         this.state = 'running'
-        this.#host.opened(createChannel)
+        this.#host.opened(session, createChannel)
         const properties = { advertised_host: address.host, advertised_port: String(address.port) }
         responder.ok().properties(properties).send()
       }),

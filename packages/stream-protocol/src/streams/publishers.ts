@@ -15,11 +15,15 @@ import type { CommandHost, EndStream } from './command-host.ts'
 const OUTCOME_HEAD_BYTES = SIZE_BYTES + COMMAND_BYTES + 5
 /** A paused connection is read again when its unconfirmed entries have fallen to this share of the limit (RabbitMQ). */
 const RESUME_SHARE = 0.75
+/** Each half of an id takes 8 bytes in a ring, which may be half empty. */
+const RING_BYTES_PER_HALF = 16
 
 interface Publisher {
   readonly handle: StreamPublisher
   /** The high and the low half of each unconfirmed publishing id. */
-  readonly ids: NumberRing
+  ids: NumberRing
+  /** The memory that is charged for the ring, which does not shrink. */
+  idBytes: number
 }
 
 export class Publishers {
@@ -46,16 +50,17 @@ export class Publishers {
       responder.code(Code.preconditionFailed)
       return
     }
-    const ids = new NumberRing()
+    let publisher: Publisher
     const sink: StreamPublisherSink = {
       confirmed: (entries) => {
-        this.#writeOutcome(id, ids, entries, Code.ok)
+        this.#writeOutcome(id, publisher.ids, entries, Code.ok)
         this.#settled(entries)
       },
       ended: (reason: StreamEnd) => this.#endStream(stream, END_CODES[reason]),
     }
     this.#streams.openPublisher({ id, name, stream }, sink, (handle) => {
-      this.#byId.set(id, { handle, ids })
+      publisher = { handle, ids: new NumberRing(), idBytes: 0 }
+      this.#byId.set(id, publisher)
       this.#endCodes.delete(id)
       responder.code(Code.ok)
     })
@@ -68,6 +73,7 @@ export class Publishers {
     if (publisher === undefined) return
     this.#byId.delete(id)
     publisher.handle.close()
+    this.#chargeIds(publisher, 0)
     this.#settled(publisher.ids.size / 2)
   }
 
@@ -81,19 +87,43 @@ export class Publishers {
   /** Ends the publishers of a stream, and refuses their unconfirmed entries. */
   end(stream: string, code: number): void {
     let refused = 0
-    for (const [id, { handle, ids }] of this.#byId) {
+    for (const [id, publisher] of this.#byId) {
+      const { handle, ids } = publisher
       if (handle.spec.stream !== stream) continue
       this.#byId.delete(id)
       // After a deletion RabbitMQ answers as for any unknown publisher.
       if (code !== Code.streamDoesNotExist) this.#endCodes.set(id, code)
       handle.close()
+      this.#chargeIds(publisher, 0)
       refused += ids.size / 2
       this.#writeOutcome(id, ids, ids.size / 2, code)
     }
     this.#settled(refused)
   }
 
-  #append({ handle, ids }: Publisher, items: PublishItems): void {
+  /** Replaces the rings that have grown and are empty. */
+  tick(): void {
+    for (const publisher of this.#byId.values()) {
+      if (publisher.idBytes === 0 || publisher.ids.size > 0) continue
+      publisher.ids = new NumberRing()
+      this.#chargeIds(publisher, 0)
+    }
+  }
+
+  /** The connection has closed. */
+  close(): void {
+    for (const publisher of this.#byId.values()) this.#chargeIds(publisher, 0)
+  }
+
+  #chargeIds(publisher: Publisher, bytes: number): void {
+    const { account } = this.#host.client
+    account.release('subscription', publisher.idBytes)
+    account.charge('subscription', bytes)
+    publisher.idBytes = bytes
+  }
+
+  #append(publisher: Publisher, items: PublishItems): void {
+    const { handle, ids } = publisher
     while (items.next()) {
       const problem = handle.check(items)
       if (problem === undefined) continue
@@ -108,6 +138,7 @@ export class Publishers {
       pushId(ids, items)
       handle.append(items)
     }
+    if (ids.size * RING_BYTES_PER_HALF > publisher.idBytes) this.#chargeIds(publisher, ids.size * RING_BYTES_PER_HALF)
     this.#unconfirmed += items.count
     if (!this.#isPaused && this.#unconfirmed >= this.#host.config.initialCredits) {
       this.#isPaused = true

@@ -67,7 +67,12 @@ export class StreamCommands implements ChannelSink {
   }
 
   tick(nowMs: number): void {
+    this.#publishers.tick()
     this.#subscriptions.tick(nowMs)
+  }
+
+  close(): void {
+    this.#publishers.close()
   }
 
   outputDrained(): void {

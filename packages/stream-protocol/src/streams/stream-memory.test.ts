@@ -1,5 +1,5 @@
 import { plainToTable } from '@warren/codec'
-import { dataMessage, sized, subBatch, u8, u64 } from '@warren/testkit/streams'
+import { dataMessage, publishFrame, sized, subBatch, u8, u64 } from '@warren/testkit/streams'
 import { expect, test } from 'vitest'
 import { openClient, publishAll, StreamConsumer, streamOf } from '../../../amqp/test-support/stream-clients.ts'
 import { bindOf, consumeOf } from '../../../amqp/test-support/test-client.ts'
@@ -111,7 +111,7 @@ test('groups are charged, wait or are refused when the share is used up, and rel
   member.ackAll()
   expect(await member.bodies()).toBe('last')
   const filter = Array.from({ length: 1_000 }, (_, n) => `value-${n}`)
-  expect((await reader(cluster, { 'x-stream-filter': filter })).refusal).toBeDefined()
+  expect((await reader(cluster, { 'x-stream-filter': filter })).refusal).toContain('vm_memory_high_watermark')
   member.client.vanish()
   await cluster.quiet()
   expect(account.bytesOf('subscription')).toBe(0)
@@ -164,7 +164,8 @@ test('stored names are charged, and only known ones can be used once the share i
 
 test('publishers and subscriptions are charged, and refused when the share is used up', async () => {
   const { cluster, client } = await withStream()
-  await client.subscribe(0, 's', 'first')
+  // This one exceeds the allowance that every connection has.
+  await client.subscribe(0, 's', 'first', 1, { 'filter.0': 'x'.repeat(30_000) })
   memoryOf(cluster).setLimit('subscription', bytesOf(cluster, 'subscription'))
   const refused = { code: Code.preconditionFailed }
   expect(await client.subscribe(1, 's', 'first')).toEqual(refused)
@@ -174,4 +175,49 @@ test('publishers and subscriptions are charged, and refused when the share is us
   client.destroy()
   await cluster.quiet()
   expect([bytesOf(cluster, 'subscription'), memoryOf(cluster).leakedBytes]).toEqual([0, 0])
+})
+
+test('unconfirmed messages and their ids are charged, and a stalled stream takes half of the input share', async () => {
+  const { cluster, client } = await withStream({ nodes: ['a', 'b', 'c'] })
+  const idleBytes = bytesOf(cluster, 'subscription')
+  memoryOf(cluster).setLimit('input', 1_000_000)
+  for (const node of ['b', 'c']) cluster.network.break('a', node)
+  client.write(
+    publishFrame(0, [
+      ...Array(6_000)
+        .fill(sized('x'.repeat(100)))
+        .entries(),
+    ]),
+  )
+  await cluster.quiet()
+  expect(bytesOf(cluster, 'input')).toBeGreaterThan(600_000)
+  expect(bytesOf(cluster, 'subscription') - idleBytes).toBeGreaterThan(6_000 * 16)
+  expect(client.transport.isPaused).toBe(true)
+  for (const node of ['b', 'c']) cluster.network.connect('a', node)
+  await cluster.pass(3_000)
+  expect([bytesOf(cluster, 'input'), bytesOf(cluster, 'subscription')]).toEqual([0, idleBytes])
+  expect(client.transport.isPaused).toBe(false)
+})
+
+test('a large Publish frame is charged as input, one part at a time, and is not read during an alarm', async () => {
+  const { cluster, client } = await withStream()
+  const frame = publishFrame(0, [
+    ...Array(50)
+      .fill(sized('x'.repeat(100_000)))
+      .entries(),
+  ])
+  const held = []
+  for (let at = 0; at < 4_000_000; at += 200_000) {
+    client.write(frame.subarray(at, at + 200_000))
+    await cluster.quiet()
+    held.push(bytesOf(cluster, 'input'))
+  }
+  expect(Math.max(...held)).toBeGreaterThan(800_000)
+  expect(Math.max(...held)).toBeLessThanOrEqual(1_048_576)
+  cluster.node().broker.setAlarm('memory', true)
+  client.write(frame.subarray(4_000_000, 4_000_001))
+  expect(client.transport.isPaused).toBe(true)
+  client.destroy()
+  await cluster.quiet()
+  expect(bytesOf(cluster, 'input')).toBe(0)
 })

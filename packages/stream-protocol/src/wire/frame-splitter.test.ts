@@ -1,6 +1,8 @@
+import { NodeMemory } from '@warren/broker'
 import { sized } from '@warren/testkit/streams'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 
 test('frames arrive whole and in order, however the input is cut, held and repeated', () => {
@@ -12,19 +14,23 @@ test('frames arrive whole and in order, however the input is cut, held and repea
     fc.property(frames, reads, (sent, cuts) => {
       const received: string[] = []
       let [isHeld, wasRepeated] = [false, false]
-      const splitter: FrameSplitter = new FrameSplitter(40, {
-        frame(source, start, end) {
-          // 0 takes the frame; 1 holds too; 2 holds and asks for it again; 3 holds and resumes within the call.
-          const step = wasRepeated ? 0 : sent[received.length].step
-          if (step > 0) splitter.hold()
-          if (step === 3) splitter.resume()
-          isHeld = step === 1 || step === 2
-          wasRepeated = step === 2
-          if (!wasRepeated) received.push(source.toString('hex', start, end))
-          return !wasRepeated
+      const splitter: FrameSplitter = new FrameSplitter(
+        40,
+        {
+          frame(source, start, end) {
+            // 0 takes the frame; 1 holds too; 2 holds and asks for it again; 3 holds and resumes within the call.
+            const step = wasRepeated ? 0 : sent[received.length].step
+            if (step > 0) splitter.hold()
+            if (step === 3) splitter.resume()
+            isHeld = step === 1 || step === 2
+            wasRepeated = step === 2
+            if (!wasRepeated) received.push(source.toString('hex', start, end))
+            return !wasRepeated
+          },
+          unreadable: (error) => expect.unreachable(error.message),
         },
-        unreadable: (error) => expect.unreachable(error.message),
-      })
+        new InputBuffer(new NodeMemory({ soon() {} }).open()),
+      )
       const resume = () => {
         isHeld = false
         splitter.resume()
@@ -38,7 +44,6 @@ test('frames arrive whole and in order, however the input is cut, held and repea
         shared.fill(0xee)
         at += copied
         if (resumes && isHeld) resume()
-        splitter.trim()
       }
       while (isHeld) resume()
       expect(received).toEqual(sent.map(({ bytes }) => Buffer.from(bytes).toString('hex')))

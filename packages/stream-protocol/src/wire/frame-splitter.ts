@@ -4,11 +4,11 @@
  * The items of a Publish frame are passed on in parts (`PublishItems`).
  */
 import { readU16, readU32 } from '@warren/codec'
+import type { InputBuffer } from '@warren/session'
 import { COMMAND_BYTES, Code, Key, ProtocolError, SIZE_BYTES, versionMax } from './commands.ts'
 import { PUBLISH_HEAD_BYTES, type PublishItems } from './publish-items.ts'
 
 const FRAME_HEAD_BYTES = SIZE_BYTES + COMMAND_BYTES
-const NO_BYTES = Buffer.alloc(0)
 
 export interface FrameSink {
   /**
@@ -25,18 +25,17 @@ export interface FrameSink {
 export class FrameSplitter {
   #frameBytesMax: number
   readonly #sink: FrameSink
+  readonly #pending: InputBuffer
   /** Undefined until the connection is open. */
   #items: PublishItems | undefined = undefined
   /** How much of the pending input the next step needs. */
   #neededBytes = SIZE_BYTES
-  #pending: Buffer = NO_BYTES
-  #start = 0
-  #end = 0
   #holds = 0
   #isSplitting = false
   #isStopped = false
 
-  constructor(frameBytesMax: number, sink: FrameSink) {
+  constructor(frameBytesMax: number, sink: FrameSink, pending: InputBuffer) {
+    this.#pending = pending
     this.#frameBytesMax = frameBytesMax
     this.#sink = sink
   }
@@ -47,15 +46,19 @@ export class FrameSplitter {
     this.#items = items
   }
 
+  get isInPublish(): boolean {
+    return !this.#isStopped && this.#items !== undefined && this.#items.partBytes > 0
+  }
+
   receive(chunk: Buffer, length: number): void {
     let at = 0
-    while (at < length && this.#start < this.#end && this.#holds === 0) {
-      const next = Math.min(length, at + Math.max(0, this.#neededBytes - (this.#end - this.#start)))
+    while (at < length && this.#pending.bytes > 0 && this.#holds === 0) {
+      const next = Math.min(length, at + Math.max(0, this.#neededBytes - this.#pending.bytes))
       this.#keep(chunk, at, next)
       at = next
       this.#splitPending()
     }
-    if (this.#start === this.#end) at = this.#split(chunk, at, length)
+    if (this.#pending.bytes === 0) at = this.#split(chunk, at, length)
     this.#keep(chunk, at, length)
   }
 
@@ -71,19 +74,12 @@ export class FrameSplitter {
   /** Discards all further input. */
   stop(): void {
     this.#isStopped = true
-    this.#start = this.#end
-  }
-
-  /** Frees the buffer of a connection that has gone idle. */
-  trim(): void {
-    if (this.#start === this.#end) this.#pending = NO_BYTES
+    this.#pending.clear()
   }
 
   #splitPending(): void {
-    this.#start = this.#split(this.#pending, this.#start, this.#end)
-    if (this.#start < this.#end) return
-    this.#start = 0
-    this.#end = 0
+    const pending = this.#pending
+    if (pending.bytes > 0) pending.consumeUpTo(this.#split(pending.buffer, pending.start, pending.end))
   }
 
   /** Returns the position of the first byte that was not consumed. */
@@ -137,19 +133,6 @@ export class FrameSplitter {
   }
 
   #keep(chunk: Buffer, start: number, end: number): void {
-    if (start === end || this.#isStopped) return
-    if (this.#end + end - start > this.#pending.length) {
-      const remainingBytes = this.#end - this.#start
-      const bytes = remainingBytes + end - start
-      // Moving the input to the front must free half of the buffer, or the moves would take quadratic time.
-      const isMoved = this.#start >= remainingBytes && bytes <= this.#pending.length
-      const size = bytes <= this.#neededBytes ? Math.min(2 * bytes, this.#neededBytes) : 2 * bytes
-      const target = isMoved ? this.#pending : Buffer.allocUnsafe(size)
-      this.#pending.copy(target, 0, this.#start, this.#end)
-      this.#pending = target
-      this.#start = 0
-      this.#end = remainingBytes
-    }
-    this.#end += chunk.copy(this.#pending, this.#end, start, end)
+    if (start < end && !this.#isStopped) this.#pending.append(chunk, start, end)
   }
 }

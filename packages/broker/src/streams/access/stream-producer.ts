@@ -38,6 +38,8 @@ const BUSY_BATCH_BYTES = 65_536
 /** Publishers wait while one stream, or all together, have more unanswered bytes. It covers a slow sync at full speed. */
 const STREAM_WINDOW_BYTES = 16_777_216
 const NODE_WINDOW_BYTES = 67_108_864
+/** The unanswered bytes count as input. They get only a part of its share, so that a stalled stream stops nobody else. */
+const INPUT_SHARE_MAX = 0.5
 /** Writes that ignore the gate are refused beyond this. */
 const STREAM_BYTES_MAX = 268_435_456
 /** The memory of a batch besides its chunk. */
@@ -300,7 +302,11 @@ export class StreamProducer {
   #count(bytes: number): void {
     this.#unansweredBytes += bytes
     this.#pool.unansweredBytes += bytes
-    const limit = this.#pool.unansweredBytes > NODE_WINDOW_BYTES ? 0 : STREAM_WINDOW_BYTES
+    const { account } = this.#node
+    if (bytes > 0) account.charge('input', bytes)
+    else account.release('input', -bytes)
+    const nodeWindowBytes = Math.min(NODE_WINDOW_BYTES, account.node.shares.input.limitBytes * INPUT_SHARE_MAX)
+    const limit = this.#pool.unansweredBytes > nodeWindowBytes ? 0 : STREAM_WINDOW_BYTES
     if (this.#unansweredBytes > limit) this.gate.shut()
     else if (bytes <= 0) this.gate.open()
   }

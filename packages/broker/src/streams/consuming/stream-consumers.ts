@@ -1,7 +1,7 @@
 /** The consumers of streams on this node that receive single messages, over any protocol but the stream protocol. */
-import { fail, ok } from '@warren/kernel'
+import { fail, ok, type Result } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
-import { memoryRefusalText } from '../../memory/memory-uses.ts'
+import type { MemoryRefusal } from '../../memory/memory-uses.ts'
 import type { ConsumeOptions, ConsumerHandle, QueueError, SettleOutcome } from '../../queue-operations.ts'
 import type { OffsetSpec, Stream, StreamDone } from '../../stream-operations.ts'
 import { SubBatchCache } from '../access/sub-batch-cache.ts'
@@ -63,7 +63,7 @@ export class StreamConsumers {
     stream: Stream,
     options: ConsumeOptions,
     streamOptions: StreamConsumeOptions,
-    done: StreamDone<ConsumerHandle>,
+    done: (result: Result<ConsumerHandle, QueueError | MemoryRefusal>) => void,
   ): void {
     const dependencies = this.#dependencies
     const subscription = new StreamSubscription(options, streamOptions, dependencies.turn, dependencies.contents)
@@ -75,7 +75,7 @@ export class StreamConsumers {
     // The member may get all partitions, each of which charges for itself.
     const refusal = account.check('subscription', bytes + partitions * JOINED_PARTITION_BYTES)
     if (refusal !== undefined) {
-      dependencies.timers.soon(() => done(fail({ kind: 'unavailable', text: memoryRefusalText(refusal) })))
+      dependencies.timers.soon(() => done(fail(refusal)))
       return
     }
     const started = (source: FeedSource): void => {
