@@ -172,6 +172,18 @@ describe('a selector on a queue', () => {
   })
 })
 
+test.each([
+  ['stream', { unknown: described('other:filter', 1), 'sql-filter': described(0x120, 'n =') }],
+  ['classic', { offset: described('rabbitmq:stream-offset-spec', 'first') }],
+])('a %s queue omits from its answer the filters that it ignores', async (type, ignored) => {
+  const { cluster, client } = await start({ 'x-queue-type': type })
+  await cluster.pass(2_000)
+  const handle = client.receiver(
+    source('q', { 7: symbolMap({ ...ignored, kept: described(0x468c00000004, 'n = 1') }) }),
+  )
+  expect([await client.events(), Object.keys(client.attached[handle][7])]).toEqual([['attached'], ['kept']])
+})
+
 describe('a topic subscription', () => {
   test('stores only what its selector and no-local accept, also while it has no consumer', async () => {
     const { cluster, open, client, producer, lengths } = await start()

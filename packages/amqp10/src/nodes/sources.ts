@@ -1,10 +1,10 @@
 /** Resolves the source of a link on which the client receives, creating what its address or capabilities ask for. */
-import { selectorBytes, type Value } from '@warren/amqp10-codec'
+import { type MapEntry, selectorBytes, type Value } from '@warren/amqp10-codec'
 import { longstr } from '@warren/codec'
 import { SELECTOR_ARGUMENT } from '@warren/model'
 import type { BrowsedPage } from '@warren/session'
 import { LinkError } from '../frames/errors.ts'
-import { Code } from '../frames/performatives.ts'
+import { Code, described, fieldsOf } from '../frames/performatives.ts'
 import { SettleMode, type Terminus, withAddress } from '../links/attach.ts'
 import { BufferedSource } from '../links/buffered-source.ts'
 import type { Link } from '../links/link.ts'
@@ -14,6 +14,7 @@ import { checkDynamic, declareIfMissing, declareTemporary, isDurableQueue, isTop
 import { readFilters, type SourceFilters } from './stream-filters.ts'
 import { subscribe } from './subscriptions.ts'
 
+const FILTER_FIELD = 7
 const JMS_QUEUES = ['queue', 'temporary-queue']
 const SELECTED_PAGE_MESSAGES = 256
 const PASSIVE = { durable: false, exclusive: false, autoDelete: false, arguments: [], passive: true }
@@ -48,9 +49,24 @@ function isStream({ host }: Link, queue: string): boolean {
 }
 
 function consumeFrom(link: Link, terminus: Terminus, queue: string, source: Value | undefined): void {
-  const { stream, selector } = queueFilters(terminus, isStream(link, queue))
+  const { stream, selector, ignored } = queueFilters(terminus, isStream(link, queue))
   const table = selector === undefined ? [] : [{ name: SELECTOR_ARGUMENT, value: longstr(selector.text) }]
-  consume(link, { queue, source, selection: { ...stream, arguments: [...stream.arguments, ...table] } })
+  const selection = { ...stream, arguments: [...stream.arguments, ...table] }
+  consume(link, { queue, source: withoutFilters(source, terminus, ignored), selection })
+}
+
+function withoutFilters(
+  source: Value | undefined,
+  { filters }: Terminus,
+  ignored: readonly MapEntry[],
+): Value | undefined {
+  const fields = fieldsOf(source, Code.source)?.values
+  if (fields === undefined || ignored.length === 0) return source
+  const omitted = new Set(ignored)
+  return described(
+    Code.source,
+    fields.with(FILTER_FIELD, { type: 'map', value: filters.filter((entry) => !omitted.has(entry)) }),
+  )
 }
 
 /** JMS leaves the effect of `noLocal` on a queue open, and applications pass it regardless of the destination. */

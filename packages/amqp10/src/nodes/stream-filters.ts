@@ -1,4 +1,7 @@
-/** Reads the filters of a source. RabbitMQ's stream filters and those of JMS are supported; any other is refused. */
+/**
+ * Reads the filters of a source: RabbitMQ's stream filters and those of JMS. As in RabbitMQ, a stream ignores a filter
+ * that is unknown or invalid. A queue refuses it, because the consumer would remove messages that it meant to exclude.
+ */
 import {
   type MapEntry,
   type MessageFilter,
@@ -22,6 +25,8 @@ export interface SourceFilters {
   readonly stream: StreamSelection
   readonly selector: { readonly text: string; readonly filter: MessageFilter } | undefined
   readonly isNoLocal: boolean
+  /** The answer to the attach omits these, which shows the client that they are not in effect (AMQP 1.0 §3.5.3). */
+  readonly ignored: readonly MapEntry[]
 }
 
 /** The codes and the names of the two descriptors, from the registry of AMQP filters. */
@@ -47,7 +52,9 @@ export function readFilters(filters: readonly MapEntry[], isStream: boolean): So
   let streamOffset: StreamSelection['streamOffset']
   let selector: SourceFilters['selector']
   let isNoLocal = false
-  for (const [key, filter] of filters) {
+  const ignored: MapEntry[] = []
+  for (const entry of filters) {
+    const [key, filter] = entry
     if (filter.type === 'null') continue
     const value = filter.type === 'described' ? filter.value : filter
     const name = (filter.type === 'described' ? textOf(filter.descriptor) : undefined) ?? textOf(key) ?? ''
@@ -63,17 +70,20 @@ export function readFilters(filters: readonly MapEntry[], isStream: boolean): So
     }
     const argument = ARGUMENTS.get(name)
     const parsed = PARSERS.get(codeOf(filter))?.(value)
+    if (isStream ? argument === undefined && parsed?.ok !== true : argument === OFFSET) {
+      ignored.push(entry)
+      continue
+    }
     if (argument === undefined && parsed === undefined)
       throw new LinkError('not-implemented', `the filter '${name}' is not supported`)
     if (!isStream) throw new LinkError('not-implemented', `the filter '${name}' is supported only on streams`)
-    if (parsed?.ok === false) throw new LinkError('invalid-field', `invalid filter '${name}': ${parsed.error}`)
-    if (parsed !== undefined) messageFilters.push(parsed.value)
+    if (parsed?.ok === true) messageFilters.push(parsed.value)
     // An AMQP 0-9-1 timestamp would lose the milliseconds.
     else if (argument === OFFSET && value.type === 'timestamp')
       streamOffset = { kind: 'timestamp', timeMs: timeOf(value.value) }
     else if (argument !== undefined) table.push({ name: argument, value: toFieldValue(value) })
   }
-  return { stream: { arguments: table, streamOffset, messageFilters }, selector, isNoLocal }
+  return { stream: { arguments: table, streamOffset, messageFilters }, selector, isNoLocal, ignored }
 }
 
 /** An empty selector is no selector (JMS 2.0 §3.8.1.1). */
