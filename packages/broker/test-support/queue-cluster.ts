@@ -309,7 +309,9 @@ export class TestSink implements ConsumerSink {
   }
 }
 
-type Wishes = Partial<Pick<ConsumeOptions, 'noAck' | 'exclusive' | 'priority' | 'prefetch' | 'usesCredit'>>
+type Wishes = Partial<
+  Pick<ConsumeOptions, 'noAck' | 'exclusive' | 'priority' | 'prefetch' | 'usesCredit' | 'arguments'>
+>
 
 /** Subscribes; the sink's handle is set, or `refused` tells why not. */
 export function consume(queue: QueueHandle, sink: TestSink, wishes: Wishes = {}): { refused: QueueError | undefined } {
@@ -320,9 +322,9 @@ export function consume(queue: QueueHandle, sink: TestSink, wishes: Wishes = {})
     exclusive: false,
     priority: 0,
     prefetch: 0,
+    arguments: [],
     ...wishes,
     consumerTag: 'tag',
-    arguments: [],
     connectionId: 'connection',
     channelName: 'channel',
     user: 'guest',

@@ -1,0 +1,74 @@
+/** Faults in message selectors, topic subscriptions and client ids. */
+import type { PlantedFault } from '../../planted-fault.ts'
+
+const DISPATCH = 'packages/queue/src/selectors/selective-dispatch.ts'
+const DISPATCH_TEST = 'packages/queue/src/selectors/selective-dispatch.test.ts'
+const SUBSCRIPTIONS = 'packages/amqp10/src/nodes/subscriptions.ts'
+const FRAMES_TEST = 'packages/amqp10/src/nodes/selectors.test.ts'
+const SIMULATION = 'test/sim/combined.test.ts'
+
+export const SELECTOR_FAULTS: readonly PlantedFault[] = [
+  {
+    name: 'selectors/requeue-behind-the-cursor-is-missed',
+    file: 'packages/queue/src/order/arrival-order.ts',
+    original: 'this.#requeues?.push(index)',
+    faulty: '',
+    test: SIMULATION,
+  },
+  {
+    name: 'selectors/match-is-delivered-beyond-the-watermark',
+    file: DISPATCH,
+    original: "if (this.#isWithheld(consumer, cursor.matchedIndex, ready.takenPriority)) return 'blocked'",
+    faulty: '',
+    test: 'packages/broker/src/queues/local/selectors.test.ts',
+  },
+  {
+    name: 'selectors/takes-the-first-message-instead-of-the-match',
+    file: DISPATCH,
+    original: 'ready.pull(cursor.matchedIndex)',
+    faulty: 'ready.take()',
+    test: SIMULATION,
+  },
+  {
+    name: 'selectors/search-ignores-its-budget',
+    file: DISPATCH,
+    original: '} while (this.#budget > floor)',
+    faulty: '} while (true)',
+    test: DISPATCH_TEST,
+  },
+  {
+    name: 'selectors/sent-to-an-older-leader',
+    file: 'packages/session/src/consuming/consumers.ts',
+    original: 'if (hasSelector && ',
+    faulty: 'if (false && ',
+    test: FRAMES_TEST,
+  },
+  {
+    name: 'selectors/subscription-stores-excluded-messages',
+    file: 'packages/broker/src/queues/local/admission.ts',
+    original: "if (this.#filter?.accepts(message) === false) return 'duplicate'",
+    faulty: '',
+    test: FRAMES_TEST,
+  },
+  {
+    name: 'selectors/joining-skips-the-topic-permission',
+    file: SUBSCRIPTIONS,
+    original: 'else if (isDurable) joinAlone()',
+    faulty: 'else if (isDurable) consume(link, { queue, source: link.attach.source, selection: ALL_MESSAGES })',
+    test: FRAMES_TEST,
+  },
+  {
+    name: 'selectors/refused-unsubscribe-succeeds',
+    file: SUBSCRIPTIONS,
+    original: 'if (!isQueueGone(error)) link.refused(error)',
+    faulty: '',
+    test: FRAMES_TEST,
+  },
+  {
+    name: 'selectors/client-id-is-not-unique',
+    file: 'packages/broker/src/limits/connection-limiter.ts',
+    original: "if (place.kind === 'client') return 1",
+    faulty: "if (place.kind === 'client') return 2",
+    test: FRAMES_TEST,
+  },
+]
