@@ -105,6 +105,11 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'lift a connection limit. Set max_connections of the plugin',
   },
   {
+    key: /^mqtt\.retained_message_store$/,
+    settings: '`mqtt.retained_message_store` with the store `noop` or that of a plugin',
+    consequence: 'store retained messages on the nodes and send them to subscribers',
+  },
+  {
     key: /^mqtt\.retained_message_store\.max_|^stream\.(?:initial_frame_max|max_\w+)$/,
     harmless: /^infinity$/,
     settings: 'the limits that RabbitMQ 4.3 adds to MQTT and streams, unless they are listed under Keys',

@@ -114,6 +114,14 @@ test('each STOMP frame is one WebSocket message, whatever its size', async () =>
   expect(messages.slice(2).map(isWhole)).toEqual(bodies.map(() => true))
 })
 
+test('a WebSocket without traffic is closed at the idle timeout', async () => {
+  const { urls } = await start({ 'web_stomp.ws_opts.idle_timeout': 1000, handshake_timeout: 600_000 })
+  const client = new StompSocket(await openWebSocket(urls['web-stomp']))
+  await client.logIn()
+  await client.closed()
+  expect(client.closeCode).toBe(1006)
+})
+
 test('WebSocket pings count as STOMP heartbeats', async () => {
   const { urls } = await start()
   const socket = await openWebSocket(urls['web-stomp'])

@@ -2,7 +2,7 @@
 import { fail, ok } from '@warren/kernel'
 import { type TlsConfig, type TlsDependencies, tlsOf, tlsSettings } from '../tls/tls-options.ts'
 import { type Address, HOST, LISTENER } from '../values/address.ts'
-import { byteCount } from '../values/amount.ts'
+import { byteCount, duration } from '../values/amount.ts'
 import { family, optional, prefixed, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, PORT, type SettingType, strict, text, wholeNumber, withWords } from '../values/setting-type.ts'
 
@@ -32,6 +32,8 @@ export interface WebSocketConfig {
   readonly origins: readonly string[] | undefined
   /** Output that is valid UTF-8 is sent in text messages. */
   readonly sendsText: boolean
+  /** A connection without traffic for this long is closed. 0: never. */
+  readonly idleMs: number
   /** The TLS options of a `wss` listener. */
   readonly tls: TlsConfig | undefined
 }
@@ -47,6 +49,8 @@ export interface PluginListener {
   /** The listener uses `ssl_options`. */
   readonly usesClientTls: boolean
   readonly isProxied: boolean
+  /** Whether its sockets use TCP keepalive. */
+  readonly keepsAlive: boolean
   /** The limit on the connections of all listeners of the plugin. */
   readonly connectionsMax: number | undefined
   readonly webSocket: WebSocketConfig | undefined
@@ -101,6 +105,12 @@ function tcpSettings<Name extends TcpPlugin>(key: Name) {
       type: LISTENER,
       text: `Opens ${title} listeners with TLS: \`${key}.listeners.ssl.default = ${tlsPort}\`. They use \`ssl_options\`.`,
     }),
+    KeepsAlive: single({
+      key: `${key}.tcp_listen_options.keepalive`,
+      type: BOOLEAN,
+      default: false,
+      text: `Whether ${title} connections use TCP keepalive, with the intervals of the operating system.`,
+    }),
     ...commonSettings(key, title),
   })
 }
@@ -133,6 +143,12 @@ function webSettings<Name extends WebPlugin>(name: Name) {
       type: withWords(strict(byteCount(1024, WEB_SOCKET_BYTES.max, '16MiB')), { infinity: WEB_SOCKET_BYTES.max }),
       default: WEB_SOCKET_BYTES.preset,
       text: 'Maximum size of one WebSocket message from a client. A larger message closes the connection with code 1009.',
+    }),
+    IdleMs: optional({
+      key: `${key}.ws_opts.idle_timeout`,
+      type: withWords(duration('ms', 1, 2 ** 31 - 1, 60_000), { infinity: undefined }),
+      defaultText: 'no limit',
+      text: 'Time without traffic in either direction after which a WebSocket connection is closed.',
     }),
     Origins: family({
       key: `${key}.allow_origins`,
@@ -184,6 +200,7 @@ function tcpListenersOf(key: TcpPlugin, values: ListenerValues): readonly Plugin
     setting: `${key}.listeners.${usesClientTls ? 'ssl' : 'tcp'}`,
     usesClientTls,
     isProxied: values[`${key}IsProxied`],
+    keepsAlive: values[`${key}KeepsAlive`],
     connectionsMax: values[`${key}ConnectionsMax`],
     webSocket: undefined,
   })
@@ -204,10 +221,12 @@ function webListenersOf(name: WebPlugin, values: ListenerValues, dependencies: T
     setting: `${key}.${tls === undefined ? 'tcp' : 'ssl'}.port`,
     usesClientTls: false,
     isProxied: values[`${name}IsProxied`],
+    keepsAlive: false,
     connectionsMax: values[`${name}ConnectionsMax`],
     webSocket: {
       path: values[`${name}Path`],
       messageBytesMax: values[`${name}MessageBytesMax`],
+      idleMs: values[`${name}IdleMs`] ?? 0,
       origins: origins.length === 0 || origins.includes('*') ? undefined : origins,
       sendsText: name === 'webStomp' && values.webStompFrames === 'text',
       tls,

@@ -7,6 +7,7 @@ import { BOOLEAN, oneOf, strict, text, wholeNumber, withWords } from '../values/
 
 const KIB = 1024
 const MIB = 1024 ** 2
+const DAY_MS = 86_400_000
 const GUEST = 'guest'
 /** The user name that disables anonymous logins. */
 const NO_USER = 'none'
@@ -127,15 +128,28 @@ const MQTT_SETTINGS = {
     default: 'amq.topic',
     text: 'The topic exchange of MQTT clients.',
   }),
-  mqttSessionExpirySecondsMax: single({
+  mqttSessionExpirySecondsMax: optional({
     key: 'mqtt.max_session_expiry_interval_seconds',
     type: withWords(duration('s', 0, 0xffff_ffff, 86_400), { infinity: Number.POSITIVE_INFINITY }),
-    default: 86_400,
+    defaultText: '86400',
     text: 'Maximum time that a session outlives its connection. It is also the lifetime of persistent MQTT 3 sessions.',
   }),
+  mqttSubscriptionTtlMs: optional({
+    key: 'mqtt.subscription_ttl',
+    type: withWords(duration('ms', 0, 0xffff_ffff * 1000, 86_400_000), {
+      infinity: Number.POSITIVE_INFINITY,
+      undefined: Number.POSITIVE_INFINITY,
+    }),
+    text: 'The same in milliseconds, as before RabbitMQ 3.13. `mqtt.max_session_expiry_interval_seconds` takes precedence.',
+  }),
+  mqttIgnoresColons: flag(
+    'mqtt.ignore_colons_in_username',
+    false,
+    'Whether a colon is part of the user name. Otherwise `VHOST:USER` selects a virtual host.',
+  ),
   mqttPrefetch: single({
     key: 'mqtt.prefetch',
-    type: wholeNumber(1, 65_535, 10),
+    type: withWords(wholeNumber(1, 65_535, 10), { 0: 65_535 }),
     default: 10,
     text: 'Maximum number of unacknowledged deliveries to one MQTT client.',
   }),
@@ -323,7 +337,9 @@ function mqttOf(values: ProtocolValues) {
     anonymousLogin: anonymousLoginOf(values, values.mqttUser, values.mqttPassword),
     vhost: values.mqttVhost,
     exchange: values.mqttExchange,
-    sessionExpirySecondsMax: values.mqttSessionExpirySecondsMax,
+    sessionExpirySecondsMax:
+      values.mqttSessionExpirySecondsMax ?? Math.ceil((values.mqttSubscriptionTtlMs ?? DAY_MS) / 1000),
+    ignoresColons: values.mqttIgnoresColons,
     prefetch: values.mqttPrefetch,
     backlogBytesMax: values.mqttBacklogBytesMax,
     packetBytesMaxUnauthenticated: values.mqttLoginPacketBytesMax,

@@ -37,6 +37,13 @@ async function boundQueue({ cluster }: MqttWorld, routingKey: string) {
   return amqp
 }
 
+test('with ignore_colons_in_username, the whole name is the user', async () => {
+  const world = await MqttWorld.open(5, { ignoresColons: true })
+  await world.cluster.addUser('02:00:aa')
+  await world.cluster.commit({ kind: 'setPermissions', user: '02:00:aa', vhost: '/', ...ALL })
+  expect(await outcome(world, login('02:00:aa', '02:00:aa'))).toBe('02:00:aa@/')
+})
+
 test('the vhost comes from the user name, the port or the configuration; with a certificate in the opposite order', async () => {
   const world = await MqttWorld.open(5, { vhost: 'default', sslCertLogin: true })
   const { cluster } = world

@@ -62,7 +62,7 @@ export function chooseClientId(
 export function chooseLogin(broker: Broker, rules: LoginRules, facts: TransportFacts, packet: ConnectPacket): Login {
   const certificate = facts.tls?.peer
   const credentials = credentialsOf(packet, rules.config, certificate !== undefined)
-  const colon = credentials?.user.lastIndexOf(':') ?? -1
+  const colon = rules.config.ignoresColons ? -1 : (credentials?.user.lastIndexOf(':') ?? -1)
   const named = colon < 0 ? undefined : credentials?.user.slice(0, colon)
   const byPort = rules.vhostsByPort.get(broker, `${facts.port}`)
   const chosen =

@@ -6,6 +6,8 @@ export interface MqttConfig {
   readonly anonymousLogin: { readonly user: string; readonly password: string } | undefined
   /** The vhost of a client whose user name, certificate and port select none. */
   readonly vhost: string
+  /** A colon in a user name does not separate a vhost from the user. */
+  readonly ignoresColons: boolean
   readonly exchange: string
   /** Also the expiry of every persistent MQTT 3 session. It may be Infinity. */
   readonly sessionExpirySecondsMax: number
@@ -30,6 +32,7 @@ export const DEFAULT_MQTT_CONFIG: MqttConfig = Object.freeze({
   allowAnonymous: true,
   anonymousLogin: Object.freeze({ user: 'guest', password: 'guest' }),
   vhost: '/',
+  ignoresColons: false,
   exchange: 'amq.topic',
   sessionExpirySecondsMax: 86_400,
   prefetch: 10,

@@ -62,7 +62,7 @@ export class ListenerTable {
   }
 
   #pluginRow(listener: PluginListener): ListenerSpec {
-    const { plugin, address, setting, webSocket, isProxied, connectionsMax } = listener
+    const { plugin, address, setting, webSocket, isProxied, keepsAlive, connectionsMax } = listener
     const protocol = this.#protocol(listener.protocol)
     if (connectionsMax !== undefined && !this.#counts.has(plugin))
       this.#counts.set(plugin, { max: connectionsMax, open: 0 })
@@ -71,6 +71,7 @@ export class ListenerTable {
       plugin,
       address,
       setting,
+      keepsAlive,
       tls: this.#tls(listener.usesClientTls ? this.#config.clientTls : webSocket?.tls),
       proxyTimeoutMs: isProxied ? this.#config.handshakeTimeoutMs : undefined,
       connections: this.#counts.get(plugin),

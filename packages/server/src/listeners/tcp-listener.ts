@@ -53,6 +53,7 @@ export interface ListenerSpec {
   readonly plugin?: string
   /** If present, it replaces the value in `ListenerDependencies`. */
   readonly proxyTimeoutMs?: number | undefined
+  readonly keepsAlive?: boolean
   readonly connections?: ConnectionCount | undefined
 }
 
@@ -92,7 +93,12 @@ export class TcpListener {
     this.#dependencies = { ...dependencies, ...spec }
     this.#webSocket = webSocket
     this.#refusals = new RepeatedLines(log)
-    this.#server = createServer({ pauseOnConnect: true, noDelay: true, allowHalfOpen: false })
+    this.#server = createServer({
+      pauseOnConnect: true,
+      noDelay: true,
+      allowHalfOpen: false,
+      keepAlive: spec.keepsAlive,
+    })
     this.#server.on('connection', (accepted) => this.#arrive(accepted))
     this.#server.on('drop', (facts) => log.warn('connection dropped at the listener', { peer: facts?.remoteAddress }))
     this.#tls =

@@ -13,6 +13,7 @@ interface StreamOptions extends FramingOptions {
   /** A protocol that requires a subprotocol is binary, and refuses text messages (MQTT 5.0 §6). */
   readonly needsSubprotocol: boolean
   readonly loginBytesMax: number
+  readonly idleMs: number
 }
 
 export class WebSocketStream {
@@ -33,6 +34,10 @@ export class WebSocketStream {
     this.#options = options
     this.#framer = new MessageFramer(socket, options)
     socket.once('close', () => this.#framer.discard())
+    socket.setTimeout(options.idleMs, () => {
+      this.#failure ??= new Error(`no WebSocket traffic for ${options.idleMs} ms`)
+      this.destroy()
+    })
     socket.prependListener('data', this.#countBeforeLogin)
     webSocket.on('error', (error) => {
       this.#failure ??= error
