@@ -12,6 +12,7 @@ export {
   contentStartOf,
   HEAD_ARRIVED,
   HEAD_HAS_TTL,
+  HEAD_HIDDEN_KEYS,
   HEAD_PERSISTENT,
   headArrival,
   headBodyBytes,

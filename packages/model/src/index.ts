@@ -17,6 +17,7 @@ export { isForQueueType, parsePolicyDefinition, policyDefinitionText } from './p
 export type { PolicyPreview, PreviewedQueue } from './policy-preview.ts'
 export { delayOf, deliverAtProblem, headersAfterDelay, routedHeaders } from './routing/delay/delay-headers.ts'
 export { declareScheduleExchange } from './routing/delay/schedule-exchange.ts'
+export { bindingIdentity } from './routing/graph/binding-identity.ts'
 export { routingProperties } from './routing/graph/node.ts'
 export {
   PARTITION_ORDER_ARGUMENT,
@@ -26,6 +27,21 @@ export {
   SUPER_STREAM_ARGUMENT,
 } from './routing/matchers/super-stream-matcher.ts'
 export { hashText } from './routing/matchers/text-hash.ts'
+export { FilterIndex } from './routing/mqtt/filter-index.ts'
+export {
+  isExactSubscription,
+  isImportedSession,
+  isMqttSubscriberQueue,
+  keyOfLevels,
+  levelsOfKey,
+  MQTT_FILTER_ARGUMENT,
+  MQTT_GROUP_PREFIX,
+  MQTT_NODE_PREFIX,
+  MQTT_OPTIONS_ARGUMENT,
+  MQTT_SESSION_PREFIX,
+  mqttLevels,
+} from './routing/mqtt/subscription-bindings.ts'
+export { subscriptionBindingBytes } from './routing/mqtt/subscription-matcher.ts'
 export { TopicTree } from './routing/mqtt/topic-tree.ts'
 export type { HeadersSource } from './routing/route-walk.ts'
 export type { RouteOutcome } from './routing/router.ts'

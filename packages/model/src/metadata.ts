@@ -35,6 +35,7 @@ import { withoutKnownDeletions, withoutUndoneDeletions } from './history/recreat
 import { changesReplacement, currentDefinition, noteDefinition } from './merge-definition.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
 import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
+import { bindingIdentity } from './routing/graph/binding-identity.ts'
 import { Router } from './routing/router.ts'
 import type {
   ChangeQueue,
@@ -292,6 +293,24 @@ export class Metadata {
     for (const { record, target } of this.#state.vhosts.get(vhost)?.bindings() ?? []) {
       if (target.kind === 'exchange' || target.record.state === 'running') yield record
     }
+  }
+
+  hasBinding(binding: BindingRecord): boolean {
+    return (
+      this.#state.vhosts.get(binding.vhost)?.target(binding.destination)?.inbound.has(bindingIdentity(binding)) === true
+    )
+  }
+
+  /** An estimate of the memory that the bindings of MQTT subscriptions take. O(vhosts). */
+  get mqttSubscriptionBytes(): number {
+    let bytes = 0
+    for (const { subscriptions } of this.#state.vhosts.values()) bytes += subscriptions.bytes
+    return bytes
+  }
+
+  /** Whether a persistent MQTT session has the subscription `$share/GROUP/FILTER`. */
+  hasMqttGroupMember(vhost: VhostName, filter: string): boolean {
+    return this.#state.vhosts.get(vhost)?.subscriptions.members.has(filter) === true
   }
 
   /** The explicit bindings to one queue, oldest first, even if the queue is down. */

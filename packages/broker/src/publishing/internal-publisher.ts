@@ -3,8 +3,10 @@
  * target queue gets a publish of its own, so that the caller learns which queues have the message and retries only the
  * others.
  */
+
 import type { MetadataAccess } from '@warren/cluster'
 import type { FieldTable } from '@warren/codec'
+import { mqttTopicOf } from '@warren/codec'
 import {
   type Clock,
   type ExchangeName,
@@ -120,7 +122,15 @@ export class InternalPublisher<Message extends OutgoingMessage = OutgoingMessage
     const { router } = this.#options.metadata.metadata
     const extra = extraKeys.length === 0 ? undefined : extraKeys
     const partOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, start, part))
-    const outcome = router.routeInternally(vhost, exchange, routingKey, partOf, records, extra)
+    const outcome = router.routeInternally(
+      vhost,
+      exchange,
+      routingKey,
+      partOf,
+      records,
+      extra,
+      mqttTopicOf(source, start, end),
+    )
     if (outcome !== 'routed' && this.#options.clock.nowMs() >= this.#freshUntilMs) {
       this.#retryAfterBarrier(message, Buffer.from(source.subarray(start, end)))
       return

@@ -30,6 +30,8 @@ const NEVER = -1
 export interface Route {
   readonly exchange: ExchangeName
   readonly routingKey: string
+  /** As `mqttTopicOf` in codec. */
+  readonly mqttTopic: string | undefined
   readonly outcome: RouteOutcome | 'accessRefused' | 'topicAccessRefused'
   /** Empty unless `routed`. Includes queues that are down, so that a publish with a confirm is nacked. */
   readonly targets: readonly QueueHandle[]
@@ -86,11 +88,12 @@ export class RouteCache {
    * The route of the address from `start` to `bits` (exclusive) of `buffer`. If it `dependsOnHeaders`, use
    * `routeMessage`.
    */
-  find(buffer: Buffer, start: number, bits: number): Route {
-    const key = buffer.toString('latin1', start, bits)
+  find(buffer: Buffer, start: number, bits: number, mqttTopic?: string): Route {
+    const address = buffer.toString('latin1', start, bits)
+    const key = mqttTopic === undefined ? address : `${address}/${mqttTopic}` // The address states its own length.
     const cached = this.#routes.get(key)
     if (cached !== undefined && this.isCurrent(cached)) return cached
-    const route = this.#make(contentExchange(buffer, start), contentRoutingKey(buffer, start))
+    const route = this.#make(contentExchange(buffer, start), contentRoutingKey(buffer, start), mqttTopic)
     this.#routes.set(key, route)
     return route
   }
@@ -98,11 +101,19 @@ export class RouteCache {
   /** Routes one message by its headers and its additional keys. `find` has checked the permissions. */
   routeMessage(route: Route, headers: HeadersSource, extraKeys: readonly string[] | undefined): readonly QueueHandle[] {
     const { router } = this.#source.metadata.metadata
-    const outcome = router.route(this.#vhost, route.exchange, route.routingKey, headers, this.#records, extraKeys)
+    const outcome = router.route(
+      this.#vhost,
+      route.exchange,
+      route.routingKey,
+      headers,
+      this.#records,
+      extraKeys,
+      route.mqttTopic,
+    )
     return outcome === 'routed' ? this.#handles() : NO_HANDLES
   }
 
-  #make(exchangeText: string, routingKey: string): Route {
+  #make(exchangeText: string, routingKey: string, mqttTopic: string | undefined): Route {
     const metadata = this.#source.metadata.metadata
     const exchange = exchangeText as ExchangeName // Only used for a lookup.
     let dependsOnHeaders = false
@@ -117,7 +128,15 @@ export class RouteCache {
         dependsOnHeaders = true
         return undefined
       }
-      outcome = metadata.router.route(this.#vhost, exchange, routingKey, noteHeaders, this.#records)
+      outcome = metadata.router.route(
+        this.#vhost,
+        exchange,
+        routingKey,
+        noteHeaders,
+        this.#records,
+        undefined,
+        mqttTopic,
+      )
     }
     const targets = outcome === 'routed' && !dependsOnHeaders ? this.#handles() : NO_HANDLES
     const isTraced = isAnyTraced(targets)
@@ -125,6 +144,7 @@ export class RouteCache {
     return {
       exchange,
       routingKey,
+      mqttTopic,
       outcome,
       targets,
       isReply: exchangeText === '' && outcome === 'unroutable' && isReplyName(routingKey),

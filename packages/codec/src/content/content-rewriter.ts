@@ -2,6 +2,7 @@
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { readU32 } from '../bytes/integers.ts'
 import { FRAME_HEAD_BYTES } from '../frames/frame.ts'
+import { PUBLISH_FROM_MQTT } from '../methods/publish-reader.ts'
 import type { FieldEntry, FieldTable } from '../tables/field-table.ts'
 import { encodeEntry, encodeTable } from '../tables/field-table-codec.ts'
 import { contentBitsOffset, contentBodyOffset, contentRoutingKeyOffset, headersOffset } from './content.ts'
@@ -36,7 +37,8 @@ export function rewriteContent(
   else writer.shortstr(changes.routingKey)
   const header = bits + 2
   const payload = header + FRAME_HEAD_BYTES
-  writer.range(source, bits, payload)
+  writer.u8((source[bits] as number) & (changes.routingKey === undefined ? 0xff : ~PUBLISH_FROM_MQTT))
+  writer.range(source, bits + 1, payload)
   const sizeAt = writer.length - 4
   const bodyStart = contentBodyOffset(source, header)
   writeHeaderPayload(source, payload, bodyStart - 1, changes, writer)

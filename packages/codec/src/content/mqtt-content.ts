@@ -3,12 +3,22 @@
  * 2 otherwise. A message has the MQTT extension only if that is not enough to restore it. The extension's payload is
  *
  *   u8 QoS, plus 4 if retained | shortstr topic | shortstr publisher's client id | MQTT 5.0 properties
+ *
+ * With 8 added to the first byte, the text of a `MqttPublishId` and its length in one byte follow the properties.
  */
-import type { ByteWriter } from '../bytes/byte-writer.ts'
-import { contentIsPersistent, contentRoutingKeyOffset } from './content.ts'
-import { contentFramesEnd, EXTENSION_MQTT, EXTENSION_TRAILER_BYTES, extensionKind } from './content-extension.ts'
+import { ByteWriter } from '../bytes/byte-writer.ts'
+import { PUBLISH_FROM_MQTT } from '../methods/publish-reader.ts'
+import { contentBitsOffset, contentIsPersistent, contentRoutingKeyOffset } from './content.ts'
+import {
+  contentFramesEnd,
+  EXTENSION_MQTT,
+  EXTENSION_TRAILER_BYTES,
+  endExtension,
+  extensionKind,
+} from './content-extension.ts'
 
 const RETAIN = 4
+const HAS_ID = 8
 const DOT = 0x2e
 const SLASH = 0x2f
 const PLUS = 0x2b
@@ -46,6 +56,37 @@ export function beginMqttExtension(message: MqttExtension, publisherId: string, 
   writer.u8(message.topicEnd - message.topicStart)
   writer.range(message.topic, message.topicStart, message.topicEnd)
   writer.shortstr(publisherId)
+}
+
+/** Lets queues discard a QoS 2 message that its publisher sends again after a reconnect. No client sees it. */
+export interface MqttPublishId {
+  /** `CONNECTION:SERIAL` in ASCII, without spaces. A repeated publish keeps the id of its first connection. */
+  readonly id: string
+  /** No message of that connection with a lower serial will be sent again. */
+  readonly floor: number
+  /** How long the message may be sent again. */
+  readonly ttlMs: number
+}
+
+/** A copy of a content that has the MQTT extension, with the id. */
+export function withMqttPublishId(content: Buffer, { id, floor, ttlMs }: MqttPublishId): Buffer {
+  const text = Buffer.from(`${id} ${floor} ${ttlMs}`, 'latin1')
+  const payloadStart = contentFramesEnd(content, content.length)
+  const writer = new ByteWriter(content.length + text.length + 1)
+  writer.range(content, 0, content.length - EXTENSION_TRAILER_BYTES)
+  writer.buffer[payloadStart] = (content[payloadStart] as number) | HAS_ID
+  writer.bytes(text)
+  writer.u8(text.length)
+  endExtension(EXTENSION_MQTT, payloadStart, writer)
+  return writer.view()
+}
+
+export function readMqttPublishId(source: Buffer, end: number): MqttPublishId | undefined {
+  if (extensionKind(source, end) !== EXTENSION_MQTT) return undefined
+  if (((source[contentFramesEnd(source, end)] as number) & HAS_ID) === 0) return undefined
+  const textEnd = end - EXTENSION_TRAILER_BYTES - 1
+  const [id = '', floor, ttlMs] = source.toString('latin1', textEnd - (source[textEnd] as number), textEnd).split(' ')
+  return { id, floor: Number(floor), ttlMs: Number(ttlMs) }
 }
 
 /** Hot path: reads a content of any protocol in place. The fields are valid until the next `read`. */
@@ -90,22 +131,17 @@ export class MqttContent implements MqttExtension {
     this.topicEnd = at + 2 + (source[at + 1] as number)
     this.publisherIdStart = this.topicEnd + 1
     this.propertiesStart = this.publisherIdStart + (source[this.topicEnd] as number)
-    this.propertiesEnd = end - EXTENSION_TRAILER_BYTES
+    const payloadEnd = end - EXTENSION_TRAILER_BYTES
+    const hasId = ((source[at] as number) & HAS_ID) !== 0
+    this.propertiesEnd = hasId ? payloadEnd - 1 - (source[payloadEnd - 1] as number) : payloadEnd
     // Dead-lettering may have given the message another routing key.
-    if (!this.#isTopicOf(source, keyStart, keyEnd)) this.#convertKey(source, keyStart, keyEnd)
+    if (!isTopicOfKey(source, this.topicStart, this.topicEnd, keyStart, keyEnd))
+      this.#convertKey(source, keyStart, keyEnd)
     return this
   }
 
   topicText(): string {
     return this.topic.toString('utf8', this.topicStart, this.topicEnd)
-  }
-
-  #isTopicOf(source: Buffer, keyStart: number, keyEnd: number): boolean {
-    if (keyEnd - keyStart !== this.topicEnd - this.topicStart)
-      return topicToKey(this.topicText(), true) === source.toString('utf8', keyStart, keyEnd)
-    for (let at = keyStart, from = this.topicStart; at < keyEnd; at += 1, from += 1)
-      if (source[at] !== (source[from] === SLASH ? DOT : source[from])) return false
-    return true
   }
 
   #convertKey(source: Buffer, keyStart: number, keyEnd: number): void {
@@ -122,4 +158,32 @@ export class MqttContent implements MqttExtension {
       ? keyEnd - keyStart
       : topic.write(keyToTopic(source.toString('utf8', keyStart, keyEnd), this.#isSparkplug))
   }
+}
+
+/**
+ * Hot path. What MQTT subscriptions match a content by: undefined for a message of another protocol, the empty text if the
+ * words of the routing key are the levels of the topic, and otherwise the topic, with a Sparkplug namespace as in the key.
+ */
+export function mqttTopicOf(source: Buffer, start: number, end: number): string | undefined {
+  const keyEnd = contentBitsOffset(source, start)
+  const byKey = ((source[keyEnd] as number) & PUBLISH_FROM_MQTT) === 0 ? undefined : ''
+  if (extensionKind(source, end) !== EXTENSION_MQTT) return byKey
+  const keyStart = contentRoutingKeyOffset(source, start) + 1
+  const topicStart = contentFramesEnd(source, end) + 2
+  const topicEnd = topicStart + (source[topicStart - 1] as number)
+  if (!isTopicOfKey(source, topicStart, topicEnd, keyStart, keyEnd)) return undefined
+  for (let at = topicStart; at < topicEnd; at += 1) {
+    if (source[at] !== DOT) continue
+    const topic = source.toString('utf8', topicStart, topicEnd)
+    return keyEnd - keyStart === topicEnd - topicStart ? topic : topic.replace('.', '___')
+  }
+  return ''
+}
+
+function isTopicOfKey(source: Buffer, topicStart: number, topicEnd: number, keyStart: number, keyEnd: number): boolean {
+  if (keyEnd - keyStart !== topicEnd - topicStart)
+    return topicToKey(source.toString('utf8', topicStart, topicEnd), true) === source.toString('utf8', keyStart, keyEnd)
+  for (let at = keyStart, from = topicStart; at < keyEnd; at += 1, from += 1)
+    if (source[at] !== (source[from] === SLASH ? DOT : source[from])) return false
+  return true
 }

@@ -18,6 +18,7 @@ const NO_FIELDS: FieldTable = []
 export class RouteWalk implements RouteVisitor {
   localNode: NodeId | undefined = undefined
   isCommitted = false
+  mqttTopic: string | undefined = undefined
   #stamp = 0
   #matched = 0
   readonly #pending: ExchangeNode[] = []

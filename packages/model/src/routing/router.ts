@@ -44,7 +44,7 @@ export class Router {
   /**
    * Routes a client's publish, which an internal exchange refuses. Replaces the contents of `out` with the distinct
    * target queues, including those that are down. `headers` is called only if an exchange needs more than the key.
-   * `extraKeys` are the values of CC and BCC.
+   * `extraKeys` are the values of CC and BCC, and `mqttTopic` is the result of `mqttTopicOf` in codec.
    */
   route(
     vhost: VhostName,
@@ -53,13 +53,14 @@ export class Router {
     headers: HeadersSource,
     out: QueueRecord[],
     extraKeys?: readonly string[],
+    mqttTopic?: string,
   ): RouteOutcome {
     out.length = 0
     const topology = this.#vhosts.get(vhost)
     const start = topology?.exchanges.get(exchange)
     if (topology === undefined || start === undefined) return 'noExchange'
     if (start.record.internal) return 'internal'
-    return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys)
+    return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys, mqttTopic)
   }
 
   /** Like `route`, for the broker's own publishes (dead-lettering), which may use an internal exchange. */
@@ -70,12 +71,13 @@ export class Router {
     headers: HeadersSource,
     out: QueueRecord[],
     extraKeys?: readonly string[],
+    mqttTopic?: string,
   ): RouteOutcome {
     out.length = 0
     const topology = this.#vhosts.get(vhost)
     const start = topology?.exchanges.get(exchange)
     if (topology === undefined || start === undefined) return 'noExchange'
-    return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys)
+    return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys, mqttTopic)
   }
 
   /** Like `routeInternally`, for a message that a transactional exchange releases. */
@@ -152,7 +154,9 @@ export class Router {
     headers: HeadersSource,
     out: QueueRecord[],
     extraKeys: readonly string[] | undefined,
+    mqttTopic: string | undefined,
   ): RouteOutcome {
+    this.#walk.mqttTopic = mqttTopic
     if (extraKeys === undefined && isWorthCaching(start.record, start.exchangeTargets)) {
       this.#routeCached(vhost, start, routingKey, headers, out)
     } else {
@@ -168,7 +172,9 @@ export class Router {
     headers: HeadersSource,
     out: QueueRecord[],
   ): void {
-    const cacheKey = start.cachePrefix + routingKey
+    const { mqttTopic } = this.#walk
+    const address = start.cachePrefix + routingKey
+    const cacheKey = mqttTopic === undefined ? address : `mqtt ${mqttTopic}\0${address}`
     const cached = this.#cache?.get(cacheKey)
     if (cached !== undefined && cached.version === vhost.version) {
       const records = cached.records

@@ -19,6 +19,7 @@ import { allAndHistory, ListMatcher, localRandomChoice, randomChoice } from './m
 import { ModulusHashMatcher } from './matchers/modulus-hash-matcher.ts'
 import { hasPartitionOrder, hasSuperStreamArgument, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
 import { TopicMatcher } from './matchers/topic-matcher.ts'
+import { SubscriptionMatcher, SubscriptionTotals } from './mqtt/subscription-matcher.ts'
 
 /** Shared by all vhosts of one state, so that no number is reused, even if a vhost is deleted and recreated. */
 export interface RoutingCounter {
@@ -29,6 +30,7 @@ export class VhostTopology {
   readonly record: VhostRecord
   readonly exchanges = new Map<ExchangeName, ExchangeNode>()
   readonly queues = new Map<QueueName, QueueNode>()
+  readonly subscriptions = new SubscriptionTotals()
   /** The renamed queues, by their former names. */
   readonly #renamed = new Map<QueueName, QueueNode>()
   readonly #counter: RoutingCounter
@@ -137,7 +139,7 @@ export class VhostTopology {
     const node = new BindingNode(record, source, target)
     target.inbound.set(bindingIdentity(record), node)
     source.outbound += 1
-    if (source.matcher instanceof DirectMatcher && source.record.type === 'direct' && hasPartitionOrder(node))
+    if (source.matcher instanceof SubscriptionMatcher && source.record.type === 'direct' && hasPartitionOrder(node))
       source.matcher = new SuperStreamMatcher(false, source.matcher)
     source.matcher.add(node)
     if (target.kind === 'exchange') source.exchangeTargets += 1
@@ -171,15 +173,18 @@ export class VhostTopology {
   #createBindingMatcher(record: ExchangeRecord): Matcher {
     const type = routingType(record)
     switch (type) {
-      case 'direct':
-        return hasSuperStreamArgument(record) ? new SuperStreamMatcher(true, new DirectMatcher()) : new DirectMatcher()
+      case 'direct': {
+        const direct = new SubscriptionMatcher(new DirectMatcher(), this.subscriptions)
+        return hasSuperStreamArgument(record) ? new SuperStreamMatcher(true, direct) : direct
+      }
       case 'fanout':
+        return new SubscriptionMatcher(new ListMatcher(), this.subscriptions)
       case 'x-message-deduplication': // The target queues do the deduplication.
         return new ListMatcher()
       case 'topic':
-        return new TopicMatcher()
+        return new SubscriptionMatcher(new TopicMatcher(), this.subscriptions)
       case 'headers':
-        return new HeadersMatcher()
+        return new SubscriptionMatcher(new HeadersMatcher(), this.subscriptions)
       case 'x-consistent-hash':
         return new ConsistentHashMatcher(record.arguments)
       case 'x-modulus-hash':

@@ -1,8 +1,15 @@
 /**
  * Runs this node's share of the federation links: one per upstream of each exchange or queue with a federation policy.
  */
-import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
-import type { Json, Metadata, PolicyDefinition, QueueRecord } from '@warren/model'
+import type { ExchangeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
+import {
+  type BindingRecord,
+  isExactSubscription,
+  type Json,
+  type Metadata,
+  type PolicyDefinition,
+  type QueueRecord,
+} from '@warren/model'
 import { shownAddress } from '../addresses/broker-address.ts'
 import { hash, ownerOf } from '../shovels/owner-of.ts'
 import { RecurringRun } from '../shovels/recurring-run.ts'
@@ -137,7 +144,17 @@ function exchangeOf(metadata: Metadata, subject: LinkSubject): ReturnType<ReadEx
   const vhost = subject.vhost as VhostName
   const record = metadata.exchange(vhost, subject.name as ExchangeName)
   if (record === undefined) return undefined
-  return { record, bindings: [...metadata.bindings(vhost)].filter(({ source }) => source === record.name) }
+  const bindings = [...metadata.bindings(vhost)].filter(({ source }) => source === record.name)
+  return { record, bindings: bindings.map((binding) => withRoutingKeyForm(metadata, binding)) }
+}
+
+/** The key of an MQTT subscription has slashes for the dots of its filter, which no routing key upstream has. */
+function withRoutingKeyForm(metadata: Metadata, binding: BindingRecord): BindingRecord {
+  const { vhost, destination, routingKey } = binding
+  const queue =
+    destination.kind === 'queue' && routingKey.includes('/') ? metadata.queue(vhost, destination.name) : undefined
+  if (queue === undefined || !isExactSubscription(binding, queue)) return binding
+  return { ...binding, routingKey: routingKey.replaceAll('/', '.') as RoutingKey } // Of the same length.
 }
 
 function* subjectsOf(metadata: Metadata): Iterable<LinkSubject> {

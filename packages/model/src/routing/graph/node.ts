@@ -130,6 +130,8 @@ export interface RouteVisitor {
   readonly localNode: NodeId | undefined
   /** The message's transaction has committed, so it passes through transactional exchanges. */
   readonly isCommitted?: boolean
+  /** As `mqttTopicOf` in codec. */
+  readonly mqttTopic?: string | undefined
   reach(target: RouteTarget): void
   reachAll(bindings: SlotList<BindingNode>): void
   /** Routes the message to the queue without counting that as a match. */

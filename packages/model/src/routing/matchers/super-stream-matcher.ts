@@ -9,7 +9,6 @@ import type { QueueName } from '@warren/kernel'
 import { isStream } from '../../schema/queue-types.ts'
 import type { ExchangeRecord } from '../../schema/record.ts'
 import type { BindingNode, ExchangeNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
-import type { DirectMatcher } from './direct-matcher.ts'
 import { murmurHash3 } from './text-hash.ts'
 
 export const SUPER_STREAM_ARGUMENT = 'x-super-stream'
@@ -50,11 +49,11 @@ export class SuperStreamMatcher implements Matcher {
   readonly ignoresKey = false
   readonly isCacheable = false
   readonly #hasArgument: boolean
-  readonly #direct: DirectMatcher
+  readonly #direct: Matcher
   /** Computed on first use after a change. */
   #ordered: readonly BindingNode[] | undefined = undefined
 
-  constructor(hasArgument: boolean, direct: DirectMatcher) {
+  constructor(hasArgument: boolean, direct: Matcher) {
     this.#hasArgument = hasArgument
     this.#direct = direct
   }

@@ -1,0 +1,86 @@
+/** Matches an exchange's MQTT subscriptions by MQTT's rules, and leaves its other bindings to the exchange's type. */
+import type { BindingNode, Matcher, RouteVisitor } from '../graph/node.ts'
+import { SlotList } from '../graph/slot-list.ts'
+import { FilterIndex } from './filter-index.ts'
+import { isExactSubscription, subscribedLevels } from './subscription-bindings.ts'
+
+/** A session's binding for such a filter only records that it is a member of the group, whose queue gets the messages. */
+const SHARE = '$share/'
+
+/** The heap memory of a subscription's binding, with its arguments, its identity and its place in the index. */
+export function subscriptionBindingBytes(filter: string): number {
+  return (filter.includes('.') ? 2_300 : 1_700) + 8 * filter.length
+}
+
+/** The MQTT subscriptions of one vhost. */
+export class SubscriptionTotals {
+  bytes = 0
+  /** The number of persistent sessions by shared subscription, whose text is in the form of `mqttLevels`. */
+  readonly members = new Map<string, number>()
+
+  count(filter: string, change: 1 | -1): void {
+    this.bytes += change * subscriptionBindingBytes(filter)
+    if (!filter.startsWith(SHARE)) return
+    const members = (this.members.get(filter) ?? 0) + change
+    if (members === 0) this.members.delete(filter)
+    else this.members.set(filter, members)
+  }
+}
+
+export class SubscriptionMatcher implements Matcher {
+  readonly ignoresKey: boolean
+  readonly isCacheable: boolean
+  readonly #others: Matcher
+  readonly #totals: SubscriptionTotals
+  /** Most exchanges never have either. */
+  #filters: FilterIndex<SlotList<BindingNode>> | undefined = undefined
+  #members: FilterIndex<SlotList<BindingNode>> | undefined = undefined
+
+  constructor(others: Matcher, totals: SubscriptionTotals) {
+    this.ignoresKey = others.ignoresKey
+    this.isCacheable = others.isCacheable
+    this.#others = others
+    this.#totals = totals
+  }
+
+  add(binding: BindingNode): void {
+    const { record, target } = binding
+    if (target.kind !== 'queue' || !isExactSubscription(record, target.known)) {
+      this.#others.add(binding)
+      return
+    }
+    const filter = subscribedLevels(record)
+    this.#filters ??= new FilterIndex()
+    this.#members ??= new FilterIndex()
+    const index = filter.startsWith(SHARE) ? this.#members : this.#filters
+    const bindings = index.get(filter)
+    if (bindings === undefined) index.set(filter, new SlotList(binding))
+    else bindings.add(binding)
+    this.#totals.count(filter, 1)
+  }
+
+  /** Looks the binding up, because its queue may have changed since `add`. */
+  remove(binding: BindingNode): void {
+    const filter = this.#filters === undefined ? '' : subscribedLevels(binding.record)
+    const index = filter.startsWith(SHARE) ? this.#members : this.#filters
+    const bindings = index?.get(filter)
+    if (bindings?.items[binding.slot] !== binding) {
+      this.#others.remove(binding)
+      return
+    }
+    bindings.remove(binding)
+    if (bindings.items.length === 0) index?.delete(filter)
+    this.#totals.count(filter, -1)
+  }
+
+  bindings(): readonly BindingNode[] {
+    const lists = [this.#filters, this.#members].flatMap((index) => index?.values() ?? [])
+    return this.#others.bindings().concat(lists.flatMap(({ items }) => items))
+  }
+
+  match(key: string, visitor: RouteVisitor): void {
+    this.#others.match(key, visitor)
+    if (this.#filters === undefined) return
+    for (const bindings of this.#filters.matching(key, visitor.mqttTopic)) visitor.reachAll(bindings)
+  }
+}
