@@ -1,6 +1,14 @@
 /** Tracks the exchanges of type `x-message-deduplication`, and which of them lie on the route to a queue. */
 import type { MetadataAccess } from '@warren/cluster'
-import type { ExchangeRecord, Metadata, MetadataEvent, QueueRecord } from '@warren/model'
+import {
+  type ExchangeRecord,
+  isMqttQueue,
+  isMqttSubscriberQueue,
+  type Metadata,
+  type MetadataEvent,
+  MQTT_EXACT_ROUTING,
+  type QueueRecord,
+} from '@warren/model'
 
 /** The deduplicating exchange on the route, by the exchange to which a message was published. */
 export type ExchangesOnTheWay = ReadonlyMap<string, ExchangeRecord>
@@ -29,6 +37,12 @@ export class DeduplicatingExchanges {
   /** Increases when the result of `onTheWayTo` may have changed. */
   get generation(): number {
     return this.#metadata.metadata.routingGeneration
+  }
+
+  /** An MQTT queue deduplicates only for QoS 2, which uses the header only until the feature flag is enabled. */
+  ignoresHeader(queue: QueueRecord): boolean {
+    const isOfMqtt = isMqttQueue(queue.name) || isMqttSubscriberQueue(queue)
+    return isOfMqtt && this.#metadata.metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
   }
 
   /**

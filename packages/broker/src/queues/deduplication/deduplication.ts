@@ -4,13 +4,14 @@
  * itself, so that an id is stored atomically with its message.
  */
 
-import { contentExchange, readContentHeaders } from '@warren/codec'
+import { contentExchange, longstr, readContentHeaders, readMqttPublishId } from '@warren/codec'
 import type { LogIndex, MessageRef } from '@warren/kernel'
 import type { DeduplicationSettings, QueueRecord } from '@warren/model'
 import type { TurnTime } from '../../turn.ts'
 import { SEQUENCE_SCOPE } from './committed-sequences.ts'
 import type { DeduplicatingExchanges, ExchangesOnTheWay } from './deduplicating-exchanges.ts'
-import { idTtlMs, isDeadLetteredOrMoved, isForeignDeadLetter, messageId } from './message-id.ts'
+import { idOf, idTtlMs, isDeadLetteredOrMoved, isForeignDeadLetter, messageId } from './message-id.ts'
+import { PublisherFloors } from './publisher-floors.ts'
 import {
   FOR_EVER,
   type IdBudget,
@@ -61,6 +62,7 @@ export class Deduplication {
   #ttlMs: number | undefined = undefined
   #isTransient = false
   readonly #takers: NewId[] = []
+  #floors: PublisherFloors | undefined = undefined
 
   constructor(queue: DeduplicatingQueue, dependencies: DeduplicationDependencies) {
     this.#queue = queue
@@ -92,9 +94,18 @@ export class Deduplication {
     const exchange = this.#dependencies.deduplicating.isOn ? this.#exchangeOf(message) : undefined
     if (own === undefined && exchange === undefined) return false
     const headers = readContentHeaders(message.source, message.contentStart)
-    const id = headers.ok ? messageId(headers.value) : undefined
+    const ofMqtt = readMqttPublishId(message.source, message.contentEnd)
+    const id = ofMqtt === undefined ? (headers.ok ? messageId(headers.value) : undefined) : idOf(longstr(ofMqtt.id))
     if (!headers.ok || id === undefined || isForeignDeadLetter(headers.value, this.#queue.record.name)) return false
-    if (own !== undefined) this.#takers.push({ ids: this.#idsOf(OWN), settings: own })
+    if (
+      own !== undefined &&
+      (ofMqtt !== undefined || !this.#dependencies.deduplicating.ignoresHeader(this.#queue.record))
+    )
+      this.#takers.push({ ids: this.#idsOf(OWN), settings: own })
+    if (own !== undefined && ofMqtt !== undefined) {
+      this.#floors ??= new PublisherFloors()
+      this.#floors.raise(id, ofMqtt.floor, this.#idsOf(OWN))
+    }
     if (exchange?.deduplication !== undefined)
       this.#takers.push({ ids: this.#idsOf(String(exchange.declaredAt)), settings: exchange.deduplication })
     const { wallMs } = this.#dependencies.time
@@ -106,7 +117,7 @@ export class Deduplication {
       return true
     }
     this.#id = id
-    this.#ttlMs = idTtlMs(headers.value)
+    this.#ttlMs = ofMqtt?.ttlMs ?? idTtlMs(headers.value)
     this.#isTransient = !message.isPersistent
     this.#dependencies.awaitId()
     return false

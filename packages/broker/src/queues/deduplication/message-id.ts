@@ -10,7 +10,12 @@ const ID_LENGTH_MAX = 64
 /** Undefined for a message without an id. */
 export function messageId(headers: FieldTable): string | undefined {
   const value = tableLookup(headers, ID)
-  const text = value === undefined ? undefined : idText(value)
+  return value === undefined ? undefined : idOf(value)
+}
+
+/** The id that a header with this value gives. */
+export function idOf(value: FieldValue): string | undefined {
+  const text = idText(value)
   return text === undefined || text.length <= ID_LENGTH_MAX ? text : `#${fingerprint(text)}`
 }
 

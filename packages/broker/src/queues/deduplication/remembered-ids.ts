@@ -141,6 +141,22 @@ export class RememberedIds {
     this.#slots.clear()
   }
 
+  /** As `recycle`, for some of the ids. O(ids). */
+  recycleIf(isObsolete: (id: string) => boolean): void {
+    this.#deleteRecycled()
+    for (let left = this.#order.size; left > 0; left -= 1) {
+      const slot = this.#order.shift()
+      const { id, index } = parseIdNote(this.#textOf(slot))
+      if (!isObsolete(id)) {
+        this.#order.push(slot)
+        continue
+      }
+      if (index <= this.#voidTo) this.#voidCount -= 1
+      if (this.#slots.get(id) === slot) this.#slots.delete(id)
+      this.#recycled.push(slot)
+    }
+  }
+
   clear(): void {
     this.#deleteRecycled()
     if (this.#voidTo > 0) this.#queue.note(VOID, '')
