@@ -27,7 +27,7 @@ import {
   REQUEST_TIMEOUT_MS,
 } from './peers/client/peer-requests.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'
-import type { ResendBuffer } from './resend/resend-buffer.ts'
+import { isResent, type ResendBuffer } from './resend/resend-buffer.ts'
 import type { ResendBuffers } from './resend/resend-buffers.ts'
 import type { OutgoingSettles } from './wire/outgoing-settles.ts'
 import {
@@ -47,7 +47,7 @@ import {
 /** Shared by all handles of one queue. */
 interface RemoteQueueFacts {
   record: QueueRecord
-  /** Publishes use this buffer if the queue is or was mirrored (`ResendBuffer`, K4). */
+  /** Publishes use this buffer if `isResent` holds or has held (`ResendBuffer`, K4). */
   resendBuffer: ResendBuffer | undefined
 }
 
@@ -247,6 +247,6 @@ export class RemoteQueues {
   }
 
   #resendBufferOf(record: QueueRecord): ResendBuffer | undefined {
-    return record.mirrors.length > 0 ? this.#resendBuffers.of(record) : this.#resendBuffers.find(record.uid)
+    return isResent(record) ? this.#resendBuffers.of(record) : this.#resendBuffers.find(record.uid)
   }
 }

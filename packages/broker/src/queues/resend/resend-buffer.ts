@@ -13,12 +13,14 @@
  * K4 No publish overtakes another. Once the buffer exists, every publish to the queue uses it, even after the mirrors
  * are removed, because the leader may learn of that later. If this node becomes the leader, the buffered publishes are
  * enqueued before any other.
+ * K5 The queue of a node's clean MQTT sessions has a buffer too. Its subscribers stay connected when a lane breaks, so
+ * they must get the publish. They end with their node, so the publish is confirmed once that node is declared down.
  *
  * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. The buffer is in
  * memory only: if this node crashes, none of its publishes was confirmed.
  */
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate } from '../../flow-gate.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
@@ -35,6 +37,11 @@ const LEADERLESS_MS_MAX = 15_000
 type Target =
   | { readonly kind: 'peer'; readonly peer: PeerConnection; readonly session: number; readonly epoch: number }
   | { readonly kind: 'local'; readonly intake: ProducerIntake; readonly epoch: number }
+
+/** Whether publishes to the queue wait for its leader to become reachable, instead of failing. */
+export function isResent({ mirrors, name }: QueueRecord): boolean {
+  return mirrors.length > 0 || name.startsWith(MQTT_NODE_PREFIX)
+}
 
 export class ResendBuffer {
   readonly uid: QueueUid
@@ -198,7 +205,7 @@ export class ResendBuffer {
    * node (`isLost`).
    */
   deleted(isLost: boolean): void {
-    this.#close(isLost)
+    this.#close(isLost && !this.#record.name.startsWith(MQTT_NODE_PREFIX)) // K5
   }
 
   /** The application stops. */
@@ -213,8 +220,7 @@ export class ResendBuffer {
 
   /** Whether a leader may still appear: the lane may reopen, the leader may restart, or a mirror may be promoted. */
   get #mayFindLeader(): boolean {
-    const { mirrors, state } = this.#record
-    return mirrors.length > 0 && state !== 'down'
+    return isResent(this.#record) && this.#record.state !== 'down'
   }
 
   #isTargetCurrent(leader: LocalQueue | undefined): boolean {
