@@ -7,7 +7,7 @@
  * T3 A lookup follows `catchUp`, and so includes every message that was confirmed before.
  */
 import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
-import type { LogIndex, Timers } from '@warren/kernel'
+import type { LogIndex, MessageRef, Timers } from '@warren/kernel'
 import { isBelowMinimum, TopicTree } from '@warren/model'
 import { LRUCache } from 'lru-cache'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
@@ -60,6 +60,12 @@ export class RetainedIndex {
 
   get size(): number {
     return this.#all.size
+  }
+
+  isNewTopic({ source, contentStart, contentEnd, bodyBytes }: MessageRef): boolean {
+    return (
+      bodyBytes > 0 && this.#tree.get(this.#content.read(source, contentStart, contentEnd).topicText()) === undefined
+    )
   }
 
   /** Indexes all messages that the queue has now. */

@@ -1,6 +1,7 @@
 /** Answers questions about the retained MQTT messages whose queue this node leads, and removes replaced and expired ones. */
-import type { Clock, LogIndex, QueueUid } from '@warren/kernel'
+import type { Clock, Log, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE } from '@warren/model'
+import { memoryRefusalText } from '../memory/memory-uses.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { type Answered, BatchedRequest, type RequestDependencies } from './batched-request.ts'
@@ -12,7 +13,10 @@ const MATCHES_MAX = 4_096
 const READ_BYTES_MAX = 131_072
 /** One lookup can visit every retained message, so other work runs once lookups have taken this long. */
 const LOOKUP_SLICE_MS = 5
+/** The heap memory of the longest topic in the index. A replica knows only the number of its messages. */
+const TOPIC_BYTES = 1_280
 const EXPIRY_CHECK_MS = 60_000
+const REFUSAL_LOG_MS = 60_000
 /** A note whose only purpose is to make earlier removals safe. */
 const DELETED_NOTE = 'mqtt deleted'
 
@@ -49,6 +53,8 @@ export interface RetainedList {
   readonly messages: readonly RetainedFacts[]
 }
 
+type LeaderDependencies = RequestDependencies & { readonly clock: Clock; readonly log: Log }
+
 export class RetainedLeader {
   readonly match: BatchedRequest<MatchQuestion, RetainedMatches>
   /** Returns the contents of the first indexes in base64; the empty text for a message that is gone. */
@@ -56,13 +62,15 @@ export class RetainedLeader {
   readonly manage: BatchedRequest<OperatorQuestion, RetainedList>
   /** The messages in all indexes, as of the last tick. */
   count = 0
-  readonly #dependencies: RequestDependencies & { readonly clock: Clock }
+  readonly #dependencies: LeaderDependencies
   readonly #directory: QueueDirectory
   readonly #indexes = new WeakMap<LocalQueue, RetainedIndex>()
   #lookups: (() => void)[] = []
   #expiryCheckedAtMs = 0
+  #chargedBytes = 0
+  #refusalLoggedAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(dependencies: RequestDependencies & { readonly clock: Clock }, directory: QueueDirectory) {
+  constructor(dependencies: LeaderDependencies, directory: QueueDirectory) {
     this.#dependencies = dependencies
     this.#directory = directory
     this.match = new BatchedRequest(dependencies, { name: 'mqtt.retained.match', batchMax: 64 }, (question, done) =>
@@ -76,26 +84,46 @@ export class RetainedLeader {
     )
   }
 
-  /** Called every second. O(vhosts). */
+  /** Called every second. Replicas are charged too, because any of them may have to build the index. O(vhosts). */
   tick(): void {
     const { metadata, clock } = this.#dependencies
     const isExpiryDue = clock.nowMs() - this.#expiryCheckedAtMs >= EXPIRY_CHECK_MS
     if (isExpiryDue) this.#expiryCheckedAtMs = clock.nowMs()
     this.count = 0
+    let stored = 0
     for (const { name } of metadata.metadata.vhosts()) {
       const record = metadata.metadata.queue(name, MQTT_RETAINED_QUEUE)
       const index = record && this.#indexOf(record.uid)
       this.count += index?.size ?? 0
+      if (record !== undefined) stored += index?.queue.readyCount ?? this.#directory.replicaSize(record.uid)
       index?.catchUp((isCurrent) => isCurrent && isExpiryDue && index.removeExpired(clock.wallMs()))
     }
+    this.#directory.account.release('retained', this.#chargedBytes)
+    this.#chargedBytes = stored * TOPIC_BYTES
+    this.#directory.account.charge('retained', this.#chargedBytes)
   }
 
   #indexOf(uid: QueueUid): RetainedIndex | undefined {
     const queue = this.#directory.localQueue(uid)
     if (queue === undefined) return undefined
-    const index = this.#indexes.get(queue) ?? new RetainedIndex(queue, this.#directory)
+    const known = this.#indexes.get(queue)
+    if (known !== undefined) return known
+    const index = new RetainedIndex(queue, this.#directory)
     this.#indexes.set(queue, index)
+    queue.admission.guard = (message) => this.#admits(index, message)
     return index
+  }
+
+  /** While the share is used up, a topic can still be replaced or cleared. */
+  #admits(index: RetainedIndex, message: MessageRef): boolean {
+    const { clock, log } = this.#dependencies
+    const refusal = this.#directory.account.take('retained', TOPIC_BYTES)
+    if (refusal === undefined) this.#chargedBytes += TOPIC_BYTES
+    if (refusal === undefined || !index.isNewTopic(message)) return true
+    if (clock.nowMs() - this.#refusalLoggedAtMs < REFUSAL_LOG_MS) return false
+    this.#refusalLoggedAtMs = clock.nowMs()
+    log.warn('retained MQTT message rejected', { vhost: index.queue.record.vhost, reason: memoryRefusalText(refusal) })
+    return false
   }
 
   /** The read barrier keeps a replaced leader from answering with old messages. */

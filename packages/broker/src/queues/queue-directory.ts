@@ -290,6 +290,11 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#metadata.metadata.queueByUid(uid) !== undefined
   }
 
+  /** The number of messages in this node's mirror of the queue. */
+  replicaSize(uid: QueueUid): number {
+    return this.#mirrors.replica(uid)?.size ?? 0
+  }
+
   epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
     return this.#leadership.epochState(uid, epoch)
   }

@@ -61,6 +61,8 @@ interface AdmittingQueue extends DeduplicatingQueue {
 export class Admission {
   /** The queue belongs to a transactional exchange. */
   readonly isTransactional: boolean
+  /** A further condition of a deduplicating queue. The queue of retained MQTT messages has one. */
+  guard: ((message: MessageRef) => boolean) | undefined = undefined
   readonly #queue: AdmittingQueue
   readonly #dependencies: AdmissionDependencies
   readonly #lengthLimits: LengthLimiter
@@ -183,7 +185,7 @@ export class Admission {
   #askDeduplication(message: MessageRef): Admittance {
     this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
     if (this.#deduplication.isDuplicate(message)) return 'duplicate'
-    const admittance = this.#checkLengths(message.bodyBytes)
+    const admittance = this.guard?.(message) === false ? 'refused' : this.#checkLengths(message.bodyBytes)
     if (admittance !== 'taken') this.#deduplication.refused()
     return admittance
   }
