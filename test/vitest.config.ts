@@ -34,7 +34,7 @@ const LONG = [
   'packages/config/src/config-fuzz.test.ts',
   'packages/ctl/src/output/terminal-safe.test.ts',
   'packages/model/src/apply/succession.test.ts',
-  'packages/mqtt/src/cluster.test.ts',
+  'packages/mqtt/src/{cluster,memory}.test.ts',
   'packages/platform/src/heap/young-generation.test.ts',
   'packages/rpc/src/{peer-endpoint,tls/tls-endpoint}.test.ts',
   'packages/server/src/{embedded/start-broker,settings/configured-limits}.test.ts',

@@ -1,4 +1,4 @@
-/** The messages that wait for slow MQTT subscribers. */
+/** The messages that wait for slow. */
 import { afterEach, expect, test, vi } from 'vitest'
 import { MessageLog } from '../../storage/src/index.ts'
 import { type MqttClient, MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
@@ -93,9 +93,10 @@ test("when the node's share for backlogs is used up, only a subscriber with a la
   const client = await world.subscriber('t', 1)
   await burst(world, 20, 10)
   expect(await readAll(client)).toEqual(upTo(20))
+  await world.subscriber('t')
   await burst(world, 20, 10_000)
   expect(client.isClosed).toBe(true)
-  expect(logLines.join()).toContain('memory for messages that wait for slow MQTT subscribers')
+  expect(logLines.join()).toContain('memory for messages that wait for slow')
 })
 
 test('slow subscribers share one copy of each retained message, which is released after they have it', async () => {

@@ -27,24 +27,7 @@ async function bindQueue(world: MqttWorld, name: string, routingKey: string) {
 }
 
 describe('clean sessions', () => {
-  test('change the metadata only for a new first level, and leave nothing behind', async () => {
-    const world = await open()
-    const clients = [await world.subscriber('devices/0/command')]
-    const { appliedIndex } = metadataOf(world)
-    for (let i = 1; i < 10; i += 1) clients.push(await world.subscriber(`devices/${i}/+`, 1))
-    expect(metadataOf(world).appliedIndex).toBe(appliedIndex)
-    await (await world.subscriber('other/#')).disconnect()
-    await world.cluster.pass(30_000)
-    expect(Array.from(metadataOf(world).bindings('/'), ({ routingKey }) => routingKey)).toEqual(['devices.#'])
-    for (const client of clients) await client.disconnect()
-    await world.cluster.pass(30_000)
-    expect(queueNames(world)).toEqual([])
-    const late = await world.subscriber('other/#')
-    await world.publish('other/x', 'again')
-    expect(await late.messages()).toEqual(['other/x again'])
-  })
-
-  test('receive in order what another protocol publishes on another node, with any number of first levels', async () => {
+  test('receive in order what another protocol publishes on another node, with many filters', async () => {
     const world = await open()
     const client = await world.connect({ node: 'c' })
     await subscribeAll(
@@ -57,7 +40,7 @@ describe('clean sessions', () => {
     expect(await client.messages()).toEqual(['level99/a x', 'level0/b x'])
   })
 
-  test('leave no queue on a drained node, whose stop would make it reject publishes', async () => {
+  test('leave no queue on a drained node, whose stop would make publishes wait', async () => {
     const world = await open()
     const client = await world.subscriber('t')
     world.cluster.node('a').broker.closeConnections('maintenance')
@@ -407,6 +390,38 @@ describe('wills', () => {
     const second = world.attempt(withWill('device'))
     await world.cluster.pass(3_000)
     expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
+    await commit(world, { kind: 'clearPolicy', name: 'p' })
+    await world.cluster.pass(3_000)
+    const channel = await TestChannel.open(world.cluster, 'a')
+    await channel.subscribe('full')
+    expect(await channel.bodies()).toEqual([])
+  })
+
+  test('are not published by a node that was declared down meanwhile', async () => {
+    const world = await open()
+    const watcher = await world.subscriber('status/+', 0, { node: 'b' })
+    const client = await world.connect({ will: { topic: 'status/device', payload: 'offline', qos: 1 } })
+    const { metadata } = world.cluster.node('a')
+    metadata.isLagging = true
+    await world.cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 } as never)
+    await world.cluster.pass(2_000)
+    expect(await watcher.messages()).toEqual(['status/device offline'])
+    await client.vanish()
+    await world.cluster.pass(2_000)
+    expect(await watcher.messages()).toEqual([])
+  })
+
+  test('do not follow a connection that could not end the earlier one', async () => {
+    const world = await open()
+    const watcher = await world.subscriber('status/+', 0, { node: 'c' })
+    const options = { clientId: 'device', will: { topic: 'status/device', payload: 'offline', qos: 1 } }
+    const first = await world.connect(options)
+    world.cluster.node('b').metadata.reachable = (node) => node !== 'a'
+    const second = await world.connect({ ...options, node: 'b' })
+    await first.vanish()
+    expect(await watcher.messages()).toEqual([])
+    await second.vanish()
+    expect(await watcher.messages()).toEqual(['status/device offline'])
   })
 
   test('precede the messages of the connection that takes over on another node', async () => {

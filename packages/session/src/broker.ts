@@ -377,7 +377,7 @@ export class Broker {
     const vhost = connection.session?.vhost
     if (vhost !== undefined && this.#context.metadata.metadata.vhost(vhost) !== undefined)
       this.counters.vhostConnectionClosed(facts)
-    if (connection.session !== undefined) this.#context.events.connection('closed', connection)
+    connection.announce(false)
     this.#finishStopIfClosed()
   }
 

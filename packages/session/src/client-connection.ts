@@ -70,6 +70,7 @@ export class OpenConnection implements SessionHost {
   uniqueId: string | undefined = undefined
   #slot: LimitSlot | undefined = undefined
   #isClosed = false
+  #isAnnounced = false
   #transportInputBytes = 0
 
   constructor(
@@ -193,6 +194,16 @@ export class OpenConnection implements SessionHost {
   /** Checks the authenticated user's access to the vhost, and the connection limits. */
   openSession(vhost: string, done: (session: Session) => void): void {
     this.#checkAccess(vhost as VhostName, false, done) // Only looked up.
+  }
+
+  /**
+   * Publishes the event `connection.created` or `connection.closed`, each at most once. MQTT calls it at CONNACK and when it
+   * stops serving the client, so that the events of a client's connections do not overlap.
+   */
+  announce(isOpen: boolean): void {
+    if (isOpen === this.#isAnnounced) return
+    this.#isAnnounced = isOpen
+    this.#broker.events.connection(isOpen ? 'created' : 'closed', this)
   }
 
   /** Call it after processing each chunk of input: with little input, responses are sent before the turn ends. */
@@ -375,7 +386,7 @@ export class OpenConnection implements SessionHost {
   #open(vhost: VhostName, done: (session: Session) => void): void {
     this.session = new OpenSession(this.#broker, this, this.#user, vhost)
     this.#transport.loggedIn?.()
-    this.#broker.events.connection('created', this)
+    if (this.mqtt === undefined) this.announce(true)
     done(this.session)
   }
 

@@ -147,7 +147,7 @@ test.each([true, false])('topic permissions apply, with disconnect_on_unauthoriz
   expect([await subscriber.subscribe('own/a/#'), await subscriber.subscribe('own/b/#')]).toEqual([0, 0x87])
   const publisher = await world.connect({ clientId: 'b', ...login('ann') })
   publisher.publish('own/b/1', 'm', { qos: 1 })
-  expect(await publisher.all()).toMatchObject([{ cmd: 'puback', code: 0 }])
+  expect(await publisher.all()).toMatchObject([{ cmd: 'puback', code: 0x10 }])
   publisher.publish('own/a/1', 'm', { qos: 1 })
   expect(await publisher.all()).toMatchObject([{ cmd: disconnects ? 'disconnect' : 'puback', code: 0x87 }])
   expect(await subscriber.messages()).toEqual(disconnects ? ['disconnect'] : [])

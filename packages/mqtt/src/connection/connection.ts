@@ -141,6 +141,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
       return
     }
     this.#state = 'running'
+    this.#connection.announce(true)
     this.#broker.services.log.info('connection opened', this.#names())
   }
 
@@ -319,6 +320,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     this.output.close()
     this.#client?.session.close(true)
     this.#connection.close()
+    this.#connection.announce(false)
     this.#connection.reading.releaseAll()
   }
 

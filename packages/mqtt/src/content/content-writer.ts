@@ -9,6 +9,7 @@ import {
   FRAME_BODY,
   FRAME_END,
   FRAME_HEAD_BYTES,
+  PUBLISH_FROM_MQTT,
   topicToKey,
   writeU32,
 } from '@warren/codec'
@@ -32,7 +33,7 @@ const OVERHEAD_BYTES = 2_048
 /** The publish bits, the end marker, and a header frame whose only property is the delivery mode. */
 function plainHeader(deliveryMode: number): Buffer {
   const writer = new ByteWriter()
-  writer.u8(0)
+  writer.u8(PUBLISH_FROM_MQTT)
   writer.u8(FRAME_END)
   encodeContentHeader({ deliveryMode }, 0, 0, writer)
   return writer.toBuffer()
@@ -113,7 +114,7 @@ function writeSparkplugKey({ topic, topicStart, topicEnd }: MessageView, writer:
 function writeHeader(message: MessageView, hasProperties: boolean, writer: ByteWriter): void {
   const payloadBytes = message.payloadEnd - message.payloadStart
   if (hasProperties) {
-    writer.u8(0)
+    writer.u8(PUBLISH_FROM_MQTT)
     writer.u8(FRAME_END)
     const properties = toBasicProperties(message.properties, message.qos === 0 ? TRANSIENT : PERSISTENT)
     encodeContentHeader(properties, payloadBytes, 0, writer)

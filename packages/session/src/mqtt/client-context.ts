@@ -11,6 +11,7 @@ import type { MqttSink } from './rules/contract.ts'
 import type { HostSession } from './rules/host-session.ts'
 import type { TopicSpace } from './rules/names.ts'
 import type { MqttPermissions } from './rules/permissions.ts'
+import type { SubscriptionMemory } from './subscription-memory.ts'
 
 /** The services that the MQTT clients of a node share. */
 export interface MqttNode {
@@ -19,6 +20,7 @@ export interface MqttNode {
   readonly retained: RetainedLeader
   readonly bodies: RetainedBodies
   readonly waiting: WaitingMessages
+  readonly subscriptionMemory: SubscriptionMemory
   readonly publisher: NodePublisher
   readonly wills: Wills
   readonly totals: DeliveryTotals
@@ -33,4 +35,5 @@ export interface ClientContext extends SourceClient {
   readonly sink: MqttSink
   readonly permissions: MqttPermissions
   readonly expirySeconds: number
+  readonly mayStoreSession: boolean
 }

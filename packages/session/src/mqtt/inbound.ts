@@ -6,10 +6,18 @@
  * P2 In a persistent session, a QoS 2 message gets a deduplication id, which is recorded under its packet id before the
  * message goes anywhere. A repeated PUBLISH gets the same id on any node, so MQTT's queues discard it.
  * P3 That record is deleted before PUBCOMP is sent, so the next message with that packet id gets a new id.
+ * P4 Queues may forget an id once its record says that the message was routed, because no connection repeats it then.
  */
-import type { Route, SessionState } from '@warren/broker'
-import { contentBitsOffset, EXTENSION_MQTT, extensionKind, PUBLISH_MANDATORY, plainToTable } from '@warren/codec'
-import { EXPIRY_MS_MAX } from '@warren/model'
+import type { SessionState } from '@warren/broker'
+import {
+  contentBitsOffset,
+  EXTENSION_MQTT,
+  extensionKind,
+  PUBLISH_MANDATORY,
+  plainToTable,
+  withMqttPublishId,
+} from '@warren/codec'
+import { EXPIRY_MS_MAX, MQTT_EXACT_ROUTING } from '@warren/model'
 import { copyContent } from '../node/copy-content.ts'
 import type { SessionError } from '../node/session-error.ts'
 import type { ConfirmSink } from '../publishing/confirm-tracker.ts'
@@ -49,6 +57,8 @@ export interface Unsent {
 /** An open QoS 2 exchange. `unanswered` counts the PUBLISH packets of this connection that wait for their PUBREC. */
 interface Exchange {
   id: string
+  /** The last part of the id; 0 if an earlier connection assigned it. */
+  readonly serial: number
   unanswered: number
 }
 
@@ -56,6 +66,8 @@ export class Inbound implements ChannelSink, ConfirmSink {
   readonly #client: ClientContext
   readonly #store: SessionStore | undefined
   readonly #exchanges = new Map<number, Exchange>()
+  /** The serials of this connection's ids that queues must still remember, in ascending order (P4). */
+  readonly #repeatable = new Set<number>()
   /** Packet ids by sequence number; negative for a message that reached no queue. */
   readonly #unconfirmed = new Map<number, number>()
   readonly #arrived: Publish[] = []
@@ -74,7 +86,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
   constructor(client: ClientContext, store: SessionStore | undefined, incoming: SessionState['incoming']) {
     this.#client = client
     this.#store = store
-    for (const [packetId, id] of incoming) this.#exchanges.set(packetId, { id, unanswered: 0 })
+    for (const [packetId, id] of incoming) this.#exchanges.set(packetId, { id, serial: 0, unanswered: 0 })
   }
 
   /** Hot path. */
@@ -193,7 +205,8 @@ export class Inbound implements ChannelSink, ConfirmSink {
     const { packetId } = publish
     const { session, broker, sink } = this.#client
     const known = this.#exchanges.get(packetId)
-    const exchange = known ?? { id: `${session.ownerId}:${broker.nextSerial()}`, unanswered: 0 }
+    const serial = known?.serial ?? broker.nextSerial()
+    const exchange = known ?? { id: `${session.ownerId}:${serial}`, serial, unanswered: 0 }
     if (exchange.id === ROUTED) {
       sink.published(packetId, 'accepted')
       return false
@@ -202,12 +215,21 @@ export class Inbound implements ChannelSink, ConfirmSink {
     exchange.unanswered += 1
     if (exchange.unanswered > 1) return false
     if (this.#store === undefined) return true
-    const idTtlMs = Math.min(1000 * this.#client.expirySeconds + ID_MARGIN_MS, EXPIRY_MS_MAX)
-    const headers = plainToTable({ 'x-deduplication-header': exchange.id, 'x-cache-ttl': idTtlMs })
-    publish.content = withHeaders(publish.content, headers)
+    if (serial > 0) this.#repeatable.add(serial)
+    publish.content = this.#withId(publish.content, exchange)
     publish.step = 'recording'
     this.#store.write([{ kind: 'incoming', packetId, text: exchange.id }], () => this.#step(publish, 'new')) // P2
     return true
+  }
+
+  /** Older versions know only the public header, which consumers of other protocols receive too. */
+  #withId(content: Buffer, { id, serial }: Exchange): Buffer {
+    const { broker, expirySeconds } = this.#client
+    const ttlMs = Math.min(1000 * expirySeconds + ID_MARGIN_MS, EXPIRY_MS_MAX)
+    const [floor = 0] = serial === 0 ? [] : this.#repeatable
+    return broker.metadata.metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
+      ? withMqttPublishId(content, { id, floor, ttlMs })
+      : withHeaders(content, plainToTable({ 'x-deduplication-header': id, 'x-cache-ttl': ttlMs }))
   }
 
   #answer(packetId: number, outcome: PublishOutcome | SessionError): void {
@@ -228,10 +250,11 @@ export class Inbound implements ChannelSink, ConfirmSink {
     exchange.unanswered = 0
     if (!isRouted) this.#exchanges.delete(packetId)
     const changes = [{ kind: 'incoming', packetId, text: isRouted ? ROUTED : '' } as const]
-    if (isRouted || this.#store === undefined) {
-      this.#store?.write(changes)
-      this.#report(packetId, outcome, unanswered)
-    } else this.#store.write(changes, () => this.#report(packetId, outcome, unanswered))
+    this.#store?.write(changes, () => {
+      this.#repeatable.delete(exchange.serial) // P4
+      if (!isRouted) this.#report(packetId, outcome, unanswered)
+    })
+    if (isRouted || this.#store === undefined) this.#report(packetId, outcome, unanswered)
   }
 
   #report(packetId: number, outcome: PublishOutcome | SessionError, times: number): void {
@@ -331,27 +354,10 @@ export class Inbound implements ChannelSink, ConfirmSink {
     if (packetId !== 0) {
       this.#lastSeqNo += 1
       this.#unconfirmed.set(this.#lastSeqNo, packetId)
-      source[bits] = PUBLISH_MANDATORY
+      source[bits] = (source[bits] as number) | PUBLISH_MANDATORY
     }
     publisher.skipConfirms(packetId === 0)
-    publisher.extendRoutes(
-      extensionKind(source, end) === EXTENSION_MQTT ? this.#extension(source, start, end) : undefined,
-    )
     publisher.publish(source, start, bits, end)
     if (this.#channel?.isBusy === true && this.#resumeInput === undefined) this.#holdInput()
-  }
-
-  /** The routing key of a topic with dots has more words than the topic has levels, so `*` does not stand for `+`. */
-  #extension(source: Buffer, start: number, end: number): ((route: Route) => Route) | undefined {
-    const { offered, node, space, broker } = this.#client
-    const topic = offered.content.read(source, start, end).topicText()
-    if (!topic.includes('.')) return undefined
-    return (route) => {
-      if (route.outcome !== 'routed' && route.outcome !== 'unroutable') return route
-      const exact = node.publisher.exactTargets(space, topic).map((record) => broker.directory.get(record))
-      return exact.length === 0
-        ? route
-        : { ...route, outcome: 'routed', targets: [...new Set([...route.targets, ...exact])] }
-    }
   }
 }

@@ -1,6 +1,6 @@
 /** The node's side of one MQTT connection: it joins the session's parts, and takes them through opening and closing. */
 import type { SessionState } from '@warren/broker'
-import { fail, ok, present } from '@warren/kernel'
+import { present } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
 import { whenAll } from '../node/when-all.ts'
@@ -8,7 +8,7 @@ import type { Backpressure } from '../transport/outbox.ts'
 import type { ClientContext, MqttNode } from './client-context.ts'
 import { changeExpiry } from './cluster/durable-queues.ts'
 import { SessionStore } from './cluster/session-store.ts'
-import type { Will } from './cluster/wills.ts'
+import { type Will, willBytes } from './cluster/wills.ts'
 import type { OfferedMessage } from './delivery/offered-message.ts'
 import { Outbound } from './delivery/outbound.ts'
 import { QueueSource } from './delivery/queue-source.ts'
@@ -32,7 +32,7 @@ import type {
   UnsubscribeOutcome,
 } from './rules/contract.ts'
 import type { HostSession } from './rules/host-session.ts'
-import type { TopicSpace } from './rules/names.ts'
+import { sessionQueueName, type TopicSpace } from './rules/names.ts'
 import { MqttPermissions } from './rules/permissions.ts'
 import { Subscriptions } from './subscriptions.ts'
 
@@ -64,6 +64,9 @@ export class MqttClient implements MqttSession, ClientContext {
   readonly backlogBytesMax: number
   expirySeconds: number
   isOpen = true
+  /** False if the user may not declare the session's queue. The client can then publish, but has no stored session. */
+  mayStoreSession = true
+  #isAccepted = false
   /** These two exist once the session is open. */
   #outbound: Outbound | undefined = undefined
   #subscriptions: Subscriptions | undefined = undefined
@@ -112,6 +115,11 @@ export class MqttClient implements MqttSession, ClientContext {
     return this.#outbound?.flights.count ?? 0
   }
 
+  /** From CONNACK until the connection ends. */
+  get isConnected(): boolean {
+    return this.#isAccepted && this.isOpen
+  }
+
   get isPersistent(): boolean {
     return this.#queue !== undefined
   }
@@ -120,7 +128,8 @@ export class MqttClient implements MqttSession, ClientContext {
   open({ cleanStart, will }: MqttOptions): void {
     const check = () => {
       const refusal = sessionRefusal(this)
-      return refusal === undefined ? ok(undefined) : fail(refusal)
+      const mayStore = this.expirySeconds === 0 || this.permissions.toUseQueue(sessionQueueName(this.clientId)).ok
+      return { ok: refusal === undefined && mayStore, refusal, mayStore }
     }
     this.session.grants.hold(this, [], (error) => this.end(error))
     this.session.holdInput((resume) => {
@@ -128,8 +137,10 @@ export class MqttClient implements MqttSession, ClientContext {
         this.node.takeOver(this, cleanStart, () =>
           openSession(this, cleanStart, (claimed) => this.#begin(claimed, will, resume)),
         )
-      const decided = (decision: ReturnType<typeof check>): void => {
-        if (!decision.ok) this.end(decision.error)
+      const decided = ({ refusal, mayStore }: ReturnType<typeof check>): void => {
+        const error = refusal ?? (will && this.node.subscriptionMemory.check(willBytes(will.content)))
+        this.mayStoreSession = mayStore
+        if (error !== undefined) this.end(error)
         if (!this.isOpen) return
         if (cleanStart) takeOver()
         else permittedSubscriptions(this, takeOver)
@@ -240,6 +251,7 @@ export class MqttClient implements MqttSession, ClientContext {
         this.#will = { space, content: will.content, delayMs, principal: this.session.principal }
         node.wills.connected(this.key, this.#will, this.session.grants)
       }
+      this.#isAccepted = true
       this.sink.opened(claimed?.isPresent === true)
       if (claimed !== undefined) this.#resume(claimed, subscriptions)
       resume()
@@ -291,9 +303,9 @@ export class MqttClient implements MqttSession, ClientContext {
     if (first !== undefined) {
       const next = (): void => this.#publishLast(rest, publishesWill, done)
       this.permissions.checkPublish(first.content, (decision) =>
-        decision.ok ? publisher.publish(this.space, decision.value.content, next, first.isStored) : next(),
+        decision.ok ? publisher.publish(this.space, decision.value.content, next, first) : next(),
       )
-    } else if (will === undefined || !wills.has(this.key, will)) done()
+    } else if (will === undefined || wills.of(this.key) !== will) done()
     else if (publishesWill) wills.disconnected(this.key, 1000 * this.expirySeconds, done)
     else {
       wills.discard(this.key)

@@ -16,6 +16,7 @@ import type { ExchangeName, Timer } from '@warren/kernel'
 import type { BrokerContext } from '../node/broker-context.ts'
 import { whenAll } from '../node/when-all.ts'
 import { NodePublisher } from './cluster/node-publisher.ts'
+import { SharedGroups } from './cluster/shared-groups.ts'
 import { Wills } from './cluster/wills.ts'
 import { Hub } from './delivery/hub.ts'
 import { OfferedMessage } from './delivery/offered-message.ts'
@@ -26,11 +27,12 @@ import { MqttOperations } from './mqtt-operations.ts'
 import type { MqttOptions, MqttSession, MqttSink } from './rules/contract.ts'
 import type { HostSession } from './rules/host-session.ts'
 import type { TopicSpace } from './rules/names.ts'
+import { SubscriptionMemory } from './subscription-memory.ts'
 
 const TICK_MS = 1_000
-/** Unused bindings and queues of hubs are removed this often, so that short connections do not recreate them each time. */
+/** The unused queues of hubs are removed this often, so that short connections do not recreate them each time. */
 const SWEEP_TICKS = 30
-/** A will that a full queue keeps rejecting must not keep its client from connecting. */
+/** A will that a full queue keeps rejecting must not keep its client from connecting, and is discarded then. */
 const EVICTION_MS_MAX = 2_000
 
 export interface MqttCounts extends Readonly<Pick<DeliveryTotals, 'dropped' | 'slowClientsClosed'>> {
@@ -52,10 +54,12 @@ export class MqttService implements ClientRegistry {
   readonly retained: RetainedLeader
   readonly bodies: RetainedBodies
   readonly waiting: WaitingMessages
+  readonly subscriptionMemory: SubscriptionMemory
   readonly publisher: NodePublisher
   readonly wills: Wills
   readonly totals: DeliveryTotals
   readonly operations: MqttOperations
+  readonly #groups: SharedGroups
   readonly #takeovers: BatchedRequest<Takeover, true>
   readonly #clients = new Map<string, MqttClient>()
   readonly #vhosts = new Map<string, VhostParts>()
@@ -70,8 +74,10 @@ export class MqttService implements ClientRegistry {
     this.retained = new RetainedLeader(broker, broker.directory)
     this.bodies = new RetainedBodies(this.retained, broker.directory.messageLog, broker.account)
     this.waiting = new WaitingMessages(broker.directory.messageLog, broker.clock, broker.account)
+    this.subscriptionMemory = new SubscriptionMemory(broker)
+    this.#groups = new SharedGroups(broker)
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
-    this.wills = new Wills(broker, this.publisher)
+    this.wills = new Wills(broker, this.publisher, (key) => this.#clients.get(key)?.isConnected === true)
     this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
       this.#evict(takeover, this.#clients.get(takeover.key), () => done(true)),
     )
@@ -133,7 +139,7 @@ export class MqttService implements ClientRegistry {
     if (this.#clients.get(client.key) === client) this.#clients.delete(client.key)
   }
 
-  /** Follows the closing of all connections. A hub that remained would get publishes rejected while this node stops. */
+  /** Follows the closing of all connections. A hub that remained would make publishes wait while this node stops. */
   closeHubs(): void {
     for (const hub of this.#hubs.values()) if (hub.isOpen) hub.close()
   }
@@ -170,7 +176,12 @@ export class MqttService implements ClientRegistry {
     client?.end({ kind: 'takenOver' })
     if (client === undefined) closed()
     else client.whenClosed(closed)
-    if (!isDone) timer = this.broker.timers.after(EVICTION_MS_MAX, finish)
+    const will = this.wills.of(key)
+    const giveUp = (): void => {
+      if (will !== undefined && this.wills.of(key) === will) this.wills.discard(key)
+      finish()
+    }
+    if (!isDone) timer = this.broker.timers.after(EVICTION_MS_MAX, giveUp)
   }
 
   #partsOf(space: TopicSpace): VhostParts {
@@ -188,6 +199,8 @@ export class MqttService implements ClientRegistry {
       this.#ticks += 1
       this.retained.tick()
       this.wills.tick()
+      this.#groups.tick()
+      this.subscriptionMemory.update()
       if (this.#ticks % SWEEP_TICKS === 0) this.#sweep()
       this.#tickLater()
     })

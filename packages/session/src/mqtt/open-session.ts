@@ -64,7 +64,7 @@ export function deletionOf({ vhost, name, uid }: QueueRecord): Command {
 
 /** Why the client may not use the queues of the session. */
 export function sessionRefusal(client: ClientContext): SessionError | undefined {
-  const { broker, permissions, clientId, expirySeconds } = client
+  const { broker, permissions } = client
   const { metadata } = broker.metadata
   const flag = [MQTT_SESSIONS, PROTOCOL_EXTENSIONS].find(({ name }) => !metadata.featureFlags.has(name))
   if (flag !== undefined) return { kind: 'featureFlagDisabled', flag: flag.name }
@@ -74,7 +74,6 @@ export function sessionRefusal(client: ClientContext): SessionError | undefined 
         ? permissions.toUseQueue(name)
         : fail({ kind: 'resourceLocked', queue: name, vhost }),
   )
-  if (expirySeconds > 0) decisions.push(permissions.toUseQueue(sessionQueueName(clientId)))
   return decisions.find((decision) => !decision.ok)?.error
 }
 
@@ -107,7 +106,7 @@ export function openSession(
       wasAbsent ||= queues.length === 0
       if (refusal !== undefined) failed(refusal)
       else if (cleanStart && old !== undefined) change(deletionOf(old))
-      else if (queue === undefined && expirySeconds === 0) done(undefined)
+      else if (queue === undefined && (expirySeconds === 0 || !client.mayStoreSession)) done(undefined)
       else if (queue === undefined)
         change(
           declareQuorumQueue(broker, { vhost: space.vhost, name, user: session.user }, expiryArguments(expirySeconds)),

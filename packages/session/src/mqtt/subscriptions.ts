@@ -2,19 +2,23 @@
  * The subscriptions of one MQTT connection. Those of a persistent session are the bindings of its queue, and the others
  * are entries in the node's hub. A shared subscription also consumes the queue of its group.
  */
-import type { QueueName } from '@warren/kernel'
+import { memoryRefusalText } from '@warren/broker'
+import { contentExchange } from '@warren/codec'
 import {
-  type BindingRecord,
   type Command,
+  FilterIndex,
+  MQTT_EXACT_ROUTING,
   MQTT_RETAINED_QUEUE,
+  mqttLevels,
   NAME_BYTES_MAX,
   type QueueRecord,
-  TopicTree,
+  subscriptionBindingBytes,
 } from '@warren/model'
 import type { SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
 import type { ClientContext } from './client-context.ts'
-import { changeExpiry, declareQuorumQueue, expiryArguments, expirySecondsOf } from './cluster/durable-queues.ts'
+import { SessionBindings } from './cluster/session-bindings.ts'
+import { groupCommand } from './cluster/shared-groups.ts'
 import type { Hub } from './delivery/hub.ts'
 import { type OfferedMessage, type Terms, termsOf } from './delivery/offered-message.ts'
 import { QueueSource } from './delivery/queue-source.ts'
@@ -22,23 +26,18 @@ import { RetainedReplay } from './delivery/retained-replay.ts'
 import { SharedDeliveries } from './delivery/shared-deliveries.ts'
 import { type GrantedSubscription, permittedSubscriptions, sessionBindings } from './open-session.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
-import {
-  bindingFor,
-  exactKey,
-  isShared,
-  sessionQueueName,
-  sharedQueueName,
-  subscriptionOf,
-  topicFilterOf,
-} from './rules/names.ts'
+import { exactKey, isShared, sessionQueueName, sharedQueueName, topicFilterOf } from './rules/names.ts'
 import type { Decision } from './rules/permissions.ts'
 import { propose, retry } from './rules/retry.ts'
+import { subscriptionBytes } from './subscription-memory.ts'
 
 const SUBSCRIPTIONS_MAX = 10_000
+/** Each may need a quorum queue. */
+const SHARED_SUBSCRIPTIONS_MAX = 100
 /** Keeps the one metadata change of a SUBSCRIBE below the size limit of a command. */
 const BINDINGS_PER_CHANGE_MAX = 2_000
-/** A group without members keeps its queue for this long, which covers a member's move to a new leader. */
-const SHARED_EXPIRY_SECONDS_MIN = 5
+/** For a message that reached the session's queue without a subscription, such as one that was sent to it by name. */
+const UNSUBSCRIBED: Terms = { qos: 1, retainAsPublished: false, subscriptionIds: [] }
 
 type Done = (error: SessionError | undefined) => void
 
@@ -47,8 +46,12 @@ export class Subscriptions {
   /** The queue of a persistent session. */
   readonly #queue: QueueRecord | undefined
   readonly #byFilter = new Map<string, MqttSubscription>()
-  /** Only for a persistent session: its subscriptions that are not shared. */
-  readonly #tree: TopicTree<MqttSubscription> | undefined
+  /** These two exist only for a persistent session. The index has its subscriptions that are not shared. */
+  readonly #index: FilterIndex<MqttSubscription> | undefined
+  readonly #bindings: SessionBindings | undefined
+  /** Charged for the bindings of the SUBSCRIBE in progress, until the metadata has them. */
+  #reservedBytes = 0
+  #sharedCount = 0
   #shared: Map<string, QueueSource> | undefined = undefined
   /** Registered until the connection closes, because deliveries stay unacknowledged after an UNSUBSCRIBE. */
   #holder: SharedDeliveries | undefined = undefined
@@ -60,7 +63,8 @@ export class Subscriptions {
   constructor(client: ClientContext, queue: QueueRecord | undefined) {
     this.#client = client
     this.#queue = queue
-    this.#tree = queue && new TopicTree()
+    this.#index = queue && new FilterIndex()
+    this.#bindings = queue && new SessionBindings(client.broker, client.space, queue)
   }
 
   get count(): number {
@@ -69,12 +73,13 @@ export class Subscriptions {
 
   /**
    * Takes over the subscriptions of a persistent session. Without the read barrier one that was made on another node could
-   * be missing, and its messages would be discarded. A failure ends the connection.
+   * be missing, and its permissions unchecked. A failure ends the connection.
    */
   load(done: () => void): void {
     const client = this.#client
     const activate = (subscriptions: readonly GrantedSubscription[]): void => {
       for (const subscription of subscriptions) this.#activate(subscription)
+      this.#bindings?.load(sessionBindings(client))
       done()
     }
     const failed = (error: SessionError): void => client.end(error)
@@ -91,9 +96,14 @@ export class Subscriptions {
     }
   }
 
-  /** For a message from the session's queue. */
+  /** For a message from the session's queue. Undefined if the client is not to receive it. */
   termsFor(message: OfferedMessage): Terms | undefined {
-    const matching = this.#tree?.matchingTopic(message.content.topicText()) ?? []
+    const index = this.#index
+    if (index === undefined) return undefined
+    const exact = message.matchesIn(index)
+    const isImported = ({ filter }: MqttSubscription): boolean => this.#bindings?.matchesByKey(filter) === true
+    const matching = exact.length > 0 ? exact : index.matching(message.routingKey, undefined).filter(isImported)
+    if (matching.length === 0) return this.#mayBeMisrouted(message) ? undefined : UNSUBSCRIBED
     return termsOf(matching.filter(({ noLocal }) => !noLocal || !message.isFrom(this.#client.clientId)))
   }
 
@@ -107,19 +117,40 @@ export class Subscriptions {
         const [qos, decision] = [outcomes[i], decisions[i]]
         return typeof qos === 'number' && decision?.ok ? [{ ...each, qos, grants: decision.value }] : []
       })
+      const replayed = granted.filter(({ filter, retainHandling }) => {
+        return !isShared(filter) && retainHandling < (this.#byFilter.has(filter) ? 1 : 2)
+      })
+      // A message may be routed as soon as one node has applied its binding.
+      const added = granted.filter(({ filter }) => !this.#byFilter.has(filter))
+      for (const subscription of added) this.#activate(subscription)
+      this.#reserve(added.reduce((sum, { filter }) => sum + subscriptionBindingBytes(filter), 0))
       this.#route(granted, (error) => {
+        this.#reserve(0)
         if (!this.#client.isOpen) return
-        if (error === undefined) this.#subscribed(granted, () => done(outcomes))
-        else done(outcomes.map((outcome) => (typeof outcome === 'number' ? this.#failure(error) : outcome)))
+        if (error === undefined) this.#subscribed(granted, replayed, () => done(outcomes))
+        else {
+          for (const { filter } of added) this.#deactivate(filter, () => {})
+          const failure = this.#failure(error)
+          done(outcomes.map((outcome) => (typeof outcome === 'number' ? failure : outcome)))
+        }
       })
     })
   }
 
-  unsubscribe(filters: readonly string[], done: (outcomes: readonly UnsubscribeOutcome[]) => void): void {
-    const known = filters.map((filter) => this.#byFilter.has(filter))
-    this.#changeBindings(new Set(filters), [], (error) => {
+  unsubscribe(requested: readonly string[], done: (outcomes: readonly UnsubscribeOutcome[]) => void): void {
+    // The binding of an imported subscription does not show which separators were dots.
+    const named = requested.map((filter) => {
+      const imported = filter.replaceAll('.', '/')
+      return this.#bindings?.matchesByKey(imported) === true ? [filter, imported] : [filter]
+    })
+    const known = named.map((filters) => filters.some((filter) => this.#byFilter.has(filter)))
+    const filters = named.flat()
+    this.#changeBindings(filters, [], (error) => {
+      const answer = (): void =>
+        done(known.map((isKnown) => (isKnown ? (error === undefined ? 'removed' : 'failed') : 'notSubscribed')))
       if (error === undefined) for (const filter of filters) this.#deactivate(filter, () => {})
-      done(known.map((isKnown) => (isKnown ? (error === undefined ? 'removed' : 'failed') : 'notSubscribed')))
+      if (this.#hub === undefined) answer()
+      else this.#hub.bindings.whenUnbound(answer)
     })
   }
 
@@ -128,33 +159,67 @@ export class Subscriptions {
   }
 
   close(done: () => void): void {
+    this.#reserve(0)
     if (this.#holder !== undefined) this.#client.broker.directory.claims.holders.delete(this.#holder)
     whenAll([...this.#byFilter.keys()], (filter, ended) => this.#deactivate(filter, ended), done)
   }
 
   #authorize({ filter, qos }: MqttSubscription): Decision {
-    const { permissions, clientId } = this.#client
-    return permissions.toSubscribe(this.#queue?.name ?? sessionQueueName(clientId, qos === 0 ? 0 : 1), filter)
+    const { permissions, clientId, mayStoreSession } = this.#client
+    return permissions.toSubscribe(
+      this.#queue?.name ?? sessionQueueName(clientId, qos === 0 && mayStoreSession ? 0 : 1),
+      filter,
+    )
   }
 
   /** A group's queue passes an unacknowledged message on to another member, which QoS 2 forbids. So it grants QoS 1. */
   #decide(requested: readonly MqttSubscription[], decisions: readonly Decision[]): SubscribeOutcome[] {
+    const { space, node } = this.#client
     const added = new Set<string>()
+    let sharedCount = this.#sharedCount
+    let bytes = 0
+    let memoryOutcome: SubscribeOutcome | undefined
+    node.subscriptionMemory.update()
     return requested.map(({ filter, qos }, i) => {
-      const names = [exactKey(filter, this.#client.space), isShared(filter) ? sharedQueueName(filter) : '']
+      const names = [exactKey(filter, space), isShared(filter) ? sharedQueueName(filter) : '']
+      const granted = qos === 2 && isShared(filter) ? 1 : qos
       if (decisions[i]?.ok !== true) return 'notAuthorized'
       if (names.some((name) => Buffer.byteLength(name) > NAME_BYTES_MAX)) return 'failed'
       if (this.#queue !== undefined && i >= BINDINGS_PER_CHANGE_MAX) return 'quotaExceeded'
-      if (!this.#byFilter.has(filter) && this.#byFilter.size + added.add(filter).size > SUBSCRIPTIONS_MAX)
-        return 'quotaExceeded'
-      return qos === 2 && isShared(filter) ? 1 : qos
+      if (this.#byFilter.has(filter) || added.has(filter)) return granted
+      if (this.#byFilter.size + added.size >= SUBSCRIPTIONS_MAX) return 'quotaExceeded'
+      if (isShared(filter) && sharedCount >= SHARED_SUBSCRIPTIONS_MAX) return 'quotaExceeded'
+      bytes += subscriptionBytes(filter) + subscriptionBindingBytes(filter)
+      const refusal = node.subscriptionMemory.check(bytes)
+      if (refusal !== undefined) {
+        memoryOutcome ??= this.#failure(refusal)
+        return memoryOutcome
+      }
+      added.add(filter)
+      if (isShared(filter)) sharedCount += 1
+      return granted
     })
   }
 
   #failure(error: SessionError): SubscribeOutcome {
     const { broker, session } = this.#client
-    broker.log.warn('MQTT subscription failed', { connection: session.name, reason: error.kind })
-    return error.kind === 'queueLimitReached' ? 'quotaExceeded' : 'failed'
+    const reason = error.kind === 'memoryLimit' ? memoryRefusalText(error) : error.kind
+    broker.log.warn('MQTT subscription failed', { connection: session.name, reason })
+    return error.kind === 'queueLimitReached' || error.kind === 'memoryLimit' ? 'quotaExceeded' : 'failed'
+  }
+
+  #reserve(bytes: number): void {
+    const { account } = this.#client.session
+    account.charge('subscription', bytes)
+    account.release('subscription', this.#reservedBytes)
+    this.#reservedBytes = bytes
+  }
+
+  /** Until the feature flag is enabled, an older node may route by the key alone, which matches more than the filter. */
+  #mayBeMisrouted({ source, start, hasExtraKeys }: OfferedMessage): boolean {
+    const { broker, space } = this.#client
+    const isExact = broker.metadata.metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
+    return !isExact && !hasExtraKeys && contentExchange(source, start) === space.exchange
   }
 
   /** Makes every node route the messages of these subscriptions. */
@@ -166,29 +231,20 @@ export class Subscriptions {
         failure ??= error
         ended()
       })
-    whenAll(filters.filter(isShared), prepare, () => {
-      const own = filters.filter((filter) => !isShared(filter))
-      if (failure !== undefined || (this.#queue === undefined && own.length === 0)) done(failure)
-      else if (this.#queue === undefined) {
-        this.#hub = this.#client.node.hubOf(this.#client.space)
-        this.#hub.bind(own, done)
-      } else {
-        // The queue may deliver as soon as this node has applied the bindings, before the other nodes have.
-        const added = subscriptions.filter(({ filter }) => !isShared(filter) && !this.#byFilter.has(filter))
-        for (const subscription of added) this.#tree?.set(subscription.filter, subscription)
-        this.#changeBindings(new Set(filters), subscriptions, (error) => {
-          if (error !== undefined) for (const { filter } of added) this.#tree?.delete(filter)
-          done(error)
-        })
-      }
+    whenAll([...new Set(filters.filter(isShared))], prepare, () => {
+      const own = filters.filter((filter) => !isShared(filter)).map((filter) => this.#levelsOf(filter))
+      if (failure !== undefined) done(failure)
+      else if (this.#hub !== undefined && own.length > 0) this.#hub.bindings.whenBound(own, done)
+      else this.#changeBindings(filters, subscriptions, done)
     })
   }
 
-  #subscribed(subscriptions: readonly GrantedSubscription[], acknowledge: () => void): void {
+  #subscribed(
+    subscriptions: readonly GrantedSubscription[],
+    replayed: readonly MqttSubscription[],
+    acknowledge: () => void,
+  ): void {
     const client = this.#client
-    const replayed = subscriptions.filter(({ filter, retainHandling }) => {
-      return !isShared(filter) && retainHandling < (this.#byFilter.has(filter) ? 1 : 2)
-    })
     for (const subscription of subscriptions) this.#activate(subscription)
     const retained = client.broker.metadata.metadata.queue(client.space.vhost, MQTT_RETAINED_QUEUE)
     if (retained !== undefined && replayed.length > 0) {
@@ -200,67 +256,55 @@ export class Subscriptions {
   }
 
   #activate(subscription: GrantedSubscription): void {
-    this.#client.session.grants.hold(subscription.filter, subscription.grants, this.#revoked)
-    this.#byFilter.set(subscription.filter, subscription)
-    if (isShared(subscription.filter)) return
-    this.#tree?.set(subscription.filter, subscription)
-    this.#hub?.add(this.#client, subscription)
+    const { session, node, space } = this.#client
+    const { filter } = subscription
+    session.grants.hold(filter, subscription.grants, this.#revoked)
+    if (!this.#byFilter.has(filter)) this.#count(filter, 1)
+    this.#byFilter.set(filter, subscription)
+    if (isShared(filter)) return
+    if (this.#index !== undefined) this.#index.set(this.#levelsOf(filter), subscription)
+    else {
+      // A hub that closes ends its clients, so this one has no subscription in an earlier hub.
+      this.#hub = node.hubOf(space)
+      this.#hub.add(this.#client, subscription)
+    }
   }
 
   #deactivate(filter: string, done: () => void): void {
     const source = this.#shared?.get(filter)
     this.#client.session.grants.release(filter)
-    this.#byFilter.delete(filter)
-    this.#tree?.delete(filter)
+    if (this.#byFilter.delete(filter)) this.#count(filter, -1)
+    this.#index?.delete(this.#levelsOf(filter))
     this.#hub?.remove(this.#client, filter)
     this.#shared?.delete(filter)
     if (source === undefined) done()
     else source.stop(done)
   }
 
-  /** Replaces the bindings of `filters` by those of `subscriptions`, in one change, or in none if they are the same. */
-  #changeBindings(filters: ReadonlySet<string>, subscriptions: readonly MqttSubscription[], done: Done): void {
-    const { space } = this.#client
-    const name = this.#queue?.name
-    if (name === undefined) {
-      done(undefined)
-      return
-    }
-    const textOf = (binding: BindingRecord): string =>
-      JSON.stringify([binding.destination.name, binding.routingKey, binding.arguments])
-    const wanted = new Map(subscriptions.map((each) => [each.filter, bindingFor(space, name, each)]))
-    const wantedTexts = new Set(Array.from(wanted.values(), textOf))
-    this.#change(done, () => {
-      const before = sessionBindings(this.#client).filter((each) => filters.has(subscriptionOf(each, space).filter))
-      const beforeTexts = new Set(before.map(textOf))
-      const changes = [
-        ...before
-          .filter((each) => !wantedTexts.has(textOf(each)))
-          .map((each) => ({ kind: 'unbind', ...each }) as const),
-        ...[...wanted.values()]
-          .filter((each) => !beforeTexts.has(textOf(each)))
-          .map((each) => ({ kind: 'bind', ...each }) as const),
-      ]
-      return changes.length === 0 ? undefined : { kind: 'changeBindings', changes }
-    })
+  #count(filter: string, change: 1 | -1): void {
+    const { account } = this.#client.session
+    if (change > 0) account.charge('subscription', subscriptionBytes(filter))
+    else account.release('subscription', subscriptionBytes(filter))
+    if (isShared(filter)) this.#sharedCount += change
   }
 
-  /** Declares and binds the queue of a group, which lasts as long as the longest session among its members. */
+  #levelsOf(filter: string): string {
+    return mqttLevels(filter, this.#client.space.isSparkplug)
+  }
+
+  /** Replaces the bindings of `filters` by those of `subscriptions`, in one change, or in none if they are the same. */
+  #changeBindings(filters: readonly string[], subscriptions: readonly MqttSubscription[], done: Done): void {
+    const change = this.#bindings?.replace(filters, subscriptions)
+    const changed: Done = (error) => {
+      if (error === undefined) change?.applied()
+      done(error)
+    }
+    if (change === undefined) done(undefined)
+    else this.#change(changed, change.next)
+  }
+
   #prepareGroup(filter: string, done: Done): void {
-    const { broker, space, session } = this.#client
-    const { vhost, exchange: source } = space
-    const name: QueueName = sharedQueueName(filter)
-    const seconds = Math.max(SHARED_EXPIRY_SECONDS_MIN, this.#client.expirySeconds)
-    const routingKey = exactKey(topicFilterOf(filter), space)
-    this.#change(done, () => {
-      const { metadata } = broker.metadata
-      const queue = metadata.queue(vhost, name)
-      if (queue === undefined)
-        return declareQuorumQueue(broker, { vhost, name, user: session.user }, expiryArguments(seconds))
-      if (!metadata.bindingsTo(queue).some((each) => each.source === source && each.routingKey === routingKey))
-        return { kind: 'bind', vhost, source, destination: { kind: 'queue', name }, routingKey, arguments: [] }
-      return changeExpiry(queue, Math.max(seconds, expirySecondsOf(queue)))
-    })
+    this.#change(done, () => groupCommand(this.#client, filter))
   }
 
   #join(filter: string): void {
@@ -269,11 +313,14 @@ export class Subscriptions {
     this.#shared ??= new Map()
     if (queue === undefined) client.end({ kind: 'sessionDeleted' })
     if (queue === undefined || this.#shared.has(filter) || !this.#byFilter.has(filter)) return
-    const tree = new TopicTree<string>()
-    tree.set(topicFilterOf(filter), filter)
+    const index = new FilterIndex<true>()
+    index.set(this.#levelsOf(topicFilterOf(filter)), true)
     const source = new QueueSource(client, queue.uid, {
-      termsFor: ({ content }) =>
-        termsOf(tree.matchingTopic(content.topicText()).flatMap((each) => this.#byFilter.get(each) ?? [])),
+      termsFor: (message) => {
+        const subscription = this.#byFilter.get(filter)
+        const isStray = this.#mayBeMisrouted(message) && message.matchesIn(index).length === 0
+        return subscription === undefined || isStray ? undefined : termsOf([subscription])
+      },
     })
     this.#shared.set(filter, source)
     this.#holder ??= new SharedDeliveries(client)

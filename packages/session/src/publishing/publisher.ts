@@ -19,7 +19,9 @@ import {
   EXTENSION_NONE,
   extensionKind,
   FRAME_HEAD_BYTES,
+  mqttTopicOf,
   PropertyScan,
+  PUBLISH_FROM_MQTT,
   PUBLISH_MANDATORY,
   readU32,
 } from '@warren/codec'
@@ -55,8 +57,6 @@ export interface Publisher {
   publish(source: Buffer, start: number, bits: number, end: number): void
   /** While set, publishes get neither a sequence number nor a confirm, although confirms are enabled. */
   skipConfirms(isSkipping: boolean): void
-  /** Until the next call, `extend` may add queues to the route of each publish. */
-  extendRoutes(extend: ((route: Route) => Route) | undefined): void
 }
 
 type RefusedRoute = Pick<Route, 'exchange' | 'outcome'> & { readonly routingKey: string }
@@ -80,7 +80,6 @@ export class ChannelPublisher implements Publisher {
   #confirms: ConfirmTracker | undefined = undefined
   /** Holds the tracker while confirms are skipped. */
   #skippedConfirms: ConfirmTracker | undefined = undefined
-  #extend: ((route: Route) => Route) | undefined = undefined
   #lastSeqNo = 0
   readonly #tally = new ExchangeTally()
   /** The difference to the route's number of queues, summed over messages that were routed by their headers. */
@@ -138,11 +137,6 @@ export class ChannelPublisher implements Publisher {
     this.#skippedConfirms = isSkipping ? confirms : undefined
   }
 
-  extendRoutes(extend: ((route: Route) => Route) | undefined): void {
-    if (extend !== this.#extend) this.#lastAddressBytes = 0
-    this.#extend = extend
-  }
-
   close(): void {
     this.confirms?.close()
     this.transaction?.rollback()
@@ -168,7 +162,7 @@ export class ChannelPublisher implements Publisher {
         this.#retryAfterAlarm(source, start, end)
         return
       }
-      const route = this.#findRoute(source, start, bits)
+      const route = this.#findRoute(source, start, bits, end)
       if (route.outcome !== 'routed' && route.outcome !== 'unroutable') {
         this.#refuseRoute(route, source, start, end)
         return
@@ -216,7 +210,7 @@ export class ChannelPublisher implements Publisher {
       return
     }
     const isReply = route.isReply || message.replyNames.length > 0
-    const targets = this.#extend?.({ ...route, targets: message.targets }).targets ?? message.targets
+    const { targets } = message
     if (targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
     this.#routedCorrection += targets.length - route.targets.length
     const deferred = this.isScheduling && targets.length > 0 ? scheduled(this.#scope, message) : undefined
@@ -279,21 +273,23 @@ export class ChannelPublisher implements Publisher {
     if (gate !== undefined) host.waitAtGate(gate)
   }
 
-  #findRoute(source: Buffer, start: number, bits: number): Route {
+  #findRoute(source: Buffer, start: number, bits: number, end: number): Route {
+    const isFromMqtt = ((source[bits] as number) & PUBLISH_FROM_MQTT) !== 0
+    const mqttTopic = isFromMqtt ? mqttTopicOf(source, start, end) : undefined
     const routes = this.#scope.host.routes
     const last = this.#lastRoute
     const bytes = bits - start
     if (
       last !== undefined &&
       bytes === this.#lastAddressBytes &&
+      mqttTopic === last.mqttTopic &&
       bytesEqual(source, start, bits, this.#lastAddress, 0) &&
       routes.isCurrent(last)
     ) {
       return last
     }
     this.countRoute()
-    const found = routes.find(source, start, bits)
-    const route = this.#extend === undefined ? found : this.#extend(found)
+    const route = routes.find(source, start, bits, mqttTopic)
     if (bytes > this.#lastAddress.length) this.#lastAddress = Buffer.allocUnsafe(bytes)
     source.copy(this.#lastAddress, 0, start, bits)
     this.#lastAddressBytes = bytes

@@ -5,6 +5,7 @@ import {
   contentRoutingKey,
   type FieldTable,
   MqttContent,
+  mqttTopicOf,
   plainToTable,
   readContentHeaders,
   rewriteContent,
@@ -13,7 +14,7 @@ import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
 import { isDelayQueue, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import { whenAll } from '../../node/when-all.ts'
-import { exactKey, isSubscriberQueue, type TopicSpace } from '../rules/names.ts'
+import type { TopicSpace } from '../rules/names.ts'
 import type { CheckedContent } from '../rules/permissions.ts'
 import { propose, retry } from '../rules/retry.ts'
 import { declareQuorumQueue } from './durable-queues.ts'
@@ -22,6 +23,11 @@ import { declareQuorumQueue } from './durable-queues.ts'
 const RETAINED_LIMITS = { 'x-max-length': 250_000, 'x-max-length-bytes': 1024 ** 3, 'x-overflow': 'reject-publish' }
 /** A retained message travels to its subscribers' node in one response of at most 16 MiB. */
 export const RETAINED_BYTES_MAX = 4 * 1024 ** 2
+
+/** Decides before each attempt whether a message may still be published. After `unknown` it is asked again. */
+export type Fence = (decided: (verdict: 'current' | 'obsolete' | 'unknown') => void) => void
+
+const NO_FENCE: Fence = (decided) => decided('current')
 
 export class NodePublisher {
   readonly #broker: BrokerContext
@@ -72,41 +78,53 @@ export class NodePublisher {
     this.#send(queue, expiry.length === 0 ? content : withHeaders(content, expiry, true), done)
   }
 
-  /** The queues of sessions and shared subscriptions for a topic that has a dot in a level. */
-  exactTargets(space: TopicSpace, topic: string): QueueRecord[] {
-    const records: QueueRecord[] = []
-    const { router } = this.#broker.metadata.metadata
-    router.routeInternally(space.vhost, space.exchange, exactKey(topic, space), () => [], records)
-    return records.filter(({ name }) => isSubscriberQueue(name))
-  }
-
   /** A queue that does not confirm the message is tried again for a while. */
-  publish(space: TopicSpace, content: CheckedContent, done: () => void, isStored = false): void {
+  publish(
+    space: TopicSpace,
+    content: CheckedContent,
+    done: () => void,
+    { isStored = false, fence = NO_FENCE }: { readonly isStored?: boolean; readonly fence?: Fence },
+  ): void {
     const { retain, qos } = this.#content.read(content, 0, content.length)
     const topic = this.#content.topicText()
-    const insist = (send: (sent: (isSafe: boolean) => void) => void, ended: () => void): void => {
+    const insist = (attempt: (sent: (isDone: boolean) => void) => void, ended: () => void): void => {
       const failed = (): void => {
         this.#broker.log.warn('MQTT message of a closed connection was not confirmed', { vhost: space.vhost, topic })
         ended()
       }
       retry(this.#broker, { subject: topic, isWanted: this.#isRunning, failed }, (again) =>
-        send((isSafe) => this.#broker.timers.soon(isSafe || qos === 0 ? ended : again)),
+        fence((verdict) => {
+          if (verdict === 'current') attempt((isDone) => this.#broker.timers.soon(isDone || qos === 0 ? ended : again))
+          else if (verdict === 'unknown') again()
+          else done()
+        }),
       )
     }
     const route = (): void => {
-      const targets = this.#route(space, content, topic)
-      whenAll(targets, (queue, ended) => insist((sent) => this.#send(queue, content, sent), ended), done)
+      /** The queues that have not confirmed the message yet. */
+      let targets: Set<QueueRecord> | undefined
+      insist((sent) => {
+        const left = targets ?? new Set(this.#route(space, content))
+        targets = left
+        const send = (queue: QueueRecord, ended: () => void): void =>
+          this.#send(queue, content, (isSafe) => {
+            if (isSafe) left.delete(queue)
+            ended()
+          })
+        whenAll([...left], send, () => sent(left.size === 0))
+      }, done)
     }
     if (retain && !isStored)
       this.prepareRetained(space.vhost, () => insist((sent) => this.retain(space.vhost, content, sent), route))
     else route()
   }
 
-  #route(space: TopicSpace, content: Buffer, topic: string): QueueRecord[] {
+  #route({ vhost, exchange }: TopicSpace, content: Buffer): QueueRecord[] {
     const records: QueueRecord[] = []
     const { router } = this.#broker.metadata.metadata
-    router.route(space.vhost, space.exchange, contentRoutingKey(content, 0), () => headersOf(content), records)
-    return topic.includes('.') ? [...new Set([...records, ...this.exactTargets(space, topic)])] : records
+    const topic = mqttTopicOf(content, 0, content.length) ?? '' // The will of an older node is not marked.
+    router.route(vhost, exchange, contentRoutingKey(content, 0), () => headersOf(content), records, undefined, topic)
+    return records
   }
 
   #send(queue: QueueRecord, content: Buffer, done: (isSafe: boolean) => void): void {

@@ -7,20 +7,25 @@
  * W3 A will is lost if its node and the backup fail together, or if the cluster has only one node.
  * W4 A will is checked when it is published. The backup cannot ask an authentication backend on the user's behalf, and
  * older versions check nothing, so the backup has a copy only while the user has the permission.
+ * W5 A will must not follow a later connection of its client, which may be on a node that could not reach this one. So
+ * before each attempt, the node confirms that it has not been declared down, and that no node has the client connected.
  */
 import { BatchedRequest, type Principal, UNRESTRICTED } from '@warren/broker'
 import type { NodeId, Timer, UserName } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import type { BrokerContext } from '../../node/broker-context.ts'
+import { whenAll } from '../../node/when-all.ts'
 import { Grants } from '../../requests/grants.ts'
 import type { TopicSpace } from '../rules/names.ts'
 import { MqttPermissions, type PublishDecision } from '../rules/permissions.ts'
-import type { NodePublisher } from './node-publisher.ts'
+import type { Fence, NodePublisher } from './node-publisher.ts'
 
 /** The longest delay of a timer: about 24 days. */
 const DELAY_MS_MAX = 2 ** 31 - 1
 /** Keeps the requests that a new backup receives from crowding out others. */
 const COPIED_AT_ONCE = 1_024
+/** The heap memory of a will or a copy, besides its content. */
+const WILL_BYTES = 1_024
 
 export interface Will {
   readonly space: TopicSpace
@@ -36,6 +41,8 @@ interface OwnWill {
   timer: Timer | undefined
   /** Whether the backup should have a copy (W4). */
   isPermitted: boolean
+  /** Defined while the will is being published: the callers that wait for that. */
+  whenPublished: (() => void)[] | undefined
 }
 
 interface CopiedWill extends Pick<Will, 'space' | 'delayMs'> {
@@ -62,6 +69,7 @@ export class Wills {
   readonly #broker: BrokerContext
   readonly #publisher: NodePublisher
   readonly #request: BatchedRequest<Copy, true>
+  readonly #isConnected: BatchedRequest<string, boolean>
   /** By client. */
   readonly #own = new Map<string, OwnWill>()
   readonly #copies = new Map<string, Copy>()
@@ -71,15 +79,18 @@ export class Wills {
   #version = 0
   #unanswered = 0
 
-  constructor(broker: BrokerContext, publisher: NodePublisher) {
+  constructor(broker: BrokerContext, publisher: NodePublisher, isConnected: (key: string) => boolean) {
     this.#broker = broker
     this.#publisher = publisher
+    this.#isConnected = new BatchedRequest(broker, { name: 'mqtt.connected', batchMax: 256 }, (key, done) =>
+      done(isConnected(key)),
+    )
     this.#request = new BatchedRequest(broker, { name: 'mqtt.will', batchMax: 256 }, (copy, done) => {
       const known = this.#copies.get(copy.key)
       const isSameSource = known?.from.id === copy.from.id && known.from.incarnation === copy.from.incarnation
       if (!isSameSource || known.version < copy.version) {
-        if (copy.will !== undefined) this.#copies.set(copy.key, copy)
-        else if (isSameSource) this.#copies.delete(copy.key)
+        if (copy.will !== undefined) this.#setCopy(copy.key, copy)
+        else if (isSameSource) this.#setCopy(copy.key, undefined)
       }
       done(true)
     })
@@ -87,32 +98,38 @@ export class Wills {
 
   /** `grants` are those of the connection, and absent for the will of a failed node. */
   connected(key: string, will: Will, grants?: Grants): void {
-    const own: OwnWill = { will, timer: undefined, isPermitted: false }
+    const own: OwnWill = { will, timer: undefined, isPermitted: false, whenPublished: undefined }
     const setPermitted = (isPermitted: boolean): void => {
       own.isPermitted = isPermitted
       if (this.#own.get(key) === own) this.#copyLater(key)
     }
+    this.discard(key)
     this.#own.set(key, own)
+    this.#broker.account.charge('subscription', willBytes(will.content))
     this.#check(will, (decision) => {
       if (decision.ok) grants?.hold(own, decision.value.grants, () => setPermitted(false))
       setPermitted(decision.ok)
     })
   }
 
-  /** False once a later connection of the client has replaced the will. */
-  has(key: string, will: Will): boolean {
-    return this.#own.get(key)?.will === will
+  /** A later connection of the client replaces the will. */
+  of(key: string): Will | undefined {
+    return this.#own.get(key)?.will
   }
 
   discard(key: string): void {
-    this.#own.get(key)?.timer?.cancel()
-    if (this.#own.delete(key)) this.#copyLater(key)
+    const own = this.#own.get(key)
+    if (own === undefined) return
+    own.timer?.cancel()
+    this.#own.delete(key)
+    this.#broker.account.release('subscription', willBytes(own.will.content))
+    this.#copyLater(key)
   }
 
   /** Discards the user's wills, so that none is published for a later user of the same name. O(wills). */
   userDeleted(name: UserName): void {
     for (const [key, { will }] of this.#own) if (will.principal.name === name) this.discard(key)
-    for (const [key, { will }] of this.#copies) if (will?.user?.name === name) this.#copies.delete(key)
+    for (const [key, { will }] of this.#copies) if (will?.user?.name === name) this.#setCopy(key, undefined)
   }
 
   /** The connection has ended. `done` is called once the will is published, or at once if it is delayed. */
@@ -128,9 +145,10 @@ export class Wills {
 
   /** The client has connected again. A delayed will is published only if its session ends (MQTT-3.1.3-9). */
   reconnected(key: string, endsSession: boolean, done: () => void): void {
-    this.#copies.delete(key) // W1
-    const isDelayed = this.#own.get(key)?.timer !== undefined
-    if (isDelayed && endsSession) this.#publish(key, done)
+    this.#setCopy(key, undefined) // W1
+    const own = this.#own.get(key)
+    const isDelayed = own?.timer !== undefined
+    if (own?.whenPublished !== undefined || (isDelayed && endsSession)) this.#publish(key, done)
     else {
       if (isDelayed) this.discard(key)
       done()
@@ -141,7 +159,7 @@ export class Wills {
   tick(): void {
     for (const [key, { from, will }] of this.#copies) {
       if (will === undefined || !this.#hasEnded(from)) continue
-      this.#copies.delete(key)
+      this.#setCopy(key, undefined)
       if (this.#own.has(key)) continue
       this.connected(key, this.#adopt(will))
       this.disconnected(key, Number.POSITIVE_INFINITY, () => {})
@@ -159,17 +177,57 @@ export class Wills {
       done()
       return
     }
+    if (own.whenPublished?.push(done) !== undefined) return
+    const callers = [done]
+    own.whenPublished = callers
     own.timer?.cancel()
     own.timer = undefined
     const ended = (): void => {
       if (this.#own.get(key) === own) this.discard(key) // W2
-      done()
+      for (const caller of callers) caller()
     }
     this.#check(own.will, (decision) => {
-      if (decision.ok && this.#own.get(key) === own)
-        this.#publisher.publish(own.will.space, decision.value.content, ended)
+      const fence: Fence = (decided) =>
+        this.#fence(key, (verdict) => decided(this.#own.get(key) === own ? verdict : 'obsolete'))
+      if (decision.ok) this.#publisher.publish(own.will.space, decision.value.content, ended, { fence })
       else ended()
     })
+  }
+
+  /** W5. The barrier comes last, so that a node that is cut off while it waits for answers does not pass. */
+  #fence(key: string, decided: Parameters<Fence>[0]): void {
+    const { metadata, nodeId: id, incarnation } = this.#broker
+    const members = [...metadata.metadata.members()]
+    if (members.length === 1) {
+      decided('current')
+      return
+    }
+    let isConnected = false
+    const ask = (member: MemberRecord, answered: () => void): void =>
+      this.#isConnected.ask(member.id, key, (answer) => {
+        isConnected ||= answer === true
+        answered()
+      })
+    const confirmed = (error: unknown): void => {
+      if (error !== undefined) decided(metadata.status().servesAlone ? 'current' : 'unknown')
+      else decided(this.#hasEnded({ id, incarnation }) ? 'obsolete' : 'current')
+    }
+    const reachable = members.filter((member) => member.running && metadata.reachable(member.id))
+    whenAll(reachable, ask, () => {
+      if (isConnected) decided('obsolete')
+      else metadata.barrier(confirmed)
+    })
+  }
+
+  #setCopy(key: string, copy: Copy | undefined): void {
+    const { account } = this.#broker
+    const before = this.#copies.get(key)?.will
+    if (before !== undefined) account.release('subscription', willBytes(before.content))
+    if (copy?.will === undefined) this.#copies.delete(key)
+    else {
+      this.#copies.set(key, copy)
+      account.charge('subscription', willBytes(copy.will.content))
+    }
   }
 
   #check({ space, content, principal }: Will, done: (decision: PublishDecision) => void): void {
@@ -234,6 +292,10 @@ export class Wills {
       (member.incarnation === incarnation && !member.running)
     )
   }
+}
+
+export function willBytes(content: Buffer | string): number {
+  return WILL_BYTES + content.length
 }
 
 function copyOf({ space, content, delayMs, principal }: Will): CopiedWill {

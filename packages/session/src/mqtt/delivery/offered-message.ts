@@ -1,11 +1,13 @@
 /** A message that a queue offers to MQTT subscribers, and the terms on which each of them receives it. */
-import { MqttContent } from '@warren/codec'
-import { NO_TTL, type Position } from '@warren/kernel'
+import { contentRoutingKey, MqttContent, mqttTopicOf, readContentHeader } from '@warren/codec'
+import { HEAD_HIDDEN_KEYS, headFlags, headHiddenKeys, NO_TTL, type Position } from '@warren/kernel'
+import type { FilterIndex } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { MqttSubscription, Qos } from '../rules/contract.ts'
 import type { Waiting } from './waiting-messages.ts'
 
 const NO_CONTENT = Buffer.alloc(0)
+const NO_KEYS: readonly string[] = []
 const NO_IDS: readonly number[] = []
 
 /** The combined options of a client's matching subscriptions. */
@@ -35,8 +37,11 @@ export class OfferedMessage {
   ttlLeftMs = NO_TTL
   /** Undefined unless the content is in this node's message log. */
   position: Position | undefined = undefined
+  mqttTopic: string | undefined = undefined
   /** By QoS: the form in which the message last began to wait for a client. */
   readonly waiting: (Waiting | undefined)[] = [undefined, undefined, undefined]
+  /** The keys of CC and BCC, by which the message was routed too. */
+  #extraKeys = NO_KEYS
   readonly #messageLog: MessageLog
 
   constructor(isSparkplug: boolean, messageLog: MessageLog) {
@@ -52,7 +57,24 @@ export class OfferedMessage {
     this.position = this.#messageLog.positionOfLocated(source, start)
     for (let qos = 0; qos <= 2; qos += 1) this.waiting[qos] = undefined
     this.content.read(source, start, end)
+    this.mqttTopic = mqttTopicOf(source, start, end)
+    this.#extraKeys = this.mqttTopic === undefined ? this.#readExtraKeys() : NO_KEYS
     return this
+  }
+
+  get routingKey(): string {
+    return contentRoutingKey(this.source, this.start)
+  }
+
+  get hasExtraKeys(): boolean {
+    return this.#extraKeys.length > 0
+  }
+
+  /** The distinct values whose filter matches the message. */
+  matchesIn<Value>(filters: FilterIndex<Value>): readonly Value[] {
+    const found = filters.matching(this.routingKey, this.mqttTopic)
+    if (!this.hasExtraKeys) return found
+    return [...new Set([...found, ...this.#extraKeys.flatMap((key) => filters.matching(key, undefined))])]
   }
 
   isFrom(clientId: string): boolean {
@@ -60,5 +82,15 @@ export class OfferedMessage {
     return (
       propertiesStart > publisherIdStart && this.source.toString('utf8', publisherIdStart, propertiesStart) === clientId
     )
+  }
+
+  /** The keys of BCC are in the head, which only a message in this node's log has. */
+  #readExtraKeys(): readonly string[] {
+    const { buffer, recordStart } = this.#messageLog.located
+    const hasHidden = this.position !== undefined && (headFlags(buffer, recordStart) & HEAD_HIDDEN_KEYS) !== 0
+    const hidden = hasHidden ? headHiddenKeys(buffer, recordStart) : NO_KEYS
+    const shown = readContentHeader(this.source, this.start, 'CC')
+    if (shown?.type !== 'array') return hidden
+    return [...shown.value.flatMap((key) => (key.type === 'longstr' ? [key.value] : [])), ...hidden]
   }
 }

@@ -23,7 +23,7 @@ export interface SourceClient {
 }
 
 interface SourceRules {
-  /** Undefined for a message that no subscription matches. Bindings match more topics than their filters do. */
+  /** Undefined for a message that the client is not to receive, such as its own with No Local. */
   termsFor(message: OfferedMessage): Terms | undefined
   /** Only for the session's own queue: calls `done` if the connection still owns the session. */
   readonly confirmOwner?: (done: () => void) => void

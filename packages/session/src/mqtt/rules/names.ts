@@ -8,18 +8,27 @@ import {
   topicToKey,
 } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
-import { type BindingRecord, NAME_BYTES_MAX } from '@warren/model'
+import {
+  type BindingRecord,
+  isImportedSession,
+  keyOfLevels,
+  levelsOfKey,
+  MQTT_FILTER_ARGUMENT,
+  MQTT_GROUP_PREFIX,
+  MQTT_OPTIONS_ARGUMENT,
+  MQTT_SESSION_PREFIX,
+  mqttLevels,
+  NAME_BYTES_MAX,
+  type QueueRecord,
+} from '@warren/model'
 import type { MqttOptions, MqttSubscription, Qos } from './contract.ts'
 
-const SESSION_PREFIX = 'mqtt-subscription-'
-const SHARED_PREFIX = 'mqtt-shared-'
 const SHARE = '$share/'
-const OPTIONS_ARGUMENT = 'x-mqtt-subscription-opts'
-/** Present only if the binding key is ambiguous, which it is for a level that is a literal `*`. */
-const FILTER_ARGUMENT = 'x-mqtt-filter'
+/** A binding of older versions takes a `Map` for each word. */
+const COARSE_WORDS_MAX = 8
 
 /** The client id is part of a queue name. */
-export const MQTT_CLIENT_ID_BYTES_MAX: number = NAME_BYTES_MAX - `${SESSION_PREFIX}qos1`.length
+export const MQTT_CLIENT_ID_BYTES_MAX: number = NAME_BYTES_MAX - `${MQTT_SESSION_PREFIX}qos1`.length
 
 /** Where the MQTT messages of a vhost are published. */
 export interface TopicSpace extends Pick<MqttOptions, 'isSparkplug'> {
@@ -29,12 +38,14 @@ export interface TopicSpace extends Pick<MqttOptions, 'isSparkplug'> {
 
 /** A session's subscriptions of any QoS use the `qos1` queue. A `qos0` queue exists only if it was imported. */
 export function sessionQueueName(clientId: string, qos: 0 | 1 = 1): QueueName {
-  return `${SESSION_PREFIX}${clientId}qos${qos}` as QueueName
+  return `${MQTT_SESSION_PREFIX}${clientId}qos${qos}` as QueueName
 }
 
 /** The client id of a session's `qos1` queue; undefined for any other queue. */
 export function clientIdOf(queue: string): string | undefined {
-  return queue.startsWith(SESSION_PREFIX) && queue.endsWith('qos1') ? queue.slice(SESSION_PREFIX.length, -4) : undefined
+  return queue.startsWith(MQTT_SESSION_PREFIX) && queue.endsWith('qos1')
+    ? queue.slice(MQTT_SESSION_PREFIX.length, -4)
+    : undefined
 }
 
 export function isShared(filter: string): boolean {
@@ -42,12 +53,12 @@ export function isShared(filter: string): boolean {
 }
 
 export function sharedQueueName(filter: string): QueueName {
-  return (SHARED_PREFIX + filter.slice(SHARE.length)) as QueueName
+  return (MQTT_GROUP_PREFIX + filter.slice(SHARE.length)) as QueueName
 }
 
-/** Whether the queue belongs to a session or to a shared subscription. */
-export function isSubscriberQueue(name: string): boolean {
-  return name.startsWith(SESSION_PREFIX) || name.startsWith(SHARED_PREFIX)
+/** The inverse of `sharedQueueName`. */
+export function sharedFilterOf(queue: string): string {
+  return SHARE + queue.slice(MQTT_GROUP_PREFIX.length)
 }
 
 /** The filter without `$share/GROUP/`. */
@@ -60,16 +71,34 @@ export function permissionKey(filter: string, { isSparkplug }: TopicSpace): stri
   return topicToKey(topicFilterOf(filter), isSparkplug).replaceAll('+', '*')
 }
 
-/**
- * A key with one word for each level of the topic or filter: dots and slashes change places. It is RabbitMQ's key unless
- * a level contains a dot.
- */
-export function exactKey(text: string, { isSparkplug }: TopicSpace): RoutingKey {
-  const hasNamespace = isSparkplug && topicToKey(text, true).length > text.length
-  return swapSeparators(hasNamespace ? text.replace('.', '___') : text).replaceAll('+', '*') as RoutingKey
+/** The key of a subscription's binding, with one word for each level of the filter. */
+export function exactKey(filter: string, { isSparkplug }: TopicSpace): RoutingKey {
+  return keyOfLevels(mqttLevels(filter, isSparkplug))
 }
 
-export function bindingFor(space: TopicSpace, queue: QueueName, subscription: MqttSubscription): BindingRecord {
+/**
+ * `filter` is in the form of `mqttLevels`. Unless `isExact`, the binding is an ordinary one, which every version routes
+ * by. Its key then matches at least the routing keys of all matching topics, whose levels may have dots.
+ */
+export function hubBindingFor(
+  space: TopicSpace,
+  queue: QueueName,
+  filter: string,
+  serial: number,
+  isExact: boolean,
+): BindingRecord {
+  const words = filter.replaceAll('+', '#').split(/[./]/)
+  const coarse = words.length > COARSE_WORDS_MAX ? [...words.slice(0, COARSE_WORDS_MAX), '#'] : words
+  return {
+    vhost: space.vhost,
+    source: space.exchange,
+    destination: { kind: 'queue', name: queue },
+    routingKey: isExact ? keyOfLevels(filter) : (coarse.join('.') as RoutingKey),
+    arguments: plainToTable({ 'x-mqtt-serial': serial, ...(isExact ? { [MQTT_FILTER_ARGUMENT]: filter } : {}) }),
+  }
+}
+
+export function bindingFor(space: TopicSpace, queue: QueueRecord, subscription: MqttSubscription): BindingRecord {
   const { filter, qos, noLocal, retainAsPublished, retainHandling, id } = subscription
   const routingKey = exactKey(filter, space)
   const options = {
@@ -81,19 +110,19 @@ export function bindingFor(space: TopicSpace, queue: QueueName, subscription: Mq
   }
   const table = plainToTable({
     'x-binding-key': routingKey,
-    [OPTIONS_ARGUMENT]: options,
-    ...(filterOf(routingKey, space) === filter ? {} : { [FILTER_ARGUMENT]: filter }),
+    [MQTT_OPTIONS_ARGUMENT]: options,
+    ...(filterOf(routingKey, space) === filter && !isImportedSession(queue) ? {} : { [MQTT_FILTER_ARGUMENT]: filter }),
   })
-  const destination = { kind: 'queue', name: queue } as const
+  const destination = { kind: 'queue', name: queue.name } as const
   return { vhost: space.vhost, source: space.exchange, destination, routingKey, arguments: table }
 }
 
 /** Accepts any binding, because other protocols and imports create them too. Its arguments cannot contradict its key. */
 export function subscriptionOf(binding: BindingRecord, space: TopicSpace): MqttSubscription {
   const { routingKey, arguments: table, destination } = binding
-  const filter = tableLookup(table, FILTER_ARGUMENT)
+  const filter = tableLookup(table, MQTT_FILTER_ARGUMENT)
   const hasFilter = filter?.type === 'longstr' && exactKey(filter.value, space) === routingKey
-  const given = tableLookup(table, OPTIONS_ARGUMENT)
+  const given = tableLookup(table, MQTT_OPTIONS_ARGUMENT)
   const options = given?.type === 'table' ? tableToPlain(given.value) : {}
   const { qos, id } = options
   const isValidId = typeof id === 'number' && Number.isInteger(id) && id > 0 && id < 2 ** 28
@@ -113,10 +142,6 @@ export function deduplicationArguments(idsMax: number): FieldTable {
 }
 
 function filterOf(key: string, { isSparkplug }: TopicSpace): string {
-  const filter = swapSeparators(key).replace(/(?<=^|\/)\*(?=\/|$)/g, '+')
+  const filter = levelsOfKey(key)
   return isSparkplug ? restoreSparkplugDot(filter) : filter
-}
-
-function swapSeparators(text: string): string {
-  return text.replace(/[./]/g, (separator) => (separator === '.' ? '/' : '.'))
 }

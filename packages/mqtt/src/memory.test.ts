@@ -1,0 +1,107 @@
+/** The charges of MQTT state to the node's memory account. */
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { expect, test } from 'vitest'
+import { MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
+
+const RETAIN = { qos: 1, retain: true } as const
+const QUOTA_EXCEEDED = 0x97
+const COUNT = 1_000
+const SHAPES = [
+  ['short', (i: number) => `devices/${i}/set`],
+  ['deep and dotted', (i: number) => `${i}`.padEnd(255, '/.')],
+] as const
+
+function heapBytes(): number {
+  setFlagsFromString('--expose-gc')
+  runInNewContext('gc')()
+  return process.memoryUsage().heapUsed
+}
+
+test.each(SHAPES)(
+  'the charges cover the heap that %s subscriptions and retained topics take',
+  async (_shape, textOf) => {
+    const world = await MqttWorld.open(5)
+    const { shares } = world.cluster.node('a').broker.memory
+    const [clean, persistent] = [await world.subscriber('first'), await world.subscriber('first', 1, PERSISTENT)]
+    await world.publish('first', 'x', RETAIN)
+    const texts = (prefix: number) => Array.from({ length: COUNT }, (_, i) => textOf(prefix * COUNT + i))
+    const subscribe = (client, prefix: number) => () =>
+      client.send({ cmd: 'subscribe', messageId: 1, subscriptions: texts(prefix).map((topic) => ({ topic, qos: 1 })) })
+    const retain = () =>
+      clean.send(...texts(3).map((topic) => ({ cmd: 'publish', topic, payload: 'x', qos: 0, retain: true })))
+    // Fills the route caches, which have limits of their own.
+    clean.send(...texts(3).map((topic) => ({ cmd: 'publish', topic, payload: 'x', qos: 0 })))
+    await world.cluster.quiet()
+    for (const [share, act] of [
+      [shares.subscription, subscribe(clean, 1)],
+      [shares.subscription, subscribe(persistent, 2)],
+      [shares.retained, retain],
+    ] as const) {
+      const [heapBefore, chargedBefore] = [heapBytes(), share.bytes]
+      act()
+      await world.cluster.pass(2_000)
+      await Promise.all([clean.all(), persistent.all()])
+      const [grown, charged] = [heapBytes() - heapBefore, share.bytes - chargedBefore]
+      expect(grown).toBeLessThan(1.25 * charged)
+      expect(grown).toBeGreaterThan(charged / 4)
+    }
+  },
+)
+
+test('subscriptions are refused by name at their share, and those of offline sessions stay charged after a restart', async () => {
+  const world = await MqttWorld.open(5)
+  const node = () => world.cluster.node('a')
+  node().broker.memory.setLimit('subscription', 100_000)
+  const client = await world.connect({ clientId: 'device', ...PERSISTENT })
+  const subscriptions = Array.from({ length: 100 }, (_, i) => ({ topic: `t/${i}`, qos: 1 }))
+  client.send({ cmd: 'subscribe', messageId: 1, subscriptions })
+  expect(new Set((await client.next()).granted)).toEqual(new Set([1, QUOTA_EXCEEDED]))
+  expect(node().logLines.join()).toContain('memory for channels, consumers and subscriptions')
+  await world.cluster.pass(1_000)
+  expect(node().broker.memory.shares.subscription.bytes).toBeLessThanOrEqual(75_000)
+  await client.disconnect()
+  const { bytes } = node().broker.memory.shares.subscription
+  await world.cluster.restart()
+  await world.cluster.pass(1_000)
+  expect(bytes).toBeGreaterThan(0)
+  expect(node().broker.memory.shares.subscription.bytes).toBe(bytes)
+  await (await world.connect({ clientId: 'device' })).disconnect()
+  await world.cluster.pass(1_000)
+  expect([node().broker.memory.shares.subscription.bytes, node().broker.memory.leakedBytes]).toEqual([0, 0])
+})
+
+test('a will is charged on its node and on the backup, and is refused at the share', async () => {
+  const world = await MqttWorld.open(5, {}, ['a', 'b'])
+  const will = { topic: 'status', payload: Buffer.alloc(50_000), qos: 0 } as const
+  const charges = () => ['a', 'b'].map((node) => world.cluster.node(node).broker.memory.shares.subscription.bytes)
+  world.cluster.node('a').broker.memory.setLimit('subscription', 100_000)
+  const client = await world.connect({ will })
+  expect(Math.min(...charges())).toBeGreaterThan(50_000)
+  await world.attempt({ will }).expectClosed(QUOTA_EXCEEDED, 'connack')
+  await client.vanish()
+  expect(charges()).toEqual([0, 0])
+})
+
+test('at their share, retained topics can be replaced and cleared but not added, and replicas are charged too', async () => {
+  const world = await MqttWorld.open(5, {}, ['a', 'b'])
+  const nodes = ['a', 'b'].map((name) => world.cluster.node(name))
+  for (const topic of ['1', '2']) await world.publish(topic, 'old', RETAIN)
+  await world.cluster.pass(2_000)
+  for (const { broker } of nodes) {
+    expect(broker.memory.shares.retained.bytes).toBeGreaterThan(0)
+    broker.memory.setLimit('retained', broker.memory.shares.retained.bytes)
+  }
+  const publisher = await world.connect()
+  for (const [topic, payload] of [
+    ['3', 'new'],
+    ['1', 'new'],
+    ['2', ''],
+  ])
+    publisher.publish(topic, payload, RETAIN)
+  expect(await publisher.all()).toMatchObject([{ code: 0x83 }, { code: 0x10 }, { code: 0x10 }])
+  expect(nodes.flatMap(({ logLines }) => logLines).join()).toContain('memory for retained topics')
+  await world.cluster.pass(2_000)
+  await world.publish('4', 'new', RETAIN)
+  expect(await world.retained('+')).toEqual(['1 new', '4 new'])
+})

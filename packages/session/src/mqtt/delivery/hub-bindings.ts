@@ -1,0 +1,232 @@
+/**
+ * The exclusive queue of a hub, and its bindings: one for each distinct filter, for as long as the filter has users. One
+ * metadata change is in progress at a time, and the next carries all that was requested meanwhile.
+ *
+ * HUB-1 `acquire` succeeds only while every node has the bindings.
+ * HUB-2 No two bindings are equal, so a delayed change whose outcome was unknown cannot remove a later binding.
+ */
+import type { ConsumerSink } from '@warren/broker'
+import type { QueueName } from '@warren/kernel'
+import { type BindingRecord, type Command, MQTT_EXACT_ROUTING, MQTT_NODE_PREFIX } from '@warren/model'
+import type { BrokerContext } from '../../node/broker-context.ts'
+import type { SessionError } from '../../node/session-error.ts'
+import { deduplicationArguments, hubBindingFor, type TopicSpace } from '../rules/names.ts'
+import { propose, retry } from '../rules/retry.ts'
+
+/** Keeps a change below the size limit of a command, and its application within some milliseconds. */
+const CHANGES_MAX = 1_000
+const REMEMBERED_IDS = 50_000
+
+type Done = (error: SessionError | undefined) => void
+
+interface Entry {
+  readonly filter: string
+  users: number
+  /** Defined once every node has it. */
+  binding: BindingRecord | undefined
+  isExact: boolean
+}
+
+export class HubBindings {
+  /** False once the queue is gone. */
+  isOpen = true
+  readonly #broker: BrokerContext
+  readonly #space: TopicSpace
+  readonly #sink: ConsumerSink
+  readonly #name: QueueName
+  readonly #ownerId: string
+  readonly #entries = new Map<string, Entry>()
+  readonly #toBind = new Set<Entry>()
+  #toUnbind: BindingRecord[] = []
+  #requests: { readonly entries: readonly Entry[]; readonly done: Done }[] = []
+  /** The callers that wait until `#toUnbind` has been proposed. */
+  #whenUnbound: (() => void)[] = []
+  #serial = 0
+  #isChanging = false
+  #isConsuming = false
+
+  constructor(broker: BrokerContext, space: TopicSpace, sink: ConsumerSink) {
+    const serial = broker.nextSerial()
+    this.#broker = broker
+    this.#space = space
+    this.#sink = sink
+    this.#name = `${MQTT_NODE_PREFIX}${broker.nodeId}.${broker.incarnation}.${serial}` as QueueName
+    this.#ownerId = `${broker.nodeId}:${broker.incarnation}:${serial}`
+  }
+
+  get isUnused(): boolean {
+    return this.#entries.size === 0 && !this.#isChanging
+  }
+
+  /** Adds a user, which must call `release`. */
+  acquire(filter: string): void {
+    const entry = this.#entries.get(filter) ?? { filter, users: 0, binding: undefined, isExact: false }
+    entry.users += 1
+    this.#entries.set(filter, entry)
+  }
+
+  /** For filters that were acquired (HUB-1). */
+  whenBound(filters: readonly string[], done: Done): void {
+    const entries = filters.flatMap((filter) => this.#entries.get(filter) ?? []).filter((each) => !this.#verify(each))
+    if (!this.isOpen) done({ kind: 'timedOut', subject: this.#name })
+    else if (entries.length === 0) done(undefined)
+    else {
+      for (const entry of entries) this.#toBind.add(entry)
+      this.#requests.push({ entries, done })
+      this.#changeSoon()
+    }
+  }
+
+  release(filter: string): void {
+    const entry = this.#entries.get(filter)
+    if (entry === undefined) return
+    entry.users -= 1
+    if (entry.users > 0) return
+    this.#entries.delete(filter)
+    this.#toBind.delete(entry)
+    if (entry.binding !== undefined) this.#toUnbind.push(entry.binding)
+    this.#changeSoon()
+  }
+
+  /** Calls `done` once the bindings of released filters are removed, or that has failed. */
+  whenUnbound(done: () => void): void {
+    if (this.#toUnbind.length === 0 || !this.isOpen) done()
+    else {
+      this.#whenUnbound.push(done)
+      this.#changeSoon()
+    }
+  }
+
+  /** Called periodically: repeats failed changes, restores bindings that were removed, and follows the feature flag. */
+  repair(): void {
+    const { metadata } = this.#broker.metadata
+    const queue = metadata.queue(this.#space.vhost, this.#name)
+    const mayHaveLost = queue !== undefined && metadata.bindingsTo(queue).length !== this.#entries.size
+    const isExact = this.#isExact
+    for (const entry of this.#entries.values()) {
+      if ((mayHaveLost && !this.#verify(entry)) || entry.isExact !== isExact) this.#toBind.add(entry)
+    }
+    this.#changeSoon()
+  }
+
+  close(): void {
+    if (!this.isOpen) return
+    this.isOpen = false
+    for (const { done } of this.#requests.splice(0)) done({ kind: 'timedOut', subject: this.#name })
+    for (const done of this.#whenUnbound.splice(0)) done()
+    this.#broker.releaseOwner(this.#ownerId, () => {})
+  }
+
+  get #isExact(): boolean {
+    return this.#broker.metadata.metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
+  }
+
+  /** An operator may have removed the binding, or deleted its exchange. */
+  #verify(entry: Entry): boolean {
+    if (entry.binding !== undefined && !this.#broker.metadata.metadata.hasBinding(entry.binding))
+      entry.binding = undefined
+    return entry.binding !== undefined
+  }
+
+  #changeSoon(): void {
+    if (this.#isChanging || this.#toBind.size + this.#toUnbind.length === 0) return
+    this.#isChanging = true
+    this.#broker.timers.soon(() => this.#change())
+  }
+
+  #change(): void {
+    const isExact = this.#isExact
+    const unbound = this.#toUnbind.splice(0, CHANGES_MAX)
+    const whenUnbound = this.#toUnbind.length === 0 ? this.#whenUnbound.splice(0) : []
+    const bound = new Map<Entry, BindingRecord>()
+    for (const entry of this.#toBind) {
+      if (bound.size === CHANGES_MAX) break
+      this.#toBind.delete(entry)
+      if (entry.binding !== undefined && entry.isExact === isExact) continue
+      this.#serial += 1 // HUB-2
+      bound.set(entry, hubBindingFor(this.#space, this.#name, entry.filter, this.#serial, isExact))
+    }
+    const changes = [
+      ...Array.from(bound.values(), (each) => ({ kind: 'bind', ...each }) as const),
+      ...unbound.map((each) => ({ kind: 'unbind', ...each }) as const),
+    ]
+    const ended: Done = (error) => {
+      for (const [entry, binding] of bound) {
+        const isKept = error === undefined && entry.users > 0
+        const obsolete = isKept ? entry.binding : binding
+        if (obsolete !== undefined) this.#toUnbind.push(obsolete)
+        if (isKept) Object.assign(entry, { binding, isExact })
+      }
+      if (error !== undefined) this.#toUnbind.push(...unbound)
+      this.#isChanging = false
+      this.#answer(error)
+      for (const done of whenUnbound) done()
+      if (error === undefined) this.#changeSoon()
+    }
+    if (changes.length === 0) ended(undefined)
+    else this.#propose({ kind: 'changeBindings', changes }, ended)
+  }
+
+  /** A failure concerns the cluster or the exchange, and so all requests. */
+  #answer(error: SessionError | undefined): void {
+    const isReady = ({ binding, users }: Entry): boolean => binding !== undefined || users === 0
+    for (const request of this.#requests.splice(0)) {
+      if (request.entries.every(isReady)) request.done(undefined)
+      else if (error !== undefined) request.done(error)
+      else this.#requests.push(request)
+    }
+    if (error !== undefined) for (const done of this.#whenUnbound.splice(0)) done()
+  }
+
+  #propose(command: Command, done: Done): void {
+    const broker = this.#broker
+    retry(broker, { subject: this.#name, isWanted: () => true, failed: done }, (again) => {
+      const attempt = { again, failed: done }
+      const change = (): void => propose(broker, command, attempt, () => done(undefined))
+      if (!this.isOpen) done({ kind: 'timedOut', subject: this.#name })
+      else if (this.#isConsuming) change()
+      else propose(broker, this.#declaration(), attempt, () => this.#consume(again, change))
+    })
+  }
+
+  #consume(again: () => void, done: () => void): void {
+    const { metadata, directory } = this.#broker
+    const record = metadata.metadata.queue(this.#space.vhost, this.#name)
+    const identity = { consumerTag: 'mqtt', connectionId: this.#ownerId, channelName: 'MQTT clients', user: '' }
+    const options = {
+      sink: this.#sink,
+      noAck: true,
+      exclusive: true,
+      priority: 0,
+      arguments: [],
+      prefetch: 0,
+      ...identity,
+    }
+    if (!this.isOpen)
+      this.#broker.releaseOwner(this.#ownerId, again) // The declaration may have followed `close`.
+    else if (record === undefined) again()
+    else {
+      directory.get(record).consume(options, (result) => {
+        this.#isConsuming = result.ok
+        if (result.ok) done()
+        else again()
+      })
+    }
+  }
+
+  #declaration(): Command {
+    return {
+      kind: 'declareQueue',
+      vhost: this.#space.vhost,
+      name: this.#name,
+      durable: false,
+      autoDelete: false,
+      exclusive: true,
+      connection: this.#ownerId,
+      serverNamed: true,
+      arguments: deduplicationArguments(REMEMBERED_IDS),
+      leader: this.#broker.nodeId,
+      mirrors: [],
+    }
+  }
+}
