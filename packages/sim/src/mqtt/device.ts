@@ -31,6 +31,11 @@ export interface DeviceOptions {
   delivered(message: Message): void
   acknowledged(message: Message): void
   subscribing?(): void
+  subscribed?(): void
+  /** Called for each CONNECT. */
+  will?(): Pick<Message, 'topic' | 'payload'>
+  connected?(): void
+  disconnected?(): void
 }
 
 export class Device {
@@ -75,8 +80,9 @@ export class Device {
     if (this.#link === undefined) return
     this.#link = undefined
     this.#isConnected = false
+    this.#options.disconnected?.()
     if (this.#options.isClean) {
-      this.isSubscribed = false
+      this.isSubscribed = this.#options.filters.length === 0
       this.#incoming.clear()
     }
     this.#world.schedule(this.#world.between(0, RECONNECT_MS_MAX), () => this.#connect())
@@ -94,7 +100,7 @@ export class Device {
       received: (type, flags, body) => this.#received(type, flags, body),
       lost: () => this.reconnect(),
     })
-    this.#link.connect(clientId, isClean)
+    this.#link.connect(clientId, isClean, this.#options.will?.())
     this.#watch(this.#link)
   }
 
@@ -114,7 +120,10 @@ export class Device {
     else if (type === PUBLISH) this.#deliver(flags, body)
     else if (type !== SUBACK) this.#advance(type, body.readUInt16BE(0))
     else if (body.subarray(2).includes(0x80)) this.reconnect()
-    else this.isSubscribed = true
+    else {
+      this.isSubscribed = true
+      this.#options.subscribed?.()
+    }
   }
 
   #accepted(isPresent: boolean, isAccepted: boolean): void {
@@ -128,6 +137,7 @@ export class Device {
       if (isReleased) this.#link?.acknowledge(PUBREL, packetId)
       else this.#link?.publish(message, packetId, true)
     }
+    this.#options.connected?.()
     if (this.isSubscribed) return
     this.#options.subscribing?.()
     this.#link?.subscribe(filters)

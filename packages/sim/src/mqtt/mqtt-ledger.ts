@@ -6,14 +6,21 @@
  * Q3 A retained message is the last one that was acknowledged before the SUBSCRIBE, or a later one.
  * Q4 A persistent session is present at every reconnect (device.ts).
  * Q5 A message arrives with the topic and the QoS of its publish, but at QoS 1 in the group. A lower QoS would evade Q2.
+ * Q6 A clean session receives every acknowledged message that was published while it was subscribed, unless it ends.
+ * Q7 A message is routed, and delivered, exactly if a filter matches it.
+ * Q8 The will of a connection does not arrive after a message of the same client's next connection.
  */
 import type { World } from '../world/world.ts'
 import type { Message } from './mqtt-link.ts'
 
 const GROUP = 'the group'
+/** No filter matches this topic, although one matches its routing key. */
+export const UNMATCHED_TOPIC = 'data.dotted.value'
+/** The payload is `will N` or `online N`, where N counts the connections. */
+export const STATUS_TOPIC = 'status'
 
 export class MqttLedger {
-  readonly counts = { acknowledged: 0, delivered: 0, duplicates: 0, retainedChecked: 0 }
+  readonly counts = { acknowledged: 0, delivered: 0, duplicates: 0, retainedChecked: 0, owedToClean: 0, wills: 0 }
   /** The last acknowledged retained payload, by topic. */
   readonly retained = new Map<string, number>()
   readonly #world: World
@@ -21,6 +28,10 @@ export class MqttLedger {
   /** Both hold `receiver payload`. */
   readonly #owed = new Set<string>()
   readonly #received = new Set<string>()
+  /** The subscribed clean sessions, each with the payloads that were published since. */
+  readonly #listeners = new Map<string, Set<string>>()
+  /** By subscriber: the highest connection number that it has seen online. */
+  readonly #online = new Map<string, number>()
   /** By payload. */
   readonly #published = new Map<string, Message>()
 
@@ -29,19 +40,46 @@ export class MqttLedger {
     this.#subscribers = subscribers
   }
 
-  /** Q1 holds if this is empty at the end. */
+  /** Q1 and Q6 hold if this is empty at the end. */
   get owed(): readonly string[] {
     return [...this.#owed]
   }
 
   published(message: Message): void {
     this.#published.set(message.payload, message)
+    if (!isShared(message.topic)) for (const payloads of this.#listeners.values()) payloads.add(message.payload)
+  }
+
+  /** Every node has the bindings of the clean session's subscriptions. */
+  listening(listener: string): void {
+    this.#listeners.set(listener, new Set())
+  }
+
+  left(listener: string): void {
+    for (const payload of this.#listeners.get(listener) ?? []) this.#owed.delete(`${listener} ${payload}`)
+    this.#listeners.delete(listener)
+  }
+
+  /** Only the first arrival of a will counts, because QoS 1 may repeat it. */
+  statusDelivered(subscriber: string, payload: string, isOrdered: boolean): void {
+    const [kind, number] = payload.split(' ')
+    const online = this.#online.get(subscriber) ?? 0
+    const key = `${subscriber} ${payload}`
+    if (kind === 'online') this.#online.set(subscriber, Math.max(online, Number(number)))
+    if (kind === 'online' || this.#received.has(key)) return
+    this.#received.add(key)
+    this.counts.wills += 1
+    if (isOrdered && Number(number) < online)
+      this.#world.fail(`Q8: ${subscriber} received ${payload} after online ${online}`)
   }
 
   acknowledged({ topic, payload, retain }: Message): void {
+    if (topic === UNMATCHED_TOPIC || topic === STATUS_TOPIC) return
+    const listeners = [...this.#listeners].filter(([, payloads]) => payloads.has(payload)).map(([name]) => name)
+    this.counts.owedToClean += listeners.length
     this.counts.acknowledged += 1
     if (retain) this.retained.set(topic, Number(payload))
-    for (const receiver of isShared(topic) ? [GROUP] : this.#subscribers) {
+    for (const receiver of isShared(topic) ? [GROUP] : [...this.#subscribers, ...listeners]) {
       if (!this.#received.has(`${receiver} ${payload}`)) this.#owed.add(`${receiver} ${payload}`)
     }
   }
@@ -49,10 +87,12 @@ export class MqttLedger {
   delivered(subscriber: string, { topic, payload, qos, retain }: Message): void {
     const key = `${isShared(topic) ? GROUP : subscriber} ${payload}`
     const sent = this.#published.get(payload)
+    if (topic === UNMATCHED_TOPIC) this.#world.fail(`Q7: ${subscriber} received ${payload}, which no filter matches`)
     if (topic !== sent?.topic || qos !== (isShared(topic) ? 1 : sent.qos))
       this.#world.fail(`Q5: ${subscriber} received ${payload} on ${topic} at QoS ${qos}, unlike its publish`)
     if (retain) return
-    if (this.#received.has(key) && qos === 2) this.#world.fail(`Q2: ${subscriber} received ${payload} twice`)
+    const isOnce = qos === 2 && this.#subscribers.includes(subscriber)
+    if (this.#received.has(key) && isOnce) this.#world.fail(`Q2: ${subscriber} received ${payload} twice`)
     this.counts[this.#received.has(key) ? 'duplicates' : 'delivered'] += 1
     this.#received.add(key)
     this.#owed.delete(key)

@@ -58,11 +58,13 @@ export class MqttLink implements Transport {
     })
   }
 
-  connect(clientId: string, isClean: boolean): void {
+  /** The will has QoS 1. */
+  connect(clientId: string, isClean: boolean, will: Pick<Message, 'topic' | 'payload'> | undefined): void {
     this.#send(0x10, (writer) => {
       writeText(writer, 'MQTT')
-      writer.bytes(Uint8Array.of(4, isClean ? 2 : 0, 0, 0))
+      writer.bytes(Uint8Array.of(4, (isClean ? 2 : 0) | (will === undefined ? 0 : 12), 0, 0))
       writeText(writer, clientId)
+      if (will !== undefined) for (const text of [will.topic, will.payload]) writeText(writer, text)
     })
   }
 

@@ -1,6 +1,7 @@
 /**
  * One seed of the MQTT workload: whole brokers on the cluster of `mirror`, and devices that publish at QoS 1 and 2, subscribe,
- * and move between nodes, often without closing their old connection. The rules are in `mqtt-ledger.ts`.
+ * and move between nodes, often without closing their old connection. Clean sessions subscribe too, one
+ * device has a will, and another protocol publishes in bursts. The rules are in `mqtt-ledger.ts`.
  */
 import type { NodeId, NodeName, Timers } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
@@ -11,7 +12,8 @@ import type { MirrorNode, QueueParts } from '../cluster/mirror-node.ts'
 import { RequestFabric } from '../salvage/request-fabric.ts'
 import { World } from '../world/world.ts'
 import { Device, type DeviceOptions } from './device.ts'
-import { MqttLedger } from './mqtt-ledger.ts'
+import { publishByKey } from './foreign-publisher.ts'
+import { MqttLedger, STATUS_TOPIC, UNMATCHED_TOPIC } from './mqtt-ledger.ts'
 import type { BrokerSite, Message } from './mqtt-link.ts'
 
 const FAULT_MS = 2_000
@@ -20,6 +22,11 @@ const PUBLISH_GAP_MS_MAX = 90
 const MOVE_GAP_MS_MAX = 250
 const TRANSFER_GAP_MS_MAX = 1_000
 const SUBSCRIBERS = ['s1', 's2']
+const LISTENERS = ['c1', 'c2']
+const FILTERS = ['data/+/value', 'state/#', 'hosts/10.0/set']
+const BURST_GAP_MS_MAX = 900
+/** More than a subscriber may have in flight, so that a backlog forms. */
+const BURST_MESSAGES = 14
 const PUBLISHERS = ['p1', 'p2']
 /** Lets duplicates arrive that are still on their way. */
 const LINGER_MS = 300
@@ -59,6 +66,9 @@ export class MqttRun {
     for (const { clientId, device } of publishers) this.#retain(device, clientId)
     await this.#settle('each publisher has a retained message')
     const watcher = this.#addWatcher()
+    for (const clientId of LISTENERS) this.#addListener(clientId)
+    this.#addReporter()
+    this.#repeat(BURST_GAP_MS_MAX, () => this.#burst())
     for (const { clientId, device } of publishers)
       this.#repeat(PUBLISH_GAP_MS_MAX, () => this.#publish(device, clientId))
     this.#beginFaults()
@@ -144,8 +154,69 @@ export class MqttRun {
   }
 
   #addSubscriber(clientId: string): void {
-    const filters = ['data/+/value', 'state/#', '$share/group/shared/#']
-    this.#addDevice({ clientId, filters, delivered: (message) => this.#ledger.delivered(clientId, message) })
+    this.#addDevice({
+      clientId,
+      filters: [...FILTERS, STATUS_TOPIC, '$share/group/shared/#'],
+      delivered: (message) => {
+        // A will that is under way when a node or the network fails can be overtaken.
+        if (message.topic === STATUS_TOPIC)
+          this.#ledger.statusDelivered(clientId, message.payload, this.faultMode === 'none')
+        else this.#ledger.delivered(clientId, message)
+      },
+    })
+  }
+
+  /** The model of consensus answers before the other nodes have applied a change, so the ledger waits for them. */
+  #addListener(clientId: string): void {
+    const { nodes, consensus } = this.#cluster
+    let ends = 0
+    const listenFrom = (index: number, connection: number): void => {
+      if (connection !== ends) return
+      if ([...nodes.values()].every(({ metadata }) => (metadata?.appliedIndex ?? index) >= index))
+        this.#ledger.listening(clientId)
+      else this.#world.schedule(10, () => listenFrom(index, connection))
+    }
+    this.#addDevice({
+      clientId,
+      isClean: true,
+      filters: FILTERS,
+      subscribed: () => listenFrom(consensus.length, ends),
+      disconnected: () => {
+        ends += 1
+        this.#ledger.left(clientId)
+      },
+      delivered: (message) => this.#ledger.delivered(clientId, message),
+    })
+  }
+
+  /** A device that has a will, and reports that it is online after each CONNACK. */
+  #addReporter(): void {
+    let connection = 0
+    const device = this.#addDevice({
+      clientId: 'reporter',
+      isClean: true,
+      will: () => {
+        connection += 1
+        return { topic: STATUS_TOPIC, payload: `will ${connection}` }
+      },
+      connected: () => {
+        if (device.mayPublish)
+          device.publish({ topic: STATUS_TOPIC, payload: `online ${connection}`, qos: 1, retain: false })
+      },
+    })
+  }
+
+  #burst(): void {
+    const world = this.#world
+    const site = world.pick([...this.#sites.values()].filter(({ node }) => node.isServing))
+    site?.node.process.run(() => {
+      for (let i = 0; i < BURST_MESSAGES && !site.isEnded; i += 1) {
+        const key = world.pick(['data.foreign.value', 'hosts.10.0.set', 'data.foreign.other']) ?? ''
+        const message = this.#message(key.replaceAll('.', '/'), 1, false)
+        const isRouted = publishByKey(site, key, message.payload, () => this.#ledger.acknowledged(message))
+        if (isRouted === key.endsWith('other')) world.fail(`Q7: ${key} was ${isRouted ? '' : 'not '}routed`)
+      }
+    })
   }
 
   /** A clean session that subscribes to the retained messages each time it connects. */
@@ -169,7 +240,9 @@ export class MqttRun {
   #publish(device: Device, clientId: string): void {
     const world = this.#world
     if (!device.mayPublish) return
-    const topic = world.pick([`data/${clientId}/value`, `data/${clientId}.local/value`, `shared/${clientId}`]) ?? ''
+    const topic =
+      world.pick([`data/${clientId}/value`, `data/${clientId}.local/value`, `shared/${clientId}`, UNMATCHED_TOPIC]) ??
+      ''
     if (world.chance(0.25)) this.#retain(device, clientId)
     else device.publish(this.#message(topic, world.chance(0.65) ? 2 : 1, false))
   }
@@ -227,7 +300,7 @@ export class MqttRun {
   async #drain(): Promise<void> {
     for (let waitedMs = 0; this.#ledger.owed.length > 0; waitedMs += LINGER_MS) {
       if (waitedMs > RECOVERY_MS_MAX / 4)
-        this.#world.fail(`Q1: acknowledged messages are lost: ${this.#ledger.owed.join(', ')}`)
+        this.#world.fail(`Q1, Q6: acknowledged messages are lost: ${this.#ledger.owed.join(', ')}`)
       await this.#cluster.pass(LINGER_MS)
     }
   }
