@@ -387,7 +387,13 @@ const LENIENCE: Record<string, Conversation> = {
   },
   'an unknown distribution mode': attachReceiver({ 6: symbol('other') }),
   'a consumer priority that is no int': attachReceiver({}, { 13: symbolMap({ 'rabbitmq:priority': 'high' }) }),
-  'the receiver settle mode second on a settled link': attachReceiver({}, { ...SETTLED, 4: typed('ubyte', 1) }),
+  'the receiver settle mode second on a settled link': {
+    async play(client, _queue, address) {
+      await publish(client, address, 'm')
+      const events = await receive(client, address, 1, { ...SETTLED, 4: typed('ubyte', 1) })
+      return [events, client.frames.findLast(({ name }) => name === 'attach').fields[4]]
+    },
+  },
   'another lifetime policy': {
     async play(client) {
       const properties = symbolMap({ 'lifetime-policy': described(0x2c) })
@@ -447,6 +453,13 @@ const LENIENCE: Record<string, Conversation> = {
           7: symbolMap({ 'jms-selector': described('apache.org:selector-filter:string', 'a = 1') }),
         }),
       ),
+  },
+  'information about the exclusive queue of another connection': {
+    async play(client, _queue, address, other) {
+      await other.manage('PUT', `${address}-own`, { exclusive: true })
+      const [status, { exclusive }] = await client.manage('GET', `${address}-own`)
+      return [status, exclusive, (await client.manage('DELETE', `${address}-own`))[0]]
+    },
   },
 }
 

@@ -87,6 +87,14 @@ describe('the handshake', () => {
   })
 })
 
+test.each([
+  ['without properties is disconnected, as by RabbitMQ', {}, []],
+  ['with properties is told the reason', { 9: symbolMap({ product: 'test' }) }, ['closed amqp:not-found']],
+])('a client that names a missing vhost %s', async (_name, open, events) => {
+  const client = await connect(await BrokerCluster.open(['a']), 'a', { vhost: 'missing', open })
+  expect([await client.events(), client.transport.isEnded]).toEqual([events, events.length === 0])
+})
+
 test("empty frames meet the client's idle time-out, and a silent client is closed", async () => {
   const { cluster, client } = await start({ login: { open: { 4: 2_000 } }, config: { heartbeatSeconds: 10 } })
   await cluster.pass(9_000)

@@ -179,6 +179,9 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
       this.#liveness.setDeadline(clock.nowMs() + config.silentCloseDelayMs)
       // The outcome is delayed only for an address with many failed logins, to slow down password guessing.
       if (!error.delaysClose) this.#refuseLogin()
+    } else if (this.#handshake.isRefusedSilently(error)) {
+      log.error('connection error', { ...this.#names(), reason: failureOf(error).description })
+      this.#end()
     } else if (this.#sessions === undefined) this.#fail(failureOf(error))
     else this.#sessions.refused(error)
   }

@@ -2,7 +2,7 @@
 import { type MapEntry, stringValue, symbolValue, toFieldTable, type Value } from '@warren/amqp10-codec'
 import type { FieldTable } from '@warren/codec'
 import { MESSAGE_SELECTORS, PROTOCOL_EXTENSIONS } from '@warren/model'
-import type { Broker, ClientConnection, Session } from '@warren/session'
+import type { Broker, ClientConnection, Session, SessionError } from '@warren/session'
 import { ConnectionError } from '../frames/errors.ts'
 import { FRAME_AMQP, FRAME_SASL } from '../frames/frame-reader.ts'
 import { FRAME_BYTES_MIN, type FrameWriter } from '../frames/frame-writer.ts'
@@ -50,6 +50,7 @@ export class Handshake {
   /** The mechanism that waits for a response. */
   #challenged: string | undefined = undefined
   #hasSentOpen = false
+  #namesVhost = false
 
   constructor(host: HandshakeHost) {
     this.#host = host
@@ -80,6 +81,15 @@ export class Handshake {
 
   sendOutcome(isAuthenticated: boolean): void {
     this.#host.frames.performative(0, Code.saslOutcome, [{ type: 'ubyte', value: isAuthenticated ? 0 : 1 }], FRAME_SASL)
+  }
+
+  /**
+   * RabbitMQ refuses a vhost by closing the socket. Its Python client, which sends no properties, takes a close frame for
+   * the end of an open connection and reconnects forever. Other clients get the reason.
+   */
+  isRefusedSilently({ kind }: SessionError): boolean {
+    const isVhostRefused = this.state === 'opening' && (kind === 'noSuchVhost' || kind === 'vhostAccessRefused')
+    return isVhostRefused && this.#namesVhost && this.clientProperties.length === 0
   }
 
   /** A close must follow an open, so a connection that is refused gets one too, with none of the limits. */
@@ -132,7 +142,8 @@ export class Handshake {
       throw new ConnectionError('not-allowed', `idle-time-out must be 0 or at least ${IDLE_MS_MIN} ms`)
     frames.frameBytesMax = Math.min(frameBytesMax, FRAME_BYTES_MAX)
     this.idleMs = idleMs
-    const vhost = hostname.startsWith(VHOST_PREFIX) ? hostname.slice(VHOST_PREFIX.length) : config.defaultVhost
+    this.#namesVhost = hostname.startsWith(VHOST_PREFIX)
+    const vhost = this.#namesVhost ? hostname.slice(VHOST_PREFIX.length) : config.defaultVhost
     if (!broker.hasFeatureFlag(PROTOCOL_EXTENSIONS.name))
       throw new ConnectionError('not-implemented', `AMQP 1.0 needs the feature flag '${PROTOCOL_EXTENSIONS.name}'`)
     const isSole = fields.symbols(8).includes(SOLE_CONNECTION) && broker.hasFeatureFlag(MESSAGE_SELECTORS.name)

@@ -358,7 +358,7 @@ export class LinkSession implements LinkHost, ChannelSink {
   }
 
   #attach(fields: Fields, bytes: number): void {
-    const attach = readAttach(fields, bytes)
+    const attach = readAttach(fields, bytes, this.connection.broker.services.config.allowsUndescribedFilters)
     const { linksMax } = this.connection.config
     if (attach.handle >= linksMax)
       throw new ConnectionError(

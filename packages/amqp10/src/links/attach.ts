@@ -1,9 +1,10 @@
 /** The attach performative and its termini (AMQP 1.0 §2.7.3, §3.5). */
-import { type MapEntry, stringValue, symbolValue, type Value } from '@warren/amqp10-codec'
+import { type MapEntry, stringValue, symbolValue, textOf, type Value } from '@warren/amqp10-codec'
 import { Code, codeOf, described, type Fields, fieldsOf, required } from '../frames/performatives.ts'
 
 export const SettleMode = { unsettled: 0, settled: 1, mixed: 2 } as const
 const SOURCE_CAPABILITIES = 10
+const FILTERS = 7
 const DEFAULT_OUTCOME = 8
 const NODE_PROPERTIES = 5
 const DELETE_ON_CLOSE: Value = {
@@ -46,10 +47,10 @@ export interface Attach {
   readonly bytes: number
 }
 
-export function readAttach(fields: Fields, bytes: number): Attach {
+export function readAttach(fields: Fields, bytes: number, allowsUndescribedFilters: boolean): Attach {
   const isFromReceiver = fields.flag(2)
   const senderSettleMode = Math.min(fields.number(3) ?? SettleMode.mixed, SettleMode.mixed)
-  const source = isFromReceiver ? withEffectiveOutcome(fields.value(5)) : fields.value(5)
+  const source = isFromReceiver ? effectiveSource(fields.value(5), allowsUndescribedFilters) : fields.value(5)
   const target = fields.value(6)
   const terminus = isFromReceiver ? fieldsOf(source, Code.source) : fieldsOf(target, Code.target)
   return {
@@ -57,7 +58,7 @@ export function readAttach(fields: Fields, bytes: number): Attach {
     handle: required(fields.number(1), 'handle'),
     isFromReceiver,
     senderSettleMode,
-    isSettledSecond: fields.number(4) === 1 && senderSettleMode !== SettleMode.settled,
+    isSettledSecond: fields.number(4) === 1,
     source,
     target,
     terminus: terminus && readTerminus(terminus, isFromReceiver),
@@ -77,18 +78,29 @@ function readTerminus(fields: Fields, isSource: boolean): Terminus {
     isDynamic: fields.flag(4),
     capabilities: fields.symbols(isSource ? SOURCE_CAPABILITIES : TARGET_CAPABILITIES),
     distributionMode: isSource ? fields.text(6) : undefined,
-    filters: isSource ? fields.map(7) : [],
+    filters: isSource ? fields.map(FILTERS) : [],
     failsByDefault: isSource && fieldsOf(fields.value(DEFAULT_OUTCOME), Code.modified)?.flag(0) === true,
     fields,
   }
 }
 
-/** Unsettled messages are always requeued. As in RabbitMQ, the answer says so if the client asks for anything else. */
-function withEffectiveOutcome(source: Value | undefined): Value | undefined {
-  const values = fieldsOf(source, Code.source)?.values
-  const outcome = codeOf(values?.[DEFAULT_OUTCOME])
-  if (values === undefined || outcome === undefined || outcome === Code.modified) return source
-  return described(Code.source, values.with(DEFAULT_OUTCOME, described(Code.released, [])))
+/**
+ * The source as the answer states it, which is without what Warren will not do, as in RabbitMQ: unsettled messages are
+ * always requeued, and a stream filter may need its descriptor (`deprecated_features.permit.amqp_filter_set_bug`).
+ */
+function effectiveSource(source: Value | undefined, allowsUndescribedFilters: boolean): Value | undefined {
+  const fields = fieldsOf(source, Code.source)
+  if (fields === undefined) return source
+  const values = [...fields.values]
+  const outcome = codeOf(values[DEFAULT_OUTCOME])
+  if (outcome !== undefined && outcome !== Code.modified) values[DEFAULT_OUTCOME] = described(Code.released, [])
+  if (!allowsUndescribedFilters && fields.value(FILTERS) !== undefined)
+    values[FILTERS] = { type: 'map', value: fields.map(FILTERS).filter((filter) => !isUndescribed(filter)) }
+  return described(Code.source, values)
+}
+
+function isUndescribed([key, filter]: MapEntry): boolean {
+  return filter.type !== 'described' && textOf(key)?.startsWith('rabbitmq:stream-') === true
 }
 
 /** The terminus as the client sent it, with the address and lifetime policy of a node that the broker has created. */

@@ -117,7 +117,7 @@ export class Link {
       uint(this.handle),
       boolean(!isFromReceiver),
       { type: 'ubyte', value: senderSettleMode },
-      { type: 'ubyte', value: 0 },
+      { type: 'ubyte', value: isFromReceiver && this.attach.isSettledSecond ? 1 : 0 },
       isFromReceiver ? terminus : source,
       isFromReceiver ? target : terminus,
       undefined,

@@ -61,6 +61,7 @@ function declareQueue({ host, body, respond }: Request, part: string, passive: b
     autoDelete: flagOf(body, 'auto_delete', false),
     arguments: argumentsOf(body),
     passive,
+    isOfAnyOwner: true,
   }
   if (/[\r\n]/.test(spec.queue)) throw new LinkError('invalid-field', 'a queue name must not contain a line break')
   host.channel.declareQueue(spec, (declared) => respond(declared.isNew ? 201 : 200, queueValue(host, declared)))

@@ -38,6 +38,15 @@ export function parseTarget(text: string, isTopic: boolean): Address {
   return address.isLegacy && address.routingKey === '' ? legacy(address.exchange, undefined) : address
 }
 
+/** Enforces `deprecated_features.permit.amqp_address_v1`. */
+export function checkAddressFormat(text: string, config: { readonly allowsAddressesV1: boolean }): void {
+  if (config.allowsAddressesV1 || text.startsWith('/queues/') || text.startsWith('/exchanges/')) return
+  throw new LinkError(
+    'invalid-field',
+    `the address '${text}' needs the deprecated feature amqp_address_v1, which is not permitted: use /queues/QUEUE or /exchanges/EXCHANGE/KEY`,
+  )
+}
+
 export function checkName(name: string): string {
   if (Buffer.byteLength(name) <= NAME_BYTES_MAX) return name
   throw new LinkError('invalid-field', `a name or routing key is longer than ${NAME_BYTES_MAX} bytes`)

@@ -13,14 +13,14 @@ import {
 } from '@warren/amqp10-codec'
 import { ByteWriter, contentBodyOffset, contentHeaderOffset, type FieldTable, longstr } from '@warren/codec'
 import { NAME_BYTES_MAX, SCHEDULE_QUEUE } from '@warren/model'
-import { randomName, type SessionError } from '@warren/session'
+import { type BrokerConfig, randomName, type SessionError } from '@warren/session'
 import { ABSENT } from '../frames/delivery-frames.ts'
 import { failureOf, LinkError } from '../frames/errors.ts'
 import { Code } from '../frames/performatives.ts'
 import { type Terminus, withAddress } from '../links/attach.ts'
 import type { Link } from '../links/link.ts'
 import { type MessageTarget, ReceivingLink, SECTIONS_BYTES_MAX } from '../links/receiving-link.ts'
-import { type Address, checkName, parseAddress, parseTarget, queueAddress } from './addresses.ts'
+import { type Address, checkAddressFormat, checkName, parseAddress, parseTarget, queueAddress } from './addresses.ts'
 import { checkDynamic, declareIfMissing, declareTemporary, isDurableQueue, isTopic } from './queues.ts'
 
 const DELIVERY_TIME = Buffer.from('x-opt-delivery-time')
@@ -103,7 +103,7 @@ class PublishTarget implements MessageTarget {
     const jmsDestination = sections.annotation(JMS_DESTINATION)
     const jmsKind = this.#address === undefined ? numberAt(buffer, jmsDestination) : undefined
     const toTopic = this.#isTopic || jmsKind === 1 || jmsKind === 3
-    const address = this.#address ?? this.#relayed(sections, toTopic)
+    const address = this.#address ?? this.#relayed(sections, toTopic, broker.services.config)
     const options = this.#options
     options.exchange = address.exchange
     options.routingKey = address.routingKey ?? checkName(textAt(buffer, sections.property(Property.subject)) ?? '')
@@ -163,12 +163,14 @@ class PublishTarget implements MessageTarget {
       options.headers === undefined ? this.#publisherHeader : [...options.headers, ...this.#publisherHeader]
   }
 
-  #relayed(sections: Sections, topic: boolean): Address {
+  #relayed(sections: Sections, topic: boolean, config: BrokerConfig): Address {
     const to = textAt(sections.buffer, sections.property(Property.to))
     if (to === undefined)
       throw new LinkError('precondition-failed', "a message on a link without an address needs 'to'")
-    if (this.#lastRelayed?.to !== to || this.#lastRelayed.isTopic !== topic)
+    if (this.#lastRelayed?.to !== to || this.#lastRelayed.isTopic !== topic) {
+      checkAddressFormat(to, config)
       this.#lastRelayed = { to, isTopic: topic, address: parseAddress(to, topic) }
+    }
     return this.#lastRelayed.address
   }
 

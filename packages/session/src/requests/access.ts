@@ -22,21 +22,21 @@ export function queueToDelete(
 }
 
 /** A passive declaration needs no permission, as in RabbitMQ. */
-export function inspectQueue(scope: ChannelScope, name: string): InspectedQueue {
-  return existingQueue(scope, name)
+export function inspectQueue(scope: ChannelScope, name: string, isOfAnyOwner = false): InspectedQueue {
+  return existingQueue(scope, name, isOfAnyOwner)
 }
 
-function existingQueue(scope: ChannelScope, name: string): QueueHandle {
-  const handle = lookUpQueue(scope, name)
+function existingQueue(scope: ChannelScope, name: string, isOfAnyOwner = false): QueueHandle {
+  const handle = lookUpQueue(scope, name, isOfAnyOwner)
   if (handle === undefined) throw new Refusal({ kind: 'notFound', entity: 'queue', name, vhost: scope.host.vhost })
   return handle
 }
 
-function lookUpQueue(scope: ChannelScope, name: string): QueueHandle | undefined {
+function lookUpQueue(scope: ChannelScope, name: string, isOfAnyOwner = false): QueueHandle | undefined {
   const { host, broker } = scope
   const record = broker.metadata.metadata.queue(host.vhost, name as QueueName) // Only looked up.
   if (record === undefined) return undefined
-  if (record.exclusiveOwner !== undefined && record.exclusiveOwner !== host.ownerId) {
+  if (!isOfAnyOwner && record.exclusiveOwner !== undefined && record.exclusiveOwner !== host.ownerId) {
     throw new Refusal({ kind: 'resourceLocked', queue: name, vhost: host.vhost })
   }
   const handle = broker.directory.get(record)

@@ -26,6 +26,8 @@ export interface QueueSpec {
   readonly arguments: FieldTable
   /** Only checks that the queue exists. */
   readonly passive?: boolean
+  /** With `passive`: the queue may be exclusive to another connection, as on RabbitMQ's AMQP 1.0 management node. */
+  readonly isOfAnyOwner?: boolean
   /** Does not ask the leader of an existing queue for its counts, which are then 0. */
   readonly noWait?: boolean
 }
@@ -50,7 +52,7 @@ type Declared = (declared: DeclaredQueue) => void
 export function declareQueue(scope: ChannelScope, spec: QueueSpec, done: Declared): void {
   const given = stripLineBreaks(spec.queue)
   if (given === REPLY_QUEUE || isReplyName(given)) declareReplyName(scope, given, done)
-  else if (spec.passive === true) reportCounts(scope, inspectQueue(scope, given), spec, done)
+  else if (spec.passive === true) reportCounts(scope, inspectQueue(scope, given, spec.isOfAnyOwner), spec, done)
   else createQueue(scope, given, spec, done)
 }
 
