@@ -105,6 +105,11 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'lift a connection limit. Set max_connections of the plugin',
   },
   {
+    key: /^(?:mqtt\.)?message_interceptors\b/,
+    settings: 'message interceptors other than those listed under Keys',
+    consequence: 'leave messages without the values that consumers expect, and let publishers set them',
+  },
+  {
     key: /^mqtt\.retained_message_store$/,
     settings: '`mqtt.retained_message_store` with the store `noop` or that of a plugin',
     consequence: 'store retained messages on the nodes and send them to subscribers',

@@ -36,7 +36,15 @@ import {
   TAG_LONGSTR,
 } from './basic-fields.ts'
 import { HeaderSplitter, TIMESTAMP_SECONDS_MAX } from './header-splitter.ts'
-import { CC, ENCODED_BODY_TYPE, X_BASIC_PROPERTIES, X_BASIC_TYPE, X_EXCHANGE, X_ROUTING_KEY } from './names.ts'
+import {
+  CC,
+  ENCODED_BODY_TYPE,
+  X_BASIC_PROPERTIES,
+  X_BASIC_TYPE,
+  X_EXCHANGE,
+  X_OPT_RECEIVED_TIME,
+  X_ROUTING_KEY,
+} from './names.ts'
 
 /** What a delivery adds to the message. */
 interface DeliveryFields {
@@ -241,6 +249,12 @@ export class ContentToMessage {
     }
     const headersEnd = fields.has(Basic.headers) ? fields.end(Basic.headers) : 0
     count += this.#headers.split(source, fields.start(Basic.headers) + 4, headersEnd, writer)
+    // A stream stores only the application property, so that the message converts back to the same headers.
+    if (delivery !== undefined && this.#headers.receivedAtMs >= 0) {
+      Write.writeRange(writer, SYMBOL8, X_OPT_RECEIVED_TIME, 0, X_OPT_RECEIVED_TIME.length)
+      Write.writeTimestamp(writer, this.#headers.receivedAtMs)
+      count += 2
+    }
     if (this.#inexact !== 0 || this.#headers.carried.length > 0) {
       this.#writeCarried(source, writer)
       count += 2

@@ -4,10 +4,28 @@ import { isAscii, isUtf8, rangeEquals } from '../values/encoded.ts'
 import * as Code from '../values/format-codes.ts'
 import { Reader } from '../values/reader.ts'
 import { copyRange, writeBoolean, writeRange, writeTimestamp, writeValue } from '../values/writer.ts'
-import { entryEnd, entryTag, TAG_BINARY, TAG_BOOL, TAG_DECIMAL, TAG_LONGSTR, TAG_TIMESTAMP } from './basic-fields.ts'
+import {
+  entryEnd,
+  entryTag,
+  TAG_BINARY,
+  TAG_BOOL,
+  TAG_DECIMAL,
+  TAG_LONG,
+  TAG_LONGSTR,
+  TAG_TIMESTAMP,
+} from './basic-fields.ts'
 import { deathsAnnotation } from './deaths.ts'
 import { fromFieldValue, toFieldValue } from './field-values.ts'
-import { CC, isAnnotationName, isReservedName, X_CC, X_DEATH, X_OPT_DEATHS } from './names.ts'
+import {
+  CC,
+  isAnnotationName,
+  isReservedName,
+  TIMESTAMP_IN_MS,
+  X_CC,
+  X_DEATH,
+  X_OPT_DEATHS,
+  X_OPT_RECEIVED_TIME,
+} from './names.ts'
 
 /** The last second that is still a safe integer in milliseconds. */
 export const TIMESTAMP_SECONDS_MAX: number = Math.floor(Number.MAX_SAFE_INTEGER / 1000)
@@ -38,6 +56,8 @@ export class HeaderSplitter {
   applicationCount = 0
   /** AMQP 0-9-1 table entries. */
   readonly carried = new ByteWriter()
+  /** The header `timestamp_in_ms`; -1 if it is absent, or if the message has the equivalent annotation. */
+  receivedAtMs = -1
   readonly #scratch = new ByteWriter()
   readonly #reader = new Reader()
 
@@ -47,11 +67,16 @@ export class HeaderSplitter {
     this.applicationCount = 0
     this.carried.reset()
     let annotationCount = 0
+    let receivedAtMs = -1
+    let hasReceivedTime = false
     for (let entry = start; entry < end; ) {
       const next = entryEnd(source, entry, end)
       if (next < 0) break // A publish has checked the top level, so only damaged data ends here.
       const tag = entryTag(source, entry)
       const isAnnotation = isAnnotationName(source, entry + 1, tag) || rangeEquals(source, entry + 1, tag, CC)
+      if (isAnnotation) hasReceivedTime ||= rangeEquals(source, entry + 1, tag, X_OPT_RECEIVED_TIME)
+      else if (source[tag] === TAG_LONG && rangeEquals(source, entry + 1, tag, TIMESTAMP_IN_MS))
+        receivedAtMs = readU64(source, tag + 1)
       const target = isAnnotation ? annotations : this.application
       const before = target.length
       const fit = isAnnotation ? this.#annotation(source, entry, next, target) : property(source, entry, next, target)
@@ -61,6 +86,7 @@ export class HeaderSplitter {
       if (fit !== 'exact') copyRange(this.carried, source, entry, next)
       entry = next
     }
+    this.receivedAtMs = hasReceivedTime || !Number.isSafeInteger(receivedAtMs) ? -1 : receivedAtMs
     return annotationCount
   }
 

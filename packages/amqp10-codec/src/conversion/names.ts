@@ -7,6 +7,8 @@ export const X_BASIC_TYPE: Buffer = Buffer.from('x-basic-type')
 /** See `CarriedProperties`. */
 export const X_BASIC_PROPERTIES: Buffer = Buffer.from('x-basic-properties')
 export const X_CC: Buffer = Buffer.from('x-cc')
+export const X_OPT_RECEIVED_TIME: Buffer = Buffer.from('x-opt-rabbitmq-received-time')
+export const TIMESTAMP_IN_MS: Buffer = Buffer.from('timestamp_in_ms')
 export const X_OPT_DEATHS: Buffer = Buffer.from('x-opt-deaths')
 export const X_STREAM_OFFSET: Buffer = Buffer.from('x-stream-offset')
 export const CC: Buffer = Buffer.from('CC')

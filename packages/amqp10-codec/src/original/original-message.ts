@@ -61,8 +61,14 @@ export function appendOriginal(sections: Sections, writer: ByteWriter): void {
 }
 
 /** Appends the extension of the content that ends at `end`, with `added` in place of annotations of the same name. */
-export function replaceAnnotations(source: Buffer, end: number, added: readonly MapEntry[], writer: ByteWriter): void {
-  const names = new Set(added.map(([key]) => textOf(key)))
+export function replaceAnnotations(
+  source: Buffer,
+  end: number,
+  added: readonly MapEntry[],
+  writer: ByteWriter,
+  removed: readonly string[] = [],
+): void {
+  const names = new Set([...removed, ...added.map(([key]) => textOf(key))])
   const old = contentFramesEnd(source, end)
   const annotationsEnd = old + FIXED_BYTES + readU32(source, old + 4)
   const payload = writer.length

@@ -67,6 +67,7 @@ const RENAMES: readonly (readonly [RegExp, string])[] = [
   [/^permit_deprecated_features$/, 'deprecated_features.permit'],
   [/^quorum_cluster_size$/, 'quorum_queue.initial_cluster_size'],
   [/^quorum_relaxed_checks_on_redeclaration$/, 'quorum_queue.property_equivalence.relaxed_checks_on_redeclaration'],
+  [/^incoming_message_interceptors\.(\w+)$/, 'message_interceptors.incoming.$1.overwrite'],
   [/^product_(name|version)$/, 'product.$1'],
   [/^(default_policies\.operator\.(?:\\\.|[^.])+)\.(ha_\w+|queue_version)$/, '$1.classic_queues.$2'],
   [/^log\.categories$/, 'log'],

@@ -276,7 +276,31 @@ const AMQP_1_0_SETTINGS = {
   }),
 }
 
+const INTERCEPTOR_SETTINGS = {
+  overwritesTimestamp: optional({
+    key: 'message_interceptors.incoming.set_header_timestamp.overwrite',
+    type: BOOLEAN,
+    text: "If set, a published message gets the time of its arrival as the property `timestamp` and the header `timestamp_in_ms`, or for AMQP 1.0 the annotation `x-opt-rabbitmq-received-time`. With `false`, the publisher's own values are kept.",
+  }),
+  overwritesRoutingNode: optional({
+    key: 'message_interceptors.incoming.set_header_routing_node.overwrite',
+    type: BOOLEAN,
+    text: "If set, a published message gets the node's name as `x-routed-by`. With `false`, the publisher's own value is kept.",
+  }),
+  stampsSentTime: flag(
+    'message_interceptors.outgoing.timestamp.enabled',
+    false,
+    'Whether a message that is delivered to a consumer gets the time in milliseconds as `x-opt-rabbitmq-sent-time`.',
+  ),
+  stampsClientId: flag(
+    'mqtt.message_interceptors.incoming.set_client_id_annotation.enabled',
+    false,
+    "Whether an MQTT message gets its publisher's client identifier as `x-opt-mqtt-client-id`. That header is then removed from the messages of other protocols, unless their user has the tag `impersonator`.",
+  ),
+}
+
 export const CLIENT_PROTOCOL_SETTINGS = {
+  ...INTERCEPTOR_SETTINGS,
   ...ANONYMOUS_SETTINGS,
   ...STOMP_SETTINGS,
   ...MQTT_SETTINGS,
@@ -296,6 +320,7 @@ export function protocolsOf(values: ProtocolValues) {
     mqtt: mqttOf(values),
     stream: streamOf(values),
     amqp10: amqp10Of(values),
+    interceptors: interceptorsOf(values),
   })
 }
 
@@ -350,6 +375,22 @@ function mqttOf(values: ProtocolValues) {
     sslCertLogin: values.mqttCertificateLogin,
     sslCertClientId: values.mqttClientIdFrom !== undefined,
     sparkplug: values.mqttSparkplug,
+  })
+}
+
+function interceptorsOf({
+  overwritesTimestamp,
+  overwritesRoutingNode,
+  stampsClientId,
+  stampsSentTime,
+}: ProtocolValues) {
+  const [timestamp, routingNode] = [overwritesTimestamp, overwritesRoutingNode].map((overwrites) =>
+    overwrites === undefined ? undefined : { overwrites },
+  )
+  const hasIncoming = stampsClientId || (timestamp ?? routingNode) !== undefined
+  return Object.freeze({
+    incomingInterceptors: hasIncoming ? { timestamp, routingNode, stampsClientId } : undefined,
+    stampsSentTime,
   })
 }
 

@@ -21,6 +21,8 @@ const HEADER_OVERHEAD_BYTES = 6
 const EXPIRY_SECONDS_MAX = 315_360_000
 const REPLY_TOPIC_HEADER = 'x-reply-to-topic'
 const CORRELATION_HEADER = 'x-correlation-id'
+/** The broker's stamp is not shown to MQTT subscribers, who could not tell it from a publisher's user property. */
+const CLIENT_ID_HEADER = 'x-opt-mqtt-client-id'
 /** A body that is a sequence of AMQP 1.0 sections. */
 const AMQP10_TYPE = 'amqp-1.0'
 const AMQP10_CONTENT_TYPE = 'message/vnd.rabbitmq.amqp'
@@ -80,7 +82,9 @@ function userPropertiesOf(headers: FieldTable): readonly UserProperty[] {
   return headers.flatMap(({ name, value }): UserProperty[] => {
     const text = fitting(textOf(value))
     const isConverted = name === REPLY_TOPIC_HEADER || name === CORRELATION_HEADER
-    return text === undefined || isConverted || fitting(name) === undefined ? [] : [[name, text]]
+    return text === undefined || isConverted || name === CLIENT_ID_HEADER || fitting(name) === undefined
+      ? []
+      : [[name, text]]
   })
 }
 

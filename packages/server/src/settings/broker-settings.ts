@@ -29,6 +29,7 @@ export function brokerConfig(config: Config): BrokerConfig {
     consumersPerChannelMax: config.consumersPerChannelMax,
     channelsPerNodeMax: config.channelsPerNodeMax,
     connectionsMax: smaller(clientSocketsMax(), config.connectionsMax),
+    ...config.protocols.interceptors,
   })
 }
 

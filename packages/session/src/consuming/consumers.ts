@@ -1,4 +1,5 @@
 /** The consumers of one channel: subscribing, cancelling, polling and prefetch limits, with RabbitMQ 3.10's checks. */
+
 import {
   type CancelReason,
   type ConsumeOptions,
@@ -21,6 +22,7 @@ import type { Grant } from '../requests/grants.ts'
 import { Consumer, type DeliverySink, effectivePrefetch } from './consumer.ts'
 import { Deliveries } from './deliveries.ts'
 import { followQueue, mayFollow } from './failover.ts'
+import { withSentTime } from './sent-time-sink.ts'
 import { openConsumedQueue, refuseStreamArguments, type StreamConsumerSpec, streamOptions } from './stream-arguments.ts'
 
 export interface ConsumerSpec extends StreamConsumerSpec {
@@ -234,7 +236,9 @@ export class Consumers {
       arguments: spec.arguments,
       record,
     }
-    return new Consumer(options, queue, this.deliveries, sink, (consumer, reason) => this.#dropped(consumer, reason))
+    const { config, clock } = this.#scope.broker
+    const target = config.stampsSentTime === true ? withSentTime(sink, clock) : sink
+    return new Consumer(options, queue, this.deliveries, target, (consumer, reason) => this.#dropped(consumer, reason))
   }
 
   /** Needs no permission: the channel reads only what is addressed to it. */

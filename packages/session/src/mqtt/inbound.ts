@@ -195,6 +195,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     this.#client.session.admitChannel((create) => {
       const channel = create(1, this)
       channel.enableConfirms(this, () => {})
+      channel.publisher.isIntercepting = false
       this.#channel = channel
       this.#advance()
     })

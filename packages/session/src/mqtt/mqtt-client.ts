@@ -1,9 +1,11 @@
 /** The node's side of one MQTT connection: it joins the session's parts, and takes them through opening and closing. */
+
 import type { SessionState } from '@warren/broker'
 import { present } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
 import { whenAll } from '../node/when-all.ts'
+import { interceptIncoming } from '../publishing/message-interceptors.ts'
 import type { Backpressure } from '../transport/outbox.ts'
 import type { ClientContext, MqttNode } from './client-context.ts'
 import { changeExpiry } from './cluster/durable-queues.ts'
@@ -152,7 +154,9 @@ export class MqttClient implements MqttSession, ClientContext {
   publish(source: Buffer, start: number, end: number, packetId: number): void {
     if (!this.isOpen) return
     this.#inbound ??= new Inbound(this, undefined, NO_STATE.incoming)
-    this.#inbound.publish(source, start, end, packetId)
+    const stamped = interceptIncoming(this.broker, this, source, start, end)
+    if (stamped === undefined) this.#inbound.publish(source, start, end, packetId)
+    else this.#inbound.publish(stamped, 0, stamped.length, packetId)
   }
 
   release(packetId: number, done: (wasKnown: boolean) => void): void {

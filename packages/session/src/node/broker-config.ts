@@ -2,6 +2,12 @@
 import type { AuthMechanism } from '@warren/broker'
 import type { QueueType } from '@warren/model'
 
+interface IncomingInterceptors {
+  readonly timestamp: { readonly overwrites: boolean } | undefined
+  readonly routingNode: { readonly overwrites: boolean } | undefined
+  readonly stampsClientId: boolean
+}
+
 export interface BrokerConfig {
   /** Server properties of connection.start. Clients enable features by the product name. */
   readonly product: string
@@ -56,6 +62,10 @@ export interface BrokerConfig {
   readonly channelBacklogBytesMax: number
   /** The unsynced bytes in the message log, above which the broker stops reading from publishers. */
   readonly unsyncedBytesMax: number
+  /** Absent unless one of them is on. */
+  readonly incomingInterceptors?: IncomingInterceptors | undefined
+  /** Deliveries get the annotation `x-opt-rabbitmq-sent-time`. */
+  readonly stampsSentTime?: boolean
 }
 
 export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({

@@ -35,7 +35,8 @@ import type { ChannelScope } from '../requests/channel-scope.ts'
 import { DEFAULT_EXCHANGE_RESOURCE } from '../requests/grants.ts'
 import { type ConfirmSink, ConfirmTracker } from './confirm-tracker.ts'
 import { ExchangeTally } from './exchange-tally.ts'
-import { examinedMessage, examineMessage, plainMessage, scheduled } from './special-message.ts'
+import { interceptIncoming } from './message-interceptors.ts'
+import { examinedMessage, examineMessage, plainMessage, publisherTags, scheduled } from './special-message.ts'
 import { Transaction } from './transaction.ts'
 
 const NO_ADDRESS = Buffer.alloc(0)
@@ -45,6 +46,8 @@ const FRESH_MS = 2
 export interface Publisher {
   /** While set, a message waits until the time in its header `x-deliver-at`. See `SessionChannel.declareSchedule`. */
   isScheduling: boolean
+  /** Whether the configured message interceptors run. MQTT clears it, because it runs them when a message arrives. */
+  isIntercepting: boolean
   /** While set, publishes and settlements belong to it. See `SessionChannel.createTransaction`. */
   transaction: Transaction | undefined
   /** False, after `ChannelSink.refused`, if a body of this size is too large. Lets a protocol refuse it before reading it. */
@@ -68,6 +71,7 @@ export class ChannelPublisher implements Publisher {
   /** Messages that no available queue accepted, without the client being notified. */
   dropped = 0
   isScheduling = false
+  isIntercepting: boolean
   transaction: Transaction | undefined = undefined
   readonly #scope: ChannelScope
   readonly #consumers: Consumers
@@ -94,6 +98,7 @@ export class ChannelPublisher implements Publisher {
   constructor(scope: ChannelScope, consumers: Consumers) {
     this.#scope = scope
     this.#consumers = consumers
+    this.isIntercepting = scope.broker.config.incomingInterceptors !== undefined
   }
 
   /** For operators; undefined before the first publish. */
@@ -148,7 +153,18 @@ export class ChannelPublisher implements Publisher {
     return bytes <= max
   }
 
-  publish(source: Buffer, start: number, bits: number, contentEnd: number): void {
+  publish(source: Buffer, start: number, bits: number, end: number): void {
+    const stamped = this.isIntercepting ? this.#intercept(source, start, end) : undefined
+    if (stamped === undefined) this.#publish(source, start, bits, end)
+    else this.#publish(stamped, 0, bits - start, stamped.length)
+  }
+
+  #intercept(source: Buffer, start: number, end: number): Buffer | undefined {
+    const isImpersonator = publisherTags(this.#scope)?.includes('impersonator') === true
+    return interceptIncoming(this.#scope.broker, { isImpersonator }, source, start, end)
+  }
+
+  #publish(source: Buffer, start: number, bits: number, contentEnd: number): void {
     const end = extensionKind(source, contentEnd) === EXTENSION_NONE ? contentEnd : this.#storedEnd(source, contentEnd)
     try {
       const scan = this.#properties
@@ -334,7 +350,7 @@ export class ChannelPublisher implements Publisher {
     const copy = copyContent(source, start, end)
     this.#scope.refresh(() => {
       this.#isFresh = true
-      this.publish(copy, 0, contentBitsOffset(copy, 0), copy.length)
+      this.#publish(copy, 0, contentBitsOffset(copy, 0), copy.length)
       this.#isFresh = false
     })
   }
@@ -343,7 +359,7 @@ export class ChannelPublisher implements Publisher {
     const scope = this.#scope
     const copy = copyContent(source, start, end)
     scope.begin()
-    scope.host.whenAlarmsEnd(() => scope.finish(() => this.publish(copy, 0, contentBitsOffset(copy, 0), copy.length)))
+    scope.host.whenAlarmsEnd(() => scope.finish(() => this.#publish(copy, 0, contentBitsOffset(copy, 0), copy.length)))
   }
 }
 

@@ -113,12 +113,7 @@ export function examineMessage(
 ): ExaminedMessage | { readonly refusedKey: string } {
   const { host, broker } = scope
   const replyTo = scan.replyToStart >= 0 ? replyToOf(replyName, source, scan.replyToStart) : undefined
-  if (scan.userIdStart >= 0) {
-    // Shovels, federation links and users of an authentication backend have no user record: their login has the tags.
-    const { tags } =
-      (host.principal.permissions === undefined ? broker.metadata.metadata.user(host.user) : host.principal) ?? {}
-    checkUserId(shortstrAt(source, scan.userIdStart), host.user, tags)
-  }
+  if (scan.userIdStart >= 0) checkUserId(shortstrAt(source, scan.userIdStart), host.user, publisherTags(scope))
   if (scan.expirationStart >= 0) checkExpiration(shortstrAt(source, scan.expirationStart))
   const selection = scan.headersStart < 0 ? SENDER_SELECTED_NONE : findSenderSelected(source, scan.headersStart)
   if (selection === HEADERS_MALFORMED) throw malformedHeaders(source, scan.headersStart)
@@ -172,6 +167,11 @@ export function examineMessage(
   const stored = new ByteWriter(end - start)
   rewriteContent(source, start, end, { headers: shownHeaders, replyTo }, stored)
   return { ...message, source: stored.buffer, start: 0, end: stored.length }
+}
+
+/** Shovels, federation links and users of an authentication backend have no user record: their login has the tags. */
+export function publisherTags({ host, broker }: ChannelScope): readonly string[] | undefined {
+  return (host.principal.permissions === undefined ? broker.metadata.metadata.user(host.user) : host.principal)?.tags
 }
 
 /** Replaces the targets of a routable message with the queue that holds it until the time in `x-deliver-at`. */

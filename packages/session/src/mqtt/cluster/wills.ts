@@ -15,6 +15,7 @@ import type { NodeId, Timer, UserName } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import { whenAll } from '../../node/when-all.ts'
+import { interceptIncoming } from '../../publishing/message-interceptors.ts'
 import { Grants } from '../../requests/grants.ts'
 import type { TopicSpace } from '../rules/names.ts'
 import { MqttPermissions, type PublishDecision } from '../rules/permissions.ts'
@@ -186,7 +187,10 @@ export class Wills {
       if (this.#own.get(key) === own) this.discard(key) // W2
       for (const caller of callers) caller()
     }
-    this.#check(own.will, (decision) => {
+    const { space, content } = own.will
+    const clientId = key.slice(key.indexOf(':') + 1 + space.vhost.length) // See `clientKey`.
+    const stamped = interceptIncoming(this.#broker, { clientId }, content, 0, content.length)
+    this.#check({ ...own.will, content: stamped ?? content }, (decision) => {
       const fence: Fence = (decided) =>
         this.#fence(key, (verdict) => decided(this.#own.get(key) === own ? verdict : 'obsolete'))
       if (decision.ok) this.#publisher.publish(own.will.space, decision.value.content, ended, { fence })
