@@ -71,6 +71,15 @@ test('subscriptions are refused by name at their share, and those of offline ses
   expect([node().broker.memory.shares.subscription.bytes, node().broker.memory.leakedBytes]).toEqual([0, 0])
 })
 
+test('a clean session gets a small will and a few subscriptions even while the share is used up', async () => {
+  const world = await MqttWorld.open(5)
+  world.cluster.node('a').broker.memory.setLimit('subscription', 0)
+  const client = await world.connect({ will: { topic: 'status', payload: 'offline', qos: 0 } })
+  const subscriptions = Array.from({ length: 20 }, (_, i) => ({ topic: `t/${i}`, qos: 1 }))
+  client.send({ cmd: 'subscribe', messageId: 1, subscriptions })
+  expect(new Set((await client.next()).granted)).toEqual(new Set([1, QUOTA_EXCEEDED]))
+})
+
 test('a will is charged on its node and on the backup, and is refused at the share', async () => {
   const world = await MqttWorld.open(5, {}, ['a', 'b'])
   const will = { topic: 'status', payload: Buffer.alloc(50_000), qos: 0 } as const

@@ -1,6 +1,7 @@
 /** Which MQTT subscribers a message reaches, and what its publisher learns. */
 import type { NodeId } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
+import { consumeOf } from '../../amqp/test-support/test-client.ts'
 import { longstr, plainToTable } from '../../codec/src/index.ts'
 import { failNodeA, TestChannel } from '../../session/test-support/test-channel.ts'
 import { type MqttClient, MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
@@ -230,6 +231,16 @@ describe('persistent sessions', () => {
     expect(await client.all()).toMatchObject([{ topic: SESSION, payload: 'direct', qos: 1 }])
   })
 
+  test('without subscriptions are closed when their user loses the permission to read their queue', async () => {
+    const world = await open()
+    const all = { configure: '.*', write: '.*', read: '.*' }
+    await world.cluster.addUser('ann', all)
+    const client = await world.connect({ ...DEVICE, username: 'ann', password: Buffer.from('ann') })
+    await commit(world, { kind: 'setPermissions', user: 'ann', ...all, read: '^amq' })
+    await world.cluster.pass(10_000)
+    await client.expectClosed(0x87)
+  })
+
   test.each([{}, { 'x-mqtt-subscription-opts': { qos: 1 } }])(
     'that were imported with the binding arguments %j keep a filter with dots until they unsubscribe',
     async (table) => {
@@ -328,4 +339,21 @@ describe('a shared subscription', () => {
     expect((await client.next()).granted).toEqual(subscriptions.map((_, i) => (i < 100 ? 1 : 0x97)))
     expect([await client.subscribe('$share/more/t'), await client.subscribe('t')]).toEqual([0x97, 0])
   })
+})
+
+test.each(['a', 'b'])('the events of a connection end before those of its successor on node %s begin', async (node) => {
+  const world = await open()
+  await commit(world, { kind: 'setParameter', component: 'event-exchange', name: 'event-exchange', value: 'true' })
+  const watcher = await world.cluster.open('c')
+  await watcher.channel()
+  await watcher.declareQueue(1, 'events')
+  await watcher.call(1, consumeOf('events', '', { noAck: true }))
+  const binding = { queue: 'events', exchange: 'amq.rabbitmq.event', routingKey: 'connection.*', arguments: [] }
+  await watcher.call(1, { kind: 'queue.bind', noWait: false, ...binding })
+  await watcher.all()
+  const first = await world.connect({ clientId: 'device' })
+  first.transport.closed = () => {} // The client is gone, and does not close its end.
+  await world.connect({ clientId: 'device', node })
+  const events = (await watcher.all()).map(({ method }) => method.routingKey)
+  expect(events).toEqual(['connection.created', 'connection.closed', 'connection.created'])
 })

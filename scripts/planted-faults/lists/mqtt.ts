@@ -138,4 +138,11 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     faulty: 'else done()',
     test: SIMULATION,
   },
+  {
+    name: 'mqtt/a-session-outlives-the-permission-for-its-queue',
+    file: 'packages/session/src/mqtt/subscriptions.ts',
+    original: 'session.grants.hold(this, decision.value, this.#revoked)',
+    faulty: '',
+    test: 'packages/mqtt/src/routing.test.ts',
+  },
 ]

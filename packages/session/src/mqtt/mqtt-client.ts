@@ -140,7 +140,7 @@ export class MqttClient implements MqttSession, ClientContext {
           openSession(this, cleanStart, (claimed) => this.#begin(claimed, will, resume)),
         )
       const decided = ({ refusal, mayStore }: ReturnType<typeof check>): void => {
-        const error = refusal ?? (will && this.node.subscriptionMemory.check(willBytes(will.content)))
+        const error = refusal ?? (will && this.node.subscriptionMemory.check(willBytes(will.content), 0))
         this.mayStoreSession = mayStore
         if (error !== undefined) this.end(error)
         if (!this.isOpen) return

@@ -7,6 +7,8 @@ import type { BrokerContext } from '../node/broker-context.ts'
 
 /** Bindings outlast their connections, so MQTT leaves this part of the share to the consumers that drain queues. */
 const RESERVED_PART = 0.25
+/** A connection may always have this much that ends with it, so that a greedy client does not lock out the others. */
+const ALLOWANCE_BYTES = 16_384
 
 /** The heap memory of a connected client's subscription, besides its binding. */
 export function subscriptionBytes(filter: string): number {
@@ -30,7 +32,9 @@ export class SubscriptionMemory {
     this.#chargedBytes = bytes
   }
 
-  check(bytes: number): MemoryRefusal | undefined {
+  /** `heldBytes` is what the connection has already, and undefined if the new state outlasts the connection. */
+  check(bytes: number, heldBytes: number | undefined): MemoryRefusal | undefined {
+    if (heldBytes !== undefined && heldBytes + bytes <= ALLOWANCE_BYTES) return undefined
     const { account } = this.#broker
     return account.check('subscription', bytes + RESERVED_PART * account.node.shares.subscription.limitBytes)
   }

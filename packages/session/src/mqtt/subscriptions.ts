@@ -80,7 +80,7 @@ export class Subscriptions {
     const activate = (subscriptions: readonly GrantedSubscription[]): void => {
       for (const subscription of subscriptions) this.#activate(subscription)
       this.#bindings?.load(sessionBindings(client))
-      done()
+      this.#holdQueue(done)
     }
     const failed = (error: SessionError): void => client.end(error)
     retry(client.broker, { subject: 'MQTT subscriptions', isWanted: () => client.isOpen, failed }, (again) =>
@@ -164,6 +164,19 @@ export class Subscriptions {
     whenAll([...this.#byFilter.keys()], (filter, ended) => this.#deactivate(filter, ended), done)
   }
 
+  /** The session receives whatever is in its queue, so it needs the permission to read that even without subscriptions. */
+  #holdQueue(done: () => void): void {
+    const { permissions, session, clientId } = this.#client
+    const check = (): Decision =>
+      session.grants.check([{ access: 'read', kind: 'queue', name: sessionQueueName(clientId) }])
+    permissions.decide(check, (decision) => {
+      if (!decision.ok) this.#client.end(decision.error)
+      if (!decision.ok || !this.#client.isOpen) return
+      session.grants.hold(this, decision.value, this.#revoked)
+      done()
+    })
+  }
+
   #authorize({ filter, qos }: MqttSubscription): Decision {
     const { permissions, clientId, mayStoreSession } = this.#client
     return permissions.toSubscribe(
@@ -174,7 +187,8 @@ export class Subscriptions {
 
   /** A group's queue passes an unacknowledged message on to another member, which QoS 2 forbids. So it grants QoS 1. */
   #decide(requested: readonly MqttSubscription[], decisions: readonly Decision[]): SubscribeOutcome[] {
-    const { space, node } = this.#client
+    const { space, node, session } = this.#client
+    const heldBytes = this.#queue === undefined ? session.account.bytesOf('subscription') : undefined
     const added = new Set<string>()
     let sharedCount = this.#sharedCount
     let bytes = 0
@@ -190,7 +204,7 @@ export class Subscriptions {
       if (this.#byFilter.size + added.size >= SUBSCRIPTIONS_MAX) return 'quotaExceeded'
       if (isShared(filter) && sharedCount >= SHARED_SUBSCRIPTIONS_MAX) return 'quotaExceeded'
       bytes += subscriptionBytes(filter) + subscriptionBindingBytes(filter)
-      const refusal = node.subscriptionMemory.check(bytes)
+      const refusal = node.subscriptionMemory.check(bytes, heldBytes)
       if (refusal !== undefined) {
         memoryOutcome ??= this.#failure(refusal)
         return memoryOutcome

@@ -128,17 +128,14 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'resumes-any-subscription': ['client.end(refusal.error)', '{}'],
   }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/subscriptions.ts', MQTT, {
-    'never-rechecks-a-filter': [
-      'this.#client.session.grants.hold(subscription.filter, subscription.grants, this.#revoked)',
-      '',
-    ],
+    'never-rechecks-a-filter': ['session.grants.hold(filter, subscription.grants, this.#revoked)', ''],
   }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/mqtt-client.ts', MQTT, {
     'stays-in-a-lost-vhost': ['this.session.grants.hold(this, [], (error) => this.end(error))', ''],
-    'takes-over-before-the-check': ['if (!decision.ok) this.end(decision.error)', ''],
+    'takes-over-before-the-check': ['if (error !== undefined) this.end(error)', ''],
     'sends-any-last-message': [
-      'next, first.isStored) : next()',
-      'next, first.isStored) : publisher.publish(this.space, first.content, next)',
+      'next, first) : next()',
+      'next, first) : publisher.publish(this.space, first.content, next, first)',
     ],
   }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/cluster/wills.ts', MQTT, {
