@@ -207,7 +207,7 @@ export class Broker {
   *eachConnection(serials?: ReadonlySet<number>): Iterable<ConnectionFacts> {
     for (const serial of serials ?? this.#connections.keys()) {
       const connection = this.#connections.get(serial)
-      if (connection !== undefined) yield connection.facts()
+      if (connection !== undefined && connection.sink.isEnded !== true) yield connection.facts()
     }
   }
 

@@ -1,5 +1,5 @@
 import { CachedPermissions } from '@warren/broker'
-import { sized, streamFrame, u8, u32 } from '@warren/testkit/streams'
+import { sized, streamFrame, u8, u16, u32 } from '@warren/testkit/streams'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { entries, MemoryClient, open } from '../../test-support/stream-cluster.ts'
@@ -120,4 +120,12 @@ test.each([
 ])('a loopback user from another host with the password %s gets code %i', async (password, code) => {
   const client = new MemoryClient(await BrokerCluster.open(), 'a', {}, { peerHost: '192.0.2.1' })
   expect(await client.logIn({ password })).toEqual({ code })
+})
+
+test('a closed connection is not listed while the client keeps its socket open', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await open(cluster)
+  client.transport.end = () => {}
+  await client.request('close', u16(1), 'bye')
+  expect([client.isClosed, cluster.node().broker.listConnections()]).toEqual([false, []])
 })

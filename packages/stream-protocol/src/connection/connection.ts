@@ -77,6 +77,10 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
     this.#splitter = new FrameSplitter(shared.initialFrameMax, this, this.client.input)
   }
 
+  get isEnded(): boolean {
+    return this.#isClosed && this.#commands !== undefined
+  }
+
   receive(chunk: Buffer, length: number): void {
     this.#hasReceived = true
     this.#receivedBytes += length
