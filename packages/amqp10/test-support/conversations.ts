@@ -461,6 +461,36 @@ const LENIENCE: Record<string, Conversation> = {
       return [status, exclusive, (await client.manage('DELETE', `${address}-own`))[0]]
     },
   },
+  'a stream offset on a queue': attachReceiver({
+    7: symbolMap({ offset: described('rabbitmq:stream-offset-spec', 'first') }),
+  }),
+  'filters that a stream does not apply': {
+    arguments: { 'x-queue-type': 'stream' },
+    async play(client, _queue, address) {
+      await publish(client, address, 'm')
+      const first = { first: described('rabbitmq:stream-offset-spec', 'first') }
+      const answers = []
+      for (const filter of [
+        { unknown: described('example:unknown', 1) },
+        { 'sql-filter': described(0x120, 'a = = 1') },
+        { properties: described(0x173, symbolMap({ unknown: 1 })) },
+        { 'rabbitmq:stream-filter': described('rabbitmq:stream-filter', 1) },
+      ]) {
+        const events = await receive(client, source({ 0: address, 7: symbolMap({ ...first, ...filter }) }))
+        answers.push([events, Object.keys(client.attached.at(-1)?.[7] ?? {})])
+      }
+      return answers
+    },
+  },
+  'an exchange that is deleted': {
+    async play(client, queue) {
+      await client.manage('PUT', `/exchanges/${queue}`, {})
+      const handle = client.sender(`/exchanges/${queue}`)
+      await client.events()
+      await client.manage('DELETE', `/exchanges/${queue}`)
+      return steps(client, () => client.send(handle, 'm'))
+    },
+  },
 }
 
 const DIFFERENCES: Record<string, Conversation> = {

@@ -153,6 +153,10 @@ export class OpenConnection implements SessionHost {
     this.#principal = principal
   }
 
+  get hasExpiredToken(): boolean {
+    return this.#principal?.permissions?.hasExpired === true
+  }
+
   /** Replaces an expiring token. For a password any secret is accepted, as in RabbitMQ. */
   renewSecret(secret: string, done: () => void): void {
     const { permissions } = this.#user

@@ -184,6 +184,15 @@ test('an AMQP 1.0 client renews its token on the management node', async () => {
   await once(connection, 'connection_close')
 })
 
+test('an AMQP 1.0 connection is closed when its token expires', async () => {
+  const login = { username: 'ann', password: await token({ scope: OWN, seconds: 4 }), reconnect: false }
+  const connection = rhea
+    .create_container()
+    .connect({ host: '127.0.0.1', port: cluster.node(1).options.amqpPort, ...login })
+  await once(connection, 'connection_error')
+  expect(connection.error).toMatchObject({ condition: 'amqp:unauthorized-access', description: 'credential expired' })
+})
+
 test('the HTTP API takes tokens, and users of the cluster still get in', async () => {
   const authorization = `Bearer ${await token({ scope: 'rabbitmq.tag:monitoring rabbitmq.read:*/*' })}`
   const response = await fetch(`http://127.0.0.1:${httpPort}/api/whoami`, { headers: { authorization } })

@@ -220,6 +220,11 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
       this.#fail({ condition: 'resource-limit-exceeded', description: 'the client has exceeded the idle time-out' })
       return true
     }
+    // As in RabbitMQ, whose clients then reconnect with a new token.
+    if (this.client.hasExpiredToken) {
+      this.#fail({ condition: 'unauthorized-access', description: 'credential expired' })
+      return true
+    }
     const { idleMs } = this.#handshake
     if (idleMs > 0 && nowMs - this.#sentAtMs + TWO_TICKS_MS >= idleMs / 2) this.frames.empty()
     for (const session of this.#sessions?.all() ?? []) session.tick()

@@ -16,7 +16,7 @@ import { NAME_BYTES_MAX, SCHEDULE_QUEUE } from '@warren/model'
 import { type BrokerConfig, randomName, type SessionError } from '@warren/session'
 import { ABSENT } from '../frames/delivery-frames.ts'
 import { failureOf, LinkError } from '../frames/errors.ts'
-import { Code } from '../frames/performatives.ts'
+import { Code, described } from '../frames/performatives.ts'
 import { type Terminus, withAddress } from '../links/attach.ts'
 import type { Link } from '../links/link.ts'
 import { type MessageTarget, ReceivingLink, SECTIONS_BYTES_MAX } from '../links/receiving-link.ts'
@@ -150,8 +150,14 @@ class PublishTarget implements MessageTarget {
       (isFixed && failure.condition === 'unauthorized-access') ||
       error.kind === 'userIdMismatch' ||
       error.kind === 'messageTooLarge'
-    this.#receiver?.link.host.publishes.abandon()
-    this.#receiver?.reject(isGone ? { ...failure, condition: 'resource-deleted' } : failure, endsLink)
+    const receiver = this.#receiver
+    if (receiver === undefined) return
+    receiver.link.host.publishes.abandon()
+    // As in RabbitMQ, a message for a deleted exchange is released, because the message itself is valid.
+    if (isGone && this.#address.exchange !== '' && receiver.transactionId === ABSENT) {
+      receiver.settle(described(Code.released, []))
+      receiver.link.fail(failure)
+    } else receiver.reject(isGone ? { ...failure, condition: 'resource-deleted' } : failure, endsLink)
   }
 
   /** A client whose container id is too long for a name cannot use no-local. */

@@ -13,7 +13,7 @@ import {
   toFieldValue,
   type Value,
 } from '@warren/amqp10-codec'
-import type { FieldEntry } from '@warren/codec'
+import { type FieldEntry, fieldInteger } from '@warren/codec'
 import { fail, type Result } from '@warren/kernel'
 import type { ConsumerSpec } from '@warren/session'
 import { LinkError } from '../frames/errors.ts'
@@ -70,7 +70,7 @@ export function readFilters(filters: readonly MapEntry[], isStream: boolean): So
     }
     const argument = ARGUMENTS.get(name)
     const parsed = PARSERS.get(codeOf(filter))?.(value)
-    if (isStream ? argument === undefined && parsed?.ok !== true : argument === OFFSET) {
+    if (isStream ? !isValidArgument(argument, value) && parsed?.ok !== true : argument === OFFSET) {
       ignored.push(entry)
       continue
     }
@@ -84,6 +84,15 @@ export function readFilters(filters: readonly MapEntry[], isStream: boolean): So
     else if (argument !== undefined) table.push({ name: argument, value: toFieldValue(value) })
   }
   return { stream: { arguments: table, streamOffset, messageFilters }, selector, isNoLocal, ignored }
+}
+
+/** Checks only the type, as RabbitMQ does. */
+function isValidArgument(argument: string | undefined, value: Value): boolean {
+  const isText = textOf(value) !== undefined
+  if (argument === OFFSET)
+    return isText || (fieldInteger(toFieldValue(value)) ?? (value.type === 'timestamp' ? 0 : -1)) >= 0
+  if (argument === 'x-stream-filter') return isText || value.type === 'list' || value.type === 'array'
+  return argument !== undefined && value.type === 'boolean'
 }
 
 /** An empty selector is no selector (JMS 2.0 §3.8.1.1). */

@@ -29,6 +29,10 @@ export class TokenPermissions implements BackendPermissions {
     this.#source = source
   }
 
+  get hasExpired(): boolean {
+    return this.#source.wallMs() >= this.#facts.expiresAtMs
+  }
+
   mayEnter(vhost: string): boolean {
     return this.#has(vhost, () => true)
   }
@@ -68,7 +72,6 @@ export class TokenPermissions implements BackendPermissions {
   }
 
   #has(vhost: string, applies: (grant: Grant) => boolean): boolean {
-    const { expiresAtMs, grants } = this.#facts
-    return this.#source.wallMs() < expiresAtMs && grants.some((grant) => grant.vhost(vhost, vhost) && applies(grant))
+    return !this.hasExpired && this.#facts.grants.some((grant) => grant.vhost(vhost, vhost) && applies(grant))
   }
 }

@@ -10,6 +10,9 @@ export function joinPermissions(all: readonly BackendPermissions[]): BackendPerm
   // No early exit: each backend must record the questions that it has to settle.
   const each = (allows: (permissions: BackendPermissions) => boolean): boolean => all.map(allows).every(Boolean)
   return {
+    get hasExpired() {
+      return all.some((permissions) => permissions.hasExpired === true)
+    },
     get isUnsettled() {
       return all.some((permissions) => permissions.isUnsettled)
     },

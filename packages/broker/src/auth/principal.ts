@@ -45,6 +45,8 @@ export interface BackendPermissions {
   isRevoked?(vhost: VhostName, permission: Permission): boolean
   /** Called every few seconds while a connection is open, so that cached answers are replaced in time. */
   refresh?(vhost: VhostName): void
+  /** Whether the token that the user logged in with, or renewed, has expired. */
+  readonly hasExpired?: boolean
   /** Whether an operation was refused only because the backend has not answered yet. */
   readonly isUnsettled: boolean
   /** Asks the backend the open questions. `done` is called once, possibly before this returns. */
