@@ -9,6 +9,7 @@ import { cutZones } from '@warren/testkit/zones'
 import { stop, wholeNumber } from '../command-line.ts'
 import { runPlantedFaults } from '../planted-faults/run-planted-faults.ts'
 import { root, runOnNode24 } from '../with-node-24.js'
+import { greedyMemory } from './greedy-memory.ts'
 import { dropConnections, killNodes } from './runs.ts'
 import { steadyLoad } from './steady-load.ts'
 
@@ -38,6 +39,9 @@ const RUNS: Readonly<Record<string, Run>> = {
   drop: counted('[CONNECTIONS]', 100_000, 'connections are dropped, and memory must be released', dropConnections),
   steady: counted('[MINUTES] [SEED] [RATE]', 30, 'steady load with consumers that pause', ({ count, seed, rate }) =>
     steadyLoad({ minutes: count, seed, rate, log }),
+  ),
+  memory: counted('[SECONDS] [SEED]', 600, 'greedy clients of all protocols under a 512 MiB watermark', async ({ count, seed }) =>
+    report(seed, await greedyMemory({ seconds: count, seed, log })),
   ),
   inputs: counted('[INPUTS] [SEED]', 200_000, 'awkward values for every route, command and declaration', sendInputs),
   faults: {

@@ -16,7 +16,7 @@ async function connect(cluster: BrokerCluster, node: string, login: ScenarioLogi
   const client = cluster.connect(node)
   client.bytes(Buffer.from('AMQP\0\0\x09\x01', 'latin1'))
   client.send(0, startOk(login))
-  client.send(0, { kind: 'connection.tune-ok', channelMax: 1, frameMax: 4_096, heartbeat: 0 })
+  client.send(0, { kind: 'connection.tune-ok', channelMax: 2, frameMax: 4_096, heartbeat: 0 })
   client.send(0, { kind: 'connection.open', virtualHost: login.vhost })
   client.send(1, { kind: 'channel.open' }, { kind: 'confirm.select', noWait: true })
   await cluster.quiet()
@@ -37,11 +37,16 @@ async function connect(cluster: BrokerCluster, node: string, login: ScenarioLogi
     publish(queue, body) {
       published += 1
       unconfirmed.add(published)
-      client.publish(1, queue, body, { mandatory: true, properties: { deliveryMode: 2 } })
+      client.publish(1, queue, body, { mandatory: true, frameMax: 4_096, properties: { deliveryMode: 2 } })
     },
     subscribe: (queue, prefetchCount) =>
       client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount, global: false }, consumeOf(queue, queue)),
     ack: (deliveryTag) => client.send(1, { kind: 'basic.ack', deliveryTag, multiple: false }),
+    async beginTransaction() {
+      client.send(2, { kind: 'channel.open' }, { kind: 'tx.select' })
+      await cluster.quiet()
+      return { publish: (queue, body) => client.publish(2, queue, body), commit: () => client.send(2, { kind: 'tx.commit' }) }
+    },
     disconnect: () => client.vanish(),
     events: async () => (await client.all()).flatMap(eventsOf),
   }

@@ -1,7 +1,7 @@
 /** Runs the scenarios that all protocols share over AMQP 1.0. */
 import { runScenarios } from '../../session/test-support/scenarios.ts'
 import { connect as logIn } from '../test-support/connect.ts'
-import { symbolMap, typed } from '../test-support/test-client.ts'
+import { described, symbolMap, symbols, typed } from '../test-support/test-client.ts'
 import { failureOf } from './frames/errors.ts'
 
 const EMPTY_FRAME = Buffer.from([0, 0, 0, 8, 2, 0, 0, 0])
@@ -46,7 +46,6 @@ async function connect(cluster, node, login) {
     const [condition, text] = fields[name === 'detach' ? 2 : 0]?.error ?? []
     return { 'amqp:connection:forced': ['closed'], 'amqp:resource-deleted': ['cancelled'] }[condition] ?? text ?? []
   }
-  const held = []
   const send = (queue, data) => {
     relay ??= client.sender(null)
     const id = client.send(relay, { header: [true], properties: [null, null, `/queues/${queue}`], data })
@@ -60,8 +59,8 @@ async function connect(cluster, node, login) {
       }
       client.send(management, { properties: ['id', null, `/queues/${queue}`, 'PUT'], value: {} }, { 4: true })
     },
-    // A client does not send while its window is closed, which this one reads only in `events`.
-    publish: (queue, body) => (cluster.node(node).broker.isBlocked ? held.push([queue, body]) : send(queue, body)),
+    // This client ignores its window.
+    publish: send,
     subscribe(queue, count) {
       prefetch = count || 1_000
       consumer = client.receiver(`/queues/${queue}`)
@@ -71,9 +70,21 @@ async function connect(cluster, node, login) {
       client.dispose(deliveries()[tag - 1].id)
       client.flow(consumer, prefetch - deliveries().length + tag)
     },
+    // These transfers ignore the window.
+    async beginTransaction() {
+      const sender = client.sender(null)
+      const coordinator = client.sender(described('coordinator', [symbols('amqp:local-transactions')]))
+      client.send(coordinator, { value: described('declare') })
+      await client.read()
+      const id = Buffer.from(client.frames.findLast(({ name }) => name === 'disposition').fields[4].declared[0], 'latin1')
+      const state = { 7: described('transactionalState', [id]) }
+      return {
+        publish: (queue, data) => client.send(sender, { properties: [null, null, `/queues/${queue}`], data }, state),
+        commit: () => client.send(coordinator, { value: described('discharge', [id, false]) }),
+      }
+    },
     disconnect: () => client.disconnect(),
     async events() {
-      if (!cluster.node(node).broker.isBlocked) for (const message of held.splice(0)) send(...message)
       await client.read()
       const frames = client.frames.slice(seenFrames)
       seenFrames = client.frames.length

@@ -48,6 +48,7 @@ export { type SessionChange, type SessionNotes, type SessionState, serveSessionN
 export { storeContent } from './mqtt/store-content.ts'
 export type { PublishingDependencies } from './publishing/internal-publisher.ts'
 export type {
+  BodyHolder,
   BrowsedPage,
   CancelReason,
   Claim,

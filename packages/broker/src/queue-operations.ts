@@ -4,12 +4,20 @@ import type { LogIndex, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MachineOutcome, Selector } from '@warren/queue'
 
+/** Charges the memory behind a view once, however many hold it. */
+export interface BodyHolder {
+  holdBody(view: Buffer): void
+  releaseBody(view: Buffer): void
+}
+
 /** Where a queue puts the messages of one consumer: a channel's consumer, or a peer's lane. */
 export interface ConsumerSink {
   /** Whether one more delivery may come now. Asked before each delivery, so it must be cheap. */
   hasCredit(): boolean
   /** How many deliveries the sink's limits allow now, or Infinity. Absent if the sink cannot tell. */
   availableCredit?(): number
+  /** Is charged for the contents that a remote queue's consumer holds while the sink has no credit. */
+  readonly bodies?: BodyHolder | undefined
   /** Whether `deliver` may be given a `front` now. */
   readonly acceptsFront?: boolean
   /**

@@ -46,9 +46,9 @@ async function connect(cluster: BrokerCluster, node: string, login: ScenarioLogi
   connections += 1
   const clients = [world.attempt({ ...options, clientId: `publisher${connections}` })]
   await cluster.quiet()
-  const subscribe = (topic: string, prefetch: number) => {
+  const subscribe = (queue: string, prefetch: number, topic = queue) => {
     const properties = { ...PERSISTENT.properties, receiveMaximum: prefetch || 65_535 }
-    const client = world.attempt({ ...options, clientId: topic, clean: false, properties })
+    const client = world.attempt({ ...options, clientId: queue, clean: false, properties })
     client.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic, qos: 1 }] })
     clients.push(client)
     return client

@@ -129,7 +129,7 @@ async function connect(cluster: BrokerCluster, node: string, login: ScenarioLogi
   return client
 }
 
-runScenarios({ connect, shown: (error) => error })
+runScenarios({ connect, shown: (error) => error, isDirect: true })
 
 const GUEST = { user: 'guest', password: 'guest', vhost: '/' }
 

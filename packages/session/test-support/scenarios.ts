@@ -7,6 +7,7 @@ import { HOLDS_MS, openWithBackend } from '../../amqp/test-support/async-backend
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { storeUnchecked } from '../../amqp/test-support/unchecked-message.ts'
 import type { SessionError } from '../src/index.ts'
+import { memory } from './memory-scenarios.ts'
 
 export interface ScenarioLogin {
   readonly user: string
@@ -19,8 +20,11 @@ export interface ScenarioClient {
   declare(queue: string): void
   /** Persistent, mandatory and with a confirm. */
   publish(queue: string, body: string): void
-  subscribe(queue: string, prefetch: number): void
+  /** A session subscribes to `topic`, by default the name of the queue. */
+  subscribe(queue: string, prefetch: number, topic?: string): void
   ack(tag: number): void
+  /** Absent if the protocol has no transactions. */
+  beginTransaction?(): Promise<{ publish(queue: string, body: string): void; commit(): void }>
   disconnect(): void
   /**
    * The events since the last call: `confirmed N`, `rejected N`, `returned`, `delivered BODY`, `redelivered BODY`,
@@ -43,6 +47,8 @@ export interface ScenarioDriver {
   /** For a protocol that needs another type of queue, and to which only some subjects apply. */
   readonly queueArguments?: PlainTable
   readonly subjects?: readonly string[]
+  /** The driver calls the session directly, so it has no input or output to charge. */
+  readonly isDirect?: true
   /** Set by `runScenarios`. Scenarios open their cluster with it, so that each also runs with an asynchronous backend. */
   readonly open?: typeof BrokerCluster.open
 }
@@ -50,7 +56,7 @@ export interface ScenarioDriver {
 const vhost = '/' as VhostName
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
-const SUBJECTS = [permissions, limits, alarms, confirms, storedMessages, consumers, restart, failover]
+const SUBJECTS = [permissions, limits, alarms, confirms, storedMessages, consumers, restart, failover, memory]
 
 export function runScenarios(driver: ScenarioDriver): void {
   describe.each([

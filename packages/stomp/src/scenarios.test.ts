@@ -38,6 +38,13 @@ async function connect(cluster: BrokerCluster, node: string, login: ScenarioLogi
       client.send('SUBSCRIBE', { ...headers, ack: 'client-individual' })
     },
     ack: (tag) => client.send('ACK', { id: ackIds[tag - 1] }),
+    async beginTransaction() {
+      client.send('BEGIN', { transaction: 't' })
+      return {
+        publish: (queue, body) => client.send('SEND', { destination: `/amq/queue/${queue}`, transaction: 't' }, body),
+        commit: () => client.send('COMMIT', { transaction: 't' }),
+      }
+    },
     disconnect: () => client.vanish(),
     events: async () => (await client.frames()).flatMap(eventsOf),
   }

@@ -18,13 +18,14 @@ async function connect(cluster, node, { user, password, vhost }) {
   client.send('tune', u32(0), u32(0))
   client.send('open', u32(2), vhost)
   await cluster.quiet()
+  const streams = []
   let published = 0
   return {
     declare: (stream) => client.send('create', u32(3), stream, {}),
     publish(stream, body) {
-      if (published === 0) client.send('declarePublisher', u32(4), u8(0), '', stream)
+      if (!streams.includes(stream)) client.send('declarePublisher', u32(4), u8(streams.push(stream) - 1), '', stream)
       published += 1
-      client.write(publishFrame(0, [[published, sized(body)]]))
+      client.write(publishFrame(streams.indexOf(stream), [[published, sized(body)]]))
     },
     subscribe: (stream) => client.send('subscribe', u32(5), u8(0), stream, offsetSpec('first'), u16(100)),
     disconnect: () => client.destroy(),
@@ -40,5 +41,5 @@ runScenarios({
   shown: (error) => (error.kind === 'accessRevoked' ? 'stream unavailable' : responseCode(error)),
   hiddenEvents: ['blocked', 'unblocked'],
   queueArguments: { 'x-queue-type': 'stream' },
-  subjects: ['permissions', 'limits', 'alarms', 'storedMessages'],
+  subjects: ['permissions', 'limits', 'alarms', 'memory', 'storedMessages'],
 })

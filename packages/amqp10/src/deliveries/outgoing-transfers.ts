@@ -46,6 +46,10 @@ export class OutgoingTransfers implements Backpressure {
     this.window = window
   }
 
+  get bodies(): Outbox['bodies'] {
+    return this.#output.bodies
+  }
+
   hasCapacity(next?: SizeEstimate): boolean {
     if (this.window > 0) return this.#output.hasCapacity(next)
     this.#wasRefused = true

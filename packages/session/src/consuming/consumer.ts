@@ -96,6 +96,10 @@ export class Consumer implements ConsumerSink, EntrySink {
     return false
   }
 
+  get bodies(): ConsumerSink['bodies'] {
+    return this.#deliveries.bodies
+  }
+
   availableCredit(): number {
     return this.credit?.left ?? this.#deliveries.creditFor(this)
   }

@@ -34,6 +34,9 @@ interface DeliveredId {
   readonly id: string
 }
 
+/** Another node's deliveries are charged when they arrive, so sending them takes no further memory. */
+const ALREADY_HELD = { meanReadyBytes: 0 }
+
 export class Deliveries {
   readonly tap: ChannelTap
   /** Includes basic.get. */
@@ -156,7 +159,11 @@ export class Deliveries {
       return false
     }
     const { queue } = consumer.source
-    return this.#output.hasCapacity(queue.kind === 'local' ? queue : undefined)
+    return this.#output.hasCapacity(queue.kind === 'local' ? queue : queue.kind === 'stream' ? undefined : ALREADY_HELD)
+  }
+
+  get bodies(): Backpressure['bodies'] {
+    return this.#output.bodies
   }
 
   /** The number of deliveries that the prefetch limits allow now, regardless of output backpressure. */

@@ -146,9 +146,9 @@ export class MemoryGuard {
   /** The client does not read, so only the log can name the reason. */
   #checkOutput(nowMs: number): void {
     const { pool, log } = this.#dependencies
+    const isContended = pool.pressure === 'overdrawn' || pool.waiters.size > 0
     pool.resumeWaiters()
     if (pool.pressure === 'none') return
-    const isContended = pool.pressure === 'overdrawn' || pool.waiters.size > 0
     for (const connection of this.#connections) {
       if ((connection.sink.output.stalledMs?.(nowMs) ?? 0) < STALL_MS || !isContended) continue
       const reason = `it has read nothing for ${STALL_MS / 1000} s, and ${this.#refusalText('output')}`

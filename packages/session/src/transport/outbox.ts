@@ -8,7 +8,7 @@
  * unsent. Small ones then always pass, so slow subscribers cannot starve other consumers. Large ones wait, unless the
  * client has shown that it reads and the reserve has room. `MemoryGuard` closes the connections that hold the memory.
  */
-import type { Turn, TurnMember } from '@warren/broker'
+import type { BodyHolder, Turn, TurnMember } from '@warren/broker'
 import type { BufferPool } from '@warren/storage'
 import { STABLE_CONTENT_BYTES_MIN } from '../node/copy-content.ts'
 import { GatheredWrite } from './gathered-write.ts'
@@ -38,6 +38,8 @@ export interface Backpressure {
   hasCapacity(next?: SizeEstimate): boolean
   /** Whether so much is unsent that even responses have to wait. */
   isFull(): boolean
+  /** For deliveries that wait on this node for `hasCapacity`. */
+  readonly bodies?: BodyHolder
   /** How long the client has accepted none of its unsent output, as far as the calls of this method have seen. */
   stalledMs?(nowMs: number): number
 }
@@ -79,6 +81,10 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   /** The node's memory for large messages. */
   get buffers(): BufferPool {
     return this.#pool.buffers
+  }
+
+  get bodies(): BodyHolder {
+    return this.#pool
   }
 
   hasCapacity(next?: SizeEstimate): boolean {

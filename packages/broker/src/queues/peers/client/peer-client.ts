@@ -39,6 +39,7 @@ import {
 import type { MachineOutcome } from '@warren/queue'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import { FlowGate } from '../../../flow-gate.ts'
+import { BodyCopies } from '../../../memory/body-copies.ts'
 import type { ConsumeOptions, QueueError } from '../../../queue-operations.ts'
 import { type OutgoingSettles, PeerSettles, writeRecord } from '../../wire/outgoing-settles.ts'
 import {
@@ -85,6 +86,7 @@ interface PeerClientOptions {
 export class PeerClient implements ConsumerPeer {
   /** Publishers to this peer wait here. */
   readonly gate = new FlowGate()
+  readonly copies = new BodyCopies()
   readonly #lane: PeerLane
   readonly #mark: () => void
   readonly replicas: LocatesReplicated

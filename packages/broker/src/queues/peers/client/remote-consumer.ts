@@ -11,6 +11,7 @@
 import { readU32, readU64 } from '@warren/codec'
 import { type Clock, fail, type LogIndex, NO_TTL, type QueueUid, type Result } from '@warren/kernel'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
+import type { BodyCopies } from '../../../memory/body-copies.ts'
 import type {
   CancelReason,
   ConsumeOptions,
@@ -39,6 +40,9 @@ const CREDIT_BYTES = WINDOW_BYTES / 4
 /** The message credit of a consumer whose prefetch limit was removed. The byte window still applies. */
 const UNLIMITED_MESSAGES = 0x7fffffff
 
+/** A delivery of this size is sent to its client without a copy. */
+const SHARED_BYTES_MIN = 65_536
+
 /** The replicas of this node. */
 export interface LocatesReplicated {
   readonly messageLog: Pick<MessageLog, 'buffers'>
@@ -52,6 +56,7 @@ export interface LocatesReplicated {
 export interface ConsumerPeer {
   readonly replicas: LocatesReplicated
   readonly clock: Clock
+  readonly copies: BodyCopies
   settle(settles: OutgoingSettles, index: LogIndex, outcome: 'ack' | 'return'): void
   /** Schedules `takeStash` for the end of the turn. */
   wakeLater(consumer: RemoteConsumer): void
@@ -137,7 +142,11 @@ export class RemoteConsumer implements ConsumerHandle {
     const hasFailures = (flags & DELIVER_HAS_FAILURES) !== 0
     const failures = hasFailures ? readU32(record, contentStart - DELIVER_FAILURES_BYTES) : undefined
     if ((flags & DELIVER_FROM_REPLICA) === 0) {
-      this.deliver(index, isRedelivered, record, contentStart, end, isOwned, ttlLeftMs, failures)
+      // A fan-out sends the same body once for each consumer.
+      const isLarge = end - contentStart >= SHARED_BYTES_MIN
+      const copy = isLarge ? this.#client.copies.ofRepeated(record.subarray(contentStart, end), this.settles.uid) : undefined
+      if (copy === undefined) this.deliver(index, isRedelivered, record, contentStart, end, isOwned, ttlLeftMs, failures)
+      else this.deliver(index, isRedelivered, copy, 0, copy.length, true, ttlLeftMs, failures)
       return
     }
     if (this.#isGone) {
@@ -185,11 +194,13 @@ export class RemoteConsumer implements ConsumerHandle {
       return
     }
     const view = source.subarray(start, end)
+    const content = isOwned || this.#client.replicas.messageLog.buffers.pin(view) ? view : Buffer.from(view)
+    this.#sink.bodies?.holdBody(content)
     this.#stash.push({
       index,
       redelivered,
       failures,
-      content: isOwned || this.#client.replicas.messageLog.buffers.pin(view) ? view : Buffer.from(view),
+      content,
       expiresAtMs: this.#expiry(ttlLeftMs),
     })
   }
@@ -239,6 +250,7 @@ export class RemoteConsumer implements ConsumerHandle {
       if (isStored) this.#handStored(stashed, content, ttlLeftMs)
       else {
         this.#hand(index, redelivered, content, 0, content.length, ttlLeftMs, failures)
+        this.#sink.bodies?.releaseBody(content)
         this.#client.replicas.messageLog.buffers.unpin(content)
       }
     }
@@ -274,7 +286,12 @@ export class RemoteConsumer implements ConsumerHandle {
     const left = this.#stash.slice(this.#stashHead)
     this.#stash = []
     this.#stashHead = 0
-    for (const { index } of left) this.#client.settle(this.settles, index, 'return')
+    for (const message of left) this.#return(message)
+  }
+
+  #return({ index, content }: StashedMessage): void {
+    if (typeof content !== 'number') this.#sink.bodies?.releaseBody(content)
+    this.#client.settle(this.settles, index, 'return')
   }
 
   /** The leader has accepted or refused the consumer. */
@@ -308,8 +325,9 @@ export class RemoteConsumer implements ConsumerHandle {
     const excess = this.#stash.splice(this.#credit)
     if (excess.length === 0) return
     let bytes = 0
-    for (const { index, content } of excess) {
-      this.#client.settle(this.settles, index, 'return')
+    for (const message of excess) {
+      const { content } = message
+      this.#return(message)
       bytes += typeof content === 'number' ? content : content.length
     }
     this.#client.writeSettles()

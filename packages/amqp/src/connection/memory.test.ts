@@ -1,0 +1,102 @@
+/** The node's memory for input, transactions and subscriptions, across connections. */
+import { ByteWriter, encodeMethodFrame } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../test-support/broker-cluster.ts'
+import { consumeOf, queueDeclare } from '../../test-support/test-client.ts'
+
+const KIB = 1024
+const BODY_FRAME = frame(3, Buffer.alloc(100 * KIB))
+
+function frame(type: number, payload: Buffer): Buffer {
+  const bytes = Buffer.concat([Buffer.of(type, 0, 1, 0, 0, 0, 0), payload, Buffer.of(0xce)])
+  bytes.writeUInt32BE(payload.length, 3)
+  return bytes
+}
+
+async function start() {
+  const cluster = await BrokerCluster.open()
+  const open = async () => {
+    const client = await cluster.open()
+    client.send(1, { kind: 'channel.open' }, queueDeclare('q'))
+    await client.all()
+    return client
+  }
+  /** A client with a message of ten frames. `send` writes the next ones while the node reads. */
+  const beginMessage = async () => {
+    const client = await open()
+    const writer = new ByteWriter()
+    encodeMethodFrame({ kind: 'basic.publish', exchange: '', routingKey: 'q', mandatory: false, immediate: false }, 1, writer)
+    const header = Buffer.alloc(14)
+    header.writeUInt16BE(60)
+    header.writeUInt32BE(1_000 * KIB, 8)
+    client.bytes(Buffer.concat([writer.view(), frame(2, header)]))
+    let left = 10
+    const send = (count = 1) => {
+      for (let sent = 0; sent < count && left > 0 && !client.transport.isPaused; sent += 1, left -= 1) client.bytes(BODY_FRAME)
+    }
+    return { client, send }
+  }
+  const { broker } = cluster.node()
+  const ready = () => [...broker.directory.localQueues()][0].readyCount
+  return { cluster, memory: broker.memory, open, beginMessage, ready }
+}
+
+const closeText = async (client) => (await client.all()).find(({ method }) => method.kind.endsWith('.close'))?.method.replyText
+
+test('partial messages that together fill the share complete one at a time (GUARD-2)', async () => {
+  const { cluster, memory, beginMessage, ready } = await start()
+  memory.setLimit('input', 1_000 * KIB)
+  const senders = []
+  for (let count = 0; count < 8; count += 1) senders.push(await beginMessage())
+  let peak = 0
+  for (let round = 0; round < 80; round += 1) {
+    for (const { send } of senders) send()
+    peak = Math.max(peak, memory.shares.input.bytes)
+  }
+  await cluster.quiet()
+  expect([ready(), memory.shares.input.bytes]).toEqual([8, 0])
+  expect(peak).toBeLessThan(8 * 301 * KIB + 1_000 * KIB)
+})
+
+test('a stalled message is refused by name once another waits, and small messages never wait (GUARD-1, GUARD-3)', async () => {
+  const { cluster, memory, open, beginMessage, ready } = await start()
+  memory.setLimit('input', 500 * KIB)
+  const stalled = await beginMessage()
+  stalled.send(9)
+  await cluster.pass(10_000)
+  expect(await closeText(stalled.client)).toBeUndefined()
+  const waiting = await beginMessage()
+  waiting.send(10)
+  ;(await open()).publish(1, 'q', 'small')
+  expect([waiting.client.transport.isPaused, ready()]).toEqual([true, 1])
+  await cluster.pass(1_000)
+  expect(await closeText(stalled.client)).toMatch(/no more of its message.*memory for partly received messages/)
+  waiting.send(10)
+  expect(ready()).toBe(2)
+})
+
+test('transactions share one limit, above which a small one still works', async () => {
+  const { memory, open, ready } = await start()
+  memory.setLimit('transaction', 100 * KIB)
+  const [first, second, small] = [await open(), await open(), await open()]
+  for (const client of [first, second, small]) {
+    client.send(1, { kind: 'tx.select' })
+    client.publish(1, 'q', 'x'.repeat(client === small ? KIB : 200 * KIB))
+  }
+  expect(await closeText(second)).toMatch(/RESOURCE_ERROR.*memory for open transactions/)
+  for (const client of [first, small]) client.send(1, { kind: 'tx.commit' })
+  expect([await closeText(first), await closeText(small), ready()]).toEqual([undefined, undefined, 2])
+  expect(memory.shares.transaction.bytes).toBe(0)
+})
+
+test('consumers are refused by name above their share, and a new connection can still subscribe', async () => {
+  const { memory, open } = await start()
+  memory.setLimit('subscription', 100 * KIB)
+  const greedy = await open()
+  for (let tag = 0; tag < 100; tag += 1) greedy.send(1, consumeOf('q', `c${tag}`))
+  expect(await closeText(greedy)).toMatch(/memory for channels, consumers and subscriptions/)
+  memory.setLimit('subscription', 0)
+  const modest = await open()
+  modest.send(1, consumeOf('q', 'c'))
+  expect((await modest.all()).map(({ method }) => method.kind)).toEqual(['basic.consume-ok'])
+})

@@ -1,0 +1,120 @@
+/** What every protocol must show about the node's memory. The cluster checks that closed connections release all of it. */
+import { plainToTable } from '@warren/codec'
+import { expect, test, vi } from 'vitest'
+import type { ScenarioClient, ScenarioDriver } from './scenarios.ts'
+
+const MIB = 1024 * 1024
+const GUEST = { user: 'guest', password: 'guest', vhost: '/' }
+
+/** Clients connect to the last node. The queues are on the first. */
+async function start(driver: ScenarioDriver, queues: readonly string[], names = ['a']) {
+  const cluster = await driver.open(names)
+  const node = cluster.node(names.at(-1))
+  const createOutbox = vi.spyOn(node.broker, 'createOutbox')
+  const clients: ScenarioClient[] = []
+  const connect = async (name = node.id) => {
+    clients.push(await driver.connect(cluster, name, GUEST))
+    return clients.at(-1)
+  }
+  const publisher = await connect('a')
+  for (const name of queues) {
+    const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+    const queue = { vhost: '/', name, arguments: plainToTable(driver.queueArguments ?? {}), leader: 'a', mirrors: [] }
+    if (driver.hasSessions) publisher.declare(name)
+    else cluster.shared.commit({ kind: 'declareQueue', ...queue, ...flags })
+  }
+  await publisher.events()
+  /** Those of the subscribers that read nothing. */
+  const transports = []
+  const subscribeSlowly = async (queue: string, topic?: string) => {
+    createOutbox.mockClear()
+    ;(await connect()).subscribe(queue, 0, topic)
+    await cluster.quiet()
+    for (const [transport] of createOutbox.mock.calls) transports.push(Object.assign(transport, { isStuck: true }))
+  }
+  const end = async () => {
+    for (const transport of transports) transport.destroy()
+    await cluster.quiet()
+    for (const client of clients) client.disconnect()
+    await cluster.pass(1_000)
+    const { input, transaction, output } = node.broker.memory.shares
+    expect([node.broker.connectionCount, input.bytes, transaction.bytes, output.bytes]).toEqual([0, 0, 0, 0])
+  }
+  return { cluster, node, memory: node.broker.memory, publisher, connect, subscribeSlowly, transports, end }
+}
+
+export function memory(driver: ScenarioDriver): void {
+  if (driver.isDirect) return
+  test('an alarm stops publishes in a transaction, which continue after it', async () => {
+    const { cluster, node, memory, connect, end } = await start(driver, ['q'])
+    const [publisher, consumer] = [await connect(), await connect()]
+    consumer.subscribe('q', 0)
+    const transaction = (await publisher.beginTransaction?.()) ?? publisher
+    const bodies = ['1', '2', '3', '4'].map((digit) => digit.repeat(1_000))
+    node.broker.setAlarm('memory', true)
+    for (const body of bodies) transaction.publish('q', body)
+    transaction.commit?.()
+    await cluster.pass(1_000)
+    // A connection is blocked by its first publish, which it has already read.
+    expect(memory.shares.transaction.bytes).toBeLessThan(4_000)
+    expect(await consumer.events()).toEqual([])
+    node.broker.setAlarm('memory', false)
+    await publisher.events()
+    expect(await consumer.events()).toEqual(bodies.map((body) => `delivered ${body}`))
+    await end()
+  })
+
+  const queues = Array.from({ length: 100 }, (_, number) => `q${number}`)
+
+  test.each([
+    ['the same', ['a']],
+    ['another', ['a', 'b']],
+  ])('100 slow subscribers on %s node share one large body', async (_, names) => {
+    const isLog = driver.queueArguments !== undefined
+    const { cluster, memory, publisher, subscribeSlowly, end } = await start(driver, isLog ? ['all'] : driver.hasSessions ? [] : queues, names)
+    for (const queue of queues) await subscribeSlowly(isLog ? 'all' : queue, 'all')
+    for (const name of isLog || driver.hasSessions ? [] : queues) bindToAll(cluster, name)
+    await cluster.quiet()
+    if (isLog || driver.hasSessions) publisher.publish('all', 'x'.repeat(MIB - 1_000))
+    else await publishToAll(cluster, 'x'.repeat(MIB))
+    await cluster.pass(1_000)
+    expect(memory.shares.output.bytes).toBeGreaterThan(MIB / 2)
+    // One body, the first subscriber's own behind a lane, and the headers of frames as small as 4 KiB.
+    expect(memory.shares.output.bytes).toBeLessThan(28 * MIB)
+    await end()
+  })
+
+  test('slow subscribers of different large messages are bounded, and do not starve a consumer', async () => {
+    const slow = queues.slice(0, 12)
+    const { cluster, node, memory, publisher, connect, subscribeSlowly, transports, end } = await start(driver, [...slow, 'small'])
+    memory.setLimit('output', MIB)
+    for (const queue of slow) await subscribeSlowly(queue)
+    for (let round = 0; round < 2; round += 1) {
+      for (const queue of slow) publisher.publish(queue, `${queue}.${round}`.padEnd(MIB / 2))
+      await publisher.events()
+    }
+    const consumer = await connect()
+    consumer.subscribe('small', 0)
+    publisher.publish('small', 'm')
+    expect(await consumer.events()).toEqual(['delivered m'])
+    // A protocol that cannot tell the size beforehand sends each subscriber its first message.
+    expect(memory.shares.output.bytes).toBeLessThan(driver.hasSessions || driver.queueArguments ? 8 * MIB : 3 * MIB)
+    await cluster.pass(6_000)
+    expect(transports.some(({ isDestroyed }) => isDestroyed)).toBe(true)
+    expect(node.logLines).toContainEqual(expect.stringMatching(/slow client disconnected.*memory for unsent output/))
+    await end()
+  })
+}
+
+function bindToAll(cluster, name: string): void {
+  const destination = { kind: 'queue', name }
+  cluster.shared.commit({ kind: 'bind', vhost: '/', source: 'amq.topic', destination, routingKey: 'all', arguments: [] })
+}
+
+async function publishToAll(cluster, body: string): Promise<void> {
+  const client = await cluster.open('a')
+  client.send(1, { kind: 'channel.open' })
+  client.publish(1, 'all', body, { exchange: 'amq.topic' })
+  await cluster.quiet()
+  client.vanish()
+}

@@ -1,0 +1,153 @@
+// Runs greedy clients of all protocols against one node with a low watermark. The node must stay below 1.5 times the
+// watermark, a well-behaved consumer must keep receiving, and the node must start again with what it has stored.
+import { setMaxListeners } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { SeededRandom } from '@warren/kernel'
+import { type LocalNode, residentMib, startCluster, until } from '@warren/testkit/nodes'
+import amqplib from 'amqplib'
+import { GREEDY_CLIENTS, MIB, QUEUE_PREFIX, QUEUES, STREAM, TOPIC } from './greedy-clients.ts'
+
+const WATERMARK_MIB = 512
+const RESIDENT_MIB_MAX = 1.5 * WATERMARK_MIB
+/** A short alarm is allowed, and blocks the consumer's publisher too. */
+const GAP_MS_MAX = 15_000
+const REPORT_MS = 10_000
+/** The uses that belong to connections, and are free when the last one has closed. */
+const CONNECTION_USES = ['input', 'transaction', 'output']
+
+interface GreedyOptions {
+  readonly seconds: number
+  readonly seed: number
+  readonly log: (text: string) => void
+}
+
+type Uses = Readonly<Record<string, { readonly bytes: number }>>
+
+/** Starts and closes its own node. */
+export async function greedyMemory(options: GreedyOptions): Promise<{ readonly violations: readonly string[] }> {
+  const folder = mkdtempSync(join(tmpdir(), 'warren-memory-'))
+  const config = join(folder, 'warren.conf')
+  writeFileSync(config, `vm_memory_high_watermark.absolute = ${WATERMARK_MIB}MiB\n`)
+  const cluster = await startCluster(1, { joined: false, flags: ['--config', config], protocols: ['mqtt', 'stomp', 'stream'] })
+  try {
+    return await run(cluster.node(1), options)
+  } catch (error) {
+    options.log(cluster.node(1).logTail())
+    throw error
+  } finally {
+    await cluster.close()
+    rmSync(folder, { recursive: true })
+  }
+}
+
+async function run(node: LocalNode, { seconds, seed, log }: GreedyOptions) {
+  const end = new AbortController()
+  const { signal } = end
+  setMaxListeners(0, signal)
+  const random = new SeededRandom(seed)
+  const consumer = await startConsumer(node, signal)
+  await startLargeMessages(node, new SeededRandom(seedFrom(random)), signal)
+  for (const [kind, [count]] of Object.entries(GREEDY_CLIENTS)) {
+    for (let number = 0; number < count; number += 1)
+      void repeat(node, kind, number, new SeededRandom(seedFrom(random)), signal)
+  }
+  const peakUsesMib: Record<string, number> = {}
+  try {
+    for (let passedMs = 0; passedMs < seconds * 1000; ) {
+      await sleep(Math.min(REPORT_MS, seconds * 1000 - passedMs))
+      passedMs += REPORT_MS
+      const uses = Object.entries(await usesOf(node)).map(([use, { bytes }]) => [use, Math.round(bytes / MIB)] as const)
+      for (const [use, mib] of uses) peakUsesMib[use] = Math.max(mib, peakUsesMib[use] ?? 0)
+      const resident = Math.round(residentMib(node.processId ?? 0))
+      log(`${passedMs / 1000} s: ${resident} MiB, ${consumer.received} received; ${uses.map((use) => use.join(' ')).join(', ')}`)
+    }
+  } finally {
+    end.abort()
+  }
+  const gapMsMax = Math.round(Math.max(consumer.gapMsMax, performance.now() - consumer.lastMs))
+  const peakMib = Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${node.processId}/status`, 'latin1'))?.[1]) / 1024)
+  const isFree = (uses: Uses): boolean => CONNECTION_USES.every((use) => uses[use]?.bytes === 0)
+  await until('closed connections have released their memory', async () => isFree(await usesOf(node)), 60_000)
+  await node.stop()
+  node.start()
+  await node.ready()
+  const violations = [
+    ...(peakMib < RESIDENT_MIB_MAX ? [] : [`the node reached ${peakMib} MiB; the limit is ${RESIDENT_MIB_MAX}`]),
+    ...(gapMsMax < GAP_MS_MAX ? [] : [`the consumer received nothing for ${gapMsMax} ms`]),
+    ...CONNECTION_USES.filter((use) => !peakUsesMib[use]).map((use) => `the clients took no memory for ${use}`),
+  ]
+  return { peakMib, received: consumer.received, gapMsMax, peakUsesMib, violations }
+}
+
+function seedFrom(random: SeededRandom): number {
+  return Math.floor(random.next() * 2 ** 31)
+}
+
+async function usesOf(node: LocalNode): Promise<Uses> {
+  const status = (await node.control('status', [], 30_000))?.value as { memory_by_use: Uses } | undefined
+  if (status === undefined) throw new Error('the node does not respond')
+  return status.memory_by_use
+}
+
+async function openChannel(node: LocalNode, signal: AbortSignal): Promise<amqplib.ConfirmChannel> {
+  const ignore = (): void => {}
+  const model = (await amqplib.connect(node.uri, { signal })).on('error', ignore)
+  return (await model.createConfirmChannel()).on('error', ignore)
+}
+
+/** A publisher of 50 small messages a second, and their consumer. Neither reconnects. */
+async function startConsumer(node: LocalNode, signal: AbortSignal) {
+  const [publisher, channel] = [await openChannel(node, signal), await openChannel(node, signal)]
+  const state = { received: 0, lastMs: performance.now(), gapMsMax: 0 }
+  await channel.assertQueue('well-behaved')
+  await channel.prefetch(100)
+  await channel.consume('well-behaved', (message) => {
+    if (message === null || signal.aborted) return
+    state.received += 1
+    state.gapMsMax = Math.max(state.gapMsMax, performance.now() - state.lastMs)
+    state.lastMs = performance.now()
+    channel.ack(message)
+  })
+  const timer = setInterval(() => publisher.sendToQueue('well-behaved', Buffer.alloc(1024), { persistent: true }), 20)
+  signal.addEventListener('abort', () => clearInterval(timer))
+  publisher.on('close', () => clearInterval(timer))
+  return state
+}
+
+/** Feeds the slow subscribers with about 6 MiB a second. Length limits bound the disk. */
+async function startLargeMessages(node: LocalNode, random: SeededRandom, signal: AbortSignal): Promise<void> {
+  let channel = await openChannel(node, signal)
+  const limit = { 'x-max-length-bytes': 64 * MIB }
+  for (let number = 0; number < QUEUES; number += 1) await channel.assertQueue(QUEUE_PREFIX + number, { arguments: limit })
+  await channel.assertQueue(STREAM, { arguments: { 'x-queue-type': 'stream', 'x-stream-max-segment-size-bytes': 16 * MIB, ...limit } })
+  const body = (mibMax: number): Buffer => Buffer.alloc(Math.ceil(random.next() * mibMax * MIB), String(random.next()))
+  const publish = async (): Promise<void> => {
+    channel.publish('amq.topic', TOPIC, body(4))
+    channel.sendToQueue(QUEUE_PREFIX + Math.floor(random.next() * QUEUES), body(8), { persistent: true })
+    channel.sendToQueue(STREAM, body(0.9))
+    await channel.waitForConfirms()
+  }
+  const reconnect = async (): Promise<void> => {
+    channel = await openChannel(node, signal).catch(() => channel)
+  }
+  void (async () => {
+    while (!signal.aborted) await Promise.all([publish().catch(reconnect), sleep(1_000)])
+  })()
+}
+
+/** Each client keeps its connection for 10 to 50 s, also after the node has refused it, and is then replaced. */
+async function repeat(node: LocalNode, kind: string, number: number, random: SeededRandom, end: AbortSignal): Promise<void> {
+  const pause = (ms: number): Promise<unknown> => sleep(ms, undefined, { signal: end }).catch(() => undefined)
+  await pause(random.next() * 5_000)
+  for (let round = 0; !end.aborted; round += 1) {
+    const own = new AbortController()
+    const lifeMs = 10_000 + random.next() * 40_000
+    const context = { node, random: new SeededRandom(seedFrom(random)), signal: own.signal, name: `${kind}-${number}-${round}` }
+    GREEDY_CLIENTS[kind]?.[1](context).catch(() => undefined) // The node is expected to refuse or disconnect it.
+    await pause(lifeMs)
+    own.abort()
+  }
+}
