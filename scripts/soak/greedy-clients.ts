@@ -30,7 +30,10 @@ const someQueue = (context: Context): string => QUEUE_PREFIX + pick(context, QUE
 export const GREEDY_CLIENTS: Readonly<Record<string, readonly [number, (context: Context) => Promise<void>]>> = {
   slowAmqp: [12, async (context) => slowAmqp(context, someQueue(context), {})],
   slowAmqpStreamReader: [6, (context) => slowAmqp(context, STREAM, { 'x-stream-offset': 'first' })],
-  slowStomp: [20, async (context) => void stomp(context).pause().write(`SUBSCRIBE\nid:1\ndestination:/topic/${TOPIC}\n\n\0`)],
+  slowStomp: [
+    20,
+    async (context) => void stomp(context).pause().write(`SUBSCRIBE\nid:1\ndestination:/topic/${TOPIC}\n\n\0`),
+  ],
   slowMqtt: [20, async (context) => subscribe((await mqtt(context)).pause(), [TOPIC], pick(context, 2) === 0 ? 0 : 1)],
   slowAmqp10: [20, slowAmqp10],
   slowStreamReader: [10, slowStreamReader],
@@ -56,7 +59,8 @@ function open(port: number, { signal }: Context): Socket {
 }
 
 async function write(socket: Socket, ...parts: readonly (string | Buffer)[]): Promise<void> {
-  for (const part of parts) await new Promise((done, fail) => socket.write(part, (error) => (error ? fail(error) : done(0))))
+  for (const part of parts)
+    await new Promise((done, fail) => socket.write(part, (error) => (error ? fail(error) : done(0))))
 }
 
 function stomp(context: Context): Socket {
@@ -73,11 +77,20 @@ async function mqtt(context: Context): Promise<Socket> {
 }
 
 function subscribe(socket: Socket, topics: readonly string[], qos: 0 | 1): Promise<void> {
-  return write(socket, generate({ cmd: 'subscribe', messageId: 1, subscriptions: topics.map((topic) => ({ topic, qos })) }))
+  return write(
+    socket,
+    generate({ cmd: 'subscribe', messageId: 1, subscriptions: topics.map((topic) => ({ topic, qos })) }),
+  )
+}
+
+/** amqplib passes its socket options on to Node.js, which closes the socket at the signal. */
+export async function connectAmqp(node: LocalNode, signal: AbortSignal): Promise<amqplib.ChannelModel> {
+  const options = { noDelay: true, signal }
+  return (await amqplib.connect(node.uri, options)).on('error', ignore)
 }
 
 async function amqp({ node, signal }: Context): Promise<{ channel: amqplib.Channel; socket: Socket }> {
-  const model = (await amqplib.connect(`${node.uri}?heartbeat=0`, { signal })).on('error', ignore)
+  const model = await connectAmqp(node, signal)
   const socket: Socket = Reflect.get(model.connection, 'stream')
   return { channel: (await model.createChannel()).on('error', ignore), socket }
 }
@@ -188,7 +201,11 @@ function deepTopic(prefix: string): string {
 async function manyFilters(context: Context): Promise<void> {
   const socket = await mqtt(context)
   for (let batch = 0; ; batch += 1) {
-    await subscribe(socket, Array.from({ length: 200 }, (_, number) => deepTopic(`${context.name}-${batch}-${number}`)), 0)
+    await subscribe(
+      socket,
+      Array.from({ length: 200 }, (_, number) => deepTopic(`${context.name}-${batch}-${number}`)),
+      0,
+    )
     await sleep(500)
   }
 }

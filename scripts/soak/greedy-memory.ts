@@ -5,10 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { SeededRandom } from '@warren/kernel'
+import { errorMessage, SeededRandom } from '@warren/kernel'
 import { type LocalNode, residentMib, startCluster, until } from '@warren/testkit/nodes'
-import amqplib from 'amqplib'
-import { GREEDY_CLIENTS, MIB, QUEUE_PREFIX, QUEUES, STREAM, TOPIC } from './greedy-clients.ts'
+import type amqplib from 'amqplib'
+import { connectAmqp, GREEDY_CLIENTS, MIB, QUEUE_PREFIX, QUEUES, STREAM, TOPIC } from './greedy-clients.ts'
 
 const WATERMARK_MIB = 512
 const RESIDENT_MIB_MAX = 1.5 * WATERMARK_MIB
@@ -17,6 +17,7 @@ const GAP_MS_MAX = 15_000
 const REPORT_MS = 10_000
 /** The uses that belong to connections, and are free when the last one has closed. */
 const CONNECTION_USES = ['input', 'transaction', 'output']
+const REFUSALS = new Set<string>()
 
 interface GreedyOptions {
   readonly seconds: number
@@ -31,7 +32,11 @@ export async function greedyMemory(options: GreedyOptions): Promise<{ readonly v
   const folder = mkdtempSync(join(tmpdir(), 'warren-memory-'))
   const config = join(folder, 'warren.conf')
   writeFileSync(config, `vm_memory_high_watermark.absolute = ${WATERMARK_MIB}MiB\n`)
-  const cluster = await startCluster(1, { joined: false, flags: ['--config', config], protocols: ['mqtt', 'stomp', 'stream'] })
+  const cluster = await startCluster(1, {
+    joined: false,
+    flags: ['--config', config],
+    protocols: ['mqtt', 'stomp', 'stream'],
+  })
   try {
     return await run(cluster.node(1), options)
   } catch (error) {
@@ -52,7 +57,7 @@ async function run(node: LocalNode, { seconds, seed, log }: GreedyOptions) {
   await startLargeMessages(node, new SeededRandom(seedFrom(random)), signal)
   for (const [kind, [count]] of Object.entries(GREEDY_CLIENTS)) {
     for (let number = 0; number < count; number += 1)
-      void repeat(node, kind, number, new SeededRandom(seedFrom(random)), signal)
+      void repeat(node, kind, number, new SeededRandom(seedFrom(random)), signal, log)
   }
   const peakUsesMib: Record<string, number> = {}
   try {
@@ -62,13 +67,17 @@ async function run(node: LocalNode, { seconds, seed, log }: GreedyOptions) {
       const uses = Object.entries(await usesOf(node)).map(([use, { bytes }]) => [use, Math.round(bytes / MIB)] as const)
       for (const [use, mib] of uses) peakUsesMib[use] = Math.max(mib, peakUsesMib[use] ?? 0)
       const resident = Math.round(residentMib(node.processId ?? 0))
-      log(`${passedMs / 1000} s: ${resident} MiB, ${consumer.received} received; ${uses.map((use) => use.join(' ')).join(', ')}`)
+      log(
+        `${passedMs / 1000} s: ${resident} MiB, ${consumer.received} received; ${uses.map((use) => use.join(' ')).join(', ')}`,
+      )
     }
   } finally {
     end.abort()
   }
   const gapMsMax = Math.round(Math.max(consumer.gapMsMax, performance.now() - consumer.lastMs))
-  const peakMib = Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${node.processId}/status`, 'latin1'))?.[1]) / 1024)
+  const peakMib = Math.round(
+    Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${node.processId}/status`, 'latin1'))?.[1]) / 1024,
+  )
   const isFree = (uses: Uses): boolean => CONNECTION_USES.every((use) => uses[use]?.bytes === 0)
   await until('closed connections have released their memory', async () => isFree(await usesOf(node)), 60_000)
   await node.stop()
@@ -94,7 +103,7 @@ async function usesOf(node: LocalNode): Promise<Uses> {
 
 async function openChannel(node: LocalNode, signal: AbortSignal): Promise<amqplib.ConfirmChannel> {
   const ignore = (): void => {}
-  const model = (await amqplib.connect(node.uri, { signal })).on('error', ignore)
+  const model = await connectAmqp(node, signal)
   return (await model.createConfirmChannel()).on('error', ignore)
 }
 
@@ -121,8 +130,11 @@ async function startConsumer(node: LocalNode, signal: AbortSignal) {
 async function startLargeMessages(node: LocalNode, random: SeededRandom, signal: AbortSignal): Promise<void> {
   let channel = await openChannel(node, signal)
   const limit = { 'x-max-length-bytes': 64 * MIB }
-  for (let number = 0; number < QUEUES; number += 1) await channel.assertQueue(QUEUE_PREFIX + number, { arguments: limit })
-  await channel.assertQueue(STREAM, { arguments: { 'x-queue-type': 'stream', 'x-stream-max-segment-size-bytes': 16 * MIB, ...limit } })
+  for (let number = 0; number < QUEUES; number += 1)
+    await channel.assertQueue(QUEUE_PREFIX + number, { arguments: limit })
+  await channel.assertQueue(STREAM, {
+    arguments: { 'x-queue-type': 'stream', 'x-stream-max-segment-size-bytes': 16 * MIB, ...limit },
+  })
   const body = (mibMax: number): Buffer => Buffer.alloc(Math.ceil(random.next() * mibMax * MIB), String(random.next()))
   const publish = async (): Promise<void> => {
     channel.publish('amq.topic', TOPIC, body(4))
@@ -139,14 +151,31 @@ async function startLargeMessages(node: LocalNode, random: SeededRandom, signal:
 }
 
 /** Each client keeps its connection for 10 to 50 s, also after the node has refused it, and is then replaced. */
-async function repeat(node: LocalNode, kind: string, number: number, random: SeededRandom, end: AbortSignal): Promise<void> {
+async function repeat(
+  node: LocalNode,
+  kind: string,
+  number: number,
+  random: SeededRandom,
+  end: AbortSignal,
+  log: GreedyOptions['log'],
+): Promise<void> {
   const pause = (ms: number): Promise<unknown> => sleep(ms, undefined, { signal: end }).catch(() => undefined)
   await pause(random.next() * 5_000)
   for (let round = 0; !end.aborted; round += 1) {
     const own = new AbortController()
     const lifeMs = 10_000 + random.next() * 40_000
-    const context = { node, random: new SeededRandom(seedFrom(random)), signal: own.signal, name: `${kind}-${number}-${round}` }
-    GREEDY_CLIENTS[kind]?.[1](context).catch(() => undefined) // The node is expected to refuse or disconnect it.
+    const context = {
+      node,
+      random: new SeededRandom(seedFrom(random)),
+      signal: own.signal,
+      name: `${kind}-${number}-${round}`,
+    }
+    GREEDY_CLIENTS[kind]?.[1](context).catch((error: unknown) => {
+      // The node is expected to refuse or disconnect the client. Each kind of refusal is shown once.
+      const text = `${kind}: ${errorMessage(error).replace(/\d+/g, 'N')}`
+      if (!own.signal.aborted && !REFUSALS.has(text)) log(text)
+      REFUSALS.add(text)
+    })
     await pause(lifeMs)
     own.abort()
   }

@@ -40,8 +40,11 @@ const RUNS: Readonly<Record<string, Run>> = {
   steady: counted('[MINUTES] [SEED] [RATE]', 30, 'steady load with consumers that pause', ({ count, seed, rate }) =>
     steadyLoad({ minutes: count, seed, rate, log }),
   ),
-  memory: counted('[SECONDS] [SEED]', 600, 'greedy clients of all protocols under a 512 MiB watermark', async ({ count, seed }) =>
-    report(seed, await greedyMemory({ seconds: count, seed, log })),
+  memory: counted(
+    '[SECONDS] [SEED]',
+    600,
+    'greedy clients of all protocols under a 512 MiB watermark',
+    async ({ count, seed }) => report(seed, await greedyMemory({ seconds: count, seed, log })),
   ),
   inputs: counted('[INPUTS] [SEED]', 200_000, 'awkward values for every route, command and declaration', sendInputs),
   faults: {

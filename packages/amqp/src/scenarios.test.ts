@@ -45,7 +45,10 @@ async function connect(cluster: BrokerCluster, node: string, login: ScenarioLogi
     async beginTransaction() {
       client.send(2, { kind: 'channel.open' }, { kind: 'tx.select' })
       await cluster.quiet()
-      return { publish: (queue, body) => client.publish(2, queue, body), commit: () => client.send(2, { kind: 'tx.commit' }) }
+      return {
+        publish: (queue, body) => client.publish(2, queue, body),
+        commit: () => client.send(2, { kind: 'tx.commit' }),
+      }
     },
     disconnect: () => client.vanish(),
     events: async () => (await client.all()).flatMap(eventsOf),

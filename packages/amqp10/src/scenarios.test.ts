@@ -76,7 +76,10 @@ async function connect(cluster, node, login) {
       const coordinator = client.sender(described('coordinator', [symbols('amqp:local-transactions')]))
       client.send(coordinator, { value: described('declare') })
       await client.read()
-      const id = Buffer.from(client.frames.findLast(({ name }) => name === 'disposition').fields[4].declared[0], 'latin1')
+      const id = Buffer.from(
+        client.frames.findLast(({ name }) => name === 'disposition').fields[4].declared[0],
+        'latin1',
+      )
       const state = { 7: described('transactionalState', [id]) }
       return {
         publish: (queue, data) => client.send(sender, { properties: [null, null, `/queues/${queue}`], data }, state),

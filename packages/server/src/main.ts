@@ -40,6 +40,7 @@ if (!loaded.ok) {
 } else if (loaded.value.kind === 'help') {
   console.log(loaded.value.text)
 } else if (loaded.value.kind === 'version') {
+  await import('./process/run-node.ts') // Fills the compile cache, and shows that the installation is complete.
   console.log(VERSION)
 } else if (isDetached) {
   const { config } = loaded.value

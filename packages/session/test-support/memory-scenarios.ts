@@ -71,11 +71,16 @@ export function memory(driver: ScenarioDriver): void {
     ['another', ['a', 'b']],
   ])('100 slow subscribers on %s node share one large body', async (_, names) => {
     const isLog = driver.queueArguments !== undefined
-    const { cluster, memory, publisher, subscribeSlowly, end } = await start(driver, isLog ? ['all'] : driver.hasSessions ? [] : queues, names)
+    const { cluster, memory, publisher, connect, subscribeSlowly, end } = await start(
+      driver,
+      isLog ? ['all'] : driver.hasSessions ? [] : queues,
+      names,
+    )
     for (const queue of queues) await subscribeSlowly(isLog ? 'all' : queue, 'all')
     for (const name of isLog || driver.hasSessions ? [] : queues) bindToAll(cluster, name)
     await cluster.quiet()
-    if (isLog || driver.hasSessions) publisher.publish('all', 'x'.repeat(MIB - 1_000))
+    // A replicated session stores a copy of its own when the publisher is on another node.
+    if (isLog || driver.hasSessions) (isLog ? publisher : await connect()).publish('all', 'x'.repeat(MIB - 1_000))
     else await publishToAll(cluster, 'x'.repeat(MIB))
     await cluster.pass(1_000)
     expect(memory.shares.output.bytes).toBeGreaterThan(MIB / 2)
@@ -86,7 +91,10 @@ export function memory(driver: ScenarioDriver): void {
 
   test('slow subscribers of different large messages are bounded, and do not starve a consumer', async () => {
     const slow = queues.slice(0, 12)
-    const { cluster, node, memory, publisher, connect, subscribeSlowly, transports, end } = await start(driver, [...slow, 'small'])
+    const { cluster, node, memory, publisher, connect, subscribeSlowly, transports, end } = await start(driver, [
+      ...slow,
+      'small',
+    ])
     memory.setLimit('output', MIB)
     for (const queue of slow) await subscribeSlowly(queue)
     for (let round = 0; round < 2; round += 1) {
@@ -97,8 +105,7 @@ export function memory(driver: ScenarioDriver): void {
     consumer.subscribe('small', 0)
     publisher.publish('small', 'm')
     expect(await consumer.events()).toEqual(['delivered m'])
-    // A protocol that cannot tell the size beforehand sends each subscriber its first message.
-    expect(memory.shares.output.bytes).toBeLessThan(driver.hasSessions || driver.queueArguments ? 8 * MIB : 3 * MIB)
+    expect(memory.shares.output.bytes).toBeLessThan(3 * MIB)
     await cluster.pass(6_000)
     expect(transports.some(({ isDestroyed }) => isDestroyed)).toBe(true)
     expect(node.logLines).toContainEqual(expect.stringMatching(/slow client disconnected.*memory for unsent output/))
@@ -108,7 +115,14 @@ export function memory(driver: ScenarioDriver): void {
 
 function bindToAll(cluster, name: string): void {
   const destination = { kind: 'queue', name }
-  cluster.shared.commit({ kind: 'bind', vhost: '/', source: 'amq.topic', destination, routingKey: 'all', arguments: [] })
+  cluster.shared.commit({
+    kind: 'bind',
+    vhost: '/',
+    source: 'amq.topic',
+    destination,
+    routingKey: 'all',
+    arguments: [],
+  })
 }
 
 async function publishToAll(cluster, body: string): Promise<void> {

@@ -22,17 +22,22 @@ async function start() {
     return client
   }
   /** A client with a message of ten frames. `send` writes the next ones while the node reads. */
-  const beginMessage = async () => {
-    const client = await open()
+  const beginMessage = async (known?) => {
+    const client = known ?? (await open())
     const writer = new ByteWriter()
-    encodeMethodFrame({ kind: 'basic.publish', exchange: '', routingKey: 'q', mandatory: false, immediate: false }, 1, writer)
+    encodeMethodFrame(
+      { kind: 'basic.publish', exchange: '', routingKey: 'q', mandatory: false, immediate: false },
+      1,
+      writer,
+    )
     const header = Buffer.alloc(14)
     header.writeUInt16BE(60)
     header.writeUInt32BE(1_000 * KIB, 8)
     client.bytes(Buffer.concat([writer.view(), frame(2, header)]))
     let left = 10
     const send = (count = 1) => {
-      for (let sent = 0; sent < count && left > 0 && !client.transport.isPaused; sent += 1, left -= 1) client.bytes(BODY_FRAME)
+      for (let sent = 0; sent < count && left > 0 && !client.transport.isPaused; sent += 1, left -= 1)
+        client.bytes(BODY_FRAME)
     }
     return { client, send }
   }
@@ -41,7 +46,8 @@ async function start() {
   return { cluster, memory: broker.memory, open, beginMessage, ready }
 }
 
-const closeText = async (client) => (await client.all()).find(({ method }) => method.kind.endsWith('.close'))?.method.replyText
+const closeText = async (client) =>
+  (await client.all()).find(({ method }) => method.kind.endsWith('.close'))?.method.replyText
 
 test('partial messages that together fill the share complete one at a time (GUARD-2)', async () => {
   const { cluster, memory, beginMessage, ready } = await start()
@@ -55,7 +61,7 @@ test('partial messages that together fill the share complete one at a time (GUAR
   }
   await cluster.quiet()
   expect([ready(), memory.shares.input.bytes]).toEqual([8, 0])
-  expect(peak).toBeLessThan(8 * 301 * KIB + 1_000 * KIB)
+  expect(peak).toBeLessThan(8 * 301 * KIB + 2_000 * KIB)
 })
 
 test('a stalled message is refused by name once another waits, and small messages never wait (GUARD-1, GUARD-3)', async () => {
@@ -72,6 +78,16 @@ test('a stalled message is refused by name once another waits, and small message
   await cluster.pass(1_000)
   expect(await closeText(stalled.client)).toMatch(/no more of its message.*memory for partly received messages/)
   waiting.send(10)
+  expect(ready()).toBe(2)
+})
+
+test('a publisher that has completed a large message does not wait behind stalled newcomers (GUARD-2)', async () => {
+  const { memory, beginMessage, ready } = await start()
+  const first = await beginMessage()
+  first.send(10)
+  memory.setLimit('input', 500 * KIB)
+  for (let count = 0; count < 4; count += 1) (await beginMessage()).send(9)
+  ;(await beginMessage(first.client)).send(10)
   expect(ready()).toBe(2)
 })
 

@@ -9,7 +9,7 @@ import { assert, type LogIndex, present, type QueueUid } from '@warren/kernel'
 import type { ChannelTap } from '../events/channel-tap.ts'
 import type { DeliveryCounts } from '../node/delivery-counts.ts'
 import { Refusal } from '../node/session-error.ts'
-import type { Backpressure } from '../transport/outbox.ts'
+import { type Backpressure, sizeEstimateOf } from '../transport/outbox.ts'
 import type { Consumer } from './consumer.ts'
 import { Unacked } from './unacked.ts'
 import { unackedByQueue } from './unacked-by-queue.ts'
@@ -35,7 +35,7 @@ interface DeliveredId {
 }
 
 /** Another node's deliveries are charged when they arrive, so sending them takes no further memory. */
-const ALREADY_HELD = { meanReadyBytes: 0 }
+const ALREADY_HELD = sizeEstimateOf(0)
 
 export class Deliveries {
   readonly tap: ChannelTap

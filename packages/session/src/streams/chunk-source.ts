@@ -70,6 +70,12 @@ export class ChunkSource {
     }
   }
 
+  /** A chunk that is sent keeps its whole batch in memory. It may read the next batch, as `next` does. */
+  estimateNextBytes(): number {
+    if (this.#nextAt === this.memory.bytes.length) this.#read()
+    return this.memory.bytes.length
+  }
+
   /** As in `ChunkListener`. */
   releaseBatch(): number {
     const { nextOffset } = this

@@ -115,7 +115,7 @@ export class OpenSubscription implements ChunkListener {
     const { output } = this.#scope.host
     const source = this.#source
     if (source === undefined || this.#membership?.mayDeliver === false) return
-    while (this.#credit > 0 && output.hasCapacity() && source.next()) {
+    while (this.#credit > 0 && output.hasCapacity(source) && source.next()) {
       const { buffer, at } = source
       const records = chunkRecords(buffer, at)
       this.#credit -= 1

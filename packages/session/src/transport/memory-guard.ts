@@ -4,8 +4,9 @@
  *
  * GUARD-1 A connection that holds no more input than one read is always read, so acknowledgements, heartbeats and small
  * messages never wait for memory.
- * GUARD-2 Of the others, one at a time is read, until it holds no more than before its turn. So partial messages that
- * together fill the share still complete, and the share is exceeded by at most one message.
+ * GUARD-2 Of the others, one at a time is read, until it holds less than before its turn. So partial messages that
+ * together fill the share still complete. Connections that have completed a large message before take turns of their own,
+ * so that stalled newcomers do not delay them. The share is thus exceeded by at most two messages.
  * GUARD-3 A connection is closed only while another one waits for the memory that it holds, or the reserve is gone.
  */
 import { type Account, type MemoryRefusal, type MemoryUse, memoryRefusalText, type Share } from '@warren/broker'
@@ -43,15 +44,23 @@ interface GuardDependencies {
   readonly messageBytesMax: number
 }
 
+/** Connections that take turns. */
+interface Line {
+  /** Those that are not read, in the order of their turns. */
+  readonly waiting: Set<GuardedConnection>
+  turn: { readonly connection: GuardedConnection; readonly bytes: number; sinceMs: number } | undefined
+}
+
 export class MemoryGuard {
   readonly #dependencies: GuardDependencies
   readonly #input: Share
   readonly #connections = new Set<GuardedConnection>()
   /** The connections above the allowance, with the time of their last read. */
   readonly #holders = new Map<GuardedConnection, number>()
-  /** The holders that are not read, in the order of their turns. */
-  readonly #waiting = new Set<GuardedConnection>()
-  #turn: { readonly connection: GuardedConnection; readonly bytes: number; sinceMs: number } | undefined = undefined
+  /** The connections that have completed a large message. */
+  readonly #proven = new WeakSet<GuardedConnection>()
+  readonly #newLine: Line = { waiting: new Set(), turn: undefined }
+  readonly #provenLine: Line = { waiting: new Set(), turn: undefined }
   #timer: Timer | undefined = undefined
 
   constructor(dependencies: GuardDependencies) {
@@ -77,40 +86,58 @@ export class MemoryGuard {
   inputHandled(connection: GuardedConnection): void {
     const bytes = connection.account.bytesOf('input')
     if (bytes > INPUT_ALLOWANCE_BYTES) this.#holds(connection, bytes)
-    else if (this.#holders.size > 0) this.#forget(connection)
-    if (this.#waiting.size > 0) this.#admit()
+    else if (this.#holders.size > 0 && this.#holders.has(connection)) {
+      this.#forget(connection)
+      this.#proven.add(connection)
+    }
+    if (this.#hasWaiting) this.#admit()
+  }
+
+  get #hasWaiting(): boolean {
+    return this.#newLine.waiting.size > 0 || this.#provenLine.waiting.size > 0
+  }
+
+  #lineOf(connection: GuardedConnection): Line {
+    return this.#proven.has(connection) ? this.#provenLine : this.#newLine
   }
 
   #holds(connection: GuardedConnection, bytes: number): void {
     if (!this.#connections.has(connection)) return
     this.#holders.set(connection, this.#dependencies.clock.nowMs())
     const { limitBytes } = this.#input
-    const turn = this.#turn
+    const line = this.#lineOf(connection)
+    const { turn, waiting } = line
     if (turn?.connection === connection) {
       if (bytes > Math.max(limitBytes, this.#dependencies.messageBytesMax + MESSAGE_OVERHEAD_BYTES))
         this.#refuseInput(connection, 'its incomplete messages exceed the limit')
-      if (bytes > turn.bytes) return
-      this.#turn = undefined
+      if (bytes >= turn.bytes) return
+      line.turn = undefined
     }
-    if (this.#input.bytes < limitBytes || this.#waiting.has(connection)) return
-    this.#waiting.add(connection)
+    if (this.#input.bytes < limitBytes || waiting.has(connection)) return
+    waiting.add(connection)
     connection.reading.hold()
   }
 
   #forget(connection: GuardedConnection): void {
+    const line = this.#lineOf(connection)
     this.#holders.delete(connection)
-    if (this.#turn?.connection === connection) this.#turn = undefined
-    if (this.#waiting.delete(connection)) connection.reading.release()
+    if (line.turn?.connection === connection) line.turn = undefined
+    if (line.waiting.delete(connection)) connection.reading.release()
+  }
+
+  #admit(): void {
+    this.#admitFrom(this.#provenLine)
+    this.#admitFrom(this.#newLine)
   }
 
   /** Resumes all waiting connections if the share has room, and otherwise the next one (GUARD-2). */
-  #admit(): void {
+  #admitFrom(line: Line): void {
     const isFull = this.#input.bytes >= this.#input.limitBytes
-    for (const connection of this.#waiting) {
-      if (isFull && this.#turn !== undefined) return
+    for (const connection of line.waiting) {
+      if (isFull && line.turn !== undefined) return
       const nowMs = this.#dependencies.clock.nowMs()
-      if (isFull) this.#turn = { connection, bytes: connection.account.bytesOf('input'), sinceMs: nowMs }
-      this.#waiting.delete(connection)
+      if (isFull) line.turn = { connection, bytes: connection.account.bytesOf('input'), sinceMs: nowMs }
+      line.waiting.delete(connection)
       this.#holders.set(connection, nowMs)
       connection.reading.release()
     }
@@ -125,11 +152,12 @@ export class MemoryGuard {
 
   #checkInput(nowMs: number): void {
     // During an alarm no message can complete, so that time does not count.
-    const isContended = this.#waiting.size > 0 && this.#dependencies.alarms.reason === undefined
-    if (!isContended && this.#turn !== undefined) this.#turn.sinceMs = nowMs
+    const isContended = this.#hasWaiting && this.#dependencies.alarms.reason === undefined
     for (const [connection, readAtMs] of this.#holders) {
+      const { turn } = this.#lineOf(connection)
+      if (turn?.connection === connection && !isContended) turn.sinceMs = nowMs
       if (connection.account.bytesOf('input') <= INPUT_ALLOWANCE_BYTES) this.#forget(connection)
-      else if (isContended && this.#turn?.connection === connection && nowMs - this.#turn.sinceMs >= TURN_MS)
+      else if (turn?.connection === connection && nowMs - turn.sinceMs >= TURN_MS)
         this.#refuseInput(connection, `it has not completed a message in ${TURN_MS / 1000} s`)
       else if (connection.reading.isPaused) this.#holders.set(connection, nowMs)
       else if (isContended && nowMs - readAtMs >= STALL_MS)

@@ -25,9 +25,17 @@ const OVERDRAWN_FULL_BYTES = 2 * OUTBOX_BYTES_MAX
 const PROVEN_BYTES = 16_777_216
 const NO_BUFFER = Buffer.alloc(0)
 
-/** A queue that knows the mean size of its ready messages. */
+/** The source of the next delivery. It is asked only while the node's memory for output is used up. */
 export interface SizeEstimate {
-  readonly meanReadyBytes: number
+  estimateNextBytes(): number
+}
+
+const SMALL: SizeEstimate = { estimateNextBytes: () => 0 }
+const LARGE: SizeEstimate = { estimateNextBytes: () => STABLE_CONTENT_BYTES_MIN }
+
+/** Hot path. For a delivery whose size is known. */
+export function sizeEstimateOf(bytes: number): SizeEstimate {
+  return bytes < STABLE_CONTENT_BYTES_MIN ? SMALL : LARGE
 }
 
 /**
@@ -199,7 +207,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
       this.#wasCongested = true
       return false
     }
-    const isLarge = next === undefined ? this.#viewBytes > 0 : next.meanReadyBytes >= STABLE_CONTENT_BYTES_MIN
+    const isLarge = next === undefined ? this.#viewBytes > 0 : next.estimateNextBytes() >= STABLE_CONTENT_BYTES_MIN
     if (!isLarge || (!isOverdrawn && this.sentBytes >= PROVEN_BYTES)) return true
     this.#pool.waiters.add(this)
     return false

@@ -166,7 +166,8 @@ export class LocalQueue implements QueueOperations {
   get readyCount(): number {
     return this.machine.readyCount
   }
-  get meanReadyBytes(): number {
+  /** The mean size of the ready messages. */
+  estimateNextBytes(): number {
     return this.machine.readyBytes / Math.max(1, this.machine.readyCount)
   }
   get storedBytes(): number {

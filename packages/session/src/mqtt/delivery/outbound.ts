@@ -5,6 +5,7 @@
  * the connection.
  */
 import { NO_TTL } from '@warren/kernel'
+import { sizeEstimateOf } from '../../transport/outbox.ts'
 import type { BrokerCounters, ChannelTotals } from '../../node/broker-counters.ts'
 import type { Backpressure } from '../../transport/outbox.ts'
 import type { SessionStore } from '../cluster/session-store.ts'
@@ -106,7 +107,7 @@ export class Outbound {
     const retain = content.retain && terms.retainAsPublished
     const isDuplicate = isRedelivered && qos > 0
     const isClear = this.#head === this.#backlog.length && this.#retained === undefined && this.#numbered === undefined
-    if (isClear && this.#canSend(qos) && !this.#needsRecord(qos)) {
+    if (isClear && this.#canSend(qos, message.end - message.start) && !this.#needsRecord(qos)) {
       const { delivery } = this.#totals
       delivery.packetId = qos === 0 ? 0 : this.flights.begin(qos, origin)
       delivery.qos = qos
@@ -165,8 +166,10 @@ export class Outbound {
     for (const [message] of this.#numbered?.splice(0) ?? []) this.#waiting.release(message)
   }
 
-  #canSend(qos: Qos): boolean {
-    return (qos === 0 || this.flights.count < this.#inFlightMax) && this.#receiver.output.hasCapacity()
+  #canSend(qos: Qos, bytes: number): boolean {
+    return (
+      (qos === 0 || this.flights.count < this.#inFlightMax) && this.#receiver.output.hasCapacity(sizeEstimateOf(bytes))
+    )
   }
 
   #needsRecord(qos: Qos): boolean {
@@ -206,7 +209,7 @@ export class Outbound {
   /** Returns true if none is left. */
   #sendNumbered(): boolean {
     for (let next = this.#numbered?.at(-1); next !== undefined; next = this.#numbered?.at(-1)) {
-      if (this.#isRecording || !this.#canSend(0) || !this.#isReadable(next[0])) return false
+      if (this.#isRecording || !this.#canSend(0, next[0].bytes) || !this.#isReadable(next[0])) return false
       this.#numbered?.pop()
       this.#send(...next)
     }
@@ -217,7 +220,8 @@ export class Outbound {
   /** Undefined unless the next message can be sent now. */
   #takeNext(): Waiting | undefined {
     const message = this.#retained === undefined ? this.#backlog[this.#head] : this.#retained.at(-1)
-    if (message === undefined || !this.#canSend(message.qos) || !this.#isReadable(message)) return undefined
+    if (message === undefined || !this.#canSend(message.qos, message.bytes) || !this.#isReadable(message))
+      return undefined
     if (this.#retained !== undefined) return this.#retained.pop()
     this.#backlog[this.#head] = undefined
     this.#head += 1

@@ -144,8 +144,11 @@ export class RemoteConsumer implements ConsumerHandle {
     if ((flags & DELIVER_FROM_REPLICA) === 0) {
       // A fan-out sends the same body once for each consumer.
       const isLarge = end - contentStart >= SHARED_BYTES_MIN
-      const copy = isLarge ? this.#client.copies.ofRepeated(record.subarray(contentStart, end), this.settles.uid) : undefined
-      if (copy === undefined) this.deliver(index, isRedelivered, record, contentStart, end, isOwned, ttlLeftMs, failures)
+      const copy = isLarge
+        ? this.#client.copies.ofRepeated(record.subarray(contentStart, end), this.settles.uid)
+        : undefined
+      if (copy === undefined)
+        this.deliver(index, isRedelivered, record, contentStart, end, isOwned, ttlLeftMs, failures)
       else this.deliver(index, isRedelivered, copy, 0, copy.length, true, ttlLeftMs, failures)
       return
     }
