@@ -44,6 +44,13 @@ test.each([`configure ${QUEUE}`, `read ${QUEUE}`])('discarding a session needs: 
   expect(owner.isClosed).toBe(false)
 })
 
+test("no session is stored for a user who may not declare the session's queue", async () => {
+  const { cluster, world, deny } = await open()
+  deny(`configure ${QUEUE}`)
+  await world.connect({ ...ANN, ...PERSISTENT })
+  expect([...cluster.node().metadata.metadata.queues()]).toEqual([])
+})
+
 test('resuming a session needs the permissions for its subscriptions', async () => {
   const { world, deny } = await open()
   await (await world.subscriber('t', 1, { ...PERSISTENT, clientId: 'c' })).disconnect()
@@ -111,14 +118,13 @@ describe('a will', () => {
     },
   )
 
-  test('is not published to an internal exchange', async () => {
+  test('is not retained if the exchange is internal', async () => {
     const { cluster, world } = await open({ hasBackend: false })
     const flags = { vhost: '/', durable: true, autoDelete: false, arguments: [] }
     await cluster.commit({ kind: 'declareExchange', name: 'x', type: 'topic', internal: true, ...flags })
     const internal = new MqttWorld(cluster, world.version, { exchange: 'x' })
-    const monitor = await internal.subscriber('t')
-    await (await internal.connect({ ...ANN, will: WILL })).vanish()
-    expect(await monitor.messages()).toEqual([])
+    await (await internal.connect({ ...ANN, will: { ...WILL, retain: true } })).vanish()
+    expect(await world.retained('t')).toEqual([])
   })
 
   test.each([
@@ -146,7 +152,15 @@ describe('a will', () => {
 
   test.each([
     ['nothing has changed', true, async () => {}, ['t gone']],
-    ['the permission of an internal user has ended', false, ({ setWrite }) => setWrite(''), []],
+    [
+      'the permission of an internal user has ended',
+      false,
+      ({ cluster, setWrite }) => {
+        cluster.node('b').metadata.isLagging = true // It must not withdraw the copy itself.
+        return setWrite('')
+      },
+      [],
+    ],
     [
       'the backend has revoked the permission',
       true,

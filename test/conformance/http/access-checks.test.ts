@@ -67,6 +67,7 @@ beforeAll(async () => {
   await channel.assertQueue('mqtt-subscription-deviceqos1')
   guest = await connect(`amqp://127.0.0.1:${broker.port}/secret`)
   const member = await guest.createChannel()
+  member.sendToQueue('secret-queue', Buffer.from('m'))
   await member.prefetch(1)
   await member.consume('secret-stream-0', () => {}, { arguments: { 'x-stream-group': 'secret-group' } })
   streamClient = StreamClient.connect(Number(new URL(broker.urls.stream).port))
@@ -97,7 +98,7 @@ test.each<[user: string, request: string, body?: unknown]>([
   ['ann', 'PUT /queues/v/newWR', {}],
   ['ann', 'POST /queues/v/WR/change', { arguments: { 'x-max-length': 5 } }],
   ['ann', 'POST /queues/v/CW/change', { name: 'newCWR' }],
-  ['ann', 'DELETE /queues/v/CW/contents'],
+  ['ann', 'DELETE /queues/v/CW/pauses'],
   ['ann', 'GET /queues/v/CW/messages'],
   ['ann', 'GET /queues/v/CW/messages/1'],
   ['ann', 'POST /queues/v/CW/messages/move', { ...SELECT, to: { nowhere: true } }],
@@ -173,6 +174,13 @@ test("a user's overview counts only their own connections", async () => {
   expect((await send('ann', 'GET /overview')).json.object_totals.connections).toBe(0)
 })
 
+test('only the user who took messages can settle them', async () => {
+  await admin('POST', '/exchanges/v/amq.default/messages', { messages: [{ routing_key: 'CR', payload: '' }] })
+  names.token = (await send('bob', 'POST /queues/v/CR/messages/take', {})).json.token
+  expect((await send('ann', 'DELETE /taken/{token}')).status).toBe(404)
+  expect((await send('bob', 'DELETE /taken/{token}')).status).toBeLessThan(300)
+})
+
 test('a bulk deletion spares a protected user', async () => {
   await admin('POST', '/users/bulk-delete', { users: ['fixed'] })
   expect((await admin('GET', '/users/fixed')).status).toBe(200)
@@ -194,6 +202,7 @@ test.each([
   ['/consumers', 'bobs-tag'],
   ['/queues/v/WR/holders', 'bobs-tag'],
   ['/queues/v/WR/publishers', '"bob"'],
+  ['/attention', 'secret-queue'],
   ['/jobs', '"bob"'],
   ['/overview', '"listeners"'],
 ])('%s shows %s to an administrator, and not to another user', async (path, text) => {

@@ -2,6 +2,10 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const HTTP = 'test/conformance/http/access-checks.test.ts'
+const DIAGNOSIS = 'packages/operations/src/findings/diagnosis.test.ts'
+const RESTRICTIONS = 'test/conformance/entry/restrictions.test.ts'
+const SINGLE_SIGN_ON = 'test/conformance/entry/single-sign-on.test.ts'
+const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
 const MIGRATION = 'packages/migration/src/migration-plan.test.ts'
 
 export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
@@ -33,8 +37,10 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/broker/src/auth/authorize.ts', HTTP, {
     'renames-without-all-permissions': ['[...onBothNames, ...toDeclare]', 'toDeclare'],
   }),
+  ...faultsIn('permissions/http', 'packages/management/src/routes/queue-routes.ts', ALL_ROUTES, {
+    'declares-any-queue-on-another-node': ['permissionsToDeclareQueue(name, queue.arguments, isNew)', '[]'],
+  }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/queue-routes.ts', HTTP, {
-    'declares-any-queue': ['permissionsToDeclareQueue(name, queue.arguments, isNew)', '[]'],
     'changes-any-queue': [
       'await requirePermissions(call, permissionsToChangeQueue(',
       'void (permissionsToChangeQueue(',
@@ -113,10 +119,27 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/operations/src/moves/move-job.ts', HTTP, {
     'moves-any-routing-key': ['user === undefined || !isLimited', 'true'],
   }),
+  ...faultsIn('permissions/http', 'packages/operations/src/node/taken-messages.ts', HTTP, {
+    'settles-the-messages-of-another': [' || batch.user !== user', ''],
+  }),
+  ...faultsIn('permissions/http', 'packages/operations/src/findings/diagnosis.ts', DIAGNOSIS, {
+    'diagnoses-the-holders-of-others': ['.filter(({ user }) => seesUser(user))', ''],
+    'names-the-last-consumer-of-another': ['seesUser(consumer.user)', 'true'],
+  }),
+  ...faultsIn('permissions/http', 'packages/management/src/metrics/metrics.ts', RESTRICTIONS, {
+    'shows-metrics-without-the-tag': ["request), 'monitoring')", "request), 'management')"],
+  }),
+  ...faultsIn('permissions/http', 'packages/management/src/endpoint/permissions.ts', RESTRICTIONS, {
+    'imports-an-operator-policy': ["command.kind === 'setOperatorPolicy'", 'false'],
+  }),
+  ...faultsIn('permissions/http', 'packages/management/src/access/single-sign-on.ts', SINGLE_SIGN_ON, {
+    'signs-in-a-token-without-a-tag': ["!hasTag(caller, 'management')", 'false'],
+  }),
   ...faultsIn('permissions/http', 'packages/operations/src/mqtt/mqtt-state.ts', HTTP, {
     'lists-the-sessions-of-others': ['user?.isMonitor !== false', 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/findings/diagnosis.ts', HTTP, {
+    'lists-the-findings-of-any-vhost': [' && (user?.seesVhost(name) ?? true)', ''],
     'mutes-any-finding': ['!isVisible || ', ''],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/parameters/components.ts', HTTP, {

@@ -26,7 +26,6 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'binds-any-source': ["{ access: 'read', kind: 'exchange', name: source },", ''],
     'binds-any-topic': ['...(isTopic ?', '...(false ?'],
     'publishes-to-any-exchange': ["if (!mayAccess(metadata, user, resource, 'write'))", 'if (false)'],
-    'publishes-to-an-internal-exchange': ['if (record.internal)', 'if (false)'],
     'publishes-any-topic': ["? undefined : 'topicAccessRefused'", '? undefined : undefined'],
   }),
   ...faultsIn('permissions/session', 'packages/broker/src/auth/principal.ts', SESSION, {
@@ -124,6 +123,9 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'retains-any-topic': ["required.push({ access: 'write', kind: 'topic', name, routingKey })", '{}'],
     'sends-a-will-to-an-internal-exchange': ['if (outcome !== undefined)', 'if (false)'],
   }),
+  ...faultsIn('permissions/mqtt', 'packages/broker/src/auth/authorize.ts', MQTT, {
+    'retains-for-an-internal-exchange': ['if (record.internal)', 'if (false)'],
+  }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/open-session.ts', MQTT, {
     'resumes-any-subscription': ['client.end(refusal.error)', '{}'],
   }),
@@ -132,7 +134,8 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/mqtt-client.ts', MQTT, {
     'stays-in-a-lost-vhost': ['this.session.grants.hold(this, [], (error) => this.end(error))', ''],
-    'takes-over-before-the-check': ['if (error !== undefined) this.end(error)', ''],
+    'takes-over-before-the-check': ['const refusal = sessionRefusal(this)', 'const refusal = undefined'],
+    'stores-any-session': ['this.mayStoreSession = mayStore', ''],
     'sends-any-last-message': [
       'next, first) : next()',
       'next, first) : publisher.publish(this.space, first.content, next, first)',
