@@ -1,8 +1,9 @@
-/** Applies filters to stored AMQP 0-9-1 content, whatever protocol published it. One object serves many messages. */
+/** Applies selectors to stored AMQP 0-9-1 content, whatever protocol published it. One object serves many messages. */
 import { ByteWriter, readU32 } from '@warren/codec'
 import { ContentToMessage } from '../conversion/content-to-message.ts'
 import { Sections } from '../message/sections.ts'
 import { rangeEquals } from '../values/encoded.ts'
+import { selects } from './jms-selector.ts'
 import type { MessageFilter } from './message-filter.ts'
 
 /** The header with the container id of the connection that published a message. */
@@ -23,9 +24,9 @@ export class ContentMatcher {
     return message.length
   }
 
-  /** For the message that was read last. The filter must not depend on the time. */
-  matches(filter: MessageFilter): boolean {
-    return filter.matches(this.#sections, 0)
+  /** For the message that was read last. See `selects`. */
+  matches(filter: MessageFilter): boolean | undefined {
+    return selects(filter, this.#sections)
   }
 
   /** For the message that was read last, from the same `source`. */

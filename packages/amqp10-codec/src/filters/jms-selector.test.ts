@@ -95,6 +95,12 @@ test('a selector sees the properties and headers of an AMQP 0-9-1 message', () =
   )
 })
 
+test('a selector with many fields does not examine very large headers', () => {
+  const content = fromAmqp091({ headers: plainToTable({ text: 'x'.repeat(120_000) }) })
+  const selector = (fields) => new Array(fields).fill("text LIKE '%x'").join(' OR ')
+  expect([8, 9].map((fields) => matches(selector(fields), content))).toEqual([true, undefined])
+})
+
 test('the body is not read', () => {
   const content = fromAmqp091({}, Buffer.alloc(1_000_000))
   expect(new ContentMatcher().read(content, 0, content.length)).toBeLessThan(100)

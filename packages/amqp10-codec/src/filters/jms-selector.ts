@@ -16,6 +16,8 @@ export const CONVERT_STRINGS_PREFIX = 'convert_string_expressions:'
 
 /** These change with each delivery, whereas a selector is evaluated once for each message. */
 const UNSUPPORTED = ['JMSRedelivered', 'JMSXDeliveryCount']
+/** The most bytes that all passes of a selector over one message may read. That takes up to 40 ms. */
+const WORK_BYTES_MAX = 2 * 1024 * 1024
 const TYPED_ID = /^ID:AMQP_(?:UUID|ULONG|BINARY|STRING|NO_PREFIX):/
 const UUID_PARTS = /^(.{8})(.{4})(.{4})(.{4})/
 /** The length limits bound the cost of a conversion. */
@@ -62,6 +64,12 @@ export function parseJmsSelector(text: string): Result<MessageFilter, string> {
   return text.startsWith(CONVERT_STRINGS_PREFIX)
     ? parseDialect(text.slice(CONVERT_STRINGS_PREFIX.length), CONVERTING)
     : parseDialect(text, STRICT)
+}
+
+/** Undefined if the message's headers are too large for this selector. */
+export function selects(filter: MessageFilter, sections: Sections): boolean | undefined {
+  const bytes = (sections.body < 0 ? sections.end : sections.body) - sections.start
+  return bytes * filter.passes > WORK_BYTES_MAX ? undefined : filter.matches(sections, 0)
 }
 
 /** The memory of a parsed selector, estimated: closures for each token, and a table for each character of a pattern. */

@@ -203,6 +203,13 @@ describe('a topic subscription', () => {
     expect(await again.got(again.receive(topic({ ...options, ...DURABLE }), 'sub'))).toEqual([4])
   })
 
+  test('rejects a message whose headers are too large for its selector', async () => {
+    const { client, producer } = await start()
+    await client.got(client.receive(topic({ selector: new Array(50).fill('n = 1').join(' OR ') })))
+    producer.send(producer.sender('/topic/news'), { application: { text: 'x'.repeat(50_000) }, value: '1' })
+    expect(await producer.events()).toEqual(['attached', expect.stringMatching(/^(rejected|released)/)])
+  })
+
   test('no-local also works for a client without the capabilities of JMS', async () => {
     const { client, producer } = await start()
     const handle = client.receive(source('/topic/news', { noLocal: true, kinds: ['other'] }))

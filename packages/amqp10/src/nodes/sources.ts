@@ -1,5 +1,5 @@
 /** Resolves the source of a link on which the client receives, creating what its address or capabilities ask for. */
-import { type MapEntry, selectorBytes, type Value } from '@warren/amqp10-codec'
+import { type MapEntry, selectorBytes, selects, type Value } from '@warren/amqp10-codec'
 import { longstr } from '@warren/codec'
 import { SELECTOR_ARGUMENT } from '@warren/model'
 import type { BrowsedPage } from '@warren/session'
@@ -86,7 +86,7 @@ function browse(link: Link, terminus: Terminus, queue: string): void {
   const offer = ({ redelivered, content }: BrowsedPage['messages'][number]): void => {
     const message = toMessage(workspace, redelivered, content, 0, content.length)
     if (selector !== undefined) workspace.entry.scan(message.buffer, 0, message.length)
-    if (selector?.filter.matches(workspace.entry, 0) === false || source.push(message)) return
+    if ((selector !== undefined && selects(selector.filter, workspace.entry) !== true) || source.push(message)) return
     throw new LinkError('resource-limit-exceeded', 'the browsed messages exceed the buffer of the connection')
   }
   const fetch = (max: number, done: (hasMore: boolean) => void): void => {
@@ -103,7 +103,7 @@ function browse(link: Link, terminus: Terminus, queue: string): void {
   // An empty page checks the permission.
   host.channel.browse(queue, 0, 0, () => {
     const bytes = selector === undefined ? 0 : selectorBytes(selector.text, selector.filter)
-    const refusal = bytes === 0 ? undefined : session.account.take('subscription', bytes)
+    const refusal = bytes === 0 ? undefined : session.takeSubscription(bytes)
     if (refusal !== undefined) return link.refused(refusal)
     link.onRelease(() => session.account.release('subscription', bytes))
     source = new BufferedSource(link, link.attach.source, { queue, fetch })

@@ -23,7 +23,13 @@ import { Consumer, type DeliverySink, effectivePrefetch } from './consumer.ts'
 import { Deliveries } from './deliveries.ts'
 import { followQueue, mayFollow } from './failover.ts'
 import { withSentTime } from './sent-time-sink.ts'
-import { openConsumedQueue, refuseStreamArguments, type StreamConsumerSpec, streamOptions } from './stream-arguments.ts'
+import {
+  openConsumedQueue,
+  refuseStreamArguments,
+  type StreamConsumerSpec,
+  streamOptions,
+  streamSelectorBytes,
+} from './stream-arguments.ts'
 
 export interface ConsumerSpec extends StreamConsumerSpec {
   /** Unique within the channel. */
@@ -311,7 +317,7 @@ export class Consumers {
 }
 
 function bytesOf({ options }: Consumer): number {
-  return CONSUMER_BYTES + heapBytesOf(options.tag) + heapBytesOf(options.arguments)
+  return CONSUMER_BYTES + heapBytesOf(options.tag) + heapBytesOf(options.arguments) + streamSelectorBytes(options)
 }
 
 /** Validates the consumer arguments and returns `x-priority`. */

@@ -1,5 +1,5 @@
 /** Checks a subscription to a stream or a super stream, and reads its `x-stream-*` arguments. */
-import { type MessageFilter, parseJmsSelector, parseSqlFilter } from '@warren/amqp10-codec'
+import { type MessageFilter, parseJmsSelector, parseSqlFilter, selectorBytes } from '@warren/amqp10-codec'
 import {
   type GroupOptions,
   type OffsetSpec,
@@ -90,6 +90,17 @@ export function streamOptions(
     filters: [...(spec.messageFilters ?? []), ...filters],
     group: groupOptions(scope, reader, groupPartitions(scope, spec), grants),
   }
+}
+
+/** The memory of a stream consumer's selector. That of a queue's consumer is charged by the queue's leader. */
+export function streamSelectorBytes(consumer: {
+  readonly arguments: FieldTable
+  readonly record: QueueRecord
+}): number {
+  const text = tableLookup(consumer.arguments, SELECTOR_ARGUMENT)
+  if (text?.type !== 'longstr' || consumer.record.settings.type !== 'stream') return 0
+  const filter = parseJmsSelector(text.value)
+  return filter.ok ? selectorBytes(text.value, filter.value) : 0
 }
 
 /** Empty unless the consumer is in a group, and names a super stream. A queue of the same name takes precedence. */

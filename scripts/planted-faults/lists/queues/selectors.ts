@@ -46,8 +46,8 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'selectors/subscription-stores-excluded-messages',
     file: 'packages/broker/src/queues/local/admission.ts',
-    original: "if (this.#filter?.accepts(message) === false) return 'duplicate'",
-    faulty: '',
+    original: 'this.#filter === undefined || this.#filter.accepts(message)',
+    faulty: 'true',
     test: FRAMES_TEST,
   },
   {

@@ -141,7 +141,8 @@ export class Admission {
 
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
   ask(message: MessageRef, isConfirmed: boolean): Admittance {
-    if (this.#filter?.accepts(message) === false) return 'duplicate'
+    const isAccepted = this.#filter === undefined || this.#filter.accepts(message)
+    if (isAccepted !== true) return isAccepted === false ? 'duplicate' : 'refused'
     return message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
   }
 

@@ -44,7 +44,7 @@ export class ConsumerSelector implements Selector {
     const { passes } = this.#filter
     const bytes = matcher.read(buffer, contentStart, contentEnd)
     this.cost = (passes + 1) * (1 / 4 + bytes / BYTES_PER_COST) + this.text.length / BYTES_PER_COST
-    return matcher.matches(this.#filter)
+    return matcher.matches(this.#filter) === true
   }
 }
 
@@ -123,7 +123,8 @@ export class PublishFilter {
     dependencies.account.charge('subscription', this.#bytes)
   }
 
-  accepts({ source, contentStart, contentEnd }: MessageRef): boolean {
+  /** Undefined if the message's headers are too large for the selector. */
+  accepts({ source, contentStart, contentEnd }: MessageRef): boolean | undefined {
     const { matcher } = this.#dependencies
     matcher.read(source, contentStart, contentEnd)
     if (this.#excludedPublisher !== undefined && matcher.isPublishedBy(source, this.#excludedPublisher)) return false
