@@ -139,6 +139,20 @@ test('a super stream is created, grown and deleted', async () => {
   expect((await api('GET', path)).status).toBe(404)
 })
 
+test('neither creating nor growing a super stream takes an existing stream', async () => {
+  const path = '/stream/super-streams/%2F/logs'
+  await client.request('create', 'logs-3', {})
+  const statuses = [
+    (await api('PUT', path, { partitions: 4 })).status,
+    (await api('PUT', path, { partitions: 2 })).status,
+  ]
+  statuses.push((await api('POST', `${path}/partitions`, { partitions: 4 })).status)
+  statuses.push((await api('GET', '/queues/%2F/logs-2')).status)
+  await api('DELETE', path)
+  statuses.push((await api('GET', '/queues/%2F/logs-3')).status)
+  expect(statuses).toEqual([400, 204, 400, 404, 200])
+})
+
 test('an operator closes a stream connection', async () => {
   const [{ name }] = await get('/stream/connections')
   expect((await api('DELETE', `/stream/connections/%2F/${encodeURIComponent(name)}`)).status).toBe(204)
