@@ -142,7 +142,10 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/cluster/wills.ts', MQTT, {
-    'publishes-any-will': ['this.#check(own.will, ', 'void ((decided) => decided({ ok: true, value: own.will }))('],
+    'publishes-any-will': [
+      'this.#check({ ...own.will, content: stamped ?? content }, ',
+      'void ((decided) => decided({ ok: true, value: own.will }))(',
+    ],
     'copies-a-revoked-will': ['own?.isPermitted === true', 'own !== undefined'],
     'adopts-any-will': ['user?.isInternal !== true', 'true'],
   }),
