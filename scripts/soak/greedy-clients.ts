@@ -206,7 +206,7 @@ async function manyFilters(context: Context): Promise<void> {
       Array.from({ length: 200 }, (_, number) => deepTopic(`${context.name}-${batch}-${number}`)),
       0,
     )
-    await sleep(500)
+    await Promise.all([once(socket, 'data', { signal: context.signal }), sleep(500)])
   }
 }
 

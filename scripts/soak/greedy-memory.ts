@@ -96,9 +96,13 @@ function seedFrom(random: SeededRandom): number {
 }
 
 async function usesOf(node: LocalNode): Promise<Uses> {
-  const status = (await node.control('status', [], 30_000))?.value as { memory_by_use: Uses } | undefined
-  if (status === undefined) throw new Error('the node does not respond')
-  return status.memory_by_use
+  let status: { memory_by_use: Uses } | undefined
+  const responds = async (): Promise<boolean> => {
+    status = (await node.control('status', []))?.value as typeof status
+    return status !== undefined
+  }
+  await until('the node reports its status', responds, 60_000)
+  return status?.memory_by_use ?? {}
 }
 
 async function openChannel(node: LocalNode, signal: AbortSignal): Promise<amqplib.ConfirmChannel> {
@@ -135,6 +139,7 @@ async function startLargeMessages(node: LocalNode, random: SeededRandom, signal:
   await channel.assertQueue(STREAM, {
     arguments: { 'x-queue-type': 'stream', 'x-stream-max-segment-size-bytes': 16 * MIB, ...limit },
   })
+  await channel.bindQueue(`${QUEUE_PREFIX}0`, 'amq.topic', TOPIC)
   const body = (mibMax: number): Buffer => Buffer.alloc(Math.ceil(random.next() * mibMax * MIB), String(random.next()))
   const publish = async (): Promise<void> => {
     channel.publish('amq.topic', TOPIC, body(4))
@@ -145,6 +150,7 @@ async function startLargeMessages(node: LocalNode, random: SeededRandom, signal:
   const reconnect = async (): Promise<void> => {
     channel = await openChannel(node, signal).catch(() => channel)
   }
+  await publish()
   void (async () => {
     while (!signal.aborted) await Promise.all([publish().catch(reconnect), sleep(1_000)])
   })()

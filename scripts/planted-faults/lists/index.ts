@@ -9,6 +9,7 @@ import { MQTT_FAULTS } from './mqtt.ts'
 import { BACKUP_FAULTS } from './operations/backup.ts'
 import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
+import { MEMORY_FAULTS } from './queues/memory.ts'
 import { SELECTOR_FAULTS } from './queues/selectors.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { STORAGE_FAULTS } from './storage.ts'
@@ -30,6 +31,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...COMBINED_FAULTS,
   ...MQTT_FAULTS,
   ...SELECTOR_FAULTS,
+  ...MEMORY_FAULTS,
   ...TRANSACTIONAL_FAULTS,
   ...PROTOCOL_PERMISSION_FAULTS,
   ...HTTP_PERMISSION_FAULTS,

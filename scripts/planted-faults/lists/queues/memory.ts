@@ -1,0 +1,28 @@
+/** Faults that each let a client take memory outside the node's account, or keep it. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const LIMITS = 'packages/amqp/src/connection/memory.test.ts'
+const STOMP = 'packages/stomp/src/scenarios.test.ts'
+const AMQP_1_0 = 'packages/amqp10/src/scenarios.test.ts'
+
+export const MEMORY_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('memory', 'packages/session/src/transport/memory-guard.ts', LIMITS, {
+    'reads-all-partial-messages': ['this.#input.bytes < limitBytes || waiting.has(connection)', 'true'],
+    'gives-no-turn': ['isFull && line.turn !== undefined', 'isFull'],
+  }),
+  ...faultsIn('memory', 'packages/session/src/session.ts', STOMP, {
+    'transaction-ignores-the-alarm': ['    this.holdsPublishes()\n', ''],
+  }),
+  ...faultsIn('memory', 'packages/session/src/transport/outbox.ts', STOMP, {
+    'output-has-no-total': ["this.#pool.pressure !== 'none'", 'false'],
+  }),
+  ...faultsIn('memory', 'packages/stomp/src/messages/message-writer.ts', STOMP, {
+    'stomp-copies-each-body': ['bodyBytes >= STABLE_CONTENT_BYTES_MIN', 'false'],
+  }),
+  ...faultsIn('memory', 'packages/amqp10/src/deliveries/split-message.ts', AMQP_1_0, {
+    'amqp10-copies-each-body': ['source === this.#stable ? view : this.#copies.of(view)', 'Buffer.from(view)'],
+  }),
+  ...faultsIn('memory', 'packages/session/src/consuming/consumers.ts', LIMITS, {
+    'consumers-are-free': ['scope.host.takeSubscription(bytesOf(consumer))', 'undefined'],
+  }),
+]
