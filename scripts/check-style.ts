@@ -21,6 +21,12 @@ const CHECK_RESULTS = [
   { brands: 'CheckedMessage', source: 'packages/session/src/publishing/special-message.ts' },
   { brands: 'CheckedContent', source: 'packages/session/src/mqtt/rules/permissions.ts' },
 ].map(({ brands, source }) => ({ cast: new RegExp(`\\bas\\s+(?:readonly\\s+)?\\(?(?:${brands})\\b`), source }))
+/** Memory that clients can make grow comes from the account (decision 0049). An empty buffer does not count. */
+const ALLOCATION =
+  /\bBuffer\.(?:alloc\((?!0\))|allocUnsafe|concat\(|from\()|\bnew (?:ByteWriter|(?:Uint8|Uint32|Float64)Array)\(|\.toBuffer\(|\bcopy(?:Content|Body)\(/g
+const CHARGED_SOURCE =
+  /^packages\/(?:amqp|amqp10|mqtt|stomp|stream-protocol|session|broker)\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
+const ALLOCATIONS_FILE = 'scripts/allocations.json'
 
 const root = resolve(import.meta.dirname, '..')
 const problems: string[] = []
@@ -31,10 +37,17 @@ const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--excl
   .split('\n')
   .filter((file) => file !== '' && existsSync(join(root, file)))
 const folders = new Map<string, number>()
+/** The allocations that each file may have. A count must be lowered when it can be, and is never raised. */
+const allowedAllocations: Readonly<Record<string, number>> = JSON.parse(
+  readFileSync(join(root, ALLOCATIONS_FILE), 'utf8'),
+)
 
 for (const file of tracked) {
   if (!TOP_LEVEL.test(file)) problems.push(`${file}: does not belong at the top level`)
   if (/\.(?:tsx?|js)$/.test(file) && !file.includes('/generated/')) checkSource(file)
+}
+for (const file of Object.keys(allowedAllocations)) {
+  if (!tracked.includes(file)) problems.push(`${file}: does not exist; remove it from ${ALLOCATIONS_FILE}`)
 }
 for (const [folder, count] of folders) {
   if (count > FOLDER_FILES_MAX)
@@ -69,7 +82,15 @@ function checkSource(file: string): void {
   for (const { cast, source } of CHECK_RESULTS) {
     if (file !== source && cast.test(text)) problems.push(`${file}: casts to the result of a check; only ${source} may`)
   }
+  if (CHARGED_SOURCE.test(file)) checkAllocations(file, text.match(ALLOCATION)?.length ?? 0)
   for (const mark of MARKS) {
     if (mark.pattern.test(text)) problems.push(`${file}: ${mark.text}`)
   }
+}
+
+function checkAllocations(file: string, count: number): void {
+  const allowed = allowedAllocations[file] ?? 0
+  if (count < allowed) problems.push(`${file}: has ${count} allocations; lower its count in ${ALLOCATIONS_FILE}`)
+  else if (count > allowed)
+    problems.push(`${file}: has ${count} allocations, ${allowed} allowed; use InputBuffer, Outbox or BodyCopies`)
 }

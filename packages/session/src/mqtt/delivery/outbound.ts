@@ -5,9 +5,9 @@
  * the connection.
  */
 import { NO_TTL } from '@warren/kernel'
-import { sizeEstimateOf } from '../../transport/outbox.ts'
 import type { BrokerCounters, ChannelTotals } from '../../node/broker-counters.ts'
 import type { Backpressure } from '../../transport/outbox.ts'
+import { sizeEstimateOf } from '../../transport/outbox.ts'
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
 import { Flights, IN_FLIGHT_MAX, type Origin } from './flights.ts'
