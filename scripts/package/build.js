@@ -1,6 +1,7 @@
 // Bundles the programs and `startBroker` into dist/ as plain JavaScript, because Node strips no types below
 // node_modules. npm runs it as `prepare`: before packing, and after `npm install` in a clone, where it is optional.
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildConsole } from '../../packages/console/build-console.js'
@@ -21,6 +22,7 @@ const REQUIRE_HTTP = {
 }
 
 const bundler = await import('rolldown').catch((error) => {
+  if (existsSync(join(root, 'node_modules', 'rolldown')) && !process.env.WARREN_BUILD_RETRY && buildOnNode24()) return
   if (process.env.npm_command === 'pack') throw error
   console.log(`dist/ is not built (${error.message}); a clone runs without it`)
 })
@@ -28,6 +30,15 @@ if (bundler !== undefined) {
   await build(bundler)
   if (process.argv[2] === undefined) await buildConsole()
   await buildConsole(join(dist, 'site'))
+}
+
+/** The bundler does not load on Node.js before 20.19, where npm also skips its native code. Returns true on success. */
+function buildOnNode24() {
+  // The bootstrap may run `npm install`, which runs this file again and inherits the options of the outer npm.
+  const env = { ...process.env, WARREN_BUILD_RETRY: '1', npm_config_global: 'false' }
+  const args = [join(root, 'scripts', 'bootstrap.js'), 'scripts/package/build.js', ...process.argv.slice(2)]
+  // The standard output of `npm pack` is the name of the package file.
+  return spawnSync(process.execPath, args, { env, stdio: ['ignore', 2, 2] }).status === 0
 }
 
 function isDependency(name, importer, isResolved) {
