@@ -19,6 +19,7 @@ export async function runPlantedFaults(args: readonly string[]): Promise<boolean
   const copy = copyTree(ROOT)
   process.once('exit', () => rmSync(copy, { recursive: true, force: true }))
   process.env['WARREN_TESTS'] = 'all'
+  process.env['WARREN_BUNDLE'] = '' // Real nodes run from the sources, because a bundle would be built without the fault.
   const config = join(copy, 'test/vitest.config.ts')
   const vitest = await createVitest('test', {
     root: copy,

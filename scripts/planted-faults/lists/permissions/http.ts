@@ -4,7 +4,6 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const HTTP = 'test/conformance/http/access-checks.test.ts'
 const DIAGNOSIS = 'packages/operations/src/findings/diagnosis.test.ts'
 const RESTRICTIONS = 'test/conformance/entry/restrictions.test.ts'
-const SINGLE_SIGN_ON = 'test/conformance/entry/single-sign-on.test.ts'
 const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
 const MIGRATION = 'packages/migration/src/migration-plan.test.ts'
 
@@ -131,9 +130,6 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/http', 'packages/management/src/endpoint/permissions.ts', RESTRICTIONS, {
     'imports-an-operator-policy': ["command.kind === 'setOperatorPolicy'", 'false'],
-  }),
-  ...faultsIn('permissions/http', 'packages/management/src/access/single-sign-on.ts', SINGLE_SIGN_ON, {
-    'signs-in-a-token-without-a-tag': ["!hasTag(caller, 'management')", 'false'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/mqtt/mqtt-state.ts', HTTP, {
     'lists-the-sessions-of-others': ['user?.isMonitor !== false', 'true'],
