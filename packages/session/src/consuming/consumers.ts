@@ -12,7 +12,7 @@ import {
 } from '@warren/broker'
 import { fieldInteger, tableLookup } from '@warren/codec'
 import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
-import { isTransactionQueue, MESSAGE_SELECTORS, QUEUE_TYPES, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
+import { MESSAGE_SELECTORS, QUEUE_TYPES, type QueueRecord, roleOf, SELECTOR_ARGUMENT } from '@warren/model'
 import { heapBytesOf } from '../node/heap-bytes.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'
@@ -92,7 +92,7 @@ export class Consumers {
       done()
       return
     }
-    if (isTransactionQueue(spec.queue)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: spec.queue })
+    if (!roleOf(spec.queue).isReadable) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: spec.queue })
     const { queue, grants } = openConsumedQueue(scope, spec)
     const stream = queue.kind === 'stream' ? this.#streamOptions(spec, queue.record, grants) : undefined
     const consumer = this.#createConsumer(spec, queue, sink)
@@ -148,7 +148,7 @@ export class Consumers {
   get(name: string, noAck: boolean, done: Got): void {
     const scope = this.#scope
     const grant = scope.host.grants.authorize('read', 'queue', name)
-    if (isTransactionQueue(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
+    if (!roleOf(name).isReadable) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
     const queue = openQueue(scope, grant)
     if (queue.kind === 'stream') throw new Refusal({ kind: 'streamGetUnsupported', queue: queue.record })
     scope.begin()
