@@ -33,8 +33,15 @@ test('SUPER-1: nor does a stream that is created at the same time', async () => 
   const { cluster, client } = await withStream()
   const other = await open(cluster)
   const settings = { 'queue-leader-locator': 'balanced' }
-  const answers = await Promise.all([create(client, 'x', ['x-0', 'x-1']), other.request('create', 'x-1', settings)])
-  expect(answers).toEqual([{ code: Code.streamAlreadyExists }, { code: Code.ok }])
+  const { metadata } = cluster.node()
+  const propose = metadata.propose.bind(metadata)
+  // The creation has checked the names by the time it proposes its exchange.
+  metadata.propose = (command, done) => {
+    if (command.kind === 'declareExchange') other.send('create', u32(1), 'x-1', settings)
+    propose(command, done)
+  }
+  expect(await create(client, 'x', ['x-0', 'x-1'])).toEqual({ code: Code.streamAlreadyExists })
+  expect(await other.next('create')).toEqual({ code: Code.ok })
   expect(namesOf(cluster)).toEqual(['s', 'x-1'])
 })
 
