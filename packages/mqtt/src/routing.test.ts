@@ -283,24 +283,25 @@ describe('persistent sessions', () => {
     expect(queue.notes.startingWith('id ').length).toBeLessThan(50)
   })
 
-  test('get a QoS 2 message once that is repeated after the feature flag was enabled', async () => {
+  test.each(['before', 'after'])('get repeated QoS 2 messages once that were first sent %s the flag', async (when) => {
     const world = await open()
     const client = await world.subscriber('t', 0, DEVICE)
     const enable = withoutFlag(world)
+    if (when === 'after') enable()
     const first = await world.connect({ clientId: 'publisher', ...PERSISTENT })
     const { notes } = world.cluster.node('a').broker.mqtt
     const askLeader = notes.askLeader.bind(notes)
     const lossy = vi.spyOn(notes, 'askLeader').mockImplementation((question, done) => {
       if (!JSON.stringify(question).includes('routed')) askLeader(question, done)
     })
-    first.publish('t', 'x', { qos: 2 })
+    for (let i = 0; i < 20; i += 1) first.publish('t', 'x', { qos: 2 })
     await first.all()
     lossy.mockRestore()
     enable()
     const second = await world.connect({ clientId: 'publisher', ...PERSISTENT, node: 'b' })
     second.publish('t', 'x', { qos: 2, dup: true })
     expect(await second.next()).toMatchObject({ cmd: 'pubrec', code: 0 })
-    expect(await client.messages()).toEqual(['t x'])
+    expect(await client.messages()).toHaveLength(20)
     const { uid, leader } = metadataOf(world).queue('/', SESSION)
     expect(world.cluster.node(leader).broker.directory.localQueue(uid).admission.deduplicationFacts.duplicates).toBe(1)
   })

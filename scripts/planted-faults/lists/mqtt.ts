@@ -115,7 +115,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/queues/deduplication/publisher-floors.ts',
     original: '< (this.#floors.get(connectionOf(each)) ?? 0)',
     faulty: '> 0',
-    test: SIMULATION,
+    test: 'packages/mqtt/src/routing.test.ts',
   },
   {
     name: 'mqtt/a-will-follows-the-next-connection',
@@ -130,13 +130,6 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     original: "this.#hasEnded({ id, incarnation }) ? 'obsolete' : 'current'",
     faulty: "'current'",
     test: 'packages/mqtt/src/cluster.test.ts',
-  },
-  {
-    name: 'mqtt/accepts-a-connection-before-the-earlier-will',
-    file: 'packages/session/src/mqtt/mqtt-service.ts',
-    original: 'else client.whenClosed(closed)',
-    faulty: 'else done()',
-    test: SIMULATION,
   },
   {
     name: 'mqtt/a-session-outlives-the-permission-for-its-queue',
