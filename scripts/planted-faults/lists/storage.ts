@@ -75,8 +75,8 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/reuses-memory-that-a-socket-still-sends',
-    file: 'packages/session/src/transport/gathered-write.ts',
-    original: 'if (this.#buffers.pin(view)) this.#pinned.push(view)',
+    file: 'packages/session/src/transport/outbox-pool.ts',
+    original: '    this.buffers.pin(view)\n',
     faulty: '',
     test: 'packages/amqp/src/channel/delivering/large-messages.test.ts',
   },

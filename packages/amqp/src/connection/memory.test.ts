@@ -91,6 +91,20 @@ test('a publisher that has completed a large message does not wait behind stalle
   expect(ready()).toBe(2)
 })
 
+test('partial messages that prolong a memory alarm are refused, down to half of their share (GUARD-4)', async () => {
+  const { cluster, memory, beginMessage } = await start()
+  memory.setLimit('input', 2_000 * KIB)
+  const [larger, smaller] = [await beginMessage(), await beginMessage()]
+  larger.send(9)
+  smaller.send(5)
+  cluster.node().broker.setAlarm('memory', true)
+  await cluster.pass(4_000)
+  expect(await closeText(larger.client)).toBeUndefined()
+  await cluster.pass(2_000)
+  expect(await closeText(larger.client)).toMatch(/prolongs a memory alarm/)
+  expect(await closeText(smaller.client)).toBeUndefined()
+})
+
 test('transactions share one limit, above which a small one still works', async () => {
   const { memory, open, ready } = await start()
   memory.setLimit('transaction', 100 * KIB)

@@ -11,6 +11,10 @@ export class Alarms {
     return this.#reason
   }
 
+  has(kind: AlarmKind): boolean {
+    return this.#raised.has(kind)
+  }
+
   set(kind: AlarmKind, isRaised: boolean): void {
     if (isRaised) this.#raised.add(kind)
     else this.#raised.delete(kind)

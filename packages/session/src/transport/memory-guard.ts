@@ -8,6 +8,8 @@
  * together fill the share still complete. Connections that have completed a large message before take turns of their own,
  * so that stalled newcomers do not delay them. The share is thus exceeded by at most two messages.
  * GUARD-3 A connection is closed only while another one waits for the memory that it holds, or the reserve is gone.
+ * GUARD-4 Blocked publishers and stalled subscribers free nothing, so they could keep a memory alarm raised for ever.
+ * Once it has lasted a while, they may keep only half of their shares.
  */
 import { type Account, type MemoryRefusal, type MemoryUse, memoryRefusalText, type Share } from '@warren/broker'
 import type { Clock, Log, Timer, Timers } from '@warren/kernel'
@@ -61,10 +63,13 @@ export class MemoryGuard {
   readonly #proven = new WeakSet<GuardedConnection>()
   readonly #newLine: Line = { waiting: new Set(), turn: undefined }
   readonly #provenLine: Line = { waiting: new Set(), turn: undefined }
+  /** The last check that found no memory alarm. */
+  #calmAtMs: number
   #timer: Timer | undefined = undefined
 
   constructor(dependencies: GuardDependencies) {
     this.#dependencies = dependencies
+    this.#calmAtMs = dependencies.clock.nowMs()
     this.#input = dependencies.account.node.shares.input
   }
 
@@ -146,8 +151,24 @@ export class MemoryGuard {
   #check(): void {
     const { clock, timers } = this.#dependencies
     this.#timer = timers.after(CHECK_MS, () => this.#check())
-    this.#checkInput(clock.nowMs())
-    this.#checkOutput(clock.nowMs())
+    const nowMs = clock.nowMs()
+    if (!this.#dependencies.alarms.has('memory')) this.#calmAtMs = nowMs
+    const isAlarmLasting = nowMs - this.#calmAtMs >= STALL_MS
+    if (isAlarmLasting) this.#shedInput()
+    this.#checkInput(nowMs)
+    this.#checkOutput(nowMs, isAlarmLasting)
+  }
+
+  /** GUARD-4. The largest holders are closed first. */
+  #shedInput(): void {
+    const bytesOf = ({ account }: GuardedConnection): number => account.bytesOf('input')
+    let excessBytes = this.#input.bytes - this.#input.limitBytes / 2
+    if (excessBytes <= 0) return
+    for (const connection of [...this.#holders.keys()].sort((left, right) => bytesOf(right) - bytesOf(left))) {
+      if (excessBytes <= 0) return
+      excessBytes -= bytesOf(connection)
+      this.#refuseInput(connection, 'its incomplete message prolongs a memory alarm')
+    }
   }
 
   #checkInput(nowMs: number): void {
@@ -172,11 +193,13 @@ export class MemoryGuard {
   }
 
   /** The client does not read, so only the log can name the reason. */
-  #checkOutput(nowMs: number): void {
-    const { pool, log } = this.#dependencies
-    const isContended = pool.pressure === 'overdrawn' || pool.waiters.size > 0
+  #checkOutput(nowMs: number, isAlarmLasting: boolean): void {
+    const { pool, log, account } = this.#dependencies
+    const { bytes, limitBytes } = account.node.shares.output
+    const isShedding = isAlarmLasting && bytes > limitBytes / 2
+    const isContended = isShedding || pool.pressure === 'overdrawn' || pool.waiters.size > 0
     pool.resumeWaiters()
-    if (pool.pressure === 'none') return
+    if (pool.pressure === 'none' && !isShedding) return
     for (const connection of this.#connections) {
       if ((connection.sink.output.stalledMs?.(nowMs) ?? 0) < STALL_MS || !isContended) continue
       const reason = `it has read nothing for ${STALL_MS / 1000} s, and ${this.#refusalText('output')}`
