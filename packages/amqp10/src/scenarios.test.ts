@@ -1,6 +1,6 @@
 /** Runs the scenarios that all protocols share over AMQP 1.0. */
 import { runScenarios } from '../../session/test-support/scenarios.ts'
-import { connect as logIn } from '../test-support/connect.ts'
+import { connectRaw } from '../test-support/connect.ts'
 import { described, symbolMap, symbols, typed } from '../test-support/test-client.ts'
 import { failureOf } from './frames/errors.ts'
 
@@ -8,8 +8,9 @@ const EMPTY_FRAME = Buffer.from([0, 0, 0, 8, 2, 0, 0, 0])
 const PAIRED = { 0: 'pair', 3: typed('ubyte', 1), 13: symbolMap({ paired: true }) }
 
 /** Links are attached on first use. The anonymous relay publishes, so that a queue may be missing. */
-async function connect(cluster, node, login) {
-  const client = await logIn(cluster, node, { ...login, channel: 1 })
+async function connect(cluster, node, { vhost = '/', ...login } = {}) {
+  // Only a client of the default vhost is told why it is refused.
+  const client = await connectRaw(cluster, node, { defaultVhost: vhost }).logIn({ ...login, channel: 1 })
   const keepAlive = () => {
     client.bytes(EMPTY_FRAME)
     cluster.time.after(20_000, keepAlive)

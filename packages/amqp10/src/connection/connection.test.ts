@@ -87,12 +87,14 @@ describe('the handshake', () => {
   })
 })
 
-test.each([
-  ['without properties is disconnected, as by RabbitMQ', {}, []],
-  ['with properties is told the reason', { 9: symbolMap({ product: 'test' }) }, ['closed amqp:not-found']],
-])('a client that names a missing vhost %s', async (_name, open, events) => {
-  const client = await connect(await BrokerCluster.open(['a']), 'a', { vhost: 'missing', open })
-  expect([await client.events(), client.transport.isEnded]).toEqual([events, events.length === 0])
+test('a client that names a missing vhost is disconnected without an open, as by RabbitMQ', async () => {
+  const client = await connect(await BrokerCluster.open(['a']), 'a', { vhost: 'missing' })
+  expect([client.frames.at(-1).name, client.transport.isEnded]).toEqual(['protocol', true])
+})
+
+test.each([{ 'x-max-age': '1h' }, { 'x-max-length': 'long' }])('the queue arguments %o get 409', async (table) => {
+  const client = await connect(await BrokerCluster.open(['a']))
+  expect((await client.manage('PUT', '/queues/q', { arguments: table }))[0]).toBe(409)
 })
 
 test("empty frames meet the client's idle time-out, and a silent client is closed", async () => {

@@ -84,12 +84,12 @@ export class Handshake {
   }
 
   /**
-   * RabbitMQ refuses a vhost by closing the socket. Its Python client, which sends no properties, takes a close frame for
-   * the end of an open connection and reconnects forever. Other clients get the reason.
+   * RabbitMQ refuses a vhost by closing the socket, and its clients, which name the vhost, take any open for a success:
+   * the Python client then reconnects forever, and the Java client reports a missing version.
    */
   isRefusedSilently({ kind }: SessionError): boolean {
     const isVhostRefused = this.state === 'opening' && (kind === 'noSuchVhost' || kind === 'vhostAccessRefused')
-    return isVhostRefused && this.#namesVhost && this.clientProperties.length === 0
+    return isVhostRefused && this.#namesVhost
   }
 
   /** A close must follow an open, so a connection that is refused gets one too, with none of the limits. */

@@ -78,6 +78,8 @@ export class ManagementLinks {
 
 function statusOf(error: SessionError, path: string): number {
   if (error.kind === 'inequivalentArgument') return 409
+  const isInvalid = error.kind === 'invalidArgument' || error.kind === 'argumentOfOtherQueueType'
+  if (isInvalid && path.startsWith('/queues/')) return 409
   // RabbitMQ reports a binding to a missing queue or exchange as a bad request.
   if (error.kind === 'notFound' && path.startsWith('/bindings')) return 400
   return STATUS[failureOf(error).condition] ?? 400
