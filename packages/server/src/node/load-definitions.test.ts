@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { fail, SILENT_LOG } from '@warren/kernel'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Config } from '../../../config/src/load-config.ts'
-import { foundCluster } from '../../../control/test-support/fake-cluster.ts'
+import { IDS, NAMES } from '../../../control/test-support/fake-app.ts'
+import { foundCluster, startMember } from '../../../control/test-support/fake-cluster.ts'
 import { FakeNode } from '../../../control/test-support/fake-node.ts'
 import { applyConfiguredTopology } from './load-definitions.ts'
 
@@ -49,4 +50,19 @@ test('an import that loses the quorum is repeated, unless the node is stopping',
   await expect(load(AbortSignal.abort())).rejects.toThrow('no leader')
   await load()
   expect([...node.running.metadata.vhosts()].map(({ name }) => name)).toContain('shop')
+})
+
+test('queues wait for a member that has joined but never started, and not for one that is down', async () => {
+  node = new FakeNode()
+  foundCluster(node, { members: ['a'] })
+  writeFileSync(join(folder, 'queues.json'), '{"queues":[{"vhost":"/","name":"orders"}]}')
+  const config = { definitionsFile: folder, targetClusterSize: 2 } as Config
+  const { signal } = new AbortController()
+  const pending = await applyConfiguredTopology({ node, app: node.running }, { config, log: SILENT_LOG, signal })
+  node.running.do({ kind: 'addMember', id: IDS.b, name: NAMES.b, role: 'disc', host: 'b', clusterPort: 25672 })
+  expect(pending?.isWaiting()).toBe(true)
+  startMember(node, 'b')
+  node.running.do({ kind: 'nodeDown', node: IDS.b, incarnation: 1 })
+  expect(node.running.metadata.member(IDS.b)?.running).toBe(false)
+  expect(pending?.isWaiting()).toBe(false)
 })

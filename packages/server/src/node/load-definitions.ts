@@ -72,7 +72,7 @@ export async function applyConfiguredTopology(
     log.warn(
       'cluster is below its target size: queues are not imported and clients are refused until more nodes join',
       {
-        members: [...app.metadata.members()].length,
+        members: startedMembers(app.metadata),
         target: targetClusterSize,
       },
     )
@@ -86,14 +86,19 @@ export async function applyConfiguredTopology(
 }
 
 /**
- * A quorum queue or a stream that is declared before the other nodes have joined gets too few replicas. A member that
- * is down gets its replicas, so a restart does not wait for it. A cluster that has a queue is in use, whatever its size.
- * The broker's own queues do not count, because some exchange types create them.
+ * A quorum queue or a stream that is declared before the other nodes have joined gets too few replicas. A member counts
+ * from its first start, because placement prefers running members and needs their zones. A restart does not wait for
+ * a member that is down. A cluster that has a queue is in use, whatever its size. The broker's own queues do not count,
+ * because some exchange types create them.
  */
 function isForming({ metadata }: AppControl, targetSize: number): boolean {
-  if ([...metadata.members()].length >= targetSize) return false
+  if (startedMembers(metadata) >= targetSize) return false
   for (const { name } of metadata.queues()) if (!name.startsWith('amq.')) return false
   return true
+}
+
+function startedMembers(metadata: AppControl['metadata']): number {
+  return [...metadata.members()].filter(({ incarnation }) => incarnation > 0).length
 }
 
 async function readDefinitions(path: string, log: Log): Promise<{ files: readonly DefinitionsFile[]; hash: string }> {
