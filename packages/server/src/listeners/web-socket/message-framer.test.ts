@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import fc from 'fast-check'
 import { generate } from 'mqtt-packet'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Receiver } from 'ws'
 import { amqp10FrameLength, mqttPacketLength, stompFrameLength } from './frame-lengths.ts'
 import { MessageFramer } from './message-framer.ts'
@@ -68,4 +68,16 @@ test('the parts of an incomplete frame are held until the connection closes', as
   framer.discard()
   await nextTurn()
   expect(isDone).toBe(true)
+})
+
+test('the check for text does not copy a body of UTF-8 continuation bytes again for each part', () => {
+  const [part, count] = [Buffer.alloc(4096, 0x80), 100]
+  const framer = new MessageFramer(new PassThrough(), { frameLength: stompFrameLength, sendsText: true })
+  const concat = vi.spyOn(Buffer, 'concat')
+  onTestFinished(() => concat.mockRestore())
+  framer.write(Buffer.from(`MESSAGE\ncontent-length:${count * part.length}\n\n`), () => {})
+  for (let index = 0; index < count; index += 1) framer.write(part, () => {})
+  framer.write(Buffer.from('\0\n'), () => {})
+  expect(framer.isMidFrame).toBe(false)
+  expect(concat.mock.results.reduce((sum, { value }) => sum + value.length, 0)).toBeLessThan(part.length)
 })

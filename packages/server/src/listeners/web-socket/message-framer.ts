@@ -15,6 +15,7 @@ const COPIED_BYTES_MAX = 4096
 /** The first byte of a message that is not fragmented (RFC 6455 §5.2). */
 const [TEXT, BINARY] = [0x81, 0x82]
 const [LENGTH_16_BITS, LENGTH_64_BITS] = [126, 127]
+const CHARACTER_BYTES_MAX = 4
 const EMPTY = Buffer.alloc(0)
 
 export interface FramingOptions {
@@ -140,7 +141,8 @@ function areUtf8(parts: readonly Buffer[]): boolean {
   let carried: Buffer = EMPTY
   for (const part of parts) {
     let [first, last] = [0, part.length - 1]
-    while (isContinuation(part[first])) first += 1
+    while (first <= CHARACTER_BYTES_MAX && isContinuation(part[first])) first += 1
+    if (carried.length + first > CHARACTER_BYTES_MAX) return false
     carried = Buffer.concat([carried, part.subarray(0, first)])
     if (first === part.length) continue
     while (isContinuation(part[last])) last -= 1
