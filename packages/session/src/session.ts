@@ -6,7 +6,7 @@
  */
 import type { Account, ConnectionFacts, FlowGate, MemoryUse, Principal, PublishMeter, RouteCache } from '@warren/broker'
 import type { BasicProperties } from '@warren/codec'
-import type { QueueName, UserName, VhostName } from '@warren/kernel'
+import type { ExchangeName, QueueName, UserName, VhostName } from '@warren/kernel'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'
@@ -38,6 +38,7 @@ export type Session = Pick<
   | 'takeSubscription'
   | 'checkContent'
   | 'hasQueue'
+  | 'hasExchange'
 >
 
 /** Creates the admitted channel; the protocol calls it once, immediately. `number` appears in the channel's name. */
@@ -147,6 +148,11 @@ export class OpenSession implements ChannelHost {
   /** According to this node's metadata, which may be slightly behind. */
   hasQueue(name: string): boolean {
     return this.#broker.metadata.metadata.queue(this.vhost, name as QueueName) !== undefined // Only looked up.
+  }
+
+  /** Like `hasQueue`. */
+  hasExchange(name: string): boolean {
+    return this.#broker.metadata.metadata.exchange(this.vhost, name as ExchangeName) !== undefined
   }
 
   /** The error with which a publish of this content would be refused, so that a batch can be checked beforehand. */

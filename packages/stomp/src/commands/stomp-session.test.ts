@@ -32,6 +32,24 @@ describe('destinations', () => {
     expect(await client.frames()).toMatchObject([{ headers: { destination, subscription: '1' }, body: 'm' }])
   })
 
+  test('a name with escapes finds the queue or exchange that RabbitMQ would, unless its decoded form exists', async () => {
+    const { cluster, client, declare, contents } = await start()
+    const send = (destination: string, body: string) => client.send('SEND', { destination }, body).frames()
+    await send('/amq/queue/a%40b%2Fc', 'unroutable')
+    await declare('a%40b/c')
+    await send('/amq/queue/a%40b%2Fc', '1')
+    await send('/queue/a%40b%2Fc', '2')
+    expect(await contents('a%40b%2Fc')).toEqual(['MESSAGE 1', 'MESSAGE 2'])
+    await declare('a@b/c')
+    await send('/queue/a%40b%2Fc', '3')
+    expect(await contents('a@b/c')).toEqual(['MESSAGE 3'])
+
+    const flags = { durable: true, autoDelete: false, internal: false, arguments: [] }
+    await cluster.commit({ kind: 'declareExchange', vhost: '/', name: 'x%20y', type: 'fanout', ...flags })
+    client.send('SUBSCRIBE', { id: 1, destination: '/exchange/x%20y' })
+    expect(await send('/exchange/x%20y', '4')).toMatchObject([{ body: '4' }])
+  })
+
   test.each<[string, string, HeaderValues]>([
     ['Missing destination', 'SEND', {}],
     ['Unknown destination', 'SEND', { destination: '/user/x' }],

@@ -82,7 +82,15 @@ export class StompSession implements ChannelSink {
     this.#session = session
     this.#channel = channel
     this.#receipts = new Receipts(host)
-    this.#subscriptions = new Subscriptions({ channel, steps: this.#steps, frames, sessionId, config, md5 })
+    this.#subscriptions = new Subscriptions({
+      known: session,
+      channel,
+      steps: this.#steps,
+      frames,
+      sessionId,
+      config,
+      md5,
+    })
     channel.enableConfirms(this.#receipts, () => {})
   }
 
@@ -191,8 +199,9 @@ export class StompSession implements ChannelSink {
     const { headers } = frame
     const transaction = this.#join(frame)
     const text = requiredHeader(frame, 'destination', 'Missing destination')
-    if (this.#last?.text !== text)
-      this.#last = { text, destination: parseDestination(text, this.#host.config.topicExchange) }
+    // The meaning of an escape depends on the queues and exchanges that exist.
+    if (this.#last?.text !== text || text.includes('%'))
+      this.#last = { text, destination: parseDestination(text, this.#host.config.topicExchange, this.#session) }
     const { destination } = this.#last
     const replyTo = headers.get('reply-to')
     const tempQueue = replyTo?.startsWith(TEMP_QUEUE) === true ? replyTo : undefined

@@ -11,7 +11,7 @@ import {
   StompError,
 } from '../frames/frame.ts'
 import type { FrameWriter } from '../frames/frame-writer.ts'
-import { NAME_BYTES_MAX, parseDestination } from '../messages/destination.ts'
+import { type KnownNames, NAME_BYTES_MAX, parseDestination } from '../messages/destination.ts'
 import { ID_SEPARATOR, MessageWriter } from '../messages/message-writer.ts'
 import { consumerArguments, durableHeader, selectorArgument, sharedQueue, subscriptionQueue } from './queue-headers.ts'
 import type { Steps } from './steps.ts'
@@ -21,6 +21,7 @@ const ACK_MODES = ['auto', 'client', 'client-individual']
 const PREFETCH_MAX = 65_535
 
 interface SubscriptionDependencies {
+  readonly known: KnownNames
   readonly channel: SessionChannel
   readonly steps: Steps
   readonly frames: FrameWriter
@@ -57,6 +58,7 @@ export class Subscriptions {
     const destination = parseDestination(
       requiredHeader(frame, 'destination', 'Missing destination'),
       config.topicExchange,
+      this.#dependencies.known,
     )
     const consumerTag = consumerTagOf(frame)
     const mode = headers.get('ack') ?? 'auto'

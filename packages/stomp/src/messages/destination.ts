@@ -1,4 +1,5 @@
 /** RabbitMQ's destinations, and the exchanges and routing keys that they stand for. */
+import type { Session } from '@warren/session'
 import { quoted, StompError } from '../frames/frame.ts'
 
 export interface Destination {
@@ -9,6 +10,8 @@ export interface Destination {
   readonly routingKey: string
 }
 
+export type KnownNames = Pick<Session, 'hasQueue' | 'hasExchange'>
+
 export const TEMP_QUEUE = '/temp-queue/'
 const REPLY_QUEUE = '/reply-queue/'
 const RABBITMQ_TOPIC_EXCHANGE = 'amq.topic'
@@ -17,21 +20,22 @@ export const NAME_BYTES_MAX = 255
 const FORMS = '/queue/NAME, /amq/queue/NAME, /topic/KEY, /exchange/NAME[/KEY] or /reply-queue/NAME'
 
 /** Unlike RabbitMQ, a name or key may contain a `/` that is not percent-encoded. */
-export function parseDestination(text: string, topicExchange: string): Destination {
-  if (!text.startsWith('/')) return { kind: 'queue', exchange: '', routingKey: nameIn(text, text) }
+export function parseDestination(text: string, topicExchange: string, known: KnownNames): Destination {
+  const queueIn = (encoded: string): string => existingName(text, encoded, (name) => known.hasQueue(name))
+  if (!text.startsWith('/')) return { kind: 'queue', exchange: '', routingKey: queueIn(text) }
   const [, prefix, rest = ''] =
     /^\/(queue|amq\/queue|reply-queue|topic|exchange|temp-queue)(?:\/(.*))?$/s.exec(text) ?? []
   switch (prefix) {
     case 'queue':
-      return { kind: 'queue', exchange: '', routingKey: nameIn(text, rest) }
+      return { kind: 'queue', exchange: '', routingKey: queueIn(rest) }
     case 'amq/queue':
     case 'reply-queue':
-      return { kind: 'existingQueue', exchange: '', routingKey: nameIn(text, rest) }
+      return { kind: 'existingQueue', exchange: '', routingKey: queueIn(rest) }
     case 'topic':
       return { kind: 'topic', exchange: topicExchange, routingKey: nameIn(text, rest) }
     case 'exchange': {
       const [name = '', ...key] = rest.split('/')
-      const exchange = nameIn(text, name)
+      const exchange = existingName(text, name, (each) => known.hasExchange(each))
       const routingKey = key.join('/') === '' ? '' : nameIn(text, key.join('/'))
       return { kind: 'exchange', exchange: exchange === RABBITMQ_TOPIC_EXCHANGE ? topicExchange : exchange, routingKey }
     }
@@ -52,6 +56,12 @@ export function destinationOf(exchange: string, routingKey: string, topicExchang
 /** The `reply-to` header of a delivered message. A destination that a STOMP client wrote stays as it is. */
 export function replyDestinationOf(replyTo: string): string {
   return replyTo.startsWith('/') ? replyTo : REPLY_QUEUE + replyTo.replaceAll('%', '%25')
+}
+
+/** RabbitMQ decodes only `%2F`. Its reading applies if that name exists and the fully decoded one does not. */
+function existingName(destination: string, encoded: string, exists: (name: string) => boolean): string {
+  const [decoded, literal] = [nameIn(destination, encoded), encoded.replaceAll('%2F', '/')]
+  return literal !== decoded && exists(literal) && !exists(decoded) ? literal : decoded
 }
 
 function nameIn(destination: string, encoded: string): string {
