@@ -105,6 +105,15 @@ test("empty frames meet the client's idle time-out, and a silent client is close
   expect(await client.events()).toEqual(['closed amqp:resource-limit-exceeded'])
 })
 
+test('at the shortest idle time-out, a frame is sent within each half of it', async () => {
+  const { cluster, client } = await start({ login: { open: { 4: 1_000 } } })
+  for (let half = 0; half < 6; half += 1) {
+    const before = client.emptyFrames
+    await cluster.pass(500)
+    expect([await client.events(), client.emptyFrames > before]).toEqual([[], true])
+  }
+})
+
 test('a message of many frames waits for the window, and a drain waits for the message', async () => {
   const { client, sender } = await start({ node: 'c', login: { open: { 2: 512 } } })
   const body = 'abcdefg'.repeat(30_000)
