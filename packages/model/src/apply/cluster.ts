@@ -7,13 +7,13 @@ import { partedBefore } from '../state/parted.ts'
 import type { MetadataState } from '../state/state.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
+import { matchPoliciesAgain } from './policy.ts'
 import { addVhost } from './vhost.ts'
 
 const DEFAULT_VHOST = '/' as VhostName
 const DEFAULT_USER = 'guest' as UserName
 
-/** Creates RabbitMQ's default vhost and user. Has no effect on a cluster that already has a name. */ import { matchPoliciesAgain } from './policy.ts'
-
+/** Creates RabbitMQ's default vhost and user. Has no effect on a cluster that already has a name. */
 export function decideBootstrap(state: MetadataState, command: Bootstrap): Decision {
   if (state.clusterName !== '') return keep()
   return change((target) => {
