@@ -44,7 +44,10 @@ const RUNS: Readonly<Record<string, Run>> = {
     '[SECONDS] [SEED]',
     600,
     'greedy clients of all protocols under a 512 MiB watermark',
-    async ({ count, seed }) => report(seed, await greedyMemory({ seconds: count, seed, log })),
+    async ({ count, seed }) => {
+      report(seed, await greedyMemory({ seconds: count, seed, log }))
+      process.exit() // Abandoned clients would keep the process alive.
+    },
   ),
   inputs: counted('[INPUTS] [SEED]', 200_000, 'awkward values for every route, command and declaration', sendInputs),
   faults: {
