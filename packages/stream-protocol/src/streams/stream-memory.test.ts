@@ -1,6 +1,6 @@
 import { plainToTable } from '@warren/codec'
 import { dataMessage, publishFrame, sized, subBatch, u8, u64 } from '@warren/testkit/streams'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { openClient, publishAll, StreamConsumer, streamOf } from '../../../amqp/test-support/stream-clients.ts'
 import { bindOf, consumeOf } from '../../../amqp/test-support/test-client.ts'
 import { open, withStream } from '../../test-support/stream-cluster.ts'
@@ -220,4 +220,18 @@ test('a large Publish frame is charged as input, one part at a time, and is not 
   client.destroy()
   await cluster.quiet()
   expect(bytesOf(cluster, 'input')).toBe(0)
+})
+
+test('a group continues without a settlement once the share has room again', async () => {
+  const { cluster } = await withStream()
+  const amqp = await openClient(cluster)
+  const member = await reader(cluster, GROUP, { prefetch: 1_000 })
+  await publishAll(amqp, 's', Array(200).fill('m').join(' '))
+  expect(await member.take()).toHaveLength(200)
+  const other = memoryOf(cluster).open()
+  other.charge('subscription', memoryOf(cluster).shares.subscription.limitBytes)
+  await publishAll(amqp, 's', 'last')
+  expect(await member.bodies()).toBe('')
+  other.release('subscription', other.bytesOf('subscription'))
+  expect(await member.bodies()).toBe('last')
 })

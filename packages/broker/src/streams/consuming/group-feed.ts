@@ -9,6 +9,7 @@
  *    meanwhile is finished, and counts as missed.
  */
 import type { Timer } from '@warren/kernel'
+import type { GateWaiter } from '../../flow-gate.ts'
 import type { SettleOutcome } from '../../queue-operations.ts'
 import type { ChunkListener, Stream } from '../../stream-operations.ts'
 import type { GroupClaim } from '../groups/group-claim.ts'
@@ -36,7 +37,7 @@ const UNSETTLED_MIN = 100
 /** The heap that the feed and the table of deliveries take for an unfinished message. */
 const UNFINISHED_BYTES = 160
 
-export class GroupFeed implements Feed, ChunkListener {
+export class GroupFeed implements Feed, ChunkListener, GateWaiter {
   readonly cursor: MessageCursor
   readonly #claim: GroupClaim
   readonly #subscription: StreamSubscription
@@ -91,8 +92,9 @@ export class GroupFeed implements Feed, ChunkListener {
   }
 
   get mayDeliver(): boolean {
-    const isFull = this.#unsettled >= UNSETTLED_MIN && this.#dependencies.account.isFull('subscription')
-    this.#isThrottled = isFull || this.#rejections.size >= REJECTED_MAX
+    const gate = this.#unsettled < UNSETTLED_MIN ? undefined : this.#dependencies.account.gateIfFull('subscription')
+    gate?.wait(this)
+    this.#isThrottled = gate !== undefined || this.#rejections.size >= REJECTED_MAX
     return !this.#isThrottled && this.#claim.mayDeliver
   }
 
@@ -132,6 +134,7 @@ export class GroupFeed implements Feed, ChunkListener {
       this.cursor.close()
       this.#lookup.close()
       this.#rejections.stop()
+      this.#dependencies.account.node.shares.subscription.gate.forget(this)
       this.#dependencies.account.release('subscription', this.#unfinished.size * UNFINISHED_BYTES)
     }
     this.#stopped = done
@@ -145,6 +148,11 @@ export class GroupFeed implements Feed, ChunkListener {
 
   readable(): void {
     if (this.#stopped === undefined) this.#subscription.wake(this)
+  }
+
+  /** A client that acknowledges in large batches settles nothing until it receives more. */
+  gateOpened(): void {
+    this.readable()
   }
 
   /** The member notices a deleted stream in the metadata. */
