@@ -235,3 +235,15 @@ test('a group continues without a settlement once the share has room again', asy
   other.release('subscription', other.bytesOf('subscription'))
   expect(await member.bodies()).toBe('last')
 })
+
+test('a consumer on a node without a replica continues at once after its chunk was reclaimed', async () => {
+  const { cluster, client } = await withStream({ nodes: ['a', 'b'], settings: { 'initial-cluster-size': '1' } })
+  cluster.node('b').broker.memory.setLimit('cache', 1)
+  await client.publish(0, [...[...'abc'].map((body) => sized(dataMessage(body))).entries()])
+  const consumers = []
+  for (let count = 0; count < 8; count += 1) consumers.push(await reader(cluster, {}, { node: 'b', prefetch: 1 }))
+  for (const body of 'abc') {
+    expect(await Promise.all(consumers.map(trimmed))).toEqual(Array(8).fill(body))
+    for (const consumer of consumers) consumer.ackAll()
+  }
+})

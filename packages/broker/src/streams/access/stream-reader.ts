@@ -34,7 +34,8 @@ export class StreamChunkReader implements ChunkReader, CacheHolder {
   /** The ticks until the reader gives up its chunks; 0 while it has none. */
   #ticksLeft = 0
   #hasRead = false
-  #isFetching = false
+  /** The offsets of the unanswered fetches. After `reclaim`, the fetch ahead may wait at the leader for seconds. */
+  readonly #fetching = new Set<number>()
   #isWaiting = false
   #isClosed = false
 
@@ -123,11 +124,11 @@ export class StreamChunkReader implements ChunkReader, CacheHolder {
   }
 
   #fetch(): void {
-    if (this.#isFetching) return
-    this.#isFetching = true
     const offset = this.#nextOffset
+    if (this.#fetching.has(offset)) return
+    this.#fetching.add(offset)
     this.#source.link.ask<CommitPoint>({ kind: 'fetch', offset }, (result, chunks) => {
-      this.#isFetching = false
+      this.#fetching.delete(offset)
       if (!result.ok) return // The next tick wakes the reader.
       this.#source.learnCommit(result.value)
       if (offset === this.#nextOffset && chunks !== undefined && chunks.length > 0) this.#fetched = chunks
@@ -138,7 +139,8 @@ export class StreamChunkReader implements ChunkReader, CacheHolder {
   tick(): void {
     if (this.#ticksLeft === 1) this.reclaim()
     else if (this.#ticksLeft > 1) this.#ticksLeft -= 1
-    if (this.#cursor === undefined ? !this.#isFetching : this.#source.readableReplica() === undefined) this.wake()
+    const isFetching = this.#fetching.has(this.#nextOffset)
+    if (this.#cursor === undefined ? !isFetching : this.#source.readableReplica() === undefined) this.wake()
   }
 
   #hold(bytes: number): void {
