@@ -59,8 +59,8 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   {
     name: 'groups/requeued-message-is-taken-for-removed',
     file: `${STREAMS}/consuming/message-cursor.ts`,
-    original: 'offset < this.position || (',
-    faulty: '(',
+    original: 'if (offset < this.position) {',
+    faulty: 'if (offset < 0) {',
     test: 'packages/stream-protocol/src/streams/stream-memory.test.ts',
   },
   {

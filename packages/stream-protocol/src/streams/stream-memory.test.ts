@@ -247,3 +247,16 @@ test('a consumer on a node without a replica continues at once after its chunk w
     for (const consumer of consumers) consumer.ackAll()
   }
 })
+
+test('a message that is requeued repeatedly is read once', async () => {
+  const { cluster } = await withStream({ nodes: ['a', 'b'], settings: { 'initial-cluster-size': '1' } })
+  const member = await reader(cluster, GROUP, { node: 'b' })
+  await publishAll(await openClient(cluster), 's', 'a')
+  expect(await member.bodies()).toBe('a')
+  const openReader = vi.spyOn(streamOf(cluster, 's', 'b'), 'openReader')
+  for (let tag = 1; tag <= 5; tag += 1) {
+    member.reject(tag, true)
+    expect(await member.bodies()).toBe('a!')
+  }
+  expect(openReader).toHaveBeenCalledTimes(1)
+})

@@ -4,6 +4,7 @@ import {
   ByteWriter,
   chunkBytes,
   chunkEndOffset,
+  chunkFirstOffset,
   EntryCursor,
   readU32,
   SIMPLE_ENTRY_HEADER_BYTES,
@@ -112,9 +113,14 @@ export class MessageCursor implements StreamMessage {
     this.source = NO_BYTES
   }
 
-  /** Skips the messages below `offset`. Returns false if that is behind the cursor or beyond the chunks that it has. */
-  skipTo(offset: number): boolean {
-    if (offset < this.position || (offset > this.position && offset > this.#reader.nextOffset)) return false
+  /** Continues at `offset`. Returns false if that is outside the chunks that the cursor has. */
+  moveTo(offset: number): boolean {
+    if (offset < this.position) {
+      if (this.#batch === undefined || offset < chunkFirstOffset(this.#batch.bytes)) return false
+      this.#leaveSubBatch()
+      this.#nextChunk = 0
+      this.#isInChunk = false
+    } else if (offset > this.position && offset > this.#reader.nextOffset) return false
     this.position = offset
     return true
   }

@@ -28,7 +28,7 @@ export class MessageLookup implements ChunkListener {
 
   /** A message is valid until `forgetMessage` or the next step. */
   step(offset: number): LookupStep {
-    if (this.#cursor?.skipTo(offset) === false) this.close()
+    if (this.#cursor?.moveTo(offset) === false) this.close()
     this.#cursor ??= this.#open(offset)
     const cursor = this.#cursor
     const step = cursor.step()
