@@ -111,7 +111,7 @@ function readHead(snapshot: Read<'Snapshot'>): MetadataState {
   }
   for (const item of snapshot.vhosts) {
     const vhost = records.readVhost(embedded<'AddVhost'>(item))
-    state.vhosts.set(vhost.name, new VhostTopology(vhost, state.routingCounter))
+    state.vhosts.set(vhost.name, new VhostTopology(vhost, state.routingCounter, state.featureFlags))
   }
   for (const item of snapshot.parameters) {
     const parameter = records.readParameter(embedded<'Parameter'>(item))

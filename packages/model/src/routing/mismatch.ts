@@ -4,7 +4,7 @@ import type { NodeId } from '@warren/kernel'
 import { routingType } from '../arguments/exchange-arguments.ts'
 import type { BindingNode } from './graph/node.ts'
 import { agrees, criteriaOf, isMatch } from './matchers/headers-matcher.ts'
-import { isSuperStream, STREAM_KEY_HEADER } from './matchers/super-stream-matcher.ts'
+import { routesByStreamKey, STREAM_KEY_HEADER } from './matchers/super-stream-matcher.ts'
 import { topicWords } from './matchers/topic-matcher.ts'
 
 export interface ExplainedMessage {
@@ -34,7 +34,7 @@ export function mismatchOf(binding: BindingNode, message: ExplainedMessage): Mis
   const keys = [message.routingKey, ...message.extraKeys]
   switch (routingType(binding.source.record)) {
     case 'direct':
-      if (isSuperStream(binding.source) && tableLookup(message.headers, STREAM_KEY_HEADER) !== undefined)
+      if (routesByStreamKey(binding.source) && tableLookup(message.headers, STREAM_KEY_HEADER) !== undefined)
         return undefined
       return keys.includes(binding.record.routingKey)
         ? undefined

@@ -113,8 +113,10 @@ export class Router {
 
   /** The partitions that stream clients see, for whom any exchange is a super stream. Undefined for an unknown one. */
   boundStreams(vhost: VhostName, exchange: ExchangeName): readonly QueueName[] | undefined {
-    const bindings = this.#vhosts.get(vhost)?.exchanges.get(exchange)?.matcher.bindings()
-    return bindings && orderedPartitions(bindings).map(({ target }) => target.record.name as QueueName) // Only streams.
+    const matcher = this.#vhosts.get(vhost)?.exchanges.get(exchange)?.matcher
+    if (matcher === undefined) return undefined
+    const hashed = matcher instanceof SuperStreamMatcher ? matcher.hashedBindings() : undefined
+    return (hashed ?? orderedPartitions(matcher.bindings())).map(({ target }) => target.record.name as QueueName) // Only streams.
   }
 
   /** Returns the exchanges from which a message with some key and headers can reach the queue. */

@@ -34,11 +34,14 @@ export class VhostTopology {
   /** The renamed queues, by their former names. */
   readonly #renamed = new Map<QueueName, QueueNode>()
   readonly #counter: RoutingCounter
+  readonly #featureFlags: ReadonlySet<string>
   #version: number
 
-  constructor(record: VhostRecord, counter: RoutingCounter) {
+  /** `featureFlags` is the cluster's own set, so that routing changes with the command that enables a flag. */
+  constructor(record: VhostRecord, counter: RoutingCounter, featureFlags: ReadonlySet<string>) {
     this.record = record
     this.#counter = counter
+    this.#featureFlags = featureFlags
     this.#version = this.#nextNumber()
   }
 
@@ -140,7 +143,7 @@ export class VhostTopology {
     target.inbound.set(bindingIdentity(record), node)
     source.outbound += 1
     if (source.matcher instanceof SubscriptionMatcher && source.record.type === 'direct' && hasPartitionOrder(node))
-      source.matcher = new SuperStreamMatcher(false, source.matcher)
+      source.matcher = new SuperStreamMatcher(false, source.matcher, this.#featureFlags)
     source.matcher.add(node)
     if (target.kind === 'exchange') source.exchangeTargets += 1
     this.#version = this.#nextNumber()
@@ -175,7 +178,7 @@ export class VhostTopology {
     switch (type) {
       case 'direct': {
         const direct = new SubscriptionMatcher(new DirectMatcher(), this.subscriptions)
-        return hasSuperStreamArgument(record) ? new SuperStreamMatcher(true, direct) : direct
+        return hasSuperStreamArgument(record) ? new SuperStreamMatcher(true, direct, this.#featureFlags) : direct
       }
       case 'fanout':
         return new SubscriptionMatcher(new ListMatcher(), this.subscriptions)

@@ -198,6 +198,12 @@ export const SELECTOR_ARGUMENT = 'x-jms-selector'
 /** A queue argument: the container id of the AMQP 1.0 client whose messages the queue does not accept. */
 export const NO_LOCAL_ARGUMENT = 'x-jms-no-local'
 
+/** Older members would choose another partition for a key on these super streams. */
+export const SUPER_STREAM_BINDINGS = stableFlag(
+  'super_stream_bindings',
+  'Keys are hashed over all bindings of a super stream, also if it lacks the argument x-super-stream',
+)
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -242,6 +248,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   ONLINE_BACKUP,
   FAILURE_DOMAINS,
   MESSAGE_SELECTORS,
+  SUPER_STREAM_BINDINGS,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

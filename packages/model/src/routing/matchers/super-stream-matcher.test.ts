@@ -4,10 +4,10 @@ import { addMember, exchangeName, hare, nodeUp, Replica, toQueue, vhost } from '
 import { FEATURE_FLAG_NAMES } from '../../schema/feature-flags.ts'
 import { murmurHash3 } from './text-hash.ts'
 
-function superStream(given = { 'x-super-stream': true }) {
+function superStream(given = { 'x-super-stream': true }, featureFlags = FEATURE_FLAG_NAMES) {
   const replica = new Replica()
-  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags: FEATURE_FLAG_NAMES })
-  replica.do(addMember(hare))
+  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags })
+  replica.do({ ...addMember(hare), featureFlags: FEATURE_FLAG_NAMES })
   replica.do({ ...nodeUp(hare, 1, []), featureFlags: FEATURE_FLAG_NAMES })
   replica.declareExchange('s', { type: 'direct', arguments: plainToTable(given) })
   const { router } = replica.metadata
@@ -90,4 +90,23 @@ test('a stream that is bound twice counts twice for stream clients and keys, and
   for (const [order, name] of [...'abca'].entries()) add(name, order)
   expect(replica.metadata.router.boundStreams(vhost, exchangeName('s'))).toEqual(['a', 'b', 'c', 'a'])
   expect([partitions(), route('', { 'x-stream-key': 'hello' })]).toEqual([['a', 'b', 'c'], 'b'])
+})
+
+test.each([
+  ['a stream that is bound twice', { 'x-super-stream': true }, 'abca', 'abc'],
+  ['no x-super-stream', {}, 'abc', 'c'],
+])('with %s, keys move only when the feature flag is enabled', (_, given, bound, hashedBefore) => {
+  const flag = 'super_stream_bindings'
+  const { replica, add, route } = superStream(
+    given,
+    FEATURE_FLAG_NAMES.filter((name) => name !== flag),
+  )
+  for (const [order, name] of [...bound].entries()) add(name, order)
+  const keys = [...'0123456789']
+  const routes = () => keys.map((key) => route('c', { 'x-stream-key': key }))
+  const hashedOver = (names) => keys.map((key) => names[murmurHash3(Buffer.from(key), 104_729) % names.length])
+  expect(routes()).toEqual(hashedOver(hashedBefore))
+  expect(replica.metadata.router.boundStreams(vhost, exchangeName('s'))).toEqual(['a', 'b', 'c'])
+  replica.do({ kind: 'enableFeatureFlag', name: flag })
+  expect(routes()).toEqual(hashedOver(bound))
 })

@@ -6,6 +6,7 @@
  */
 import { type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
+import { SUPER_STREAM_BINDINGS } from '../../schema/feature-flags.ts'
 import { isStream } from '../../schema/queue-types.ts'
 import type { ExchangeRecord } from '../../schema/record.ts'
 import type { BindingNode, ExchangeNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
@@ -41,8 +42,8 @@ export function hasPartitionOrder(binding: BindingNode): boolean {
   return integerArgument(binding, PARTITION_ORDER_ARGUMENT) !== undefined
 }
 
-export function isSuperStream({ matcher }: ExchangeNode): boolean {
-  return matcher instanceof SuperStreamMatcher && matcher.isSuperStream
+export function routesByStreamKey({ matcher }: ExchangeNode): boolean {
+  return matcher instanceof SuperStreamMatcher && matcher.hashedBindings() !== undefined
 }
 
 export class SuperStreamMatcher implements Matcher {
@@ -50,10 +51,13 @@ export class SuperStreamMatcher implements Matcher {
   readonly isCacheable = false
   readonly #hasArgument: boolean
   readonly #direct: Matcher
+  readonly #featureFlags: ReadonlySet<string>
   /** Computed on first use after a change. */
   #ordered: readonly BindingNode[] | undefined = undefined
+  #distinct: readonly BindingNode[] | undefined = undefined
 
-  constructor(hasArgument: boolean, direct: Matcher) {
+  constructor(hasArgument: boolean, direct: Matcher, featureFlags: ReadonlySet<string>) {
+    this.#featureFlags = featureFlags
     this.#hasArgument = hasArgument
     this.#direct = direct
   }
@@ -68,12 +72,12 @@ export class SuperStreamMatcher implements Matcher {
 
   add(binding: BindingNode): void {
     this.#direct.add(binding)
-    this.#ordered = undefined
+    this.#ordered = this.#distinct = undefined
   }
 
   remove(binding: BindingNode): void {
     this.#direct.remove(binding)
-    this.#ordered = undefined
+    this.#ordered = this.#distinct = undefined
   }
 
   bindings(): readonly BindingNode[] {
@@ -82,18 +86,23 @@ export class SuperStreamMatcher implements Matcher {
 
   match(key: string, visitor: RouteVisitor): void {
     const streamKey = keyBytes(visitor.headers().get(STREAM_KEY_HEADER))
-    this.#ordered ??= orderedPartitions(this.bindings())
-    const isHashed = streamKey !== undefined && this.isSuperStream
-    const chosen = isHashed ? this.#ordered[murmurHash3(streamKey, HASH_SEED) % this.#ordered.length] : undefined
+    const hashed = streamKey && this.hashedBindings()
+    const chosen = streamKey && hashed?.[murmurHash3(streamKey, HASH_SEED) % hashed.length]
     if (chosen === undefined) this.#direct.match(key, visitor)
     else visitor.reach(chosen.target)
   }
 
+  /** The list that keys are hashed over, if any. Until the feature flag is enabled, it is that of the older members. */
+  hashedBindings(): readonly BindingNode[] | undefined {
+    if (!this.#featureFlags.has(SUPER_STREAM_BINDINGS.name))
+      return this.#hasArgument ? this.#distinctBindings() : undefined
+    this.#ordered ??= orderedPartitions(this.bindings())
+    return this.isSuperStream ? this.#ordered : undefined
+  }
+
   /** Each stream once. */
   partitions(): readonly StreamPartition[] {
-    this.#ordered ??= orderedPartitions(this.bindings())
-    const visited = new Set<unknown>()
-    const distinct = this.#ordered.filter(({ target }) => !visited.has(target) && visited.add(target))
+    const distinct = this.#distinctBindings()
     // The order differs from the index once a partition has been deleted.
     const indexes = new Map(distinct.map((binding, index) => [orderOf(binding), index]))
     return distinct.map((binding) => {
@@ -106,6 +115,16 @@ export class SuperStreamMatcher implements Matcher {
       }
     })
   }
+
+  #distinctBindings(): readonly BindingNode[] {
+    this.#distinct ??= firstOfEachStream(orderedPartitions(this.bindings()))
+    return this.#distinct
+  }
+}
+
+function firstOfEachStream(bindings: readonly BindingNode[]): readonly BindingNode[] {
+  const visited = new Set<unknown>()
+  return bindings.filter(({ target }) => !visited.has(target) && visited.add(target))
 }
 
 /** An integer key is hashed as its digits, because stream clients hash text. */
