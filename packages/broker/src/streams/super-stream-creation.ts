@@ -5,6 +5,7 @@
  *   otherwise destroy somebody else's stream.
  * SUPER-2 A creation that fails deletes the exchange and the streams that it has declared.
  * SUPER-3 The exchange comes first, so only one of several concurrent creations proceeds. The others wait for its result.
+ * SUPER-4 Repeating a creation that a node failure has interrupted completes it.
  */
 import type { ProposeOutcome } from '@warren/cluster'
 import { bool, type FieldTable, plainToTable, tableLookup } from '@warren/codec'
@@ -29,6 +30,7 @@ import {
   PARTITION_ORDER_ARGUMENT,
   PARTITIONS_AFTER_ARGUMENT,
   PARTITIONS_BEFORE_ARGUMENT,
+  placeOfQueue,
   type QueueRecord,
   SUPER_STREAM_ARGUMENT,
 } from '@warren/model'
@@ -66,8 +68,11 @@ export async function createSuperStream(host: SuperStreamHost, spec: NewPartitio
   const taken = fail({ kind: 'nameTaken', entity: 'exchange', name } as const)
   await awaitConcurrentCreation(host, spec)
   const metadata = host.metadata()
-  if (metadata.exchange(vhost, name) !== undefined) return taken
   const streams = declarationsOf(host, spec, [])
+  if (metadata.exchange(vhost, name) !== undefined) {
+    const missing = undeclaredOfInterrupted(metadata, spec, streams)
+    return missing === undefined ? taken : declareAndBind(host, spec, missing, [])
+  }
   const checked = checkNew(metadata, streams)
   if (!checked.ok) return checked
   const exchange = await host.propose({
@@ -83,14 +88,52 @@ export async function createSuperStream(host: SuperStreamHost, spec: NewPartitio
   })
   if (!exchange.ok) return exchange
   if (!exchange.value.changed) return awaitConcurrentCreation(host, spec).then(() => taken)
-  const undo: Command[] = [{ kind: 'deleteExchange', vhost, name, ifUnused: false }]
+  return declareAndBind(host, spec, streams, [{ kind: 'deleteExchange', vhost, name, ifUnused: true }])
+}
+
+/** After a failure, `lastUndo` follows the deletions of the new streams. */
+async function declareAndBind(
+  host: SuperStreamHost,
+  spec: NewPartitions,
+  streams: readonly Declaration[],
+  lastUndo: readonly Command[],
+): Promise<Outcome> {
+  const undo: Command[] = []
   const declared = await declareNew(host, streams, undo)
   // The bindings are proposed together, so that clients hardly ever see only some of the partitions.
   const bound = declared.ok ? await Promise.all(bindingsOf(spec, 0).map(host.propose)) : [declared]
   const failure = bound.find((outcome) => !outcome.ok)
   if (failure === undefined) return ok(undefined)
-  await Promise.all(undo.map(host.propose))
+  // A binding that has timed out may still commit, and other clients then publish to its stream.
+  if (declared.ok && failure.error.kind === 'unavailable') return failure
+  await Promise.all([...undo, ...lastUndo].map(host.propose))
   return failure
+}
+
+/**
+ * SUPER-4. The streams that an interrupted creation has yet to declare, or undefined if the exchange is not from one. A
+ * creation proposes its streams together, after its exchange and before its bindings, so their uids are consecutive.
+ */
+function undeclaredOfInterrupted(
+  metadata: Metadata,
+  { vhost, exchange }: NewPartitions,
+  streams: readonly Declaration[],
+): readonly Declaration[] | undefined {
+  const bound = metadata.router.partitionsOf(vhost, exchange)
+  const exchangeIndex = metadata.exchange(vhost, exchange)?.declaredAt
+  if (bound === undefined || exchangeIndex === undefined || bound.length >= streams.length) return undefined
+  const missing = streams.filter(({ name }) => metadata.queue(vhost, name) === undefined)
+  if (bound.length > 0 && missing.length > 0) return undefined
+  let previous: QueueRecord | undefined
+  for (const [index, command] of streams.slice(0, streams.length - missing.length).entries()) {
+    const record = metadata.queue(vhost, command.name)
+    if (record === undefined || metadata.evaluate(command)?.ok === false) return undefined
+    const isNext = previous ? record.uid === previous.uid + 1 : placeOfQueue(record.uid).index > exchangeIndex
+    const isOwn = index < bound.length ? bound[index]?.name === record.name : metadata.bindingsTo(record).length === 0
+    if (!isNext || !isOwn) return undefined
+    previous = record
+  }
+  return missing
 }
 
 /**

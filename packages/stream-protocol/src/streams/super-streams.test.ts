@@ -9,6 +9,13 @@ import { Code } from '../wire/commands.ts'
 
 const create = (client, name, partitions) => client.request('createSuperStream', name, partitions, partitions, {})
 
+/** An exchange without partitions makes a creation wait 3 s for a concurrent one. */
+async function createAfterWait(cluster, client, name, partitions) {
+  client.send('createSuperStream', u32(100), name, partitions, partitions, {})
+  for (let waitedMs = 0; waitedMs < 3_000; waitedMs += 50) await cluster.pass(50)
+  return client.next('createSuperStream')
+}
+
 function namesOf(cluster) {
   const { metadata } = cluster.node().metadata
   const names = [...metadata.queues(), ...metadata.exchanges('/')].map(({ name }) => name)
@@ -65,6 +72,36 @@ test('SUPER-3: clients that create the same super stream at once all find its pa
     expect(await clients[index].next('createSuperStream')).toEqual({ code })
     expect(await clients[index].next('partitions')).toMatchObject({ streams })
   }
+})
+
+test.each([1, 2, 4, 5])('SUPER-4: repeating a creation that ended after %i commands completes it', async (count) => {
+  const { cluster, client } = await withStream({ nodes: ['a', 'b', 'c'] })
+  const streams = ['x-0', 'x-1', 'x-2']
+  const { metadata } = cluster.node()
+  const propose = metadata.propose.bind(metadata)
+  let proposed = 0
+  metadata.propose = (command, done) => {
+    if (proposed++ < count) propose(command, done)
+  }
+  client.send('createSuperStream', u32(1), 'x', streams, streams, {})
+  await cluster.quiet()
+  metadata.propose = propose
+  const other = await open(cluster, 'b')
+  expect(await createAfterWait(cluster, other, 'x', streams)).toEqual({ code: Code.ok })
+  expect(await other.request('partitions', 'x')).toMatchObject({ streams })
+  expect(await create(other, 'x', streams)).toEqual({ code: Code.streamAlreadyExists })
+})
+
+test('SUPER-1: a longer list of partitions does not pass for an interrupted creation', async () => {
+  const { cluster, client } = await withStream()
+  const settings = { 'queue-leader-locator': 'balanced' }
+  await client.request('create', 'older', settings)
+  await create(client, 'empty', [])
+  await create(client, 'x', ['x-0'])
+  await client.request('create', 'x-1', settings)
+  const refused = { code: Code.streamAlreadyExists }
+  for (const name of ['x-1', 'x-2']) expect(await create(client, 'x', ['x-0', name])).toEqual(refused)
+  for (const name of ['older', 'x-0']) expect(await createAfterWait(cluster, client, 'empty', [name])).toEqual(refused)
 })
 
 test('a creation continues after its client has disconnected', async () => {
