@@ -75,6 +75,10 @@ export function deleteSuperStream(scope: ChannelScope, name: string, done: () =>
   grants.authorize('configure', 'exchange', name)
   if (name === '' || isReservedName(name)) throw new Refusal({ kind: 'systemExchange', name, vhost: scope.host.vhost })
   const partitions = [...new Set(partitionNames(scope, name))]
+  const { router } = scope.broker.metadata.metadata
+  // The name is only looked up. RabbitMQ would delete every stream that is bound to an ordinary exchange.
+  if (partitions.length > 0 && router.partitionsOf(scope.host.vhost, name as ExchangeName) === undefined)
+    throw new Refusal({ kind: 'invalidCommand', field: `exchange '${name}'`, problem: 'is not a super stream' })
   grants.authorizeAll(partitions.map((queue) => ({ access: 'configure', kind: 'queue', name: queue })))
   const steps: Step[] = [
     ...partitions.map(

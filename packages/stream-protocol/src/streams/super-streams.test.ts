@@ -132,3 +132,12 @@ test('the streams of a built-in exchange are not deleted as a super stream', asy
   expect(await client.request('deleteSuperStream', 'amq.direct')).toEqual({ code: Code.preconditionFailed })
   expect(namesOf(cluster)).toEqual(['s'])
 })
+
+test('nor are those of an ordinary exchange', async () => {
+  const { cluster, client } = await withStream()
+  const amqp = await openClient(cluster)
+  await amqp.call(1, exchangeDeclare('logs', 'topic'))
+  await amqp.call(1, bindOf('s', 'logs', '#'))
+  expect(await client.request('deleteSuperStream', 'logs')).toEqual({ code: Code.preconditionFailed })
+  expect(namesOf(cluster)).toEqual(['logs', 's'])
+})
