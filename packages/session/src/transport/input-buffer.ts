@@ -2,6 +2,8 @@
 import type { Account } from '@warren/broker'
 
 const NO_BYTES = Buffer.alloc(0)
+/** The most that a frame of 1 MiB needs. */
+const REUSED_BYTES_MAX = 2_097_152
 
 export class InputBuffer {
   /** Holds the unprocessed input from `start` to `end`. Appending may replace it, but never changes those bytes. */
@@ -25,17 +27,30 @@ export class InputBuffer {
     this.#account.charge('input', end - start)
   }
 
-  /** Drops the input before the offset `at`. An empty buffer has no memory. */
-  consumeUpTo(at: number): void {
+  /**
+   * Drops the input before the offset `at`. An empty buffer has no memory, unless `isReused`: then later input overwrites
+   * the dropped bytes, and the caller has to call `trim` periodically.
+   */
+  consumeUpTo(at: number, isReused = false): void {
     if (at <= this.start || at > this.end) return
     this.#account.release('input', at - this.start)
     this.start = at
+    if (isReused && this.bytes === 0 && this.buffer.length <= REUSED_BYTES_MAX && !this.#account.isFull('input')) {
+      this.start = this.end = 0
+      return
+    }
     // A few bytes that follow a large message must not keep its memory.
     if (this.bytes === 0 || (this.start > 262_144 && this.start > 4 * this.bytes)) this.#move(this.bytes)
   }
 
   clear(): void {
     this.consumeUpTo(this.end)
+    this.trim()
+  }
+
+  /** Frees the memory that was kept for reuse. */
+  trim(): void {
+    if (this.buffer.length > 4 * this.bytes) this.#move(this.bytes)
   }
 
   #move(capacity: number): void {

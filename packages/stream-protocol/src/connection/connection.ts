@@ -147,6 +147,7 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
       hasSent: output.hasSent,
       isReadingPaused: this.client.reading.isPaused && !this.#awaitsOutput,
     })
+    this.client.input.trim()
     this.#hasReceived = false
     output.hasSent = false
     if (outcome === 'heartbeatDue') this.frames.command(Key.heartbeat).send()

@@ -3,6 +3,7 @@ import { dataMessage, publishFrame, sized, subBatch, u8, u64 } from '@warren/tes
 import { expect, test, vi } from 'vitest'
 import { openClient, publishAll, StreamConsumer, streamOf } from '../../../amqp/test-support/stream-clients.ts'
 import { bindOf, consumeOf } from '../../../amqp/test-support/test-client.ts'
+import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { open, withStream } from '../../test-support/stream-cluster.ts'
 import { Code } from '../wire/commands.ts'
 
@@ -259,4 +260,23 @@ test('a message that is requeued repeatedly is read once', async () => {
     expect(await member.bodies()).toBe('a!')
   }
   expect(openReader).toHaveBeenCalledTimes(1)
+})
+
+test('frames that span reads reuse one buffer, which an idle connection frees', async () => {
+  const { cluster, client } = await withStream()
+  const append = vi.spyOn(InputBuffer.prototype, 'append')
+  const buffers = new Set()
+  for (let id = 0; id < 3; id += 1) {
+    const frame = publishFrame(0, [[id, sized(`${id}`.repeat(1_000))]])
+    client.write(frame.subarray(0, 500))
+    client.write(frame.subarray(500))
+    buffers.add(append.mock.contexts[0].buffer)
+  }
+  const [input] = append.mock.contexts
+  append.mockRestore()
+  expect([...buffers].map(({ length }) => length > 1_000)).toEqual([true])
+  await client.subscribe(0, 's', 'first', 9)
+  expect(await client.messages(0, 3)).toEqual([0, 1, 2].map((id) => `${id}:${`${id}`.repeat(1_000)}`))
+  await cluster.pass(2_000)
+  expect(input.buffer).toHaveLength(0)
 })

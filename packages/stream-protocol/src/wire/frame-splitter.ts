@@ -79,7 +79,9 @@ export class FrameSplitter {
 
   #splitPending(): void {
     const pending = this.#pending
-    if (pending.bytes > 0) pending.consumeUpTo(this.#split(pending.buffer, pending.start, pending.end))
+    if (pending.bytes === 0) return
+    // Under load, nearly every read of an open connection ends within a frame.
+    pending.consumeUpTo(this.#split(pending.buffer, pending.start, pending.end), this.#items !== undefined)
   }
 
   /** Returns the position of the first byte that was not consumed. */
