@@ -411,6 +411,16 @@ describe('wills', () => {
     expect(await watcher.messages()).toEqual([])
   })
 
+  test('are left to the backup by a node that closes its clients as soon as it is declared down', async () => {
+    const world = await open()
+    const watcher = await world.subscriber('status/+', 0, { node: 'b' })
+    const client = await world.connect({ will: { topic: 'status/device', payload: 'offline', qos: 1 } })
+    await world.cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 } as never)
+    await client.vanish()
+    await world.cluster.pass(2_000)
+    expect(await watcher.messages()).toEqual(['status/device offline'])
+  })
+
   test('do not follow a connection that could not end the earlier one', async () => {
     const world = await open()
     const watcher = await world.subscriber('status/+', 0, { node: 'c' })

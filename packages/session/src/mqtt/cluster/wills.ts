@@ -256,10 +256,11 @@ export class Wills {
   }
 
   #copy(): void {
-    if (this.#unanswered > 0) return
+    const from = { id: this.#broker.nodeId, incarnation: this.#broker.incarnation }
+    // A node that was declared down publishes no will (W5), so the backup must keep its copies.
+    if (this.#unanswered > 0 || this.#hasEnded(from)) return
     const backup = this.#currentBackup()
     if (backup === undefined) this.#changed.clear()
-    const from = { id: this.#broker.nodeId, incarnation: this.#broker.incarnation }
     for (const key of this.#changed) {
       if (backup === undefined || this.#unanswered === COPIED_AT_ONCE) break
       const own = this.#own.get(key)
