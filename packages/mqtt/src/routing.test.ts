@@ -189,6 +189,25 @@ describe('clean sessions', () => {
     expect(keysOf(world)).toEqual(['first', 'third'])
   })
 
+  test('can unsubscribe, and subscribe again after a reconnect, without a metadata quorum', async () => {
+    const world = await open()
+    const [first, other] = [await world.subscriber('t'), await world.subscriber('u')]
+    const { metadata } = world.cluster.node('a')
+    world.cluster.shared.isUnavailable = true
+    metadata.hasLease = false
+    await first.vanish()
+    other.send({ cmd: 'unsubscribe', messageId: 1, unsubscriptions: ['u'] })
+    expect(await other.all()).toMatchObject([{ cmd: 'unsuback' }])
+    await world.cluster.pass(31_000)
+    const second = await world.subscriber('t')
+    await world.publish('t', 'x')
+    expect(await second.messages()).toEqual(['t x'])
+    world.cluster.shared.isUnavailable = false
+    metadata.hasLease = true
+    await world.cluster.pass(30_000)
+    expect(keysOf(world)).toEqual(['t'])
+  })
+
   test('get a binding back that an operator has removed', async () => {
     const world = await open()
     const client = await world.subscriber('t')

@@ -4,6 +4,7 @@
  *
  * HUB-1 `acquire` succeeds only while every node has the bindings.
  * HUB-2 No two bindings are equal, so a delayed change whose outcome was unknown cannot remove a later binding.
+ * HUB-3 Without a metadata quorum a binding outlasts its users, so that a client that reconnects can subscribe again.
  */
 import type { ConsumerSink } from '@warren/broker'
 import type { QueueName } from '@warren/kernel'
@@ -82,15 +83,12 @@ export class HubBindings {
     if (entry === undefined) return
     entry.users -= 1
     if (entry.users > 0) return
-    this.#entries.delete(filter)
-    this.#toBind.delete(entry)
-    if (entry.binding !== undefined) this.#toUnbind.push(entry.binding)
-    this.#changeSoon()
+    this.#removeUnused(entry)
   }
 
   /** Calls `done` once the bindings of released filters are removed, or that has failed. */
   whenUnbound(done: () => void): void {
-    if (this.#toUnbind.length === 0 || !this.isOpen) done()
+    if (this.#toUnbind.length === 0 || !this.isOpen || !this.#hasQuorum) done()
     else {
       this.#whenUnbound.push(done)
       this.#changeSoon()
@@ -104,7 +102,8 @@ export class HubBindings {
     const mayHaveLost = queue !== undefined && metadata.bindingsTo(queue).length !== this.#entries.size
     const isExact = this.#isExact
     for (const entry of this.#entries.values()) {
-      if ((mayHaveLost && !this.#verify(entry)) || entry.isExact !== isExact) this.#toBind.add(entry)
+      if (entry.users === 0) this.#removeUnused(entry)
+      else if ((mayHaveLost && !this.#verify(entry)) || entry.isExact !== isExact) this.#toBind.add(entry)
     }
     this.#changeSoon()
   }
@@ -119,6 +118,18 @@ export class HubBindings {
 
   get #isExact(): boolean {
     return this.#broker.metadata.metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
+  }
+
+  get #hasQuorum(): boolean {
+    return this.#broker.metadata.isCurrent(this.#broker.clock.nowMs())
+  }
+
+  #removeUnused(entry: Entry): void {
+    this.#toBind.delete(entry)
+    if (entry.binding !== undefined && !this.#hasQuorum) return // HUB-3
+    this.#entries.delete(entry.filter)
+    if (entry.binding !== undefined) this.#toUnbind.push(entry.binding)
+    this.#changeSoon()
   }
 
   /** An operator may have removed the binding, or deleted its exchange. */
