@@ -275,6 +275,14 @@ describe('persistent sessions', () => {
     },
   )
 
+  test('that were imported keep a filter with dots to which they subscribed in an earlier version', async () => {
+    const world = await open()
+    await bindQueue(world, SESSION, 'amq.topic', 'fw.v1/2.#', { 'x-mqtt-subscription-opts': { qos: 1 } })
+    const client = await world.connect(DEVICE)
+    expect(await codeOf(await world.connect(), 'fw/v1.2/image')).toBe(0)
+    expect(await client.messages()).toEqual(['fw/v1.2/image x'])
+  })
+
   test('read none of their other bindings for a SUBSCRIBE', async () => {
     const world = await open()
     const client = await world.subscriber('t', 1, DEVICE)

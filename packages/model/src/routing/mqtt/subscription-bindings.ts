@@ -49,7 +49,8 @@ export function isExactSubscription(binding: BindingRecord, queue: QueueRecord):
   if (!isMqttSubscriberQueue(queue)) return false
   if (namedLevels(binding) !== undefined || binding.routingKey.startsWith('$share.')) return true
   const hasOptions = tableLookup(binding.arguments, MQTT_OPTIONS_ARGUMENT) !== undefined
-  return hasOptions && !isImportedSession(queue) && isFilterKey(binding.routingKey)
+  const isOwn = !isImportedSession(queue) || binding.routingKey.includes('/') // RabbitMQ's keys have no slashes.
+  return hasOptions && isOwn && isFilterKey(binding.routingKey)
 }
 
 /** The filter of a binding for which `isExactSubscription` holds. */
