@@ -369,6 +369,30 @@ describe('a shared subscription', () => {
   })
 })
 
+test.each([
+  ['shares', false],
+  ['has its own', true],
+])('the routes of a client that %s cache are charged and bounded', async (_name, isOwn) => {
+  const world = await MqttWorld.open(5)
+  const { memory } = world.cluster.node('a').broker
+  await world.cluster.addUser('ann', { configure: '.*', write: '.*', read: '.*' })
+  const pattern = isOwn ? '^{client_id}' : '.*'
+  await commit(world, { kind: 'setTopicPermissions', user: 'ann', ...TOPICS, write: pattern, read: pattern })
+  const client = await world.connect({ clientId: 'device', username: 'ann', password: Buffer.from('ann') })
+  memory.setLimit('cache', 1_000_000)
+  const charged: number[] = []
+  for (let i = 0; i < 1_000; i += 1) {
+    client.publish(`device/${'x'.repeat(200)}/${i}`, 'x')
+    if (i % 50 > 0) continue
+    await world.cluster.quiet()
+    charged.push(memory.shares.cache.bytes)
+  }
+  expect(Math.max(...charged)).toBeGreaterThan(100_000)
+  expect(Math.max(...charged)).toBeLessThanOrEqual(250_000)
+  await client.disconnect()
+  expect(memory.shares.cache.bytes === 0).toBe(isOwn)
+})
+
 test.each(['a', 'b'])('the events of a connection end before those of its successor on node %s begin', async (node) => {
   const world = await open()
   await commit(world, { kind: 'setParameter', component: 'event-exchange', name: 'event-exchange', value: 'true' })

@@ -179,7 +179,7 @@ function sharedRoutes(
   const key = `${vhost.length}:${vhost}${user.name}`
   let cache = caches.get(key)
   if (cache === undefined) {
-    cache = new RouteCache(context, vhost, user)
+    cache = new RouteCache(context, vhost, user, true)
     caches.set(key, cache)
   }
   return cache

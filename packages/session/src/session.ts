@@ -255,6 +255,7 @@ export class OpenSession implements ChannelHost {
     this.isClosed = true
     this.#blockedAtMs = undefined
     this.#blockedPublishes = []
+    this.routes.connectionClosed()
     const abortChannels = (ended: () => void): void => OpenChannel.abortAll([...this.channels], ended)
     const deleteQueues = (ended: () => void): void => this.#broker.releaseOwner(this.ownerId, ended)
     const steps = this.#ownsQueues ? [abortChannels, deleteQueues] : [abortChannels]

@@ -17,12 +17,18 @@ import {
 import { LRUCache } from 'lru-cache'
 import { publishRefusal } from '../auth/authorize.ts'
 import type { Principal } from '../auth/principal.ts'
+import type { Account, CacheHolder } from '../memory/account.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { isAnyTraced } from '../tracing/traced-publish.ts'
 import { isReplyName } from './reply-names.ts'
 
-/** The most handles in all cached routes, counting each route as one more: about 2 MB of references. */
-const CACHED_HANDLES_MAX = 262_144
+/** The heap memory of a cached route, besides its texts and its handles. */
+const ROUTE_BYTES = 320
+const CACHED_BYTES_MAX = 64 * 1024 ** 2
+/** The account spares its four most recent caches, so each may take only this part of the share. */
+const SHARE_PART_MAX = 0.25
+/** The charge follows the size in steps, so that a small cache is not registered with the account. */
+const CHARGE_STEP_BYTES = 16_384
 const NO_HANDLES: readonly QueueHandle[] = []
 /** Matches no generation. */
 const NEVER = -1
@@ -57,19 +63,24 @@ interface RouteSource {
   /** Read on every use, because a snapshot replaces the metadata. */
   readonly metadata: { readonly metadata: Metadata }
   readonly directory: { readonly generation: number; get(record: QueueRecord): QueueHandle }
+  readonly account: Account
 }
 
-export class RouteCache {
+export class RouteCache implements CacheHolder {
   readonly #source: RouteSource
   readonly #vhost: VhostName
   readonly #user: Principal
   readonly #records: QueueRecord[] = []
   readonly #routes = new LRUCache<string, Route>({
-    maxSize: CACHED_HANDLES_MAX,
-    sizeCalculation: (route) => 1 + route.targets.length,
+    maxSize: CACHED_BYTES_MAX,
+    sizeCalculation: (route, key) => ROUTE_BYTES + 3 * key.length + 8 * route.targets.length,
   })
+  readonly #isShared: boolean
+  #chargedBytes = 0
 
-  constructor(source: RouteSource, vhost: VhostName, user: Principal) {
+  /** Unless `isShared`, the cache belongs to one connection. */
+  constructor(source: RouteSource, vhost: VhostName, user: Principal, isShared = false) {
+    this.#isShared = isShared
     this.#source = source
     this.#vhost = vhost
     this.#user = user
@@ -95,7 +106,19 @@ export class RouteCache {
     if (cached !== undefined && this.isCurrent(cached)) return cached
     const route = this.#make(contentExchange(buffer, start), contentRoutingKey(buffer, start), mqttTopic)
     this.#routes.set(key, route)
+    if (this.#routes.calculatedSize - this.#chargedBytes >= CHARGE_STEP_BYTES) this.#charge()
     return route
+  }
+
+  reclaim(): void {
+    this.#routes.clear()
+    this.#chargedBytes = 0
+  }
+
+  connectionClosed(): void {
+    if (this.#isShared) return
+    this.reclaim()
+    this.#source.account.hold(this, 0)
   }
 
   /** Routes one message by its headers and its additional keys. `find` has checked the permissions. */
@@ -111,6 +134,13 @@ export class RouteCache {
       route.mqttTopic,
     )
     return outcome === 'routed' ? this.#handles() : NO_HANDLES
+  }
+
+  #charge(): void {
+    const { account } = this.#source
+    if (this.#routes.calculatedSize > SHARE_PART_MAX * account.node.shares.cache.limitBytes) this.reclaim()
+    this.#chargedBytes = this.#routes.calculatedSize
+    account.hold(this, this.#chargedBytes)
   }
 
   #make(exchangeText: string, routingKey: string, mqttTopic: string | undefined): Route {
