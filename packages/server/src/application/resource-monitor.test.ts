@@ -68,6 +68,33 @@ test('memory that is free again and stays with the process raises no alarm until
   expect(alarms).toEqual([1, 0, 0, 1])
 })
 
+test('an alarm that only fragmentation causes ends, and returns when the process grows or uses the memory', () => {
+  const { memoryUsage } = process
+  const usage = { rss: 200, heapTotal: 20, heapUsed: 10, external: 130, arrayBuffers: 0 }
+  process.memoryUsage = Object.assign(() => usage, { rss: () => usage.rss })
+  let nowMs = 0
+  vi.spyOn(Date, 'now').mockImplementation(() => nowMs)
+  const monitor = new ResourceMonitor({ limits: { ...PLENTY, memoryAbsolute: 350 }, broker: DEAF, stores: NO_MESSAGES })
+  const alarmsAround = (change) => {
+    Object.assign(usage, change)
+    return [0, 3_000].map((ms) => {
+      nowMs += ms
+      void monitor.sample()
+      return monitor.alarms.length
+    })
+  }
+  const alarms = [{ rss: 400 }, {}, { rss: 420 }, { external: 290 }, { rss: 700, external: 130 }].map(alarmsAround)
+  monitor.stop()
+  process.memoryUsage = memoryUsage
+  expect(alarms).toEqual([
+    [1, 0],
+    [0, 0],
+    [1, 0],
+    [1, 1],
+    [1, 1],
+  ])
+})
+
 test.each([
   [40, ['memory']],
   [55, []],

@@ -24,12 +24,16 @@ const SAMPLE_MS = 250
 /**
  * A garbage collection pauses the node for some tenths of a second, so it has a minimum interval and a minimum gain.
  */
-const COLLECT_AGAIN_MS = 10_000
+const COLLECT_AGAIN_MS = 2_000
 /** Collecting a heap of gigabytes takes seconds, so the interval grows with the pause. */
 const COLLECTING_SHARE_MAX = 0.05
 const GARBAGE_BYTES_MIN = 16 * 1024 * 1024
 /** Above this share of its limit the heap raises the memory alarm. The rest is for garbage and for work in progress. */
 const HEAP_ALARM_SHARE = 0.7
+/** An alarm that lasts this long although the memory in use is below the watermark is caused by fragmentation. */
+const FRAGMENTED_AFTER_MS = 3_000
+/** Above this multiple of the watermark the resident size raises the alarm, whatever part of it is in use. */
+const FRAGMENTED_FACTOR_MAX = 1.4
 /** Below the size of an idle node. Such a watermark only serves to block publishers. */
 const WATERMARK_BYTES_MIN = 64 * 1024 * 1024
 /** Reserved for Raft's log and other ongoing writes. With less free space the disk counts as full. */
@@ -81,6 +85,10 @@ export class ResourceMonitor {
   #asking: Promise<void> | undefined = undefined
   /** The peak usage since the process exceeded the watermark. */
   #usedBytesMax = 0
+  /** The program's code and the runtime's own memory, which V8 does not report. */
+  readonly #runtimeBytes = Math.max(0, residentBytes() - usedBytes())
+  /** The resident size that was last found to be due to fragmentation, or 0. */
+  #fragmentedBytes = 0
   #collectsAtMs = Number.NEGATIVE_INFINITY
   #isStopped = false
   readonly #heapBytesMax: number
@@ -161,13 +169,27 @@ export class ResourceMonitor {
     const limit = memoryLimitBytes(this.#limits)
     if (residentBytes() <= limit) {
       this.#usedBytesMax = 0
+      this.#fragmentedBytes = 0
       return false
     }
     this.#usedBytesMax = Math.max(this.#usedBytesMax, usedBytes())
     this.#collectGarbage()
+    if (this.#isOnlyFragmented(limit)) return false
     const freedBytes = this.#usedBytesMax - usedBytes()
     // A freed buffer may never have been resident, so the difference can even be negative. The heap is a lower bound.
     return Math.max(residentBytes() - freedBytes, memoryUsage().heapUsed) > limit
+  }
+
+  /**
+   * The allocator cannot return the gaps between buffers to the system, so an alarm that they cause would never end. Such
+   * an alarm is cleared after a while, and raised again if the process grows.
+   */
+  #isOnlyFragmented(limit: number): boolean {
+    const resident = residentBytes()
+    if (usedBytes() + this.#runtimeBytes > limit || resident > limit * FRAGMENTED_FACTOR_MAX) return false
+    const raisedAtMs = this.#raised.get('memory')
+    if (raisedAtMs !== undefined && Date.now() - raisedAtMs >= FRAGMENTED_AFTER_MS) this.#fragmentedBytes = resident
+    return resident <= this.#fragmentedBytes
   }
 
   /**
