@@ -72,6 +72,8 @@ export class Broker {
   readonly transactions: NodeTransactions
   /** The node's services that a protocol needs besides its sessions. */
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
+  /** Whether the memory alarm is raised on this node, and not only on another. The node replaces it. */
+  hasOwnMemoryAlarm = (): boolean => true
   readonly #context: BrokerContext
   readonly #outboxPool: OutboxPool
   readonly #guard: MemoryGuard
@@ -94,6 +96,7 @@ export class Broker {
       ...context,
       pool: this.#outboxPool,
       messageBytesMax: context.config.messageBytesMax,
+      hasOwnMemoryAlarm: () => this.hasOwnMemoryAlarm(),
     })
     this.#timers = timers
     this.#connectionTimer = new ConnectionTimer(this.#connections, { clock, timers })

@@ -105,6 +105,30 @@ test('partial messages that prolong a memory alarm are refused, down to half of 
   expect(await closeText(smaller.client)).toBeUndefined()
 })
 
+test.each([
+  ["another node's alarm", (broker) => (broker.hasOwnMemoryAlarm = () => false)],
+  ['a watermark of 0', (broker) => broker.setWatermark(0)],
+])('%s closes neither a blocked publisher nor a consumer that pauses (GUARD-4)', async (_, prepare) => {
+  const { cluster, memory, open, beginMessage, ready } = await start()
+  const { broker } = cluster.node()
+  memory.setLimit('input', 1_000 * KIB)
+  memory.setLimit('output', 1_000 * KIB)
+  const [consumer, publisher] = [await open(), await beginMessage()]
+  await consumer.call(1, consumeOf('q', 'c'))
+  consumer.transport.isStuck = true
+  ;(await open()).publish(1, 'q', 'x'.repeat(700 * KIB))
+  publisher.send(9)
+  prepare(broker)
+  broker.setAlarm('memory', true)
+  await cluster.pass(15_000)
+  expect([await closeText(publisher.client), consumer.transport.isDestroyed]).toEqual([undefined, false])
+  broker.setAlarm('memory', false)
+  consumer.vanish()
+  publisher.send()
+  await cluster.quiet()
+  expect(ready()).toBe(2)
+})
+
 test('transactions share one limit, above which a small one still works', async () => {
   const { memory, open, ready } = await start()
   memory.setLimit('transaction', 100 * KIB)

@@ -62,6 +62,8 @@ export class NodeMemory {
   leakedBytes = 0
   /** A gate is shut, so a release may have to open it. */
   hasWaiters = false
+  /** The watermark is below the size of an idle node, so freeing memory cannot end its alarm. */
+  onlyBlocksPublishers = false
   #commonBytes = 0
   readonly #timers: Pick<Timers, 'soon'>
   /** In the order of their last use, oldest first. */
@@ -79,7 +81,8 @@ export class NodeMemory {
 
   /** Sizes the shares. A watermark that only serves to block publishers leaves them as they are. */
   setWatermark(bytes: number): void {
-    if (bytes < WATERMARK_BYTES_MIN) return
+    this.onlyBlocksPublishers = bytes < WATERMARK_BYTES_MIN
+    if (this.onlyBlocksPublishers) return
     this.#commonBytes = bytes * COMMON_SHARE
     for (const use of MEMORY_USE_NAMES) this.setLimit(use, Math.floor(bytes * MEMORY_USES[use].share))
   }

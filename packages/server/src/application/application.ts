@@ -178,6 +178,7 @@ async function startSteps(
   undo.push({ name: 'resource monitor', run: async () => resources.stop() })
   vitals = () => ({ connections: broker.connectionCount, alarms: resources.reportedAlarms })
   isHeapFull = () => resources.isHeapFull
+  broker.hasOwnMemoryAlarm = () => resources.alarms.includes('memory')
   await nextTurn()
   await announce(metadata)
   await settled(metadata, broker, self)

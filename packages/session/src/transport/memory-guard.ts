@@ -9,7 +9,8 @@
  * so that stalled newcomers do not delay them. The share is thus exceeded by at most two messages.
  * GUARD-3 A connection is closed only while another one waits for the memory that it holds, or the reserve is gone.
  * GUARD-4 Blocked publishers and stalled subscribers free nothing, so they could keep a memory alarm raised for ever.
- * Once it has lasted a while, they may keep only half of their shares.
+ * Once it has lasted a while, they may keep only half of their shares. That cannot end another node's alarm, or one that
+ * an operator has raised with a tiny watermark, so those close no connection.
  */
 import { type Account, type MemoryRefusal, type MemoryUse, memoryRefusalText, type Share } from '@warren/broker'
 import type { Clock, Log, Timer, Timers } from '@warren/kernel'
@@ -44,6 +45,7 @@ interface GuardDependencies {
   readonly timers: Timers
   readonly log: Log
   readonly messageBytesMax: number
+  readonly hasOwnMemoryAlarm: () => boolean
 }
 
 /** Connections that take turns. */
@@ -149,10 +151,10 @@ export class MemoryGuard {
   }
 
   #check(): void {
-    const { clock, timers } = this.#dependencies
+    const { clock, timers, alarms, account, hasOwnMemoryAlarm } = this.#dependencies
     this.#timer = timers.after(CHECK_MS, () => this.#check())
     const nowMs = clock.nowMs()
-    if (!this.#dependencies.alarms.has('memory')) this.#calmAtMs = nowMs
+    if (!alarms.has('memory') || !hasOwnMemoryAlarm() || account.node.onlyBlocksPublishers) this.#calmAtMs = nowMs
     const isAlarmLasting = nowMs - this.#calmAtMs >= STALL_MS
     if (isAlarmLasting) this.#shedInput()
     this.#checkInput(nowMs)
