@@ -290,3 +290,26 @@ test('a node that remembers too many ids forgets the oldest of the queue with ea
   count = 1_000
   expect(spent()).toBe(false)
 })
+
+test('other uses of memory evict no ids, and the ids leave room for the names that streams store', () => {
+  let bytes = 5_000
+  const memory = new NodeMemory({ soon: () => {} })
+  memory.setLimit('deduplication', 10_000)
+  const account = memory.open()
+  const budget = new IdBudget(() => bytes, account, SILENT_LOG)
+  account.charge('output', 2 ** 40)
+  budget.update()
+  expect([memory.isScarce, budget.isSpent()]).toEqual([true, false])
+  account.release('output', 2 ** 40)
+  for (; !budget.isSpent(); budget.update()) bytes += 100
+  expect(account.check('deduplication', 1)).toBeUndefined()
+})
+
+test('a queue detects recent duplicates while other queues have used up the memory for ids', async () => {
+  const { cluster, publish, drain } = await open()
+  const { account } = cluster.node('a').directory
+  account.charge('deduplication', account.node.shares.deduplication.limitBytes + 1)
+  cluster.time.advance(2_000)
+  for (const id of ['x', 'y', 'z', 'x', 'y']) publish(id, id)
+  expect(await drain()).toBe('x y z')
+})

@@ -22,6 +22,9 @@ import {
   type RememberingQueue,
 } from './remembered-ids.ts'
 
+/** A queue may always remember this many ids, about 64 KiB, whatever other queues have taken. */
+const IDS_ALLOWANCE = 128
+
 export interface DeduplicatingQueue extends RememberingQueue {
   readonly record: QueueRecord
   readonly nextIndex: LogIndex
@@ -137,7 +140,7 @@ export class Deduplication {
       const ttlMs = this.#ttlMs ?? settings.ttlMs ?? (settings.idsMax === undefined ? 0 : FOR_EVER)
       const untilMs = ttlMs === 0 ? 0 : wallMs + ttlMs
       const entry = { id: this.#id, index: this.#queue.nextIndex, untilMs, isTransient: this.#isTransient }
-      ids.take(entry, isSpent ? Math.min(ids.size, settings.idsMax ?? ids.size) : settings.idsMax, wallMs)
+      ids.take(entry, idsMaxOf(ids, settings, isSpent), wallMs)
     }
     this.refused()
   }
@@ -158,11 +161,7 @@ export class Deduplication {
     if (settings === undefined) return
     const ids = this.#idsOf(exchange === undefined ? OWN : String(exchange.declaredAt))
     const isSpent = this.#dependencies.idBudget.isSpent()
-    ids.take(
-      id,
-      isSpent ? Math.min(ids.size, settings.idsMax ?? ids.size) : settings.idsMax,
-      this.#dependencies.time.wallMs,
-    )
+    ids.take(id, idsMaxOf(ids, settings, isSpent), this.#dependencies.time.wallMs)
   }
 
   /** A purge forgets the queue's own ids, as in RabbitMQ's plugin, but not those of exchanges. */
@@ -206,4 +205,9 @@ export class Deduplication {
     this.#scopes.set(scope, ids)
     return ids
   }
+}
+
+/** While the node's memory for ids is used up, the ids of a scope do not grow beyond the allowance. */
+function idsMaxOf({ size }: RememberedIds, { idsMax }: DeduplicationSettings, isSpent: boolean): number | undefined {
+  return isSpent ? Math.min(Math.max(size, IDS_ALLOWANCE), idsMax ?? Number.POSITIVE_INFINITY) : idsMax
 }

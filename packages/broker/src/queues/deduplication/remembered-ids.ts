@@ -270,6 +270,8 @@ function parseIdNote(text: string): RememberedId & { readonly isSure: boolean } 
 
 /** The ids are measured again after this many new ones. */
 const IDS_BETWEEN = 1024
+/** Ids stay at their limit for good, so the rest of the share is left for the publisher names and offsets of streams. */
+const IDS_PART = 0.9
 
 /**
  * Charges the ids of all queues and mirrors on a node, whatever their settings. While their share is used up, a new id
@@ -303,9 +305,11 @@ export class IdBudget {
     this.#account.release('deduplication', this.#chargedBytes - bytes)
     this.#chargedBytes = bytes
     this.#left = IDS_BETWEEN
-    const refusal = this.#account.check('deduplication', 0)
-    if (refusal !== undefined && !this.#isSpent)
-      this.#log.warn('too many deduplication ids on this node: forgetting the oldest early', { maxBytes: refusal.max })
-    this.#isSpent = refusal !== undefined
+    // The full limit, because an evicted id is lost, and a shortage that other uses cause may be brief.
+    const share = this.#account.node.shares.deduplication
+    const maxBytes = Math.floor(share.fullLimitBytes * IDS_PART)
+    if (share.bytes > maxBytes && !this.#isSpent)
+      this.#log.warn('too many deduplication ids on this node: forgetting the oldest early', { maxBytes })
+    this.#isSpent = share.bytes > maxBytes
   }
 }
