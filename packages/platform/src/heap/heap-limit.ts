@@ -9,6 +9,8 @@ const YOUNG_SHARE_MAX = 0.4
 const HEAP_PER_WATERMARK = 1.5
 const SIZE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/g
 const ANY_LIMIT_FLAG = /--max[-_](?:old[-_]space|heap)[-_]size/
+/** A path that names a descriptor from the parent. Only the standard streams stay open across a restart. */
+const DESCRIPTOR_PATH = /\/(?:dev|proc\/self)\/fd\//
 
 function startFlags(): string {
   return [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ')
@@ -39,8 +41,10 @@ export function heapFlagsFor(watermarkBytes: number): readonly string[] {
 
 /** Starts the program again in this process, with its id, parent and standard streams. Returns where that is impossible. */
 export function restartWithFlags(flags: readonly string[]): void {
-  // An IPC channel to the parent would not survive.
-  if (flags.length === 0 || process.connected || process.platform === 'win32') return
+  if (flags.length === 0 || process.platform === 'win32') return
+  // An IPC channel to the parent, a debugger's session and inherited descriptors would not survive.
+  if (process.connected || startFlags().includes('--inspect')) return
+  if ([...process.argv, ...Object.values(process.env)].some((text = '') => DESCRIPTOR_PATH.test(text))) return
   process.execve?.(
     process.execPath,
     [process.argv0, ...flags, ...process.execArgv, ...process.argv.slice(1)],

@@ -98,7 +98,8 @@ export class LocalNode {
     const output = openSync(this.logFile, 'a')
     const [program, args] = this.#commandLine([
       ...[
-        '--max-old-space-size=4096', // Otherwise a node on a large machine starts twice, to enlarge its heap.
+        // Otherwise a test's node on a large machine starts twice, to enlarge its heap.
+        ...(this.options.isPublic === true ? [] : ['--max-old-space-size=4096']),
         '--import',
         pathToFileURL(END_WITH_STARTER).href,
         this.options.programs?.server ?? programFile('warren'),
