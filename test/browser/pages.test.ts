@@ -111,6 +111,13 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.inspect(`page ${address}`)
   })
 
+  test('the page of a node shows its memory by use', async () => {
+    await open('nodes/{node}', 'rabbit1')
+    const section = tour.page.locator('section', { has: tour.page.getByRole('heading', { name: 'Memory by use' }) })
+    await section.getByText('Deduplication').waitFor()
+    await section.getByText('Heap').waitFor()
+  })
+
   test.each(FORMS)('the form #/%s fits each screen and is accessible', async (address) => {
     await open(address)
     await tour.form.getByText('Equivalent commands').first().click()

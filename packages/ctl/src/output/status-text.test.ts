@@ -57,6 +57,14 @@ test("status has RabbitMQ's sections", () => {
     expect(text.split('\n')).toContain(line)
 })
 
+test('status lists memory by use, unless an older node reports none', () => {
+  const memory_by_use = { input: { bytes: 2_000_000, limit: 50_000_000 } }
+  expect(statusText({ ...FACTS, memory_by_use }, 'mb', { isBold: false })).toMatch(
+    /\nMemory by use:\ninput: 2(\.0)? mb of 50(\.0)? mb\n/,
+  )
+  expect(statusText(FACTS, 'mb', { isBold: false })).not.toContain('Memory by use')
+})
+
 test('sizes in other units', () => {
   expect(statusText(FACTS, 'mb', { isBold: false })).toContain('Total memory used: 122.6 mb')
   expect(statusText(FACTS, 'bytes', { isBold: false })).toContain('Total memory used: 122600000 bytes')
