@@ -43,3 +43,18 @@ test('header names that are not UTF-8 keep their bytes when a header is added', 
     headerFrame({ headers: [...headers, ADDED], appId: 'app' }),
   )
 })
+
+test.each([undefined, addHeader])('CC and BCC headers that are not arrays are renamed (%#)', (rewrite) => {
+  const text = longstr('ann@example.com')
+  const added = rewrite === undefined ? [] : [ADDED]
+  const keys = { name: 'CC', value: { type: 'array', value: [text] } as const }
+  for (const [name, renamed] of [
+    ['CC', 'x-original-cc'],
+    ['BCC', 'x-original-bcc'],
+    ['ACC', 'ACC'],
+  ])
+    expect(published(headerFrame({ headers: [{ name, value: text }] }), rewrite)).toEqual(
+      headerFrame({ headers: [{ name: renamed, value: text }, ...added] }),
+    )
+  expect(published(headerFrame({ headers: [keys] }), rewrite)).toEqual(headerFrame({ headers: [keys, ...added] }))
+})

@@ -17,6 +17,7 @@ import {
   writeU32,
 } from '@warren/codec'
 import { CARRYING } from '../client/client-connection.ts'
+import { mayHaveInvalidKeyHeader, withValidKeyHeaders } from './key-headers.ts'
 
 /** An undefined exchange or routing key keeps that of the delivery. */
 export interface PublishRules {
@@ -58,21 +59,23 @@ export class Publisher {
     header: number,
     end: number,
   ): boolean {
-    const { rewrite } = this.#rules
     const body = header + FRAME_OVERHEAD_BYTES + readU32(source, header + 3)
-    if (rewrite === undefined) {
+    const payload = header + FRAME_HEAD_BYTES
+    const renames = mayHaveInvalidKeyHeader(source, payload + FLAGS_OFFSET, body)
+    const { rewrite } = this.#rules
+    if (rewrite === undefined && !renames) {
       if (body - header - FRAME_OVERHEAD_BYTES > frameBytesMax) return skip(writer, writer.length)
       this.#address(writer, source, addressStart, addressEnd)
       copyFrames(writer, source, header, body)
       copyBody(writer, frameBytesMax, source, body, end)
       return true
     }
-    const payload = header + FRAME_HEAD_BYTES
     const editor = new PropertyEditor(source, payload + FLAGS_OFFSET, body - 1)
     const keyStart = addressStart + 1 + (source[addressStart] as number) // Within the address.
     const exchange = source.toString('utf8', addressStart + 1, keyStart)
     const routingKey = source.toString('utf8', keyStart + 1, addressEnd)
-    const changed = rewrite(editor.original, exchange, routingKey)
+    const properties = renames ? withValidKeyHeaders(editor.original) : editor.original
+    const changed = rewrite === undefined ? properties : rewrite(properties, exchange, routingKey)
     if (changed === null) {
       writer.range(UNROUTABLE_PUBLISH, 0, UNROUTABLE_PUBLISH.length)
       return true
