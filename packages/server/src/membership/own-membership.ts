@@ -163,13 +163,13 @@ export class OwnMembership {
     return this.#identity.now.id
   }
 
-  /** Asks the other members to remove this node. Succeeds at once if there are none. */
   #permittedRole(role: MemberRole): MemberRole {
     if (role === 'disc' || this.#options.config.allowsRamNode) return role
     this.#options.log.warn('node type ram ignored: the node joins as a disc node', { reason: RAM_DENIED })
     return 'disc'
   }
 
+  /** Asks the other members to remove this node. Succeeds at once if there are none. */
   async #leave(): Promise<Result<void, ResetRefusal>> {
     const { id, contacts, isOnlyDisc } = this.#identity.now
     if (contacts.length === 0) return ok(undefined)

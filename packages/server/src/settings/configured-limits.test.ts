@@ -105,6 +105,33 @@ test('deprecated features that are not permitted are denied', async () => {
   await connection.close()
 })
 
+test('a node starts with definitions whose denied features are already in use', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'warren-denied-'))
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
+  const policy = { vhost: '/', name: 'p', pattern: '^q', 'apply-to': 'queues' }
+  const definition = { 'ha-mode': 'all', 'queue-master-locator': 'random' }
+  const definitions = {
+    users: [{ name: 'guest', password: 'guest', tags: 'administrator' }],
+    vhosts: [{ name: '/' }],
+    permissions: [{ user: 'guest', vhost: '/', configure: '.*', write: '.*', read: '.*' }],
+    policies: [{ ...policy, definition }],
+    queues: [{ vhost: '/', name: 'q', durable: true, arguments: { 'x-queue-master-locator': 'random' } }],
+  }
+  const settings = { load_definitions: join(directory, 'definitions.json') }
+  writeFileSync(settings.load_definitions, JSON.stringify(definitions))
+  await (await startBroker({ directory, settings })).stop()
+  const denied = {
+    'deprecated_features.permit.classic_queue_mirroring': false,
+    'deprecated_features.permit.queue_master_locator': false,
+  }
+  const broker = await startBroker({ directory, settings: { ...settings, ...denied }, http: true })
+  onTestFinished(() => broker.stop())
+  expect((await api(broker, 'GET', 'policies/%2F/p')).body).toMatchObject({ definition })
+  expect(await api(broker, 'PUT', 'policies/%2F/p', { ...policy, pattern: '', definition })).toEqual(
+    refusal('classic_queue_mirroring'),
+  )
+})
+
 test('a new virtual host gets the default limits, operator policies and users, from every entry point', async () => {
   const broker = await start({
     'default_limits.vhosts.2.max_queues': 9,

@@ -3,6 +3,7 @@
  * proposes, whatever its entry point. Pending proposals count towards a limit, so concurrent requests to one node cannot
  * exceed it. As in RabbitMQ, simultaneous requests to different nodes can.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { ProposalFilter } from '@warren/cluster'
 import type { DeclarationLimits } from '@warren/config'
 import { fail, type Timers } from '@warren/kernel'
@@ -116,7 +117,7 @@ function creationOf(limits: DeclarationLimits, metadata: Metadata, command: Comm
 
 function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command: Command): string | undefined {
   if (command.kind === 'setPolicy' || command.kind === 'setOperatorPolicy') {
-    const feature = deniedPolicyFeature(limits, command.definition)
+    const feature = deniedPolicyFeature(limits, metadata, command)
     return feature && `cannot set policy '${command.name}': the deprecated feature ${feature} is not permitted`
   }
   if (command.kind === 'declareExchange' && command.type === 'x-local-random' && !limits.allowsLocalRandomExchanges)
@@ -145,10 +146,31 @@ function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command:
   return undefined
 }
 
-/** The model refuses a definition that cannot be parsed. */
-function deniedPolicyFeature(limits: DeclarationLimits, definition: string): string | undefined {
+/**
+ * An unchanged policy is accepted, because `load_definitions` sets it again at each start. The model refuses a definition
+ * that cannot be parsed.
+ */
+function deniedPolicyFeature(
+  limits: DeclarationLimits,
+  metadata: Metadata,
+  {
+    kind,
+    vhost,
+    name,
+    pattern,
+    applyTo,
+    priority,
+    definition,
+  }: Extract<Command, { kind: 'setPolicy' | 'setOperatorPolicy' }>,
+): string | undefined {
   const parsed = parsePolicyDefinition(definition)
   if (!parsed.ok) return undefined
+  const existing =
+    kind === 'setPolicy'
+      ? metadata.policy(vhost, name)
+      : [...metadata.operatorPolicies(vhost)].find((policy) => policy.name === name)
+  if (isDeepStrictEqual(existing, { vhost, name, pattern, applyTo, priority, definition: parsed.value }))
+    return undefined
   if (!limits.allowsMirroringPolicies && parsed.value['ha-mode'] !== undefined) return 'classic_queue_mirroring'
   if (!limits.allowsMasterLocator && parsed.value['queue-master-locator'] !== undefined) return 'queue_master_locator'
   return undefined
