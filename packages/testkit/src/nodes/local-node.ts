@@ -40,6 +40,8 @@ export interface LocalNodeOptions {
   readonly launcher?: readonly string[]
   /** Registers the node for this user, so that `ctl -n NAME` finds it. By default only nodes in the same folder do. */
   readonly isPublic?: boolean
+  /** The heap limit of a node that is not public. */
+  readonly heapMib?: number
   /** The TLS files of the node and of the commands sent to it. */
   readonly tls?: TlsFiles
   /** Entry points of another version of Warren; this checkout's when absent. */
@@ -99,7 +101,7 @@ export class LocalNode {
     const [program, args] = this.#commandLine([
       ...[
         // Otherwise a test's node on a large machine starts twice, to enlarge its heap.
-        ...(this.options.isPublic === true ? [] : ['--max-old-space-size=4096']),
+        ...(this.options.isPublic === true ? [] : [`--max-old-space-size=${this.options.heapMib ?? 4096}`]),
         '--import',
         pathToFileURL(END_WITH_STARTER).href,
         this.options.programs?.server ?? programFile('warren'),
