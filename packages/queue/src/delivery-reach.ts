@@ -5,6 +5,8 @@
  * The host records the watermarks in the log and on the mirrors, so that `redelivered` is correct after a restart or a
  * failover. A message above the limit of its priority is withheld until the host has recorded a watermark that covers
  * it.
+ *
+ * A selector skips messages, which its deliveries then cover too. `closeGaps` moves the watermarks back below them.
  */
 const EVERYTHING = Number.POSITIVE_INFINITY
 
@@ -15,6 +17,8 @@ export class DeliveryReach {
   #reached: Float64Array
   #limits: Float64Array
   #isLimited = false
+  /** The watermarks from before a selector skipped a message. Undefined if none was skipped. */
+  #beforeGaps: Float64Array | undefined = undefined
 
   /** `levels` is the number of priorities, which start at 0. A plain queue has one. */
   constructor(levels: number) {
@@ -31,9 +35,14 @@ export class DeliveryReach {
     return this.#isLimited || this.ceiling !== EVERYTHING
   }
 
-  /** A lower bound for the watermarks of all priorities. */
+  /** True if the watermarks may cover messages that a selector has only skipped. */
+  get hasGaps(): boolean {
+    return this.#beforeGaps !== undefined
+  }
+
+  /** A lower bound for the watermarks of all priorities, also after `closeGaps`. */
   get lowest(): number {
-    return this.#reached.length === 1 ? (this.#reached[0] as number) : 0
+    return this.#reached.length === 1 ? ((this.#beforeGaps ?? this.#reached)[0] as number) : 0
   }
 
   /** Returns the highest delivered index of the priority. */
@@ -44,6 +53,17 @@ export class DeliveryReach {
   /** Hot path. */
   advance(index: number, priority: number): void {
     if (index > (this.#reached[priority] as number)) this.#reached[priority] = index
+  }
+
+  /** Call before a delivery that may overtake an undelivered message. */
+  openGap(): void {
+    this.#beforeGaps ??= this.#reached.slice()
+  }
+
+  /** Restores the watermarks from before `openGap`. The caller must record the later deliveries individually. */
+  closeGaps(): void {
+    this.#reached = this.#beforeGaps ?? this.#reached
+    this.#beforeGaps = undefined
   }
 
   /** Hot path. */
@@ -66,6 +86,7 @@ export class DeliveryReach {
    */
   reshape(levels: number): void {
     const reached = Math.max(...this.#reached)
+    this.#beforeGaps = undefined
     this.#reached = new Float64Array(levels).fill(reached)
     this.#limits = new Float64Array(levels).fill(this.#isLimited ? reached : EVERYTHING)
   }
@@ -98,6 +119,7 @@ export class DeliveryReach {
 
   /** Marks every message up to `index` as possibly delivered. */
   coverAll(index: number): void {
+    this.#beforeGaps = undefined
     for (let level = 0; level < this.#reached.length; level += 1) this.advance(index, level)
   }
 

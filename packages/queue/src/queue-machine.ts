@@ -48,6 +48,8 @@ import { SelectiveDispatch } from './selectors/selective-dispatch.ts'
 
 /** The cap for `withheldCount`, which bounds the cost of summing the consumers' credit. */
 const WITHHELD_MAX = 4096
+/** The most delivered messages that `uncoverSkipped` records individually. */
+const MARKED_MAX = 4096
 
 export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   readonly counts: QueueCounts = {
@@ -479,6 +481,22 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** True if undelivered messages may outlive this leader: any message if `isMirrored`, otherwise a logged one. */
   mayLeaveUndelivered(isMirrored: boolean): boolean {
     return this.#ready.freshCount > 0 && (isMirrored || this.#lastLoggedIndex > this.reach.lowest)
+  }
+
+  /**
+   * Moves the watermarks back below the messages that selectors have skipped, and records the delivered messages in
+   * `returns` instead. Returns false if nothing has changed.
+   */
+  uncoverSkipped(): boolean {
+    const { reach, returns } = this
+    const { table } = this.#unacked
+    const mark = (index: LogIndex): void => {
+      if (index <= reach.lowest) return
+      returns.markDelivered(index, table.find(index) && (table.takenMeta & MESSAGE_REDELIVERED) === 0)
+    }
+    if (!reach.hasGaps || !this.stored.forEachDelivered(MARKED_MAX, mark)) return false
+    reach.closeGaps()
+    return true
   }
 
   #setOrder(ready: ReadyOrder, groups: GroupOrder | undefined): void {

@@ -90,6 +90,13 @@ export class Returns {
     this.#host.returned(index as LogIndex, 0)
   }
 
+  /** Stores that the message was delivered, for the case that the delivery watermark does not cover it. */
+  markDelivered(index: number, isFirstDelivery: boolean): void {
+    if (this.has(index)) return
+    this.recall(index, 0, 0, isFirstDelivery ? Outcomes.pending : Outcomes.unknown)
+    this.#host.returned(index as LogIndex, 0)
+  }
+
   /** Counts a requeue. Returns the retry delay in milliseconds (0 for none), or `TOO_OFTEN`. */
   add(index: number, outcome: 'requeue' | 'release' | 'unprocessed'): number {
     const isRelease = outcome === 'unprocessed'

@@ -202,6 +202,20 @@ export class StoredMessages {
     mergeMessages(this.#cursors(), (index, position, meta) => take(index as LogIndex, position as Position, meta))
   }
 
+  /**
+   * Visits the messages that are not ready or were requeued. Returns false, without a visit, if there are more than
+   * `max`.
+   */
+  forEachDelivered(max: number, take: (index: LogIndex) => void): boolean {
+    const { ready } = this
+    if (this.#others.reduce((sum, table) => sum + table.size, ready.size - ready.freshCount) > max) return false
+    for (const cursor of this.#cursors()) {
+      if (!(cursor instanceof TableCursor)) continue
+      for (; cursor.index !== Number.POSITIVE_INFINITY; cursor.advance()) take(cursor.index as LogIndex)
+    }
+    return true
+  }
+
   /** Returns all indexes. A backlog without gaps costs one step per ring. */
   runs(): IndexRuns {
     const loaded = IndexRuns.gather((take) => mergeRuns(this.#cursors(), take))

@@ -17,6 +17,7 @@ import type {
   QueueConsumer,
   Selector,
 } from '../consumers/consumer-groups.ts'
+import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
 import type { MessageContents } from '../messages/message-table.ts'
 import type { ScanLevel } from '../messages/scan-level.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
@@ -37,6 +38,7 @@ type Attempt = 'taken' | 'none' | 'scanning' | 'blocked'
 /** The part of `DeliveryReach` that decides about a delivery. */
 interface Watermarks {
   allows(index: number, priority: number): boolean
+  openGap(): void
 }
 
 interface Search {
@@ -164,6 +166,9 @@ export class SelectiveDispatch<Request extends ConsumerRequest<CreditSource>> {
       if (attempt === 'none') continue
       if (attempt !== 'found') return attempt
       if (this.#isWithheld(consumer, cursor.matchedIndex, ready.takenPriority)) return 'blocked'
+      // A quorum queue's next message may be a requeued one that had overtaken others.
+      if ((ready.takenMeta & MESSAGE_REDELIVERED) !== 0 || cursor.matchedIndex !== ready.nextIndex)
+        this.#reach.openGap()
       ready.pull(cursor.matchedIndex)
       cursor.pop()
       search.deliveries += 1

@@ -23,6 +23,13 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/queues/local/selectors.test.ts',
   },
   {
+    name: 'selectors/delivery-above-the-lowered-watermark-is-not-recorded',
+    file: 'packages/queue/src/queue-machine.ts',
+    original: 'if (index <= reach.lowest) return',
+    faulty: 'if (index > 0) return',
+    test: 'packages/broker/src/queues/local/selectors.test.ts',
+  },
+  {
     name: 'selectors/takes-the-first-message-instead-of-the-match',
     file: DISPATCH,
     original: 'ready.pull(cursor.matchedIndex)',

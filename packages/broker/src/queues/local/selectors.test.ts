@@ -1,7 +1,7 @@
 import { ContentMatcher } from '@warren/amqp10-codec'
 import { plainToTable } from '@warren/codec'
 import { MemoryDisk } from '@warren/testkit/fakes'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../test-support/queue-cluster.ts'
 import { SELECTORS_MAX } from './selectors.ts'
 
@@ -92,4 +92,43 @@ test('an invalid selector is refused through another node, and so is one more th
     `the queue already has ${SELECTORS_MAX} different selectors`,
     undefined,
   ])
+})
+
+describe.each([{}, { 'x-queue-type': 'quorum' }, { 'x-max-priority': 9 }])('skipped messages in %o', (declared) => {
+  /** Of the three matches, m1 is requeued, m3 is acknowledged and m5 stays unacknowledged. */
+  async function skip(cluster) {
+    const uid = await cluster.declare('q', 'a', { arguments: declared })
+    const queue = cluster.handle('a', uid)
+    await fill(cluster, queue, 6)
+    const sink = new TestSink(3)
+    consume(queue, sink, selecting('n IN (1, 3, 5)'))
+    await rest(cluster)
+    queue.settle(sink.indexes[0], 'requeue')
+    queue.settle(sink.indexes[1], 'ack')
+    await rest(cluster)
+    return uid
+  }
+
+  async function crash(cluster) {
+    const disk = new MemoryDisk()
+    for (const [name, bytes] of cluster.node('a').disk.files) disk.files.set(name, Buffer.from(bytes))
+    await cluster.boot('a', disk)
+    await rest(cluster)
+  }
+
+  async function received(cluster, node, uid, wishes = {}) {
+    const sink = new TestSink()
+    consume(cluster.handle(node, uid), sink, wishes)
+    await rest(cluster)
+    return sink.seen
+  }
+
+  test('are not marked as redelivered after a crash, unless they were delivered later', async () => {
+    const cluster = await QueueCluster.open('a')
+    const uid = await skip(cluster)
+    await crash(cluster)
+    expect(await received(cluster, 'a', uid, selecting('n = 2'))).toEqual(['m2'])
+    await crash(cluster)
+    expect(await received(cluster, 'a', uid)).toEqual(['m0', 'm1*', 'm2*', 'm4', 'm5*'])
+  })
 })

@@ -8,7 +8,8 @@
  * D2 Without a watermark, every message counts as delivered. There is none while no undelivered message waits. A
  * message that arrives then follows the deletion of the watermark in the log and on the lanes. So every replica that
  * has the message knows of the deletion, and the message is delivered at once.
- * D3 The watermark is exact while the queue has no consumers, or deliveries have paused.
+ * D3 The watermark is exact while the queue has no consumers, or deliveries have paused. It then stays below the
+ * messages that selectors have skipped, and the notes of return-notes.ts mark the delivered messages above it.
  * D4 During deliveries the watermark runs ahead by the consumers' credit and, at high rates, by a few milliseconds'
  * worth of messages. A crash marks at most that many messages as redelivered that never were.
  * D5 A full disk cannot store the watermark, and only consuming frees it. So deliveries do not wait for a full disk.
@@ -48,6 +49,7 @@ export interface NotedDependencies {
 interface NotedPump {
   readonly contents: { readonly waitingCount: number }
   mark(): void
+  writeSettlements(): void
 }
 
 interface Extension {
@@ -185,7 +187,7 @@ export class DeliveryNotes implements ConfirmParts {
     else if (machine.consumerCount === 0) this.#makeExact()
     else if (reach.isLimited && this.#ahead > 0 && reach.left(machine.firstPriority) < this.#ahead / 2) {
       this.#extend(0, nowMs) // Before a consumer has to wait for it.
-    } else if (!reach.isLimited || this.#watermarkText !== reach.exactText()) this.#watch()
+    } else if (!reach.isLimited || reach.hasGaps || this.#watermarkText !== reach.exactText()) this.#watch()
     return false
   }
 
@@ -311,6 +313,8 @@ export class DeliveryNotes implements ConfirmParts {
   /** D3 */
   #makeExact(): void {
     const { reach } = this.#machine
+    // A settled message has no note, so its settlement must precede a watermark that no longer covers it.
+    if (this.#machine.uncoverSkipped()) this.#pump.writeSettlements()
     const text = reach.exactText()
     const isNews = !reach.isLimited || text !== this.#watermarkText
     if (!this.#isDoubtful) reach.hold()

@@ -52,6 +52,8 @@ export class MachineHost implements QueueHost<LocalRequest> {
   end: QueueEnd | undefined = undefined
   readonly #queue: PumpedQueue
   readonly #dependencies: HostDependencies
+  /** The messages that are gone, and still have a note of their requeues. */
+  readonly #staleNotes: LogIndex[] = []
 
   constructor(queue: PumpedQueue, dependencies: HostDependencies) {
     const { messageLog, turn } = dependencies
@@ -64,6 +66,15 @@ export class MachineHost implements QueueHost<LocalRequest> {
 
   get record(): QueueRecord {
     return this.#queue.record
+  }
+
+  get hasStaleNotes(): boolean {
+    return this.#staleNotes.length > 0
+  }
+
+  /** Call after the settlements are written, because a note may be the only record that its message was delivered. */
+  deleteStaleNotes(): void {
+    for (const index of this.#staleNotes.splice(0)) this.#queue.note(returnsNote(index), '')
   }
 
   /** Applies the settings of `record`. */
@@ -141,7 +152,8 @@ export class MachineHost implements QueueHost<LocalRequest> {
     const text = returns.has(index)
       ? returnsText(returns.of(index), untilMs, group, returns.releasesOf(index), returns.outcomesOf(index))
       : ''
-    this.#queue.note(returnsNote(index), text)
+    if (text === '') this.#staleNotes.push(index)
+    else this.#queue.note(returnsNote(index), text)
   }
 
   /** As `QueueMachine.takeReady`. A running backup must retain each message first, which takes O(n) in one turn. */

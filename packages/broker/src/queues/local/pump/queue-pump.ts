@@ -75,6 +75,7 @@ export class QueuePump implements TurnMember {
       (isPumpDue && !this.#isBehind) ||
       this.notes.isDue ||
       !this.#host.settled.isEmpty ||
+      this.#host.hasStaleNotes ||
       machine.endings.waitingCount > 0
     )
       this.#dependencies.turn.queueDirty(this)
@@ -203,13 +204,19 @@ export class QueuePump implements TurnMember {
     if (isDelivering && machine.selective !== undefined) this.#continueSearches()
     if (machine.endings.waitingCount > 0) this.#writeDeadLetters()
     if (this.#host.end !== undefined) return
-    this.#host.settled.write()
-    this.#queue.mirrors?.flush()
+    this.writeSettlements()
     if (machine.nextDeadlineMs < this.#wakesAtMs) {
       this.#wakesAtMs = machine.nextDeadlineMs
       this.#dependencies.times.setDeadline(this.#queue.uid, this.#wakesAtMs)
     }
     if (hasMore) this.mark()
+  }
+
+  /** Writes the settlements to the log and the mirrors. */
+  writeSettlements(): void {
+    this.#host.settled.write()
+    this.#queue.mirrors?.flush()
+    if (this.#host.hasStaleNotes) this.#host.deleteStaleNotes()
   }
 
   /** A message may have expired, or its retry delay may have ended. */
