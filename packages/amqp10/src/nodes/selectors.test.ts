@@ -1,8 +1,10 @@
 /** The frames that Qpid JMS sends for selectors, noLocal, shared subscriptions, client ids and the default priority. */
+import { Sections } from '@warren/amqp10-codec'
 import { plainToTable } from '@warren/codec'
 import { disabledFlagOf } from '@warren/model'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { MqttWorld } from '../../../mqtt/test-support/test-client.ts'
 import { declareMirrored, failNodeA, TestChannel } from '../../../session/test-support/test-channel.ts'
 import { connect } from '../../test-support/connect.ts'
 import { described, symbol, symbolMap, symbols, typed } from '../../test-support/test-client.ts'
@@ -88,6 +90,39 @@ describe('a selector on a queue', () => {
       expect(await client.got(client.receive(source('q')))).toEqual([1, 3, 7])
     },
   )
+
+  test.each([{}, { 'x-queue-type': 'quorum', 'x-delivery-limit': 0 }])(
+    'a skipped message has no failed delivery after a failover: %o',
+    async (declared) => {
+      const { cluster, client, producer } = await start(declared)
+      await producer.publish('q', [1, 2, 3, 4])
+      expect(await client.got(client.receive(source('q', { selector: 'n % 2 = 0' })))).toEqual([2, 4])
+      await cluster.pass(1_000)
+      await failNodeA(cluster)
+      expect(await client.got(client.receive(source('q')))).toEqual([1, 3])
+      expect(client.messages.slice(-2).map(({ header }) => header[4] ?? 0)).toEqual([0, 0])
+    },
+  )
+
+  test("a browser's search takes several turns for a page that is expensive to examine", async () => {
+    const { cluster, client, producer } = await start({}, ['a'])
+    const sender = producer.sender(Object.assign(['q'], { 6: symbols('queue') }))
+    await producer.events()
+    for (let n = 0; n < 20; n += 1)
+      producer.send(sender, { application: { n, text: 'x'.repeat(8_000) }, value: `${n}` })
+    await producer.events()
+    const soon = vi.spyOn(cluster.node('a').broker.services.timers, 'soon')
+    const turns = new Set()
+    const scan = Sections.prototype.scan
+    const spy = vi.spyOn(Sections.prototype, 'scan').mockImplementation(function (...values) {
+      turns.add(soon.mock.calls.length)
+      return scan.apply(this, values)
+    })
+    onTestFinished(() => spy.mockRestore())
+    const selector = new Array(200).fill('n = 19').join(' OR ')
+    expect(await client.got(client.receive(source('q', { selector, ...BROWSER })))).toEqual([19])
+    expect(turns.size).toBeGreaterThanOrEqual(20)
+  })
 
   test('what a selector has taken stays settled after a restart', async () => {
     const { cluster, open, client, producer } = await start({}, ['a'])
@@ -247,6 +282,32 @@ describe('a topic subscription', () => {
     await producer.publish('news', [1, 3])
     expect(await client.got(handle)).toEqual([2, 3])
   })
+})
+
+test.each([0, 1, 2])('selectors see the user properties of an MQTT message with QoS %i', async (qos) => {
+  const { cluster, client } = await start()
+  const binding = { vhost: '/', source: 'amq.topic', routingKey: 'news', arguments: [] }
+  await cluster.commit({ kind: 'bind', ...binding, destination: { kind: 'queue', name: 'q' } })
+  const mode = qos === 0 ? 'NON_PERSISTENT' : 'PERSISTENT'
+  const selector = `region = 'eu' AND JMSCorrelationID = 'c' AND JMSDeliveryMode = '${mode}'`
+  const handles = [
+    client.receive(source('q', { selector })),
+    client.receive(topic({ selector, noLocal: true })),
+    client.receive(topic({ selector: 'convert_string_expressions:size > 2' })),
+    client.receive(topic({ selector: 'region IS NULL' })),
+  ]
+  await client.events()
+  for (const [n, region] of ['us', 'eu', 'us'].entries()) {
+    const properties = { userProperties: { region, size: `${n + 1}` }, correlationData: Buffer.from('c') }
+    const publisher = await new MqttWorld(cluster, 5).connect({ node: 'b' })
+    publisher.publish('news', `${n + 1}`, { qos, messageId: 1, properties })
+    await cluster.quiet()
+  }
+  const older = await new MqttWorld(cluster, 4).connect({ node: 'c', clientId: 'older' })
+  older.publish('news', '4', { qos, messageId: 1 })
+  const received = []
+  for (const handle of handles) received.push(await client.got(handle))
+  expect(received).toEqual([[2], [2], [3], [4]])
 })
 
 describe('a shared subscription', () => {

@@ -17,6 +17,8 @@ import { subscribe } from './subscriptions.ts'
 const FILTER_FIELD = 7
 const JMS_QUEUES = ['queue', 'temporary-queue']
 const SELECTED_PAGE_MESSAGES = 256
+/** A browser's selector continues in the next turn once its passes may have read this many bytes. */
+const WORK_BYTES_PER_TURN = 524_288
 const PASSIVE = { durable: false, exclusive: false, autoDelete: false, arguments: [], passive: true }
 
 export function attachSource(link: Link, terminus: Terminus): void {
@@ -83,20 +85,35 @@ function browse(link: Link, terminus: Terminus, queue: string): void {
   const { host } = link
   const { workspace, session, broker } = host.connection
   let next = 0
-  const offer = ({ redelivered, content }: BrowsedPage['messages'][number]): void => {
+  const offer = ({ redelivered, content }: BrowsedPage['messages'][number]): boolean => {
     const message = toMessage(workspace, redelivered, content, 0, content.length)
     if (selector !== undefined) workspace.entry.scan(message.buffer, 0, message.length)
-    if ((selector !== undefined && selects(selector.filter, workspace.entry) !== true) || source.push(message)) return
-    throw new LinkError('resource-limit-exceeded', 'the browsed messages exceed the buffer of the connection')
+    return (selector !== undefined && selects(selector.filter, workspace.entry) !== true) || source.push(message)
+  }
+  const offerAll = (page: BrowsedPage, first: number, done: (hasMore: boolean) => void): void => {
+    const { timers } = broker.services
+    let workBytes = 0
+    for (const [offset, message] of page.messages.slice(first).entries()) {
+      if (link.endpoint === undefined) return
+      if (workBytes >= WORK_BYTES_PER_TURN) {
+        timers.soon(() => offerAll(page, first + offset, done))
+        return
+      }
+      if (!offer(message)) {
+        link.fail(new LinkError('resource-limit-exceeded', 'the browsed messages exceed the buffer of the connection'))
+        return
+      }
+      workBytes += message.content.length * (selector?.filter.passes ?? 0)
+    }
+    // The credit does not limit a search, so it reads at most one page per turn.
+    if (selector === undefined) done(!page.isLast)
+    else timers.soon(() => done(!page.isLast))
   }
   const fetch = (max: number, done: (hasMore: boolean) => void): void => {
     host.onRefusal = link.refused
     host.channel.browse(queue, next, selector === undefined ? max : SELECTED_PAGE_MESSAGES, (page) => {
       next = page.next
-      for (const message of page.messages) offer(message)
-      // The credit does not limit a search, so it reads one page per turn.
-      if (selector === undefined) done(!page.isLast)
-      else broker.services.timers.soon(() => done(!page.isLast))
+      offerAll(page, 0, done)
     })
   }
   let source: BufferedSource
