@@ -4,9 +4,10 @@
  * Sections that are out of order are sorted into a copy, so all offsets refer to `buffer` and not to the scanned one.
  * One object is reused for many messages.
  */
+import { TABLE_DEPTH_MAX } from '@warren/codec'
 import * as Descriptor from '../values/descriptors.ts'
 import { bytesEnd, bytesStart, elementsStart, textEquals, valueEnd } from '../values/encoded.ts'
-import { isBinary, NULL } from '../values/format-codes.ts'
+import { DESCRIBED, isBinary, LIST8, NULL } from '../values/format-codes.ts'
 import { Reader } from '../values/reader.ts'
 
 export const HeaderField = { durable: 0, priority: 1, ttl: 2, firstAcquirer: 3, deliveryCount: 4 } as const
@@ -63,7 +64,9 @@ export class Sections {
   /** The total size of the payloads of the data sections. */
   dataBytes = 0
 
-  readonly #reader = new Reader()
+  readonly #reader = new Reader(TABLE_DEPTH_MAX)
+  /** Whether a section other than the body has a compound or described element. */
+  #hasNestedValues = false
   /** The offsets of the header's fields and then of the properties, or -1 where one is absent or null. */
   readonly #fields = new Int32Array(HEADER_FIELDS + PROPERTY_FIELDS)
 
@@ -83,6 +86,25 @@ export class Sections {
       if (reader.error === undefined) this.#section(code, at)
       if (code < Descriptor.PROPERTIES) this.bareStart = reader.position
       previous = rank
+    }
+    this.error = reader.error
+    return reader.error === undefined
+  }
+
+  /**
+   * Follows a successful `scan`, and returns whether the nested values outside the body are well-formed too. If they are
+   * not, `error` says why. It decodes them, and costs nothing for a message that has none.
+   */
+  checkNestedValues(): boolean {
+    if (!this.#hasNestedValues) return true
+    const reader = this.#reader.reset(this.buffer, this.start, this.end)
+    while (reader.position < this.end && reader.error === undefined) {
+      if (reader.position === this.body) reader.position = this.bodyEnd
+      else {
+        const code = reader.descriptor()
+        const count = code === Descriptor.HEADER || code === Descriptor.PROPERTIES ? reader.list() : reader.map()
+        for (let left = count; left > 0; left -= 1) reader.value()
+      }
     }
     this.error = reader.error
     return reader.error === undefined
@@ -186,7 +208,9 @@ export class Sections {
     const reader = this.#reader
     for (let index = 0; index < count && reader.error === undefined; index += 1) {
       const at = reader.skip()
-      if (index < fields && this.buffer[at] !== NULL) this.#fields[firstField + index] = at
+      const code = this.buffer[at] ?? NULL
+      if (code >= LIST8 || code === DESCRIBED) this.#hasNestedValues = true
+      if (index < fields && code !== NULL) this.#fields[firstField + index] = at
     }
     if (reader.position !== reader.compoundEnd) reader.fail('the size of a section does not match its elements')
     return reader.position
@@ -219,6 +243,7 @@ export class Sections {
     this.footer = this.footerEnd = -1
     this.bodyKind = 'none'
     this.dataBytes = 0
+    this.#hasNestedValues = false
     for (let index = 0; index < this.#fields.length; index += 1) this.#fields[index] = -1
   }
 }

@@ -24,6 +24,11 @@ export class Reader {
   compoundEnd = 0
   error: string | undefined = undefined
   #valuesLeft = 0
+  readonly #depthMax: number
+
+  constructor(depthMax: number = VALUE_DEPTH_MAX) {
+    this.#depthMax = depthMax
+  }
 
   reset(buffer: Buffer, start = 0, end: number = buffer.length): this {
     this.buffer = buffer
@@ -164,7 +169,7 @@ export class Reader {
   }
 
   #value(depth: number): Value {
-    if (depth > VALUE_DEPTH_MAX) this.fail(`values are nested more than ${VALUE_DEPTH_MAX} levels deep`)
+    if (depth > this.#depthMax) this.fail(`values are nested more than ${this.#depthMax} levels deep`)
     const code = this.#code()
     if (code !== Code.DESCRIBED) return this.#payload(code, depth)
     return { type: 'described', descriptor: this.#value(depth + 1), value: this.#value(depth + 1) }
@@ -204,7 +209,7 @@ export class Reader {
   }
 
   #arrayElements(count: number, depth: number): Value[] {
-    if (depth > VALUE_DEPTH_MAX) this.fail(`values are nested more than ${VALUE_DEPTH_MAX} levels deep`)
+    if (depth > this.#depthMax) this.fail(`values are nested more than ${this.#depthMax} levels deep`)
     const elements: Value[] = []
     // Some clients omit the element type of an empty array.
     if (count === 0 && this.position === this.end) return elements

@@ -1,6 +1,8 @@
+import { sized, u8 } from '@warren/testkit/streams'
 import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { declareMirrored } from '../../../session/test-support/test-channel.ts'
+import { open } from '../../../stream-protocol/test-support/stream-cluster.ts'
 import { connect, connectRaw } from '../../test-support/connect.ts'
 import {
   AMQP_HEADER,
@@ -285,6 +287,52 @@ test.each([
   const { client, sender } = await start({ config: { messageBytesMax: 1_000 } })
   act(client, sender)
   expect(await client.events()).toEqual(events)
+})
+
+describe('a malformed nested header', () => {
+  /** The string becomes a list of the same size, whose elements are invalid. */
+  function damaged(section): Buffer {
+    const bytes = messageOf({ ...section, data: 'm' })
+    bytes[bytes.indexOf('damaged') - 2] = 0xc0
+    return bytes
+  }
+  const nested = (levels) => (levels === 1 ? [] : [nested(levels - 1)])
+  /** The AMQP 0-9-1 properties with one header: a table that contains a single byte. */
+  const CARRIED = Buffer.from('2000' + '00000008' + '016e46' + '0000000161', 'hex').toString('base64')
+
+  test.each([
+    ['an annotation', damaged({ annotations: { 'x-n': { a: 'damaged' } } })],
+    ['a described annotation', damaged({ annotations: { 'x-n': described(1, ['damaged']) } })],
+    ['an application property', damaged({ application: { n: 'damaged' } })],
+    ['a property', damaged({ properties: ['damaged'] })],
+    ['the footer', damaged({ footer: { n: 'damaged' } })],
+    ['x-basic-properties', { annotations: { 'x-basic-properties': CARRIED }, data: 'm' }],
+    ['level 65', { annotations: { 'x-n': nested(65) }, data: 'm' }],
+  ])('in %s is refused', async (_, message) => {
+    const { client, sender } = await start()
+    client.send(sender, message)
+    expect(await client.events()).toEqual(['rejected amqp:decode-error 0'])
+    client.send(sender, {
+      annotations: { 'x-n': nested(64), 'x-a': symbols('a'), 'x-d': described(1, 'd') },
+      data: 'm',
+    })
+    await client.events()
+    expect((await client.manage('GET', Q))[1].message_count).toBe(1)
+  })
+
+  test('in the entry of a stream is delivered as data', async () => {
+    const { cluster, client } = await start()
+    await client.manage('PUT', '/queues/s', { durable: true, arguments: { 'x-queue-type': 'stream' } })
+    await cluster.pass(2_000)
+    client.flow(client.receiver('/queues/s'), 1)
+    await client.events()
+    const entry = damaged({ annotations: { 'x-n': 'damaged' } })
+    const publisher = await open(cluster)
+    await publisher.request('declarePublisher', u8(0), '', 's')
+    await publisher.publish(0, [[1, sized(entry)]])
+    await client.events()
+    expect(client.messages.map(({ data }) => data)).toEqual([entry.toString('latin1')])
+  })
 })
 
 test("a publisher's link ends when its queue is deleted", async () => {

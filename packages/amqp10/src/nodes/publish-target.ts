@@ -213,6 +213,7 @@ function checkSections(sections: Sections): void {
   const { buffer, messageAnnotations, messageAnnotationsEnd: end } = sections
   const bodyBytes = sections.bodyKind === 'data' ? sections.dataBytes : sections.bodyEnd - sections.body
   if (sections.end - sections.start - bodyBytes > SECTIONS_BYTES_MAX) throw sectionsTooLarge()
+  if (!sections.checkNestedValues()) throw new LinkError('decode-error', `malformed message: ${sections.error}`)
   // The session checks only a user-id that fits the AMQP 0-9-1 property.
   const userId = sections.property(Property.userId)
   if (userId >= 0) {

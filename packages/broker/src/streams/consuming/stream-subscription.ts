@@ -84,7 +84,8 @@ export class StreamSubscription implements ConsumerHandle, TurnMember {
     message.stream.counts.delivered += 1
     const { entrySink } = this.streamOptions
     if (entrySink !== undefined) {
-      const isMessage = this.#sections?.scan(message.source, message.start, message.end) === true
+      const sections = this.#sections
+      const isMessage = sections?.scan(message.source, message.start, message.end) && sections.checkNestedValues()
       entrySink.deliverEntry(index, redelivered, isMessage ? message : asDataSection(message))
       return
     }
