@@ -33,6 +33,8 @@ const USABLE_FACTOR = 1.25
 const FAILED_MS = 1_000
 /** An answer is no longer watched after this time without a recheck, which is many times the interval between two. */
 const WATCHED_MS = 60_000
+/** Connections that share a cached login share an instance, and each of them calls `refresh`. */
+const REFRESH_INTERVAL_MS = 250
 const NEVER = Number.NEGATIVE_INFINITY
 
 interface Answer {
@@ -60,6 +62,7 @@ export class CachedPermissions implements BackendPermissions {
   /** The questions that wait for `IN_FLIGHT_MAX`. Those that a request waits for precede the refreshes. */
   readonly #unsent = new Set<() => void>()
   readonly #unsentRefreshes = new Set<() => void>()
+  #refreshedAtMs = NEVER
   #sentCount = 0
   #isSending = false
 
@@ -96,8 +99,10 @@ export class CachedPermissions implements BackendPermissions {
   /** Asks again about the access to the vhost, and about every old answer that has been used. O(answers). */
   refresh(vhost: VhostName): void {
     const nowMs = this.#clock.nowMs()
-    for (const [key, { usedAtMs }] of this.#watched) if (nowMs - usedAtMs > WATCHED_MS) this.#watched.delete(key)
     this.isRevoked(vhost, { kind: 'vhost' })
+    if (nowMs - this.#refreshedAtMs < REFRESH_INTERVAL_MS) return
+    this.#refreshedAtMs = nowMs
+    for (const [key, { usedAtMs }] of this.#watched) if (nowMs - usedAtMs > WATCHED_MS) this.#watched.delete(key)
     for (const [key, answer] of [...this.#answers.entries()])
       if (answer.allowed && answer.usedAtMs >= answer.atMs) this.#refreshIfOld(key, answer)
   }
