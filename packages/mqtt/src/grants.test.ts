@@ -36,6 +36,13 @@ test.each([`configure ${QUEUE}`, `write ${QUEUE}`, ...TO_READ])('a subscription 
   expect(await (await world.connect(ANN)).subscribe('t', 1)).toBe(NOT_AUTHORIZED)
 })
 
+test("a shared subscription needs the permissions for its group's queue", async () => {
+  const { world, service } = await open()
+  service.answer = (question) => !textOf(question).includes(' queue ') || textOf(question).endsWith(QUEUE)
+  const client = await world.connect(ANN)
+  expect([await client.subscribe('t', 1), await client.subscribe('$share/g/t', 1)]).toEqual([1, NOT_AUTHORIZED])
+})
+
 test.each([`configure ${QUEUE}`, `read ${QUEUE}`])('discarding a session needs: %s', async (missing) => {
   const { world, deny } = await open()
   const owner = await world.subscriber('t', 1, { ...PERSISTENT, clientId: 'c' })

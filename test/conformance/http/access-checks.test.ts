@@ -18,7 +18,7 @@ let broker: Broker
 let admin: ApiClient
 let bob: ChannelModel
 let guest: ChannelModel
-let streamClient: StreamClient
+let streamClients: StreamClient[]
 let names: Record<string, string>
 
 beforeAll(async () => {
@@ -43,14 +43,21 @@ beforeAll(async () => {
       { user: 'guest', vhost: 'secret', ...ALL },
     ],
     topic_permissions: [{ user: 'ann', vhost: 'v', exchange: 'topicW', write: '^open$', read: '' }],
-    queues: [...['CW', 'CR', 'WR', 'movedR', 'closed'].map((name) => queue(name)), queue('secret-queue', 'secret')],
+    queues: [
+      ...['CW', 'CR', 'WR', 'movedR', 'copiedR', 'deadR', 'closed'].map((name) => queue(name)),
+      queue('secret-queue', 'secret'),
+      queue('empty', 'secret'),
+    ],
     exchanges: [
       exchange('xCR', 'direct'),
       exchange('topicW', 'topic'),
       exchange('laterCW', 'x-delayed-message', { 'x-delayed-type': 'direct' }),
       exchange('txC', 'x-transactional', { 'x-transactional-type': 'direct', 'x-check-queue': 'CW' }),
     ],
-    bindings: [{ ...queue(''), source: 'topicW', destination: 'closed', destination_type: 'queue', routing_key: '#' }],
+    bindings: [
+      { ...queue(''), source: 'topicW', destination: 'closed', destination_type: 'queue', routing_key: '#' },
+      { ...queue(''), source: 'amq.fanout', destination: 'copiedR', destination_type: 'queue', routing_key: '' },
+    ],
   })
   expect(definitions.status).toBe(204)
   await admin('PUT', '/stream/super-streams/secret/secret-stream', { partitions: 1 })
@@ -62,6 +69,8 @@ beforeAll(async () => {
   const channel = await bob.createConfirmChannel()
   await channel.assertQueue('privateR', { exclusive: true })
   await channel.consume('WR', () => {}, { consumerTag: 'bobs-tag' })
+  channel.publish('amq.fanout', 'open', Buffer.from('m'), { CC: ['closed'] })
+  channel.sendToQueue('deadR', Buffer.from('m'), { headers: { 'x-death': [{ queue: 'closed' }] } })
   for (const name of ['movedR', 'WR']) channel.sendToQueue(name, Buffer.from('m'))
   await channel.waitForConfirms()
   await channel.assertQueue('mqtt-subscription-deviceqos1')
@@ -70,13 +79,18 @@ beforeAll(async () => {
   member.sendToQueue('secret-queue', Buffer.from('m'))
   await member.prefetch(1)
   await member.consume('secret-stream-0', () => {}, { arguments: { 'x-stream-group': 'secret-group' } })
-  streamClient = StreamClient.connect(Number(new URL(broker.urls.stream).port))
-  await streamClient.logIn({ user: 'bob', password: 'bob', vhost: 'v' })
+  streamClients = []
+  for (const [user, vhost] of Object.entries({ bob: 'v', guest: 'secret' })) {
+    const client = StreamClient.connect(Number(new URL(broker.urls.stream).port))
+    streamClients.push(client)
+    await client.logIn({ user, password: user, vhost })
+  }
+  await admin('POST', '/queues/secret/empty/messages/move', { ...SELECT, to: { nowhere: true } })
   const job = await apiClient(broker, 'bob')('POST', '/queues/v/CW/messages/move', { ...SELECT, to: { nowhere: true } })
   names = { connection: (await admin('GET', '/vhosts/v/connections')).json[0].name, job: job.json.id }
 })
 afterAll(async () => {
-  streamClient.destroy()
+  for (const client of streamClients) client.destroy()
   await Promise.all([bob.close(), guest.close()])
   await broker.stop()
 })
@@ -211,8 +225,33 @@ test.each([
   expect([response.status, response.text]).toEqual([200, expect.not.stringContaining(text)])
 })
 
-test('a move checks the routing key of each message', async () => {
-  const { json } = await send('ann', 'POST /queues/v/movedR/messages/move', { ...SELECT, to: { exchange: 'topicW' } })
+test.each(['/consumers', '/jobs', '/stream/connections'])(
+  '%s omits a vhost that a monitoring user cannot access',
+  async (path) => {
+    await expect.poll(async () => (await admin('GET', path)).text, { timeout: 30_000 }).toContain('"secret"')
+    const { text } = await send('monitor', `GET ${path}`)
+    expect(text).toContain('"v"')
+    expect(text).not.toContain('"secret"')
+  },
+)
+
+test.each(['publish', 'messages'])('POST %s refuses headers that are nested too deeply', async (route) => {
+  const nested = (levels: number): unknown[] => (levels === 1 ? [] : [nested(levels - 1)])
+  const publish = (levels: number) => {
+    const properties = { headers: { deep: nested(levels) } }
+    const message = { routing_key: 'nowhere', payload: '', payload_encoding: 'string', properties }
+    return admin('POST', `/exchanges/v/xCR/${route}`, route === 'publish' ? message : { messages: [message] })
+  }
+  expect((await publish(63)).status).toBe(200)
+  expect(await publish(64)).toMatchObject({ status: 400, text: expect.stringContaining('64') })
+})
+
+test.each([
+  ['routing key', 'movedR', { exchange: 'topicW' }],
+  ['CC keys', 'copiedR', { exchange: 'topicW' }],
+  ['origin', 'deadR', { origin: true }],
+])('a move checks the %s of each message', async (_, queue, to) => {
+  const { json } = await send('ann', `POST /queues/v/${queue}/messages/move`, { ...SELECT, to })
   names.move = json.id
   await expect
     .poll(async () => (await send('ann', 'GET /jobs/{move}')).json.ended, { timeout: 30_000 })

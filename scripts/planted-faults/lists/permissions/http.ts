@@ -2,6 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const HTTP = 'test/conformance/http/access-checks.test.ts'
+const CONFIGURED = 'test/conformance/http/configured-access-checks.test.ts'
 const DIAGNOSIS = 'packages/operations/src/findings/diagnosis.test.ts'
 const RESTRICTIONS = 'test/conformance/entry/restrictions.test.ts'
 const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
@@ -66,6 +67,7 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'restores-to-any-queue': ["await requireTarget(call, { kind: 'queue', name: record.name })", ''],
     'reads-any-schedule': ["await requireAccess(call, 'read', 'exchange', exchange.name)", ''],
     'lists-the-jobs-of-others': ['isVisible(job.user) && ', ''],
+    'lists-the-jobs-of-any-vhost': ['maySee(call.app, call.caller, job.vhost as VhostName)', 'true'],
     'stops-the-job-of-another': ["!hasTag(call.caller, 'administrator')", 'false'],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/messages/transaction-routes.ts', HTTP, {
@@ -74,11 +76,13 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/management/src/routes/client-routes.ts', HTTP, {
     'lists-the-connections-of-others': ["isVisible(row['user']) && ", ''],
     'lists-the-consumers-of-others': ["isVisible(users.get(String(row['channel_name']))) && ", ''],
+    'lists-the-consumers-of-any-vhost': ["vhosts.has(row['vhost'])", 'true'],
     'opens-the-connection-of-another': ['hasTag(call.caller, seeing)', 'true'],
     'closes-the-connections-of-another': ["!hasTag(call.caller, 'administrator')", 'false'],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/streams/stream-client-routes.ts', HTTP, {
     'lists-the-stream-clients-of-others': ["isVisible(row['user']) &&", ''],
+    'lists-the-stream-clients-of-any-vhost': ["vhosts.has(row['vhost'])", 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/insight/finding-routes.ts', HTTP, {
     'finds-any-vhost': ['maySee(app, caller, vhost)', 'true'],
@@ -117,6 +121,22 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/moves/move-job.ts', HTTP, {
     'moves-any-routing-key': ['user === undefined || !isLimited', 'true'],
+    'moves-any-cc-key': [' || extraKeys.some(isRefused)', ''],
+    'moves-to-any-origin': ["return to.kind === 'exchange' ||", 'return true ||'],
+  }),
+  ...faultsIn('permissions/http', 'packages/management/src/routes/messages/move-routes.ts', CONFIGURED, {
+    'moves-to-the-origin-for-a-backend-user': ["to.kind === 'origin' || ", ''],
+    'moves-to-a-topic-for-a-backend-user': ["app.metadata.exchange(vhost, exchange)?.type === 'topic'", 'false'],
+  }),
+  ...faultsIn('permissions/http', 'packages/management/src/access/single-sign-on.ts', CONFIGURED, {
+    'signs-in-an-untagged-token': ["!hasTag(caller, 'management')", 'false'],
+  }),
+  ...faultsIn('permissions/http', 'packages/management/src/routes/links/shovel-routes.ts', CONFIGURED, {
+    'lists-static-shovels-for-any-user': ["call.caller.user.tags.includes('administrator')", 'true'],
+    'lists-the-shovels-of-any-vhost': ['vhosts.has(vhost)', 'true'],
+  }),
+  ...faultsIn('permissions/http', 'packages/management/src/routes/node-routes.ts', CONFIGURED, {
+    'names-the-endangered-queues-of-any-vhost': ['maySee(call.app, call.caller, vhost)', 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/node/taken-messages.ts', HTTP, {
     'settles-the-messages-of-another': [' || batch.user !== user', ''],

@@ -110,7 +110,21 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/rules/permissions.ts', MQTT, {
     'uses-any-session': ['return this.#session.grants.check([', 'return ok(['],
-    'subscribes-without-queue-permissions': ["{ access: 'write', kind: 'queue', name },", ''],
+    'uses-a-session-without-configure': [
+      "return this.#session.grants.check([\n      { access: 'configure', kind: 'queue', name },",
+      'return this.#session.grants.check([',
+    ],
+    'uses-a-session-without-read': ["{ access: 'read', kind: 'queue', name },\n    ])", '])'],
+    'subscribes-without-configure': [
+      "= this.#session.grants.check([\n      { access: 'configure', kind: 'queue', name },",
+      '= this.#session.grants.check([',
+    ],
+    'subscribes-without-read': [
+      "{ access: 'read', kind: 'queue', name },\n      { access: 'write'",
+      "{ access: 'write'",
+    ],
+    'joins-any-shared-subscription': ['isShared(filter) ? sharedQueueName(filter) : sessionQueue', 'sessionQueue'],
+    'subscribes-without-write': ["{ access: 'write', kind: 'queue', name },", ''],
     'subscribes-to-any-exchange': ["{ access: 'read', kind: 'exchange', name: exchange },", ''],
     'subscribes-to-any-topic': [
       "{ access: 'read', kind: 'topic', name: exchange, routingKey: permissionKey(filter, this.#space) },",
