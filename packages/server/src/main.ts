@@ -4,7 +4,7 @@ import { hostname } from 'node:os'
 import { FILES, loadConfig, VERSION } from '@warren/config'
 import { redact } from '@warren/kernel'
 import { homeDirectory } from '@warren/node-files'
-import { enlargeThreadPool, heapFlagsFor, restartWithFlags } from '@warren/platform'
+import { allocatorVariablesFor, enlargeThreadPool, heapFlagsFor, restartWithFlags } from '@warren/platform'
 import { memoryBytes, memoryLimitBytes } from './application/resource-monitor.ts'
 import { DETACHED_FLAGS, startDetached } from './process/detach.ts'
 import { usesStreams } from './process/uses-streams.ts'
@@ -44,12 +44,12 @@ if (!loaded.ok) {
   console.log(VERSION)
 } else if (isDetached) {
   const { config } = loaded.value
-  process.exitCode = await startDetached(argv, config.dataDirectory, heapFlagsFor(memoryLimitBytes(config)))
+  process.exitCode = await startDetached(argv, config.dataDirectory, memoryLimitBytes(config))
 } else {
   const { config } = loaded.value
   // Configuration that came through a pipe cannot be read a second time.
   if (config.configFiles.every((file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true))
-    restartWithFlags(heapFlagsFor(memoryLimitBytes(config)))
+    restartWithFlags(heapFlagsFor(memoryLimitBytes(config)), allocatorVariablesFor(memoryLimitBytes(config)))
   if (usesStreams(config)) enlargeThreadPool()
   // Imported late, so that a process that starts again has not loaded the whole node.
   const { runNode } = await import('./process/run-node.ts')

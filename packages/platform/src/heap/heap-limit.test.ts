@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 
 /** The process ids and heap limits, in MiB, of each start of a program with this watermark. */
-function startsWith(watermarkMib: number, NODE_OPTIONS = '', args: readonly string[] = []) {
+function startsWith(watermarkMib: number, NODE_OPTIONS = '', args: readonly string[] = [], variables = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'warren-heap-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const program = join(folder, 'program.mjs')
@@ -13,12 +13,14 @@ function startsWith(watermarkMib: number, NODE_OPTIONS = '', args: readonly stri
     program,
     `import { writeSync } from 'node:fs'
     import { heapFlagsFor, heapLimitBytes, restartWithFlags } from '${new URL('heap-limit.ts', import.meta.url)}'
-    writeSync(1, JSON.stringify({ id: process.pid, mib: heapLimitBytes() / 2 ** 20 }) + '\\n')
-    restartWithFlags(heapFlagsFor(${watermarkMib} * 2 ** 20))`,
+    import { allocatorVariablesFor } from '${new URL('allocator.ts', import.meta.url)}'
+    const threshold = process.env.MALLOC_MMAP_THRESHOLD_
+    writeSync(1, JSON.stringify({ id: process.pid, mib: heapLimitBytes() / 2 ** 20, threshold }) + '\\n')
+    restartWithFlags(heapFlagsFor(${watermarkMib} * 2 ** 20), allocatorVariablesFor(${watermarkMib} * 2 ** 20))`,
   )
   const output = execFileSync(process.execPath, [program, ...args], {
     encoding: 'utf8',
-    env: { ...process.env, NODE_OPTIONS },
+    env: { ...process.env, NODE_OPTIONS, ...variables },
   })
   return output.trim().split('\n').map(JSON.parse)
 }
@@ -29,9 +31,18 @@ test('a watermark above the default heap starts the same process again with a he
 })
 
 test("a small watermark keeps the default heap, and an operator's limit is kept", () => {
-  expect(startsWith(100)).toHaveLength(1)
+  expect(new Set(startsWith(100).map(({ mib }) => mib)).size).toBe(1)
   expect(startsWith(20_000, '--max-old-space-size=300')).toMatchObject([{ mib: 300 }])
 })
+
+test.runIf(process.platform === 'linux')(
+  'a small watermark makes glibc map large buffers, unless it has a threshold',
+  () => {
+    expect(startsWith(100).map(({ threshold }) => threshold)).toEqual([undefined, '262144'])
+    expect(startsWith(100, '', [], { MALLOC_MMAP_THRESHOLD_: '1' })).toMatchObject([{ threshold: '1' }])
+    expect(startsWith(100, '', [], { GLIBC_TUNABLES: 'glibc.malloc.mmap_threshold=1' })).toHaveLength(1)
+  },
+)
 
 test('a process that names an inherited descriptor does not start again, which would close it', () => {
   expect(startsWith(20_000, '', ['--config', '/dev/fd/3'])).toHaveLength(1)

@@ -40,14 +40,13 @@ export function heapFlagsFor(watermarkBytes: number): readonly string[] {
 }
 
 /** Starts the program again in this process, with its id, parent and standard streams. Returns where that is impossible. */
-export function restartWithFlags(flags: readonly string[]): void {
-  if (flags.length === 0 || process.platform === 'win32') return
+export function restartWithFlags(flags: readonly string[], variables: Readonly<Record<string, string>> = {}): void {
+  if (flags.length + Object.keys(variables).length === 0 || process.platform === 'win32') return
   // An IPC channel to the parent, a debugger's session and inherited descriptors would not survive.
   if (process.connected || startFlags().includes('--inspect')) return
   if ([...process.argv, ...Object.values(process.env)].some((text = '') => DESCRIPTOR_PATH.test(text))) return
-  process.execve?.(
-    process.execPath,
-    [process.argv0, ...flags, ...process.execArgv, ...process.argv.slice(1)],
-    process.env,
-  )
+  process.execve?.(process.execPath, [process.argv0, ...flags, ...process.execArgv, ...process.argv.slice(1)], {
+    ...variables,
+    ...process.env,
+  })
 }

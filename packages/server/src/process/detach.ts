@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, createReadStream, fstatSync, mkdirSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { errorWithAdvice } from '@warren/platform'
+import { allocatorVariablesFor, errorWithAdvice, heapFlagsFor } from '@warren/platform'
 import { DETACHED_LOG_FILE } from '../node/data-removal.ts'
 import { EXIT_UNAVAILABLE } from '../node/start-error.ts'
 
@@ -18,7 +18,7 @@ const REACHABLE = 'reachable'
 export async function startDetached(
   argv: readonly string[],
   dataDirectory: string,
-  heapFlags: readonly string[],
+  watermarkBytes: number,
 ): Promise<number> {
   const logFile = join(dataDirectory, DETACHED_LOG_FILE)
   try {
@@ -26,7 +26,8 @@ export async function startDetached(
     const log = openSync(logFile, 'a', 0o600)
     const start = fstatSync(log).size
     // process.execArgv is left out: it holds the hook that ends a node together with its parent process.
-    const child = spawn(process.execPath, [...heapFlags, process.argv[1] ?? '', ...argv], {
+    const child = spawn(process.execPath, [...heapFlagsFor(watermarkBytes), process.argv[1] ?? '', ...argv], {
+      env: { ...allocatorVariablesFor(watermarkBytes), ...process.env },
       detached: true,
       stdio: ['ignore', log, log, 'ipc'],
     })
