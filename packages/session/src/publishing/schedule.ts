@@ -6,7 +6,11 @@ import type { ChannelScope } from '../requests/channel-scope.ts'
 
 export function declareSchedule(scope: ChannelScope, done: () => void): void {
   const { grants, vhost } = scope.host
-  scope.change(grants.scheduleDeclaration(), entityText({ entity: 'exchange', vhost, name: SCHEDULE_EXCHANGE }), done)
+  scope.change(
+    () => grants.scheduleDeclaration(),
+    entityText({ entity: 'exchange', vhost, name: SCHEDULE_EXCHANGE }),
+    done,
+  )
 }
 
 export function scheduleQueue({ broker, host: { vhost } }: ChannelScope): QueueHandle {

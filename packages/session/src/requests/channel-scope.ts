@@ -161,10 +161,17 @@ export class ChannelScope {
   }
 
   /**
-   * Applies `command`: it is proposed unless a read barrier shows that it changes nothing. `subject` names its object in
-   * a timeout error.
+   * Applies the command that `authorize` returns: it is proposed unless a read barrier shows that it changes nothing. The
+   * required permissions depend on the metadata, so `authorize` runs again after the barrier. `subject` names the
+   * command's object in a timeout error.
    */
-  change(command: GrantedCommand, subject: string, done: (outcome: CommandOk) => void, abandoned?: () => void): void {
+  change(
+    authorize: () => GrantedCommand,
+    subject: string,
+    done: (outcome: CommandOk) => void,
+    abandoned?: () => void,
+  ): void {
+    const command = authorize()
     const service = this.broker.metadata
     const known = service.metadata.evaluate(command)
     if (known === undefined) {
@@ -172,7 +179,7 @@ export class ChannelScope {
       this.begin()
       service.propose(command, (outcome) => this.finish(() => done(accepted(outcome, subject)), abandoned))
     } else if (this.#mayBeStale) {
-      this.refresh(() => this.change(command, subject, done, abandoned))
+      this.refresh(() => this.change(authorize, subject, done, abandoned))
     } else if (this.doubt !== undefined && REMOVALS.has(command.kind)) {
       throw new Refusal({ kind: 'timedOut', subject, reason: this.doubt })
     } else this.whenVisible(subject, () => done(accepted(known, subject)), abandoned)

@@ -252,6 +252,43 @@ test('the internal database decides by resource and by topic, and an internal qu
   expect(client.errors.map(({ kind }) => kind)).toEqual(['topicAccessRefused', 'accessRefused', 'accessRefused'])
 })
 
+describe.each([
+  ['the internal database', false],
+  ['a backend', true],
+])('a node that lags checks the permissions of %s again when it has caught up', (_, hasBackend) => {
+  const bind: Act = ({ channel }, done) => channel.changeBinding('bind', binding('t', 'queue', 'q'), done)
+  const declare: Act = ({ channel }, done) => channel.declareQueue(queue('q', { 'x-dead-letter-exchange': 'x' }), done)
+
+  test.each<[string, Act, Act, string]>([
+    [
+      'a new topic exchange',
+      ({ channel }, done) => channel.declareExchange(exchange('t', 'topic'), done),
+      bind,
+      'topicAccessRefused',
+    ],
+    ['a deleted queue', ({ channel }, done) => channel.deleteQueue({ queue: 'q' }, done), declare, 'accessRefused'],
+  ])('%s', async (_, missed, act, refusal) => {
+    const denied = ['read topic key', 'write exchange x']
+    const service: BackendService = { questions: [] }
+    const cluster = await (hasBackend ? openWithBackend(['a', 'b'], {}, service) : BrokerCluster.open(['a', 'b']))
+    await cluster.addUser('ann', { ...ALL, write: '^q$' })
+    await cluster.commit({ kind: 'setTopicPermissions', user: 'ann', vhost: '/', exchange: 't', write: '', read: '^a' })
+    const admin = await TestChannel.open(cluster, 'a')
+    const client = await TestChannel.open(cluster, 'b', 'ann')
+    declare(admin, nothing)
+    await cluster.quiet()
+    cluster.node('b').metadata.isLagging = true
+    missed(admin, nothing)
+    await cluster.quiet()
+    service.answer = (question) => !denied.includes(textOf(question))
+    const { generation } = cluster.node('a').metadata.metadata
+    act(client, nothing)
+    await cluster.quiet()
+    expect(cluster.node('a').metadata.metadata.generation).toBe(generation)
+    expect([admin.errors, client.errors]).toMatchObject([[], [{ kind: refusal }]])
+  })
+})
+
 describe('a recheck', () => {
   test.each([
     ['a consumer', 'read queue q', consume('q')],

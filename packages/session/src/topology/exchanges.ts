@@ -54,17 +54,18 @@ export function declareExchange(scope: ChannelScope, spec: ExchangeSpec, done: (
   }
   const by = exchangeDeclarer(metadata.featureFlags, user)
   scope.change(
-    grants.authorizeCommand({
-      kind: 'declareExchange',
-      vhost,
-      name,
-      type,
-      durable,
-      autoDelete,
-      internal,
-      arguments: spec.arguments,
-      ...by,
-    }),
+    () =>
+      grants.authorizeCommand({
+        kind: 'declareExchange',
+        vhost,
+        name,
+        type,
+        durable,
+        autoDelete,
+        internal,
+        arguments: spec.arguments,
+        ...by,
+      }),
     entityText({ entity: 'exchange', name, vhost }),
     done,
   )
@@ -74,8 +75,8 @@ export function deleteExchange(scope: ChannelScope, { exchange, ifUnused }: Exch
   const name = exchangeName(exchange)
   const { vhost, grants } = scope.host
   if (isReservedName(name)) throw new Refusal({ kind: 'systemExchange', name, vhost })
-  const command = grants.authorizeCommand({ kind: 'deleteExchange', vhost, name, ifUnused })
-  scope.change(command, entityText({ entity: 'exchange', name, vhost }), done)
+  const authorize = () => grants.authorizeCommand({ kind: 'deleteExchange', vhost, name, ifUnused })
+  scope.change(authorize, entityText({ entity: 'exchange', name, vhost }), done)
 }
 
 export function changeBinding(scope: ChannelScope, kind: 'bind' | 'unbind', spec: BindingSpec, done: () => void): void {
@@ -91,15 +92,16 @@ export function changeBinding(scope: ChannelScope, kind: 'bind' | 'unbind', spec
   const destination = { kind: entity, name } as BindingDestination
   const routingKey = spec.routingKey as RoutingKey
   scope.change(
-    grants.authorizeCommand({
-      kind,
-      vhost,
-      source,
-      destination,
-      routingKey,
-      arguments: spec.arguments,
-      connection: ownerId,
-    }),
+    () =>
+      grants.authorizeCommand({
+        kind,
+        vhost,
+        source,
+        destination,
+        routingKey,
+        arguments: spec.arguments,
+        connection: ownerId,
+      }),
     entityText({ entity, name, vhost }),
     done,
   )

@@ -1,5 +1,5 @@
 /** Declares, deletes and purges queues, with the checks in RabbitMQ 3.10's order. */
-import { isReplyName, REPLY_QUEUE } from '@warren/broker'
+import { isReplyName, REPLY_QUEUE, type TopologyCommand } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import {
@@ -72,7 +72,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
     throw new Refusal({ kind: 'serverNamedQueue', queueType })
   if (isReservedName(given)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: given })
   const name = (serverNamed ? scope.generatedQueueName() : given) as QueueName // The model validates it.
-  const command = host.grants.authorizeCommand({
+  const command: TopologyCommand = {
     kind: 'declareQueue',
     vhost,
     name,
@@ -85,10 +85,13 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
     arguments: typed,
     leader: placeQueue(broker, { exclusive, arguments: typed }, vhost, name),
     mirrors: [],
-  })
-  if (exclusive) host.ownsQueue()
+  }
   scope.change(
-    command,
+    () => {
+      const granted = host.grants.authorizeCommand(command)
+      if (exclusive) host.ownsQueue()
+      return granted
+    },
     entityText({ entity: 'queue', name, vhost }),
     (outcome) => {
       broker.counters.queuesDeclared += 1

@@ -56,6 +56,9 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/session', 'packages/session/src/requests/grants.ts', SESSION, {
     'delivers-in-a-lost-vhost': [' && !isVhostLost', ''],
   }),
+  ...faultsIn('permissions/session', 'packages/session/src/requests/channel-scope.ts', SESSION, {
+    'trusts-a-check-of-stale-metadata': ['this.change(authorize,', 'this.change(() => command,'],
+  }),
   ...faultsIn('permissions/session', 'packages/session/src/topology/queues.ts', SESSION, {
     'deletes-any-queue': ["scope.host.grants.authorize('configure', 'queue', name)", '{ name }'],
     'purges-any-queue': ["scope.host.grants.authorize('read', 'queue', name)", '{ name }'],
