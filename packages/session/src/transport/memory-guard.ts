@@ -67,6 +67,8 @@ export class MemoryGuard {
   readonly #provenLine: Line = { waiting: new Set(), turn: undefined }
   /** The last check that found no memory alarm. */
   #calmAtMs: number
+  /** The connections that the last check closed because of their output. */
+  #closedCount = 0
   #timer: Timer | undefined = undefined
 
   constructor(dependencies: GuardDependencies) {
@@ -194,21 +196,40 @@ export class MemoryGuard {
     connection.sink.forceClose(`${cause}, and ${this.#refusalText('input')}`)
   }
 
-  /** The client does not read, so only the log can name the reason. */
   #checkOutput(nowMs: number, isAlarmLasting: boolean): void {
-    const { pool, log, account } = this.#dependencies
-    const { bytes, limitBytes } = account.node.shares.output
-    const isShedding = isAlarmLasting && bytes > limitBytes / 2
-    const isContended = isShedding || pool.pressure === 'overdrawn' || pool.waiters.size > 0
+    const { pool, account } = this.#dependencies
+    const hadWaiters = pool.waiters.size > 0
     pool.resumeWaiters()
-    if (pool.pressure === 'none' && !isShedding) return
-    for (const connection of this.#connections) {
-      if ((connection.sink.output.stalledMs?.(nowMs) ?? 0) < STALL_MS || !isContended) continue
-      const reason = `it has read nothing for ${STALL_MS / 1000} s, and ${this.#refusalText('output')}`
-      log.warn('slow client disconnected', { connection: connection.name, reason })
+    const { bytes, limitBytes } = account.node.shares.output
+    const excessBytes = Math.max(
+      pool.countedBytes + 1 - (hadWaiters ? limitBytes : 2 * limitBytes),
+      isAlarmLasting ? bytes - limitBytes / 2 : 0,
+    )
+    const isMeasured = excessBytes > 0 || pool.pressure !== 'none'
+    const stalled = isMeasured
+      ? [...this.#connections].filter(({ sink }) => (sink.output.stalledMs?.(nowMs) ?? 0) >= STALL_MS)
+      : []
+    this.#closedCount = excessBytes > 0 ? this.#shedOutput(stalled, excessBytes) : 0
+  }
+
+  /**
+   * Closes the largest holders until their output covers the excess, and returns their number. A shared body is freed
+   * only with its last holder, so while an excess remains, each check closes at least twice as many as the previous one.
+   */
+  #shedOutput(stalled: GuardedConnection[], excessBytes: number): number {
+    const bytesOf = ({ sink }: GuardedConnection): number => sink.output.unsentBytes ?? 0
+    // The client does not read, so only the log can name the reason.
+    const reason = `it has read nothing for ${STALL_MS / 1000} s, and ${this.#refusalText('output')}`
+    let [count, freedBytes] = [0, 0]
+    for (const connection of stalled.sort((left, right) => bytesOf(right) - bytesOf(left))) {
+      if (freedBytes >= excessBytes && count >= 2 * this.#closedCount) break
+      count += 1
+      freedBytes += bytesOf(connection)
+      this.#dependencies.log.warn('slow client disconnected', { connection: connection.name, reason })
       this.#connections.delete(connection)
       connection.destroy()
     }
+    return count
   }
 
   #refusalText(use: MemoryUse): string {

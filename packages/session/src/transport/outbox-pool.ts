@@ -42,11 +42,15 @@ export class OutboxPool {
     this.account = account
   }
 
+  /** The bytes that count towards the pressure. */
+  get countedBytes(): number {
+    return this.account.node.shares.output.bytes - this.#exemptBytes
+  }
+
   /** Hot path. */
   get pressure(): OutputPressure {
-    const share = this.account.node.shares.output
-    const bytes = share.bytes - this.#exemptBytes
-    const { limitBytes } = share
+    const bytes = this.countedBytes
+    const { limitBytes } = this.account.node.shares.output
     return bytes < limitBytes ? 'none' : bytes < 2 * limitBytes ? 'full' : 'overdrawn'
   }
 

@@ -50,6 +50,8 @@ export interface Backpressure {
   readonly bodies?: BodyHolder
   /** How long the client has accepted none of its unsent output, as far as the calls of this method have seen. */
   stalledMs?(nowMs: number): number
+  /** The output that waits for the client, including bodies that it shares with other clients. */
+  readonly unsentBytes?: number
 }
 
 export class Outbox implements Backpressure, TurnMember, OutputWaiter {
@@ -72,7 +74,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   #isClosed = false
   #lastBytes = 0
   #viewBytes = 0
-  #heldBodies = 0
+  #heldBytes = 0
   #progress = -1
   #progressAtMs = 0
   /** The output of this turn, once it includes a view. */
@@ -93,6 +95,10 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
 
   get bodies(): BodyHolder {
     return this.#pool
+  }
+
+  get unsentBytes(): number {
+    return this.inFlightBytes + this.#heldBytes
   }
 
   hasCapacity(next?: SizeEstimate): boolean {
@@ -116,7 +122,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
 
   stalledMs(nowMs: number): number {
     // A heartbeat or a few confirms hold too little memory to matter.
-    if (this.inFlightBytes <= OUTPUT_BYTES_SMALL && this.#heldBodies === 0) return 0
+    if (this.inFlightBytes <= OUTPUT_BYTES_SMALL && this.#heldBytes === 0) return 0
     const accepted = this.#transport.outputProgress?.() ?? this.sentBytes - this.inFlightBytes
     // A held body waits for the client's window, and heartbeats do not advance it.
     const progress = this.inFlightBytes > OUTPUT_BYTES_SMALL ? accepted : this.#viewBytes
@@ -131,12 +137,12 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
 
   /** Keeps the memory of a large body for output that is written later, until `releaseBody`. */
   holdBody(view: Buffer): void {
-    this.#heldBodies += 1
+    this.#heldBytes += view.length
     this.#pool.holdBody(view)
   }
 
   releaseBody(view: Buffer): void {
-    this.#heldBodies -= 1
+    this.#heldBytes -= view.length
     this.#pool.releaseBody(view)
   }
 
