@@ -65,3 +65,29 @@ test('stalled clients that share a body are all closed within a few checks', () 
   time.advance(4_000)
   expect([closed, pool.pressure]).toEqual([Array(100).fill('stalled'), 'none'])
 })
+
+test('clients that keep the share full by reading do not starve a new one, and new ones take turns', () => {
+  const { time, pool, closed, connect } = start()
+  const readers = [0, 1, 2].map(() => connect('reader', []))
+  for (const { output } of readers) output.sentBytes = 100 * MIB
+  for (const { output } of readers) output.appendView(Buffer.alloc(6 * MIB))
+  const read = (ms: number) => {
+    for (let passed = 0; passed < ms; passed += 500) {
+      for (const reader of readers) {
+        reader.read()
+        reader.output.appendView(Buffer.alloc(6 * MIB))
+        reader.output.flush()
+      }
+      time.advance(500)
+    }
+  }
+  const newcomers = [0, 1].map(() => connect('new', bodiesOf(0.25, 0.25)))
+  const received = () => newcomers.map(({ output }) => output.sentBytes / MIB)
+  for (const { output } of readers) output.flush()
+  read(2_000)
+  expect(received()).toEqual([0.25, 0])
+  newcomers[0].read()
+  newcomers[0].read()
+  read(500)
+  expect([received(), pool.pressure, closed]).toEqual([[0.5, 0.25], 'full', []])
+})

@@ -11,6 +11,7 @@
  * GUARD-4 Blocked publishers and stalled subscribers free nothing, so they could keep a memory alarm raised for ever.
  * Once it has lasted a while, they may keep only half of their shares. That cannot end another node's alarm, or one that
  * an operator has raised with a tiny watermark, so those close no connection.
+ * GUARD-5 Clients that are known to read can keep the output's share full, so the others use its reserve one at a time.
  */
 import { type Account, type MemoryRefusal, type MemoryUse, memoryRefusalText, type Share } from '@warren/broker'
 import type { Clock, Log, Timer, Timers } from '@warren/kernel'
@@ -69,6 +70,7 @@ export class MemoryGuard {
   #calmAtMs: number
   /** The connections that the last check closed because of their output. */
   #closedCount = 0
+  #trialSinceMs = 0
   #timer: Timer | undefined = undefined
 
   constructor(dependencies: GuardDependencies) {
@@ -199,6 +201,7 @@ export class MemoryGuard {
   #checkOutput(nowMs: number, isAlarmLasting: boolean): void {
     const { pool, account } = this.#dependencies
     const hadWaiters = pool.waiters.size > 0
+    this.#rotateTrial(nowMs)
     pool.resumeWaiters()
     const { bytes, limitBytes } = account.node.shares.output
     const excessBytes = Math.max(
@@ -210,6 +213,14 @@ export class MemoryGuard {
       ? [...this.#connections].filter(({ sink }) => (sink.output.stalledMs?.(nowMs) ?? 0) >= STALL_MS)
       : []
     this.#closedCount = excessBytes > 0 ? this.#shedOutput(stalled, excessBytes) : 0
+  }
+
+  /** GUARD-5. A client that has not read its delivery keeps the turn a while, so that few stalled ones hold the reserve. */
+  #rotateTrial(nowMs: number): void {
+    const { pool } = this.#dependencies
+    if ((pool.onTrial?.unsentBytes ?? 0) > 0 && nowMs - this.#trialSinceMs < STALL_MS) return
+    pool.onTrial = [...pool.waiters].find(({ isProven }) => !isProven)
+    this.#trialSinceMs = nowMs
   }
 
   /**

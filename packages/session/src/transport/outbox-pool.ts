@@ -21,6 +21,9 @@ export type OutputPressure = 'none' | 'full' | 'overdrawn'
 
 /** An outbox that has refused output because of other connections. */
 export interface OutputWaiter {
+  /** The client has shown that it reads, so it may use the reserve. */
+  readonly isProven: boolean
+  readonly unsentBytes: number
   resume(): void
 }
 
@@ -29,6 +32,8 @@ export class OutboxPool {
   readonly buffers: BufferPool
   readonly account: Account
   readonly waiters = new Set<OutputWaiter>()
+  /** The one unproven outbox that may use the reserve. `MemoryGuard` chooses it. */
+  onTrial: OutputWaiter | undefined = undefined
   readonly #small: Buffer[] = []
   readonly #large: Buffer[] = []
   /** The memory of the bodies that are being sent, with the number of its holders. */

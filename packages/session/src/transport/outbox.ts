@@ -6,7 +6,8 @@
  *
  * While the node's memory for output is used up (decision 0049), a connection gets deliveries only when it has nothing
  * unsent. Small ones then always pass, so slow subscribers cannot starve other consumers. Large ones wait, unless the
- * client has shown that it reads and the reserve has room. `MemoryGuard` closes the connections that hold the memory.
+ * reserve has room and the client has shown that it reads, or has its turn to show it. `MemoryGuard` closes the
+ * connections that hold the memory.
  */
 import type { BodyHolder, Turn, TurnMember } from '@warren/broker'
 import type { BufferPool } from '@warren/storage'
@@ -95,6 +96,10 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
 
   get bodies(): BodyHolder {
     return this.#pool
+  }
+
+  get isProven(): boolean {
+    return this.sentBytes >= PROVEN_BYTES
   }
 
   get unsentBytes(): number {
@@ -204,6 +209,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     if (this.#gathered !== undefined) this.#sendGathered(this.#gathered)
     this.#isClosed = true
     this.#pool.waiters.delete(this)
+    if (this.#pool.onTrial === this) this.#pool.onTrial = undefined
     this.flush()
   }
 
@@ -214,7 +220,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
       return false
     }
     const isLarge = next === undefined ? this.#viewBytes > 0 : next.estimateNextBytes() >= STABLE_CONTENT_BYTES_MIN
-    if (!isLarge || (!isOverdrawn && this.sentBytes >= PROVEN_BYTES)) return true
+    if (!isLarge || (!isOverdrawn && (this.isProven || this.#pool.onTrial === this))) return true
     this.#pool.waiters.add(this)
     return false
   }
