@@ -214,6 +214,29 @@ test('an alarm stops only the sessions that publish, and a consumer on the same 
   expect(client.transport.isPaused).toBe(true)
 })
 
+test('during an alarm, settlements and credit overtake the attach and detach of other links', async () => {
+  const { cluster, client, sender } = await start()
+  for (const body of ['1', '2', '3']) client.send(sender, body)
+  const receiver = client.receiver(Q)
+  client.flow(receiver, 1)
+  await client.events()
+  cluster.node().broker.setAlarm('memory', true)
+  client.send(sender, '4')
+  client.detach(sender)
+  const late = client.receiver(Q)
+  // This window is out of date by the time the alarm ends.
+  client.window = 1
+  client.flow(late, 5)
+  client.window = 100
+  client.dispose(0)
+  client.flow(receiver, 1)
+  expect(await client.events()).toEqual(['message 2'])
+  cluster.node().broker.setAlarm('memory', false)
+  expect((await client.events()).sort()).toEqual(['accepted 3', 'attached', 'detached', 'message 3', 'message 4'])
+  client.disconnect()
+  expect((await (await connect(cluster)).manage('GET', Q))[1].message_count).toBe(3)
+})
+
 test('a close follows the frames before it, also if they wait for the cluster', async () => {
   const { cluster, client } = await start({ node: 'c' })
   client.send(client.sender('new'), 'm', { 4: true })

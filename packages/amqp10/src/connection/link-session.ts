@@ -270,13 +270,24 @@ export class LinkSession implements LinkHost, ChannelSink {
       return
     }
     const code = this.connection.workspace.reader.reset(buffer, start, end).descriptor()
-    if (!this.#withheld.mustFollow(code) && !(code === Code.transfer && this.#isPublish())) {
+    const handle = this.#handleOf(code)
+    if (!this.#withheld.mustFollow(code, handle) && !(code === Code.transfer && this.#isPublish())) {
       this.#process(buffer, start, end)
       return
     }
-    this.#withheld.add(code, buffer.subarray(start, end))
+    this.#withheld.add(code, handle, buffer.subarray(start, end))
     if (session.account.bytesOf('input') > WITHHELD_BYTES_MAX || session.account.isFull('input'))
       session.holdsPublishes()
+    // Later flows may overtake this one, so its window applies now and only its link's credit waits.
+    if (code === Code.flow && this.isRunning && this.#setWindow(this.connection.workspace.flow)) this.resume()
+  }
+
+  /** The link that the attach, detach or flow at the reader's position names. Other frames are left unread. */
+  #handleOf(code: number): number {
+    const { reader, flow } = this.connection.workspace
+    if (code === Code.flow) return flow.read(reader).handle
+    if (code !== Code.attach && code !== Code.detach) return ABSENT
+    return required(readFields(reader).number(code === Code.attach ? 1 : 0), 'handle')
   }
 
   /** For the transfer at the reader's position. Transactions and management requests continue during an alarm. */
@@ -293,11 +304,11 @@ export class LinkSession implements LinkHost, ChannelSink {
       return
     }
     this.tasks.add(() => this.#dispatchWithheld())
-    this.#process(frame, 0, frame.length)
+    this.#process(frame, 0, frame.length, true)
   }
 
   /** Hot. */
-  #process(buffer: Buffer, start: number, end: number): void {
+  #process(buffer: Buffer, start: number, end: number, wasWithheld = false): void {
     const { workspace } = this.connection
     const reader = workspace.reader.reset(buffer, start, end)
     const code = reader.descriptor()
@@ -310,7 +321,7 @@ export class LinkSession implements LinkHost, ChannelSink {
       if (this.incomingWindow === INCOMING_WINDOW / 2) this.sendFlow(undefined)
       this.#link(transfer.handle)?.endpoint?.transfer(transfer, buffer, reader.position, end)
     } else if (code === Code.disposition) this.#dispose(workspace.disposition.read(reader))
-    else if (code === Code.flow) this.#flow(workspace.flow.read(reader))
+    else if (code === Code.flow) this.#flow(workspace.flow.read(reader), wasWithheld)
     else if (code === Code.attach) this.#attach(readFields(reader), end - start)
     else if (code === Code.detach) this.#detach(readFields(reader))
     else if (code === Code.end) this.#end()
@@ -348,13 +359,18 @@ export class LinkSession implements LinkHost, ChannelSink {
   }
 
   /** The link's credit comes first, so that a wider window sends nothing that the same flow forbids. */
-  #flow(flow: Flow): void {
-    const { handle, isEcho, nextIncomingId, incomingWindow } = flow
-    this.#remoteOutgoingWindow = Math.max(0, flow.outgoingWindow)
-    const hasOpened = this.transfers.setWindow(nextIncomingId === ABSENT ? 0 : nextIncomingId, incomingWindow)
+  #flow(flow: Flow, wasWithheld: boolean): void {
+    const { handle, isEcho } = flow
+    const hasOpened = !wasWithheld && this.#setWindow(flow)
     if (handle !== ABSENT) this.#link(handle)?.endpoint?.flow(flow)
     else if (isEcho) this.sendFlow(undefined)
     if (hasOpened) this.resume()
+  }
+
+  /** Returns true if a link that was refused can now send. */
+  #setWindow({ nextIncomingId, incomingWindow, outgoingWindow }: Flow): boolean {
+    this.#remoteOutgoingWindow = Math.max(0, outgoingWindow)
+    return this.transfers.setWindow(nextIncomingId === ABSENT ? 0 : nextIncomingId, incomingWindow)
   }
 
   #attach(fields: Fields, bytes: number): void {

@@ -12,7 +12,9 @@ export class WithheldFrames {
   readonly #account: Account
   #frames: Buffer[] = []
   #head = 0
-  #hasOnlyTransfers = true
+  /** The handles of the links whose attach or detach waits. */
+  readonly #changing = new Set<number>()
+  #hasEnd = false
 
   constructor(account: Account) {
     this.#account = account
@@ -22,14 +24,19 @@ export class WithheldFrames {
     return this.#head === this.#frames.length
   }
 
-  /** Settlements and credit overtake transfers, so that the session's consumers keep draining their queues. */
-  mustFollow(code: number): boolean {
-    return !this.isEmpty && !(this.#hasOnlyTransfers && (code === Code.disposition || code === Code.flow))
+  /**
+   * Settlements and credit overtake the other frames, so that the session's consumers keep draining their queues. Credit
+   * stays behind the attach or detach of its own link, and nothing overtakes an end.
+   */
+  mustFollow(code: number, handle: number): boolean {
+    if (this.isEmpty) return false
+    return this.#hasEnd || (code === Code.flow ? this.#changing.has(handle) : code !== Code.disposition)
   }
 
-  add(code: number, frame: Buffer): void {
+  add(code: number, handle: number, frame: Buffer): void {
     this.#frames.push(Buffer.from(frame))
-    this.#hasOnlyTransfers &&= code === Code.transfer
+    if (code === Code.attach || code === Code.detach) this.#changing.add(handle)
+    this.#hasEnd ||= code === Code.end
     this.#account.charge('input', frame.length + FRAME_OVERHEAD_BYTES)
   }
 
@@ -42,7 +49,10 @@ export class WithheldFrames {
       this.#frames = this.#frames.slice(this.#head)
       this.#head = 0
     }
-    this.#hasOnlyTransfers ||= this.isEmpty
+    if (this.isEmpty) {
+      this.#changing.clear()
+      this.#hasEnd = false
+    }
     return frame
   }
 
