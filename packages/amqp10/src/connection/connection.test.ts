@@ -237,6 +237,26 @@ test('during an alarm, settlements and credit overtake the attach and detach of 
   expect((await (await connect(cluster)).manage('GET', Q))[1].message_count).toBe(3)
 })
 
+test.each([
+  ['stays closed', true],
+  ['advances slowly', false],
+])('a consumer that holds deliveries from another node, with a window that %s', async (_, isStalled) => {
+  const { cluster, client, sender } = await start()
+  const consumer = await connect(cluster, 'c')
+  consumer.window = 1
+  consumer.flow(consumer.receiver(Q), 100)
+  await consumer.events()
+  for (let n = 0; n < 100; n += 1) client.send(sender, 'x'.repeat(1_000))
+  await client.events()
+  cluster.node('c').broker.memory.setLimit('output', 1_000)
+  for (let second = 0; second < 8; second += 1) {
+    await consumer.events()
+    if (!isStalled) consumer.flow()
+    await cluster.pass(1_000)
+  }
+  expect(consumer.transport.isDestroyed).toBe(isStalled)
+})
+
 test('a close follows the frames before it, also if they wait for the cluster', async () => {
   const { cluster, client } = await start({ node: 'c' })
   client.send(client.sender('new'), 'm', { 4: true })

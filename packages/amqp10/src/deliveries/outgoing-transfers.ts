@@ -46,8 +46,9 @@ export class OutgoingTransfers implements Backpressure {
     this.window = window
   }
 
+  /** These deliveries wait for the client's window, so they count as its unsent output. */
   get bodies(): Outbox['bodies'] {
-    return this.#output.bodies
+    return this.#output
   }
 
   hasCapacity(next?: SizeEstimate): boolean {

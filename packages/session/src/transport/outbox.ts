@@ -76,6 +76,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   #lastBytes = 0
   #viewBytes = 0
   #heldBytes = 0
+  #releasedBytes = 0
   #progress = -1
   #progressAtMs = 0
   /** The output of this turn, once it includes a view. */
@@ -130,7 +131,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     if (this.inFlightBytes <= OUTPUT_BYTES_SMALL && this.#heldBytes === 0) return 0
     const accepted = this.#transport.outputProgress?.() ?? this.sentBytes - this.inFlightBytes
     // A held body waits for the client's window, and heartbeats do not advance it.
-    const progress = this.inFlightBytes > OUTPUT_BYTES_SMALL ? accepted : this.#viewBytes
+    const progress = this.inFlightBytes > OUTPUT_BYTES_SMALL ? accepted : this.#viewBytes + this.#releasedBytes
     if (progress !== this.#progress) this.#progressAtMs = nowMs
     this.#progress = progress
     return nowMs - this.#progressAtMs
@@ -140,7 +141,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     this.#drained()
   }
 
-  /** Keeps the memory of a large body for output that is written later, until `releaseBody`. */
+  /** Keeps the memory of a body for output that is written later, until `releaseBody`. */
   holdBody(view: Buffer): void {
     this.#heldBytes += view.length
     this.#pool.holdBody(view)
@@ -148,6 +149,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
 
   releaseBody(view: Buffer): void {
     this.#heldBytes -= view.length
+    this.#releasedBytes += view.length
     this.#pool.releaseBody(view)
   }
 
