@@ -16,7 +16,7 @@ import type { Endpoint, HttpMethod, Resource } from './endpoint/endpoint.ts'
 import { type CorsOptions, corsHeaders } from './http/cors.ts'
 import { badRequest, HttpError, missing, notFound, unavailable } from './http/http-error.ts'
 import { type Reply, send, withSecurityHeaders } from './http/reply.ts'
-import { isObject, readBody } from './http/request-body.ts'
+import { isObject, RequestBodies } from './http/request-body.ts'
 import { loggedTarget, type RequestFact, requestFact } from './http/request-log.ts'
 import { ResponseCache } from './http/response-cache.ts'
 import { openApiDocument } from './openapi/document.ts'
@@ -60,6 +60,7 @@ export class Api {
   readonly #sessions: Sessions
   readonly #signIn: SignIn
   readonly #rates: Rates
+  readonly #bodies: RequestBodies
   readonly #shared = new ResponseCache()
   readonly #router = findMyWay({ ignoreTrailingSlash: true, maxParamLength: PARAMETER_LENGTH_MAX })
 
@@ -72,6 +73,7 @@ export class Api {
     this.#node = options.node
     this.#log = options.log
     this.#options = options
+    this.#bodies = new RequestBodies(options.bodyBytesMax)
     this.#rates = options.sampler.rates
     const cipher = new CookieCipher(options.secret)
     this.#sessions = new Sessions(options, cipher)
@@ -93,6 +95,7 @@ export class Api {
       }
       await this.#send(this.#failure(error, request), request, response)
     } finally {
+      this.#bodies.release(request)
       const fact = this.#options.audited && requestFact(request, response, this.#users.get(request) ?? '')
       if (fact !== undefined) this.#options.audited?.(fact)
     }
@@ -187,7 +190,7 @@ export class Api {
       if (endpoint.needs !== 'administrator') requireVhost(app, caller, vhost)
     }
     requireTag(caller, endpoint.needs)
-    const raw = await readBody(request, this.#options.bodyBytesMax)
+    const raw = await this.#bodies.read(request)
     const call: Call = {
       node: this.#node,
       app,

@@ -1,5 +1,7 @@
 import { execFileSync } from 'node:child_process'
+import { Readable } from 'node:stream'
 import { expect, test } from 'vitest'
+import { RequestBodies } from './request-body.ts'
 
 /** Runs in a process of its own, so that the garbage of other tests does not count. */
 const MEASURE = `
@@ -18,4 +20,17 @@ test('a 10 MB body with the maximum number of large integers takes less than ten
   const { last, factor } = JSON.parse(String(output)) as { last: string; factor: number }
   expect(last).toBe(String(integers.at(-1)))
   expect(factor).toBeLessThan(10)
+})
+
+test('the large bodies in progress have a common limit, and small ones are always read', async () => {
+  const mib = Buffer.alloc(1024 * 1024)
+  const requestOf = (parts: Buffer[]) => Object.assign(Readable.from(parts), { headers: {} })
+  const large = () => requestOf(Array(16).fill(mib))
+  const bodies = new RequestBodies(16 * mib.length)
+  const held = Array.from({ length: 5 }, large)
+  for (const request of held) await bodies.read(request)
+  await expect(bodies.read(large())).rejects.toMatchObject({ status: 503 })
+  expect(String(await bodies.read(requestOf([Buffer.from('{}')])))).toBe('{}')
+  bodies.release(held[0])
+  expect((await bodies.read(large())).length).toBe(16 * mib.length)
 })

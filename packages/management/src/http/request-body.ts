@@ -14,8 +14,51 @@ const BYTES_PER_VALUE = 10
 const BYTES_PER_COSTLY_PART = 40
 const VALUES_BASE = 100_000
 
-export async function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
+/** The requests in progress may together hold this much, besides one body of the largest size. */
+const SHARED_BYTES = 67_108_864
+/** A body of this size is always read, so that large ones cannot lock out ordinary requests. */
+const ALLOWANCE_BYTES = 65_536
+
+/** Bounds the sum of the bodies of one listener's requests in progress. */
+export class RequestBodies {
+  readonly #bodyBytesMax: number
+  readonly #held = new Map<IncomingMessage, number>()
+  #heldBytes = 0
+
+  constructor(bodyBytesMax: number) {
+    this.#bodyBytesMax = bodyBytesMax
+  }
+
+  /** The caller must call `release`, also after an error. */
+  read(request: IncomingMessage): Promise<Buffer> {
+    return readBody(request, this.#bodyBytesMax, (bytes) => {
+      this.release(request)
+      const max = SHARED_BYTES + this.#bodyBytesMax
+      if (bytes <= ALLOWANCE_BYTES) return undefined
+      if (this.#heldBytes + bytes > max) {
+        const reason = `the bodies of the requests in progress exceed ${max} bytes; retry later`
+        return new HttpError(503, { error: 'service_unavailable', reason })
+      }
+      this.#held.set(request, bytes)
+      this.#heldBytes += bytes
+      return undefined
+    })
+  }
+
+  release(request: IncomingMessage): void {
+    this.#heldBytes -= this.#held.get(request) ?? 0
+    this.#held.delete(request)
+  }
+}
+
+/** `admit` is called with the size so far, and may refuse the request. */
+export async function readBody(
+  request: IncomingMessage,
+  bytesMax: number,
+  admit?: (bytes: number) => HttpError | undefined,
+): Promise<Buffer> {
   const parts: Buffer[] = []
+  let refusal: HttpError | undefined
   let bytes = Number(request.headers['content-length'] ?? 0)
   if (bytes <= bytesMax) {
     bytes = 0
@@ -23,17 +66,19 @@ export async function readBody(request: IncomingMessage, bytesMax: number): Prom
       for await (const part of request.iterator({ destroyOnReturn: false })) {
         bytes += (part as Buffer).length // Streams without an encoding give buffers.
         if (bytes > bytesMax) break
+        refusal = admit?.(bytes)
+        if (refusal !== undefined) break
         parts.push(part as Buffer)
       }
     } catch {
       throw badRequest('the connection closed before the request body was complete')
     }
   }
-  if (bytes <= bytesMax) return Buffer.concat(parts)
+  if (bytes <= bytesMax && refusal === undefined) return Buffer.concat(parts)
   // The rest is discarded. Closing the socket instead would reset it before many clients have read the response.
   request.resume()
   const reason = `the request body exceeds the limit of ${bytesMax} bytes`
-  throw new HttpError(413, { error: 'payload_too_large', reason })
+  throw refusal ?? new HttpError(413, { error: 'payload_too_large', reason })
 }
 
 /** Parses the text of a body within the limits on nesting and on the number of values. */
