@@ -92,6 +92,7 @@ export class ContentToMessage {
     if (extensionKind(source, end) === EXTENSION_AMQP10) {
       this.#restore(source, start, end, writer, delivery)
       this.#original.writeBareMessage(source, start, body, end, writer, sink)
+      this.#original.end()
       return
     }
     const encodedBody = this.#encodedBody(source, start, end)
@@ -107,6 +108,7 @@ export class ContentToMessage {
     else {
       this.#restore(source, start, end, writer, undefined)
       this.#original.writeProperties(source, end, writer)
+      this.#original.end()
     }
   }
 
@@ -159,7 +161,7 @@ export class ContentToMessage {
     const at = Write.beginCompound(writer)
     writeShortstrAnnotation(writer, X_EXCHANGE, source, start)
     writeShortstrAnnotation(writer, X_ROUTING_KEY, source, start + 1 + (source[start] as number))
-    let count = 4 + this.#original.writeAnnotations(source, end, writer)
+    let count = 4 + this.#original.writeAnnotations(source, start, end, writer)
     const headersEnd = fields.has(Basic.headers) ? fields.end(Basic.headers) : 0
     for (let entry = fields.start(Basic.headers) + 4; entry > 0 && entry < headersEnd; ) {
       const next = entryEnd(source, entry, headersEnd)

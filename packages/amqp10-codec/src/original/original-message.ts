@@ -23,6 +23,7 @@ import { isBinary, isText, NULL } from '../values/format-codes.ts'
 import { type MapEntry, textOf } from '../values/value.ts'
 import { copyRange, writeValue } from '../values/writer.ts'
 import { type BodySink, writeBody } from './body-sink.ts'
+import { RepairingCopier } from './repairing-copier.ts'
 
 const FIXED_BYTES = 16
 const SHARED_NAMES = [
@@ -117,17 +118,19 @@ export function isValidOriginal(source: Buffer, start: number, end: number): boo
   return dataSections === 0 || dataBytes === contentBodyBytes(source, start)
 }
 
-/** Reads the extension of one content at a time. */
+/** Reads the extension of one content at a time, from `writeAnnotations` to `end`. */
 export class OriginalMessage {
+  readonly #copier = new RepairingCopier()
   /** The body frame that is being copied: its next byte, and the end of its payload. */
   #at = 0
   #frameEnd = 0
 
   /** Appends the publisher's annotations, and returns the number of their keys plus values. */
-  writeAnnotations(source: Buffer, end: number, writer: ByteWriter): number {
+  writeAnnotations(source: Buffer, start: number, end: number, writer: ByteWriter): number {
     const payload = contentFramesEnd(source, end)
-    copyRange(writer, source, payload + FIXED_BYTES, payload + FIXED_BYTES + readU32(source, payload + 4))
-    return readU32(source, payload)
+    const first = payload + FIXED_BYTES
+    this.#copier.begin(source, start, end)
+    return this.#copier.entries(first, first + readU32(source, payload + 4), readU32(source, payload), writer)
   }
 
   /** Appends the properties and the application properties, and returns the offset that follows them in `source`. */
@@ -135,7 +138,7 @@ export class OriginalMessage {
     const payload = contentFramesEnd(source, end)
     const properties = payload + FIXED_BYTES + readU32(source, payload + 4)
     const propertiesEnd = properties + readU32(source, payload + 8)
-    copyRange(writer, source, properties, propertiesEnd)
+    this.#copier.sections(properties, propertiesEnd, writer)
     return propertiesEnd
   }
 
@@ -160,7 +163,11 @@ export class OriginalMessage {
       if (!isNull) this.#copyBody(source, bytesEnd(source, value) - next, writer, sink)
       at = next
     }
-    copyRange(writer, source, at, end - EXTENSION_TRAILER_BYTES)
+    this.#copier.sections(at, end - EXTENSION_TRAILER_BYTES, writer)
+  }
+
+  end(): void {
+    this.#copier.end()
   }
 
   #copyBody(source: Buffer, bytes: number, writer: ByteWriter, sink: BodySink | undefined): void {
