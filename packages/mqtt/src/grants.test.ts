@@ -114,6 +114,13 @@ test('a client without subscriptions is disconnected only when it loses the vhos
 })
 
 describe('a will', () => {
+  async function answerInTurn({ cluster, deny }, answers: readonly boolean[]) {
+    for (const isAllowed of answers) {
+      deny(isAllowed ? undefined : 'write topic t')
+      await cluster.pass(HOLDS_MS + 35_000)
+    }
+  }
+
   test.each([...TO_PUBLISH, undefined])(
     'does not prevent a connection, while the backend denies: %s',
     async (missing) => {
@@ -177,6 +184,19 @@ describe('a will', () => {
       },
       [],
     ],
+    [
+      'the permission of an internal user was restored',
+      false,
+      async ({ cluster, setWrite }) => {
+        await setWrite('')
+        await cluster.pass(45_000)
+        await setWrite('.*')
+        await cluster.pass(31_000)
+      },
+      ['t gone'],
+    ],
+    ['the backend has restored the permission', true, (context) => answerInTurn(context, [false, true]), ['t gone']],
+    ['the backend has revoked it again', true, (context) => answerInTurn(context, [false, true, false]), []],
   ])('on a failed node, after %s', async (_, hasBackend, change, expected) => {
     const context = await open({ hasBackend, nodes: ['a', 'b'] })
     const { cluster, world } = context

@@ -27,6 +27,8 @@ const DELAY_MS_MAX = 2 ** 31 - 1
 const COPIED_AT_ONCE = 1_024
 /** The heap memory of a will or a copy, besides its content. */
 const WILL_BYTES = 1_024
+/** How often a will without permission is checked again. A backend is asked about an allowed one about as often. */
+const RECHECK_MS = 30_000
 
 export interface Will {
   readonly space: TopicSpace
@@ -76,6 +78,8 @@ export class Wills {
   readonly #copies = new Map<string, Copy>()
   /** The clients whose will the backup may not know correctly. */
   readonly #changed = new Set<string>()
+  /** By client, in the order of `atMs`: the next check of each will that lacks its permission. */
+  readonly #rechecks = new Map<string, { readonly atMs: number; check(): void }>()
   #backup: Incarnation | undefined = undefined
   #version = 0
   #unanswered = 0
@@ -101,16 +105,20 @@ export class Wills {
   connected(key: string, will: Will, grants?: Grants): void {
     const own: OwnWill = { will, timer: undefined, isPermitted: false, whenPublished: undefined }
     const setPermitted = (isPermitted: boolean): void => {
+      if (this.#own.get(key) !== own) return
+      if (own.isPermitted !== isPermitted) this.#copyLater(key)
       own.isPermitted = isPermitted
-      if (this.#own.get(key) === own) this.#copyLater(key)
+      if (!isPermitted) this.#rechecks.set(key, { atMs: this.#broker.clock.nowMs() + RECHECK_MS, check })
     }
+    const check = (): void =>
+      this.#check(will, (decision) => {
+        if (decision.ok) grants?.hold(own, decision.value.grants, () => setPermitted(false))
+        setPermitted(decision.ok)
+      })
     this.discard(key)
     this.#own.set(key, own)
     this.#broker.account.charge('subscription', willBytes(will.content))
-    this.#check(will, (decision) => {
-      if (decision.ok) grants?.hold(own, decision.value.grants, () => setPermitted(false))
-      setPermitted(decision.ok)
-    })
+    check()
   }
 
   /** A later connection of the client replaces the will. */
@@ -123,6 +131,7 @@ export class Wills {
     if (own === undefined) return
     own.timer?.cancel()
     this.#own.delete(key)
+    this.#rechecks.delete(key)
     this.#broker.account.release('subscription', willBytes(own.will.content))
     this.#copyLater(key)
   }
@@ -156,7 +165,10 @@ export class Wills {
     }
   }
 
-  /** Called every second: publishes the wills of failed nodes, and replaces a failed backup. O(copies). */
+  /**
+   * Called every second: publishes the wills of failed nodes, checks refused wills again, and replaces a failed backup.
+   * O(copies).
+   */
   tick(): void {
     for (const [key, { from, will }] of this.#copies) {
       if (will === undefined || !this.#hasEnded(from)) continue
@@ -164,6 +176,11 @@ export class Wills {
       if (this.#own.has(key)) continue
       this.connected(key, this.#adopt(will))
       this.disconnected(key, Number.POSITIVE_INFINITY, () => {})
+    }
+    for (const [key, { atMs, check }] of this.#rechecks) {
+      if (atMs > this.#broker.clock.nowMs()) break
+      this.#rechecks.delete(key)
+      check()
     }
     this.#copy()
   }
