@@ -63,6 +63,21 @@ test('every subscriber of a topic gets a message, and a topic without one accept
   expect([...cluster.node().metadata.metadata.queues('/')].map(({ name }) => name)).toEqual(['q'])
 })
 
+test.each([
+  ['exchange', {}, { kind: 'setPermissions', configure: '.*', write: '.*', read: '^(?!amq.topic)' }],
+  ['topic', DURABLE, { kind: 'setTopicPermissions', exchange: 'amq.topic', write: '.*', read: '^other' }],
+])('a subscription ends when its user may no longer read the %s', async (_, more, revocation) => {
+  const cluster = await BrokerCluster.open()
+  await cluster.addUser('ann', { configure: '.*', write: '.*', read: '.*' })
+  const client = await connect(cluster, 'a', { user: 'ann' })
+  client.receiver(source('news', 'topic', more))
+  await cluster.pass(6_000)
+  expect(await client.events()).toEqual(['attached'])
+  await cluster.commit({ ...revocation, user: 'ann', vhost: '/' })
+  await cluster.pass(6_000)
+  expect(await client.events()).toEqual(['ended amqp:unauthorized-access'])
+})
+
 test('a durable subscription collects messages until it is changed or removed', async () => {
   const { client, act } = await start()
   const subscribe = (topic) => client.receiver(source(topic, 'topic', DURABLE), { 0: 'sub' })

@@ -8,7 +8,7 @@ import {
   readContentHeaders,
   tableLookup,
 } from '@warren/codec'
-import type { DeliverySink } from '@warren/session'
+import type { ConsumerSpec, DeliverySink } from '@warren/session'
 import type { SplitMessage } from '../deliveries/split-message.ts'
 import { ABSENT } from '../frames/delivery-frames.ts'
 import { UINT_MAX } from '../frames/performatives.ts'
@@ -23,7 +23,7 @@ const FIRST_DELIVERY = { firstAcquirer: true, deliveryCount: 0 }
 interface ConsumeRequest {
   readonly queue: string
   readonly source: Value | undefined
-  readonly selection: StreamSelection
+  readonly selection: StreamSelection & Pick<ConsumerSpec, 'binding'>
 }
 
 /** Subscribes, and accepts the link. */

@@ -97,7 +97,7 @@ function open(link: Link, queue: string, subscription: Subscription, attempt: nu
 function bindAndConsume(link: Link, queue: string, { exchange, routingKey }: Subscription): void {
   const binding = { source: exchange, destination: { kind: 'queue', name: queue }, routingKey, arguments: [] } as const
   link.host.channel.changeBinding('bind', binding, () =>
-    consume(link, { queue, source: link.attach.source, selection: ALL_MESSAGES }),
+    consume(link, { queue, source: link.attach.source, selection: { ...ALL_MESSAGES, binding } }),
   )
 }
 

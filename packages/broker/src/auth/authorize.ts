@@ -50,16 +50,28 @@ export function permissionsToApply(metadata: Metadata, command: TopologyCommand)
     case 'bind':
     case 'unbind': {
       const { source, destination, routingKey } = command
-      const isTopic = metadata.exchange(vhost, source)?.type === 'topic'
       return [
         { access: 'write', kind: destination.kind, name: destination.name },
-        { access: 'read', kind: 'exchange', name: source },
-        ...(isTopic ? [{ access: 'read', kind: 'topic', name: source, routingKey } as const] : []),
+        ...permissionsToReadExchange(metadata, vhost, source, routingKey),
       ]
     }
     default:
       return assertNever(command)
   }
+}
+
+/** To receive the messages that a binding with this key selects. */
+export function permissionsToReadExchange(
+  metadata: Metadata,
+  vhost: VhostName,
+  source: ExchangeName,
+  routingKey: string,
+): readonly Permission[] {
+  const isTopic = metadata.exchange(vhost, source)?.type === 'topic'
+  return [
+    { access: 'read', kind: 'exchange', name: source },
+    ...(isTopic ? [{ access: 'read', kind: 'topic', name: source, routingKey } as const] : []),
+  ]
 }
 
 /**

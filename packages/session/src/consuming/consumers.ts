@@ -19,6 +19,7 @@ import { whenAll } from '../node/when-all.ts'
 import { openQueue, queueRefusal } from '../requests/access.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import type { Grant } from '../requests/grants.ts'
+import { type BindingSpec, bindingGrants } from '../topology/exchanges.ts'
 import { Consumer, type DeliverySink, effectivePrefetch } from './consumer.ts'
 import { Deliveries } from './deliveries.ts'
 import { followQueue, mayFollow } from './failover.ts'
@@ -38,6 +39,8 @@ export interface ConsumerSpec extends StreamConsumerSpec {
   readonly exclusive: boolean
   /** `setCredit` takes the place of a prefetch limit. Needs the feature flag `PROTOCOL_EXTENSIONS`. */
   readonly usesCredit?: boolean
+  /** For a subscription to an exchange or topic: the consumer ends when its user may no longer read that source. */
+  readonly binding?: BindingSpec | undefined
 }
 
 /** Receives the result of a get: undefined for an empty queue. The message's content is valid only during the call. */
@@ -94,6 +97,7 @@ export class Consumers {
     }
     if (!roleOf(spec.queue).isReadable) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: spec.queue })
     const { queue, grants } = openConsumedQueue(scope, spec)
+    if (spec.binding !== undefined) grants.push(...bindingGrants(scope, spec.binding))
     const stream = queue.kind === 'stream' ? this.#streamOptions(spec, queue.record, grants) : undefined
     const consumer = this.#createConsumer(spec, queue, sink)
     const refusal = scope.host.takeSubscription(bytesOf(consumer))

@@ -1,4 +1,5 @@
 /** Declares and deletes exchanges and bindings, with the checks in RabbitMQ 3.10's order. */
+import { permissionsToReadExchange } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { ExchangeName, RoutingKey } from '@warren/kernel'
 import {
@@ -11,6 +12,7 @@ import {
 } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
+import type { Grant } from '../requests/grants.ts'
 
 export interface ExchangeSpec {
   readonly exchange: string
@@ -105,6 +107,12 @@ export function changeBinding(scope: ChannelScope, kind: 'bind' | 'unbind', spec
     entityText({ entity, name, vhost }),
     done,
   )
+}
+
+/** The grants that a subscription to an exchange holds, besides the one for its queue. */
+export function bindingGrants({ broker, host }: ChannelScope, { source, routingKey }: BindingSpec): readonly Grant[] {
+  const { metadata } = broker.metadata
+  return host.grants.authorizeAll(permissionsToReadExchange(metadata, host.vhost, exchangeName(source), routingKey))
 }
 
 /** Refuses the default exchange, which cannot be declared, deleted or bound. */

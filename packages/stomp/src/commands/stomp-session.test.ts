@@ -387,3 +387,18 @@ describe('the selector header', () => {
     expect(error.body).toContain('expected a value')
   })
 })
+
+test.each([
+  ['/exchange/amq.direct/news', { kind: 'setPermissions', configure: '.*', write: '.*', read: '^(?!amq.direct)' }],
+  ['/topic/news', { kind: 'setTopicPermissions', exchange: 'amq.topic', write: '.*', read: '^other' }],
+])('a subscription to %s ends when its user may no longer read it', async (destination, revocation) => {
+  const cluster = await BrokerCluster.open()
+  await cluster.addUser('ann', { configure: '.*', write: '.*', read: '.*' })
+  const client = await StompClient.open(cluster, { login: 'ann', passcode: 'ann' })
+  client.send('SUBSCRIBE', { id: 's', destination, receipt: 'r' })
+  await cluster.pass(6_000)
+  expect(await client.summary()).toEqual(['RECEIPT r'])
+  await cluster.commit({ ...revocation, user: 'ann', vhost: '/' })
+  await cluster.pass(6_000)
+  expect(await client.summary()).toEqual(['ERROR access_refused'])
+})

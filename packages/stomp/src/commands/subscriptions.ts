@@ -86,7 +86,11 @@ export class Subscriptions {
     steps.add(() => {
       if (prefetch !== undefined) channel.setPrefetch(prefetch, false)
       this.#active.set(consumerTag, own?.queue)
-      channel.subscribe({ ...spec, queue }, this.#sink(headers.get('id'), consumerTag, mode), ignore)
+      channel.subscribe(
+        { ...spec, queue, ...(isBound && { binding }) },
+        this.#sink(headers.get('id'), consumerTag, mode),
+        ignore,
+      )
     })
   }
 

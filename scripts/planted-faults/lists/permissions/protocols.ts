@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const SESSION = 'packages/session/src/requests/grants.test.ts'
 const MQTT = 'packages/mqtt/src/grants.test.ts'
+const JMS = 'packages/amqp10/src/nodes/jms.test.ts'
 const CACHE = 'packages/broker/src/auth/cached-permissions.test.ts'
 
 export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
@@ -73,6 +74,9 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'gets-from-any-queue': ["scope.host.grants.authorize('read', 'queue', name)", '{ name }'],
     'never-rechecks-a-consumer': ['scope.host.grants.hold(consumer, grants, this.#abort)', '{}'],
     'never-rechecks-a-reply-consumer': ['host.grants.hold(this.replyConsumer, [], this.#abort)', ''],
+  }),
+  ...faultsIn('permissions/session', 'packages/session/src/consuming/consumers.ts', JMS, {
+    'never-rechecks-a-topic': ['spec.binding !== undefined', 'false'],
   }),
   ...faultsIn('permissions/session', 'packages/session/src/consuming/stream-arguments.ts', SESSION, {
     'consumes-any-queue': ["grants.authorize('read', 'queue', first ?? spec.queue)", '{ name: first ?? spec.queue }'],
