@@ -1,12 +1,12 @@
 import { ByteWriter, encodeContent, plainToTable } from '@warren/codec'
 import fc from 'fast-check'
 import rhea from 'rhea'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { MessageToContent } from '../conversion/message-to-content.ts'
 import { Sections } from '../message/sections.ts'
 import { appendOriginal } from '../original/original-message.ts'
 import { ContentMatcher } from './content-matcher.ts'
-import { parseJmsSelector } from './jms-selector.ts'
+import { parseJmsSelector, selects } from './jms-selector.ts'
 
 function fromAmqp10(message) {
   const bytes = rhea.message.encode({ body: 'b', ...message })
@@ -95,10 +95,39 @@ test('a selector sees the properties and headers of an AMQP 0-9-1 message', () =
   )
 })
 
-test('a selector with many fields does not examine very large headers', () => {
+test('many selectors with many identifiers decode the headers of a message once', () => {
+  const numbers = Array.from({ length: 5_000 }, (_, n) => n)
+  const headers = plainToTable({ ...Object.fromEntries(numbers.map((n) => [`h${n}`, n])), 'x-a': 1, 'x-cc': 'c' })
+  const content = fromAmqp091({ headers })
+  const candidates = numbers.slice(-480).map((n) => `h${n}`)
+  const parsed = parseJmsSelector(`4999 IN (${candidates}) AND "x-a" = 1 AND "x-cc" = 'c' AND absent IS NULL`)
+  const spies = [vi.spyOn(Sections.prototype, 'scan'), vi.spyOn(Sections.prototype, 'applicationProperty')]
+  onTestFinished(() => void vi.restoreAllMocks())
+  const matcher = new ContentMatcher()
+  for (let queue = 0; queue < 10; queue += 1) {
+    matcher.read(content, 0, content.length)
+    expect(matcher.matches(parsed.value)).toBe(true)
+  }
+  expect(spies.map(({ mock }) => mock.calls.length)).toEqual([1, 4])
+  content.write('x-b', content.indexOf('x-a'))
+  matcher.read(content, 0, content.length)
+  expect(matcher.matches(parsed.value)).toBe(false)
+})
+
+test('the work on very large values is limited', () => {
   const content = fromAmqp091({ headers: plainToTable({ text: 'x'.repeat(120_000) }) })
   const selector = (fields) => new Array(fields).fill("text LIKE '%x'").join(' OR ')
-  expect([8, 9].map((fields) => matches(selector(fields), content))).toEqual([true, undefined])
+  expect([2, 3].map((fields) => matches(selector(fields), content))).toEqual([true, undefined])
+  const compared = (other) => matches(new Array(200).fill(`text >= ${other}`).join(' AND '), content)
+  expect(["'x'", 'text'].map(compared)).toEqual([true, undefined])
+})
+
+test('that limit does not apply to a stream, which calls the filter itself and has its own', () => {
+  const bytes = rhea.message.encode({ body: 'b', application_properties: { text: 'x'.repeat(100_000) } })
+  const sections = new Sections()
+  sections.scan(bytes, 0, bytes.length)
+  const filter = parseJmsSelector(new Array(3).fill("text LIKE '%x'").join(' AND ')).value
+  expect([selects(filter, sections), filter.matches(sections, 0)]).toEqual([undefined, true])
 })
 
 test('the body is not read', () => {

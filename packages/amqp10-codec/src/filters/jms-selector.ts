@@ -6,7 +6,8 @@ import type { Result } from '@warren/kernel'
 import { X_BASIC_TYPE } from '../conversion/names.ts'
 import { HeaderField, Property, type Sections } from '../message/sections.ts'
 import { isBinary, isText, UUID } from '../values/format-codes.ts'
-import { headerOperand, isNumeric, type MessageFilter, type Operand, operandAt } from './message-filter.ts'
+import { isNumeric, type MessageFilter, type Operand, operandAt } from './message-filter.ts'
+import { SelectorValues } from './selector-values.ts'
 import { DEFAULT_PRIORITY, type Dialect, type Expression, parseDialect } from './sql-filter.ts'
 import { COMPARISONS, exact, type Operator } from './sql-operators.ts'
 import { JMS_LEXICON } from './sql-tokens.ts'
@@ -16,8 +17,9 @@ export const CONVERT_STRINGS_PREFIX = 'convert_string_expressions:'
 
 /** These change with each delivery, whereas a selector is evaluated once for each message. */
 const UNSUPPORTED = ['JMSRedelivered', 'JMSXDeliveryCount']
-/** The most bytes that all passes of a selector over one message may read. That takes up to 40 ms. */
-const WORK_BYTES_MAX = 2 * 1024 * 1024
+/** The most steps of one evaluation, which take a few milliseconds. A short pattern takes one step for each byte. */
+const STEPS_MAX = 256 * 1024
+const COMPARED_BYTES_PER_STEP = 16
 const TYPED_ID = /^ID:AMQP_(?:UUID|ULONG|BINARY|STRING|NO_PREFIX):/
 const UUID_PARTS = /^(.{8})(.{4})(.{4})(.{4})/
 /** The length limits bound the cost of a conversion. */
@@ -45,20 +47,27 @@ const FIELDS = new Map<string, Expression>([
 ])
 
 /** A comparison of values of different types is false, with `<>` too. */
-const JMS_COMPARISONS: typeof COMPARISONS = {
+const JMS_COMPARISONS = wrapped(counting, {
   ...COMPARISONS,
   '<>': (left, right) =>
     COMPARISONS['<>'](left, right) && (typeof left === typeof right || (isNumeric(left) && isNumeric(right))),
-}
+})
 
-const STRICT: Dialect = { lexicon: JMS_LEXICON, comparisons: JMS_COMPARISONS, asNumber: (operand) => operand, fieldOf }
+const STRICT: Dialect = {
+  lexicon: JMS_LEXICON,
+  comparisons: JMS_COMPARISONS,
+  asNumber: (operand) => operand,
+  allowsSteps,
+  fieldOf,
+}
 const CONVERTING: Dialect = {
   ...STRICT,
-  comparisons: {
-    ...Object.fromEntries(Object.entries(JMS_COMPARISONS).map(([word, operator]) => [word, converting(operator)])),
-  } as typeof COMPARISONS, // It has the same keys.
+  comparisons: wrapped(converting, JMS_COMPARISONS),
   asNumber: (operand) => (sections, nowMs) => convertedLike(operand(sections, nowMs), 0),
 }
+
+/** Limited only during `selects`, which is synchronous. A stream calls the filter itself, and has its own limit. */
+let stepsLeft = Number.POSITIVE_INFINITY
 
 export function parseJmsSelector(text: string): Result<MessageFilter, string> {
   return text.startsWith(CONVERT_STRINGS_PREFIX)
@@ -66,10 +75,13 @@ export function parseJmsSelector(text: string): Result<MessageFilter, string> {
     : parseDialect(text, STRICT)
 }
 
-/** Undefined if the message's headers are too large for this selector. */
+/** Undefined if the values that the selector matches against patterns, or compares with each other, are too large. */
 export function selects(filter: MessageFilter, sections: Sections): boolean | undefined {
-  const bytes = (sections.body < 0 ? sections.end : sections.body) - sections.start
-  return bytes * filter.passes > WORK_BYTES_MAX ? undefined : filter.matches(sections, 0)
+  stepsLeft = STEPS_MAX
+  const isMatch = filter.matches(sections, 0)
+  const isComplete = stepsLeft >= 0
+  stepsLeft = Number.POSITIVE_INFINITY
+  return isComplete ? isMatch : undefined
 }
 
 /** The memory of a parsed selector, estimated: closures for each token, and a table for each character of a pattern. */
@@ -80,7 +92,25 @@ export function selectorBytes(text: string, { passes }: MessageFilter): number {
 function fieldOf(identifier: string): Expression | undefined {
   const name = identifier.slice('a.'.length)
   const bytes = Buffer.from(name)
-  return UNSUPPORTED.includes(name) ? undefined : (FIELDS.get(name) ?? ((sections) => headerOperand(sections, bytes)))
+  const read: Expression = FIELDS.get(name) ?? ((sections) => SelectorValues.of(sections).header(bytes))
+  return UNSUPPORTED.includes(name) ? undefined : (sections) => SelectorValues.of(sections).operand(name, read)
+}
+
+function allowsSteps(count: number): boolean {
+  stepsLeft -= count
+  return stepsLeft >= 0
+}
+
+function counting(operator: Operator): Operator {
+  return (left, right) => {
+    const bytes = typeof left === 'string' && typeof right === 'string' ? Math.min(left.length, right.length) : 0
+    return allowsSteps(Math.floor(bytes / COMPARED_BYTES_PER_STEP)) ? operator(left, right) : undefined
+  }
+}
+
+function wrapped(wrap: (operator: Operator) => Operator, comparisons: typeof COMPARISONS): typeof COMPARISONS {
+  const entries = Object.entries(comparisons).map(([word, operator]) => [word, wrap(operator)])
+  return Object.fromEntries(entries) as typeof COMPARISONS // It has the same keys.
 }
 
 function headerField(sections: Sections, index: number): Operand {

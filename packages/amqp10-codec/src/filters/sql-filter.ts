@@ -25,6 +25,8 @@ export interface Dialect {
   readonly comparisons: Readonly<Record<'=' | '<=' | '>=', Operator>>
   /** Converts the result of an expression before arithmetic is applied to it. */
   readonly asNumber: (operand: Expression) => Expression
+  /** Whether a pattern may be matched, which takes this many steps. If not, its result is unknown. */
+  readonly allowsSteps?: (steps: number) => boolean
   /** Undefined for a field that is not supported. */
   readonly fieldOf: (identifier: string) => Expression | undefined
 }
@@ -107,9 +109,11 @@ class SqlParser {
     const pattern = LikePattern.parse(text, escapeCharacter)
     if (pattern === undefined) return this.#fail('the pattern ends with its escape character')
     this.passes += pattern.passes
+    const { allowsSteps } = this.#dialect
     return (sections, nowMs) => {
       const bytes = subject(sections, nowMs)
-      return typeof bytes === 'string' ? pattern.matches(Buffer.from(bytes, 'latin1').toString()) : undefined
+      if (typeof bytes !== 'string' || allowsSteps?.(bytes.length * pattern.passes) === false) return undefined
+      return pattern.matches(Buffer.from(bytes, 'latin1').toString())
     }
   }
 

@@ -63,6 +63,8 @@ export class Sections {
   bodyKind: BodyKind = 'none'
   /** The total size of the payloads of the data sections. */
   dataBytes = 0
+  /** Changes with each scan, so that a cache of decoded values can detect a new message. */
+  scanCount = 0
 
   readonly #reader = new Reader(TABLE_DEPTH_MAX)
   /** Whether a section other than the body has a compound or described element. */
@@ -231,6 +233,7 @@ export class Sections {
   }
 
   #clear(buffer: Buffer, start: number, end: number): void {
+    this.scanCount += 1
     this.buffer = buffer
     this.start = this.bareStart = start
     this.end = this.bareEnd = end

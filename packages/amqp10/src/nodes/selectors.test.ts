@@ -238,11 +238,16 @@ describe('a topic subscription', () => {
     expect(await again.got(again.receive(topic({ ...options, ...DURABLE }), 'sub'))).toEqual([4])
   })
 
-  test('rejects a message whose headers are too large for its selector', async () => {
+  test.each([
+    ['n = 1', []],
+    ["text LIKE '%y'", [1]],
+  ])('never rejects a message, and stores one that is too large to evaluate: %s', async (term, received) => {
     const { client, producer } = await start()
-    await client.got(client.receive(topic({ selector: new Array(50).fill('n = 1').join(' OR ') })))
+    const handle = client.receive(topic({ selector: new Array(50).fill(term).join(' OR ') }))
+    await client.events()
     producer.send(producer.sender('/topic/news'), { application: { text: 'x'.repeat(50_000) }, value: '1' })
-    expect(await producer.events()).toEqual(['attached', expect.stringMatching(/^(rejected|released)/)])
+    expect(await producer.events()).toEqual(['attached', expect.stringMatching(/^accepted/)])
+    expect(await client.got(handle)).toEqual(received)
   })
 
   test('no-local also works for a client without the capabilities of JMS', async () => {

@@ -142,7 +142,7 @@ export class Admission {
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
   ask(message: MessageRef, isConfirmed: boolean): Admittance {
     const isAccepted = this.#filter === undefined || this.#filter.accepts(message)
-    if (isAccepted !== true) return isAccepted === false ? 'duplicate' : 'refused'
+    if (!isAccepted) return 'duplicate'
     return message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
   }
 

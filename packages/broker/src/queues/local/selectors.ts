@@ -123,12 +123,12 @@ export class PublishFilter {
     dependencies.account.charge('subscription', this.#bytes)
   }
 
-  /** Undefined if the message's headers are too large for the selector. */
-  accepts({ source, contentStart, contentEnd }: MessageRef): boolean | undefined {
+  /** A message that is too large to evaluate is accepted, so that it is neither lost nor rejected for all subscribers. */
+  accepts({ source, contentStart, contentEnd }: MessageRef): boolean {
     const { matcher } = this.#dependencies
     matcher.read(source, contentStart, contentEnd)
-    if (this.#excludedPublisher !== undefined && matcher.isPublishedBy(source, this.#excludedPublisher)) return false
-    return this.#filter === undefined || matcher.matches(this.#filter)
+    if (this.#excludedPublisher !== undefined && matcher.isPublishedBy(this.#excludedPublisher)) return false
+    return this.#filter === undefined || matcher.matches(this.#filter) !== false
   }
 
   close(): void {
