@@ -8,7 +8,7 @@ import type { MessageFilter } from './message-filter.ts'
 
 /** The header with the container id of the connection that published a message. */
 export const PUBLISHER_HEADER = 'x-opt-container-id'
-const PUBLISHER_HEADER_BYTES = Buffer.from(PUBLISHER_HEADER)
+export const PUBLISHER_HEADER_BYTES: Buffer = Buffer.from(PUBLISHER_HEADER)
 
 export class ContentMatcher {
   readonly #converter = new ContentToMessage()

@@ -45,6 +45,7 @@ export function attachPublisher(link: Link, terminus: Terminus): void {
   const { host, attach } = link
   const accept = (address: Address | undefined, created?: string): void => {
     link.isPublishing = true
+    host.channel.publisher.containerId = host.connection.containerId
     const target = created === undefined ? attach.target : withAddress(Code.target, terminus, created)
     const name = address?.exchange === '' ? address.routingKey : undefined
     const queue = name === undefined ? undefined : host.channel.findQueue(name)?.name

@@ -250,6 +250,20 @@ describe('a topic subscription', () => {
     expect(await client.got(handle)).toEqual(received)
   })
 
+  test("no-local ignores a container id that another client's message carries", async () => {
+    const { cluster, client } = await start()
+    const handle = client.receive(topic({ noLocal: true }))
+    await client.events()
+    const copied = { 'x-opt-container-id': 'app' }
+    const republisher = await TestChannel.open(cluster, 'b')
+    await republisher.publish('news', '1', { exchange: 'amq.topic', properties: { headers: plainToTable(copied) } })
+    const other = await connect(cluster, 'b')
+    other.send(other.sender('/exchanges/amq.topic/news'), { annotations: copied, value: '2' })
+    await other.events()
+    await client.publish('news', [3])
+    expect(await client.got(handle)).toEqual([1, 2])
+  })
+
   test('no-local also works for a client without the capabilities of JMS', async () => {
     const { client, producer } = await start()
     const handle = client.receive(source('/topic/news', { noLocal: true, kinds: ['other'] }))

@@ -48,6 +48,8 @@ export interface Publisher {
   isScheduling: boolean
   /** Whether the configured message interceptors run. MQTT clears it, because it runs them when a message arrives. */
   isIntercepting: boolean
+  /** Of an AMQP 1.0 connection. The header `x-opt-container-id` is removed from a message unless it has this value. */
+  containerId: string | undefined
   /** While set, publishes and settlements belong to it. See `SessionChannel.createTransaction`. */
   transaction: Transaction | undefined
   /** False, after `ChannelSink.refused`, if a body of this size is too large. Lets a protocol refuse it before reading it. */
@@ -72,6 +74,7 @@ export class ChannelPublisher implements Publisher {
   dropped = 0
   isScheduling = false
   isIntercepting: boolean
+  containerId: string | undefined = undefined
   transaction: Transaction | undefined = undefined
   readonly #scope: ChannelScope
   readonly #consumers: Consumers
@@ -215,7 +218,8 @@ export class ChannelPublisher implements Publisher {
   /** A separate method, so that V8 has less to inline into the fast path. */
   #publishSpecial(route: Route, source: Buffer, start: number, bits: number, end: number): void {
     const scan = this.#properties
-    const message = examineMessage(this.#scope, this.#consumers.replyConsumer?.name, scan, route, source, start, end)
+    const replyName = this.#consumers.replyConsumer?.name
+    const message = examineMessage(this.#scope, replyName, this.containerId, scan, route, source, start, end)
     if ('refusedKey' in message) {
       this.#refuseRoute(
         { exchange: route.exchange, routingKey: message.refusedKey, outcome: 'topicAccessRefused' },

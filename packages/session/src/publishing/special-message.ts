@@ -3,6 +3,7 @@
  * whose properties the broker has to decode: user_id, expiration, reply_to, and headers.
  */
 
+import { PUBLISHER_HEADER } from '@warren/amqp10-codec'
 import {
   expirationAt,
   isAnyDelaying,
@@ -44,7 +45,7 @@ import {
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
-import { findSenderSelected, HEADERS_MALFORMED, SENDER_SELECTED_NONE, SENDER_SELECTED_SOME } from './header-names.ts'
+import { findSpecialHeaders, HAS_FOREIGN_CONTAINER, HAS_SENDER_SELECTED, HEADERS_MALFORMED } from './header-names.ts'
 import { checkExpiration, checkUserId, keysIn, senderSelectedKeys } from './message-checks.ts'
 import { scheduleQueue } from './schedule.ts'
 
@@ -105,6 +106,7 @@ export function examinedMessage(
 export function examineMessage(
   scope: ChannelScope,
   replyName: string | undefined,
+  containerId: string | undefined,
   scan: PropertyScan,
   route: Route,
   source: Buffer,
@@ -115,14 +117,14 @@ export function examineMessage(
   const replyTo = scan.replyToStart >= 0 ? replyToOf(replyName, source, scan.replyToStart) : undefined
   if (scan.userIdStart >= 0) checkUserId(shortstrAt(source, scan.userIdStart), host.user, publisherTags(scope))
   if (scan.expirationStart >= 0) checkExpiration(shortstrAt(source, scan.expirationStart))
-  const selection = scan.headersStart < 0 ? SENDER_SELECTED_NONE : findSenderSelected(source, scan.headersStart)
-  if (selection === HEADERS_MALFORMED) throw malformedHeaders(source, scan.headersStart)
+  const found = scan.headersStart < 0 ? 0 : findSpecialHeaders(source, scan.headersStart, containerId)
+  if (found === HEADERS_MALFORMED) throw malformedHeaders(source, scan.headersStart)
   let { targets } = route
   let replyNames = NO_NAMES
   let hiddenKeys = NO_NAMES
   /** CC stays visible to consumers, BCC does not (RabbitMQ, Sender-selected Distribution). */
   let shownHeaders: FieldTable | undefined
-  if (selection === SENDER_SELECTED_SOME) {
+  if ((found & HAS_SENDER_SELECTED) !== 0) {
     const headers = headersOf(source, start)
     // An application property of an AMQP 1.0 message may have one of these names, and is then an ordinary header.
     const isAmqp10 = extensionKind(source, end) === EXTENSION_AMQP10
@@ -146,6 +148,8 @@ export function examineMessage(
       part === undefined ? headersOf(source, start) : routingPart(source, start, part)
     targets = host.routes.routeMessage(route, partsOf, undefined)
   }
+  if ((found & HAS_FOREIGN_CONTAINER) !== 0)
+    shownHeaders = (shownHeaders ?? headersOf(source, start)).filter(({ name }) => name !== PUBLISHER_HEADER)
   if (targets !== route.targets || route.isTransactional) checkTransaction(route, targets, scan, source, start)
   const delayMs =
     targets !== route.targets && isAnyDelaying(targets) ? checkedDelay(scope, headersOf(source, start)) : NO_TTL
