@@ -1,6 +1,7 @@
 /** Declares, deletes and purges queues, with the checks in RabbitMQ 3.10's order. */
+import { parseJmsSelector, selectorBytes } from '@warren/amqp10-codec'
 import { isReplyName, REPLY_QUEUE, type TopologyCommand } from '@warren/broker'
-import type { FieldTable } from '@warren/codec'
+import { type FieldTable, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import {
   declarer,
@@ -9,6 +10,7 @@ import {
   QUEUE_TYPES,
   queueTypeOf,
   roleOf,
+  SELECTOR_ARGUMENT,
   stripLineBreaks,
   withDefaultType,
 } from '@warren/model'
@@ -89,6 +91,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
   scope.change(
     () => {
       const granted = host.grants.authorizeCommand(command)
+      if (metadata.queue(vhost, name) === undefined) checkSelectorMemory(scope, typed)
       if (exclusive) host.ownsQueue()
       return granted
     },
@@ -110,6 +113,17 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
       if (exclusive && host.isClosed) broker.releaseOwner(host.ownerId, () => {})
     },
   )
+}
+
+/** The queue's leader, which is this node by default, charges the selector. The model refuses an invalid one. */
+function checkSelectorMemory({ host }: ChannelScope, table: FieldTable): void {
+  const selector = tableLookup(table, SELECTOR_ARGUMENT)
+  if (selector?.type !== 'longstr') return
+  const filter = parseJmsSelector(selector.value)
+  const refusal = filter.ok
+    ? host.account.check('subscription', selectorBytes(selector.value, filter.value))
+    : undefined
+  if (refusal !== undefined) throw new Refusal(refusal)
 }
 
 export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: (messageCount: number) => void): void {
