@@ -127,3 +127,20 @@ test('the client id cannot be forged by a publish, a will or another protocol', 
   await send10({ message_annotations: forged })
   expect((await receive10()).message_annotations).not.toHaveProperty(CLIENT_ID)
 })
+
+test('the client id cannot be forged in a stream by an AMQP 1.0 client', async () => {
+  const settings = { 'mqtt.message_interceptors.incoming.set_client_id_annotation.enabled': true }
+  const { channel, send10 } = await start(settings, 'stream')
+  const entry = Buffer.from(`\x14${CLIENT_ID}S\0\0\0\x01m`)
+  const carried = Buffer.concat([Buffer.from([0x20, 0, 0, 0, 0, entry.length]), entry]).toString('base64')
+  const own = { message_id: 'id', application_properties: { other: 1 } }
+  await send10({ ...own, application_properties: { [CLIENT_ID]: 'meter-8', other: 1 } })
+  await send10({ ...own, message_annotations: { 'x-basic-properties': carried } })
+  const received = []
+  await channel.prefetch(2)
+  await channel.consume('q', ({ properties }) => received.push([properties.messageId, properties.headers]), {
+    arguments: { 'x-stream-offset': 'first' },
+  })
+  await expect.poll(() => received.length).toBe(2)
+  expect(received).toEqual([0, 1].map((offset) => ['id', { other: 1, 'x-stream-offset': offset }]))
+})

@@ -17,11 +17,11 @@ import {
   FRAME_HEAD_BYTES,
   readU32,
 } from '@warren/codec'
-import type { Sections } from '../message/sections.ts'
-import { bytesEnd, bytesStart, rangeEquals, valueEnd } from '../values/encoded.ts'
+import { Sections } from '../message/sections.ts'
+import { bytesEnd, bytesStart, rangeEquals, textEquals, valueEnd } from '../values/encoded.ts'
 import { isBinary, isText, NULL } from '../values/format-codes.ts'
 import { type MapEntry, textOf } from '../values/value.ts'
-import { copyRange, writeValue } from '../values/writer.ts'
+import { beginCompound, copyRange, endMap, writeValue } from '../values/writer.ts'
 import { type BodySink, writeBody } from './body-sink.ts'
 import { RepairingCopier } from './repairing-copier.ts'
 
@@ -32,6 +32,7 @@ const SHARED_NAMES = [
   'x-stream-offset',
   ...['first', 'last'].flatMap((which) => ['exchange', 'queue', 'reason'].map((what) => `x-${which}-death-${what}`)),
 ]
+const X_BASIC_PROPERTIES = toBytes('x-basic-properties')
 const BROKER_ANNOTATIONS = [...SHARED_NAMES, 'x-exchange', 'x-routing-key', 'x-opt-deaths', 'x-cc'].map(toBytes)
 const BROKER_HEADERS = [...SHARED_NAMES, 'x-death', 'CC'].map(toBytes)
 
@@ -61,7 +62,11 @@ export function appendOriginal(sections: Sections, writer: ByteWriter): void {
   endExtension(EXTENSION_AMQP10, payload, writer)
 }
 
-/** Appends the extension of the content that ends at `end`, with `added` in place of annotations of the same name. */
+/**
+ * Appends the extension of the content that ends at `end`, with `added` in place of annotations of the same name. The
+ * `removed` names are omitted wherever they would become a header again: in the annotations, the application properties
+ * and the carried properties.
+ */
 export function replaceAnnotations(
   source: Buffer,
   end: number,
@@ -78,7 +83,7 @@ export function replaceAnnotations(
   for (let key = old + FIXED_BYTES; key < annotationsEnd; ) {
     const value = valueEnd(source, key, annotationsEnd)
     const next = valueEnd(source, value, annotationsEnd)
-    if (!isText(source[key]) || !names.has(source.toString('utf8', bytesStart(source, key), value))) {
+    if (!isNamed(source, key, value, names) && !carriesAny(source, key, value, removed)) {
       copyRange(writer, source, key, next)
       count += 2
     }
@@ -87,8 +92,53 @@ export function replaceAnnotations(
   for (const value of added.flat()) writeValue(writer, value)
   writer.patchU32(payload, count)
   writer.patchU32(payload + 4, writer.length - payload - FIXED_BYTES)
-  copyRange(writer, source, annotationsEnd, end - EXTENSION_TRAILER_BYTES)
+  const propertiesEnd = annotationsEnd + readU32(source, old + 8)
+  const properties = writer.length
+  copyProperties(source, annotationsEnd, propertiesEnd, removed, writer)
+  writer.patchU32(payload + 8, writer.length - properties)
+  copyRange(writer, source, propertiesEnd, end - EXTENSION_TRAILER_BYTES)
   endExtension(EXTENSION_AMQP10, payload, writer)
+}
+
+/** Copies the two properties sections. Their bytes change only if an application property is removed. */
+function copyProperties(
+  source: Buffer,
+  start: number,
+  end: number,
+  removed: readonly string[],
+  writer: ByteWriter,
+): void {
+  const sections = removed.length > 0 ? new Sections() : undefined
+  if (!sections?.scan(source, start, end) || removed.every((name) => sections.applicationProperty(name) < 0)) {
+    copyRange(writer, source, start, end)
+    return
+  }
+  const { buffer, applicationProperties, applicationPropertiesEnd: entriesEnd } = sections
+  const names = new Set(removed)
+  copyRange(writer, buffer, sections.start, sections.sectionValue(applicationProperties))
+  const map = beginCompound(writer)
+  let count = 0
+  for (let key = sections.entriesOf(applicationProperties); key < entriesEnd; ) {
+    const value = valueEnd(buffer, key, entriesEnd)
+    const next = valueEnd(buffer, value, entriesEnd)
+    if (!isNamed(buffer, key, value, names)) {
+      copyRange(writer, buffer, key, next)
+      count += 2
+    }
+    key = next
+  }
+  endMap(writer, map, count)
+}
+
+function isNamed(source: Buffer, key: number, value: number, names: ReadonlySet<string | undefined>): boolean {
+  return isText(source[key]) && names.has(source.toString('utf8', bytesStart(source, key), value))
+}
+
+/** Whether the annotation is `x-basic-properties`, and contains one of the names. */
+function carriesAny(source: Buffer, key: number, value: number, names: readonly string[]): boolean {
+  if (names.length === 0 || !textEquals(source, key, X_BASIC_PROPERTIES) || !isText(source[value])) return false
+  const carried = Buffer.from(source.toString('latin1', bytesStart(source, value), bytesEnd(source, value)), 'base64')
+  return names.some((name) => carried.includes(name))
 }
 
 /** Whether an extension that comes from a file has the layout that the other functions here trust. */

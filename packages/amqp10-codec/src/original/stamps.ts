@@ -28,7 +28,7 @@ export interface Stamp {
 
 export interface Stamps {
   readonly added: readonly Stamp[]
-  /** The names of headers and annotations. */
+  /** The names of headers, annotations and application properties. */
   readonly removed?: readonly string[]
   /** The `timestamp` property. AMQP 1.0's `creation-time` is part of the immutable message, and is not changed. */
   readonly timestamp?: { readonly seconds: number; readonly overwrites: boolean } | undefined
