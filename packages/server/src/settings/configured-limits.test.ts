@@ -92,6 +92,10 @@ test('deprecated features that are not permitted are denied', async () => {
   expect(await put('queues/%2F/q', { arguments: { 'x-queue-master-locator': 'random' } })).toEqual(
     refusal('queue_master_locator'),
   )
+  await put('queues/%2F/changed', { durable: true })
+  expect(
+    await api(broker, 'POST', 'queues/%2F/changed/change', { arguments: { 'x-queue-master-locator': 'random' } }),
+  ).toEqual(refusal('queue_master_locator'))
   const { body: features } = await api(broker, 'GET', 'deprecated-features')
   expect(features.filter(({ state }) => state === 'denied').map(({ name }) => name)).toEqual(denied)
 
@@ -127,6 +131,7 @@ test('a node starts with definitions whose denied features are already in use', 
   const broker = await startBroker({ directory, settings: { ...settings, ...denied }, http: true })
   onTestFinished(() => broker.stop())
   expect((await api(broker, 'GET', 'policies/%2F/p')).body).toMatchObject({ definition })
+  expect((await api(broker, 'POST', 'queues/%2F/q/change', { name: 'renamed' })).status).toBeLessThan(300)
   expect(await api(broker, 'PUT', 'policies/%2F/p', { ...policy, pattern: '', definition })).toEqual(
     refusal('classic_queue_mirroring'),
   )

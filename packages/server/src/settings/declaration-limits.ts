@@ -7,7 +7,14 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ProposalFilter } from '@warren/cluster'
 import type { DeclarationLimits } from '@warren/config'
 import { fail, type Timers } from '@warren/kernel'
-import { type Command, type Metadata, parsePolicyDefinition, queueTypeOf, roleOf } from '@warren/model'
+import {
+  type Command,
+  type Metadata,
+  parsePolicyDefinition,
+  type QueueRecord,
+  queueTypeOf,
+  roleOf,
+} from '@warren/model'
 
 /** A command that creates one more object of a limited kind. */
 interface Creation {
@@ -133,7 +140,10 @@ function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command:
   }[type]
   if (command.kind === 'changeQueue') {
     const queue = metadata.queueByUid(command.uid)
-    return isEnabled || queue === undefined || queue.settings.type === type
+    if (queue === undefined) return undefined
+    if (!limits.allowsMasterLocator && hasMasterLocator(command) && !hasMasterLocator(queue))
+      return `cannot change queue '${queue.name}': the deprecated feature queue_master_locator is not permitted`
+    return isEnabled || queue.settings.type === type
       ? undefined
       : `cannot change queue '${queue.name}': queue type ${type} is not enabled`
   }
@@ -141,9 +151,13 @@ function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command:
   if (!isEnabled) return `cannot declare queue '${command.name}': queue type ${type} is not enabled`
   if (!command.durable && !command.exclusive && !limits.allowsTransientQueues)
     return `cannot declare queue '${command.name}': the deprecated feature transient_nonexcl_queues is not permitted`
-  if (!limits.allowsMasterLocator && command.arguments.some(({ name }) => name === 'x-queue-master-locator'))
+  if (!limits.allowsMasterLocator && hasMasterLocator(command))
     return `cannot declare queue '${command.name}': the deprecated feature queue_master_locator is not permitted`
   return undefined
+}
+
+function hasMasterLocator(queue: Pick<QueueRecord, 'arguments'>): boolean {
+  return queue.arguments.some(({ name }) => name === 'x-queue-master-locator')
 }
 
 /**
