@@ -128,11 +128,11 @@ export class ConsumerRegistry {
     return true
   }
 
-  /** As `QueueOperations.takeBack`. */
-  takeBack(indexes: Float64Array): void {
+  /** As `QueueOperations.takeBack`. `outcome` is a requeue or one of its variants. */
+  takeBack(indexes: Float64Array, outcome: MachineOutcome = 'requeue'): void {
     if (this.#host.end !== undefined) return
     const { sliced } = this.#pump
-    sliced.beginReturn(indexes, (index) => this.settle(index, 'requeue'))
+    sliced.beginReturn(indexes, (index) => this.settle(index, outcome))
     if (indexes.length <= RETURNED_MAX) sliced.step()
     this.#pump.mark()
   }

@@ -67,6 +67,29 @@ test('so does what a consumer of another node had', async () => {
   expect(next.seen).toEqual(gone.seen.map((text) => `${text}*`))
 })
 
+test.for(['release', 'unprocessed'] as const)('another node settles in slices with the outcome %s', async (outcome) => {
+  const cluster = await QueueCluster.open('a', 'b')
+  const uid = await cluster.declare('q', 'a')
+  const queue = cluster.handle('b', uid)
+  const gone = new TestSink()
+  consume(queue, gone)
+  const count = 2 * RETURNED_MAX + 1
+  for (let i = 0; i < count; i += 1) cluster.publish('a', [cluster.handle('a', uid)], 'm', { persistent: false })
+  await cluster.quiet()
+  gone.handle?.cancel(() => {})
+  await cluster.quiet()
+
+  const local = cluster.node('a').directory.localQueue(uid) as LocalQueue
+  const step = vi.spyOn(local.pump.sliced, 'step')
+  const settle = vi.spyOn(local.machine, 'settle')
+  for (const index of gone.indexes) queue.settle(index, outcome)
+  await cluster.quiet()
+  expect(step).toHaveBeenCalledTimes(3)
+  expect(settle.mock.calls.map(([index, how]) => `${index} ${how}`)).toEqual(
+    gone.indexes.map((index) => `${index} ${outcome}`),
+  )
+})
+
 /** Queue `q` on node `a`, with a message more than is let go of in two turns. */
 async function withBacklog(facts: Parameters<QueueCluster['declare']>[2] = {}) {
   const cluster = await QueueCluster.open('a')

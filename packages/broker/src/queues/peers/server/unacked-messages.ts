@@ -57,8 +57,8 @@ export function takeSettles(
   const ranges = start + 1 + RANGES_HEADER_BYTES
   const rangesEnd = ranges + readU32(buffer, start + 1) * RANGE_BYTES
   const outcome = rangesEnd < end ? (REQUEUE_VARIANTS[buffer[rangesEnd] as number] ?? 'release') : known
-  // A consumer that has died may return a million messages. The queue requeues those in slices, one per turn.
-  const count = outcome === 'requeue' ? Math.min(countIn(buffer, ranges, rangesEnd), unacked.count) : 0
+  // A consumer that has died or detached may return a million messages. The queue requeues those in slices, one per turn.
+  const count = known === 'requeue' ? Math.min(countIn(buffer, ranges, rangesEnd), unacked.count) : 0
   const returned = count > RETURNED_MAX ? new Float64Array(count) : undefined
   let taken = 0
   let creditedId = 0
@@ -79,7 +79,7 @@ export function takeSettles(
       taken += 1
     }
   }
-  if (returned !== undefined) unacked.queue.takeBack(returned.subarray(0, taken))
+  if (returned !== undefined) unacked.queue.consumerRegistry.takeBack(returned.subarray(0, taken), outcome)
   credit(creditedId, taken - credited)
 }
 
