@@ -22,9 +22,7 @@ test('a commit always selects the same sample, and a series of commits selects e
   expect(sampleFaults(PLANTED_FAULTS, 8, 'abc')).toEqual(sampleFaults(PLANTED_FAULTS, 8, 'abc'))
   expect(sampleFaults(PLANTED_FAULTS, 8, 'abc')).toHaveLength(8)
   const quarter = Math.ceil(PLANTED_FAULTS.length / 4)
-  const samples = Array.from({ length: 60 }, (_, commit) =>
-    sampleFaults(PLANTED_FAULTS, quarter, String(commit)),
-  )
+  const samples = Array.from({ length: 60 }, (_, commit) => sampleFaults(PLANTED_FAULTS, quarter, String(commit)))
   expect(new Set(samples.flat().map(({ name }) => name)).size).toBe(PLANTED_FAULTS.length)
 })
 

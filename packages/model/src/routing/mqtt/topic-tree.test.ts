@@ -56,7 +56,9 @@ test('entries are found after any additions and deletions, also if one is the pr
       for (const [each] of changes) {
         expect(tree.get(each)).toBe(model.has(each) ? each : undefined)
         expect(tree.matchingTopic(each)).toEqual(model.has(each) ? [each] : [])
-        expect(tree.matchingFilter(`${each}/#`).sort()).toEqual([...model].filter((one) => matches(`${each}/#`, one)).sort())
+        expect(tree.matchingFilter(`${each}/#`).sort()).toEqual(
+          [...model].filter((one) => matches(`${each}/#`, one)).sort(),
+        )
       }
     }),
   )
