@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
-import { extractRelease, hasReleasedCommit, RELEASED_COMMIT } from '@warren/testkit/stored-data'
+import { extractRelease, hasReleasedCommit, RELEASED_COMMIT, UPGRADABLE_COMMITS } from '@warren/testkit/stored-data'
 import { type ConfirmChannel, connect } from 'amqplib'
 import mqtt from 'mqtt'
 import { connect as connectStream } from 'rabbitmq-stream-js-client'
@@ -113,7 +113,7 @@ async function deadLetter(name: string, first: LocalNode, second: LocalNode): Pr
 }
 
 const LOGIN = { username: 'guest', password: 'guest' }
-/** The features that the released version lacks, with the text of their refusal until the feature flags are enabled. */
+/** The features that 0.1.0 lacks, with the text of their refusal until the feature flags are enabled. */
 const NEW_FEATURES: readonly (readonly [refusal: RegExp, use: (node: LocalNode) => Promise<unknown>])[] = [
   [/feature flag 'streams'/, (node) => declare(node, (channel) => channel.assertQueue('log', { arguments: STREAM }))],
   [/feature flag 'streams'/, (node) => node.mustCtl('add_super_stream', 'parts')],
@@ -182,76 +182,81 @@ test('the Kubernetes manifest waits for the same queues as the manual before it 
   expect(steps(readFileSync(join(ROOT, 'deploy/kubernetes/warren.yaml'), 'utf8'))).toEqual(expected)
 })
 
-test('a rolling upgrade from the released version nacks and loses nothing', { timeout: TEST_MS }, async (context) => {
-  context.skip(
-    !hasReleasedCommit(),
-    `this clone lacks the released commit ${RELEASED_COMMIT}: run git fetch --unshallow`,
-  )
-  const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
-  writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-  const programs = extractRelease(folder)
-  const upgraded = await localNodes(3, folder, ['--zone', 'a'], ['mqtt', 'stomp', 'stream'])
-  const nodes = upgraded.map(({ options }) => new LocalNode({ ...options, ports: {}, flags: [], programs }))
-  const node = (number: number): LocalNode => nodeNumber(nodes, ((number - 1) % 3) + 1)
-  onTestFinished(async () => {
-    await Promise.all(nodes.map((each) => each.kill()))
-    rmSync(folder, { recursive: true, force: true })
-  })
-  for (const each of nodes) each.start()
-  await Promise.all(nodes.map((each) => each.ready(WAIT_MS)))
-  for (const each of nodes.slice(1)) await each.join(node(1))
-  await node(1).mustCtl('set_policy', 'ha', '^mirrored', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
-  for (const number of [1, 2, 3])
-    await withChannel({ url: node(number).uri }, async (channel) => {
-      for (const [type, settings] of Object.entries(TYPES))
-        for (const name of [number, 'backlog']) await channel.assertQueue(`${type}.${name}`, { arguments: settings })
+test.for(UPGRADABLE_COMMITS)(
+  'a rolling upgrade from %s nacks and loses nothing',
+  { timeout: TEST_MS },
+  async (commit, context) => {
+    context.skip(
+      !hasReleasedCommit(commit),
+      `this clone lacks the released commit ${commit}: run git fetch --unshallow`,
+    )
+    const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
+    writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
+    const programs = extractRelease(folder, commit)
+    const upgraded = await localNodes(3, folder, ['--zone', 'a'], ['mqtt', 'stomp', 'stream'])
+    const nodes = upgraded.map(({ options }) => new LocalNode({ ...options, ports: {}, flags: [], programs }))
+    const node = (number: number): LocalNode => nodeNumber(nodes, ((number - 1) % 3) + 1)
+    onTestFinished(async () => {
+      await Promise.all(nodes.map((each) => each.kill()))
+      rmSync(folder, { recursive: true, force: true })
     })
+    for (const each of nodes) each.start()
+    await Promise.all(nodes.map((each) => each.ready(WAIT_MS)))
+    for (const each of nodes.slice(1)) await each.join(node(1))
+    await node(1).mustCtl('set_policy', 'ha', '^mirrored', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
+    for (const number of [1, 2, 3])
+      await withChannel({ url: node(number).uri }, async (channel) => {
+        for (const [type, settings] of Object.entries(TYPES))
+          for (const name of [number, 'backlog']) await channel.assertQueue(`${type}.${name}`, { arguments: settings })
+      })
 
-  const load = new Load()
-  for (const number of [1, 2, 3])
-    await load.during(node(number + 1), async () => {
-      await load.progress()
-      for (const line of upgradeCommands()) {
-        const { options } = node(number)
-        if (line.startsWith('ctl '))
-          await node(number).mustCtl(...line.replace('/var/lib/warren', options.folder).split(' ').slice(1))
-        else if (line.startsWith('systemctl stop')) expect(await node(number).stop()).toBe(0)
-        else if (line.startsWith('systemctl start')) {
-          await load.progress()
-          nodes[number - 1] = nodeNumber(upgraded, number)
-          node(number).start()
+    const load = new Load()
+    for (const number of [1, 2, 3])
+      await load.during(node(number + 1), async () => {
+        await load.progress()
+        for (const line of upgradeCommands()) {
+          const { options } = node(number)
+          if (line.startsWith('ctl '))
+            await node(number).mustCtl(...line.replace('/var/lib/warren', options.folder).split(' ').slice(1))
+          else if (line.startsWith('systemctl stop')) expect(await node(number).stop()).toBe(0)
+          else if (line.startsWith('systemctl start')) {
+            await load.progress()
+            nodes[number - 1] = nodeNumber(upgraded, number)
+            node(number).start()
+          }
         }
-      }
-      await deadLetter(`forward.${number}`, node(number), node(number + 1))
-      await deadLetter(`backward.${number}`, node(number + 1), node(number))
-      if (number > 1) return
-      for (const [refusal, use] of NEW_FEATURES) await expect(use(node(1))).rejects.toThrow(refusal)
-      await useStomp(node(1), node(2))
+        await deadLetter(`forward.${number}`, node(number), node(number + 1))
+        await deadLetter(`backward.${number}`, node(number + 1), node(number))
+        if (number > 1) return
+        if (commit === RELEASED_COMMIT)
+          for (const [refusal, use] of NEW_FEATURES) await expect(use(node(1))).rejects.toThrow(refusal)
+        await useStomp(node(1), node(2))
+      })
+    await load.during(node(1), async () => {
+      await node(1).mustCtl('enable_feature_flag', 'all')
+      for (const [, use] of NEW_FEATURES) await use(node(1))
+      await load.progress()
     })
-  await load.during(node(1), async () => {
-    await node(1).mustCtl('enable_feature_flag', 'all')
-    for (const [, use] of NEW_FEATURES) await use(node(1))
-    await load.progress()
-  })
 
-  expect(await node(2).mustCtl('list_feature_flags')).not.toContain('disabled')
-  // The zones waited for their feature flag, and need no further restart.
-  const zone = `Zone: a, status: critical, nodes: ${nodes.map(({ name }) => name).join(', ')}`
-  await until(
-    'all nodes have their zone',
-    async () => (await node(2).mustCtl('cluster_status')).includes(zone),
-    WAIT_MS,
-  )
-  await withChannel({ url: node(3).uri }, async (channel) => {
-    for (const queue of BACKLOGS) {
-      const { messageCount } = await channel.checkQueue(queue)
-      const stored: string[] = []
-      await channel.consume(queue, (message) => stored.push(String(message?.content)), { noAck: true })
-      await until(`${queue} is read`, () => stored.length === messageCount, WAIT_MS)
-      expect(stored).toEqual(load.confirmed.get(queue))
-    }
-  })
-})
+    expect(await node(2).mustCtl('list_feature_flags')).not.toContain('disabled')
+    // The zones waited for their feature flag, and need no further restart.
+    const zone = `Zone: a, status: critical, nodes: ${nodes.map(({ name }) => name).join(', ')}`
+    await until(
+      'all nodes have their zone',
+      async () => (await node(2).mustCtl('cluster_status')).includes(zone),
+      WAIT_MS,
+    )
+    await withChannel({ url: node(3).uri }, async (channel) => {
+      for (const queue of BACKLOGS) {
+        const { messageCount } = await channel.checkQueue(queue)
+        const stored: string[] = []
+        await channel.consume(queue, (message) => stored.push(String(message?.content)), { noAck: true })
+        await until(`${queue} is read`, () => stored.length === messageCount, WAIT_MS)
+        expect(stored).toEqual(load.confirmed.get(queue))
+      }
+    })
+  },
+)
 
 test('a node can return to the released version until the feature flags are enabled', {
   timeout: TEST_MS,

@@ -5,20 +5,25 @@ import { join, resolve } from 'node:path'
 import type { LocalNodeOptions } from '../nodes/index.ts'
 
 export const RELEASED_COMMIT = '2bea9aa6'
+/** Every release from which a cluster upgrades node by node: 0.1.0 and 0.2.0. */
+export const UPGRADABLE_COMMITS: readonly string[] = [RELEASED_COMMIT, 'd92283d5']
 const ROOT = resolve(import.meta.dirname, '../../../..')
 
 /** False in a shallow clone or a source archive. */
-export function hasReleasedCommit(): boolean {
-  return spawnSync('git', ['cat-file', '-e', `${RELEASED_COMMIT}^{commit}`], { cwd: ROOT }).status === 0
+export function hasReleasedCommit(commit: string = RELEASED_COMMIT): boolean {
+  return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0
 }
 
 /** Extracts the release below `folder`. It uses its own workspace packages and this checkout's other dependencies. */
-export function extractRelease(folder: string): NonNullable<LocalNodeOptions['programs']> {
+export function extractRelease(
+  folder: string,
+  commit: string = RELEASED_COMMIT,
+): NonNullable<LocalNodeOptions['programs']> {
   const release = join(folder, 'release')
   const workspaces = join(release, 'node_modules', '@warren')
   mkdirSync(workspaces, { recursive: true })
   const archive = join(folder, 'release.tar')
-  execFileSync('git', ['archive', '--output', archive, RELEASED_COMMIT, 'package.json', 'packages', 'proto'], {
+  execFileSync('git', ['archive', '--output', archive, commit, 'package.json', 'packages', 'proto'], {
     cwd: ROOT,
   })
   execFileSync('tar', ['-xf', archive, '-C', release])
