@@ -94,6 +94,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const body = `${'x'.repeat(60_000)}the end`
     await publish(body)
     await page.goto(`${base}#/`)
+    await page.getByRole('table', { name: 'Messages' }).waitFor({ state: 'detached' })
     await page.goto(`${base}#/queues/%2F/${PART}?tab=messages&order=desc`)
     await page.getByRole('table', { name: 'Messages' }).getByRole('link').first().click()
     const panel = page.getByRole('complementary')
@@ -113,6 +114,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const packed = gzipSync('{"packed":true}').toString('base64')
     await publish(packed, { payload_encoding: 'base64', properties: { content_encoding: 'gzip' } })
     await page.goto(`${base}#/`)
+    await page.getByRole('table', { name: 'Messages' }).waitFor({ state: 'detached' })
     await page.goto(`${base}#/queues/%2F/${PART}?tab=messages&order=desc`)
     await page.getByRole('table', { name: 'Messages' }).getByRole('link').first().click()
     await page.getByRole('button', { name: 'Decompress' }).click()
