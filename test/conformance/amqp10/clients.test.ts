@@ -161,7 +161,7 @@ test('rhea reads a stream from an offset with an SQL filter', async () => {
 })
 
 test.skipIf(!hasProton)(
-  'Proton browses, releases, is refused a selector, and gets a reply on a dynamic node',
+  'Proton browses, releases, is refused an invalid selector, and gets a reply on a dynamic node',
   async () => {
     const responder = await connect(0)
     responder.open_receiver('/queues/requests').on('message', ({ message: { reply_to, correlation_id } }) => {
@@ -171,7 +171,7 @@ test.skipIf(!hasProton)(
       'browsed 00000000-0000-0000-0000-000000000007',
       'unchanged True',
       'first acquirer False bytes 300000',
-      'selector amqp:not-implemented',
+      'selector amqp:invalid-field',
       'reply pong',
     ])
   },

@@ -32,7 +32,7 @@ def messages():
     receiver.accept()
     receiver.accept()
     try:
-        connection.create_receiver("/queues/proton", name="selected", options=Selector("n = 1"))
+        connection.create_receiver("/queues/proton", name="selected", options=Selector("n = "))
     except LinkDetached as error:
         print("selector", error.condition)
     print("reply", SyncRequestResponse(connection, "/queues/requests").call(Message(body="ping")).body)
