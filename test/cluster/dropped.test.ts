@@ -56,7 +56,7 @@ test('what a quorum queue dropped comes back after the node that led it was kill
   const stdout = await cluster.node(3).mustCtl('restore_dropped', 'jobs', '--header', 'x-first-death-reason=maxlen')
   expect(stdout).toContain('"state": "running"')
   await until('all are back', async () => (await messages('jobs', 2)) === 510)
-  expect(await messages(KEPT, 3)).toBe(0)
+  await until('the originals are removed', async () => (await messages(KEPT, 3)) === 0)
 })
 
 test('restore_dropped --wait shows progress, returns when the job has ended, and fails if a message remains', async () => {

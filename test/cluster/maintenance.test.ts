@@ -98,7 +98,8 @@ test('a drained node sends its clients away and passes on its queues, until it i
     await load.flows()
 
     await load.stop()
-    await until('what was confirmed is delivered', () => consumer.missing(load.confirmed) === 0)
+    // The publisher is faster than the consumer, so a backlog remains.
+    await until('what was confirmed is delivered', () => consumer.missing(load.confirmed) === 0, 90_000)
     await consumer.stop()
     expect(consumer).toMatchObject({ late: [], unmarked: [], isCancelled: false })
   } finally {

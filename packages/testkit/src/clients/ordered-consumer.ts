@@ -44,7 +44,9 @@ export class OrderedConsumer {
 
   /** Counts the `numbers` that have not been delivered. */
   missing(numbers: ReadonlySet<number>): number {
-    return [...numbers].filter((number) => !this.delivered.has(number)).length
+    let count = 0
+    for (const number of numbers) if (!this.delivered.has(number)) count += 1
+    return count
   }
 
   #take(number: number, redelivered: boolean): void {
