@@ -62,6 +62,12 @@ export class RetainedIndex {
     return this.#all.size
   }
 
+  /** The index of the topic's message among those up to `indexedTo`, even if the message has expired. */
+  lastIndexOf(topic: string): LogIndex | undefined {
+    const index = this.#tree.get(topic)?.index
+    return index !== undefined && this.queue.holds(index) ? index : undefined
+  }
+
   isNewTopic({ source, contentStart, contentEnd, bodyBytes }: MessageRef): boolean {
     return (
       bodyBytes > 0 && this.#tree.get(this.#content.read(source, contentStart, contentEnd).topicText()) === undefined

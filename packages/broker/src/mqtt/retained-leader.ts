@@ -93,7 +93,7 @@ export class RetainedLeader {
     let stored = 0
     for (const { name } of metadata.metadata.vhosts()) {
       const record = metadata.metadata.queue(name, MQTT_RETAINED_QUEUE)
-      const index = record && this.#indexOf(record.uid)
+      const index = record && this.indexOf(record.uid)
       this.count += index?.size ?? 0
       if (record !== undefined) stored += index?.queue.readyCount ?? this.#directory.replicaSize(record.uid)
       index?.catchUp((isCurrent) => isCurrent && isExpiryDue && index.removeExpired(clock.wallMs()))
@@ -103,7 +103,8 @@ export class RetainedLeader {
     this.#directory.account.charge('retained', this.#chargedBytes)
   }
 
-  #indexOf(uid: QueueUid): RetainedIndex | undefined {
+  /** Undefined unless this node leads the queue, which must be a queue of retained messages. */
+  indexOf(uid: QueueUid): RetainedIndex | undefined {
     const queue = this.#directory.localQueue(uid)
     if (queue === undefined) return undefined
     const known = this.#indexes.get(queue)
@@ -129,7 +130,7 @@ export class RetainedLeader {
   /** The read barrier keeps a replaced leader from answering with old messages. */
   #whenCurrent(uid: QueueUid, done: Answered<RetainedIndex>): void {
     this.#dependencies.metadata.barrier((error) => {
-      const index = error === undefined ? this.#indexOf(uid) : undefined
+      const index = error === undefined ? this.indexOf(uid) : undefined
       if (index === undefined) done(undefined)
       else index.catchUp((isCurrent) => done(isCurrent ? index : undefined))
     })

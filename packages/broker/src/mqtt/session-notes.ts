@@ -55,6 +55,11 @@ export function serveSessionNotes(dependencies: RequestDependencies, directory: 
   })
 }
 
+/** Whether a client has connected to the session since its queue was declared. */
+export function hasSessionOwner(queue: LocalQueue): boolean {
+  return queue.notes.get(OWNER) !== undefined
+}
+
 function answer(
   directory: QueueDirectory,
   queue: LocalQueue,
