@@ -1,7 +1,7 @@
 /** Backs up and restores a running cluster. The records travel on the command's data channel, and ctl has the file. */
 import { randomUUID } from 'node:crypto'
 import { restoreBackup, takeBackup } from '@warren/backup'
-import { definitionParts, definitionsTarget, selectionOf } from '@warren/operations'
+import { definitionParts, definitionsTarget, recordBackup, selectionOf } from '@warren/operations'
 import type { ControlReply, DataChannel } from '@warren/rpc'
 import {
   type AppContext,
@@ -47,7 +47,8 @@ async function backUp(context: AppContext): Promise<ControlReply> {
   }
   const { id, queues, messages } = outcome.value
   log.info('backup completed', { id, queues, messages })
-  return done({ ...outcome.value })
+  const unrecorded = await recordBackup(app, selection.vhosts === undefined ? 'full' : 'selection', Date.now())
+  return done({ ...outcome.value, warnings: [...outcome.value.warnings, ...unrecorded] })
 }
 
 async function restore(context: AppContext): Promise<ControlReply> {
