@@ -11,6 +11,9 @@ import type { FrameWriter } from '../frames/frame-writer.ts'
 
 /** The number of sent receipts above which their slots are reclaimed while others still wait. */
 const SENT_SLOTS_MAX = 1024
+/** The connection is not read while this many receipts wait for a confirm, or their ids have this many characters. */
+const WAITING_MAX = 4_096
+const WAITING_LENGTH_MAX = 131_072
 
 export interface ReceiptHost {
   readonly frames: FrameWriter
@@ -32,6 +35,7 @@ export class Receipts implements ConfirmSink {
   /** The waiting receipts begin at `#firstId`. */
   #ids: string[] = []
   #firstId = 0
+  #waitingLength = 0
   /** For each waiting receipt, the last publish before it. It is negative if the receipt belongs to that publish. */
   readonly #publishes = new NumberRing()
   /** Every publish up to this one has been confirmed or rejected. */
@@ -47,8 +51,8 @@ export class Receipts implements ConfirmSink {
     return this.#settled === this.#lastPublished
   }
 
-  get waitingCount(): number {
-    return this.#publishes.size
+  get isFull(): boolean {
+    return this.#publishes.size >= WAITING_MAX || this.#waitingLength >= WAITING_LENGTH_MAX
   }
 
   /** Hot path. Call it before each publish. */
@@ -56,6 +60,7 @@ export class Receipts implements ConfirmSink {
     this.#lastPublished += 1
     if (receiptId === undefined) return
     this.#ids.push(receiptId)
+    this.#waitingLength += receiptId.length
     this.#publishes.push(-this.#lastPublished)
   }
 
@@ -63,6 +68,7 @@ export class Receipts implements ConfirmSink {
   add(receiptId: string | undefined): void {
     if (receiptId === undefined) return
     this.#ids.push(receiptId)
+    this.#waitingLength += receiptId.length
     this.#publishes.push(this.#lastPublished)
     this.#advance(0)
   }
@@ -92,7 +98,7 @@ export class Receipts implements ConfirmSink {
       isRejected = outcome === true
       this.#settled = next
     }
-    if (this.#firstId === this.#ids.length || this.#firstId > Math.max(SENT_SLOTS_MAX, this.waitingCount)) {
+    if (this.#firstId === this.#ids.length || this.#firstId > Math.max(SENT_SLOTS_MAX, this.#publishes.size)) {
       this.#ids = this.#ids.slice(this.#firstId)
       this.#firstId = 0
     }
@@ -103,7 +109,9 @@ export class Receipts implements ConfirmSink {
     const publishes = this.#publishes
     while (publishes.size > 0 && Math.abs(publishes.at(0)) <= this.#settled) {
       const id = this.#ids[this.#firstId] as string // One id for each element of the ring.
+      this.#ids[this.#firstId] = ''
       this.#firstId += 1
+      this.#waitingLength -= id.length
       if (publishes.shift() < 0 && isRejected) {
         publishes.clear()
         this.#host.fail(rejection('the message'), id)

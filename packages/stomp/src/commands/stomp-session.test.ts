@@ -218,16 +218,20 @@ describe('messages', () => {
     expect([await client.summary(), client.isClosed]).toEqual([['RECEIPT 1', 'RECEIPT 2', 'RECEIPT 3'], true])
   })
 
-  test('no frame is executed while 4,096 receipts wait', async () => {
+  test.each([
+    [4_096, 1],
+    [128, 1_024],
+  ])('no frame is executed while %i receipts of at least %i characters wait', async (count, length) => {
+    const id = (number) => String(number).padEnd(length, 'x')
     const { cluster, client, declare, queues } = await start()
     await declare('q')
     cluster.node().disk.hold()
-    client.send('SEND', { destination: '/amq/queue/q', persistent: true, receipt: 0 })
-    for (let receipt = 1; receipt < 4_096; receipt += 1) client.send('SEND', { destination: '/topic/t', receipt })
+    client.send('SEND', { destination: '/amq/queue/q', persistent: true, receipt: id(0) })
+    for (let sent = 1; sent < count; sent += 1) client.send('SEND', { destination: '/topic/t', receipt: id(sent) })
     client.send('SEND', { destination: 'later' })
     expect([await client.summary(), queues().length]).toEqual([[], 1])
     cluster.node().disk.proceed()
-    expect([(await client.summary()).length, queues().length]).toEqual([4_096, 2])
+    expect([(await client.summary()).length, queues().length]).toEqual([count, 2])
   })
 
   test('a rejected message ends the receipts, or fails the DISCONNECT if it asked for none', async () => {

@@ -25,8 +25,6 @@ import { type MessageId, Subscriptions } from './subscriptions.ts'
 
 /** Spring's relay sends to a new queue for every page load, so the memory of declared queues needs a limit. */
 const DECLARED_MAX = 10_000
-/** The connection is not read while this many receipts wait for a confirm. Each can keep 1,024 characters in memory. */
-const WAITING_RECEIPTS_MAX = 4_096
 const RECEIPT_LENGTH_MAX = 1024
 /** The memory that a transaction, or a frame in it, takes besides its content. */
 const OVERHEAD_BYTES = 1024
@@ -116,7 +114,7 @@ export class StompSession implements ChannelSink {
     if (!this.#steps.isEmpty) return this.#steps.runNext() ? 'working' : 'waiting'
     this.receiptId = undefined
     this.#joined = undefined
-    return this.#receipts.waitingCount < WAITING_RECEIPTS_MAX ? 'idle' : 'waiting'
+    return this.#receipts.isFull ? 'waiting' : 'idle'
   }
 
   /** Hot path. Throws a `StompError`. */
