@@ -122,7 +122,7 @@ test('loopback_users', () => {
   expect(config({ file: 'loopback_users = none' }).loopbackUsers).toEqual([])
   expect(config({ file: 'loopback_users.guest = false' }).loopbackUsers).toEqual([])
   expect(config({ file: 'loopback_users.app = app\nloopback_users.bob = true' })).toMatchObject({
-    loopbackUsers: ['bob'],
+    loopbackUsers: ['app', 'bob'],
     warnings: [expect.stringContaining('loopback_users.app')],
   })
   expect(config({ file: 'loopback_users.guest = none' }).loopbackUsers).toEqual([])

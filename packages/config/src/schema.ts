@@ -234,11 +234,11 @@ const PROTOCOL_SETTINGS = {
   loopbackUsers: family({
     key: 'loopback_users',
     memberName: 'user',
-    // RabbitMQ takes any word, and restricts the user only for `true`. A typo must not open guest to the network.
+    // RabbitMQ takes any word, and restricts the user only for `true`. A typo must not open a user to the network.
     type: BOOLEAN,
     typeOf: (user) => ({
       ...BOOLEAN,
-      nearest: (word) => (user !== 'guest' || /^(?:none|no|0)$/i.test(word) ? false : undefined),
+      nearest: (word) => (/^(?:none|no|0)$/i.test(word) ? false : user === 'guest' ? undefined : true),
     }),
     defaultText: 'guest',
     text: 'Users who can connect only over a loopback interface. `loopback_users.guest = false` or `loopback_users = none` lets guest connect from any address.',
