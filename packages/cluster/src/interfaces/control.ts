@@ -27,8 +27,11 @@ export interface PeerIdentity {
 
 export type ControlResponse = Result<Uint8Array, string>
 
-/** `diskFull` means that the remaining space is reserved for changes that the cluster needs to keep running. */
-export type Alarm = 'memory' | 'disk' | 'diskFull'
+/**
+ * `diskFull` means that the remaining space is reserved for changes that the cluster needs to keep running. `heapFull`
+ * means that the node has no memory for further definitions.
+ */
+export type Alarm = 'memory' | 'disk' | 'diskFull' | 'heapFull'
 
 /** The state that a node reports in each heartbeat. */
 export interface PeerVitals {

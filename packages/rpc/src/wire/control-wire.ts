@@ -111,7 +111,7 @@ function lineageFromWire(lineage: number | null | undefined): Lineage {
 }
 
 function isAlarm(text: string): text is Alarm {
-  return text === 'memory' || text === 'disk' || text === 'diskFull'
+  return text === 'memory' || text === 'disk' || text === 'diskFull' || text === 'heapFull'
 }
 
 function resultToWire(id: number, result: ControlResponse): warren.peer.Response.$Properties {

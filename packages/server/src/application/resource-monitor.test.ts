@@ -177,6 +177,15 @@ test('the absolute watermark takes the place of the relative one', () => {
   expect(memoryLimitBytes({ ...PLENTY, memoryAbsolute: 5 })).toBe(5)
 })
 
+test('the full heap of another node stops new definitions on this one, and is reported to the others', () => {
+  const others = { alarms: () => new Set(['heapFull']), tell: () => {} }
+  const roomy = new ResourceMonitor({ limits: PLENTY, broker: DEAF, stores: NO_MESSAGES, others })
+  const full = new ResourceMonitor({ limits: PLENTY, broker: DEAF, stores: NO_MESSAGES, heapBytesMax: 1_000_000 })
+  for (const monitor of [roomy, full]) monitor.stop()
+  expect([roomy.isHeapFull, roomy.reportedAlarms]).toEqual([true, []])
+  expect(full.reportedAlarms).toContain('heapFull')
+})
+
 test('a heap near its limit raises the alarm far below the watermark, and the shares follow the heap', () => {
   const watermarks = []
   const broker = { ...DEAF, setWatermark: (bytes) => watermarks.push(bytes) }

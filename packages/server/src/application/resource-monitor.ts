@@ -92,7 +92,6 @@ export class ResourceMonitor {
   #collectsAtMs = Number.NEGATIVE_INFINITY
   #isStopped = false
   readonly #heapBytesMax: number
-  #isHeapFull = false
 
   constructor({
     limits,
@@ -128,9 +127,9 @@ export class ResourceMonitor {
     return [...this.#raised.keys()]
   }
 
-  /** The heap alone is near its limit or above the watermark, so even definitions must not grow. */
+  /** The heap of a reachable node is near its limit or above the watermark. Every node holds all definitions. */
   get isHeapFull(): boolean {
-    return this.#isHeapFull
+    return this.#raised.has('heapFull') || this.#others.alarms().has('heapFull')
   }
 
   /** The free space at the last sample, or undefined if it is unknown. */
@@ -144,7 +143,7 @@ export class ResourceMonitor {
     const heapAlarmBytes = this.#heapBytesMax * HEAP_ALARM_SHARE
     this.#broker.setWatermark(Math.min(watermarkBytes, this.#heapBytesMax))
     this.#checkHeap(watermarkBytes < WATERMARK_BYTES_MIN ? heapAlarmBytes : Math.min(heapAlarmBytes, watermarkBytes))
-    this.#set('memory', this.#isMemoryScarce() || this.#isHeapFull)
+    this.#set('memory', this.#isMemoryScarce() || this.#raised.has('heapFull'))
     this.#blockAll()
     this.#asking ??= this.#askDisk()
     return this.#asking
@@ -159,9 +158,9 @@ export class ResourceMonitor {
   #checkHeap(bytesMax: number): void {
     if (oldHeapBytes() > bytesMax) this.#collectIfDue()
     const heapBytes = oldHeapBytes()
-    if (heapBytes > bytesMax && !this.#isHeapFull)
+    if (heapBytes > bytesMax && !this.#raised.has('heapFull'))
       this.#log.warn('the JavaScript heap is nearly full: blocking publishers and new declarations', { heapBytes })
-    this.#isHeapFull = heapBytes > bytesMax
+    this.#set('heapFull', heapBytes > bytesMax)
   }
 
   /** Freed memory may stay with the process, which reuses it before it takes more from the system. */

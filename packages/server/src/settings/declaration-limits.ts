@@ -54,8 +54,7 @@ export function declarationLimitsFilter(limits: DeclarationLimits, timers: Timer
 export function heapFilter(isHeapFull: () => boolean, timers: Timers): ProposalFilter {
   return (command, done, { metadata, propose }) => {
     if (!isHeapFull() || !(addsBinding(command) || isNew(metadata, command))) return propose(command, done)
-    const text =
-      "the node's memory is used up: delete queues, bindings or connections, or raise vm_memory_high_watermark"
+    const text = "a node's memory is used up: delete queues, bindings or connections, or raise vm_memory_high_watermark"
     return timers.soon(() => done(fail({ kind: 'refusedByConfiguration', text })))
   }
 }
