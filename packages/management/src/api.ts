@@ -190,7 +190,7 @@ export class Api {
       if (endpoint.needs !== 'administrator') requireVhost(app, caller, vhost)
     }
     requireTag(caller, endpoint.needs)
-    const raw = await this.#bodies.read(request)
+    const raw = await this.#bodies.read(request, app.memory)
     const call: Call = {
       node: this.#node,
       app,

@@ -332,6 +332,7 @@ export class OpenChannel {
   }
 
   checkTimeout(nowMs: number): void {
+    this.#deliveries.retryIfBlocked()
     const timeoutMs = this.#timeout.check(nowMs, this.#deliveries)
     if (timeoutMs !== undefined) this.#abortWith({ kind: 'deliveryTimedOut', channel: this.#scope.number, timeoutMs })
   }

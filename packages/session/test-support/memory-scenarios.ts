@@ -37,8 +37,9 @@ async function start(driver: ScenarioDriver, queues: readonly string[], names = 
     await cluster.quiet()
     for (const client of clients) client.disconnect()
     await cluster.pass(1_000)
-    const { input, transaction, output } = node.broker.memory.shares
+    const { input, transaction, output, unacknowledged } = node.broker.memory.shares
     expect([node.broker.connectionCount, input.bytes, transaction.bytes, output.bytes]).toEqual([0, 0, 0, 0])
+    expect(unacknowledged.bytes).toBe(0)
   }
   return { cluster, node, memory: node.broker.memory, publisher, connect, subscribeSlowly, transports, end }
 }
@@ -63,6 +64,33 @@ export function memory(driver: ScenarioDriver): void {
     expect(await consumer.events()).toEqual(bodies.map((body) => `delivered ${body}`))
     await end()
   })
+
+  // An MQTT client has a small window of its own.
+  if (!driver.hasSessions) {
+    test('a consumer that acknowledges nothing gets a part of the share, and continues when it has room', async () => {
+      const { cluster, memory, publisher, connect, end } = await start(driver, ['q', 'other'])
+      const isLog = driver.queueArguments !== undefined
+      memory.setLimit('unacknowledged', 32_768)
+      const [greedy, other] = [await connect(), await connect()]
+      greedy.subscribe('q', 1_000)
+      other.subscribe('other', 10)
+      await cluster.quiet()
+      for (let number = 0; number < 600; number += 1) publisher.publish('q', `${number}`)
+      publisher.publish('other', 'm')
+      await publisher.events()
+      // The stream protocol has no acknowledgements.
+      expect(await greedy.events()).toHaveLength(isLog ? 600 : 257)
+      expect(memory.shares.unacknowledged.bytes).toBeLessThan(32_768)
+      expect(await other.events()).toEqual(['delivered m'])
+      if (isLog) return end()
+      for (const tag of [1, 2]) greedy.ack(tag)
+      expect(await greedy.events()).toEqual(['delivered 257'])
+      memory.setLimit('unacknowledged', MIB)
+      await cluster.pass(61_000)
+      expect(await greedy.events()).toHaveLength(342)
+      await end()
+    })
+  }
 
   const queues = Array.from({ length: 100 }, (_, number) => `q${number}`)
 

@@ -160,6 +160,12 @@ export class Account {
     return share.bytes >= share.limitBytes
   }
 
+  /** Whether this owner has as much as is left of the share. Owners that stop here always leave some for the others. */
+  hasFairPart(use: MemoryUse): boolean {
+    const share = this.node.shares[use]
+    return this.#bytes[use] >= share.limitBytes - share.bytes
+  }
+
   /** The refusal that `take` would return. Charges nothing. */
   check(use: MemoryUse, bytes: number): MemoryRefusal | undefined {
     const share = this.node.shares[use]
@@ -216,9 +222,11 @@ export class Account {
 function byUse<Value>(create: () => Value): Record<MemoryUse, Value> {
   return {
     input: create(),
+    http: create(),
     transaction: create(),
     output: create(),
     subscription: create(),
+    unacknowledged: create(),
     backlog: create(),
     retained: create(),
     deduplication: create(),

@@ -17,12 +17,16 @@ export const SCARCE_FACTOR = 0.25
 export const MEMORY_USES = {
   /** When it is used up, large messages are read one at a time. */
   input: { share: 0.1, text: 'partly received messages' },
+  /** A further large body is refused. */
+  http: { share: 0.05, text: 'HTTP request bodies' },
   /** A further publish is refused. */
   transaction: { share: 0.15, text: 'open transactions' },
   /** Large deliveries wait, and clients that do not read are disconnected. */
   output: { share: 0.1, text: 'unsent output' },
   /** A further channel or subscription is refused. */
   subscription: { share: 0.2, text: 'channels, consumers and subscriptions' },
+  /** A channel that would grow beyond its part gets no further deliveries. */
+  unacknowledged: { share: 0.1, text: 'the records of unacknowledged deliveries' },
   backlog: { share: 0.08, text: 'messages that wait for slow subscribers outside a queue' },
   retained: { share: 0.1, text: 'retained topics' },
   /** A new id replaces the oldest. */

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { Readable } from 'node:stream'
+import { NodeMemory } from '@warren/broker'
 import { expect, test } from 'vitest'
 import { RequestBodies } from './request-body.ts'
 
@@ -22,15 +23,18 @@ test('a 10 MB body with the maximum number of large integers takes less than ten
   expect(factor).toBeLessThan(10)
 })
 
-test('the large bodies in progress have a common limit, and small ones are always read', async () => {
+test('large bodies in progress share the memory for HTTP, and a small or a single one is always read', async () => {
   const mib = Buffer.alloc(1024 * 1024)
   const requestOf = (parts: Buffer[]) => Object.assign(Readable.from(parts), { headers: {} })
-  const large = () => requestOf(Array(16).fill(mib))
+  const [first, second, refused, single] = [4, 4, 4, 16].map((count) => requestOf(Array(count).fill(mib)))
+  const memory = new NodeMemory({ soon: () => {} })
+  memory.setLimit('http', 10 * mib.length)
   const bodies = new RequestBodies(16 * mib.length)
-  const held = Array.from({ length: 5 }, large)
-  for (const request of held) await bodies.read(request)
-  await expect(bodies.read(large())).rejects.toMatchObject({ status: 503 })
-  expect(String(await bodies.read(requestOf([Buffer.from('{}')])))).toBe('{}')
-  bodies.release(held[0])
-  expect((await bodies.read(large())).length).toBe(16 * mib.length)
+  for (const request of [first, second]) await bodies.read(request, memory)
+  expect(memory.totalBytes).toBe(8 * mib.length)
+  await expect(bodies.read(refused, memory)).rejects.toMatchObject({ status: 503 })
+  expect(String(await bodies.read(requestOf([Buffer.from('{}')]), memory))).toBe('{}')
+  for (const request of [first, second, refused]) bodies.release(request)
+  expect(memory.totalBytes).toBe(0)
+  expect((await bodies.read(single, memory)).length).toBe(16 * mib.length)
 })

@@ -1,5 +1,6 @@
 /** Reads a request body within its size limit and parses it as JSON. */
 import type { IncomingMessage } from 'node:http'
+import { type Account, memoryRefusalText, type NodeMemory } from '@warren/broker'
 import { decodeText, type ExactJson, type JsonProblem, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { badRequest, HttpError } from './http-error.ts'
@@ -14,40 +15,38 @@ const BYTES_PER_VALUE = 10
 const BYTES_PER_COSTLY_PART = 40
 const VALUES_BASE = 100_000
 
-/** The requests in progress may together hold this much, besides one body of the largest size. */
-const SHARED_BYTES = 67_108_864
 /** A body of this size is always read, so that large ones cannot lock out ordinary requests. */
 const ALLOWANCE_BYTES = 65_536
 
-/** Bounds the sum of the bodies of one listener's requests in progress. */
+/** Charges the bodies of the requests in progress to the node's memory. */
 export class RequestBodies {
   readonly #bodyBytesMax: number
-  readonly #held = new Map<IncomingMessage, number>()
-  #heldBytes = 0
+  /** In the order in which the bodies exceeded the allowance. */
+  readonly #accounts = new Map<IncomingMessage, Account>()
 
   constructor(bodyBytesMax: number) {
     this.#bodyBytesMax = bodyBytesMax
   }
 
-  /** The caller must call `release`, also after an error. */
-  read(request: IncomingMessage): Promise<Buffer> {
+  /** The oldest body may exceed the share, so that a body of any size can be read. The caller must call `release`. */
+  read(request: IncomingMessage, memory: NodeMemory): Promise<Buffer> {
     return readBody(request, this.#bodyBytesMax, (bytes) => {
-      this.release(request)
-      const max = SHARED_BYTES + this.#bodyBytesMax
       if (bytes <= ALLOWANCE_BYTES) return undefined
-      if (this.#heldBytes + bytes > max) {
-        const reason = `the bodies of the requests in progress exceed ${max} bytes; retry later`
-        return new HttpError(503, { error: 'service_unavailable', reason })
-      }
-      this.#held.set(request, bytes)
-      this.#heldBytes += bytes
+      const account = this.#accounts.get(request) ?? memory.open()
+      const [oldest] = this.#accounts.set(request, account).keys()
+      const addedBytes = bytes - account.bytesOf('http')
+      const refusal = oldest === request ? undefined : account.check('http', addedBytes)
+      if (refusal !== undefined)
+        return new HttpError(503, { error: 'service_unavailable', reason: memoryRefusalText(refusal) })
+      account.charge('http', addedBytes)
       return undefined
     })
   }
 
   release(request: IncomingMessage): void {
-    this.#heldBytes -= this.#held.get(request) ?? 0
-    this.#held.delete(request)
+    const account = this.#accounts.get(request)
+    account?.release('http', account.bytesOf('http'))
+    this.#accounts.delete(request)
   }
 }
 

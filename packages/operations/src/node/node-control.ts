@@ -9,6 +9,7 @@ import type {
   LocalQueue,
   LoginError,
   MessagePeek,
+  NodeMemory,
   Principal,
   QueueConsumerFacts,
   QueueError,
@@ -179,6 +180,7 @@ export interface AppControl {
   >
   /** The users that have logged in since the node started, with their last login in milliseconds since 1970. */
   lastLogins(): Iterable<readonly [user: string, atMs: number]>
+  readonly memory: NodeMemory
   /** For opening sessions. Undefined while the node is paused. */
   readonly servingBroker: Pick<Broker, 'connect' | 'services' | 'mqtt' | 'transactions'> | undefined
   /**

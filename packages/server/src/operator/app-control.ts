@@ -215,6 +215,10 @@ export class RunningApp implements AppControl {
     return this.#application.broker
   }
 
+  get memory(): AppControl['memory'] {
+    return this.#application.broker.memory
+  }
+
   get servingBroker(): AppControl['servingBroker'] {
     return this.isPaused || !this.#isServing ? undefined : this.#application.broker
   }

@@ -64,9 +64,10 @@ export class Consumers {
   /** `abort` ends the channel with an error that no request has caused. */
   constructor(scope: ChannelScope, abort: (error: SessionError) => void) {
     const { config } = scope.broker
+    const { host } = scope
     this.#scope = scope
     this.#abort = abort
-    this.deliveries = new Deliveries(scope.sink.output ?? scope.host.output, scope.tap, scope.host.counters.ofQuorum)
+    this.deliveries = new Deliveries(scope.sink.output ?? host.output, host.account, scope.tap, host.counters.ofQuorum)
     this.prefetch = config.isDefaultPrefetchGlobal ? 0 : config.defaultConsumerPrefetch
     if (config.isDefaultPrefetchGlobal) this.deliveries.limit(config.defaultConsumerPrefetch)
   }

@@ -3,7 +3,7 @@
  * index in the queue and the source, in typed arrays.
  */
 
-import { contentMessageId, type GotMessage, type QueueHandle, type SettleOutcome } from '@warren/broker'
+import { type Account, contentMessageId, type GotMessage, type QueueHandle, type SettleOutcome } from '@warren/broker'
 import { contentWithFront } from '@warren/codec'
 import { assert, type LogIndex, present, type QueueUid } from '@warren/kernel'
 import type { ChannelTap } from '../events/channel-tap.ts'
@@ -36,6 +36,12 @@ interface DeliveredId {
 
 /** Another node's deliveries are charged when they arrive, so sending them takes no further memory. */
 const ALREADY_HELD = sizeEstimateOf(0)
+/** A slot takes 20 bytes in `Unacked`, and as many again in a protocol that has its own table. */
+const SLOT_BYTES = 40
+/** The map entry of a deduplication id, without its text. */
+const ID_BYTES = 128
+/** A channel can always have this many unacknowledged deliveries, whatever others have taken. */
+const UNACKED_ALLOWANCE = 256
 
 export class Deliveries {
   readonly tap: ChannelTap
@@ -50,22 +56,25 @@ export class Deliveries {
   /** Deliveries that were rejected or requeued. */
   #rejectedOrRequeued = 0
   readonly #output: Backpressure
+  readonly #account: Account
   readonly #ofQuorum: DeliveryCounts
   readonly #unacked = new Unacked()
   readonly #sources: (DeliverySource | undefined)[] = []
   /** By tag, for unacknowledged deliveries from deduplicating queues. */
   readonly #ids = new Map<number, DeliveredId>()
+  #chargedSlots = 0
   #lastTag = 0
   #globalPrefetch = 0
   /** The consumers' unacknowledged deliveries, which the global prefetch limits. */
   #consumed = 0
-  /** A consumer was refused because of the global prefetch; the next settlement wakes all, whatever their queue. */
-  #isPrefetchBlocked = false
+  /** A consumer was refused by a limit of the whole channel; the next settlement wakes all, whatever their queue. */
+  #isBlocked = false
   /** The source that is woken first. It rotates, so that no queue is always last. */
   #firstWoken = 0
 
-  constructor(output: Backpressure, tap: ChannelTap, ofQuorum: DeliveryCounts) {
+  constructor(output: Backpressure, account: Account, tap: ChannelTap, ofQuorum: DeliveryCounts) {
     this.#output = output
+    this.#account = account
     this.tap = tap
     this.#ofQuorum = ofQuorum
   }
@@ -154,12 +163,17 @@ export class Deliveries {
     const options = consumer.options
     if (options.prefetch > 0 && !options.noAck && consumer.unacked >= options.prefetch) return false
     // At the global limit even consumers without acknowledgements get nothing, although they do not count (RabbitMQ).
-    if (this.#globalPrefetch > 0 && this.#consumed >= this.#globalPrefetch) {
-      this.#isPrefetchBlocked = true
+    if ((this.#globalPrefetch > 0 && this.#consumed >= this.#globalPrefetch) || (!options.noAck && this.#isFull())) {
+      this.#isBlocked = true
       return false
     }
     const { queue } = consumer.source
     return this.#output.hasCapacity(queue.kind === 'local' ? queue : queue.kind === 'stream' ? undefined : ALREADY_HELD)
+  }
+
+  /** Other connections may have released the memory that this channel waits for. */
+  retryIfBlocked(): void {
+    if (this.#isBlocked && !this.#isFull()) this.#wakeAll()
   }
 
   get bodies(): Backpressure['bodies'] {
@@ -178,6 +192,7 @@ export class Deliveries {
     this.delivered += 1
     if (source !== undefined) {
       this.#unacked.push(this.#lastTag, index, source.slot)
+      this.#chargeSlots()
       source.unacked += 1
       if (source.consumer !== undefined) {
         source.consumer.unacked += 1
@@ -190,7 +205,9 @@ export class Deliveries {
   /** Hot. Remembers the id of a delivery from a deduplicating queue: a transaction may replace the message. */
   rememberId(tag: number, { record }: QueueHandle, source: Buffer, start: number): void {
     const id = record.settings.deduplication === undefined ? undefined : contentMessageId(source, start)
-    if (id !== undefined) this.#ids.set(tag, { uid: record.uid, id })
+    if (id === undefined) return
+    this.#ids.set(tag, { uid: record.uid, id })
+    this.#account.charge('unacknowledged', ID_BYTES + id.length)
   }
 
   idOf(tag: number): DeliveredId | undefined {
@@ -239,8 +256,7 @@ export class Deliveries {
       return
     }
     this.#settleAt(place, outcome)
-    unacked.trim()
-    if (this.#isPrefetchBlocked) this.#wakeAll()
+    this.#trim()
   }
 
   /** A stream's messages never change. */
@@ -274,7 +290,8 @@ export class Deliveries {
     this.#rejectedOrRequeued += unacked.count
     this.#consumed = 0
     unacked.clear()
-    this.#ids.clear()
+    this.#chargeSlots()
+    for (const tag of this.#ids.keys()) this.#forgetId(tag)
     for (const source of this.#sources) if (source !== undefined) source.unacked = 0
     for (const [queue, indexes] of returned) queue.takeBack(indexes)
   }
@@ -296,8 +313,7 @@ export class Deliveries {
     }
     this.#sources[unacked.sourceAt(place)]?.queue.deliverNow()
     this.#settleAt(unacked.find(last), outcome)
-    unacked.trim()
-    if (this.#isPrefetchBlocked) this.#wakeAll()
+    this.#trim()
   }
 
   #deliverPending(): void {
@@ -308,15 +324,14 @@ export class Deliveries {
     for (let place = 0; place <= last; place += 1) {
       if (this.#unacked.sourceAt(place) >= 0) this.#settleAt(place, outcome)
     }
-    this.#unacked.trim()
-    if (this.#isPrefetchBlocked) this.#wakeAll()
+    this.#trim()
   }
 
   #settleAt(place: number, outcome: SettleOutcome): void {
     const unacked = this.#unacked
     const slot = unacked.sourceAt(place)
     const index = unacked.indexAt(place) as LogIndex // `nextTag` was given a LogIndex.
-    if (this.#ids.size > 0) this.#ids.delete(unacked.tagAt(place))
+    if (this.#ids.size > 0) this.#forgetId(unacked.tagAt(place))
     unacked.remove(place)
     const source = present(this.#sources[slot], 'an unacknowledged delivery has a source')
     source.unacked -= 1
@@ -331,13 +346,40 @@ export class Deliveries {
     if (consumer !== undefined) {
       consumer.unacked -= 1
       this.#consumed -= 1
-      if (!this.#isPrefetchBlocked) consumer.creditReturned()
+      if (!this.#isBlocked) consumer.creditReturned()
     }
     if (source.isRetired && source.unacked === 0) this.#sources[slot] = undefined
   }
 
+  /** Ends a run of settlements. */
+  #trim(): void {
+    this.#unacked.trim()
+    this.#chargeSlots()
+    if (this.#isBlocked) this.#wakeAll()
+  }
+
+  #chargeSlots(): void {
+    const slots = this.#unacked.capacity - this.#chargedSlots
+    if (slots === 0) return
+    this.#chargedSlots += slots
+    this.#account.charge('unacknowledged', slots * SLOT_BYTES)
+  }
+
+  /** Whether further deliveries could make the table grow, although the connection has its part of the memory. */
+  #isFull(): boolean {
+    const { count, capacity } = this.#unacked
+    return count >= UNACKED_ALLOWANCE && count * 2 >= capacity && this.#account.hasFairPart('unacknowledged')
+  }
+
+  #forgetId(tag: number): void {
+    const id = this.#ids.get(tag)?.id
+    if (id === undefined) return
+    this.#ids.delete(tag)
+    this.#account.release('unacknowledged', ID_BYTES + id.length)
+  }
+
   #wakeAll(): void {
-    this.#isPrefetchBlocked = false
+    this.#isBlocked = false
     const sources = this.#sources
     const { length } = sources
     if (length === 0) return

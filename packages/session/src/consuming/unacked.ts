@@ -10,6 +10,8 @@ import { assert } from '@warren/kernel'
 
 const SLOTS_INITIAL = 16
 const COMPACT_SIZE_MIN = 64
+/** A larger ring shrinks when it is mostly empty. */
+const SLOTS_KEPT = 4_096
 /** The source slot of a settled entry. */
 const HOLE = -1
 /** Shared until the first delivery, which saves a channel that only publishes about 1 KiB. */
@@ -26,6 +28,11 @@ export class Unacked {
 
   get count(): number {
     return this.#count
+  }
+
+  /** The number of slots. It only grows while at least half of them are in use. */
+  get capacity(): number {
+    return this.#tags.length
   }
 
   /** The number of entries, including holes. A `place` is an offset from the head below this number. */
@@ -102,7 +109,11 @@ export class Unacked {
     if (this.#count === 0) {
       this.#head = 0
       this.#span = 0
-      if (this.#tags.length > 4096) this.#resize(SLOTS_INITIAL)
+      if (this.#tags.length > SLOTS_KEPT) this.#resize(SLOTS_INITIAL)
+      return
+    }
+    if (this.#tags.length > SLOTS_KEPT && this.#count < this.#tags.length >>> 3) {
+      this.#resize(this.#tags.length >>> 2)
       return
     }
     const mask = this.#tags.length - 1
@@ -113,8 +124,12 @@ export class Unacked {
   }
 
   clear(): void {
+    this.#tags = NO_NUMBERS
+    this.#indexes = NO_NUMBERS
+    this.#sources = NO_SOURCES
+    this.#head = 0
+    this.#span = 0
     this.#count = 0
-    this.trim()
   }
 
   /** The place of the first entry whose tag is at least `tag`. */

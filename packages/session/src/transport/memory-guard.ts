@@ -8,7 +8,7 @@
  * together fill the share still complete. Connections that have completed a large message before take turns of their own,
  * so that stalled newcomers do not delay them. The share is thus exceeded by at most two messages.
  * GUARD-3 A connection is closed only while another one waits for the memory that it holds, or the reserve is gone.
- * GUARD-4 Blocked publishers and stalled subscribers free nothing, so they could keep a memory alarm raised for ever.
+ * GUARD-4 Blocked publishers and stalled subscribers free nothing, so they could keep a memory alarm raised indefinitely.
  * Once it has lasted a while, they may keep only half of their shares. That cannot end another node's alarm, or one that
  * an operator has raised with a tiny watermark, so those close no connection.
  * GUARD-5 Clients that are known to read can keep the output's share full, so the others use its reserve one at a time.

@@ -22,6 +22,9 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('memory', 'packages/amqp10/src/deliveries/split-message.ts', AMQP_1_0, {
     'amqp10-copies-each-body': ['source === this.#stable ? view : this.#copies.of(view)', 'Buffer.from(view)'],
   }),
+  ...faultsIn('memory', 'packages/session/src/consuming/deliveries.ts', AMQP_1_0, {
+    'unacknowledged-deliveries-have-no-limit': ["this.#account.hasFairPart('unacknowledged')", 'false'],
+  }),
   ...faultsIn('memory', 'packages/session/src/consuming/consumers.ts', LIMITS, {
     'consumers-are-free': ['scope.host.takeSubscription(bytesOf(consumer))', 'undefined'],
   }),
