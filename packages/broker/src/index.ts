@@ -44,7 +44,13 @@ export { BatchedRequest } from './mqtt/batched-request.ts'
 export { RetainedBodies, type RetainedBody } from './mqtt/retained-bodies.ts'
 export { EXPIRES_AT_HEADER } from './mqtt/retained-index.ts'
 export { type IndexRange, RetainedLeader, type RetainedList, type RetainedMatches } from './mqtt/retained-leader.ts'
-export { type SessionChange, type SessionNotes, type SessionState, serveSessionNotes } from './mqtt/session-notes.ts'
+export {
+  type SessionChange,
+  type SessionNotes,
+  type SessionState,
+  serveSessionNotes,
+  sessionOwner,
+} from './mqtt/session-notes.ts'
 export { storeContent } from './mqtt/store-content.ts'
 export type { PublishingDependencies } from './publishing/internal-publisher.ts'
 export type {

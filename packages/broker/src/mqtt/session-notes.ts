@@ -60,6 +60,11 @@ export function hasSessionOwner(queue: LocalQueue): boolean {
   return queue.notes.get(OWNER) !== undefined
 }
 
+/** The owner id of the connection that claimed the session last. */
+export function sessionOwner(queue: LocalQueue): string | undefined {
+  return queue.notes.get(OWNER)?.split(' ')[2]
+}
+
 function answer(
   directory: QueueDirectory,
   queue: LocalQueue,

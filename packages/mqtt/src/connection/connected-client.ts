@@ -59,7 +59,7 @@ export interface ClientHost {
   /** Sends CONNACK. */
   accepted(isSessionPresent: boolean): void
   /** The client has sent DISCONNECT. */
-  disconnected(): void
+  disconnected(reasonCode: number): void
   /** Ends the connection. */
   failed(error: unknown): void
 }
@@ -233,7 +233,7 @@ export class ConnectedClient implements MqttSink, Recipient {
     const expirySeconds =
       sessionExpirySeconds === undefined ? undefined : grantedExpiry(sessionExpirySeconds, this.#shared.config)
     this.session.close(reason !== Reason.success, expirySeconds)
-    this.#host.disconnected()
+    this.#host.disconnected(reason)
   }
 }
 

@@ -145,7 +145,9 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     this.#broker.services.log.info('connection opened', this.#names())
   }
 
-  disconnected(): void {
+  disconnected(reasonCode: number): void {
+    const code = reasonCode === Reason.success ? '' : ` with reason code 0x${reasonCode.toString(16).padStart(2, '0')}`
+    this.#client?.session.disconnected(`the client sent DISCONNECT${code}`)
     this.#broker.services.log.info('connection closed', this.#names())
     this.#end()
   }
@@ -158,6 +160,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     const fields = { ...this.#names(), reason: error.message }
     if (error.cause !== undefined) log.error('connection crashed', { ...fields, error: error.cause })
     else log.warn(this.#state === 'running' ? 'connection closed by the broker' : 'connection refused', fields)
+    this.#client?.session.disconnected(`closed by the broker: ${error.message}`)
     this.#report(error)
     this.#end()
   }
@@ -330,6 +333,8 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     if (this.#state === 'running') {
       const fields = { ...this.#names(), ...(error === undefined ? {} : { reason: error.message }) }
       this.#broker.services.log.warn('client closed the TCP connection unexpectedly', fields)
+      const cause = error === undefined ? '' : `: ${error.message}`
+      this.#client?.session.disconnected(`the network connection closed without DISCONNECT${cause}`)
     }
     this.#stop()
     this.#state = 'closed'

@@ -14,6 +14,7 @@ import { type Will, willBytes } from './cluster/wills.ts'
 import type { OfferedMessage } from './delivery/offered-message.ts'
 import { Outbound } from './delivery/outbound.ts'
 import { QueueSource } from './delivery/queue-source.ts'
+import type { DisconnectHistory } from './disconnect-history.ts'
 import { Inbound, type Unsent } from './inbound.ts'
 import {
   type ClaimedSession,
@@ -41,6 +42,7 @@ import { Subscriptions } from './subscriptions.ts'
 const NO_STATE: SessionState = { incoming: [], outgoing: [] }
 
 export interface ClientRegistry extends MqttNode {
+  readonly disconnects: DisconnectHistory
   /** Ends every other connection with the client's id in the cluster, and registers this one. */
   takeOver(client: MqttClient, endsSession: boolean, done: () => void): void
   forget(client: MqttClient): void
@@ -111,6 +113,10 @@ export class MqttClient implements MqttSession, ClientContext {
 
   get subscriptionCount(): number {
     return this.#subscriptions?.count ?? 0
+  }
+
+  get subscriptions(): Iterable<MqttSubscription> {
+    return this.#subscriptions?.all ?? []
   }
 
   get unacknowledgedCount(): number {
@@ -209,6 +215,15 @@ export class MqttClient implements MqttSession, ClientContext {
       this.sink.ended(reason)
       this.close(true)
     })
+  }
+
+  /** A refused connection is not recorded, so that it cannot hide the disconnect of the client whose id it used. */
+  disconnected(reason: string): void {
+    if (!this.#isAccepted) return
+    const { vhost, user, name: connection } = this.session
+    const atMs = this.broker.clock.wallMs()
+    const entry = { vhost, clientId: this.clientId, user, connection, atMs, reason, hasReconnected: false }
+    this.node.disconnects.record(this.key, entry)
   }
 
   close(publishesWill: boolean, expirySeconds: number = this.expirySeconds): void {

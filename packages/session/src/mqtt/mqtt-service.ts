@@ -22,6 +22,7 @@ import { Hub } from './delivery/hub.ts'
 import { OfferedMessage } from './delivery/offered-message.ts'
 import { DeliveryTotals } from './delivery/outbound.ts'
 import { WaitingMessages } from './delivery/waiting-messages.ts'
+import { DisconnectHistory } from './disconnect-history.ts'
 import { type ClientRegistry, MqttClient, type VhostParts } from './mqtt-client.ts'
 import { MqttOperations } from './mqtt-operations.ts'
 import type { MqttOptions, MqttSession, MqttSink } from './rules/contract.ts'
@@ -46,6 +47,8 @@ export interface MqttCounts extends Readonly<Pick<DeliveryTotals, 'dropped' | 's
 interface Takeover {
   readonly key: string
   readonly endsSession: boolean
+  /** An operator deletes the session, and no connection follows. Older versions ignore it. */
+  readonly isDeletion?: true
 }
 
 export class MqttService implements ClientRegistry {
@@ -58,6 +61,7 @@ export class MqttService implements ClientRegistry {
   readonly publisher: NodePublisher
   readonly wills: Wills
   readonly totals: DeliveryTotals
+  readonly disconnects: DisconnectHistory
   readonly operations: MqttOperations
   readonly #groups: SharedGroups
   readonly #takeovers: BatchedRequest<Takeover, true>
@@ -75,6 +79,7 @@ export class MqttService implements ClientRegistry {
     this.bodies = new RetainedBodies(this.retained, broker.directory.messageLog, broker.account)
     this.waiting = new WaitingMessages(broker.directory.messageLog, broker.clock, broker.account)
     this.subscriptionMemory = new SubscriptionMemory(broker)
+    this.disconnects = new DisconnectHistory(broker.account)
     this.#groups = new SharedGroups(broker)
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
     this.wills = new Wills(broker, this.publisher, (key) => this.#clients.get(key)?.isConnected === true)
@@ -82,7 +87,7 @@ export class MqttService implements ClientRegistry {
       this.#evict(takeover, this.#clients.get(takeover.key), () => done(true)),
     )
     this.operations = new MqttOperations(this, this.#clients, (key, done) =>
-      this.#evictEverywhere({ key, endsSession: true }, this.#clients.get(key), done),
+      this.#evictEverywhere({ key, endsSession: true, isDeletion: true }, this.#clients.get(key), done),
     )
     this.#tickLater()
   }
@@ -163,7 +168,7 @@ export class MqttService implements ClientRegistry {
     )
   }
 
-  #evict({ key, endsSession }: Takeover, client: MqttClient | undefined, done: () => void): void {
+  #evict({ key, endsSession, isDeletion }: Takeover, client: MqttClient | undefined, done: () => void): void {
     let timer: Timer | undefined
     let isDone = false
     const finish = (): void => {
@@ -172,8 +177,12 @@ export class MqttService implements ClientRegistry {
       isDone = true
       done()
     }
-    const closed = (): void => this.wills.reconnected(key, endsSession, finish)
-    client?.end({ kind: 'takenOver' })
+    const closed = (): void => {
+      const last = this.disconnects.of(key)
+      if (last !== undefined && isDeletion !== true) last.hasReconnected = true
+      this.wills.reconnected(key, endsSession, finish)
+    }
+    client?.end({ kind: isDeletion === true ? 'sessionDeleted' : 'takenOver' })
     if (client === undefined) closed()
     else client.whenClosed(closed)
     const will = this.wills.of(key)

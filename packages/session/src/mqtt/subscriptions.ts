@@ -71,6 +71,10 @@ export class Subscriptions {
     return this.#byFilter.size
   }
 
+  get all(): Iterable<MqttSubscription> {
+    return this.#byFilter.values()
+  }
+
   /**
    * Takes over the subscriptions of a persistent session. Without the read barrier one that was made on another node could
    * be missing, and its permissions unchecked. A failure ends the connection.

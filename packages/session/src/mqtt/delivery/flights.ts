@@ -63,6 +63,14 @@ export class Flights {
     }
   }
 
+  /** The packet ids in use, with the packet that each waits for. For operators. */
+  *awaited(): Iterable<readonly [packetId: number, packet: 'PUBACK' | 'PUBREC' | 'PUBCOMP']> {
+    for (const [packetId, { state }] of this.#flights) {
+      if (state === 'expected') continue
+      yield [packetId, state === 'awaitsPuback' ? 'PUBACK' : state === 'awaitsPubrec' ? 'PUBREC' : 'PUBCOMP']
+    }
+  }
+
   isExpected(index: number): boolean {
     return this.#flightOf(index)?.state === 'expected'
   }

@@ -100,6 +100,12 @@ export class Outbound {
     )
   }
 
+  /** The length of the backlog and its first messages. For operators. */
+  peek(limit: number): { readonly count: number; readonly first: readonly Waiting[] } {
+    const first = this.#backlog.slice(this.#head, this.#head + limit).filter((message) => message !== undefined)
+    return { count: this.#backlog.length - this.#head, first }
+  }
+
   /** Hot path. */
   offer(message: OfferedMessage, terms: Terms, origin: Origin | undefined, isRedelivered: boolean): void {
     const { content, ttlLeftMs } = message

@@ -100,6 +100,8 @@ export interface MqttSession {
   unsubscribe(filters: readonly string[], done: (outcomes: readonly UnsubscribeOutcome[]) => void): void
   /** The connection's output has room again. */
   outputDrained(): void
+  /** Records why the connection ended, for operators. Call it at most once. */
+  disconnected(reason: string): void
   /** Idempotent. Call it before `ClientConnection.close`. `expirySeconds` replaces the interval of the CONNECT. */
   close(publishesWill: boolean, expirySeconds?: number): void
   readonly subscriptionCount: number
