@@ -35,9 +35,10 @@ const HEADER_FIELDS = 5
 const PROPERTY_FIELDS = 13
 const BODY_RANK = Descriptor.DATA - Descriptor.HEADER
 const RANKS = BODY_RANK + 2
+const NO_BYTES: Buffer = Buffer.alloc(0)
 
 export class Sections {
-  buffer: Buffer = Buffer.alloc(0)
+  buffer: Buffer = NO_BYTES
   start = 0
   end = 0
   error: string | undefined = undefined
@@ -110,6 +111,12 @@ export class Sections {
     }
     this.error = reader.error
     return reader.error === undefined
+  }
+
+  /** Drops the references to the scanned buffer, so that an idle object does not keep it in memory. */
+  forget(): void {
+    this.buffer = NO_BYTES
+    this.#reader.reset(NO_BYTES, 0, 0)
   }
 
   /** The offset of a field of the header, or -1 if it is absent or null. */

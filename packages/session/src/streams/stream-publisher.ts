@@ -5,10 +5,10 @@
  * then drop the failed entries when the client sends them again.
  */
 import type { ConfirmParts, Stream, StreamPublisherFacts } from '@warren/broker'
-import { entryRecords, isSubBatch, SIMPLE_ENTRY_HEADER_BYTES } from '@warren/codec'
+import { entryRecords } from '@warren/codec'
 import type { ChannelTotals } from '../node/broker-counters.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
-import { type EntryProblem, SubBatchChecker, tooLarge } from './sub-batch-checker.ts'
+import { EntryChecker, type EntryProblem } from './entry-checker.ts'
 
 /** Why the broker has ended a publisher or a subscription. */
 export type StreamEnd = 'deleted' | 'unavailable' | 'accessRefused'
@@ -48,7 +48,7 @@ export class OpenPublisher implements ConfirmParts {
   readonly sink: StreamPublisherSink
   readonly #scope: ChannelScope
   readonly #totals: ChannelTotals
-  readonly #subBatches: SubBatchChecker
+  readonly #entries: EntryChecker
   readonly #released: () => void
   /** Counts of entries. A batch is identified by the count at its end. */
   #published = 0
@@ -68,7 +68,7 @@ export class OpenPublisher implements ConfirmParts {
   ) {
     this.#scope = scope
     this.#totals = totals
-    this.#subBatches = new SubBatchChecker(scope)
+    this.#entries = new EntryChecker(scope)
     this.#released = released
     this.stream = stream
     this.spec = spec
@@ -97,10 +97,7 @@ export class OpenPublisher implements ConfirmParts {
 
   /** Hot path. Call it for all entries of a batch before appending the first. */
   check({ source, start, end }: PublishedEntry): EntryProblem | undefined {
-    if (isSubBatch(source, start)) return this.#subBatches.check(source, start)
-    const bytes = end - start - SIMPLE_ENTRY_HEADER_BYTES
-    const max = this.#scope.broker.config.messageBytesMax
-    return bytes > max ? tooLarge('message', bytes, max) : undefined
+    return this.#entries.check(source, start, end)
   }
 
   /** Hot path. */
@@ -121,7 +118,7 @@ export class OpenPublisher implements ConfirmParts {
     this.stream.confirm(this, this.#published)
     const gate = this.stream.shutGate
     if (gate !== undefined) this.#scope.host.waitAtGate(gate)
-    this.#subBatches.endBatch()
+    this.#entries.endBatch()
   }
 
   close(): void {

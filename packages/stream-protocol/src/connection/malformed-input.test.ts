@@ -26,6 +26,9 @@ const wrongChecksum = gzipSync(sized('x'))
 wrongChecksum[wrongChecksum.length - 5] ^= 1
 const bomb = gzipSync(Buffer.alloc(1_000_000))
 
+/** Message annotations whose one value is a list with an unknown type inside, and a body. */
+const MALFORMED_HEADER = Buffer.from('005372c10802a30178c00201ff005375a00161', 'hex')
+
 test.each([
   ['an empty frame', u32(0), unknownFrame],
   ['an unknown version', streamFrame('publish', [u8(0), []], 3), unknownFrame],
@@ -51,6 +54,8 @@ test.each([
   ['such a message in a sub-batch', after(subBatch([Buffer.alloc(1_001)], 'gzip')), frameTooLarge],
   ['a sub-batch without records', after(subBatch([])), preconditionFailed],
   ['a sub-batch with a wrong record count', after(batch(0x80, 2, 5, sized('x'))), preconditionFailed],
+  ['a malformed nested header', after(sized(MALFORMED_HEADER)), preconditionFailed],
+  ['a malformed nested header in a sub-batch', after(subBatch([MALFORMED_HEADER], 'gzip')), preconditionFailed],
   ['an unknown compression', after(batch(0xf0, 1, 5, sized('x'))), preconditionFailed],
   ['a wrong gzip checksum', after(batch(0x90, 1, 5, wrongChecksum)), preconditionFailed],
   ['a compression bomb that hides its size', after(batch(0x90, 1, 5, bomb)), preconditionFailed],

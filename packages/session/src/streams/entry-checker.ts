@@ -1,0 +1,86 @@
+/**
+ * Checks the entries that a stream client publishes, which are stored and delivered as they were sent. Each sub-batch is
+ * unpacked once, because a false length or record count would break the offsets, or exhaust the memory of every consumer.
+ */
+import { Descriptor, Sections } from '@warren/amqp10-codec'
+import {
+  entryRecords,
+  isSubBatch,
+  readU32,
+  SIMPLE_ENTRY_HEADER_BYTES,
+  SUB_BATCH_PLAIN_BYTES_MAX,
+  unpackSubBatch,
+} from '@warren/codec'
+import type { ChannelScope } from '../requests/channel-scope.ts'
+
+/** After unpacking this much, the publisher waits for the next turn, so that other clients are served in between. */
+const TURN_PLAIN_BYTES_MAX = 4_194_304
+const PLAIN_LENGTH_AT = 3
+/** The position of a section's code after the constructors of a described value and a small integer. */
+const SECTION_CODE_AT = 2
+
+/** `batchFull`: the entry has to wait for the next batch. It is never the first of its batch. */
+export type EntryProblem = { readonly isTooLarge: boolean; readonly text: string } | 'batchFull'
+
+function tooLarge(what: string, bytes: number, max: number): EntryProblem {
+  return { isTooLarge: true, text: `${what} of ${bytes} bytes exceeds the maximum of ${max}` }
+}
+
+export class EntryChecker {
+  readonly #scope: ChannelScope
+  #sections: Sections | undefined = undefined
+  #batchBytes = 0
+  #bytesSincePause = 0
+
+  constructor(scope: ChannelScope) {
+    this.#scope = scope
+  }
+
+  /** Hot path. */
+  check(source: Buffer, start: number, end: number): EntryProblem | undefined {
+    if (isSubBatch(source, start)) return this.#checkSubBatch(source, start)
+    return this.#checkMessage(source, start + SIMPLE_ENTRY_HEADER_BYTES, end)
+  }
+
+  /** As in RabbitMQ, an entry need not be an AMQP 1.0 message. One that is must have well-formed headers. */
+  #checkMessage(source: Buffer, start: number, end: number): EntryProblem | undefined {
+    const max = this.#scope.broker.config.messageBytesMax
+    if (end - start > max) return tooLarge('message', end - start, max)
+    if (source[start] !== 0 || source[start + SECTION_CODE_AT] === Descriptor.DATA) return undefined
+    this.#sections ??= new Sections()
+    const sections = this.#sections
+    if (!sections.scan(source, start, end) || sections.checkNestedValues()) return undefined
+    return { isTooLarge: false, text: `invalid message: ${sections.error}` }
+  }
+
+  #checkSubBatch(source: Buffer, at: number): EntryProblem | undefined {
+    const { decompress } = this.#scope.broker
+    if (this.#batchBytes >= TURN_PLAIN_BYTES_MAX) return 'batchFull'
+    const plainBytes = readU32(source, at + PLAIN_LENGTH_AT)
+    if (entryRecords(source, at) === 0) return { isTooLarge: false, text: 'invalid sub-batch: it has no messages' }
+    if (plainBytes > SUB_BATCH_PLAIN_BYTES_MAX)
+      return tooLarge('uncompressed sub-batch', plainBytes, SUB_BATCH_PLAIN_BYTES_MAX)
+    const plain = unpackSubBatch(source, at, decompress)
+    if (!plain.ok) return { isTooLarge: false, text: `invalid sub-batch: ${plain.error}` }
+    this.#batchBytes += plain.value.length
+    for (let next = 0; next < plain.value.length; ) {
+      const start = next + SIMPLE_ENTRY_HEADER_BYTES
+      next = start + readU32(plain.value, next)
+      const problem = this.#checkMessage(plain.value, start, next)
+      if (problem !== undefined) return problem
+    }
+    return undefined
+  }
+
+  /** The channel may be busy afterwards. */
+  endBatch(): void {
+    this.#sections?.forget()
+    this.#bytesSincePause += this.#batchBytes
+    this.#batchBytes = 0
+    if (this.#bytesSincePause < TURN_PLAIN_BYTES_MAX) return
+    this.#bytesSincePause = 0
+    const scope = this.#scope
+    scope.begin()
+    scope.broker.timers.soon(() => scope.finish(() => {}))
+  }
+}
