@@ -15,6 +15,7 @@ import {
   decideAddReplica,
   decideGrowReplicas,
   decideGrowSyncSet,
+  decideMoveQueue,
   decideRebuildReplica,
   decideRemoveReplica,
   decideShrinkSyncSet,
@@ -29,7 +30,7 @@ import {
   decideSetOperatorPolicy,
   decideSetPolicy,
 } from './apply/policy.ts'
-import { decideConnectionClosed, decideDeclareQueue, decideDeleteQueue } from './apply/queue.ts'
+import { decideConnectionClosed, decideDeclareQueue, decideDeleteQueue, decideSetQueuePaused } from './apply/queue.ts'
 import {
   decideAddUser,
   decideChangePassword,
@@ -91,6 +92,8 @@ const DECIDERS: Deciders = {
   spreadReplicas: decideSpreadReplicas,
   rebuildReplica: decideRebuildReplica,
   growReplicas: decideGrowReplicas,
+  moveQueue: decideMoveQueue,
+  setQueuePaused: decideSetQueuePaused,
   setPolicy: decideSetPolicy,
   clearPolicy: decideClearPolicy,
   setOperatorPolicy: decideSetOperatorPolicy,

@@ -150,6 +150,8 @@ type OperatorError = Extract<
       | 'nodeNotRunning'
       | 'lastReplica'
       | 'nodeDraining'
+      | 'cannotPause'
+      | 'cannotMove'
       | 'invalidPolicy'
       | 'noSuchPolicy'
       | 'noSuchMember'
@@ -164,6 +166,18 @@ type OperatorError = Extract<
       | 'outcomeUnknown'
   }
 >
+
+const PAUSE_REFUSALS = {
+  stream: 'it is a stream, which each consumer reads from its own offset',
+  internal: 'it is an internal queue',
+} as const
+
+const MOVE_REFUSALS = {
+  pinned: 'it is tied to client connections on its node',
+  notListed: 'its policy does not list the node in ha-params',
+  minority: 'too few of its replicas are in sync',
+  moving: 'one of its replicas is moving already; try again when that move has finished',
+} as const
 
 /** Texts for the errors of operator and node commands. The tools replace most of them with their own. */
 function operatorText(error: OperatorError): string {
@@ -194,6 +208,10 @@ function operatorText(error: OperatorError): string {
       return `node '${error.node}' has no synchronised mirror of ${queueText(error)}`
     case 'nodeDraining':
       return `node '${error.node}' is under maintenance`
+    case 'cannotPause':
+      return `cannot pause ${queueText(error)}: ${PAUSE_REFUSALS[error.reason]}`
+    case 'cannotMove':
+      return `cannot move ${queueText(error)}: ${MOVE_REFUSALS[error.reason]}`
     case 'lastReplica':
       return `node '${error.node}' has the only replica of ${queueText(error)}`
     case 'nodeNotRunning':

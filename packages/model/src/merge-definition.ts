@@ -166,6 +166,7 @@ function isDurableChange(state: MetadataState, command: Command): boolean {
     case 'removeReplica':
       return state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)
     case 'deleteQueue':
+    case 'setQueuePaused':
       return state.queue(command.vhost, command.name)?.durable !== false
     case 'deleteExchange':
       return state.exchange(command.vhost, command.name)?.durable !== false
@@ -193,6 +194,10 @@ export function currentDefinition(state: MetadataState, command: Command): Comma
       // A recorded change of the queue contains its whole declaration.
       const queue = state.queue(command.vhost, command.name)
       return queue === undefined || state.recent.get(keyOf('queue change', String(queue.uid))) ? undefined : command
+    }
+    case 'setQueuePaused': {
+      const queue = state.queue(command.vhost, command.name)
+      return queue && { ...command, pausedAtMs: queue.pausedAtMs }
     }
     case 'addUser':
     case 'changePassword':

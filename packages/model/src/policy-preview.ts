@@ -71,7 +71,7 @@ export function previewPolicy(
     const changed = { ...before, ...names, settings }
     const isUnmirrored = before.settings.mirroring !== undefined && settings.mirroring === undefined
     const index = state.appliedIndex + 1
-    const after = isUnmirrored ? withoutMirrors(changed, index) : place(state, changed, index)
+    const after = isUnmirrored ? withoutMirrors(state, changed, index) : place(state, changed, index)
     return [{ before, after, definitionBefore: state.definitionFor(before), definitionAfter }]
   })
   const exchanges = isOperators ? [] : Array.from(topology?.exchanges.values() ?? [], (node) => node.record)

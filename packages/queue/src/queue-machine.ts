@@ -17,6 +17,7 @@
  * M10 A paged-out message (`MessageContents`) is not delivered and blocks the messages after it. It can still end.
  * M11 A single active consumer that takes over from a live one receives nothing until all unacked messages are settled.
  * M12 While inherited messages are unloaded (`UnloadedMessages`), the host calls neither `pump`, `get` nor `purge`.
+ * M13 A paused queue delivers nothing. Its messages expire and overflow as if no consumer had credit.
  *
  * While a consumer has a selector, M2 and M10 hold for each consumer by itself (`SelectiveDispatch`). Otherwise no
  * object, closure or promise is allocated per message.
@@ -108,6 +109,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   #absent: Set<number> | undefined = undefined
   /** The single active consumer that has resumed, and its own messages, for which it does not wait. */
   #resumed: { readonly consumer: QueueConsumer<Request>; readonly indexes: readonly LogIndex[] } | undefined = undefined
+  /** M13. The host pumps after it resumes deliveries. */
+  isPaused = false
   /** The message that `get` took. */
   gotIndex = 0 as LogIndex
   gotPosition = 0 as Position
@@ -159,7 +162,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** True if a message is ready and a consumer may have credit. */
   get canPump(): boolean {
     const hasCandidate = this.#roster.groups.hasCandidate || this.selective?.hasCandidate(this.#lastIndex) === true
-    return hasCandidate && this.#ready.size > 0
+    return hasCandidate && this.#ready.size > 0 && !this.isPaused
   }
   /** True if `pump` will drop messages unless it can deliver enough of them. */
   get isOverfull(): boolean {
@@ -360,10 +363,11 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
 
   /**
    * Takes the first ready message for basic.get and sets the `got` fields. The message is unacked until it is settled;
-   * a no_ack get settles it right after reading the content. Returns false if no message is ready, or the first is
-   * withheld or paged out.
+   * a no_ack get settles it right after reading the content. Returns false if the queue is paused, no message is
+   * ready, or the first is withheld or paged out.
    */
   get(nowMs: number): boolean {
+    if (this.isPaused) return false
     const ready = this.#ready
     this.groups?.renewReadBudget(Number.POSITIVE_INFINITY) // Without a budget, so that an "empty" reply is accurate.
     while (ready.size > 0 && !this.isFirstWithheld && !this.isFirstPagedOut && ready.takeOpen()) {
@@ -520,6 +524,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const { groups } = this.#roster
     const { counts, reach, deliverer } = this
     this.selective?.begin(this.#lastIndex)
+    if (this.isPaused) return true
     const selective = this.selective?.consumerCount === 0 ? undefined : this.selective
     const { hasPagedOut } = this.#contents // Nothing is paged out during this call.
     if (this.#isSettling || this.#roster.displaced !== undefined) {

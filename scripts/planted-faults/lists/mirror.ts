@@ -185,8 +185,8 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'zones/keeps-the-replica-of-a-cancelled-move',
     file: PLACEMENT,
-    original: 'return withMirrors(ended, without(queue.mirrors, to), index)',
-    faulty: 'return ended',
+    original: '!state.isRunning(to)) return cancelMove(queue, index)',
+    faulty: '!state.isRunning(to)) return ended',
     test: ZONES_TEST,
   },
   {

@@ -228,6 +228,7 @@ export class RemoteQueues {
     known.facts.record = record
     known.facts.resendBuffer ??= this.#resendBufferOf(record)
     const { client } = known.handle
+    if (record.pausedAtMs !== before.pausedAtMs) client.setPaused(record.uid, record.pausedAtMs !== undefined)
     // One command can take a restarted leader down and up again, and then only the epoch changes.
     const hasFailed = before.state !== 'down' && (record.state === 'down' || record.epoch !== before.epoch)
     const isUnavailable = record.leader !== before.leader || hasFailed

@@ -136,6 +136,7 @@ const WAVES = [
   'rules',
   'queues',
   'bindings',
+  'pauses',
 ] as const
 
 function waveOf(command: Command): (typeof WAVES)[number] {
@@ -143,6 +144,7 @@ function waveOf(command: Command): (typeof WAVES)[number] {
   if (kind === 'changeQueue') return command.result === undefined ? 'removals' : 'queue changes'
   if (kind.startsWith('delete') || kind.startsWith('clear')) return 'removals'
   if (kind === 'addVhost') return 'vhosts'
+  if (kind === 'setQueuePaused') return 'pauses'
   if (kind === 'unbind') return 'unbinds' // Unbinds refer to queues by their new names.
   if (kind === 'declareQueue' || kind === 'setPermissions' || kind === 'setTopicPermissions') return 'queues'
   return kind === 'bind' ? 'bindings' : 'rules'

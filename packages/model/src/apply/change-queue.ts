@@ -151,7 +151,7 @@ export function changedQueue(
   const queue = { ...named, former: formerOf(before, named, index, command.forgets) }
   if (needsMajority(queue)) return needsMajority(before) ? place(state, queue, index) : placeGroup(state, queue, index)
   const free = before.quorum.length === 0 ? queue : { ...queue, quorum: [] }
-  return settings.mirroring === undefined ? withoutMirrors(free, index) : place(state, free, index)
+  return settings.mirroring === undefined ? withoutMirrors(state, free, index) : place(state, free, index)
 }
 
 function areSameTables(left: FieldTable, right: FieldTable): boolean {

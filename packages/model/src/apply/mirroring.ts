@@ -12,10 +12,12 @@
  * (state/parted.ts).
  */
 
+import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type {
   AddReplica,
   GrowReplicas,
   GrowSyncSet,
+  MoveQueue,
   RebuildReplica,
   RemoveReplica,
   ShrinkSyncSet,
@@ -27,7 +29,16 @@ import { isStream, needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas, isBelowMinimum, replicasMin } from '../schema/quorum.ts'
 import type { QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { change, type Decision, homeNodeDown, keep, refuse } from '../state/decision.ts'
-import { grownGroup, place, promote, startMove, without } from '../state/placement.ts'
+import {
+  cancelMove,
+  grownGroup,
+  isWanted,
+  place,
+  promote,
+  requestMove,
+  startMove,
+  without,
+} from '../state/placement.ts'
 import { bestMove, moveFrom } from '../state/spread.ts'
 import type { MetadataState } from '../state/state.ts'
 
@@ -84,6 +95,33 @@ export function decideTransferLeader(state: MetadataState, command: TransferLead
   })
 }
 
+/** Replaces an earlier requested move. The placement rules finish or cancel the move (P12). */
+export function decideMoveQueue(state: MetadataState, { uid, node }: MoveQueue): Decision {
+  const queue = state.queueByUid(uid)
+  if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
+  if (queue.state === 'down') return refuse(homeNodeDown(state, queue))
+  const requested = queue.move?.isRequested === true ? queue.move : undefined
+  if ((requested?.to ?? queue.leader) === node) return keep()
+  if (node === queue.leader) return change((target) => target.replaceQueue(cancelMove(queue, target.index)))
+  const error = findMoveRefusal(state, queue, node)
+  if (error !== undefined) return refuse(error)
+  return change((target) => target.replaceQueue(requestMove(state, queue, state.sharedId(node), target.index)))
+}
+
+function findMoveRefusal(state: MetadataState, queue: QueueRecord, node: MoveQueue['node']): DomainError | undefined {
+  const { name, vhost, move, settings, mirrors, parted } = queue
+  const facts = { kind: 'cannotMove', queue: name, vhost } as const
+  if (queue.exclusiveOwner !== undefined || name.startsWith(MQTT_NODE_PREFIX)) return { ...facts, reason: 'pinned' }
+  if (!state.isRunning(node)) return { kind: 'nodeNotRunning', node: state.nodeName(node) }
+  if (!state.takesReplicas(node)) return { kind: 'nodeDraining', node: state.nodeName(node) }
+  const { mirroring } = settings
+  if (mirroring !== undefined && !isWanted(state, node, mirroring)) return { ...facts, reason: 'notListed' }
+  if (move !== undefined && move.isRequested !== true) return { ...facts, reason: 'moving' }
+  // A former replica that has not discarded its copy yet counts towards the majority before it is in sync (Q1).
+  const grown = parted.includes(node) && !mirrors.includes(node) ? { ...queue, mirrors: [...mirrors, node] } : queue
+  return needsMajority(queue) && isBelowMinimum(grown) ? { ...facts, reason: 'minority' } : undefined
+}
+
 /** Refuses a report from the leader of another epoch, or about a queue that is down. */
 function findRefusal(
   state: MetadataState,
@@ -130,7 +168,7 @@ export function decideRemoveReplica(state: MetadataState, { uid, node }: RemoveR
     const { index } = target
     const led = leader !== node || successor === undefined ? queue : promote(state, queue, { successor, index })
     const left = { ...led, mirrors: without(led.mirrors, node), syncSet: without(led.syncSet, node) }
-    target.replaceQueue(place(state, { ...left, mirrorsChangedAt: index }, index))
+    target.replaceQueue(place(state, { ...left, mirrorsChangedAt: index, formerGroupSize: undefined }, index))
   })
 }
 

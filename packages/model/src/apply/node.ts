@@ -20,7 +20,9 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { NodeDown, NodeUp, SetDraining } from '../schema/command.ts'
-import { missingFeatureFlags, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
+import { missingFeatureFlags, QUEUE_MAINTENANCE, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
+import { needsMajority } from '../schema/queue-types.ts'
+import { replicaCount } from '../schema/replica-count.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
@@ -131,6 +133,7 @@ export function leaveQueues(target: Change, node: NodeId): void {
   for (const queue of remaining(target, queuesOn(target.state, node))) {
     const left = {
       ...queue,
+      formerGroupSize: groupSizeToRestore(target.state, queue, node),
       mirrors: without(queue.mirrors, node),
       mirrorsChangedAt: target.index,
       syncSet: without(queue.syncSet, node),
@@ -142,6 +145,18 @@ export function leaveQueues(target: Change, node: NodeId): void {
   }
 }
 
+/**
+ * Returns the `formerGroupSize` of a queue whose replica on `node` is removed. An even size is rounded down, because it
+ * tolerates no more failures, and usually means that the node's successor has its replica already.
+ */
+function groupSizeToRestore(state: MetadataState, queue: QueueRecord, node: NodeId): number | undefined {
+  const isReplica = queue.leader === node || queue.mirrors.includes(node)
+  if (!isReplica || !needsMajority(queue) || !state.featureFlags.has(QUEUE_MAINTENANCE.name))
+    return queue.formerGroupSize
+  const size = replicaCount(queue)
+  return Math.max(queue.formerGroupSize ?? 0, size % 2 === 0 ? size - 1 : size)
+}
+
 function replaceRemovedLeader(target: Change, queue: QueueRecord, left: QueueRecord): void {
   const { state } = target
   const nextLeader = successorOfRemoved(state, left)
@@ -150,8 +165,12 @@ function replaceRemovedLeader(target: Change, queue: QueueRecord, left: QueueRec
     return
   }
   // The leader defines the queue's contents, so the old sync set stays valid only if the successor belongs to it.
-  const { syncSet, parted } = left
-  const promoted = promote(state, { ...queue, syncSet, parted }, { successor: nextLeader, index: target.index })
+  const { syncSet, parted, formerGroupSize } = left
+  const promoted = promote(
+    state,
+    { ...queue, syncSet, parted, formerGroupSize },
+    { successor: nextLeader, index: target.index },
+  )
   const inherited = { ...promoted, mirrors: without(promoted.mirrors, queue.leader) }
   target.replaceQueue(
     state.isRunning(nextLeader)
@@ -269,7 +288,7 @@ function resume(state: MetadataState, queue: QueueRecord, index: number): QueueR
 
 /** Applies the current policy to the replicas, which were left unchanged while the queue was down. */
 function revived(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
-  return queue.settings.mirroring === undefined ? withoutMirrors(queue, index) : place(state, queue, index)
+  return queue.settings.mirroring === undefined ? withoutMirrors(state, queue, index) : place(state, queue, index)
 }
 
 function removeLostTransientExchanges(target: Change): void {

@@ -160,7 +160,7 @@ function updateQueue(target: Change, queue: QueueRecord): void {
     ? configured
     : { ...configured, former: formerOf(queue, configured, index, false) }
   const isUnmirrored = queue.settings.mirroring !== undefined && settings.mirroring === undefined
-  target.replaceQueue(isUnmirrored ? withoutMirrors(changed, index) : place(state, changed, index))
+  target.replaceQueue(isUnmirrored ? withoutMirrors(state, changed, index) : place(state, changed, index))
 }
 
 function isTarget(applyTo: string): applyTo is PolicyTarget {

@@ -6,7 +6,7 @@ import { differenceInPlace } from '../arguments/former-queue.ts'
 import { checkQueueArguments, queueTypeError } from '../arguments/queue-arguments.ts'
 import { queueSettings, queueTypeOf } from '../arguments/queue-settings.ts'
 import { queueUid } from '../history/lineage.ts'
-import type { ConnectionClosed, DeclareQueue, DeleteQueue } from '../schema/command.ts'
+import type { ConnectionClosed, DeclareQueue, DeleteQueue, SetQueuePaused } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import type { QueueDeletedReason } from '../schema/metadata-event.ts'
 import {
@@ -17,6 +17,7 @@ import {
   roleOf,
   servedResource,
 } from '../schema/names.ts'
+import { isStream } from '../schema/queue-types.ts'
 import { withQuorum } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
@@ -116,6 +117,16 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
   })
 }
 
+/** A repeated pause keeps the time of the first. A queue that is down can be paused, and then returns paused. */
+export function decideSetQueuePaused(state: MetadataState, { vhost, name, pausedAtMs }: SetQueuePaused): Decision {
+  const queue = state.queue(vhost, name)
+  if (queue === undefined) return refuse({ kind: 'notFound', entity: 'queue', name, vhost })
+  if ((queue.pausedAtMs === undefined) === (pausedAtMs === undefined)) return keep()
+  const reason = isStream(queue) ? 'stream' : roleOf(queue.name).isInternal ? 'internal' : undefined
+  if (reason !== undefined) return refuse({ kind: 'cannotPause', queue: queue.name, vhost, reason })
+  return change((target) => target.replaceQueue({ ...queue, pausedAtMs }))
+}
+
 /** Deletes the connection's exclusive queues, in the order of their declaration. */
 export function decideConnectionClosed(state: MetadataState, command: ConnectionClosed): Decision {
   const owned = state.queuesByOwner.get(command.connection)
@@ -190,6 +201,8 @@ function newQueue(state: MetadataState, command: DeclareQueue, index: number): Q
       reorderedAt: 0,
     },
     move: undefined,
+    pausedAtMs: undefined,
+    formerGroupSize: undefined,
   }
 }
 

@@ -166,6 +166,12 @@ const READERS: Readers = {
     const { uid, size } = embedded<'GrowReplicas'>(command.growReplicas)
     return { kind: 'growReplicas', uid: wireInteger(uid) as QueueUid, size }
   },
+  moveQueue: ({ moveQueue }) => ({ kind: 'moveQueue', ...readReplica(embedded<'Replica'>(moveQueue)) }),
+  setQueuePaused(command) {
+    const { vhost, name, pausedAtMs } = embedded<'SetQueuePaused'>(command.setQueuePaused)
+    const queue = { vhost: vhost as VhostName, name: name as QueueName }
+    return { kind: 'setQueuePaused', ...queue, pausedAtMs: pausedAtMs == null ? undefined : wireInteger(pausedAtMs) }
+  },
   setPolicy: (command) => ({ kind: 'setPolicy', ...readPolicy(embedded<'Policy'>(command.setPolicy)) }),
   clearPolicy: (command) => ({ kind: 'clearPolicy', ...readPolicyNames(embedded<'ClearPolicy'>(command.clearPolicy)) }),
   setOperatorPolicy(command) {

@@ -51,6 +51,8 @@ const WRITERS: Writers = {
   spreadReplicas: (command) => ({ spreadReplicas: command }),
   rebuildReplica: (command) => ({ rebuildReplica: command }),
   growReplicas: (command) => ({ growReplicas: command }),
+  moveQueue: (command) => ({ moveQueue: command }),
+  setQueuePaused: ({ vhost, name, pausedAtMs = null }) => ({ setQueuePaused: { vhost, name, pausedAtMs } }),
   setPolicy: (command) => ({ setPolicy: command }),
   clearPolicy: (command) => ({ clearPolicy: command }),
   setOperatorPolicy: (command) => ({ setOperatorPolicy: command }),

@@ -116,6 +116,8 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
     mirrorsChangedAt: queue.mirrorsChangedAt,
     former: queue.former === undefined ? null : writeFormer(queue.former),
     move: queue.move ?? null,
+    pausedAtMs: queue.pausedAtMs ?? null,
+    formerGroupSize: queue.formerGroupSize ?? null,
   }
 }
 
@@ -163,11 +165,14 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     state: message.down ? 'down' : 'running',
     former: message.former == null ? undefined : readFormer(embedded<'FormerQueue'>(message.former)),
     move: message.move == null ? undefined : readMove(embedded<'ReplicaMove'>(message.move), state),
+    pausedAtMs: message.pausedAtMs == null ? undefined : wireInteger(message.pausedAtMs),
+    formerGroupSize: message.formerGroupSize ?? undefined,
   }
 }
 
-function readMove({ from, to }: Read<'ReplicaMove'>, state: MetadataState): ReplicaMove {
-  return { from: state.sharedId(from as NodeId), to: state.sharedId(to as NodeId) }
+function readMove({ from, to, isRequested }: Read<'ReplicaMove'>, state: MetadataState): ReplicaMove {
+  const ends = { from: state.sharedId(from as NodeId), to: state.sharedId(to as NodeId) }
+  return isRequested === true ? { ...ends, isRequested } : ends
 }
 
 function readEpoch(message: Read<'QueueEpoch'>, state: MetadataState): EpochRecord {

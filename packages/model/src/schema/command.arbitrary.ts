@@ -211,6 +211,13 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     { requiredKeys: ['kind', 'uid', 'to'] },
   ),
   fc.record({ kind: fc.constantFrom('addReplica' as const, 'removeReplica' as const), uid: uids, node: nodes }),
+  fc.record({ kind: fc.constant('moveQueue' as const), uid: uids, node: nodes }),
+  fc.record({
+    kind: fc.constant('setQueuePaused' as const),
+    vhost: vhosts,
+    name: queues,
+    pausedAtMs: fc.constantFrom(0, 1_800_000_000_000, undefined),
+  }),
   fc.record({
     kind: fc.constant('setFailureDomain' as const),
     node: nodes,

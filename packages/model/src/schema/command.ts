@@ -376,6 +376,8 @@ export type Command =
   | SpreadReplicas
   | RebuildReplica
   | GrowReplicas
+  | MoveQueue
+  | SetQueuePaused
   | SetPolicy
   | ClearPolicy
   | SetOperatorPolicy
@@ -436,6 +438,18 @@ export type RemoveReplica = ReplicaCommand<'removeReplica'>
 
 /** Starts to move a group's replica away from `node`, unless that node is running. */
 export type RebuildReplica = ReplicaCommand<'rebuildReplica'>
+
+/** Starts to make `node` the leader of a queue of any type. Naming the current leader cancels such a move. */
+export type MoveQueue = ReplicaCommand<'moveQueue'>
+
+/** Pauses or resumes deliveries. The queue is named, because a queue that is merged after a partition gets a new uid. */
+export interface SetQueuePaused {
+  readonly kind: 'setQueuePaused'
+  readonly vhost: VhostName
+  readonly name: QueueName
+  /** The current wall time to pause, or undefined to resume. */
+  readonly pausedAtMs: number | undefined
+}
 
 /** Starts to move one replica, if that spreads the queue better over zones and machines. */
 export interface SpreadReplicas {

@@ -126,6 +126,18 @@ export type DomainError =
   /** The queue's only replica cannot be removed. */
   | { readonly kind: 'lastReplica'; readonly node: NodeName; readonly queue: string; readonly vhost: string }
   | { readonly kind: 'nodeDraining'; readonly node: NodeName }
+  | {
+      readonly kind: 'cannotPause'
+      readonly queue: string
+      readonly vhost: string
+      readonly reason: 'stream' | 'internal'
+    }
+  | {
+      readonly kind: 'cannotMove'
+      readonly queue: string
+      readonly vhost: string
+      readonly reason: 'pinned' | 'notListed' | 'minority' | 'moving'
+    }
   // Policies.
   | { readonly kind: 'invalidPolicy'; readonly problems: readonly PolicyProblem[] }
   | { readonly kind: 'noSuchPolicy'; readonly policy: string; readonly vhost: string }

@@ -204,6 +204,12 @@ export const SUPER_STREAM_BINDINGS = stableFlag(
   'Keys are hashed over all bindings of a super stream, also if it lacks the argument x-super-stream',
 )
 
+/** Older members would deliver from a paused queue, and would not finish the move of a queue without replicas. */
+export const QUEUE_MAINTENANCE = stableFlag('queue_maintenance', 'Pausing queues, and moving them to another node', [
+  'setQueuePaused',
+  'moveQueue',
+])
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -249,6 +255,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   FAILURE_DOMAINS,
   MESSAGE_SELECTORS,
   SUPER_STREAM_BINDINGS,
+  QUEUE_MAINTENANCE,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 
@@ -267,6 +274,7 @@ export function disabledFlagOf(command: Command, enabled: ReadonlySet<string>): 
   const table = inner.kind === 'declareQueue' || inner.kind === 'changeQueue' ? inner.arguments : []
   const hasFilter = table.some(({ name }) => name === SELECTOR_ARGUMENT || name === NO_LOCAL_ARGUMENT)
   if (hasFilter && !enabled.has(MESSAGE_SELECTORS.name)) return MESSAGE_SELECTORS.name
+  if (inner.kind === 'setQueuePaused' && !enabled.has(QUEUE_MAINTENANCE.name)) return QUEUE_MAINTENANCE.name
   const flag = FLAG_OF_COMMAND.get(command.kind)
   return flag === undefined || enabled.has(flag) ? undefined : flag
 }

@@ -194,12 +194,19 @@ export interface QueueRecord {
   readonly former: FormerQueue | undefined
   /** Undefined unless a replica is moving to another node. See P10 in state/placement.ts. */
   readonly move: ReplicaMove | undefined
+  /** The wall time at which an operator paused the queue's deliveries. Undefined while the queue delivers. */
+  readonly pausedAtMs: number | undefined
+  /** The size of the group before a replica's node was removed from the cluster, if any was. See `replicasWanted`. */
+  readonly formerGroupSize: number | undefined
 }
 
 /** Both nodes have a replica. The one on `from` is removed when the one on `to` is in sync. */
 export interface ReplicaMove {
+  /** Equal to `to` if a requested move only transfers the leadership to a replica that the queue already had. */
   readonly from: NodeId
   readonly to: NodeId
+  /** An operator has chosen `to` as the queue's next leader. See P12 in state/placement.ts. */
+  readonly isRequested?: true
 }
 
 /**

@@ -21,6 +21,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   declareQueue: ({ vhost, name }) => ['queue', vhost, name],
   deleteQueue: ({ vhost, name }) => ['queue', vhost, name],
   changeQueue: ({ uid }) => ['queue change', String(uid)],
+  setQueuePaused: ({ vhost, name }) => ['queue pause', vhost, name],
   declareExchange: ({ vhost, name }) => ['exchange', vhost, name],
   deleteExchange: ({ vhost, name }) => ['exchange', vhost, name],
   bind: (command) => ['binding', ...endsOf(command), bindingIdentity(command)],
@@ -55,6 +56,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   spreadReplicas: 'refused',
   rebuildReplica: 'refused',
   growReplicas: 'refused',
+  moveQueue: 'refused',
 
   bootstrap: 'transient',
   startLineage: 'transient',

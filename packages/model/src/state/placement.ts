@@ -20,10 +20,14 @@
  * replica is in sync and at least as well placed.
  * P11 When a node starts, an `exactly` queue moves a mirror if that improves its spread. This undoes the replacements
  * that P3 had to make while a zone was down.
+ * P12 An operator can request the move of any queue's leader. The chosen node leads as soon as it is in sync. If it had
+ * no replica, it replaces the leader's as in P10; a queue without a mirroring policy has that one mirror meanwhile. The
+ * move is cancelled if the chosen node goes down or is drained, and waits while the queue is down.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
+import { isReplacing } from '../schema/replica-count.ts'
 import type { MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { bestMove, freeNodes, gain, pickSpread } from './spread.ts'
 import type { MetadataState } from './state.ts'
@@ -39,7 +43,8 @@ const EPOCHS_MAX = 8
  */
 export function place(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const { mirroring } = queue.settings
-  if (queue.state === 'down' || mirroring === undefined) return queue // P1
+  if (queue.state === 'down') return queue // P1
+  if (mirroring === undefined) return queue.move === undefined ? queue : withoutMirrors(state, queue, index)
   const led = handOver(state, advanceMove(state, queue, index), { places: mirroring, index })
   const placed = withMirrors(led, mirrorsOf(state, led, mirroring), index)
   // A lower `exactly` count may have dropped one end of the move, and would then leave one mirror too many.
@@ -59,10 +64,26 @@ export function startMove(queue: QueueRecord, move: ReplicaMove, index: number):
   return withMirrors({ ...queue, move }, [...queue.mirrors, move.to], index)
 }
 
+/** P12. Cancels an earlier move. */
+export function requestMove(state: MetadataState, queue: QueueRecord, to: NodeId, index: number): QueueRecord {
+  const settled = cancelMove(queue, index)
+  const moving = settled.mirrors.includes(to)
+    ? { ...settled, move: { from: to, to, isRequested: true } as const }
+    : startMove(settled, { from: queue.leader, to, isRequested: true }, index)
+  return place(state, moving, index)
+}
+
+/** Removes the replica that the queue's move has added. */
+export function cancelMove(queue: QueueRecord, index: number): QueueRecord {
+  const { move, mirrors } = queue
+  return withMirrors(withoutMove(queue), isReplacing(move) ? without(mirrors, move.to) : mirrors, index)
+}
+
 /** Finishes or cancels the queue's move, or lets it continue (P10). */
 function advanceMove(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const { move, syncSet } = queue
   if (move === undefined) return queue
+  if (move.isRequested === true) return advanceRequestedMove(state, queue, move, index)
   const { from, to } = move
   const ended = withoutMove(queue)
   const mode = queue.settings.mirroring?.mode
@@ -70,13 +91,45 @@ function advanceMove(state: MetadataState, queue: QueueRecord, index: number): Q
   if (syncSet.includes(to)) {
     // A failover during the move may have made the old replica the leader.
     const led = queue.leader === from ? promote(state, ended, { successor: to, index }) : ended
-    // Below a majority, `quorum` is not renewed from the sync set, and must remain a majority of the group (Q3).
-    const quorum = led.quorum.includes(from) ? [...without(led.quorum, from), to] : led.quorum
-    return withMirrors({ ...led, quorum }, without(led.mirrors, from), index)
+    return withoutReplaced(led, move, index)
   }
   const isNeedless = syncSet.includes(from) && gain(state, queue, move) <= 0
-  if (isNeedless || !state.isRunning(to)) return withMirrors(ended, without(queue.mirrors, to), index)
+  if (isNeedless || !state.isRunning(to)) return cancelMove(queue, index)
   return mode === 'exactly' && !state.isRunning(from) ? ended : queue // P3 replaces a mirror that is down.
+}
+
+/** P12 */
+function advanceRequestedMove(
+  state: MetadataState,
+  queue: QueueRecord,
+  given: ReplicaMove,
+  index: number,
+): QueueRecord {
+  const { to } = given
+  const move = { ...given, from: replacedBy(state, queue, given) }
+  const current = move.from === given.from ? queue : { ...queue, move }
+  if (!hasBothEnds(queue, move)) return withoutMove(queue)
+  const isLeader = queue.leader === to // A policy may promote a mirror that is not in sync.
+  if (!isLeader && !state.takesReplicas(to)) return cancelMove(current, index)
+  if (!queue.syncSet.includes(to)) return current
+  const led = isLeader ? withoutMove(queue) : promote(state, withoutMove(queue), { successor: to, index })
+  return isReplacing(move) ? withoutReplaced(led, move, index) : led
+}
+
+/** Returns the replica that a requested move replaces under the current policy, or `to` if it replaces none. */
+function replacedBy(state: MetadataState, queue: QueueRecord, { from, to }: ReplicaMove): NodeId {
+  const { leader, mirrors, settings } = queue
+  const mode = settings.mirroring?.mode
+  if (mode === undefined) return leader
+  const isReplica = from === leader || mirrors.includes(from)
+  // P3 replaces a mirror that is down, and the modes `all` and `nodes` decide by themselves which replicas remain.
+  return isReplica && (mode === 'group' || (mode === 'exactly' && state.isRunning(from))) ? from : to
+}
+
+function withoutReplaced(queue: QueueRecord, { from, to }: ReplicaMove, index: number): QueueRecord {
+  // Below a majority, `quorum` is not renewed from the sync set, and must remain a majority of the group (Q3).
+  const quorum = queue.quorum.includes(from) ? [...without(queue.quorum, from), to] : queue.quorum
+  return withMirrors({ ...queue, quorum }, without(queue.mirrors, from), index)
 }
 
 function hasBothEnds({ leader, mirrors }: QueueRecord, { from, to }: ReplicaMove): boolean {
@@ -111,9 +164,11 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   return withMirrors(settled, fillWithAnyMember(state, settled, remaining, count), index)
 }
 
-/** Removes all mirrors, unless the queue is down (P1). */
-export function withoutMirrors(queue: QueueRecord, index: number): QueueRecord {
-  return queue.state === 'down' ? queue : withMirrors(withoutMove(queue), [], index)
+/** Removes all mirrors except the target of a requested move (P12), unless the queue is down (P1). */
+export function withoutMirrors(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
+  if (queue.state === 'down') return queue
+  const advanced = queue.move?.isRequested === true ? advanceMove(state, queue, index) : withoutMove(queue)
+  return withMirrors(advanced, advanced.move === undefined ? [] : [advanced.move.to], index)
 }
 
 /**
@@ -178,7 +233,7 @@ function handOver(
 }
 
 function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlaces): readonly NodeId[] {
-  const moving = queue.move === undefined ? 0 : 1
+  const moving = isReplacing(queue.move) ? 1 : 0
   if (places.mode === 'exactly') return exactly(state, queue, places.count - 1 + moving)
   if (places.mode === 'group') return grownGroup(state, queue, places.target)
   const remaining = queue.mirrors.filter((node) => isWanted(state, node, places))
@@ -222,7 +277,7 @@ function fill(
   count: number,
 ): readonly NodeId[] {
   if (candidates.length === 0 || mirrors.length >= count) return mirrors
-  const placed = [leader, ...mirrors].filter((node) => node !== move?.from)
+  const placed = [leader, ...mirrors].filter((node) => !isReplacing(move) || node !== move.from)
   return [...mirrors, ...pickSpread(state, placed, candidates, count - mirrors.length)]
 }
 
@@ -257,7 +312,8 @@ function listedLeader(state: MetadataState, suggested: NodeId, nodes: readonly N
   return suggested
 }
 
-function isWanted(state: MetadataState, node: NodeId, places: MirrorPlaces): boolean {
+/** True if the policy allows a replica on the node. */
+export function isWanted(state: MetadataState, node: NodeId, places: MirrorPlaces): boolean {
   return places.mode === 'nodes' ? isListed(state, node, places.nodes) : state.members.has(node)
 }
 

@@ -89,6 +89,8 @@ const LIMITS: Limits = {
   spreadReplicas: null,
   rebuildReplica: null,
   growReplicas: null,
+  moveQueue: null,
+  setQueuePaused: null,
   enableFeatureFlag: null,
   settleDefinitions: null,
 }

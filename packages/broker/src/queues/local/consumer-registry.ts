@@ -223,10 +223,11 @@ export class ConsumerRegistry {
       pump.sliced.whenDone(again) // Bulk work began while this request waited.
       return
     }
+    const mayWait = isWanted() && !machine.isPaused
     if (closedWith !== undefined) done(fail(closedWith))
     else if (isWanted() && machine.get(this.#dependencies.clock.nowMs())) this.#answerGet(noAck, done)
-    else if (isWanted() && machine.isFirstPagedOut) pump.contents.whenHere(again)
-    else if (isWanted() && machine.isFirstWithheld) pump.notes.whenAllowed(again)
+    else if (mayWait && machine.isFirstPagedOut) pump.contents.whenHere(again)
+    else if (mayWait && machine.isFirstWithheld) pump.notes.whenAllowed(again)
     else {
       machine.counts.getsEmpty += 1
       done(ok(undefined))

@@ -122,6 +122,7 @@ export class LocalQueue implements QueueOperations {
     this.pump = new QueuePump(this, this.#host, dependencies)
     this.consumerRegistry = new ConsumerRegistry(this, this.#host, this.#deletion, dependencies)
     this.#host.applyRules(record)
+    this.machine.isPaused = record.pausedAtMs !== undefined
     this.admission = new Admission(this, dependencies)
     this.admission.update(record)
     const notes = recovered === undefined ? replica?.notes : undefined
@@ -191,7 +192,10 @@ export class LocalQueue implements QueueOperations {
     const isSyncedFromNow = isSyncedAutomatically(record) && !isSyncedAutomatically(this.#record)
     if (isNew && !hasLedSince(this.epoch, record)) this.pump.notes.doubtOwn()
     if (record.settings !== this.#record.settings) this.#host.applyRules(record)
+    const isPauseChanged = record.pausedAtMs !== this.#record.pausedAtMs
     this.#record = record
+    this.machine.isPaused = record.pausedAtMs !== undefined
+    if (isPauseChanged) this.pump.mark() // Also answers the drains that wait for a selector's search.
     if (record.settings.groupKey !== undefined) this.consumerRegistry.cancelSelective()
     if (isReordered) this.pump.reorder()
     this.admission.update(record)

@@ -193,6 +193,10 @@ export class PeerClient implements ConsumerPeer {
     }
   }
 
+  setPaused(uid: QueueUid, isPaused: boolean): void {
+    for (const consumer of this.#consumers.values()) if (consumer.settles.uid === uid) consumer.setPaused(isPaused)
+  }
+
   /** Hot. */
   settle(settles: OutgoingSettles, index: LogIndex, outcome: MachineOutcome): void {
     if (!this.#lane.isOpen) return // I3

@@ -5,6 +5,8 @@
  * The leader treats no_ack deliveries as unacknowledged until this node reports that the sink has taken them. So a
  * broken lane loses none of them, although some may be delivered twice.
  *
+ * While the queue is paused, the deliveries that the leader has sent ahead stay in the stash, which keeps their order.
+ *
  * With link credit the window is the sink's credit. If that is lowered, deliveries in transit are stashed until the
  * leader has answered, and the excess is then returned. No later delivery is in transit then, so the order is kept.
  */
@@ -103,6 +105,7 @@ export class RemoteConsumer implements ConsumerHandle {
   /** A cancel is in transit. Deliveries that the leader sent before receiving it are still accepted. */
   #isLeaving = false
   #isGone = false
+  #isPaused = false
   /** The most unsettled messages that the leader may have sent to this consumer. */
   #messagesMax: number
   readonly #usesCredit: boolean
@@ -187,7 +190,7 @@ export class RemoteConsumer implements ConsumerHandle {
       this.#client.settle(this.settles, index, 'return')
       return
     }
-    if (this.#stash.length === 0 && this.#sink.hasCredit()) {
+    if (this.#stash.length === 0 && this.#mayDeliver()) {
       this.#hand(index, redelivered, source, start, end, ttlLeftMs, failures)
       return
     }
@@ -212,6 +215,12 @@ export class RemoteConsumer implements ConsumerHandle {
 
   creditAvailable(): void {
     if (this.#stash.length > 0) this.#client.wakeLater(this)
+  }
+
+  /** The queue's deliveries were paused or resumed. */
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused
+    this.creditAvailable()
   }
 
   widen(prefetch: number): void {
@@ -242,7 +251,7 @@ export class RemoteConsumer implements ConsumerHandle {
 
   /** Passes stashed messages to the sink while it has credit. The sink may cancel the consumer meanwhile. */
   takeStash(): void {
-    while (this.#stashHead < this.#stash.length && this.#sink.hasCredit()) {
+    while (this.#stashHead < this.#stash.length && this.#mayDeliver()) {
       const stashed = this.#stash[this.#stashHead] as StashedMessage // Checked above.
       const { index, redelivered, failures, content, expiresAtMs } = stashed
       const isStored = typeof content === 'number'
@@ -260,7 +269,7 @@ export class RemoteConsumer implements ConsumerHandle {
     this.#stash = this.#stash.slice(this.#stashHead)
     this.#stashHead = 0
     const drained = this.#drained
-    if (drained === undefined || (this.#stash.length > 0 && this.#sink.hasCredit())) return
+    if (drained === undefined || (this.#stash.length > 0 && this.#mayDeliver())) return
     this.#drained = undefined
     drained()
   }
@@ -316,6 +325,11 @@ export class RemoteConsumer implements ConsumerHandle {
   /** A paged-out message of the replica has been read. */
   readonly #arrived = (): void => {
     if (this.#stash.length > 0) this.#client.wakeLater(this)
+  }
+
+  /** Hot. */
+  #mayDeliver(): boolean {
+    return !this.#isPaused && this.#sink.hasCredit()
   }
 
   #expiry(ttlLeftMs: number): number {
