@@ -57,6 +57,32 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await message).toEqual(['v1.0/x', 2])
   })
 
+  test('a device is found by its client id and diagnosed through another node, also after it has left', async () => {
+    const device = await connect('Panel-7', { properties: { receiveMaximum: 1 } })
+    await device.subscribeAsync('plant/+/temperature', { qos: 1 })
+    device.handleMessage = () => {} // The device never acknowledges.
+    const publisher = await connect('publisher')
+    for (const line of ['a', 'b']) await publisher.publishAsync(`plant/${line}/temperature`, '20', { qos: 1 })
+    await publisher.endAsync()
+    await tour.open(['connections'], 'name=panel')
+    await tour.page.getByRole('link', { name: 'Panel-7' }).click()
+    await tour.page.getByRole('definition').getByRole('link', { name: 'Panel-7' }).click()
+    for (const name of [/^plant\/\+\/temperature 1/, /^plant\/b\/temperature/, /^1 PUBACK/])
+      await tour.page.getByRole('row', { name }).waitFor()
+    await tour.inspect('mqtt session')
+    expect(JSON.parse(await ctl('show_mqtt_session', 'Panel-7', '-q'))).toMatchObject({
+      filters: [{ filter: 'plant/+/temperature', qos: 1 }],
+      messages_waiting: 1,
+      messages_unacknowledged: 1,
+      last_disconnect: null,
+    })
+    device.stream.destroy()
+    await tour.page.getByText('the network connection closed without DISCONNECT').waitFor()
+    await tour.open(['mqtt'], 'name=panel')
+    await tour.page.getByRole('row', { name: /^Panel-7 .*ended/ }).waitFor()
+    expect(await ctl('list_mqtt_sessions', '--contains', 'PANEL', '--ended', 'name', '-s')).toBe('Panel-7\n')
+  })
+
   test('retained messages are listed, counted and deleted', async () => {
     const client = await connect('publisher')
     for (const topic of ['home/door', 'home/window', AWKWARD])
@@ -65,6 +91,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['mqtt-retained'])
     await tour.page.getByRole('row', { name: /^home\/door/ }).waitFor()
     await tour.inspect('mqtt retained')
+    await tour.page.getByRole('link', { name: 'home/door' }).click()
+    await tour.page.locator('pre', { hasText: 'closed' }).waitFor()
+    await tour.inspect('mqtt retained message')
+    expect(JSON.parse(await ctl('show_mqtt_retained', 'home/door', '-q'))).toMatchObject({ payload: 'closed', qos: 1 })
+    await tour.open(['mqtt-retained'])
     const metrics = async () => (await fetch(`http://127.0.0.1:${ports['http/prometheus']}/metrics`)).text()
     await until('the messages are counted', async () => (await metrics()).includes('rabbitmq_mqtt_retained_messages 3'))
     await deleteRow(/ünï/, 'Delete message')

@@ -20,6 +20,7 @@ import { MigrationPage } from './pages/links/migration-page.tsx'
 import { ShovelPage, ShovelsPage } from './pages/links/shovels-page.tsx'
 import { UpstreamsPage } from './pages/links/upstreams-page.tsx'
 import { JobsPage } from './pages/messages/moves/jobs-page.tsx'
+import { MqttRetainedMessagePage, MqttSessionPage } from './pages/mqtt/mqtt-details.tsx'
 import { MqttRetainedPage, MqttSessionsPage } from './pages/mqtt/mqtt-pages.tsx'
 import { OverviewPage } from './pages/overview/overview-page.tsx'
 import { PoliciesPage, PolicyPage } from './pages/policies/policies-page.tsx'
@@ -62,8 +63,8 @@ const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   connections: { 0: page('Connections', ConnectionsPage), 1: namedPage(ConnectionPage) },
   applications: { 0: page('Applications', ApplicationsPage) },
   channels: { 0: page('Channels', ChannelsPage), 1: namedPage(ChannelPage) },
-  mqtt: { 0: page('MQTT sessions', MqttSessionsPage) },
-  'mqtt-retained': { 0: page('Retained messages', MqttRetainedPage) },
+  mqtt: { 0: page('MQTT sessions', MqttSessionsPage), 2: pageInVhost(MqttSessionPage) },
+  'mqtt-retained': { 0: page('Retained messages', MqttRetainedPage), 2: pageInVhost(MqttRetainedMessagePage) },
   policies: { 0: page('Policies', PoliciesPage), 2: pageInVhost(PolicyPage) },
   users: { 0: page('Users', UsersPage), 1: namedPage(UserPage) },
   rights: { 0: page('Permissions', PermissionsPage) },

@@ -133,6 +133,7 @@ async function listClients(call: Call, what: What): Promise<Reply> {
   const isByOwnName = what === 'connections' && ['name', 'application'].some((name) => query.has(name))
   const columns = ['pid', 'name', 'user', 'vhost', ...(isByOwnName ? ['user_provided_name'] : [])]
   if (key !== undefined) columns.push(key)
+  if (what === 'connections' && query.has('name')) columns.push('details')
   const all = await rowsOf(call, what, { columns })
   const matches = nameFilter(query)
   const wanted = all.filter((row) => isNamed(row, matches))

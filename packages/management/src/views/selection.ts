@@ -53,10 +53,14 @@ export function nameFilter(query: URLSearchParams): (name: string) => boolean {
   return nameMatcher(`(?i)${wanted}`, () => badRequest('Pagination parameters are invalid'))
 }
 
-/** Matches the item's name, or the client-provided name of a connection. */
+/** Also matches the client-provided name, MQTT client id or container id of a connection, or of its row. */
 export function isNamed(item: JsonObject, matches: (name: string) => boolean): boolean {
-  const { name, user_provided_name: own } = item
-  return matches(String(name ?? '')) || (own !== undefined && own !== '' && matches(String(own)))
+  const details = item['protocol_details'] ?? item['details']
+  const own = [item['user_provided_name'], valueAt(details, ['client_id']), valueAt(details, ['container_id'])]
+  return (
+    matches(String(item['name'] ?? '')) ||
+    own.some((name) => name !== undefined && name !== '' && matches(String(name)))
+  )
 }
 
 /** Returns the nested value, or undefined. */

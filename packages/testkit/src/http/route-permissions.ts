@@ -144,6 +144,7 @@ const BY_TAG: readonly Row[] = [
     GET /dropped/:vhost
     GET /mqtt/sessions
     GET /mqtt/sessions/:vhost
+    GET /mqtt/sessions/:vhost/:name
     GET /damaged-messages
     GET /damaged-messages/:vhost/:name
     GET /queues/:vhost/:name/diagnosis
@@ -249,7 +250,7 @@ const BY_TAG: readonly Row[] = [
     DELETE /mqtt/sessions/:vhost/:name
     GET /mqtt/retained
     GET /mqtt/retained/:vhost
-    DELETE /mqtt/retained/:vhost/:name
+    GET DELETE /mqtt/retained/:vhost/:name
     GET /migration/proof
     GET /limits/users
     GET /limits/users/:user

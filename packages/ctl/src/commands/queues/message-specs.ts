@@ -6,7 +6,7 @@ import { EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
 import { indented, list, named, ON_QUEUE } from '../../spec/spec-parts.ts'
 
 const QUEUE = { name: 'queue', text: 'Name of the queue' } as const
-const PAYLOAD_OPTIONS = [
+export const PAYLOAD_OPTIONS = [
   { flags: '--truncate <bytes>', text: 'maximum number of payload bytes to show', isNumber: true },
   { flags: '--base64', text: 'always shows payloads in base64' },
 ] as const

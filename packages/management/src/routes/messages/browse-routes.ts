@@ -6,7 +6,6 @@ import { z } from 'zod'
 import { accepted, permittedQueue } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { QUERY_NUMBER, QUERY_TEXT, type QueryShape, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { queueOf } from '../../endpoint/lookups.ts'
 import { badRequest, existing, notFound } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
 import { decompress } from './decompress.ts'
@@ -14,6 +13,11 @@ import { decompress } from './decompress.ts'
 const PAYLOAD_QUERY: QueryShape = {
   truncate: QUERY_NUMBER.describe('The maximum number of bytes shown of a payload'),
   encoding: z.enum(['auto', 'base64']),
+}
+export const MESSAGE_QUERY: QueryShape = {
+  ...PAYLOAD_QUERY,
+  raw: QUERY_TEXT.describe('Download the payload'),
+  unpack: QUERY_TEXT.describe('With raw: decompress gzip, deflate, br or zstd'),
 }
 export const MESSAGES_QUERY: QueryShape = {
   ...PAYLOAD_QUERY,
@@ -36,11 +40,7 @@ export const BROWSE_ROUTES: Resources = {
   },
   '/queues/:vhost/:name/messages/:index': {
     GET: strictEndpoint('management', 'Get one message without consuming it', getMessage, {
-      query: {
-        ...PAYLOAD_QUERY,
-        raw: QUERY_TEXT.describe('Download the payload'),
-        unpack: QUERY_TEXT.describe('With raw: decompress gzip, deflate, br or zstd'),
-      },
+      query: MESSAGE_QUERY,
       permissions: 'read the queue',
     }),
   },
@@ -71,14 +71,13 @@ async function getMessage(call: Call): Promise<Reply> {
   const record = await permittedQueue(call, 'read')
   const index = Number(parameter(call, 'index'))
   if (!Number.isSafeInteger(index)) throw notFound()
-  if (call.query.has('raw')) return rawBody(call, index)
+  if (call.query.has('raw')) return rawBody(call, record, index)
   const message = await runOnQueue(call, showMessage, record, { index, ...payloadForm(call.query) })
   return json(accepted(message, ({ kind }) => (kind === 'missing' ? notFound() : undefined)))
 }
 
 /** The payload is always an attachment: a browser that displayed it could run its scripts with the user's session. */
-async function rawBody(call: Call, index: number): Promise<Reply> {
-  const record = queueOf(call)
+export async function rawBody(call: Call, record: QueueRecord, index: number): Promise<Reply> {
   const partFrom = async (from: number): Promise<{ readonly bodyBytes: number; readonly part: Buffer } | undefined> => {
     const body = accepted(await runOnQueue(call, readMessageBody, record, { index, from }))
     return body === null ? undefined : { bodyBytes: body.bodyBytes, part: Buffer.from(body.base64, 'base64') }
@@ -107,7 +106,10 @@ async function rawBody(call: Call, index: number): Promise<Reply> {
   return { kind: 'binary', bytes: first.bodyBytes, parts: parts(), headers }
 }
 
-function payloadForm(query: URLSearchParams): { readonly truncate: number | undefined; readonly isBase64: boolean } {
+export function payloadForm(query: URLSearchParams): {
+  readonly truncate: number | undefined
+  readonly isBase64: boolean
+} {
   return { truncate: numberOf(query, 'truncate'), isBase64: query.get('encoding') === 'base64' }
 }
 

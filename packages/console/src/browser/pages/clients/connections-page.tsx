@@ -37,10 +37,18 @@ function connectionKey({ name }: { readonly name: string }): string {
   return hashOf(['connections', name])
 }
 
-/** The client-provided name, followed by the socket addresses. */
+/** The name that the client has chosen: its connection name, MQTT client id or AMQP 1.0 container id. */
+function ownName({ user_provided_name: own, protocol_details: details }: Connection): string | undefined {
+  return [own, details?.['client_id'], details?.['container_id']].find(
+    (name): name is string => typeof name === 'string' && name !== '',
+  )
+}
+
+/** The client's own name, followed by the socket addresses. */
 function ConnectionName({ connection }: { readonly connection: Connection }): JSX.Element {
-  const { name, user_provided_name: own } = connection
-  if (own === undefined || own === '') return <ObjectLink to={connectionKey(connection)} name={name} />
+  const { name } = connection
+  const own = ownName(connection)
+  if (own === undefined) return <ObjectLink to={connectionKey(connection)} name={name} />
   return (
     <>
       <ObjectLink to={connectionKey(connection)} name={own} />
@@ -72,7 +80,7 @@ export function libraryOf({ client_properties: properties = {} }: Connection): s
 
 const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
   nameColumn<Connection>(connectionKey, {
-    fields: ['name', 'user_provided_name'],
+    fields: ['name', 'user_provided_name', 'protocol_details.client_id', 'protocol_details.container_id'],
     cell: (connection) => <ConnectionName connection={connection} />,
   }),
   textColumn('user', 'User'),
@@ -167,7 +175,7 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
     <>
       <PageHead
         above={['Connections', hashOf(['connections'])]}
-        name={connection?.user_provided_name ?? name}
+        name={(connection && ownName(connection)) ?? name}
         actions={
           connection === undefined || !mayClose(connection) ? null : (
             <button
@@ -221,11 +229,13 @@ const PROTOCOL_FACTS = {
   container_id: 'Container ID',
 }
 
-function protocolFacts({ protocol_details: details = {} }: Connection): readonly [string, JSX.Element][] {
+function protocolFacts({ protocol_details: details = {}, vhost = '' }: Connection): readonly [string, JSX.Element][] {
   return Object.entries(PROTOCOL_FACTS).flatMap(([field, title]) => {
     const value = details[field]
     const text = typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value)
-    return value === undefined ? [] : [[title, <Name key={field} text={text} />]]
+    if (value === undefined) return []
+    const link = field === 'client_id' && <ObjectLink to={hashOf(['mqtt', vhost, text])} name={text} />
+    return [[title, link || <Name key={field} text={text} />]]
   })
 }
 

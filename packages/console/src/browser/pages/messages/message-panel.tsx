@@ -1,7 +1,7 @@
 /** The details of one message: origin, headers and body. The panel has a shareable URL. */
 
 import type { Queue } from '@warren/operations/types'
-import type { JSX } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Arguments, Facts } from '../../parts/facts.tsx'
 import { Panel } from '../../parts/form/form.tsx'
@@ -20,7 +20,7 @@ import { headersOf, holderText, type MessageItem } from './message-shape.ts'
 import { keepDraft } from './publish-draft.ts'
 
 /** The size of the initial body preview. */
-const PART_BYTES = 50_000
+export const PART_BYTES = 50_000
 
 interface PanelProps {
   readonly queue: Pick<Queue, 'vhost' | 'name'>
@@ -54,8 +54,19 @@ export function MessagePanel({ queue, index }: PanelProps): JSX.Element {
           <Origin queue={queue} message={message} />
           <Deaths vhost={queue.vhost} message={message} />
           <Body
-            vhost={queue.vhost}
             message={message}
+            actions={(text, copy, isComplete) => (
+              <>
+                {isComplete ? (
+                  <button type="button" onClick={() => publishAgain(queue.vhost, message, text)}>
+                    Republish …
+                  </button>
+                ) : null}
+                <button type="button" onClick={() => copy(wholeText(message, text))}>
+                  Copy with headers
+                </button>
+              </>
+            )}
             rawPath={withQuery(path, { raw: '' })}
             onWhole={isWhole ? undefined : () => setWhole(true)}
           />
@@ -129,8 +140,9 @@ function Deaths({ vhost, message }: { readonly vhost: string; readonly message: 
 }
 
 interface BodyProps {
-  readonly vhost: string
-  readonly message: MessageItem
+  readonly message: Pick<MessageItem, 'payload' | 'payload_bytes' | 'properties'>
+  /** Further buttons. `text` is undefined unless the stored body is text. */
+  readonly actions?: (text: string | undefined, copy: (content: string) => void, isWhole: boolean) => ComponentChildren
   readonly rawPath: string
   /** Loads more of the body. Undefined if the rest is only available as a download. */
   readonly onWhole: (() => void) | undefined
@@ -139,7 +151,7 @@ interface BodyProps {
 type Form = 'json' | 'text' | 'hex'
 
 /** Shows a message body as JSON, text or hex. The content is never interpreted as markup. */
-function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Element {
+export function Body({ message, actions, rawPath, onWhole }: BodyProps): JSX.Element {
   const given = useMemo(() => bytesOf(message.payload), [message])
   const isWhole = given.length === message.payload_bytes
   const compression = compressionOf(message.properties['content_encoding'], given)
@@ -219,14 +231,7 @@ function Body({ vhost, message, rawPath, onWhole }: BodyProps): JSX.Element {
             Copy
           </button>
         )}
-        {isWhole ? (
-          <button type="button" onClick={() => publishAgain(vhost, message, originalText)}>
-            Republish …
-          </button>
-        ) : null}
-        <button type="button" onClick={() => copy(wholeText(message, originalText))}>
-          Copy with headers
-        </button>
+        {actions?.(originalText, copy, isWhole)}
         <span class="quiet" aria-live="polite">
           {word}
         </span>

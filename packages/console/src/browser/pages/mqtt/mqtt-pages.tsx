@@ -3,25 +3,28 @@ import type { MqttRetainedRow, MqttSessionRow } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
-import { type Column, countColumn, plainColumn, textColumn } from '../../parts/list/column.tsx'
+import { type Column, countColumn, nameColumn, plainColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { ObjectLink, Tag } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
 import { address } from '../../state/address-bar.ts'
-import { apiPath } from '../../state/api.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
 import { isAdministrator } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
-import { durationText } from '../../text/times.ts'
+import { confirmDeleteSession, expiryText, sessionState } from './mqtt-details.tsx'
 
 type Named = { readonly vhost: string; readonly name: string }
 
-function deleteColumn<Row extends Named>(confirm: (row: Row) => void): Column<Row> {
+function deleteColumn<Row extends Named>(
+  confirm: (row: Row) => void,
+  exists: (row: Row) => boolean = () => true,
+): Column<Row> {
   return {
     id: 'delete',
     title: '',
     isMain: true,
     cell: (row) =>
-      isAdministrator.value ? (
+      isAdministrator.value && exists(row) ? (
         <button type="button" class="plain small" onClick={() => confirm(row)}>
           Delete
         </button>
@@ -29,13 +32,11 @@ function deleteColumn<Row extends Named>(confirm: (row: Row) => void): Column<Ro
   }
 }
 
-function expiryText({ queue, expiry }: MqttSessionRow): string {
-  if (queue === null || expiry === 0) return 'on disconnect'
-  return expiry === null ? 'never' : `${durationText(expiry * 1000)} after disconnect`
-}
-
 const SESSION_COLUMNS: readonly Column<MqttSessionRow>[] = [
-  textColumn('name', 'Client ID', { fields: ['name', 'vhost'], isHead: true }),
+  nameColumn(({ vhost, name }) => hashOf(['mqtt', vhost, name]), {
+    title: 'Client ID',
+    fields: ['name', 'vhost', 'connection', 'queue'],
+  }),
   plainColumn('vhost', 'Vhost'),
   textColumn('user', 'User'),
   {
@@ -44,13 +45,13 @@ const SESSION_COLUMNS: readonly Column<MqttSessionRow>[] = [
     fields: ['connection'],
     sort: 'connected',
     isMain: true,
-    cell: ({ connection }) =>
-      connection === null ? (
-        <Tag text="offline" />
+    cell: (row) =>
+      row.connection === null ? (
+        <Tag text={sessionState(row)} />
       ) : (
-        <ObjectLink to={hashOf(['connections', connection])} name="connected" />
+        <ObjectLink to={hashOf(['connections', row.connection])} name="connected" />
       ),
-    text: ({ connection }) => (connection === null ? 'offline' : 'connected'),
+    text: sessionState,
   },
   { id: 'expiry', title: 'Expires', fields: ['expiry', 'queue'], sort: 'expiry', cell: expiryText, text: expiryText },
   {
@@ -63,18 +64,14 @@ const SESSION_COLUMNS: readonly Column<MqttSessionRow>[] = [
   },
   countColumn('subscriptions', 'Subscriptions'),
   countColumn('messages_unacknowledged', 'Unacked'),
-  deleteColumn(({ vhost, name }) =>
-    confirmAction({
-      title: `Delete session ${name}?`,
-      lines: ['The client will be disconnected, and its subscriptions and queued messages will be lost'],
-      button: 'Delete session',
-      steps: [deleteStep(name, apiPath('mqtt', 'sessions', vhost, name))],
-    }),
-  ),
+  deleteColumn<MqttSessionRow>(confirmDeleteSession, (row) => sessionState(row) !== 'ended'),
 ]
 
 const RETAINED_COLUMNS: readonly Column<MqttRetainedRow>[] = [
-  textColumn('name', 'Topic', { fields: ['name', 'vhost'], isHead: true }),
+  nameColumn(({ vhost, name }) => hashOf(['mqtt-retained', vhost, name]), {
+    title: 'Topic',
+    fields: ['name', 'vhost'],
+  }),
   plainColumn('vhost', 'Vhost'),
   countColumn('qos', 'QoS'),
   countColumn('payload_bytes', 'Payload bytes'),
@@ -114,14 +111,16 @@ function MqttTabs(): JSX.Element | null {
   ) : null
 }
 
+/** A search also finds clients whose clean session has ended. */
 export function MqttSessionsPage(): JSX.Element {
+  const isSearch = (address.value.query['name'] ?? '') !== ''
   return (
     <>
       <MqttTabs />
       <ListPage<MqttSessionRow>
         noun="session"
         title="MQTT sessions"
-        path={vhostPath('mqtt', 'sessions')}
+        path={withQuery(vhostPath('mqtt', 'sessions'), { ended: isSearch ? 'true' : undefined })}
         isPaged
         columns={SESSION_COLUMNS}
         keyOf={keyOf}

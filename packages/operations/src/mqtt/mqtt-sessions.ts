@@ -1,0 +1,168 @@
+/** Lists, searches and deletes MQTT sessions. */
+import { ok } from '@warren/kernel'
+import type { MqttSessionFacts, SessionSelector } from '@warren/session'
+import { z } from 'zod'
+import { defineAction } from '../registry/action.ts'
+import { VHOST } from '../registry/fields.ts'
+import { runOnAllNodes } from '../registry/run-action.ts'
+import { askMqtt } from './mqtt-request.ts'
+
+const VHOSTS = z.array(VHOST).readonly()
+const SEARCH = z.object({
+  /** A part of the client id, in any case. */
+  contains: z.string().max(1_024).optional(),
+  /** Only the first rows are needed. */
+  limit: z.int().positive().optional(),
+  /** Includes the sessions that have ended, while a node remembers their disconnect. */
+  includesEnded: z.boolean().optional(),
+})
+
+export type MqttSessionRow = {
+  readonly vhost: string
+  /** The client id. */
+  readonly name: string
+  readonly user: string
+  readonly connected: boolean
+  /** The node of the client's connection. */
+  readonly node: string | null
+  readonly connection: string | null
+  /** Null for a session that ends with its connection. */
+  readonly queue: string | null
+  /** In seconds; null for a session that never expires. */
+  readonly expiry: number | null
+  readonly subscriptions: number
+  readonly messages_unacknowledged: number
+}
+
+/** `total` counts the sessions of the vhosts, and `matches` those that match the search. */
+type Found = { readonly rows: readonly MqttSessionRow[]; readonly total: number; readonly matches: number }
+
+/** Without `search`, and on a node of version 0.2, the result is the bare list of all connected sessions. */
+export const mqttSessionsOnNode = defineAction({
+  name: 'mqttSessionsOnNode',
+  summary: 'List the MQTT sessions whose clients are connected to a node',
+  input: z.object({ vhosts: VHOSTS, search: SEARCH.optional() }),
+  permission: { tag: 'monitoring' },
+  runsOn: 'allNodes',
+  run({ app, node }, { vhosts, search }) {
+    const mqtt = app.servingBroker?.mqtt.operations
+    const sessions = new SessionSearch(vhosts, search ?? {}, false)
+    sessions.add(mqtt?.connected(sessions.selects), node.name)
+    if (search?.includesEnded === true) sessions.add(mqtt?.ended(sessions.selects), null)
+    const found = sessions.found()
+    return ok(search === undefined ? found.rows : found)
+  },
+})
+
+/** In the order of vhost and client id. A user without the `monitoring` tag sees only their own sessions. */
+export const listMqttSessions = defineAction({
+  name: 'listMqttSessions',
+  summary: 'List MQTT sessions',
+  input: SEARCH.extend({ vhosts: VHOSTS }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, { vhosts, ...given }) {
+    const { app, user } = context
+    // The user of a session is known only after the merge, so the nodes cannot limit or count one user's sessions.
+    const owner = user?.isMonitor === false ? user.principal.name : undefined
+    const search = owner === undefined ? given : { ...given, limit: undefined }
+    const { answers, warnings } = await runOnAllNodes(context, mqttSessionsOnNode, { vhosts, search })
+    const stored = new SessionSearch(vhosts, search, true)
+    stored.add(app.servingBroker?.mqtt.operations.persistent(stored.selects), null)
+    const parts = [stored.found(), ...answers.map(({ value }) => ('rows' in value ? value : searched(value, search)))]
+    const byKey = new Map<string, MqttSessionRow>()
+    for (const row of parts.flatMap(({ rows }) => rows))
+      if (row.connected || !byKey.has(keyOf(row))) byKey.set(keyOf(row), row)
+    const all = [...byKey.values()].sort(compare)
+    const rows = owner === undefined ? all.slice(0, search.limit) : all.filter((row) => row.user === owner)
+    const sum = (field: 'total' | 'matches'): number =>
+      owner === undefined
+        ? Math.max(
+            rows.length,
+            parts.reduce((count, part) => count + part[field], 0),
+          )
+        : rows.length
+    return ok({ rows, total: sum('total'), matches: sum('matches'), warnings })
+  },
+})
+
+export const deleteMqttSession = defineAction({
+  name: 'deleteMqttSession',
+  summary: 'Disconnect an MQTT client and delete its session',
+  input: z.object({ vhost: VHOST, clientId: z.string() }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run: ({ app }, { vhost, clientId }) =>
+    askMqtt<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done)),
+})
+
+type SessionName = Pick<MqttSessionRow, 'vhost' | 'name'>
+
+/** One pass over the sessions, which holds at most twice `limit` rows. */
+class SessionSearch {
+  readonly selects: SessionSelector
+  readonly #limit: number
+  #rows: MqttSessionRow[] = []
+  /** The last of the first `limit` rows so far. */
+  #last: SessionName | undefined = undefined
+  #total = 0
+  #matches = 0
+
+  /** A persistent session is counted with the metadata, so the node of its connection does not count it again. */
+  constructor(vhosts: readonly string[], search: z.output<typeof SEARCH>, countsPersistent: boolean) {
+    const wanted = new Set(vhosts)
+    const text = search.contains?.toLowerCase() ?? ''
+    this.#limit = search.limit ?? Number.POSITIVE_INFINITY
+    this.selects = (vhost, name, isPersistent) => {
+      if (!wanted.has(vhost)) return false
+      const count = isPersistent && !countsPersistent ? 0 : 1
+      this.#total += count
+      if (text !== '' && !name.toLowerCase().includes(text)) return false
+      this.#matches += count
+      return this.#last === undefined || compare({ vhost, name }, this.#last) < 0
+    }
+  }
+
+  add(sessions: Iterable<MqttSessionFacts> | undefined, node: string | null): void {
+    for (const session of sessions ?? []) {
+      if (this.#rows.push(mqttSessionRow(session, node)) < 2 * this.#limit) continue
+      this.#rows = this.found().rows.slice()
+      this.#last = this.#rows.at(-1)
+    }
+  }
+
+  found(): Found {
+    return { rows: this.#rows.sort(compare).slice(0, this.#limit), total: this.#total, matches: this.#matches }
+  }
+}
+
+/** Applies the search to the answer of a node of version 0.2. */
+function searched(all: readonly MqttSessionRow[], search: z.output<typeof SEARCH>): Found {
+  const rows = all.filter(({ name }) => name.toLowerCase().includes(search.contains?.toLowerCase() ?? ''))
+  const isClean = ({ queue }: MqttSessionRow): boolean => queue === null
+  return { rows, total: all.filter(isClean).length, matches: rows.filter(isClean).length }
+}
+
+export function mqttSessionRow(session: MqttSessionFacts, node: string | null): MqttSessionRow {
+  return {
+    vhost: session.vhost,
+    name: session.clientId,
+    user: session.user,
+    connected: node !== null,
+    node,
+    connection: session.connection ?? null,
+    queue: session.queue ?? null,
+    expiry: session.expirySeconds ?? null,
+    subscriptions: session.subscriptions,
+    messages_unacknowledged: session.unacknowledged,
+  }
+}
+
+function keyOf({ vhost, name }: SessionName): string {
+  return `${vhost}\0${name}`
+}
+
+function compare(one: SessionName, other: SessionName): number {
+  if (one.vhost !== other.vhost) return one.vhost < other.vhost ? -1 : 1
+  return one.name === other.name ? 0 : one.name < other.name ? -1 : 1
+}
