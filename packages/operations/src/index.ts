@@ -28,6 +28,7 @@ export {
   TRIAL_PREFIX,
 } from './parameters/migration-shovel.ts'
 export { deadLetterSources } from './queues/dead-letter-sources.ts'
+export { synchronise } from './queues/replica-progress.ts'
 export * from './registry/action.ts'
 export { isJsonObject, type JsonObject, NO_INPUT } from './registry/fields.ts'
 export {

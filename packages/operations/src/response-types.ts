@@ -31,6 +31,12 @@ export type Queue = ObjectName & {
   readonly durable?: boolean
   readonly auto_delete?: boolean
   readonly exclusive?: boolean
+  /** Absent unless deliveries are paused. */
+  readonly paused?: boolean
+  /** In milliseconds since 1970. */
+  readonly paused_since?: number
+  /** The queue's next leader, while `move_queue` copies its messages. */
+  readonly moving_to?: string
   /** Former names remain aliases. */
   readonly former_names?: readonly string[]
   readonly arguments?: JsonObject

@@ -15,6 +15,7 @@ import {
   mayBeSyncing,
   membersOf,
   messagesIn,
+  movingTo,
   type QueueView,
   queueMemoryBytes,
   queueNumbers,
@@ -63,6 +64,8 @@ const STATIC_COLUMNS: Columns<QueueItem> = {
   sync_set: (item) => item.record.syncSet.map((node) => nodeName(item, node)),
   epoch: ({ record }) => record.epoch,
   former_names: ({ record }) => [...(record.former?.names ?? [])],
+  paused: ({ record }) => record.pausedAtMs !== undefined,
+  moving_to: (item) => movingTo(item) ?? ABSENT,
   operator_policy: ({ record }) => record.operatorPolicy ?? ABSENT,
   effective_policy_definition: ({ definition }) =>
     definition === undefined ? ABSENT : policyDefinitionText(definition),

@@ -119,7 +119,10 @@ export const NODE_ROUTES: Resources = {
     PUT: actionEndpoint(enableFeatureFlag, (call) => ({ name: parameter(call, 'name') }), { status: [204] }),
   },
   '/rebalance/queues': {
-    POST: endpoint('administrator', 'Start rebalancing queue leaders', rebalance, { status: [204] }),
+    POST: endpoint('administrator', 'Start rebalancing queue leaders', rebalance, {
+      status: [204],
+      query: { repair: QUERY_FLAG.describe('First add and synchronise missing replicas') },
+    }),
   },
   '/extensions': { GET: endpoint('management', 'List management UI extensions (always empty)', () => json([])) },
   '/whoami': {
@@ -290,8 +293,8 @@ function listFeatureFlags({ app }: Call): Items {
 }
 
 /** Responds immediately, as RabbitMQ does, because rebalancing can take long. */
-function rebalance({ node, app, log }: Call): Reply {
-  runAction({ node, app, log }, rebalanceQueues, { type: 'all' }).then(
+function rebalance({ node, app, log, query }: Call): Reply {
+  runAction({ node, app, log }, rebalanceQueues, { type: 'all', repair: query.get('repair') === 'true' }).then(
     (outcome) => {
       if (!outcome.ok) log.warn('queues not rebalanced', { reason: actionErrorText(outcome.error) })
     },

@@ -6,6 +6,7 @@ import {
   contentPlaces,
   isMirrored,
   messagesIn,
+  movingTo,
   type QueueView,
   queueMemoryBytes,
   queueState,
@@ -31,6 +32,17 @@ function queueBasics({ record, members }: Pick<QueueView, 'record' | 'members'>)
     type: record.settings.type,
     vhost: record.vhost,
     ...memberFields(record, members),
+    ...maintenanceFields({ record, members }),
+  }
+}
+
+/** Specific to Warren. A field is absent unless the queue is paused or moving. */
+function maintenanceFields(view: Pick<QueueView, 'record' | 'members'>): Partial<Queue> {
+  const { pausedAtMs } = view.record
+  const target = movingTo(view)
+  return {
+    ...(pausedAtMs === undefined ? {} : { paused: true, paused_since: pausedAtMs }),
+    ...(target === undefined ? {} : { moving_to: target }),
   }
 }
 

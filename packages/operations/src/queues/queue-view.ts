@@ -183,3 +183,8 @@ export const queueStatistics = defineAction({
     return ok(found)
   },
 })
+
+/** The node to which an operator is moving the queue's leader. */
+export function movingTo({ record: { move }, members }: Pick<QueueView, 'record' | 'members'>): string | undefined {
+  return move?.isRequested === true ? members.get(move.to)?.name : undefined
+}

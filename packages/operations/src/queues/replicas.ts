@@ -7,7 +7,6 @@ import {
   compilePattern,
   type DomainError,
   isQueueType,
-  isStream,
   type MemberRecord,
   needsMajority,
   type QueueRecord,
@@ -19,6 +18,7 @@ import { type ActionContext, defineAction, defineQueueAction, type Outcome, refu
 import { NO_INPUT } from '../registry/fields.ts'
 import { memberNamed, membersOf, runningNodeNamed, runOnNode } from '../registry/run-action.ts'
 import { queueStatistics, quorumMembers } from './queue-view.ts'
+import { checkRepaired, repairReplicas } from './repair-replicas.ts'
 import { spreadReplicas } from './spread-replicas.ts'
 
 type LeaderCount = {
@@ -42,32 +42,41 @@ function queueMatcher(
   return ok(({ vhost, name }) => vhosts.value.matches(vhost) && names.value.matches(name))
 }
 
-/** Only replicated queues are counted and moved, as in RabbitMQ. The result is the number of leaders on each node. */
+/**
+ * Only replicated queues are counted and moved, as in RabbitMQ. With `repair`, missing replicas are added first. The
+ * result is the number of leaders on each node.
+ */
 export const rebalanceQueues = defineAction({
   name: 'rebalanceQueues',
   summary: 'Spread replicas over zones and machines, and rebalance queue leaders',
-  input: z.object({ type: z.string(), ...QUEUE_PATTERNS }),
+  input: z.object({ type: z.string(), repair: z.boolean().default(false), ...QUEUE_PATTERNS }),
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
-  run(context, { type, ...patterns }) {
+  run(context, { type, repair, ...patterns }) {
     if (type !== 'all' && !isQueueType(type)) {
       return refusal('rejected', `type ${type} is not supported. Try one of all, classic, quorum, stream.`)
     }
     const matches = queueMatcher(patterns)
     if (!matches.ok) return matches
-    return rebalance(context, (queue) => (type === 'all' || queue.settings.type === type) && matches.value(queue))
+    const isWanted = (queue: QueueRecord): boolean =>
+      queue.settings.mirroring !== undefined && (type === 'all' || queue.settings.type === type) && matches.value(queue)
+    return rebalance(context, isWanted, repair)
   },
 })
 
 async function rebalance(
   context: ActionContext,
   isWanted: (queue: QueueRecord) => boolean,
+  repairs: boolean,
 ): Promise<Outcome<readonly LeaderCount[]>> {
   const { app, log } = context
   await app.barrier() // Best effort.
-  const isSelected = (queue: QueueRecord): boolean =>
-    queue.state === 'running' && queue.settings.mirroring !== undefined && isWanted(queue)
-  const queuesNow = () => [...app.metadata.queues()].filter(isSelected)
+  const selected = () => [...app.metadata.queues()].filter(isWanted)
+  const queuesNow = () => selected().filter(({ state }) => state === 'running')
+  const repaired = await repairReplicas(context, repairs ? queuesNow() : [])
+  if (!repaired.ok) return repaired
+  // Checked before the leaders move, because a former leader is out of sync for a moment.
+  const checked = checkRepaired(context, repairs ? selected() : [])
   const spread = await spreadReplicas(context, queuesNow())
   if (!spread.ok) return spread
   const members = [...app.metadata.members()]
@@ -78,6 +87,10 @@ async function rebalance(
     if (outcome.error.kind === 'unavailable') return { ok: false, error: outcome.error }
     log?.info('queue not moved', { uid, to, reason: outcome.error.kind })
   }
+  if (!checked.ok) return checked
+  // The operator may stop the next node as soon as the command returns.
+  const settled = await repairReplicas(context, repairs ? queuesNow() : [])
+  if (!settled.ok) return settled
   const [classic, quorum, stream] = (['classic', 'quorum', 'stream'] as const).map((type) =>
     leadersOf(queuesNow().filter(({ settings }) => settings.type === type)),
   )
@@ -250,22 +263,6 @@ export const transferLeader = defineQueueAction({
   run(place, { node }, { uid }) {
     const to = memberNamed(place, node)?.id
     return to === undefined ? NO_NODE : place.app.propose({ kind: 'transferLeader', uid, to })
-  },
-})
-
-/** The result is the number of mirrors affected; null if the node does not lead the queue. */
-export const syncMirrors = defineQueueAction({
-  name: 'mirrorSync',
-  summary: 'Start or cancel mirror synchronisation',
-  input: z.object({ action: z.enum(['sync', 'cancel']) }),
-  permission: { tag: 'administrator' },
-  runsOn: 'queueLeader',
-  run({ app }, { action }, uid) {
-    const record = app.metadata.queueByUid(uid)
-    if (record !== undefined && isStream(record))
-      return refusal('rejected', 'a stream synchronises its replicas itself')
-    const mirrors = app.leaderQueue(uid)?.mirrors
-    return ok((action === 'sync' ? mirrors?.sync() : mirrors?.cancelSync()) ?? null)
   },
 })
 

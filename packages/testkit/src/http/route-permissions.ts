@@ -180,6 +180,7 @@ const BY_TAG: readonly Row[] = [
     GET /federation-links/:vhost/state/down`,
   ),
   ...rows('monitoring', true, 'GET /cluster'),
+  ...rows('administrator', true, 'POST /queues/:vhost/:name/move'),
   ...rows(
     'policymaker',
     false,
@@ -344,6 +345,8 @@ const BY_PERMISSION: readonly Row[] = [
   ownNeeds(`POST ${QUEUE}/change`, 'configure q, write q, read q, configure new, write new, read new', { body: NEW }),
   ownNeeds(`POST ${QUEUE}/spread`, 'configure q', { body: { by: 'routing-key' } }),
   ownNeeds(`POST ${QUEUE}/join`, 'configure q'),
+  ownNeeds(`POST ${QUEUE}/pause`, 'configure q'),
+  ownNeeds(`POST ${QUEUE}/resume`, 'configure q'),
   ownNeeds(`POST ${QUEUE}/truncate`, 'configure s-0', { parameters: { name: 's-0' }, body: { offset: 0 } }),
   ownNeeds(`POST ${QUEUE}/compact`, 'configure s-0', { parameters: { name: 's-0' } }),
   ownNeeds(`POST ${QUEUE}/reset-publisher`, 'configure s-0', { parameters: { name: 's-0' }, body: { publisher: 'p' } }),

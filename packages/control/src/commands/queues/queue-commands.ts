@@ -1,8 +1,7 @@
-/** The commands that change, delete, purge, move and synchronise queues. */
+/** The commands that change, delete, purge, pause, move and synchronise queues. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { parseJson, withoutPort } from '@warren/kernel'
-import { isStream, type QueueRecord } from '@warren/model'
+import { isStream } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
@@ -15,20 +14,24 @@ import {
   joinQueue,
   previewQueueChange,
   purgeQueue,
-  queueStatistics,
+  queueMoved,
+  moveQueue,
+  pauseQueue,
+  resumeQueue,
+  synchronise,
   rebalanceQueues,
-  runOnNode,
   runOnQueue,
   spreadQueue,
   syncMirrors,
   transferLeader,
 } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
-import { actionCommand, queueOrNotFound } from '../../adapter/action-command.ts'
+import { actionCommand, queueArgument, queueOrNotFound } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   allowOptions,
   CommandRefusal,
+  type ControlCommand,
   type ControlCommandTable,
   DONE,
   done,
@@ -84,11 +87,12 @@ export const QUEUE_COMMANDS: ControlCommandTable = {
     input: (_, _queue, node) => ({ node: withoutPort(node) }),
     refused: ({ kind }) => (kind === 'missing' ? notClusterNode() : undefined),
   }),
-  rebalance: actionCommand(rebalanceQueues, {
-    arguments: 1,
-    input: ({ request }, type) => ({ type, ...queuePatterns(request) }),
-    reply: done,
-  }),
+  pause_queue: actionCommand(pauseQueue, { arguments: 1, input: () => ({}), refused: plainRefusal }),
+  resume_queue: actionCommand(resumeQueue, { arguments: 1, input: () => ({}), refused: plainRefusal }),
+  move_queue: { needs: 'running', arguments: 2, run: move },
+  rebalance: rebalanceCommand(false),
+  // `rebalance --repair` has its own command name, because an older node would ignore the option and report success.
+  repair_and_rebalance: rebalanceCommand(true),
   post_upgrade: actionCommand(rebalanceQueues, { arguments: 0, input: () => ({ type: 'all' }), reply: done }),
   sync_queue: { needs: 'running', run: syncQueue },
   cancel_sync_queue: { needs: 'running', run: cancelSyncQueue },
@@ -115,66 +119,44 @@ function argumentsIn(json: string): JsonObject {
   throw new CommandRefusal(badArgument('--arguments must be a JSON object, such as {"x-max-length":1000}'))
 }
 
-function queueChangeRefused(error: ActionError): Failure {
-  return error.kind === 'invalid'
-    ? badArgument('--type differs from x-queue-type in --arguments')
-    : refused(actionErrorText(error))
+function plainRefusal(error: ActionError): Failure {
+  return refused(actionErrorText(error))
 }
 
-const POLL_MS = 50
-/** A mirror that has caught up joins the sync set only after a metadata change. This time exceeds that delay. */
-const SYNC_IDLE_MS = 2000
+function queueChangeRefused(error: ActionError): Failure {
+  return error.kind === 'invalid' ? badArgument('--type differs from x-queue-type in --arguments') : plainRefusal(error)
+}
 
-/**
- * Synchronises the lagging mirrors while the queue keeps serving. Responds once all running mirrors are in sync, or the
- * synchronisation has been cancelled.
- */
+/** Responds once all running mirrors are in sync, or the synchronisation has been cancelled. */
 async function syncQueue(context: AppContext): Promise<ControlReply> {
+  const { app, node } = context
   const record = await queueOrNotFound(context)
   if (record.mirrors.length === 0 || isStream(record)) return refused('not_mirrored')
-  const { app, node } = context
-  let asked: QueueRecord | undefined
-  let syncingAtMs = 0
-  for (;;) {
-    if (node.app() !== app) return wrongState('running')
-    const now = app.metadata.queueByUid(record.uid)
-    if (now === undefined) return refused('not_found')
-    const lagging = countLagging(context, now)
-    if (lagging === 0) return DONE
-    if (!isRequestCurrent(now, asked)) {
-      // A mirror that is not connected yet cannot start, so the request is repeated.
-      if ((await toLeader(context, now, 'sync')) >= lagging) asked = now
-      syncingAtMs = performance.now()
-    } else if (await isSyncing(context, now)) syncingAtMs = performance.now()
-    else if (performance.now() - syncingAtMs >= SYNC_IDLE_MS) return DONE
-    await sleep(POLL_MS)
-  }
-}
-
-/** False if the leader or the mirrors have changed since the request, which must then be repeated. */
-function isRequestCurrent({ epoch, mirrorsChangedAt }: QueueRecord, asked: QueueRecord | undefined): boolean {
-  return asked?.epoch === epoch && asked.mirrorsChangedAt === mirrorsChangedAt
-}
-
-/** True if a mirror is synchronising, or if the leader does not respond. */
-async function isSyncing(context: AppContext, { leader, uid }: QueueRecord): Promise<boolean> {
-  const statistics = await runOnNode(context, queueStatistics, leader, { uids: [uid], contents: false })
-  return !statistics.ok || statistics.value[0]?.syncing !== undefined
+  await synchronise(context, record.uid, Number.POSITIVE_INFINITY)
+  if (node.app() !== app) return wrongState('running')
+  const now = app.metadata.queueByUid(record.uid)
+  if (now?.state === 'down') return refused(`queue '${now.name}' in vhost '${now.vhost}' is down`)
+  return now === undefined ? refused('not_found') : DONE
 }
 
 /** As in RabbitMQ, `not_syncing` is not an error, even for a queue without mirrors. */
 async function cancelSyncQueue(context: AppContext): Promise<ControlReply> {
-  const record = await queueOrNotFound(context)
-  const stopped = await toLeader(context, record, 'cancel')
-  return stopped > 0 ? DONE : done('not_syncing')
+  const stopped = await runOnQueue(context, syncMirrors, await queueOrNotFound(context), { action: 'cancel' })
+  return stopped.ok && (stopped.value ?? 0) > 0 ? DONE : done('not_syncing')
 }
 
-function countLagging({ app }: AppContext, { mirrors, syncSet }: QueueRecord): number {
-  return mirrors.filter((node) => !syncSet.includes(node) && app.metadata.member(node)?.running === true).length
+async function move(context: AppContext, _queue: string, name: string): Promise<ControlReply> {
+  const queue = await queueArgument(context)
+  const node = withoutPort(name)
+  const started = await runOnQueue(context, moveQueue, queue, { node })
+  const moved = started.ok ? await queueMoved(context, queue, node) : started
+  return moved.ok ? DONE : refused(actionErrorText(moved.error))
 }
 
-/** The number of mirrors affected; 0 if the leader does not respond. */
-async function toLeader(context: AppContext, record: QueueRecord, action: 'sync' | 'cancel'): Promise<number> {
-  const outcome = await runOnQueue(context, syncMirrors, record, { action })
-  return outcome.ok ? (outcome.value ?? 0) : 0
+function rebalanceCommand(repair: boolean): ControlCommand {
+  return actionCommand(rebalanceQueues, {
+    arguments: 1,
+    input: ({ request }, type) => ({ type, repair, ...queuePatterns(request) }),
+    reply: done,
+  })
 }

@@ -76,15 +76,45 @@ export const QUEUE_SPECS = inSection('Queues', [
     check: named('queue name'),
   },
   {
+    name: 'move_queue',
+    summary: 'Moves a queue, or the leader of a replicated queue, to another node while it is in use, and waits',
+    usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
+    arguments: [
+      { name: 'queue', text: 'Name of the queue' },
+      { name: 'node', text: 'Name of the new leader node; the current one cancels a move' },
+    ],
+    banner: ({ vhost, arguments: [queue, node] }) => `Moving queue '${queue}' in vhost '${vhost}' to node ${node} ...`,
+    check: named('queue name'),
+  },
+  {
+    name: 'pause_queue',
+    summary: 'Stops all deliveries from a queue until resume_queue; publishes and acknowledgements continue',
+    ...ON_QUEUE,
+    usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
+    banner: ({ vhost, arguments: [queue] }) => `Pausing deliveries of queue '${queue}' in vhost '${vhost}' ...`,
+  },
+  {
+    name: 'resume_queue',
+    summary: 'Resumes the deliveries of a paused queue',
+    ...ON_QUEUE,
+    usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
+    banner: ({ vhost, arguments: [queue] }) => `Resuming deliveries of queue '${queue}' in vhost '${vhost}' ...`,
+  },
+  {
     name: 'rebalance',
     summary:
       'Re-balances leaders of replicated queues across up-and-running cluster nodes, and spreads their replicas over zones',
-    usage: '< all | classic | quorum | stream > [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
+    usage: '< all | classic | quorum | stream > [--vhost-pattern <pattern>] [--queue-pattern <pattern>] [--repair]',
     arguments: [{ name: 'type', text: 'queue type, must be one of: all, classic, quorum, stream' }],
     options: [
       { flags: '--queue-pattern <pattern>', text: 'regular expression to match queue names' },
       { flags: '--vhost-pattern <pattern>', text: 'regular expression to match virtual host names' },
+      {
+        flags: '--repair',
+        text: 'first adds and synchronises missing replicas, for example after a node was replaced',
+      },
     ],
+    requestName: ({ options }) => (options['repair'] === true ? 'repair_and_rebalance' : 'rebalance'),
     banner: ({ arguments: [type = ''] }) =>
       REBALANCED.includes(type) ? [`Re-balancing leaders of ${type} queues...`] : [],
     result: { kind: 'done', text: leadersTable, json: leaderRows },

@@ -1,0 +1,88 @@
+/** Pauses and resumes a queue's deliveries, and moves a queue to another node. */
+import { fail, ok } from '@warren/kernel'
+import { droppedQueueName, type QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import { type ActionContext, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { NO_INPUT } from '../registry/fields.ts'
+import { memberNamed } from '../registry/run-action.ts'
+import { moveEnded } from './replica-progress.ts'
+
+export const pauseQueue = defineQueueAction({
+  name: 'pauseQueue',
+  summary: "Pause a queue's deliveries",
+  input: NO_INPUT,
+  permission: { tag: 'management', queue: 'configure' },
+  runsOn: 'thisNode',
+  run: (context, _input, queue) => setPaused(context, queue, Date.now()),
+})
+
+export const resumeQueue = defineQueueAction({
+  name: 'resumeQueue',
+  summary: "Resume a queue's deliveries",
+  input: NO_INPUT,
+  permission: { tag: 'management', queue: 'configure' },
+  runsOn: 'thisNode',
+  run: (context, _input, queue) => setPaused(context, queue, undefined),
+})
+
+async function setPaused(
+  { app, log, user }: ActionContext,
+  { vhost, name, exclusiveOwner }: QueueRecord,
+  pausedAtMs: number | undefined,
+): Promise<Outcome<void>> {
+  const isAdministrator = user?.principal.tags.includes('administrator') ?? true
+  if (exclusiveOwner !== undefined && !isAdministrator) return fail({ kind: 'resourceLocked', queue: name, vhost })
+  const outcome = await app.propose({ kind: 'setQueuePaused', vhost, name, pausedAtMs })
+  if (!outcome.ok) return outcome
+  const fields = { vhost, queue: name, user: user?.principal.name }
+  if (outcome.value.changed && pausedAtMs === undefined) log?.info('queue resumed: deliveries continue', fields)
+  else if (outcome.value.changed) log?.warn('queue paused: nothing is delivered until resume_queue', fields)
+  return ok(undefined)
+}
+
+/** Returns once the move has started. The queue that stores its dropped messages follows it from the same node. */
+export const moveQueue = defineQueueAction({
+  name: 'moveQueue',
+  summary: 'Start moving a queue, or the leader of a replicated queue, to another node',
+  input: z.object({ node: z.string().describe("The queue's next leader; its current leader cancels a move") }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  async run(context, input, queue): Promise<Outcome<void>> {
+    const { app, log } = context
+    await app.barrier() // Best effort: the node may have joined a moment ago.
+    const member = memberNamed(context, input.node)
+    if (member === undefined) return refusal('invalid', `node '${input.node}' is not a member of the cluster`)
+    const dropped = app.metadata.queue(queue.vhost, droppedQueueName(queue.name))
+    for (const { uid, vhost, name, leader } of dropped?.leader === queue.leader ? [queue, dropped] : [queue]) {
+      const outcome = await app.propose({ kind: 'moveQueue', uid, node: member.id })
+      if (!outcome.ok) return outcome
+      if (!outcome.value.changed) continue
+      const event = leader === member.id ? 'queue move cancelled' : 'queue move started'
+      log?.info(event, { vhost, queue: name, from: app.metadata.member(leader)?.name, to: member.name })
+    }
+    return ok(undefined)
+  },
+})
+
+/** Waits for the moves that `moveQueue` has started. Fails unless `node` leads the queue afterwards. */
+export async function queueMoved(
+  context: ActionContext,
+  { uid, vhost, name }: QueueRecord,
+  node: string,
+): Promise<Outcome<void>> {
+  const { app } = context
+  const dropped = app.metadata.queue(vhost, droppedQueueName(name))
+  for (const moving of dropped === undefined ? [uid] : [uid, dropped.uid]) {
+    const ended = await moveEnded(context, moving, 'move_queue')
+    if (!ended.ok) return ended
+  }
+  const queue = app.metadata.queueByUid(uid)
+  const subject = `queue '${name}' in vhost '${vhost}'`
+  if (queue === undefined) return refusal('rejected', `${subject} was deleted during the move`)
+  const leader = app.metadata.member(queue.leader)?.name
+  if (leader === node) return ok(undefined)
+  if (queue.move?.isRequested === true) {
+    return refusal('rejected', `${subject} is down; its move continues when node ${leader} is running again`)
+  }
+  return refusal('rejected', `the move of ${subject} was cancelled, and it stays on node ${leader}; check node ${node}`)
+}

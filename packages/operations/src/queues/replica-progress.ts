@@ -1,0 +1,109 @@
+/**
+ * Waits for replicas that copy messages. The metadata and the queue's leader finish that work by themselves, so an
+ * interrupted wait leaves nothing to clean up.
+ */
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { ok, type QueueUid } from '@warren/kernel'
+import { isStream, type QueueRecord } from '@warren/model'
+import { type ActionContext, type Outcome, refusal, unavailable } from '../registry/action.ts'
+import { runOnNode, runOnQueue } from '../registry/run-action.ts'
+import { syncMirrors } from './mirror-sync.ts'
+import { queueStatistics } from './queue-view.ts'
+
+/** Limits the queues that copy messages at the same time, so that bandwidth is left for clients. */
+const QUEUES_AT_ONCE = 32
+const POLL_MS = 20
+/** Asking the queue's leader costs a request, so a move does that only about twice a second. */
+const POLLS_PER_REQUEST = 25
+const SYNC_POLL_MS = 50
+/** A mirror that has caught up joins the sync set only after a metadata change. This time exceeds that delay. */
+const SYNC_IDLE_MS = 2000
+/** A replica of about 100 GB synchronises in this time. A slower one continues after the command has failed. */
+export const COPY_MS_MAX = 3_600_000
+
+/** Runs `work` for a few queues at a time. A worker stops at its first error, and one of the errors is returned. */
+export async function forEachQueue(
+  queues: readonly QueueRecord[],
+  work: (uid: QueueUid) => Promise<Outcome<void>>,
+): Promise<Outcome<void>> {
+  const waiting = queues.map(({ uid }) => uid).reverse()
+  const worker = async (): Promise<Outcome<void>> => {
+    for (let uid = waiting.pop(); uid !== undefined; uid = waiting.pop()) {
+      const outcome = await work(uid)
+      if (!outcome.ok) return outcome
+      await nextTurn()
+    }
+    return ok(undefined)
+  }
+  const outcomes = await Promise.all(Array.from({ length: QUEUES_AT_ONCE }, worker))
+  return outcomes.find((outcome) => !outcome.ok) ?? ok(undefined)
+}
+
+/**
+ * Waits until the queue has no move in progress, or is down. Fails if an operator has paused the move. `command` is the
+ * one that the error tells the operator to repeat.
+ */
+export async function moveEnded(context: ActionContext, uid: QueueUid, command: string): Promise<Outcome<void>> {
+  const { app, node } = context
+  const deadlineMs = performance.now() + COPY_MS_MAX
+  for (let polls = 0; ; polls += 1) {
+    if (node.app() !== app) return unavailable('the node stopped while replicas were moving')
+    const queue = app.metadata.queueByUid(uid)
+    if (queue?.move === undefined || queue.state === 'down') return ok(undefined)
+    const replica = `the new replica of queue '${queue.name}' in vhost '${queue.vhost}'`
+    if (polls % POLLS_PER_REQUEST === 0 && (await isMovePaused(context, queue))) {
+      return refusal('rejected', `synchronisation of ${replica} was cancelled; run sync_queue, then ${command} again`)
+    }
+    if (performance.now() > deadlineMs) {
+      return refusal('rejected', `${replica} is still synchronising; run ${command} again later`)
+    }
+    await sleep(POLL_MS)
+  }
+}
+
+/** False if the leader does not respond. */
+async function isMovePaused(context: ActionContext, { leader, uid }: QueueRecord): Promise<boolean> {
+  const statistics = await runOnNode(context, queueStatistics, leader, { uids: [uid], contents: false })
+  return statistics.ok && statistics.value[0]?.isMovePaused === true
+}
+
+/**
+ * Synchronises the lagging replicas while the queue keeps serving. Resolves once all running replicas are in sync, the
+ * synchronisation has been cancelled, the queue is gone, the application has stopped, or `timeoutMs` has passed.
+ */
+export async function synchronise(context: ActionContext, uid: QueueUid, timeoutMs: number): Promise<void> {
+  const { app, node } = context
+  const deadlineMs = performance.now() + timeoutMs
+  let asked: QueueRecord | undefined
+  let syncingAtMs = 0
+  while (node.app() === app && performance.now() < deadlineMs) {
+    const queue = app.metadata.queueByUid(uid)
+    const lagging = queue === undefined ? 0 : countLagging(context, queue)
+    if (queue === undefined || lagging === 0 || queue.state === 'down') return
+    if (isStream(queue)) {
+      // A stream synchronises its replicas itself.
+    } else if (!isRequestCurrent(queue, asked)) {
+      // A mirror that is not connected yet cannot start, so the request is repeated.
+      const started = await runOnQueue(context, syncMirrors, queue, { action: 'sync' })
+      if (started.ok && (started.value ?? 0) >= lagging) asked = queue
+      syncingAtMs = performance.now()
+    } else if (await isSyncing(context, queue)) syncingAtMs = performance.now()
+    else if (performance.now() - syncingAtMs >= SYNC_IDLE_MS) return
+    await sleep(SYNC_POLL_MS)
+  }
+}
+
+function countLagging({ app }: ActionContext, { mirrors, syncSet }: QueueRecord): number {
+  return mirrors.filter((node) => !syncSet.includes(node) && app.metadata.member(node)?.running === true).length
+}
+
+/** False if the leader or the mirrors have changed since the request, which must then be repeated. */
+function isRequestCurrent({ epoch, mirrorsChangedAt }: QueueRecord, asked: QueueRecord | undefined): boolean {
+  return asked?.epoch === epoch && asked.mirrorsChangedAt === mirrorsChangedAt
+}
+
+/** True if a mirror is synchronising, or if the leader does not respond. */
+async function isSyncing(context: ActionContext, { leader, uid }: QueueRecord): Promise<boolean> {
+  const statistics = await runOnNode(context, queueStatistics, leader, { uids: [uid], contents: false })
+  return !statistics.ok || statistics.value[0]?.syncing !== undefined
+}
