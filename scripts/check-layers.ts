@@ -31,7 +31,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   migration: ['kernel', 'codec', 'amqp10-codec', 'model', 'broker', 'shovel', 'operations', 'platform'],
   management: ['kernel', 'codec', 'model', 'broker', 'session', 'amqp', 'operations', 'migration', 'console'],
   rpc: ['node-files', 'kernel', 'cluster', 'broker'],
-  ctl: ['node-files', 'config/plugins', 'kernel', 'rpc/client'],
+  ctl: ['node-files', 'backup/contents', 'config/plugins', 'kernel', 'rpc/client'],
   perf: ['kernel', 'codec'],
   config: ['node-files', 'kernel', 'codec', 'model', 'cluster', 'broker', 'shovel', 'rpc'],
   control: [
@@ -118,7 +118,12 @@ const WITH_NODE_MODULES = new Set([
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
 /** `.arbitrary.ts`: generators of random values for property tests. */
 const TEST_FILE = /\.(?:test|arbitrary)\.ts$/
-const SECOND_ENTRY_POINTS = new Set(['@warren/config/plugins', '@warren/rpc/client', '@warren/operations/types'])
+const SECOND_ENTRY_POINTS = new Set([
+  '@warren/backup/contents',
+  '@warren/config/plugins',
+  '@warren/rpc/client',
+  '@warren/operations/types',
+])
 const IMPORT =
   /(?:^|\n)\s*(?:import|export)\s[^'"\n;]*?(?:\{[^}]*\}[^'"\n;]*?)?from\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)|(?:^|\n)\s*import\s*['"]([^'"]+)['"]/g
 const IMPURE_MEMBERS = /\bMath\.random\b|\bglobalThis\.(?:Date|process|crypto|performance)\b/

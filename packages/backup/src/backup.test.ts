@@ -11,6 +11,8 @@ import {
 import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { bindOf, consumeOf, exchangeDeclare } from '../../amqp/test-support/test-client.ts'
+import { MqttWorld } from '../../mqtt/test-support/test-client.ts'
+import { listBackup } from './format/backup-contents.ts'
 import { decodeRecord, encodeRecord, RecordReader } from './format/records.ts'
 import { BackupService, restoreBackup, takeBackup } from './index.ts'
 
@@ -24,9 +26,14 @@ function recordsOf(bytes: Buffer): Buffer[] {
   return [bytes.subarray(0, end), ...recordsOf(bytes.subarray(end))]
 }
 
+const planOf = (targetOf: (queue: { vhost: string; name: string }) => object | undefined) => async () => ({
+  ok: true,
+  value: { targetOf: ({ vhost, name }) => targetOf({ vhost, name }) },
+})
+
 /** A cluster with a client on its first node, which also runs the commands. */
-async function site(queues: Record<string, object>, names = ['a']) {
-  const cluster = await BrokerCluster.open(names)
+async function site(queues: Record<string, object>, names = ['a'], given?: BrokerCluster) {
+  const cluster = given ?? (await BrokerCluster.open(names))
   const [service] = names.map((name) => {
     const { id: nodeId, broker, metadata } = cluster.node(name)
     return new BackupService({
@@ -57,6 +64,7 @@ async function site(queues: Record<string, object>, names = ['a']) {
     const unread = records.map((each) => Buffer.from(each))
     return restoreBackup(service, {
       read: async () => unread.shift(),
+      plan: planOf((queue) => queue),
       messageBytesMax: 1_000,
       progress() {},
       ...options,
@@ -76,14 +84,21 @@ async function site(queues: Record<string, object>, names = ['a']) {
       await cluster.quiet()
     },
     /** `meanwhile` runs after the snapshot, before the first message is read. Resolves to the records or the error. */
-    async backUp(meanwhile = () => {}) {
+    async backUp(meanwhile = () => {}, options = {}) {
       const records: Buffer[] = []
       const write = async (bytes: Buffer) => {
         if (records.push(Buffer.from(bytes)) === 1) await meanwhile()
         return true
       }
       const outcome = await finish(
-        takeBackup(service, { id: 'id', isSelected: () => true, definitions: () => [], write, progress() {} }),
+        takeBackup(service, {
+          id: 'id',
+          isSelected: () => true,
+          definitions: () => [],
+          write,
+          progress() {},
+          ...options,
+        }),
       )
       return outcome.error ?? recordsOf(Buffer.concat(records))
     },
@@ -440,4 +455,152 @@ test('a rerun skips the messages of queues and streams, even those that were con
   expect((await target.restore(records)).value).toMatchObject({ messages: 4, skipped: 4 })
   expect(await target.bodies('q')).toEqual([])
   expect(target.handle('s').committed.endOffset).toBe(2)
+})
+
+const only = (names: Record<string, string>) => ({
+  plan: planOf(({ vhost, name }) => (name in names ? { vhost, name: names[name] } : undefined)),
+})
+const listed = async (records: readonly Buffer[]) => {
+  const unread = [...records]
+  return (await listBackup(async () => unread.shift())).value
+}
+
+test('a selection ignores the other queues, and two queues can be restored into one', async () => {
+  const each = await site({ first: {}, second: {}, s: STREAM })
+  await each.publish('first', ['1', '2'])
+  await each.publish('second', ['3'])
+  await each.publish('s', ['4', '5'])
+  const records = await each.backUp()
+  expect((await listed(records)).queues.map(({ name, messages }) => `${name} ${messages}`)).toEqual([
+    'first 2',
+    's 2',
+    'second 1',
+  ])
+  expect((await each.restore(records)).error).toContain("queue 'second' in vhost '/' is not empty")
+  expect((await each.restore(records, only({ first: 'copy' }))).value).toMatchObject({ queues: 1, messages: 2 })
+  expect((await each.restore(records, only({ second: 'copy' }))).error).toContain("'copy' in vhost '/' is not empty")
+  await each.restore(records, { ...only({ second: 'copy' }), mayAppend: true })
+  expect((await each.restore(records, only({ first: 'copy' }))).value).toMatchObject({ skipped: 2 })
+  expect([await each.bodies('copy'), await each.bodies('second')]).toEqual([['1', '2', '3'], ['3']])
+})
+
+test('an offset that a client has stored since the backup stays', async () => {
+  const source = await site({ s: STREAM })
+  await source.publish('s', ['1', '2', '3'])
+  source.handle('s').track(['active', 'idle'].map((name) => ({ kind: 'offset', name, value: 1n })))
+  await source.cluster.quiet()
+  const records = await source.backUp()
+  const target = await site({})
+  expect((await target.restore(records.slice(0, -2))).ok).toBe(false)
+  target.handle('s').track([{ kind: 'offset', name: 'active', value: 2n }])
+  await target.cluster.quiet()
+  expect((await target.restore(records)).value.warnings).toEqual([expect.stringContaining('keeps 1 offsets')])
+  const { value } = await target.finish(new Promise((resolve) => target.handle('s').tracking(resolve)))
+  expect(Object.fromEntries(value.offsets)).toEqual({ active: 2n, idle: 1n })
+})
+
+test('older messages are not appended to a compacted stream, or to the history of an exchange', async () => {
+  const each = await site({ s: { ...STREAM, 'x-stream-compaction-key': 'key' }, late: {} })
+  const table = plainToTable({ 'x-recent-history-length': 1 })
+  await each.client.call(1, exchangeDeclare('history', 'x-recent-history', { durable: true, arguments: table }))
+  await each.publish('s', ['old'], { headers: plainToTable({ key: 'k' }) })
+  await each.publish('', ['old'], {}, 'history')
+  const records = await each.backUp()
+  await each.publish('', ['new'], {}, 'history')
+  expect((await each.restore(records, { mayAppend: true })).error).toContain('compaction would replace')
+  const history = only({ 'amq.recent-history.history': 'amq.recent-history.history' })
+  expect((await each.restore(records, { ...history, mayAppend: true })).value).toMatchObject({
+    messages: 0,
+    warnings: [expect.stringContaining('has a newer history')],
+  })
+  await each.client.call(1, bindOf('late', 'history', ''))
+  await each.cluster.pass(500)
+  expect(await each.bodies('late')).toEqual(['new'])
+})
+
+async function mqttSite(names = ['a']) {
+  const world = await MqttWorld.open(5, {}, names)
+  const retain = (topic: string, payload: string) => world.publish(topic, payload, { qos: 1, retain: true })
+  return { ...(await site({}, names, world.cluster)), retain, retained: () => world.retained('#') }
+}
+
+/** One entry for each record, so that each is a batch of its own. */
+function splitEntries(records: readonly Buffer[]): Buffer[] {
+  const split = (head: unknown, data: Buffer): Buffer[] => {
+    const end = data.length && 17 + data.readUInt32BE(0) + data.readUInt32BE(4)
+    return end === 0 ? [] : [encodeRecord(head, data.subarray(0, end)), ...split(head, data.subarray(end))]
+  }
+  return records
+    .map(decodeRecord)
+    .flatMap(({ head, data }) => (head.kind === 'messages' ? split(head, data) : encodeRecord(head, data)))
+}
+
+test('retained messages are merged by topic, also when the restore continues on another leader', async () => {
+  const source = await mqttSite()
+  for (const topic of ['replaced', 'before', 'during', 'cleared', 'replaced']) await source.retain(topic, 'old')
+  await source.retain('replaced', 'last')
+  await source.retain('cleared', '')
+  const records = splitEntries(await source.backUp())
+  expect((await listed(records)).messages).toBe(7) // The replaced messages have not been removed yet.
+  const target = await mqttSite(['a', 'b', 'c'])
+  await target.retain('before', 'new')
+  expect((await target.restore(records.slice(0, 3))).ok).toBe(false)
+  await target.cluster.commit({ kind: 'transferLeader', uid: target.record('amq.mqtt.retained').uid, to: 'b' })
+  await target.cluster.pass(2_000)
+  await target.retain('during', 'new')
+  expect((await target.restore(records)).value).toMatchObject({
+    messages: 5,
+    warnings: [expect.stringContaining('2 retained MQTT messages')],
+  })
+  expect((await target.retained()).sort()).toEqual(['before new', 'during new', 'replaced last'])
+})
+
+test('a retained message that arrives at any moment of a restore stays', async () => {
+  const source = await mqttSite()
+  await source.retain('t', 'old')
+  const records = await source.backUp()
+  for (let steps = 0, isDone = false; !isDone; steps += 1) {
+    const world = await MqttWorld.open(5, {}, ['a', 'b'])
+    const target = await site({}, ['a', 'b'], world.cluster)
+    await world.publish('other', 'x', { qos: 1, retain: true })
+    const device = await world.connect({})
+    const restoring = target.startRestore(records).finally(() => {
+      isDone = true
+    })
+    for (let step = 0; step < steps; step += 1) await target.cluster.step()
+    const wasDone = isDone
+    device.publish('t', 'new', { qos: 1, retain: true })
+    expect((await target.finish(restoring)).ok).toBe(true)
+    expect(await world.retained('t')).toEqual(['t new'])
+    isDone = wasDone
+  }
+})
+
+test('a backup names the queues that are down, and skips them only on request', async () => {
+  const source = await site({ q: {} }, ['a', 'b', 'c'])
+  await source.publish('q', ['1'])
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false, mirrors: [] }
+  await source.cluster.commit({ kind: 'declareQueue', vhost: '/', name: 'down', arguments: [], leader: 'b', ...flags })
+  await source.cluster.commit({ kind: 'nodeDown', node: 'b', incarnation: 1 })
+  expect(await source.backUp()).toMatch(/queue 'down' in vhost '\/': node .* is down\nUse --skip-unavailable/)
+  const records = await source.backUp(undefined, { maySkip: true })
+  expect((await listed(records)).skipped).toMatchObject([{ name: 'down' }])
+  const target = await site({})
+  expect((await target.restore(records)).value).toMatchObject({ messages: 1, missing: [{ name: 'down' }] })
+  expect((await target.restore(records, only({ q: 'q' }))).value.missing).toEqual([])
+})
+
+test('a queue whose node fails before it is read is named at the end of the backup', async () => {
+  const source = await site({ q: {} }, ['a', 'b', 'c'])
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false, mirrors: [] }
+  await source.cluster.commit({ kind: 'declareQueue', vhost: '/', name: 'lost', arguments: [], leader: 'b', ...flags })
+  for (const queue of ['q', 'lost']) await source.publish(queue, ['1'])
+  const fail = async () => {
+    source.cluster.node('b').broker.stop(() => {})
+    const down = { kind: 'nodeDown', node: 'b', incarnation: 1 }
+    await new Promise((resolve) => source.cluster.node().metadata.propose(down, resolve))
+  }
+  const records = await source.backUp(fail, { maySkip: true })
+  expect(await listed(records)).toMatchObject({ messages: 1, skipped: [{ name: 'lost' }] })
+  expect((await (await site({})).restore(records)).value.missing).toMatchObject([{ name: 'lost' }])
 })

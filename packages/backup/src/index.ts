@@ -1,6 +1,9 @@
+export type { QueueAddress, SkippedQueue } from './format/records.ts'
 export { BackupService } from './node/backup-service.ts'
 export {
+  type BackupOutline,
   type DefinitionsTarget,
+  type RestorePlan,
   restoreBackup,
 } from './run/restore-backup.ts'
 export { type DefinitionsPart, takeBackup } from './run/take-backup.ts'

@@ -24,7 +24,7 @@ export {
 } from './auth/principal.ts'
 export { readEntries } from './backup/message-entry.ts'
 export { NodeSnapshot } from './backup/node-snapshot.ts'
-export { QueueRestore, type RestoreTarget } from './backup/queue-restore.ts'
+export { QueueRestore, type QueueWrite, type RestoreTarget } from './backup/queue-restore.ts'
 export type { SealedQueue } from './backup/queue-snapshot.ts'
 export type { ReceivedByTargets } from './backup/released-messages.ts'
 export { readStream, type SealedStream, type StreamState, sealStream } from './backup/stream-backup.ts'

@@ -4,7 +4,7 @@
  */
 import { assertNever } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, Json } from '@warren/rpc/client'
-import { textOutput, withBackupFile } from './backup/backup-transfer.ts'
+import { listBackupFile, textOutput, withBackupFile } from './backup/backup-transfer.ts'
 import { parseCommandLine } from './command-line/command-line.ts'
 import { completions } from './command-line/completions.ts'
 import { commandHelp, generalHelp } from './command-line/help-text.ts'
@@ -22,7 +22,7 @@ import { askPassword } from './run/password-prompt.ts'
 import { ResultWriter } from './run/result-writer.ts'
 import { runWhileDown } from './run/stopped-node.ts'
 import type { Invocation } from './spec/command-spec.ts'
-import { EXIT_TIMEOUT, EXIT_UNAVAILABLE } from './spec/exit-code.ts'
+import { EXIT_BAD_DATA, EXIT_TIMEOUT, EXIT_UNAVAILABLE } from './spec/exit-code.ts'
 
 /** The completion scripts pass this option: see `completions.ts`. */
 const COMPLETE = '--auto-complete'
@@ -54,12 +54,20 @@ export async function runCtl(given: CtlRun): Promise<number> {
       output.write(parsed.value.text)
       return 0
     case 'command': {
+      if (parsed.value.invocation.spec.name === 'list_backup') return runListBackup(parsed.value.invocation, run)
       const invocation = await withNode(parsed.value.invocation, run)
       return typeof invocation === 'number' ? invocation : runCommand(invocation, run)
     }
     default:
       return assertNever(parsed.value)
   }
+}
+
+async function runListBackup(invocation: Invocation, { output }: CtlRun): Promise<number> {
+  const contents = await listBackupFile(invocation.arguments[0] ?? '')
+  if (contents.ok) new ResultWriter(invocation, output).end(contents.value)
+  else output.writeError(`Error:\n${contents.error}\n`)
+  return contents.ok ? 0 : EXIT_BAD_DATA
 }
 
 async function runPluginCommand(invocation: Invocation, run: CtlRun): Promise<number> {

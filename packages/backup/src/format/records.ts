@@ -4,7 +4,6 @@
  *   u32 headBytes | u32 dataBytes | head (JSON) | data
  */
 import type { QueueName, VhostName } from '@warren/kernel'
-import { parseJson } from '@warren/model'
 import { z } from 'zod'
 import { BackupError } from '../backup-error.ts'
 
@@ -27,10 +26,16 @@ function tracked(value: z.ZodString): z.ZodType<readonly (readonly [string, stri
   return z.array(z.tuple([TRACKED_NAME, value]))
 }
 
-const QUEUE = z.object({
-  kind: z.literal('queue'),
+const ADDRESS = z.object({
   vhost: NAME.transform((name) => name as VhostName), // The metadata validates both names with the declaration.
   name: NAME.transform((name) => name as QueueName),
+})
+
+/** The queues that were unavailable, so that the backup lacks some or all of their messages. */
+const SKIPPED = z.array(ADDRESS.extend({ reason: z.string() })).optional()
+
+const QUEUE = ADDRESS.extend({
+  kind: z.literal('queue'),
   durable: z.boolean(),
   autoDelete: z.boolean(),
   isStream: z.boolean(),
@@ -42,7 +47,12 @@ const QUEUE = z.object({
 })
 
 const HEAD = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('header'), id: z.string().regex(/^[\w.-]{1,64}$/), createdMs: COUNT.max(8e15) }),
+  z.object({
+    kind: z.literal('header'),
+    id: z.string().regex(/^[\w.-]{1,64}$/),
+    createdMs: COUNT.max(8e15),
+    skipped: SKIPPED,
+  }),
   QUEUE,
   z.object({ kind: z.literal('definitions') }),
   z.object({ kind: z.literal('messages'), queue: COUNT }),
@@ -57,10 +67,12 @@ const HEAD = z.discriminatedUnion('kind', [
       states: tracked(z.string()),
     }),
   }),
-  z.object({ kind: z.literal('end'), messages: COUNT }),
+  z.object({ kind: z.literal('end'), messages: COUNT, skipped: SKIPPED }),
 ])
 
 export type RecordHead = z.output<typeof HEAD>
+export type QueueAddress = Readonly<z.output<typeof ADDRESS>>
+export type SkippedQueue = QueueAddress & { readonly reason: string }
 export type QueueHead = z.output<typeof QUEUE>
 
 export interface BackupRecord {
@@ -88,6 +100,15 @@ export function encodeHead(head: unknown, dataBytes: number): Buffer {
 export function decodeRecord(bytes: Buffer): { readonly head: unknown; readonly data: Buffer } {
   const dataAt = PREFIX_BYTES + bytes.readUInt32BE(0)
   return { head: parseJson(bytes.toString('utf8', PREFIX_BYTES, dataAt)), data: bytes.subarray(dataAt) }
+}
+
+/** Undefined unless the text is JSON. ctl loads this module, which therefore does not import the model's parser. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
 }
 
 /** Resolves to the next bytes, in pieces of any size, and to undefined at their end. */

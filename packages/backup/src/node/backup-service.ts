@@ -4,6 +4,7 @@ import {
   type NodeTransactions,
   type QueueDirectory,
   QueueRestore,
+  type RetainedLeader,
   readChunks,
   readEntries,
   readStream,
@@ -13,6 +14,7 @@ import {
 } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, NodeId, QueueUid, Timer, Timers } from '@warren/kernel'
+import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { decodeRecord, encodeRecord, NO_DATA } from '../format/records.ts'
 import { LargeRequests } from './large-requests.ts'
 import type { Answer, Question, QuestionKind } from './questions.ts'
@@ -37,6 +39,7 @@ interface BackupDependencies {
   readonly broker: {
     readonly directory: QueueDirectory
     readonly transactions: NodeTransactions
+    readonly mqtt: { readonly retained: RetainedLeader }
     readonly isBlocked: boolean
     readonly isStopped: boolean
   }
@@ -129,9 +132,8 @@ export class BackupService {
     write: async (question, data) => {
       const entries = readEntries(data)
       if (entries === undefined) return MALFORMED
-      const known = await this.#queueRestore(question)?.write(question.first, entries)
-      if (known === undefined) return NO_LEADER
-      return { kind: 'answered', value: { skipped: entries.slice(0, known).filter(({ record }) => record).length } }
+      const value = await this.#queueRestore(question)?.write(question.first, entries)
+      return value === undefined ? NO_LEADER : { kind: 'answered', value }
     },
     writeStream: async (question, data) => {
       const restore = this.#streamRestore(question)
@@ -189,6 +191,8 @@ export class BackupService {
     const { broker, clock } = this.dependencies
     const { directory } = broker
     const queue = directory.localQueue(uid)
-    return queue && new QueueRestore(queue, restore, { directory, clock, transactions: broker.transactions.of(uid) })
+    if (queue === undefined) return undefined
+    const retained = queue.record.name === MQTT_RETAINED_QUEUE ? broker.mqtt.retained.indexOf(uid) : undefined
+    return new QueueRestore(queue, restore, { directory, clock, retained, transactions: broker.transactions.of(uid) })
   }
 }

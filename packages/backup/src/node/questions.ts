@@ -1,5 +1,6 @@
 /** What the node that runs a backup or a restore asks of the nodes that lead the queues. */
 import type {
+  QueueWrite,
   ReceivedByTargets,
   RestoreTarget,
   SealedQueue,
@@ -35,7 +36,7 @@ export interface Questions {
   ]
   inspect: [OfRestore, RestoreTarget]
   claim: [OfRestore, true]
-  write: [OfRestore & { readonly first: number }, { readonly skipped: number }]
+  write: [OfRestore & { readonly first: number }, QueueWrite]
   writeStream: [OfRestore & { readonly mayAppend: boolean }, StreamWrite]
   finishStream: [OfRestore & { readonly state: StreamState }, StreamWrite]
 }

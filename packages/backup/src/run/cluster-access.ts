@@ -8,7 +8,7 @@ import {
   PROTOCOL_EXTENSIONS,
   type QueueRecord,
 } from '@warren/model'
-import { BackupError, queueLabel } from '../backup-error.ts'
+import { BackupError, queueLabel, UnavailableError } from '../backup-error.ts'
 import { NO_DATA } from '../format/records.ts'
 import type { BackupService } from '../node/backup-service.ts'
 import type { Answer, Question, QuestionKind, Questions } from '../node/questions.ts'
@@ -66,7 +66,7 @@ export class ClusterAccess {
       const result = await attempt()
       if (!(result instanceof Setback)) return result
       untilMs ??= clock.nowMs() + PATIENCE_MS
-      if (clock.nowMs() >= untilMs) throw new BackupError(result.text)
+      if (clock.nowMs() >= untilMs) throw new UnavailableError(result.text)
       await this.sleep(RETRY_MS)
     }
   }

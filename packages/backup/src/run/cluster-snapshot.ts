@@ -2,12 +2,13 @@
 import type { ReceivedByTargets, SealedQueue, SealedStream } from '@warren/broker'
 import { grouped, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
-import { queueLabel } from '../backup-error.ts'
+import { listed, queueLabel, UnavailableError } from '../backup-error.ts'
 import { SNAPSHOT_LEASE_MS } from '../node/backup-service.ts'
 import { type ClusterAccess, inGroups, Setback } from './cluster-access.ts'
 
 /** Sealing this many queues takes a few milliseconds. */
 const SEALED_AT_ONCE = 512
+export const SKIP_ADVICE = 'Use --skip-unavailable to back up the other queues.'
 
 export class ClusterSnapshot {
   readonly id: string
@@ -16,6 +17,8 @@ export class ClusterSnapshot {
   readonly streams = new Map<QueueUid, { readonly record: QueueRecord; readonly sealed: SealedStream }>()
   /** The transactional messages that each target has received, including the targets without content. */
   readonly received: Record<number, ReceivedByTargets[number]> = {}
+  /** The selected queues that have no snapshot, each with the reason. */
+  readonly unavailable = new Map<QueueRecord, string>()
   readonly #cluster: ClusterAccess
   readonly #nodes: readonly NodeId[]
   #renewal: Timer | undefined = undefined
@@ -26,29 +29,43 @@ export class ClusterSnapshot {
     this.#nodes = [...cluster.metadata.members()].filter(({ running }) => running).map((member) => member.id)
   }
 
-  /** After a setback this snapshot must be closed. */
-  async take(isSelected: (queue: QueueRecord) => boolean): Promise<undefined | Setback> {
+  /** After a setback this snapshot must be closed. An unavailable queue is a setback unless `maySkip` accepts it. */
+  async take(
+    isSelected: (queue: QueueRecord) => boolean,
+    maySkip: ((queue: QueueRecord) => boolean) | undefined,
+  ): Promise<undefined | Setback> {
     const cluster = this.#cluster
     // A node that does not answer matters only if it leads a queue, and then it refuses the seal.
     const answers = await Promise.all(this.#nodes.map((node) => cluster.service.ask(node, 'open', { backup: this.id })))
     const setback = await cluster.barrier() // B1: the leaders are those of a moment at which all nodes are open.
     if (setback !== undefined) return setback
-    const selected = [...cluster.metadata.queues()].filter(isSelected)
-    const queues = selected.filter((queue) => !isStream(queue))
-    for (const queue of queues) {
-      const answer = answers[this.#nodes.indexOf(queue.leader)] ?? { kind: 'unavailable', text: 'the node is down' }
-      const outcome = cluster.outcomeOf(queue, queue.leader, answer)
-      if (outcome instanceof Setback) return outcome
+    const reachable: QueueRecord[] = []
+    for (const queue of [...cluster.metadata.queues()].filter(isSelected)) {
+      const answer = answers[this.#nodes.indexOf(queue.leader)]
+      if (answer?.kind === 'answered') reachable.push(queue)
+      else this.#miss(queue, queue.leader, answer?.text ?? 'the node is down')
     }
-    const sealing = Array.from(
-      grouped(queues, ({ leader }) => leader),
-      ([node, led]) => this.#seal(node, led),
+    const unopened = this.#refusal(maySkip)
+    if (unopened !== undefined) return unopened
+    const queues = grouped(
+      reachable.filter((queue) => !isStream(queue)),
+      ({ leader }) => leader,
     )
-    const setbacks = await Promise.all(sealing)
-    const first = setbacks.find((each) => each !== undefined)
-    if (first !== undefined) return first
+    await Promise.all(Array.from(queues, ([node, led]) => this.#seal(node, led)))
+    const unsealed = this.#refusal(maySkip)
+    if (unsealed !== undefined) return unsealed
     this.#renew()
-    await inGroups(selected.filter(isStream), (stream) => this.sealStream(stream))
+    await inGroups(reachable.filter(isStream), async (stream) => {
+      try {
+        await this.sealStream(stream)
+      } catch (error) {
+        if (!(error instanceof UnavailableError)) throw error
+        this.unavailable.set(stream, 'it has no leader, or too few replicas are in sync')
+      }
+    })
+    // The streams have had their time, so another attempt would only double the wait.
+    const late = maySkip === undefined ? this.#refusal(undefined) : undefined
+    if (late !== undefined) throw new UnavailableError(late.text)
     return undefined
   }
 
@@ -67,22 +84,35 @@ export class ClusterSnapshot {
     for (const node of this.#nodes) void this.#cluster.service.ask(node, 'close', { backup: this.id })
   }
 
-  async #seal(node: NodeId, led: readonly QueueRecord[]): Promise<undefined | Setback> {
-    const cluster = this.#cluster
+  async #seal(node: NodeId, led: readonly QueueRecord[]): Promise<void> {
     for (let at = 0; at < led.length; at += SEALED_AT_ONCE) {
       const records = led.slice(at, at + SEALED_AT_ONCE)
       const queues = records.map(({ uid, epoch }) => [uid, epoch] as const)
-      const answer = await cluster.service.ask(node, 'seal', { backup: this.id, queues })
-      if (answer.kind !== 'answered') return new Setback(`node ${cluster.nodeName(node)}: ${answer.text}`)
+      const answer = await this.#cluster.service.ask(node, 'seal', { backup: this.id, queues })
+      if (answer.kind !== 'answered') {
+        for (const record of led.slice(at)) this.#miss(record, node, answer.text)
+        return
+      }
       for (const [place, record] of records.entries()) {
         const sealed = answer.value[place] ?? undefined
-        if (sealed === undefined && (await this.#isDeleted(record))) continue
-        if (sealed === undefined) return new Setback(`${queueLabel(record)} has no leader`)
+        if (sealed === undefined) {
+          if (!(await this.#isDeleted(record))) this.unavailable.set(record, 'it has no leader')
+          continue
+        }
         if (!sealed.isEmpty) this.queues.set(record.uid, { record, sealed })
         if (Object.keys(sealed.received).length > 0) this.received[record.uid] = sealed.received
       }
     }
-    return undefined
+  }
+
+  #miss(queue: QueueRecord, node: NodeId, reason: string): void {
+    this.unavailable.set(queue, `node ${this.#cluster.nodeName(node)}: ${reason}`)
+  }
+
+  #refusal(maySkip: ((queue: QueueRecord) => boolean) | undefined): Setback | undefined {
+    if ([...this.unavailable.keys()].every((queue) => maySkip?.(queue))) return undefined
+    const lines = Array.from(this.unavailable, ([queue, reason]) => `${queueLabel(queue)}: ${reason}`)
+    return new Setback(`${listed('these queues are unavailable:', lines)}\n${SKIP_ADVICE}`)
   }
 
   /** Temporary queues come and go all the time. One that dead-letters may have moved messages just before, though. */

@@ -4,15 +4,22 @@ import { chunkRecords, chunkTimeMs, decodeTable } from '@warren/codec'
 import { assertNever, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { asResult, BackupError, queueLabel } from '../backup-error.ts'
-import { type BackupRecord, type ByteSource, type RecordHead, RecordReader } from '../format/records.ts'
+import {
+  type BackupRecord,
+  type ByteSource,
+  type QueueAddress,
+  type RecordHead,
+  RecordReader,
+  type SkippedQueue,
+} from '../format/records.ts'
 import type { BackupService } from '../node/backup-service.ts'
 import type { Question, Questions } from '../node/questions.ts'
 import { ClusterAccess, Setback } from './cluster-access.ts'
-import { type BackedUpQueue, RestoreTargets } from './restore-targets.ts'
+import { type BackedUpQueue, isCompacted, RestoreTargets } from './restore-targets.ts'
 
-/** The list of queues stays in memory. This much is enough for half a million. */
-const QUEUE_LIST_BYTES_MAX = 256 * 1024 ** 2
-const QUEUE_BYTES_MIN = 400
+/** The list of queues and the definitions stay in memory. This much is enough for half a million bound queues. */
+const OUTLINE_BYTES_MAX = 512 * 1024 ** 2
+const RECORD_BYTES_MIN = 400
 const WARNINGS_MAX = 100
 
 export interface DefinitionsTarget {
@@ -20,8 +27,26 @@ export interface DefinitionsTarget {
   load(document: Buffer): Promise<Result<readonly string[], { readonly text: string; readonly mayPass: boolean }>>
 }
 
+/** The part of a backup that precedes its messages. */
+export interface BackupOutline {
+  /** The queues that have content, or were unavailable. */
+  readonly queues: readonly QueueAddress[]
+  readonly documents: readonly Buffer[]
+  /** Whether an MQTT client has connected to the session that a queue of the running cluster belongs to. */
+  hasSessionOwner(queue: QueueRecord): Promise<boolean>
+}
+
+export interface RestorePlan {
+  /** Undefined for a queue that is not restored. */
+  targetOf(queue: QueueAddress): QueueAddress | undefined
+  /** Returns the part of a document that is to be imported, with the names of the targets. */
+  filter(document: Buffer, warn: (text: string) => void): Promise<Result<Buffer, string>>
+}
+
 interface RestoreOptions {
   readonly read: ByteSource
+  /** Called once, before the first change. */
+  plan(outline: BackupOutline): Promise<Result<RestorePlan, string>>
   /** Undefined skips the definitions. */
   readonly definitions: DefinitionsTarget | undefined
   /** A restore continues an earlier one with the same id. The default is the id of the backup. */
@@ -42,6 +67,8 @@ interface RestoreSummary {
   readonly skipped: number
   /** The queues in which an earlier attempt has begun. */
   readonly resumedQueues: number
+  /** The selected queues that the backup has skipped. */
+  readonly missing: readonly SkippedQueue[]
   readonly warnings: readonly string[]
 }
 
@@ -57,30 +84,62 @@ async function restore(cluster: ClusterAccess, options: RestoreOptions): Promise
   const reader = new RecordReader(options.read, options.messageBytesMax)
   const { head: header } = await reader.next()
   if (header.kind !== 'header') throw reader.invalid('the header is missing')
-  const queues: BackedUpQueue[] = []
-  let record = await reader.next()
-  for (let bytes = 0; record.head.kind === 'queue'; record = await reader.next()) {
-    const table = decodeTable(record.data, 0, record.data.length)
-    bytes += QUEUE_BYTES_MIN + record.data.length
-    if (!table.ok) throw reader.invalid('the arguments of its queue are malformed')
-    if (bytes > QUEUE_LIST_BYTES_MAX) throw reader.invalid('the backup has too many queues')
-    queues.push({ ...record.head, arguments: table.value })
+  const { queues, documents, next } = await readOutline(reader)
+  const hasSessionOwner = async (queue: QueueRecord): Promise<boolean> => {
+    const target = await cluster.askLeader(queue, 'inspect', { uid: queue.uid, restore: header.id })
+    return target !== undefined && target.value.hasSessionOwner !== false
   }
+  const plan = valueOf(
+    await options.plan({ queues: [...queues, ...(header.skipped ?? [])], documents, hasSessionOwner }),
+  )
   const restoreId = options.restoreId === undefined ? header.id : `${header.id}.${options.restoreId}`
-  const writer = new RestoreWriter(cluster, reader, queues, { ...options, restoreId })
-  const resumedQueues = await writer.targets.check(queues)
-  while (record.head.kind !== 'end') {
-    await writer.apply(record)
-    record = await reader.next()
-  }
-  const { messages, skipped, warnings } = writer
-  if (record.head.messages !== messages)
-    throw reader.invalid(`it counts ${record.head.messages} of ${messages} messages`)
+  const targets = queues.map((queue, number) => {
+    const target = plan.targetOf(queue)
+    const isMoved = target?.vhost !== queue.vhost || target.name !== queue.name
+    // One target can receive several queues of a backup, each with a progress of its own.
+    return target && { ...queue, ...target, restoreId: isMoved ? `${restoreId}#${number}` : restoreId }
+  })
+  const writer = new RestoreWriter(cluster, reader, targets, { ...options, plan })
+  const resumedQueues = await writer.targets.check(writer.selected)
+  await writer.importDefinitions(documents.splice(0))
+  let record = next
+  for (; record.head.kind !== 'end'; record = await reader.next()) await writer.apply(record)
+  const { messages, skipped, read } = writer
+  const isWhole = writer.selected.length === queues.length
+  if (isWhole && record.head.messages !== read)
+    throw reader.invalid(`it counts ${record.head.messages} of ${read} messages`)
+  const missing = [...(header.skipped ?? []), ...(record.head.skipped ?? [])].filter((queue) => plan.targetOf(queue))
   const { id, createdMs } = header
-  return { id, createdMs, queues: queues.length, messages, skipped, resumedQueues, warnings: [...warnings] }
+  const counts = { queues: writer.selected.length, messages, skipped, resumedQueues }
+  return { id, createdMs, ...counts, missing, warnings: writer.warnings() }
 }
 
-/** The queue whose records are being applied. `record` is undefined in a dry run. */
+/** Reads the records that precede the messages. `next` is the record after them. */
+async function readOutline(reader: RecordReader) {
+  const queues: Omit<BackedUpQueue, 'restoreId'>[] = []
+  const documents: Buffer[] = []
+  for (let bytes = 0; bytes <= OUTLINE_BYTES_MAX; ) {
+    const next = await reader.next()
+    const { head, data } = next
+    if (head.kind === 'queue' && documents.length === 0) {
+      const table = decodeTable(data, 0, data.length)
+      if (!table.ok) throw reader.invalid('the arguments of its queue are malformed')
+      queues.push({ ...head, arguments: table.value })
+    } else if (head.kind === 'definitions') documents.push(data)
+    else return { queues, documents, next }
+    bytes += RECORD_BYTES_MIN + data.length
+  }
+  throw reader.invalid('the backup has too many queues and definitions')
+}
+
+function valueOf<Value>(result: Result<Value, string>): Value {
+  if (result.ok) return result.value
+  throw new BackupError(result.error)
+}
+
+type WriterOptions = Omit<RestoreOptions, 'plan'> & { readonly plan: RestorePlan }
+
+/** The queue whose records are being applied. `record` is undefined if they are only validated. */
 interface Section {
   readonly number: number
   readonly queue: BackedUpQueue
@@ -91,41 +150,51 @@ interface Section {
 
 class RestoreWriter {
   readonly targets: RestoreTargets
-  readonly warnings = new Set<string>()
+  readonly selected: readonly BackedUpQueue[]
+  /** The messages of the selected queues so far, and the part of them that is not outdated. */
+  read = 0
   messages = 0
   skipped = 0
   readonly #cluster: ClusterAccess
   readonly #reader: RecordReader
-  readonly #queues: readonly BackedUpQueue[]
-  readonly #options: RestoreOptions & { readonly restoreId: string }
+  /** By their numbers in the backup. */
+  readonly #queues: readonly (BackedUpQueue | undefined)[]
+  readonly #options: WriterOptions
+  readonly #warnings = new Set<string>()
+  /** By vhost: the retained MQTT messages whose topics have newer ones. */
+  readonly #outdated = new Map<string, number>()
   readonly #total: number
   #section: Section | undefined = undefined
 
   constructor(
     cluster: ClusterAccess,
     reader: RecordReader,
-    queues: readonly BackedUpQueue[],
-    options: RestoreOptions & { readonly restoreId: string },
+    queues: readonly (BackedUpQueue | undefined)[],
+    options: WriterOptions,
   ) {
     this.#cluster = cluster
     this.#reader = reader
     this.#queues = queues
     this.#options = options
     this.targets = new RestoreTargets(cluster, { ...options, importsDefinitions: options.definitions !== undefined })
-    this.#total = queues.reduce((sum, { messages }) => sum + messages, 0)
+    this.selected = queues.filter((queue) => queue !== undefined)
+    this.#total = this.selected.reduce((sum, { messages }) => sum + messages, 0)
   }
 
   async apply({ head, data }: BackupRecord): Promise<void> {
     switch (head.kind) {
       case 'definitions':
-        return this.#loadDefinitions(data)
+        return this.importDefinitions([data])
       case 'messages': {
         const section = await this.#enter(head.queue)
+        if (section === undefined) return
         await (section.queue.isStream ? this.#writeChunks(section, data) : this.#writeEntries(section, data))
-        return this.#options.progress(this.messages, Math.max(this.messages, this.#total))
+        return this.#options.progress(this.read, Math.max(this.read, this.#total))
       }
-      case 'streamEnd':
-        return this.#finishStream(await this.#enter(head.queue), head)
+      case 'streamEnd': {
+        const section = await this.#enter(head.queue)
+        return section && this.#finishStream(section, head)
+      }
       case 'header':
       case 'queue':
       case 'end':
@@ -135,9 +204,25 @@ class RestoreWriter {
     }
   }
 
-  async #loadDefinitions(document: Buffer): Promise<void> {
-    const { definitions } = this.#options
+  /** All documents are compared with the cluster before the first is imported, as in a dry run. */
+  async importDefinitions(documents: readonly Buffer[]): Promise<void> {
+    const { definitions, plan } = this.#options
     if (definitions === undefined) return
+    const filtered: Buffer[] = []
+    for (const document of documents) filtered.push(valueOf(await plan.filter(document, (text) => this.#warn(text))))
+    for (const document of filtered) await this.#load(definitions, document)
+  }
+
+  warnings(): readonly string[] {
+    const retained = Array.from(
+      this.#outdated,
+      ([vhost, count]) =>
+        `${count} retained MQTT messages in vhost '${vhost}' were skipped, because their topics already have a retained message`,
+    )
+    return [...retained, ...this.#warnings]
+  }
+
+  async #load(definitions: DefinitionsTarget, document: Buffer): Promise<void> {
     const warnings = await this.#cluster.persist(async () => {
       const loaded = await definitions.load(document)
       if (loaded.ok) return loaded.value
@@ -147,16 +232,21 @@ class RestoreWriter {
     for (const warning of warnings) this.#warn(warning)
   }
 
-  async #enter(number: number): Promise<Section> {
+  /** Resolves to undefined for a queue that is not selected. */
+  async #enter(number: number): Promise<Section | undefined> {
     if (this.#section?.number === number) return this.#section
     const queue = this.#queues[number]
-    if (queue === undefined || number < (this.#section?.number ?? 0)) throw this.#reader.invalid('it is out of order')
+    if (number >= this.#queues.length || number < (this.#section?.number ?? 0))
+      throw this.#reader.invalid('it is out of order')
+    if (queue === undefined) return undefined
     const { isDryRun } = this.#options
-    if (this.#section === undefined && !isDryRun) await this.targets.reserve(this.#queues)
+    if (this.#section === undefined && !isDryRun) await this.targets.reserve(this.selected)
+    const isOutdated = this.targets.outdated.has(queue)
+    if (isOutdated) this.#warn(`${queueLabel(queue)} is skipped, because its exchange has a newer history`)
     this.#section = {
       number,
       queue,
-      record: isDryRun ? undefined : await this.targets.declare(queue),
+      record: isDryRun || isOutdated ? undefined : await this.targets.declare(queue),
       entries: 0,
       bytes: 0,
     }
@@ -168,8 +258,13 @@ class RestoreWriter {
     if (entries === undefined) throw this.#reader.invalid('a message is malformed')
     const written = await this.#write(section, 'write', { first: section.entries }, data)
     section.entries += entries.length
-    this.messages += entries.filter(({ record }) => record !== undefined).length
-    this.skipped += written?.skipped ?? 0
+    const { queue } = section
+    const count = entries.filter(({ record }) => record !== undefined).length
+    const { skipped = 0, outdated = 0 } = written ?? {}
+    this.read += count
+    this.messages += this.targets.outdated.has(queue) ? 0 : count - outdated
+    this.skipped += skipped
+    if (outdated > 0) this.#outdated.set(queue.vhost, (this.#outdated.get(queue.vhost) ?? 0) + outdated)
   }
 
   async #writeChunks(section: Section, data: Buffer): Promise<void> {
@@ -187,16 +282,28 @@ class RestoreWriter {
         `${queueLabel(section.queue)} exceeds its max-length-bytes, so retention may remove its oldest messages`,
       )
     }
-    this.#streamWritten(
-      section,
-      await this.#write(section, 'writeStream', { mayAppend: this.#options.mayAppend }, data),
-    )
-    this.messages += chunks.reduce((sum, chunk) => sum + chunkRecords(chunk), 0)
+    const mayAppend = this.#options.mayAppend && section.record !== undefined && !isCompacted(section.record)
+    const written = await this.#write(section, 'writeStream', { mayAppend }, data)
+    this.#streamWritten(section, written)
+    if (written?.isMoved === true && Number.isFinite(bytesMax)) {
+      this.#warn(`${queueLabel(section.queue)} has a max-length-bytes, so retention may remove its own messages first`)
+    }
+    const count = chunks.reduce((sum, chunk) => sum + chunkRecords(chunk), 0)
+    this.read += count
+    this.messages += count
   }
 
   async #finishStream(section: Section, { state }: Extract<RecordHead, { kind: 'streamEnd' }>): Promise<void> {
     if (!section.queue.isStream) throw this.#reader.invalid('its queue is not a stream')
-    this.#streamWritten(section, await this.#write(section, 'finishStream', { state }))
+    const written = await this.#write(section, 'finishStream', { state })
+    this.#streamWritten(section, written)
+    if (written === undefined || written.isMoved || written.outdated === 0) return
+    const label = queueLabel(section.queue)
+    if (written.outdated !== undefined) {
+      this.#warn(`${label} keeps ${written.outdated} offsets or sequences that clients have stored since the backup`)
+    } else if (state.offsets.length > 0) {
+      this.#warn(`${label} has the stored offsets of the backup: its leader's version does not keep newer ones`)
+    }
   }
 
   #streamWritten({ queue }: Section, written: StreamWrite | undefined): void {
@@ -207,7 +314,7 @@ class RestoreWriter {
     )
   }
 
-  /** Resolves to undefined in a dry run. */
+  /** Resolves to undefined if the section is only validated. */
   async #write<Kind extends 'write' | 'writeStream' | 'finishStream'>(
     { queue, record }: Section,
     kind: Kind,
@@ -218,13 +325,13 @@ class RestoreWriter {
     const cluster = this.#cluster
     const { broker } = cluster.service.dependencies
     await cluster.persist(async () => broker.isBlocked && new Setback('a memory or disk alarm blocks publishing'))
-    const question = { ...fields, uid: record.uid, restore: this.#options.restoreId } as Question<Kind> // Now complete.
+    const question = { ...fields, uid: record.uid, restore: queue.restoreId } as Question<Kind> // Now complete.
     const answer = await cluster.askLeader(record, kind, question, data)
     if (answer === undefined) throw new BackupError(`${queueLabel(queue)} was deleted during the restore`)
     return answer.value
   }
 
   #warn(text: string): void {
-    this.warnings.add(this.warnings.size < WARNINGS_MAX ? text : 'further warnings are not shown')
+    this.#warnings.add(this.#warnings.size < WARNINGS_MAX ? text : 'further warnings are not shown')
   }
 }

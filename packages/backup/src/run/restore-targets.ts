@@ -6,33 +6,39 @@ import {
   type Command,
   declareDroppedQueue,
   declareScheduleExchange,
+  isHistoryQueue,
   isReservedName,
   isStream,
+  MQTT_RETAINED_QUEUE,
   type QueueRecord,
   retainedFrom,
   SCHEDULE_QUEUE,
   servedResource,
 } from '@warren/model'
-import { BackupError, queueLabel } from '../backup-error.ts'
+import { BackupError, listed, queueLabel } from '../backup-error.ts'
 import type { QueueHead } from '../format/records.ts'
 import { type ClusterAccess, inGroups } from './cluster-access.ts'
 import { dropLimitsOf } from './take-backup.ts'
 
-const PROBLEMS_SHOWN = 20
+const SELECTION_ADVICE = 'To restore only some queues, use --queue, --queue-pattern or --vhost.'
 const EMPTY: RestoreTarget = { messages: 0, bytes: 0, isClaimed: false }
 
+/** A queue of the backup, with the vhost and the name under which it is restored. */
 export interface BackedUpQueue extends QueueHead {
   readonly arguments: FieldTable
+  /** The name under which the target stores its progress. */
+  readonly restoreId: string
 }
 
 interface TargetRules {
-  readonly restoreId: string
   readonly importsDefinitions: boolean
   readonly mayAppend: boolean
   readonly mayOverflow: boolean
 }
 
 export class RestoreTargets {
+  /** The queues of `x-recent-history` exchanges that have newer messages, which the backup's would displace. */
+  readonly outdated = new Set<BackedUpQueue>()
   readonly #cluster: ClusterAccess
   readonly #rules: TargetRules
 
@@ -46,17 +52,18 @@ export class RestoreTargets {
     let claimed = 0
     const found = await inGroups(queues, async (queue) => {
       const record = this.#cluster.metadata.queue(queue.vhost, queue.name)
-      const question = record && { uid: record.uid, restore: this.#rules.restoreId }
+      const question = record && { uid: record.uid, restore: queue.restoreId }
       const target =
         (record && question && (await this.#cluster.askLeader(record, 'inspect', question))?.value) ?? EMPTY
       if (target.isClaimed) claimed += 1
-      const problem = target.isClaimed ? undefined : this.#problemOf(queue, record, target)
+      else if (target.messages > 0 && isHistoryQueue(queue.name)) this.outdated.add(queue)
+      const problem = target.isClaimed || this.outdated.has(queue) ? undefined : this.#problemOf(queue, record, target)
       return problem === undefined ? [] : [`${queueLabel(queue)} ${problem}`]
     })
     const problems = found.flat()
     if (problems.length === 0) return claimed
-    const omitted = problems.length > PROBLEMS_SHOWN ? [`and ${problems.length - PROBLEMS_SHOWN} more queues`] : []
-    throw new BackupError(['no message was restored:', ...problems.slice(0, PROBLEMS_SHOWN), ...omitted].join('\n  '))
+    const advice = queues.length > problems.length ? `\n${SELECTION_ADVICE}` : ''
+    throw new BackupError(listed('no message was restored:', problems) + advice)
   }
 
   /**
@@ -71,10 +78,10 @@ export class RestoreTargets {
     )
     await this.check(queues) // The policies of the backup apply now.
     await inGroups(
-      queues.filter((queue) => !queue.isStream),
+      queues.filter((queue) => !queue.isStream && !this.outdated.has(queue)),
       async (queue) => {
         const record = await this.declare(queue)
-        await this.#cluster.askLeader(record, 'claim', { uid: record.uid, restore: this.#rules.restoreId })
+        await this.#cluster.askLeader(record, 'claim', { uid: record.uid, restore: queue.restoreId })
       },
     )
   }
@@ -137,11 +144,18 @@ export class RestoreTargets {
     if (record !== undefined && isStream(record) !== queue.isStream) {
       return `is ${queue.isStream ? 'not ' : ''}a stream, unlike in the backup. Delete it first.`
     }
-    if (target.messages > 0 && !this.#rules.mayAppend) {
-      const remedy = queue.isStream ? 'Delete the stream' : 'Purge it'
-      return `is not empty. ${remedy}, or use --append to add the messages to its own.`
+    if (record !== undefined && queue.name === MQTT_RETAINED_QUEUE) {
+      return target.messages === 0 || target.merges === true
+        ? undefined
+        : 'is not empty, and its leader runs a version that would replace newer retained messages. Upgrade that node.'
     }
-    const { messagesMax, bytesMax } = record === undefined ? queue : dropLimitsOf(record)
+    if (target.messages > 0 && record !== undefined && isCompacted(record)) {
+      return 'is not empty, and compaction would replace its newer messages by the restored ones. Use --to-queue to restore it under another name.'
+    }
+    if (target.messages > 0 && !this.#rules.mayAppend) {
+      return 'is not empty. Use --append to add the messages to its own, or --to-queue to restore it under another name.'
+    }
+    const { messagesMax, bytesMax } = record === undefined ? queue : dropLimitsOf(record, target.messages > 0)
     const [messages, bytes] = [target.messages + queue.ready, target.bytes + queue.readyBytes]
     const excess =
       messages > (messagesMax ?? messages)
@@ -152,6 +166,10 @@ export class RestoreTargets {
     if (excess === undefined || this.#rules.mayOverflow) return undefined
     return `would have ${excess}. Use --allow-overflow to drop the oldest messages.`
   }
+}
+
+export function isCompacted({ settings }: QueueRecord): boolean {
+  return settings.stream?.compactionKey !== undefined
 }
 
 function lacksOwner({ kind, name }: { readonly kind: string; readonly name: string }): string {

@@ -12,14 +12,16 @@ import {
   type QueueRecord,
   roleOf,
 } from '@warren/model'
-import { asResult, BackupError, queueLabel } from '../backup-error.ts'
-import { encodeHead, NO_DATA, type QueueHead, type RecordHead } from '../format/records.ts'
+import { asResult, BackupError, queueLabel, UnavailableError } from '../backup-error.ts'
+import { encodeHead, NO_DATA, type QueueHead, type RecordHead, type SkippedQueue } from '../format/records.ts'
 import type { BackupService } from '../node/backup-service.ts'
-import { ClusterAccess, Setback } from './cluster-access.ts'
-import { ClusterSnapshot } from './cluster-snapshot.ts'
+import { ClusterAccess } from './cluster-access.ts'
+import { ClusterSnapshot, SKIP_ADVICE } from './cluster-snapshot.ts'
 
 /** Compaction runs at most once a minute, so a second or third pass over the newest messages finds no gap. */
 const COMPACTED_PASSES_MAX = 16
+/** Enough for a failover. A queue whose node is known to be down is skipped at once. */
+const SKIP_AFTER_MS = 15_000
 
 export interface DefinitionsPart {
   /** A definitions document. */
@@ -32,6 +34,8 @@ interface BackupOptions {
   /** Unique. It is the default id of the backup's restores. */
   readonly id: string
   isSelected(queue: QueueRecord): boolean
+  /** An unavailable queue does not fail the backup. */
+  readonly maySkip?: boolean
   /** Called once, right after the snapshot. */
   definitions(): Iterable<DefinitionsPart>
   /** Resolves to false if the receiver is gone. `bytes` may change afterwards. */
@@ -43,6 +47,8 @@ interface BackupSummary {
   readonly id: string
   readonly queues: number
   readonly messages: number
+  /** The backup is complete only if this is empty. */
+  readonly skipped: readonly SkippedQueue[]
   readonly warnings: readonly string[]
 }
 
@@ -65,6 +71,11 @@ class BackupWriter {
   async run(): Promise<BackupSummary> {
     const cluster = this.#cluster
     await cluster.requireFeatureFlags()
+    const { clock } = cluster.service.dependencies
+    const skipsAtMs = clock.nowMs() + SKIP_AFTER_MS
+    const maySkip = ({ leader }: QueueRecord): boolean =>
+      cluster.metadata.member(leader)?.running !== true || clock.nowMs() >= skipsAtMs
+    const isSelected = (queue: QueueRecord): boolean => isBackedUp(queue) && this.#options.isSelected(queue)
     let attempt = 0
     let snapshot: ClusterSnapshot | undefined
     try {
@@ -72,7 +83,7 @@ class BackupWriter {
         snapshot?.close()
         attempt += 1
         snapshot = new ClusterSnapshot(cluster, `${this.#options.id} ${attempt}`)
-        return (await snapshot.take((queue) => isBackedUp(queue) && this.#options.isSelected(queue))) ?? snapshot
+        return (await snapshot.take(isSelected, this.#options.maySkip === true ? maySkip : undefined)) ?? snapshot
       })
       return await this.#writeAll(taken)
     } finally {
@@ -85,7 +96,9 @@ class BackupWriter {
     const definitions = this.#options.definitions()
     const all = [...snapshot.streams.values(), ...snapshot.queues.values()]
     all.sort(({ record: one }, { record: other }) => rankOf(one) - rankOf(other) || one.uid - other.uid)
-    await this.#write({ kind: 'header', id, createdMs: Math.floor(this.#cluster.service.dependencies.clock.wallMs()) })
+    const createdMs = Math.floor(this.#cluster.service.dependencies.clock.wallMs())
+    const skipped = Array.from(snapshot.unavailable, ([{ vhost, name }, reason]) => ({ vhost, name, reason }))
+    await this.#write({ kind: 'header', id, createdMs, ...skippedField(skipped) })
     for (const { record, sealed } of all) {
       const head = queueHead(record, 'state' in sealed ? streamSize(sealed) : sealed)
       const table = new ByteWriter()
@@ -98,13 +111,21 @@ class BackupWriter {
       if (followsMessages) late.push(text)
       else await this.#write({ kind: 'definitions' }, Buffer.from(text))
     }
+    const unfinished: SkippedQueue[] = []
     for (const [number, { record, sealed }] of all.entries()) {
-      if ('state' in sealed) await this.#writeStream(snapshot, record, number, sealed)
-      else await this.#writeQueue(snapshot, record, number, sealed.messages)
+      try {
+        if ('state' in sealed) await this.#writeStream(snapshot, record, number, sealed)
+        else await this.#writeQueue(snapshot, record, number, sealed.messages)
+      } catch (error) {
+        if (!(error instanceof UnavailableError)) throw error
+        if (this.#options.maySkip !== true) throw new BackupError(`${error.message}\n${SKIP_ADVICE}`)
+        unfinished.push({ vhost: record.vhost, name: record.name, reason: error.message })
+      }
     }
     for (const text of late) await this.#write({ kind: 'definitions' }, Buffer.from(text))
-    await this.#write({ kind: 'end', messages: this.#messages })
-    return { id, queues: all.length, messages: this.#messages, warnings: this.#warnings }
+    await this.#write({ kind: 'end', messages: this.#messages, ...skippedField(unfinished) })
+    const counts = { queues: all.length, messages: this.#messages }
+    return { id, ...counts, skipped: [...skipped, ...unfinished], warnings: this.#warnings }
   }
 
   /** `count` is the number of messages that the snapshot had when it was sealed. */
@@ -116,11 +137,14 @@ class BackupWriter {
     for (let after: number | undefined = 0; after !== undefined; ) {
       const question = { backup: snapshot.id, uid, after, received }
       const { value, data } = await cluster.persist(async () => {
-        const outcome = cluster.outcomeOf(queue, leader, await cluster.service.ask(leader, 'read', question))
-        if (outcome instanceof Setback && cluster.metadata.member(leader)?.running !== true) {
-          throw new BackupError(`node ${cluster.nodeName(leader)} went down before ${queueLabel(queue)} was read`)
+        const answer = await cluster.service.ask(leader, 'read', question)
+        const node = cluster.nodeName(leader)
+        if (answer.kind === 'refused')
+          throw new UnavailableError(`${queueLabel(queue)} on node ${node}: ${answer.text}`)
+        if (answer.kind === 'unavailable' && cluster.metadata.member(leader)?.running !== true) {
+          throw new UnavailableError(`node ${node} went down before ${queueLabel(queue)} was read`)
         }
-        return outcome
+        return cluster.outcomeOf<'read'>(queue, leader, answer)
       })
       missing -= value.messages + value.omitted
       this.#total -= value.omitted
@@ -183,6 +207,10 @@ class BackupWriter {
   }
 }
 
+function skippedField(skipped: SkippedQueue[]): { skipped?: SkippedQueue[] } {
+  return skipped.length === 0 ? {} : { skipped }
+}
+
 /** An exclusive queue ends with its connection, and the other MQTT queues serve the connected clients of one node. */
 function isBackedUp({ exclusiveOwner, name }: QueueRecord): boolean {
   return exclusiveOwner === undefined && (!isMqttQueue(name) || name === MQTT_RETAINED_QUEUE)
@@ -217,9 +245,12 @@ function queueHead(record: QueueRecord, { messages, ready, readyBytes }: QueueSi
   }
 }
 
-/** The limits above which a queue drops messages. Those of an internal queue are its purpose. */
-export function dropLimitsOf({ name, settings }: QueueRecord): Pick<QueueHead, 'messagesMax' | 'bytesMax'> {
-  if (settings.overflow !== 'drop-head' || roleOf(name).isInternal) return {}
+/** The limits above which a queue drops messages. Those of an internal queue matter only for messages of its own. */
+export function dropLimitsOf(
+  { name, settings }: QueueRecord,
+  hasMessages = false,
+): Pick<QueueHead, 'messagesMax' | 'bytesMax'> {
+  if (settings.overflow !== 'drop-head' || (roleOf(name).isInternal && !hasMessages)) return {}
   const finite = (limit: number | undefined): number | undefined => (Number.isSafeInteger(limit) ? limit : undefined)
   return { messagesMax: finite(settings.messagesMax), bytesMax: finite(settings.messageBytesMax) }
 }

@@ -15,6 +15,8 @@ import {
 } from '@warren/kernel'
 import { isBelowMinimum, QUEUE_TYPES, roleOf } from '@warren/model'
 import { type DeadEnding, MESSAGE_REDELIVERED, NORMAL_PRIORITY_MAX } from '@warren/queue'
+import type { RetainedIndex } from '../mqtt/retained-index.ts'
+import { hasSessionOwner } from '../mqtt/session-notes.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import { RESTORE_NOTE } from '../queues/notes/queue-notes.ts'
 import { parseProgress, progressText } from '../queues/notes/restore-notes.ts'
@@ -23,12 +25,24 @@ import type { QueueDirectory } from '../queues/queue-directory.ts'
 import type { ExchangeTransactions } from '../transactions/exchange-transactions.ts'
 import { RESTORED_TARGETS_NOTE } from '../transactions/release-plan.ts'
 import type { EntryDetails, MessageEntry } from './message-entry.ts'
+import { RetainedMerge } from './retained-merge.ts'
 
 export interface RestoreTarget {
   readonly messages: number
   readonly bytes: number
   /** This restore has begun to write to the queue, or has reserved it. */
   readonly isClaimed: boolean
+  /** The leader merges retained MQTT messages by topic. Version 0.2.0 sends neither this field nor the next. */
+  readonly merges?: boolean
+  /** An MQTT client has connected to the session that the queue belongs to. */
+  readonly hasSessionOwner?: boolean
+}
+
+export interface QueueWrite {
+  /** The messages that the queue had already. */
+  readonly skipped: number
+  /** The retained MQTT messages that were not written, because their topics have newer ones. */
+  readonly outdated?: number
 }
 
 interface RestoreDependencies {
@@ -36,24 +50,36 @@ interface RestoreDependencies {
   readonly clock: Clock
   /** Defined for the queue of a transactional exchange. */
   readonly transactions: ExchangeTransactions | undefined
+  /** Defined for the queue of retained MQTT messages. */
+  readonly retained: RetainedIndex | undefined
 }
+
+const NO_ENTRY: MessageEntry = { record: undefined, isRedelivered: false, queueTtlMs: 0, details: {} }
 
 export class QueueRestore {
   readonly #queue: LocalQueue
   readonly #key: string
   readonly #dependencies: RestoreDependencies
+  readonly #merge: RetainedMerge | undefined
   readonly #message = new MessageRef()
 
   constructor(queue: LocalQueue, restoreId: string, dependencies: RestoreDependencies) {
     this.#queue = queue
     this.#key = RESTORE_NOTE + restoreId
     this.#dependencies = dependencies
+    this.#merge = dependencies.retained && new RetainedMerge(dependencies.retained, restoreId)
   }
 
   get target(): RestoreTarget {
     const { machine, storedBytes, notes } = this.#queue
     const messages = machine.readyCount + machine.unackedCount + machine.delayed.size + machine.endings.table.size
-    return { messages, bytes: storedBytes, isClaimed: notes.get(this.#key) !== undefined }
+    return {
+      messages,
+      bytes: storedBytes,
+      isClaimed: notes.get(this.#key) !== undefined,
+      merges: this.#merge !== undefined,
+      hasSessionOwner: hasSessionOwner(this.#queue),
+    }
   }
 
   /** Reserves the queue, so that a repeated restore continues in it. False if the outcome is unknown. */
@@ -62,11 +88,12 @@ export class QueueRestore {
   }
 
   /**
-   * `first` is the number of the queue's entries before these. Resolves to the number of entries that the queue had
-   * already, once all are safe, or to undefined if the outcome is unknown.
+   * `first` is the number of the queue's entries before these. Resolves once all are safe, or to undefined if the
+   * outcome is unknown.
    */
-  async write(first: number, entries: readonly MessageEntry[]): Promise<number | undefined> {
+  async write(first: number, entries: readonly MessageEntry[]): Promise<QueueWrite | undefined> {
     const queue = this.#queue
+    if (this.#merge !== undefined && !(await this.#merge.catchUp())) return undefined
     while (parseProgress(this.#text).count > 0) if (!(await this.#finishBatch())) return undefined // P2
     if (queue.isClosed || isBelowMinimum(queue.record) || this.#dependencies.transactions?.isLoaded === false) {
       return undefined
@@ -75,11 +102,16 @@ export class QueueRestore {
     const done = Math.max(parseProgress(this.#text).done, first)
     const missing = entries.slice(done - first)
     queue.renewLease()
-    if (missing.length === 0) return entries.length
+    const skipped = entries.slice(0, done - first).filter(({ record }) => record).length
+    if (missing.length === 0) return { skipped }
+    const isOutdated = this.#merge === undefined ? () => false : this.#merge.outdated()
+    if (isOutdated === undefined) return undefined
+    const batch = missing.map((entry) => (entry.record !== undefined && isOutdated(entry.record) ? NO_ENTRY : entry))
+    const outdated = batch.filter((entry) => entry === NO_ENTRY).length
     queue.pump.notes.beginRestoredBatch() // P4
     try {
-      this.#addBatch(done, missing)
-      return (await this.#finishBatch()) ? entries.length - missing.length : undefined
+      this.#addBatch(done, batch)
+      return (await this.#finishBatch()) ? { skipped, outdated } : undefined
     } finally {
       queue.pump.notes.endRestoredBatch()
     }
@@ -105,8 +137,10 @@ export class QueueRestore {
   async #finishBatch(): Promise<boolean> {
     const text = this.#text ?? ''
     if (!(await this.#noteSafely(text)) || this.#queue.isClosed) return false
-    const { done, count } = parseProgress(text)
-    if (this.#text === text) this.#queue.note(this.#key, progressText({ done: done + count, first: 0, count: 0 }))
+    if (this.#text !== text) return true
+    const { done, first, count } = parseProgress(text)
+    this.#merge?.written(first, count)
+    this.#queue.note(this.#key, progressText({ done: done + count, first: 0, count: 0 }))
     return true
   }
 

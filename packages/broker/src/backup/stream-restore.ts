@@ -42,6 +42,8 @@ export interface StreamWrite {
   readonly skipped: number
   /** The stream has other messages, so the restored ones get new offsets. */
   readonly isMoved: boolean
+  /** The stored offsets and sequences that were not written, because the stream has its own. Version 0.2.0 omits it. */
+  readonly outdated?: number
 }
 
 /** Splits the bytes of a backup into chunks of messages. Returns undefined if a chunk is malformed. */
@@ -104,14 +106,24 @@ export class StreamRestore {
     return { skipped, isMoved }
   }
 
-  /** Restores the state that follows the last chunk. Stored offsets would be wrong for messages that have moved. */
+  /**
+   * Restores the state that follows the last chunk, except for names that clients have used meanwhile. Stored offsets
+   * would be wrong for messages that have moved.
+   */
   async finish({ firstOffset, endOffset, sequences, offsets, states }: StreamState): Promise<StreamWrite> {
     const { isMoved, isFinished } = this.#progress()
     const builder = this.#builder
+    const { tracking } = this.#service.intake
+    let outdated = 0
     if (!isFinished && !isMoved) {
-      for (const [name, value] of sequences) builder.track({ kind: 'sequence', name, value: BigInt(value) })
-      for (const [name, value] of offsets) builder.track({ kind: 'offset', name, value: BigInt(value) })
+      const restore = (kind: 'sequence' | 'offset', [name, value]: readonly [string, string]): void => {
+        if ((kind === 'offset' ? tracking.offsets : tracking.sequences).has(name)) outdated += 1
+        else builder.track({ kind, name, value: BigInt(value) })
+      }
+      for (const pair of sequences) restore('sequence', pair)
+      for (const pair of offsets) restore('offset', pair)
       for (const [name, text] of states) {
+        if (tracking.states.has(name)) continue
         const isGroup = name.startsWith(GROUP_STATE_PREFIX)
         builder.track({
           kind: 'state',
@@ -126,7 +138,7 @@ export class StreamRestore {
       this.#service.leader.appendRestored(builder, isMoved ? 0 : endOffset, 0)
     }
     await this.#committed()
-    return { skipped: 0, isMoved }
+    return { skipped: 0, isMoved, outdated }
   }
 
   #progress(): { readonly offset: number; readonly isMoved: boolean; readonly isFinished: boolean } {

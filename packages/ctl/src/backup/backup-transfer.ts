@@ -4,10 +4,10 @@ import { stat } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
-import { errorMessage, ok } from '@warren/kernel'
-import type { DataChannel, ExecuteOptions } from '@warren/rpc/client'
+import { errorMessage, fail, ok, type Result } from '@warren/kernel'
+import type { DataChannel, ExecuteOptions, Json } from '@warren/rpc/client'
 import { DEFAULT_MIB_PER_SECOND } from '../commands/queues/backup-specs.ts'
-import { isFacts } from '../output/facts.ts'
+import { type Facts, factList, isFacts } from '../output/facts.ts'
 import type { Output } from '../output/terminal-safe.ts'
 import type { CtlRun } from '../run/ctl-run.ts'
 import { refused } from '../run/node-request.ts'
@@ -20,6 +20,7 @@ import { RateLimit } from './rate-limit.ts'
 type Execute = CtlRun['executeControl']
 type Outcome = Awaited<ReturnType<Execute>>
 
+const REPORT_MS = 60_000
 const RERUN_ADVICE = 'Run the same command again to continue. It skips the restored messages.'
 
 /** Undefined for any other command. */
@@ -30,8 +31,11 @@ export function withBackupFile(invocation: Invocation, run: CtlRun): Execute | u
   return ({ request: { vhost, ...request }, ...given }) => {
     // V8 counts buffers as heap growth, and would otherwise collect ctl's whole heap for every few MiB of messages.
     setFlagsFromString('--heap-growing-percent=400')
-    const options = { ...given, request: hasVhost === true && vhost !== undefined ? { ...request, vhost } : request }
-    return spec.name === 'backup' ? backUpTo(file, options, run) : restoreFrom(file, options, run)
+    const isSelected = hasVhost === true && vhost !== undefined
+    if (spec.name === 'backup')
+      return backUpTo(file, { ...given, request: isSelected ? { ...request, vhost } : request }, run)
+    const options = isSelected ? { ...request.options, 'from-vhost': vhost } : request.options
+    return restoreFrom(file, { ...given, request: { ...request, options } }, run)
   }
 }
 
@@ -59,7 +63,9 @@ async function backUpTo(file: string, options: ExecuteOptions, run: CtlRun): Pro
     if (!outcome.ok) return explained(outcome, 'backup', 'No backup was written.')
     await writer.end()
     await opened.complete()
-    return ok({ ...(isFacts(outcome.value) ? outcome.value : {}), bytes: writer.bytes })
+    const summary = isFacts(outcome.value) ? outcome.value : {}
+    const warnings = [...factList(summary, 'warnings'), ...(await reportWritten(summary, options, run))]
+    return ok({ ...summary, bytes: writer.bytes, warnings })
   } catch (error) {
     const name = file === '-' ? 'standard output' : file
     return refused(EXIT_UNAVAILABLE, `Error:\nthe backup cannot be written to ${name}: ${errorMessage(error)}`)
@@ -68,19 +74,59 @@ async function backUpTo(file: string, options: ExecuteOptions, run: CtlRun): Pro
   }
 }
 
+/** The node records the time of a complete backup for monitoring. Version 0.2.0 does not, and names no `scope`. */
+async function reportWritten(summary: Facts, options: ExecuteOptions, run: CtlRun): Promise<readonly Json[]> {
+  const { scope } = summary
+  if (typeof scope !== 'string' || factList(summary, 'skipped_queues').length > 0) return []
+  const request = { command: 'backup_written', arguments: [scope], options: {} }
+  const outcome = await run.executeControl({ ...options, request, timeoutMs: REPORT_MS, onRow: () => undefined })
+  if (!outcome.ok) return ['the backup is complete, but the node has not recorded its time for monitoring']
+  return isFacts(outcome.value) ? factList(outcome.value, 'warnings') : []
+}
+
+/** The result of `list_backup`. */
+export async function listBackupFile(file: string): Promise<Result<Json, string>> {
+  // Imported late, because no other command needs its schemas and codecs.
+  const { listBackup } = await import('@warren/backup/contents')
+  let input: Readable | undefined
+  try {
+    input = openInput(file)
+    const blocks = readBlocks(input)
+    const contents = await listBackup(async () => {
+      const { done, value } = await blocks.next()
+      return done === true ? undefined : decompressBlock(value)
+    })
+    if (!contents.ok) return contents
+    for await (const _ of blocks); // Verifies the end of the file.
+    const { createdMs, skipped, ...facts } = contents.value
+    return ok({ ...facts, created: new Date(createdMs).toISOString(), skipped_queues: skipped })
+  } catch (error) {
+    return fail(inputProblem(file, error))
+  } finally {
+    input?.destroy()
+  }
+}
+
+function openInput(file: string): Readable {
+  if (file !== '-') return createReadStream(file, { highWaterMark: BLOCK_BYTES_MAX })
+  if (process.stdin.isTTY) throw new Error('it is a terminal')
+  return process.stdin
+}
+
+function inputProblem(file: string, error: unknown): string {
+  const problem = error instanceof BadBackupFile ? error.message : `cannot be read: ${errorMessage(error)}`
+  return `${file === '-' ? 'standard input' : file} ${problem}`
+}
+
 async function restoreFrom(file: string, options: ExecuteOptions, run: CtlRun): Promise<Outcome> {
-  const name = file === '-' ? 'standard input' : file
-  const open = (): Readable =>
-    file === '-' ? process.stdin : createReadStream(file, { highWaterMark: BLOCK_BYTES_MAX })
   const isDryRun = options.request.options['dry-run'] === true
   let input: Readable | undefined
   let sentBlocks = 0
   try {
-    if (file === '-' && process.stdin.isTTY) throw new Error('it is a terminal')
     // A file can be read twice, so its damage is found before anything changes.
-    if (file !== '-' && (await stat(file)).isFile()) for await (const _ of readBlocks(open()));
+    if (file !== '-' && (await stat(file)).isFile()) for await (const _ of readBlocks(openInput(file)));
     const outcome = await transfer(options, run, async (channel) => {
-      input = open()
+      input = openInput(file)
       // The node ends the command at the last record, so that block waits until the end of the file is verified.
       let previous: Buffer | undefined
       for await (const block of readBlocks(input)) {
@@ -94,12 +140,11 @@ async function restoreFrom(file: string, options: ExecuteOptions, run: CtlRun): 
     })
     return outcome.ok ? outcome : explained(outcome, 'restore', isDryRun ? '' : RERUN_ADVICE)
   } catch (error) {
-    const problem = error instanceof BadBackupFile ? error.message : `cannot be read: ${errorMessage(error)}`
     const advice =
       sentBlocks === 0 || isDryRun
         ? ''
         : '\nThe part before it may have been restored. A restore from an intact copy continues there.'
-    return refused(EXIT_BAD_DATA, `Error:\n${name} ${problem}${advice}`)
+    return refused(EXIT_BAD_DATA, `Error:\n${inputProblem(file, error)}${advice}`)
   } finally {
     input?.destroy()
   }
@@ -136,7 +181,12 @@ function explained(outcome: Extract<Outcome, { ok: false }>, command: string, ad
   if (error.kind === 'connectionLost') {
     return refused(EXIT_UNAVAILABLE, `Error:\nthe ${command} failed: the connection to the node was lost. ${advice}`)
   }
-  if (error.kind !== 'commandFailed' || error.exitCode !== EXIT_USAGE || !error.text.includes('not found'))
-    return outcome
+  if (error.kind !== 'commandFailed' || error.exitCode !== EXIT_USAGE) return outcome
+  if (error.text.includes('Invalid options'))
+    return refused(
+      EXIT_UNAVAILABLE,
+      `Error:\nthe node runs a version without these options of ${command}. Upgrade it first.`,
+    )
+  if (!error.text.includes('not found')) return outcome
   return refused(EXIT_UNAVAILABLE, `Error:\nthe node runs a version without ${command}. Upgrade all nodes first.`)
 }

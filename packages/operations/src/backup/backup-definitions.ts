@@ -1,24 +1,18 @@
 /** The definitions in a backup: the part that a selection needs, and its import into a cluster with other nodes. */
 import type { DefinitionsPart, DefinitionsTarget } from '@warren/backup'
 import { fail, ok, type QueueName, stringifyJson, type VhostName } from '@warren/kernel'
-import { type Json, type Metadata, type QueueRecord, VHOST_LIMITS } from '@warren/model'
-import { OPERATOR_POLICY, PRODUCT_NAME, parseDefinitions, sectionOf } from '../definitions/definition-document.ts'
+import { type Json, type Metadata, VHOST_LIMITS } from '@warren/model'
+import { OPERATOR_POLICY, PRODUCT_NAME, parseDefinitions } from '../definitions/definition-document.ts'
 import { definitionSections } from '../definitions/export-definitions.ts'
 import { checkDefinitions, importDefinitions } from '../definitions/import-definitions.ts'
 import { definitionOf } from '../definitions/rabbitmq-policy.ts'
 import type { Place } from '../node/node-control.ts'
 import type { JsonObject } from '../registry/fields.ts'
+import type { BackupSelection } from './backup-selection.ts'
 
 /** In characters. A part is parsed and written in one turn. */
 const PART_LENGTH = 262_144
-const CLUSTER_SECTIONS = ['users', 'permissions', 'topic_permissions', 'global_parameters']
-
-export interface BackupSelection {
-  /** Undefined selects the whole cluster. */
-  readonly vhosts: ReadonlySet<string> | undefined
-  /** Undefined selects all queues of the vhosts. */
-  readonly isSelected: ((queue: QueueRecord) => boolean) | undefined
-}
+export const CLUSTER_SECTIONS: readonly string[] = ['users', 'permissions', 'topic_permissions', 'global_parameters']
 
 /** The objects are those of this call; they are turned into text as the result is read. */
 export function definitionParts(metadata: Metadata, selection: BackupSelection): Iterable<DefinitionsPart> {
@@ -48,7 +42,8 @@ function* partsOf(section: string, early: readonly string[], late: readonly stri
   if (late.length > 0) yield { text: documentOf(late), followsMessages: true }
 }
 
-function isLink({ component }: JsonObject): boolean {
+/** Whether a parameter is a shovel or belongs to federation. */
+export function isLink({ component }: JsonObject): boolean {
   return component !== OPERATOR_POLICY && component !== VHOST_LIMITS
 }
 
@@ -73,15 +68,13 @@ export function definitionsTarget(place: Place, isDryRun: boolean): DefinitionsT
     async load(bytes) {
       const parsed = parseDefinitions(bytes)
       if (!parsed.ok) return fail({ text: parsed.error, mayPass: false })
-      const warnings: string[] = []
-      const policies = sectionOf(parsed.value, 'policies').map((policy) => forMembers(place, policy, warnings))
-      const document = { ...parsed.value, policies }
+      const document = parsed.value
       if (isDryRun) {
         const problem = await checkDefinitions(place, document, {})
-        return problem === undefined ? ok(warnings) : fail({ text: problem.text, mayPass: false })
+        return problem === undefined ? ok([]) : fail({ text: problem.text, mayPass: false })
       }
       const imported = await importDefinitions(place, document)
-      if (imported.ok) return ok([...warnings, ...imported.value.warnings])
+      if (imported.ok) return ok(imported.value.warnings)
       const { text, cause } = imported.error
       return fail({ text, mayPass: cause?.kind === 'unavailable' || cause?.kind === 'outcomeUnknown' })
     },
@@ -89,12 +82,12 @@ export function definitionsTarget(place: Place, isDryRun: boolean): DefinitionsT
 }
 
 /** A policy that names absent nodes would leave its queues with fewer mirrors than they had. */
-function forMembers({ app }: Place, policy: JsonObject, warnings: string[]): JsonObject {
+export function forMembers({ app }: Place, policy: JsonObject, warn: (text: string) => void): JsonObject {
   const definition = definitionOf(policy)
   const nodes = definition['ha-params']
   const isMember = (node: Json): boolean => [...app.metadata.members()].some(({ name }) => name === node)
   if (definition['ha-mode'] !== 'nodes' || !Array.isArray(nodes) || nodes.every(isMember)) return policy
-  warnings.push(
+  warn(
     `policy '${policy['name']}' in vhost '${policy['vhost']}' names nodes that are not members: its ha-mode becomes exactly ${nodes.length}`,
   )
   return { ...policy, definition: { ...definition, 'ha-mode': 'exactly', 'ha-params': nodes.length } }

@@ -147,7 +147,7 @@ export function userDefinition(metadata: Metadata, { name, passwordHash, tags }:
 }
 
 /** A vhost without settings of its own has only its name, as in RabbitMQ 3.10. */
-function vhostDefinition({ name, description, tags, defaultQueueType, isProtected }: VhostFacts): JsonObject {
+export function vhostDefinition({ name, description, tags, defaultQueueType, isProtected }: VhostFacts): JsonObject {
   const isDescribed = tags.length > 0 || description !== (name === '/' ? 'Default virtual host' : '')
   if (!isDescribed && defaultQueueType === undefined && !isProtected) return { name }
   const type = defaultQueueType === undefined ? {} : { default_queue_type: defaultQueueType }

@@ -88,9 +88,14 @@ export class BackupPublisher {
 }
 
 /** Receives all messages, and acknowledges none. */
-export async function readContents(host: SimBroker, cluster: MirrorCluster, world: World): Promise<Contents> {
+export async function readContents(
+  host: SimBroker,
+  cluster: MirrorCluster,
+  world: World,
+  others: readonly string[],
+): Promise<Contents> {
   const contents = new Map(
-    [...DIRECT_QUEUES, DEAD_QUEUE, ...COMMIT_QUEUES].map((name): [string, string[]] => [name, []]),
+    [...DIRECT_QUEUES, DEAD_QUEUE, ...COMMIT_QUEUES, ...others].map((name): [string, string[]] => [name, []]),
   )
   let [count, isDone] = [0, false]
   const client: AmqpClient = new AmqpClient(host.broker, host.timers, {

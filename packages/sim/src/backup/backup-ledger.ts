@@ -7,6 +7,8 @@
  * K3 A queue that is published to directly has its restored messages in their original order, and a stream at their
  * original offsets.
  * K4 The backup removes nothing: the original queues end up with every confirmed message.
+ * K5 A selective restore adds nothing to the other queues. Each queue that it renames arrives whole, once and in order,
+ * even if several are restored into the same target.
  */
 import type { World } from '../world/world.ts'
 
@@ -17,11 +19,16 @@ export const DEAD_QUEUE = 'dead'
 export const EXCHANGE = 'transactional'
 export const COMMIT_QUEUES = ['committed', 'committed stream'] as const
 
+/** The selective restores append these queues to `COPY_QUEUE` in this order, and copy the stream to `COPY_STREAM`. */
+export const COPIED_QUEUES = ['quorum', 'mirrored'] as const
+export const COPY_QUEUE = 'copy'
+export const COPY_STREAM = 'copy stream'
+
 /** By queue: the names of its messages in order. In a stream, each is followed by its offset. */
 export type Contents = ReadonlyMap<string, readonly string[]>
 
 export class BackupLedger {
-  readonly counts = { published: 0, due: 0, restored: 0, backups: 0, restores: 0, skipped: 0 }
+  readonly counts = { published: 0, due: 0, restored: 0, backups: 0, restores: 0, skipped: 0, copied: 0 }
   readonly #world: World
   /** Each with the queues in which it belongs. */
   readonly #confirmed = new Map<string, readonly string[]>()
@@ -65,6 +72,21 @@ export class BackupLedger {
       if (common(before, after) !== common(after, before))
         this.#world.fail(`K3: ${queue} had ${before}, and has ${after}`)
     }
+  }
+
+  /** `restored` is the result of the whole restore, and `copied` the contents after the selective ones. */
+  checkCopies(restored: Contents, copied: Contents): void {
+    const expected = new Map(restored)
+    expected.set(
+      COPY_QUEUE,
+      COPIED_QUEUES.flatMap((queue) => restored.get(queue) ?? []),
+    )
+    expected.set(COPY_STREAM, restored.get('stream') ?? [])
+    for (const [queue, found] of copied) {
+      const wanted = expected.get(queue) ?? []
+      if (found.join() !== wanted.join()) this.#world.fail(`K5: ${queue} has ${found}, and should have ${wanted}`)
+    }
+    this.counts.copied = copied.get(COPY_QUEUE)?.length ?? 0
   }
 
   #checkPresent(rule: string, messages: ReadonlyMap<string, readonly string[]>, contents: Contents): void {

@@ -1,10 +1,11 @@
 /**
  * One seed of the backup workload. Whole brokers take a backup while clients publish, messages are dead-lettered and
- * transactions commit. Then the queues are replaced by empty ones, and the backup is restored. During both, nodes crash,
- * leaders move and links break, and the operator repeats a command that fails. The rules are in `backup-ledger.ts`.
+ * transactions commit. Then the queues are replaced by empty ones, and the backup is restored. Finally some queues are
+ * restored again under other names. During each step, nodes crash, leaders move and links break, and the operator
+ * repeats a command that fails. The rules are in `backup-ledger.ts`.
  */
-import { BackupService, restoreBackup, takeBackup } from '@warren/backup'
-import type { ExchangeName, NodeId, QueueName, Result } from '@warren/kernel'
+import { BackupService, type QueueAddress, restoreBackup, takeBackup } from '@warren/backup'
+import { type ExchangeName, type NodeId, ok, type QueueName, type Result } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, transactionQueueName } from '@warren/model'
 import { MirrorCluster } from '../cluster/mirror-cluster.ts'
 import { MirrorFaults } from '../cluster/mirror-faults.ts'
@@ -14,8 +15,16 @@ import { SimBroker } from '../combined/sim-broker.ts'
 import { RequestFabric } from '../salvage/request-fabric.ts'
 import { World } from '../world/world.ts'
 import { BackupPublisher, readContents } from './backup-clients.ts'
-import { BackupLedger, type Contents, EXCHANGE, WAITING_QUEUE } from './backup-ledger.ts'
-import { declareTopology, deleteTopology } from './backup-topology.ts'
+import {
+  BackupLedger,
+  COPIED_QUEUES,
+  COPY_QUEUE,
+  COPY_STREAM,
+  type Contents,
+  EXCHANGE,
+  WAITING_QUEUE,
+} from './backup-ledger.ts'
+import { declareCopies, declareTopology, deleteTopology } from './backup-topology.ts'
 
 const TRAFFIC_MS = 700
 const FAULT_MS = 1_500
@@ -64,7 +73,15 @@ export class BackupRun {
     declareTopology(cluster, world)
     await cluster.until('all nodes know the new queues', RECOVERY_MS_MAX, () => this.#isSettled())
     await this.#underFaults('the restore', (host) => this.#restore(host, records))
-    this.#ledger.check(original, await this.#readAll())
+    const restored = await this.#readAll()
+    this.#ledger.check(original, restored)
+    declareCopies(cluster, world)
+    await cluster.until('all nodes know the copies', RECOVERY_MS_MAX, () => this.#isSettled())
+    for (const [step, source] of COPIED_QUEUES.entries()) {
+      const names = new Map([[source as string, COPY_QUEUE], ...(step === 0 ? [['stream', COPY_STREAM] as const] : [])])
+      await this.#underFaults(`the restore of ${source}`, (host) => this.#restore(host, records, names))
+    }
+    this.#ledger.checkCopies(restored, await this.#readAll([COPY_QUEUE, COPY_STREAM]))
     const crashes = this.#faults.reduce((sum, faults) => sum + faults.crashes, 0)
     return { seed: world.seed, events: world.ran, ...this.#ledger.counts, crashes }
   }
@@ -117,7 +134,16 @@ export class BackupRun {
     return outcome.ok ? { ok: true, value: records } : outcome
   }
 
-  async #restore({ sim, service }: Host, records: readonly Buffer[]): Promise<Result<unknown, string>> {
+  /** `names` selects queues, and maps them to their new names. */
+  async #restore(
+    { sim, service }: Host,
+    records: readonly Buffer[],
+    names?: ReadonlyMap<string, string>,
+  ): Promise<Result<unknown, string>> {
+    const targetOf = ({ vhost, name }: QueueAddress): QueueAddress | undefined => {
+      const target = names === undefined ? name : names.get(name)
+      return target === undefined ? undefined : { vhost, name: target as QueueName }
+    }
     const unread = records.map((record) => Buffer.from(record))
     this.#ledger.counts.restores += 1
     const outcome = await restoreBackup(service, {
@@ -125,10 +151,11 @@ export class BackupRun {
         await this.#pause(sim)
         return unread.shift()
       },
+      plan: async () => ok({ targetOf, filter: async (document) => ok(document) }),
       definitions: undefined,
-      restoreId: undefined,
+      restoreId: names && 'copies',
       isDryRun: false,
-      mayAppend: false,
+      mayAppend: names !== undefined,
       mayOverflow: false,
       messageBytesMax: 2 ** 20,
       progress: () => {},
@@ -212,7 +239,7 @@ export class BackupRun {
     return isDrained && transactions?.isLoaded === true && transactions.summary.backlog === 0
   }
 
-  async #readAll(): Promise<Contents> {
+  async #readAll(others: readonly string[] = []): Promise<Contents> {
     const cluster = this.#cluster
     const isQuiet = (): boolean => this.#isSettled() && this.#hasArrived()
     do {
@@ -220,6 +247,6 @@ export class BackupRun {
       await cluster.pass(500)
     } while (!isQuiet())
     const host = this.#world.pick([...this.#hosts.values()]) as Host // All nodes serve.
-    return readContents(host.sim, cluster, this.#world)
+    return readContents(host.sim, cluster, this.#world, others)
   }
 }

@@ -4,19 +4,40 @@ import type { ExchangeName, NodeId, PolicyName, QueueName, RoutingKey } from '@w
 import type { MirrorCluster } from '../cluster/mirror-cluster.ts'
 import { VHOST } from '../combined/queue-plan.ts'
 import type { World } from '../world/world.ts'
-import { COMMIT_QUEUES, DEAD_QUEUE, DIRECT_QUEUES, EXCHANGE, WAITING_QUEUE } from './backup-ledger.ts'
+import {
+  COMMIT_QUEUES,
+  COPY_QUEUE,
+  COPY_STREAM,
+  DEAD_QUEUE,
+  DIRECT_QUEUES,
+  EXCHANGE,
+  WAITING_QUEUE,
+} from './backup-ledger.ts'
 
 const COMMON = { vhost: VHOST, durable: true, autoDelete: false }
 const SOURCE = EXCHANGE as ExchangeName
 
-export function declareTopology({ consensus, nodes }: MirrorCluster, world: World): void {
+export function declareTopology(cluster: MirrorCluster, world: World): void {
+  const { consensus } = cluster
   const settings = { 'x-transactional-type': 'fanout', 'x-check-queue': 'checks', 'x-check-after': 3_600_000 }
   const exchange = { name: SOURCE, type: 'x-transactional', internal: false, arguments: plainToTable(settings) }
   consensus.decide({ kind: 'declareExchange', ...COMMON, ...exchange })
   const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' })
   const policy = { name: 'mirrored' as PolicyName, pattern: '^mirrored$', applyTo: 'queues', priority: 0 } as const
   consensus.decide({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
-  for (const text of [...DIRECT_QUEUES, WAITING_QUEUE, DEAD_QUEUE, ...COMMIT_QUEUES]) {
+  declareQueues(cluster, world, [...DIRECT_QUEUES, WAITING_QUEUE, DEAD_QUEUE, ...COMMIT_QUEUES])
+  for (const name of COMMIT_QUEUES) {
+    const binding = { vhost: VHOST, source: SOURCE, routingKey: '' as RoutingKey, arguments: EMPTY_TABLE }
+    consensus.decide({ kind: 'bind', ...binding, destination: { kind: 'queue', name: name as QueueName } })
+  }
+}
+
+export function declareCopies(cluster: MirrorCluster, world: World): void {
+  declareQueues(cluster, world, [COPY_QUEUE, COPY_STREAM])
+}
+
+function declareQueues({ consensus, nodes }: MirrorCluster, world: World, names: readonly string[]): void {
+  for (const text of names) {
     const type = text.endsWith('stream') ? 'stream' : text === 'classic' || text === 'mirrored' ? 'classic' : 'quorum'
     const deadLettering =
       text === WAITING_QUEUE ? { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': DEAD_QUEUE } : {}
@@ -28,10 +49,6 @@ export function declareTopology({ consensus, nodes }: MirrorCluster, world: Worl
       ...queue,
       arguments: plainToTable({ 'x-queue-type': type, ...deadLettering }),
     })
-  }
-  for (const name of COMMIT_QUEUES) {
-    const binding = { vhost: VHOST, source: SOURCE, routingKey: '' as RoutingKey, arguments: EMPTY_TABLE }
-    consensus.decide({ kind: 'bind', ...binding, destination: { kind: 'queue', name: name as QueueName } })
   }
 }
 
