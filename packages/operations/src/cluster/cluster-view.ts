@@ -118,7 +118,9 @@ async function countQueues(
       ofMirror.mirrors += 1
       if (syncSet.includes(mirror)) ofMirror.inSync += 1
     }
-    if (state !== 'running' || isBelowMinimum(queue)) continue
+    // An exclusive queue ends with its connection, and the client declares it again on another node. The queue of a
+    // node's clean MQTT sessions is one of them.
+    if (state !== 'running' || isBelowMinimum(queue) || queue.exclusiveOwner !== undefined) continue
     // A queue depends on a node that is its only in-sync replica, or without which too few replicas remain to confirm.
     for (const node of syncSet.length === 0 ? [leader] : syncSet) {
       const left = syncSet.length - 1
