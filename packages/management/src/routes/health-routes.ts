@@ -112,7 +112,7 @@ function checkProtocol(call: Call): Reply {
   throw failed({ reason: 'No active listener', missing: isSingle ? given : absent, protocols })
 }
 
-/** Checks the certificates of this node's client listeners. */
+/** Checks the certificates of this node's listeners. */
 function checkCertificates(call: Call): Reply {
   const unit = parameter(call, 'unit')
   const count = Number(parameter(call, 'within'))

@@ -101,6 +101,8 @@ export interface InterNode {
   readonly control: ControlLanes
   readonly data: DataLanes
   readonly port: number
+  /** The expiry of the certificate, in milliseconds since 1970. Undefined without TLS. */
+  readonly expiresAtMs?: number | undefined
   /** The host name under which the other nodes reach this machine. */
   readonly advertisedHost: string
   /** Changes the identity and closes the streams of the previous one. */

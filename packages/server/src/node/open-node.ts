@@ -73,7 +73,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     onEnd,
     settings: new RunningSettings(config, dependencies.logControl),
     probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName }, peer),
-    interNode: interNodeOf(endpoint, config.nodeName, names),
+    interNode: { ...interNodeOf(endpoint, config.nodeName, names), expiresAtMs: tls?.expiresAtMs },
     onMembers: (members) => names.learn(members),
     answerPeer: (query: Json) => parts.commands?.answerPeer(query) ?? Promise.reject(new Error('the node is starting')),
   })

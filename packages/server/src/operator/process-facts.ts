@@ -24,7 +24,7 @@ interface SnapshotSources {
   readonly disk: Disk
   /** Undefined while the application is stopped. */
   readonly application: Application | undefined
-  readonly interNode: { readonly port: number }
+  readonly interNode: { readonly port: number; readonly expiresAtMs?: number | undefined }
   /** The listeners other than those for clients and for other nodes. */
   readonly otherListeners: readonly ListenerSnapshot[]
   readonly loopMonitor: LoopMonitor
@@ -48,7 +48,7 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
     logFiles: ['<stdout>'],
     alarms: application?.resources.alarms ?? [],
     alarmsSinceMs: application?.resources.alarmsSinceMs ?? {},
-    listeners: [...listeners(config, application, interNode.port), ...otherListeners],
+    listeners: [...listeners(config, application, interNode), ...otherListeners],
     memory: memory(application),
     memoryUses: [
       ...(application?.broker.memory.facts() ?? []),
@@ -76,12 +76,17 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
   }
 }
 
-function listeners(config: Config, application: Application | undefined, clusterPort: number): ListenerSnapshot[] {
+function listeners(
+  config: Config,
+  application: Application | undefined,
+  { port, expiresAtMs }: SnapshotSources['interNode'],
+): ListenerSnapshot[] {
   const clustering = {
     interface: config.clusterHost ?? '[::]',
-    port: clusterPort,
+    port,
     protocol: 'clustering',
     purpose: 'inter-node and CLI tool communication',
+    ...(expiresAtMs === undefined ? {} : { expiresAtMs }),
   }
   return [clustering, ...(application?.clientListeners.listeners ?? []).map((listener) => listener.snapshot())]
 }
