@@ -128,11 +128,17 @@ function muteCommand(muted: boolean): ControlCommand {
   return caughtUp(command.run)
 }
 
-function findingRows(findings: readonly Finding[], { emitRow }: AppContext): ControlReply {
-  for (const { object, ...finding } of findings) {
-    emitRow({ ...finding, object: object.kind === 'queue' ? `${object.vhost}: ${object.name}` : object.name })
-  }
-  return DONE
+function findingRows(findings: readonly Finding[], context: AppContext): ControlReply {
+  const rows = findings.map(({ object, ...finding }) => ({
+    ...finding,
+    object: 'vhost' in object ? `${object.vhost}: ${object.name}` : object.name,
+  }))
+  const omitted = findings.flatMap(({ facts }) => facts['omitted'] ?? [])
+  return rowsReply(
+    context,
+    rows,
+    omitted.map((count) => `the list is incomplete: ${count} more findings are not shown`),
+  )
 }
 
 async function listPolicyEffects(context: AppContext): Promise<ControlReply> {

@@ -11,7 +11,7 @@ function muteSpec(name: string, verb: string, summary: string): SectionEntry {
     usage: '[--vhost <vhost>] <code> <name>',
     arguments: [
       { name: 'code', text: 'Code of the finding, as shown by list_findings' },
-      { name: 'name', text: 'Name of the queue, node or zone, as shown by list_findings' },
+      { name: 'name', text: 'Name of the queue, node, zone, shovel or federation link, as shown by list_findings' },
     ],
     banner: ({ arguments: [code, object] }) => `${verb} finding ${code} for '${object}' ...`,
   }

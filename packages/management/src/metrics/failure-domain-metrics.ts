@@ -1,6 +1,5 @@
 /** What the loss of each zone and machine would cost. Every node reports the same series for the whole cluster. */
-import type { Metadata } from '@warren/model'
-import { type FailureDomain, failureDomains } from '@warren/operations'
+import type { FailureDomain, FailureDomains } from '@warren/operations'
 import { labelText, metrics, tableLines } from './exposition.ts'
 
 const METRICS = metrics<FailureDomain>('gauge', {
@@ -18,8 +17,7 @@ const METRICS = metrics<FailureDomain>('gauge', {
   ],
 })
 
-export async function failureDomainLines(prefix: string, metadata: Metadata): Promise<Iterable<string>> {
-  const { domains } = await failureDomains(metadata)
+export function failureDomainLines(prefix: string, { domains }: FailureDomains): Iterable<string> {
   const subjects = domains.map((subject) => {
     const { kind, name, zone } = subject
     return { labels: labelText({ kind, zone: zone ?? '', machine: kind === 'machine' ? name : '' }), subject }

@@ -1,4 +1,4 @@
-/** Serves `/metrics`, `/metrics/per-object` and `/metrics/detailed`. Each node reports only its own metrics. */
+/** Serves `/metrics`, `/metrics/per-object` and `/metrics/detailed`. A scrape asks no other node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Log } from '@warren/kernel'
@@ -7,6 +7,8 @@ import {
   type AppControl,
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
+  healthReport,
+  isStorageQueue,
   localRows,
   type NodeControl,
   queueNumbers,
@@ -26,7 +28,7 @@ import {
   type Subjects,
   tableLines,
 } from './exposition.ts'
-import { failureDomainLines } from './failure-domain-metrics.ts'
+import { backlogLines, findingInfoLines, healthLines, linkLines, queueStateLines } from './health-metrics.ts'
 import {
   CHURN,
   channelSum,
@@ -146,11 +148,12 @@ async function subjectOf(node: NodeControl, app: AppControl): Promise<NodeSubjec
 async function aggregated(node: NodeControl, app: AppControl): Promise<Iterable<string>> {
   const subject = await subjectOf(node, app)
   const streams = await streamLines({ node, app }, { prefix: PREFIX, isPerObject: false })
-  const domains = await failureDomainLines(PREFIX, app.metadata)
+  const health = await healthReport({ node, app })
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'aggregated' })
     yield* nodeLines(subject)
-    yield* domains
+    yield* healthLines(PREFIX, { app, snapshot: subject.snapshot }, health)
+    yield* backlogLines(PREFIX, health)
     yield* streams
     yield* streamErrorLines(PREFIX, app.streams.counters.streamErrors)
     yield* tableLines(PREFIX, [...OBJECT_COUNTS, ...QUEUE_AGGREGATES], unlabelled(subject))
@@ -200,11 +203,14 @@ async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<s
   const queues = await queueSubjects(node, app, { contents: true })
   const [channels, connections] = [await rowsOf(node, app, 'channels'), await rowsOf(node, app, 'connections')]
   const streams = await streamLines({ node, app }, { prefix: PREFIX, isPerObject: true })
-  const domains = await failureDomainLines(PREFIX, app.metadata)
+  const health = await healthReport({ node, app })
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'per-object' })
     yield* nodeLines(subject)
-    yield* domains
+    yield* healthLines(PREFIX, { app, snapshot: subject.snapshot }, health)
+    yield* findingInfoLines(PREFIX, health)
+    yield* queueStateLines(PREFIX, { node, app })
+    yield* linkLines(PREFIX, app)
     yield* streams
     yield* streamErrorLines(PREFIX, app.streams.counters.streamErrors)
     yield* tableLines(PREFIX, OBJECT_COUNTS, unlabelled(subject))
@@ -236,9 +242,13 @@ async function detailed(node: NodeControl, app: AppControl, query: URLSearchPara
   const subjects = own.length === 0 ? [] : unlabelled(await subjectOf(node, app))
   const vhosts = query.getAll('vhost')
   const streams = await streamLines({ node, app }, { prefix: DETAILED, isPerObject: true, families, vhosts })
+  const health = families.includes('finding_metrics') ? await healthReport({ node, app }) : undefined
   return (function* () {
     yield* identityLines(PREFIX, node, { app, endpoint: 'detailed' })
     yield* streams
+    if (health !== undefined) yield* findingInfoLines(DETAILED, health, vhosts)
+    if (families.includes('queue_state_metrics')) yield* queueStateLines(DETAILED, { node, app }, vhosts)
+    if (families.includes('link_metrics')) yield* linkLines(DETAILED, app, vhosts)
     yield* tableLines(DETAILED, ofQueues, queues)
     if (ofQueues.length > 0)
       yield* queueInfoLines(DETAILED, node, { queues: app.metadata.queues(), vhosts: query.getAll('vhost') })
@@ -305,8 +315,10 @@ async function queueSubjects(
     const batch = records.slice(at, at + QUEUES_AT_ONCE)
     const numbers = await queueNumbers({ node, app }, batch, { contents, warnings: [] })
     batch.forEach(({ vhost, name, uid }) => {
-      const subject = numbers.get(uid)
-      if (subject !== undefined) subjects.push({ labels: labelText({ vhost, queue: name }), subject })
+      const found = numbers.get(uid)
+      if (found === undefined) return
+      const subject = isStorageQueue({ name }) ? { ...found, oldestWaitMs: 0 } : found
+      subjects.push({ labels: labelText({ vhost, queue: name }), subject })
     })
   }
   return subjects

@@ -132,7 +132,7 @@ export const OBJECT_COUNTS = metrics<NodeSubject>('gauge', {
   queues: ['Queues available', ({ queues }) => queues],
 })
 
-/** Aggregates over all queues, other than those in object-metrics.ts. The last of each type is specific to Warren. */
+/** Aggregates over all queues, other than those in object-metrics.ts. The last is specific to Warren. */
 export const QUEUE_AGGREGATES = [
   ...metrics<NodeSubject>('gauge', {
     queue_consumers: ['Consumers on a queue', ({ totals }) => totals.queueConsumers],
@@ -141,7 +141,6 @@ export const QUEUE_AGGREGATES = [
       ({ totals }) => Math.max(0, messagesIn(totals) - (totals.messagesPagedOut ?? 0)),
     ],
     queue_messages_paged_out: ['Messages paged out to disk', ({ totals }) => totals.messagesPagedOut ?? 0],
-    queue_oldest_message_age_seconds: ['Age of the oldest waiting message', (one) => one.scraped.oldestWaitMs / 1000],
   }),
   ...metrics<NodeSubject>('counter', {
     queue_messages_published_total: ['Total number of messages published to queues', ({ totals }) => totals.enqueued],

@@ -1,30 +1,38 @@
 /** Collects the findings of one queue or of the whole cluster, and mutes them. */
 
-import { createHash } from 'node:crypto'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { grouped, ok, type QueueName, type VhostName } from '@warren/kernel'
-import { isBelowMinimum, isStream, type Metadata, type QueueRecord } from '@warren/model'
+import { isStream, type QueueRecord } from '@warren/model'
+import { NO_VHOST } from '@warren/shovel'
 import { z } from 'zod'
 import { snapshotsOf } from '../cluster/cluster-nodes.ts'
-import { criticalDomains, failureDomains } from '../cluster/failure-domains.ts'
+import { failureDomains } from '../cluster/failure-domains.ts'
 import { alarmsOf } from '../cluster/health.ts'
 import { gatherRows } from '../lists/clients.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
-import { deadLetterTargets } from '../queues/dead-letter-sources.ts'
 import { holdersOf } from '../queues/queue-clients.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
 import { type ActionContext, defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
 import { memberNamed, membersOf, proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
-import { type Finding, type FindingCode, MUTE_PREFIX, type Severity, worstFirst } from './finding.ts'
-import { flowFindings, replicaFindings, streamDamageFinding } from './queue-findings.ts'
+import { listFederationLinks, listShovels } from '../shovels/cluster-shovels.ts'
+import { type Finding, type FindingCode, findingOf, worstFirst } from './finding.ts'
+import {
+  domainFindings,
+  eachLedQueue,
+  eachQueue,
+  memberFindings,
+  queueContext,
+  serviceFindings,
+} from './local-findings.ts'
+import { mutedTest, muteName, mutesIn } from './mutes.ts'
+import { flowFindings } from './queue-findings.ts'
+import { isDeviceQueue } from './queue-purpose.ts'
+import { stateFindings } from './state-findings.ts'
 
 /** Per response. */
 const FINDINGS_MAX = 500
 /** Per node and code. The longest queues are reported. */
 const QUEUES_MAX = 100
-/** Checking this many queues blocks the event loop for a few milliseconds. */
-const QUEUES_AT_ONCE = 500
 const HOLDERS_MAX = 20
 /** Mutes are replicated metadata, and outlive the objects that they name. */
 const MUTES_MAX = 1_000
@@ -32,11 +40,15 @@ const MUTES_MAX = 1_000
 const MUTABLE_CODES = [
   ...(['not_served', 'lacks_replicas', 'damaged', 'dead_letters_blocked', 'no_consumers', 'stuck'] as const),
   ...(['in_circles', 'too_slow', 'old_transaction', 'commits_blocked', 'node_down', 'partition'] as const),
-  ...(['under_replicated', 'zone_critical', 'no_zone'] as const),
+  ...(['under_replicated', 'zone_critical', 'no_zone', 'paused', 'shovel_down', 'link_down'] as const),
 ]
 
+type MuteSubject = 'queue' | 'node' | 'zone' | 'shovel' | 'federation link'
+
 /** The other mutable findings are about queues. */
-const MUTE_SUBJECTS: Partial<Record<FindingCode, 'node' | 'zone'>> = {
+const MUTE_SUBJECTS: Partial<Record<FindingCode, MuteSubject>> = {
+  shovel_down: 'shovel',
+  link_down: 'federation link',
   node_down: 'node',
   partition: 'node',
   no_zone: 'node',
@@ -52,7 +64,7 @@ export async function diagnoseQueue(
   seesUser: (user: string) => boolean = () => true,
 ): Promise<Outcome<readonly Finding[]>> {
   const members = membersOf(place)
-  const ofReplicas = replicaFindings(record, members)
+  const ofReplicas = stateFindings(record, members)
   if (isQueueDown(record, members)) return ok(ofReplicas)
   if (isStream(record)) return ok(worstFirst([...ofReplicas, ...(await streamFindings(place, record))]))
   const answer = await runOnQueue(place, flowOfQueue, record, {})
@@ -81,32 +93,55 @@ function withoutHiddenConsumer(finding: Finding, seesUser: (user: string) => boo
 interface AttentionScope {
   /** Whether findings about the queues of a vhost are included. */
   readonly sees: (vhost: VhostName) => boolean
-  /** Whether findings about nodes are included. */
+  /** Whether findings about nodes, shovels and federation links are included. */
   readonly isWhole: boolean
   /** Whether the caller may see a user's connections. Default: all. */
   readonly seesUser?: (user: string) => boolean
   readonly includesMuted?: boolean
 }
 
-/** Most severe first, with muted findings last. */
+/**
+ * Most severe first, with muted findings last. If the list is incomplete, the last unmuted finding has the fact
+ * `omitted`, the number of further unmuted findings.
+ */
 export async function clusterAttention(
   place: Place,
   { sees, isWhole, seesUser = () => true, includesMuted = false }: AttentionScope,
 ): Promise<readonly ListedFinding[]> {
   const { answers } = await runOnAllNodes(place, findingsOnNode, {})
-  const fromLeaders = answers
-    .flatMap(({ value }) => value)
-    .filter(({ object }) => object.kind === 'queue' && sees(object.vhost as VhostName)) // Comes from the metadata.
-  const ofQueues = [...(await replicasEverywhere(place.app, sees)), ...fromLeaders]
-  const ofNodes = isWhole ? [...(await ofCluster(place)), ...(await ofFailureDomains(place.app.metadata))] : []
-  const found = worstFirst([...ofNodes, ...ofQueues.map((one) => withoutHiddenConsumer(one, seesUser))])
+  const reported = answers.flatMap(({ value }) => value)
+  const fromNodes = reported
+    .filter(({ object }) => 'vhost' in object && (object.kind === 'queue' || isWhole) && seesObject(object, sees))
+    .map((one) => withOmitted(withoutHiddenConsumer(one, seesUser), 0))
+  const replicas = await replicasEverywhere(place.app, sees)
+  const found = worstFirst([...(isWhole ? await ofCluster(place) : []), ...replicas.found, ...fromNodes])
   const byMuted = grouped(found, mutedTest(place.app.metadata))
+  const unmuted = byMuted.get(false) ?? []
+  // The nodes count what they omit in all vhosts.
+  const byNodes = isWhole ? reported.reduce((sum, { facts }) => sum + Number(facts['omitted'] ?? 0), 0) : 0
   const muted = includesMuted ? (byMuted.get(true) ?? []).map(asMuted) : []
-  return [...(byMuted.get(false) ?? []), ...muted].slice(0, FINDINGS_MAX)
+  return [...limited(unmuted, FINDINGS_MAX, replicas.omitted + byNodes), ...muted].slice(0, FINDINGS_MAX)
+}
+
+/** A static shovel belongs to no vhost. */
+function seesObject({ vhost }: { readonly vhost: string }, sees: AttentionScope['sees']): boolean {
+  return vhost === NO_VHOST || sees(vhost as VhostName) // Comes from the metadata.
+}
+
+/** The first `max` findings. The last of them counts the others, plus the `omitted` that are already missing. */
+function limited(findings: readonly Finding[], max: number, omitted = 0): readonly Finding[] {
+  const shown = findings.slice(0, max)
+  const last = shown.pop()
+  return last === undefined ? [] : [...shown, withOmitted(last, omitted + Math.max(0, findings.length - max))]
+}
+
+function withOmitted(finding: Finding, omitted: number): Finding {
+  const { omitted: _, ...facts } = finding.facts
+  return { ...finding, facts: omitted === 0 ? facts : { ...facts, omitted } }
 }
 
 /**
- * Returns a lookup of a queue's errors and warnings, for lists. Replica findings are complete; each leader reports the
+ * Returns a lookup of a queue's errors and warnings, for lists. Findings from the metadata are complete; each leader reports the
  * others only for its `QUEUES_MAX` longest queues per code.
  */
 export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord) => readonly Finding[]> {
@@ -114,12 +149,12 @@ export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord
   const keyOf = ({ vhost, name }: { readonly vhost?: string; readonly name: string }) => JSON.stringify([vhost, name])
   const { answers } = await runOnAllNodes(place, findingsOnNode, {})
   const fromLeaders = grouped(
-    answers.flatMap(({ value }) => value),
+    answers.flatMap(({ value }) => value).filter(({ object }) => object.kind === 'queue'),
     ({ object }) => keyOf(object),
   )
   const isMuted = mutedTest(place.app.metadata)
   return (queue) =>
-    worstFirst([...replicaFindings(queue, members), ...(fromLeaders.get(keyOf(queue)) ?? [])]).filter(
+    worstFirst([...stateFindings(queue, members), ...(fromLeaders.get(keyOf(queue)) ?? [])]).filter(
       (finding) => !isMuted(finding),
     )
 }
@@ -145,19 +180,26 @@ export const flowOfQueue = defineQueueAction({
   runsOn: 'queueLeader',
   run({ app }, _input, uid) {
     const queue = app.ledQueue(uid)
-    return ok(queue === undefined ? [] : flowFindings(queue, Date.now(), deadLetterTargets(app.metadata)))
+    return ok(queue === undefined ? [] : flowFindings(queue, queueContext(app)))
   },
 })
 
 export const findingsOnNode = defineAction({
   name: 'attention',
-  summary: 'List the problems of the queues that a node leads',
+  summary: "List the problems of a node's queues, shovels and federation links",
   input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
-  async run({ app, node }) {
-    const ofStreams = app.streamDamage().slice(0, QUEUES_MAX)
-    return ok([...ofStreams.map((damage) => streamDamageFinding(damage, node.name)), ...(await nodeFindings(app))])
+  async run(place) {
+    const isMuted = mutedTest(place.app.metadata)
+    const found = [...serviceFindings(place), ...(await ledQueueFindings(place.app))]
+    // Muted findings have a limit of their own, so that they displace no others.
+    const groups = grouped(found, (one) => (isMuted(one) ? `muted ${one.code}` : one.code))
+    return ok(
+      [...groups].flatMap(([key, group]) =>
+        key.startsWith('muted ') ? group.slice(0, QUEUES_MAX) : limited(group, QUEUES_MAX),
+      ),
+    )
   },
 })
 
@@ -184,24 +226,24 @@ export const muteFinding = defineAction({
   summary: 'Mute or unmute a finding',
   input: z.object({
     code: z.enum(MUTABLE_CODES),
-    name: z.string().describe('The queue; the node for node_down, partition and no_zone; the zone for zone_critical'),
-    vhost: VHOST.default('/' as VhostName).describe("The queue's virtual host"),
+    name: z.string().describe('The name of the queue, node, zone, shovel or federation link that the finding is about'),
+    vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, shovel or federation link'),
     muted: z.boolean(),
   }),
   permission: { tag: 'policymaker' },
   runsOn: 'thisNode',
   async run(context, { code, name, vhost, muted }) {
     const { app, user } = context
-    const subject = MUTE_SUBJECTS[code]
-    const isQueue = subject === undefined
-    const isVisible = user === undefined || (isQueue ? user.seesVhost(vhost) : user.isMonitor)
-    // The name is only looked up.
-    const object = isQueue ? app.metadata.queue(vhost, name as QueueName) : nodeOrZone(context, subject, name)
+    const subject = MUTE_SUBJECTS[code] ?? 'queue'
+    const hasVhost = subject !== 'node' && subject !== 'zone'
+    const seesSubject = user === undefined || subject === 'queue' || user.isMonitor
+    const isVisible = seesSubject && (!hasVhost || seesObject({ vhost }, (one) => user?.seesVhost(one) ?? true))
+    const object = await objectNamed(context, subject, { vhost, name })
     // The mute of a deleted object can still be removed.
     if (!isVisible || (muted && object === undefined))
-      return refusal('missing', isQueue ? `no queue '${name}' in vhost '${vhost}'` : `no ${subject} '${name}'`)
+      return refusal('missing', `no ${subject} '${name}'${hasVhost ? ` in vhost '${vhost}'` : ''}`)
     const parameterOf = (name: string) =>
-      ({ component: '', vhost: '', name: muteName(code, isQueue ? { vhost, name } : { name }) }) as const
+      ({ component: '', vhost: '', name: muteName(code, hasVhost ? { vhost, name } : { name }) }) as const
     // `name` may be a former name of the queue. Findings have its current name, and an earlier mute may have either.
     const parameter = parameterOf(object?.name ?? name)
     if (!muted) {
@@ -211,48 +253,25 @@ export const muteFinding = defineAction({
         keys.map((key) => ({ kind: 'clearParameter', ...key })),
       )
     }
-    const mutes = muteNames(app.metadata)
-    if (mutes.size >= MUTES_MAX && !mutes.has(parameter.name))
+    const mutes = mutesIn(app.metadata)
+    if (mutes.length >= MUTES_MAX && !mutes.some((mute) => mute.name === parameter.name))
       return refusal('rejected', `at most ${MUTES_MAX} findings can be muted: unmute some first`)
     return proposeAll(context, [{ kind: 'setParameter', ...parameter, value: JSON.stringify(code) }])
   },
 })
 
-function nodeOrZone(place: Place, subject: 'node' | 'zone', name: string): { readonly name: string } | undefined {
+async function objectNamed(
+  place: Place,
+  subject: MuteSubject,
+  { vhost, name }: { readonly vhost: VhostName; readonly name: string },
+): Promise<{ readonly name: string } | undefined> {
+  const { metadata } = place.app
+  if (subject === 'queue') return metadata.queue(vhost, name as QueueName) // The name is only looked up.
   if (subject === 'node') return memberNamed(place, name)
-  return [...place.app.metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name)
-    ? { name }
-    : undefined
-}
-
-/**
- * A mute is a global parameter, which nodes of every version replicate and export. Its name is a hash, because every
- * policymaker can list global parameters and must not learn the queue names of other vhosts.
- */
-function muteName(code: string, { vhost, name }: { readonly vhost?: string; readonly name: string }): string {
-  return (
-    MUTE_PREFIX +
-    createHash('sha256')
-      .update(JSON.stringify([code, vhost, name]))
-      .digest('hex')
-      .slice(0, 32)
-  )
-}
-
-function muteNames(metadata: Metadata): ReadonlySet<string> {
-  const globals = [...metadata.parameters()].filter(({ component }) => component === '')
-  return new Set(globals.map(({ name }) => name).filter((name) => name.startsWith(MUTE_PREFIX)))
-}
-
-/** Muting a node that is down also mutes the missing replicas on it, but not the queues that are unavailable. */
-function mutedTest(metadata: Metadata): (finding: Finding) => boolean {
-  const mutes = muteNames(metadata)
-  const isNodeMuted = (node: unknown): boolean => mutes.has(muteName('node_down', { name: String(node) }))
-  return ({ code, object, facts: { missing } }) => {
-    if (mutes.size === 0) return false
-    if (mutes.has(muteName(code, object))) return true
-    return code === 'lacks_replicas' && Array.isArray(missing) && missing.length > 0 && missing.every(isNodeMuted)
-  }
+  if (subject === 'zone')
+    return [...metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name) ? { name } : undefined
+  const running = subject === 'shovel' ? await listShovels(place) : await listFederationLinks(place)
+  return running.find((one) => one.vhost === vhost && one.name === name)
 }
 
 function asMuted(finding: Finding): ListedFinding {
@@ -263,92 +282,49 @@ function seesUser({ user }: ActionContext, name: string): boolean {
   return user === undefined || user.isMonitor || user.principal.name === name
 }
 
-/** The main error or warning of each queue that this node leads. Muted findings do not displace others. */
-async function nodeFindings(app: AppControl): Promise<readonly Finding[]> {
+/** The main error or warning of each queue that this node leads, the longest queues first. */
+async function ledQueueFindings(app: AppControl): Promise<readonly Finding[]> {
   const found: { readonly finding: Finding; readonly messages: number }[] = []
   const isMuted = mutedTest(app.metadata)
-  const isDeadLetterTarget = deadLetterTargets(app.metadata)
-  let scanned = 0
-  for (const queue of app.ledQueues()) {
-    scanned += 1
-    if (scanned % QUEUES_AT_ONCE === 0) await nextTurn()
-    const problems = flowFindings(queue, Date.now(), isDeadLetterTarget).filter(({ severity }) => severity !== 'info')
-    const unmuted = problems.find((finding) => !isMuted(finding))
-    const finding = unmuted ?? problems[0]
-    if (finding !== undefined) found.push({ finding, messages: unmuted === undefined ? -1 : messagesIn(queue.numbers) })
-  }
-  found.sort((one, other) => other.messages - one.messages)
-  const counts = new Map<string, number>()
-  return found
-    .filter(({ finding: { code } }) => {
-      counts.set(code, (counts.get(code) ?? 0) + 1)
-      return (counts.get(code) ?? 0) <= QUEUES_MAX
-    })
-    .map(({ finding }) => finding)
+  await eachLedQueue(app, ({ numbers }, findings) => {
+    const problems = findings.filter(({ severity }) => severity !== 'info')
+    const finding = problems.find((one) => !isMuted(one)) ?? problems[0]
+    if (finding !== undefined) found.push({ finding, messages: messagesIn(numbers) })
+  })
+  return found.sort((one, other) => other.messages - one.messages).map(({ finding }) => finding)
 }
 
-/** The limit applies to each severity and to muted findings separately, so that neither displaces an error. */
-async function replicasEverywhere(app: AppControl, sees: AttentionScope['sees']): Promise<readonly Finding[]> {
+/** The limit applies to each group separately, so that neither warnings nor MQTT sessions displace other findings. */
+async function replicasEverywhere(
+  app: AppControl,
+  sees: AttentionScope['sees'],
+): Promise<{ readonly found: readonly Finding[]; readonly omitted: number }> {
   const members = membersOf({ app })
   const isMuted = mutedTest(app.metadata)
-  const found: Record<Severity | 'muted', Finding[]> = { error: [], warning: [], info: [], muted: [] }
-  for (const [index, queue] of [...app.metadata.queues()].entries()) {
-    if (index > 0 && index % QUEUES_AT_ONCE === 0) await nextTurn()
-    if (queue.state === 'running' && queue.settings.mirroring === undefined && !isBelowMinimum(queue)) continue
-    for (const finding of replicaFindings(queue, members)) {
-      const group = found[isMuted(finding) ? 'muted' : finding.severity]
-      if (group.length < FINDINGS_MAX && sees(queue.vhost)) group.push(finding)
+  const groups = new Map<string, Finding[]>()
+  let omitted = 0
+  await eachQueue(app.metadata, (queue) => {
+    for (const finding of stateFindings(queue, members)) {
+      if (!sees(queue.vhost)) return
+      const key = isMuted(finding) ? 'muted' : `${isDeviceQueue(queue) ? 'session' : 'queue'} ${finding.severity}`
+      const group = groups.get(key) ?? []
+      groups.set(key, group)
+      if (group.length < FINDINGS_MAX) group.push(finding)
+      else if (key !== 'muted') omitted += 1
     }
-  }
-  return Object.values(found).flat()
+  })
+  // Queues sort before sessions.
+  return { found: [...groups.keys()].sort().flatMap((key) => groups.get(key) ?? []), omitted }
 }
 
 async function ofCluster(place: Place): Promise<readonly Finding[]> {
   const { app } = place
-  const members = [...app.metadata.members()]
-  const snapshots = await snapshotsOf(place)
-  const alarms = alarmsOf(snapshots)
+  const alarms = alarmsOf(await snapshotsOf(place))
   const blocked = alarms.length === 0 ? 0 : await blockedConnections(place)
-  const { quorumAdvice } = app
-  const missed = new Map(Object.entries(app.view().misses_since ?? {}))
-  const firstMissed = (names: readonly string[]): number | null => {
-    const times = names.flatMap((name) => missed.get(name) ?? [])
-    return times.length === 0 ? null : Math.min(...times)
-  }
-  const found: Finding[] = []
-  const add = (code: FindingCode, name: string, since: number | null, facts: Finding['facts']): void => {
-    const severity = code === 'node_down' ? 'warning' : 'error'
-    found.push({ code, severity, object: { kind: 'node', name }, since, facts })
-  }
-  if (quorumAdvice !== undefined) {
-    const object = { kind: 'cluster', name: app.metadata.clusterName } as const
-    found.push({ code: 'no_majority', severity: 'error', since: null, facts: { way_out: quorumAdvice }, object })
-  }
-  for (const { node, resource, sinceMs = null } of alarms) {
-    add('alarm', node, sinceMs, { resource, connections_blocked: blocked })
-  }
-  for (const { node, cannotReach } of app.partitions()) {
-    add('partition', node, firstMissed(cannotReach), { cannot_reach: cannotReach })
-  }
-  for (const { name, running, isDraining } of members) {
-    if (!running) add('node_down', name, firstMissed([name]), { maintenance: isDraining })
-  }
-  return found
-}
-
-/** A zone or machine that contains the whole cluster is not reported, because no placement could survive its loss. */
-async function ofFailureDomains(metadata: Metadata): Promise<readonly Finding[]> {
-  const report = await failureDomains(metadata)
-  const memberCount = [...metadata.members()].length
-  const warning = (code: FindingCode, object: Finding['object'], facts: Finding['facts']): Finding => {
-    return { code, severity: 'warning', object, since: null, facts }
-  }
-  const critical = criticalDomains(report).filter(({ nodes }) => nodes.length < memberCount)
-  return [
-    // A monitor's findings name only the queues of its own vhosts, so the examples are omitted.
-    ...critical.map(({ name, examples: _, ...facts }) => warning('zone_critical', { kind: 'cluster', name }, facts)),
-    ...report.nodes_without_zone.map((name) => warning('no_zone', { kind: 'node', name }, {})),
-  ]
+  const ofAlarms = alarms.map(({ node: name, resource, sinceMs }) =>
+    findingOf('alarm', { kind: 'node', name }, { resource, connections_blocked: blocked }, sinceMs),
+  )
+  return [...memberFindings(app), ...ofAlarms, ...domainFindings(app.metadata, await failureDomains(app.metadata))]
 }
 
 async function blockedConnections(place: Place): Promise<number> {

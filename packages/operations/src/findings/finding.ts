@@ -5,7 +5,8 @@ import type { Json } from '@warren/model'
 export type Severity = 'error' | 'warning' | 'info'
 
 type FindingObject =
-  | { readonly kind: 'queue'; readonly vhost: string; readonly name: string }
+  /** A `link` is a federation link, and has the name of its exchange or queue. */
+  | { readonly kind: 'queue' | 'shovel' | 'link'; readonly vhost: string; readonly name: string }
   | { readonly kind: 'node' | 'cluster'; readonly name: string }
 
 export type Finding = {
@@ -17,18 +18,50 @@ export type Finding = {
   readonly facts: { readonly [name: string]: Json }
 }
 
-export type QueueFindingCode =
-  | ('not_served' | 'no_consumers' | 'stuck' | 'in_circles' | 'one_works' | 'burst' | 'too_slow' | 'steady')
-  | ('lacks_replicas' | 'damaged' | 'dead_letters_blocked' | 'old_transaction' | 'commits_blocked')
-  | 'under_replicated'
-export type FindingCode =
-  | QueueFindingCode
-  | 'alarm'
-  | 'partition'
-  | 'node_down'
-  | 'no_majority'
-  | 'zone_critical'
-  | 'no_zone'
+/** The findings that every node derives from the metadata, with their severity. */
+export const CLUSTER_FINDINGS = {
+  no_majority: 'error',
+  node_down: 'warning',
+  zone_critical: 'warning',
+  no_zone: 'warning',
+  not_served: 'error',
+  lacks_replicas: 'warning',
+  under_replicated: 'warning',
+  paused: 'warning',
+} as const satisfies Record<string, Severity>
+
+/** The findings that only one node can detect, with their usual severity. */
+export const NODE_FINDINGS = {
+  alarm: 'error',
+  partition: 'error',
+  shovel_down: 'error',
+  link_down: 'error',
+  damaged: 'error',
+  stuck: 'error',
+  dead_letters_blocked: 'warning',
+  commits_blocked: 'warning',
+  old_transaction: 'warning',
+  no_consumers: 'warning',
+  in_circles: 'warning',
+  too_slow: 'warning',
+  one_works: 'info',
+  burst: 'info',
+} as const satisfies Record<string, Severity>
+
+/** `steady` is the diagnosis of a queue without a problem. */
+export type FindingCode = keyof typeof CLUSTER_FINDINGS | keyof typeof NODE_FINDINGS | 'steady'
+
+const SEVERITY_OF: Readonly<Record<FindingCode, Severity>> = { ...CLUSTER_FINDINGS, ...NODE_FINDINGS, steady: 'info' }
+
+/** A finding with the usual severity of its code. */
+export function findingOf(
+  code: FindingCode,
+  object: FindingObject,
+  facts: Finding['facts'],
+  since: number | null = null,
+): Finding {
+  return { code, severity: SEVERITY_OF[code], object, since, facts }
+}
 
 /** A mute is stored as a global parameter whose name has this prefix. */
 export const MUTE_PREFIX = 'muted_finding.'

@@ -2,7 +2,7 @@ import { IDLE_STATISTICS, type LostMessages, type QueueStatistics, type QueueTre
 import type { LogIndex } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { expect, test } from 'vitest'
-import { flowFindings, replicaFindings } from './queue-findings.ts'
+import { flowFindings } from './queue-findings.ts'
 
 const TREND: Omit<QueueTrend, 'latest'> = {
   published: 0,
@@ -43,7 +43,9 @@ function findings(
     isOneServed,
     lost,
   }
-  return flowFindings(state, 1_000_000, () => false).map(({ code, since, facts }) => ({ code, since, facts }))
+  return flowFindings(state, { wallMs: 1_000_000, isDeadLetterTarget: () => false, hasExpiringHead: () => false }).map(
+    ({ code, since, facts }) => ({ code, since, facts }),
+  )
 }
 
 test('nobody consumes: since when, and who was the last', () => {
@@ -147,20 +149,4 @@ test('consumers on standby do not count towards the time per message', () => {
   expect(
     findings({ consumers: 4, messagesReady: 9 }, trend, { lacksConsumerCredit: true, isOneServed: true }),
   ).toMatchObject([{ code: 'one_works' }, { code: 'too_slow', facts: { consumers: 1, ms_per_message: 50 } }])
-})
-
-test.each([
-  ['quorum', {}, []],
-  ['quorum', { zone: 'x' }, ['under_replicated']],
-  ['quorum', { machine: 'm' }, ['under_replicated']],
-  ['stream', {}, ['under_replicated']],
-])('a %s queue on two of three nodes, one of them with the labels %o, has the findings %o', (type, labels, codes) => {
-  const members = new Map(['a', 'b', 'c'].map((id) => [id, { name: id, running: true, ...(id === 'c' && labels) }]))
-  const settings = {
-    type,
-    stream: type === 'stream' ? {} : undefined,
-    mirroring: { mode: 'group', size: 3, target: 0 },
-  }
-  const record = { state: 'running', leader: 'a', mirrors: ['b'], syncSet: ['a', 'b'], parted: [], settings }
-  expect(replicaFindings(record, members).map(({ code }) => code)).toEqual(codes)
 })

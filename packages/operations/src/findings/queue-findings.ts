@@ -1,18 +1,11 @@
-/** Derives the findings of one queue from its replicas and its recent rates. The first finding is the main cause. */
+/** Derives the findings of one queue from its messages and its recent rates. The first finding is the main cause. */
 
 import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
-import {
-  hasLabels,
-  isBelowMinimum,
-  isStream,
-  type QueueRecord,
-  replicasMin,
-  roleOf,
-  servedResource,
-} from '@warren/model'
+import { type QueueRecord, roleOf, servedResource } from '@warren/model'
 import type { LeaderQueueState } from '../node/node-reports.ts'
-import { type Members, messagesIn, synchronisedMirrors } from '../queues/queue-view.ts'
-import type { Finding, QueueFindingCode, Severity } from './finding.ts'
+import { messagesIn } from '../queues/queue-view.ts'
+import { type Finding, type FindingCode, findingOf } from './finding.ts'
+import { isDeviceQueue, type QueueTest } from './queue-purpose.ts'
 
 const STUCK_MS = 60_000
 /** A mean rate is significant only after the queue has been sampled for this long. */
@@ -20,41 +13,12 @@ const WATCHED_MS = 30_000
 const SLOW_GROWTH = 0.1
 /** The log names every range. */
 const DAMAGED_RANGES_MAX = 20
-/** A stream without a size starts on all nodes. It need not follow a growing cluster, but should survive a failure. */
-const STREAM_REPLICAS_MIN = 3
 
-/** Reports from the metadata that a queue is unavailable, or lacks replicas or in-sync mirrors. */
-export function replicaFindings(record: QueueRecord, members: Members): readonly Finding[] {
-  const name = (node: QueueRecord['leader']): string => members.get(node)?.name ?? node
-  const replicas = [record.leader, ...record.mirrors]
-  const missing = replicas.filter((node) => members.get(node)?.running !== true).map(name)
-  if (record.state === 'down') {
-    const facts = { state: 'down', leader: name(record.leader), missing, durable: record.durable }
-    return [finding(record, 'not_served', 'error', facts)]
-  }
-  if (isBelowMinimum(record)) {
-    const facts = { state: 'minority', in_step: record.syncSet.length, needed: replicasMin(record), missing }
-    return [finding(record, 'not_served', 'error', facts)]
-  }
-  const inSync = synchronisedMirrors(record).length
-  const wanted = wantedMirrors(record, members)
-  const facts = { mirrors_in_step: inSync, mirrors_wanted: wanted, missing }
-  const lagging = inSync >= wanted ? [] : [finding(record, 'lacks_replicas', 'warning', facts)]
-  return [...lagging, ...groupSizeFindings(record, members)]
-}
-
-/**
- * Reports a quorum queue or stream with fewer replicas than it was declared with, although nodes are available. Quorum
- * queues are checked only once a node has a zone or machine, so that an upgrade alone raises no warning.
- */
-function groupSizeFindings(record: QueueRecord, members: Members): readonly Finding[] {
-  const { mirroring } = record.settings
-  if (mirroring?.mode !== 'group') return []
-  const declared = mirroring.size === Number.MAX_SAFE_INTEGER ? STREAM_REPLICAS_MIN : mirroring.size
-  const wanted = Math.min(Math.max(declared, mirroring.target), members.size)
-  const replicas = 1 + wantedMirrors(record, members)
-  if (replicas >= wanted || !(isStream(record) || hasLabels(members.values()))) return []
-  return [finding(record, 'under_replicated', 'warning', { replicas, replicas_wanted: wanted })]
+export interface QueueContext {
+  readonly wallMs: number
+  readonly isDeadLetterTarget: QueueTest
+  /** Whether the first ready message has a TTL of its own. */
+  readonly hasExpiringHead: QueueTest
 }
 
 /** `offsets` has the first and last offset of each range. `reason` is set if the whole log cannot be opened. */
@@ -62,82 +26,96 @@ export function streamDamageFinding({ record, ranges, failure }: StreamDamageFac
   const lost = ranges.filter(({ firstOffset, endOffset }) => endOffset > firstOffset)
   const messages = lost.reduce((sum, { firstOffset, endOffset }) => sum + endOffset - firstOffset, 0)
   const offsets = lost.slice(0, DAMAGED_RANGES_MAX).map(({ firstOffset, endOffset }) => [firstOffset, endOffset - 1])
-  return finding(record, 'damaged', 'error', { messages, nodes: [node], offsets, reason: failure ?? null })
+  return finding(record, 'damaged', { messages, nodes: [node], offsets, reason: failure ?? null })
 }
 
-function wantedMirrors({ mirrors, move, settings }: QueueRecord, members: Members): number {
-  const { mirroring } = settings
-  if (mirroring === undefined) return 0
-  if (mirroring.mode === 'exactly') return Math.min(mirroring.count, members.size) - 1
-  return mirrors.length - (move === undefined ? 0 : 1) // A replica that is moving counts once.
-}
-
-/** Ordered by how much each finding explains. `steady` is returned only if no other check matches. */
-export function flowFindings(
-  state: LeaderQueueState,
-  wallMs: number,
-  isDeadLetterTarget: QueueTest,
-): readonly Finding[] {
-  const found = CHECKS.flatMap((check) => check(state, wallMs, isDeadLetterTarget) ?? [])
+/** `steady` is returned only if the queue has no problem. */
+export function flowFindings(state: LeaderQueueState, context: QueueContext): readonly Finding[] {
+  const found = flowProblems(state, context)
   return found.length > 0 ? found : [steady(state)]
 }
 
-type QueueTest = (queue: QueueRecord) => boolean
-type Check = (state: LeaderQueueState, wallMs: number, isDeadLetterTarget: QueueTest) => Finding | undefined
+/** Ordered by how much each finding explains. */
+export function flowProblems(state: LeaderQueueState, context: QueueContext): readonly Finding[] {
+  const found: Finding[] = []
+  for (const check of MESSAGE_CHECKS) {
+    const problem = check(state, context)
+    if (problem !== undefined) found.push(problem)
+  }
+  if (state.record.pausedAtMs !== undefined) return found // The finding `paused` explains the backlog.
+  for (const check of CONSUMER_CHECKS) {
+    const problem = check(state, context)
+    if (problem === undefined) continue
+    // In any fleet, some devices are asleep, slow or out of reach. Their sessions exist for that.
+    found.push(isDeviceQueue(state.record) ? asExpected(problem, 'mqtt_session') : problem)
+  }
+  return found
+}
 
-const CHECKS: readonly Check[] = [
+/** `reason` becomes a fact. */
+function asExpected({ code, object, since, facts }: Finding, reason: string): Finding {
+  return { code, severity: 'info', object, since, facts: { ...facts, [reason]: true } }
+}
+
+type Check = (state: LeaderQueueState, context: QueueContext) => Finding | undefined
+
+const MESSAGE_CHECKS: readonly Check[] = [
   ({ record, lost }) => {
     if (lost.length === 0) return undefined
     const messages = lost.reduce((sum, { count }) => sum + count, 0)
     const nodes = [...new Set(lost.map(({ node }) => node))]
-    return finding(record, 'damaged', 'error', { messages, nodes }, Math.min(...lost.map(({ foundMs }) => foundMs)))
+    return finding(record, 'damaged', { messages, nodes }, Math.min(...lost.map(({ foundMs }) => foundMs)))
   },
   ({ record, numbers: { messagesDeadLettered: messages = 0 } }) => {
     if (messages === 0) return undefined
     const { deadLetterExchange: exchange = null, deadLetterRoutingKey: key = null } = record.settings
-    return finding(record, 'dead_letters_blocked', 'warning', { messages, exchange, routing_key: key })
+    return finding(record, 'dead_letters_blocked', { messages, exchange, routing_key: key })
   },
   ({ record, transactions }) => {
     if (transactions?.isBlocked !== true) return undefined
     const facts = { exchange: servedResource(record.name)?.name ?? null, messages: transactions.backlog }
-    return finding(record, 'commits_blocked', 'warning', facts)
+    return finding(record, 'commits_blocked', facts)
   },
   ({ record, transactions }) => {
     if (transactions?.isOverdue !== true) return undefined
     const facts = { exchange: servedResource(record.name)?.name ?? null, pending: transactions.pending }
-    return finding(record, 'old_transaction', 'warning', facts, transactions.oldestSinceMs ?? null)
+    return finding(record, 'old_transaction', facts, transactions.oldestSinceMs ?? null)
   },
-  ({ record, numbers, trend }, wallMs, isDeadLetterTarget) => {
+]
+
+const CONSUMER_CHECKS: readonly Check[] = [
+  ({ record, numbers, trend }, { wallMs, isDeadLetterTarget, hasExpiringHead }) => {
     if (numbers.consumers > 0 || numbers.messagesReady === 0 || roleOf(record.name).isInternal) return undefined
     const last = trend?.deserted
     const since = last === undefined ? null : Math.round(wallMs - last.forMs)
     const who = last === undefined ? null : { channel: last.channelName, user: last.user }
-    const facts = { messages_ready: numbers.messagesReady, last_consumer: who }
-    // A dead-letter queue is meant to hold messages. A work queue in a retry loop also receives dead-lettered messages,
-    // but it has a dead letter exchange of its own, or has had a consumer.
-    if (last === undefined && record.settings.deadLetterExchange === undefined && isDeadLetterTarget(record))
-      return finding(record, 'no_consumers', 'info', { ...facts, dead_letter_queue: true })
-    return finding(record, 'no_consumers', 'warning', facts, since)
+    const found = finding(record, 'no_consumers', { messages_ready: numbers.messagesReady, last_consumer: who }, since)
+    if (last !== undefined || isDeviceQueue(record)) return found
+    // A work queue in a retry loop also receives dead-lettered messages, but it has a dead letter exchange of its own.
+    if (record.settings.deadLetterExchange === undefined)
+      return isDeadLetterTarget(record) ? asExpected(found, 'dead_letter_queue') : found
+    const isWaitQueue = record.settings.messageTtlMs !== undefined || hasExpiringHead(record)
+    return isWaitQueue ? asExpected(found, 'wait_queue') : found
   },
-  ({ record, numbers, trend }, wallMs) => {
+  ({ record, numbers, trend }, { wallMs }) => {
     if (trend === undefined || trend.stuckMs < STUCK_MS) return undefined
     const facts = { messages_unacknowledged: numbers.messagesUnacknowledged, messages_ready: numbers.messagesReady }
-    return finding(record, 'stuck', 'error', facts, Math.round(wallMs - trend.stuckMs))
+    return finding(record, 'stuck', facts, Math.round(wallMs - trend.stuckMs))
   },
   ({ record, trend }) => {
     if (trend?.latest === undefined || !isLooping(trend) || !isLooping(trend.latest)) return undefined
     const { delivered, redelivered } = trend.latest
     const facts = { delivered_per_second: rate(delivered), redelivered_per_second: rate(redelivered) }
-    return finding(record, 'in_circles', 'warning', facts)
+    return finding(record, 'in_circles', facts)
   },
   ({ record, numbers, isOneServed }) => {
     if (!isOneServed || numbers.consumers < 2 || numbers.messagesReady === 0) return undefined
-    return finding(record, 'one_works', 'info', {
+    return finding(record, 'one_works', {
       waiting: numbers.consumers - 1,
       messages_ready: numbers.messagesReady,
     })
   },
-  ({ record, trend }, wallMs) => {
+  ({ record, trend }, { wallMs }) => {
     if (
       !isGrowing(trend) ||
       Math.min(trend.published, trend.latest.published) < Math.max(1, trend.publishedHourly * BURST_FACTOR)
@@ -146,20 +124,14 @@ const CHECKS: readonly Check[] = [
     // The hourly rate is no baseline until the queue has been sampled for ten minutes.
     if (trend.watchedMs < 10 * STUCK_MS) return undefined
     const facts = { published_per_second: rate(trend.latest.published), usual_per_second: rate(trend.publishedHourly) }
-    return finding(
-      record,
-      'burst',
-      'info',
-      facts,
-      trend.burstMs === undefined ? null : Math.round(wallMs - trend.burstMs),
-    )
+    return finding(record, 'burst', facts, trend.burstMs === undefined ? null : Math.round(wallMs - trend.burstMs))
   },
   ({ record, numbers, trend, lacksConsumerCredit, isOneServed }) => {
     if (!isGrowing(trend) || !lacksConsumerCredit || numbers.consumers === 0) return undefined
     const { published, acknowledged } = trend.latest
     // Consumers on standby take no messages.
     const consumers = isOneServed ? 1 : numbers.consumers
-    return finding(record, 'too_slow', 'warning', {
+    return finding(record, 'too_slow', {
       published_per_second: rate(published),
       acknowledged_per_second: rate(acknowledged),
       consumers,
@@ -197,7 +169,7 @@ function steady({ record, numbers, trend }: LeaderQueueState): Finding {
   const isFilling = growth > SLOW_GROWTH && messagesMax !== undefined
   const fullInSeconds = isFilling ? Math.max(0, Math.ceil((messagesMax - messages) / growth)) : null
   const facts = { messages, growth_per_second: rate(growth) }
-  return finding(record, 'steady', 'info', {
+  return finding(record, 'steady', {
     ...facts,
     empty_in_seconds: emptyInSeconds,
     full_in_seconds: fullInSeconds,
@@ -207,12 +179,11 @@ function steady({ record, numbers, trend }: LeaderQueueState): Finding {
 
 function finding(
   { vhost, name }: QueueRecord,
-  code: QueueFindingCode,
-  severity: Severity,
+  code: FindingCode,
   facts: Finding['facts'],
   since: number | null = null,
 ): Finding {
-  return { code, severity, object: { kind: 'queue', vhost, name }, since, facts }
+  return findingOf(code, { kind: 'queue', vhost, name }, facts, since)
 }
 
 function rate(perSecond: number): number {

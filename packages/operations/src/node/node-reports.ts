@@ -232,8 +232,6 @@ export interface ScrapedFacts {
   readonly protocols: readonly ProtocolSums[]
   /** The time from enqueue to first delivery, since the node started. */
   readonly waitsMs: Histogram
-  /** The age of the oldest ready message in the queues that the node leads; 0 without one. */
-  readonly oldestWaitMs: number
   /** The trace spans that a collector accepted, and those that were dropped. */
   readonly spans: { readonly sent: number; readonly lost: number }
   readonly deadLettered: DeadByType

@@ -20,22 +20,3 @@ export function deadLetterSources(metadata: Metadata, { vhost, name }: QueueReco
   }
   return found
 }
-
-/** Returns a test for whether any queue dead-letters to a given one. Scans each vhost's queues once, when first needed. */
-export function deadLetterTargets(metadata: Metadata): (queue: QueueRecord) => boolean {
-  const byVhost = new Map<string, { readonly exchanges: Set<string>; readonly queues: Set<string> }>()
-  return ({ vhost, name }) => {
-    let targets = byVhost.get(vhost)
-    if (targets === undefined) {
-      targets = { exchanges: new Set(), queues: new Set() }
-      byVhost.set(vhost, targets)
-      for (const { settings } of metadata.queues(vhost)) {
-        const { deadLetterExchange: exchange, deadLetterRoutingKey: key } = settings
-        if (exchange === '' && key !== undefined) targets.queues.add(key)
-        else if (exchange !== '' && exchange !== undefined) targets.exchanges.add(exchange)
-      }
-    }
-    const { exchanges, queues } = targets
-    return queues.has(name) || [...metadata.router.sourcesOf(vhost, name)].some((exchange) => exchanges.has(exchange))
-  }
-}

@@ -4,9 +4,6 @@ import type { ClusterStatus } from '@warren/cluster'
 import type { ChannelSums, ConnectionSums, ScrapedFacts } from '@warren/operations'
 import type { Broker } from '@warren/session'
 
-/** Checking the oldest message of this many queues takes a few milliseconds. */
-const QUEUES_AT_ONCE = 2_000
-
 export async function scrapedFacts(
   broker: Broker,
   { self, members, term, commitIndex, appliedIndex, lastIndex, snapshotIndex, commitLatencyMs }: ClusterStatus,
@@ -29,20 +26,9 @@ export async function scrapedFacts(
     connections,
     channels,
     spans,
-    oldestWaitMs: await oldestWaitMs(broker),
     raft: { term, commitIndex, appliedIndex, lastIndex, snapshotIndex, commitLatencyMs },
     peers: others.map(({ record, reachable }) => ({ name: record.name, reachable })),
   }
-}
-
-async function oldestWaitMs(broker: Broker): Promise<number> {
-  let [oldest, count] = [0, 0]
-  for (const queue of [...broker.directory.localQueues()]) {
-    count += 1
-    if (count % QUEUES_AT_ONCE === 0) await nextTurn()
-    if (!queue.isClosed) oldest = Math.max(oldest, queue.waits.oldestMs() ?? 0)
-  }
-  return oldest
 }
 
 function connectionSums(broker: Broker): ConnectionSums {

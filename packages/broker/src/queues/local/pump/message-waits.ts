@@ -73,6 +73,15 @@ export class MessageWaits {
     return this.#since(messageLog.head.arrivalMs)
   }
 
+  /** Whether the first ready message has a TTL of its own. */
+  hasExpiringHead(): boolean {
+    const first = this.#machine.stored.firstReady()
+    if (first === undefined) return false
+    const { messageLog } = this.#dependencies
+    messageLog.readHead(first)
+    return messageLog.head.ttlMs !== NO_TTL
+  }
+
   #pagedOut(): number {
     const { readyCount, stored } = this.#machine
     const { messageLog } = this.#dependencies

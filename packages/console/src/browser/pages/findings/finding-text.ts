@@ -30,18 +30,40 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
               ? 'Persistent messages become available when the node restarts. Unreplicated messages are lost if the node is not recovered.'
               : 'The queue is transient, so its messages are lost.',
         },
-  no_consumers: ({ messages_ready: count, last_consumer: last, dead_letter_queue: isDeadLetterQueue }) =>
-    isDeadLetterQueue === true
-      ? {
-          title: `dead-letter queue with ${counted(number(count), 'message')}`,
-          advice: 'Inspect or redrive the messages in the “Messages” tab.',
-        }
-      : {
-          title: `no consumers, ${ready(count)}`,
-          advice: isTable(last)
-            ? `The last consumer was ${String(last['user'])}, on ${String(last['channel'])}.`
-            : 'No consumer has connected recently. Check that the application is running and uses this queue name.',
-        },
+  no_consumers: (facts) => {
+    const { messages_ready: count, last_consumer: last } = facts
+    const messages = counted(number(count), 'message')
+    if (facts['dead_letter_queue'] === true)
+      return {
+        title: `dead-letter queue with ${messages}`,
+        advice: 'Inspect or redrive the messages in the “Messages” tab.',
+      }
+    if (facts['wait_queue'] === true)
+      return { title: `wait queue with ${messages}`, advice: 'Each message is dead-lettered when its TTL ends.' }
+    if (facts['mqtt_session'] === true)
+      return {
+        title: `the MQTT client is disconnected, ${ready(count)}`,
+        advice: 'The client receives the messages when it resumes its session.',
+      }
+    return {
+      title: `no consumers, ${ready(count)}`,
+      advice: isTable(last)
+        ? `The last consumer was ${String(last['user'])}, on ${String(last['channel'])}.`
+        : 'No consumer has connected recently. Check that the application is running and uses this queue name.',
+    }
+  },
+  paused: () => ({
+    title: 'deliveries are paused',
+    advice: 'The queue accepts messages, but delivers none. Resume it with “ctl resume_queue”.',
+  }),
+  shovel_down: ({ state, reason }) =>
+    state === 'blocked'
+      ? { title: 'the shovel is blocked', advice: 'Its destination has a memory or disk alarm.' }
+      : { title: 'the shovel has stopped', advice: `Last error: ${String(reason)}` },
+  link_down: ({ upstream, reason }) => ({
+    title: `the federation link to upstream ${String(upstream)} is down`,
+    advice: `Last error: ${String(reason)}`,
+  }),
   stuck: ({ messages_unacknowledged: unacked, holders }) => ({
     title: `consumers are stuck with ${counted(number(unacked), 'message')} unacknowledged`,
     advice: `${holderText(holders)}If the client is hung, close its connection to requeue the messages.`,
@@ -94,11 +116,11 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     advice:
       list(missing).length > 0
         ? `Missing nodes: ${names(missing)}.`
-        : 'Use “Synchronise” on the queue’s page to synchronise the mirrors now.',
+        : 'Use “Synchronise” on the queue’s page, or run “ctl rebalance all --repair” for all queues.',
   }),
   under_replicated: ({ replicas, replicas_wanted: wanted }) => ({
     title: `has only ${countText(replicas)} of ${counted(number(wanted), 'replica')}`,
-    advice: 'Add a replica on another node with “ctl add_member”, or for all queues with “ctl grow”.',
+    advice: 'Run “ctl rebalance all --repair” to add the missing replicas of all queues.',
   }),
   zone_critical: ({ kind, disc_nodes_left: left, disc_nodes_needed: needed, ...queues }) => {
     const stopped = number(queues['queues_unavailable']) + number(queues['queues_not_confirming'])

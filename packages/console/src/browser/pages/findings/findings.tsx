@@ -28,8 +28,6 @@ import { type Incident, incidentsOf } from './incidents.ts'
 const TONES = { error: 'bad', warning: 'fair', info: 'good' } as const
 /** Further findings with the same code are collapsed. */
 const SHOWN_MAX = 4
-/** The API's limit per response. */
-const FINDINGS_MAX = 500
 
 interface FindingProps {
   readonly finding: Finding
@@ -143,6 +141,8 @@ function Consequences({ findings }: { readonly findings: readonly Finding[] }): 
 
 function pathOf({ object }: Finding): readonly string[] {
   if (object.kind === 'queue') return ['queues', object.vhost, object.name]
+  if (object.kind === 'shovel') return ['shovels']
+  if (object.kind === 'link') return ['federation']
   return object.kind === 'node' ? ['nodes', object.name] : ['cluster']
 }
 
@@ -156,6 +156,7 @@ export function Attention(): JSX.Element | null {
   if (findings === undefined) return null
   const active = findings.filter(({ muted }) => muted !== true)
   const muted = findings.filter((finding) => finding.muted === true).map((cause) => ({ cause, consequences: [] }))
+  const omitted = Number(active.at(-1)?.facts['omitted'] ?? 0)
   // The frame already shows alarms on every page.
   const incidents = incidentsOf(active.filter(({ code }) => code !== 'alarm'))
   return (
@@ -164,9 +165,7 @@ export function Attention(): JSX.Element | null {
       {[...Map.groupBy(incidents, ({ cause }) => cause.code)].map(([code, group]) => (
         <Group key={code} incidents={group} />
       ))}
-      {findings.length < FINDINGS_MAX ? null : (
-        <p class="lead quiet">Only the first {FINDINGS_MAX} findings are counted.</p>
-      )}
+      {omitted === 0 ? null : <p class="lead quiet">The list omits {counted(omitted, 'further finding')}.</p>}
       {muted.length === 0 ? null : (
         <details class="more">
           <summary>{counted(muted.length, 'muted finding')}</summary>

@@ -1,0 +1,150 @@
+/**
+ * Metrics of findings, queue states, replicas, shovels, federation links, certificates and backups. `healthLines` has a
+ * fixed number of series. Every node reports the `cluster_` metrics for the whole cluster, because a node that is down
+ * cannot report its own queues.
+ */
+import { type QueueRecord, replicasWanted } from '@warren/model'
+import {
+  type AppControl,
+  availabilityOf,
+  BACKUP_SCOPES,
+  certifiedListeners,
+  type FindingCount,
+  type HealthReport,
+  lastBackupMs,
+  membersOf,
+  NO_VHOST,
+  type NodeSnapshot,
+  type Place,
+  QUEUE_STATES,
+  replicasInSync,
+} from '@warren/operations'
+import { familyLines, type Labels, labelText, type Sample } from './exposition.ts'
+import { failureDomainLines } from './failure-domain-metrics.ts'
+
+const SHOVEL_STATES = ['starting', 'running', 'blocked', 'terminated'] as const
+const LINK_STATES = ['starting', 'running', 'error'] as const
+
+type Gauge = readonly [name: string, help: string, samples: Iterable<Sample>]
+
+export function* healthLines(
+  prefix: string,
+  { app, snapshot }: { readonly app: AppControl; readonly snapshot: NodeSnapshot },
+  { clusterFindings, nodeFindings, queues, domains }: HealthReport,
+): Iterable<string> {
+  const states = QUEUE_STATES.map((state) => sample({ state }, queues.states[state]))
+  const backups = BACKUP_SCOPES.map((scope) => sample({ scope }, lastBackupMs(app.metadata, scope) / 1000))
+  const expiries = certifiedListeners(snapshot).map(({ protocol, interface: address, port, expiresAtMs }) =>
+    sample({ protocol, address, port: String(port) }, expiresAtMs / 1000),
+  )
+  const shovels = app.shovels.list()
+  const shovelCounts = (isStatic: boolean): readonly Sample[] =>
+    statusCounts(SHOVEL_STATES, shovels.filter(({ vhost }) => (vhost === NO_VHOST) === isStatic).map(shovelState))
+  const links = app.federationLinks.list().map(({ state }) => state)
+  yield* gaugeLines(prefix, [
+    ['cluster_findings', 'Findings about the cluster and the replicas of its queues', countSamples(clusterFindings)],
+    ['cluster_queues', 'Queues and streams of the cluster', states],
+    ['cluster_queues_at_risk', 'Queues that lack replicas and would stop at one more failure', only(queues.atRisk)],
+    ['cluster_replicas_in_sync', 'In-sync replicas of the replicated queues and streams', only(queues.replicasInSync)],
+    [
+      'cluster_replicas_wanted',
+      'Replicas that the replicated queues and streams should have',
+      only(queues.replicasWanted),
+    ],
+    ['cluster_last_backup_timestamp_seconds', 'Time of the last complete backup; 0 without one', backups],
+    ['node_findings', 'Findings about this node and its queues, shovels and links', countSamples(nodeFindings)],
+    ['certificate_expiry_timestamp_seconds', "Expiry of a listener's certificate", expiries],
+    // These three have the names and labels of RabbitMQ's plugins.
+    ['shovel_dynamic', 'Dynamic shovels on this node', shovelCounts(false)],
+    ['shovel_static', 'Static shovels on this node', shovelCounts(true)],
+    ['federation_links', 'Federation links on this node', statusCounts(LINK_STATES, links)],
+  ])
+  yield* failureDomainLines(prefix, domains)
+}
+
+/** The aggregate of the metric that each queue has. */
+export function backlogLines(prefix: string, { oldestWaitMs }: HealthReport): Iterable<string> {
+  const help = 'Age of the oldest message that waits for a consumer'
+  return gaugeLines(prefix, [['queue_oldest_message_age_seconds', help, only(oldestWaitMs / 1000)]])
+}
+
+/** Names the objects of a limited number of errors and warnings. */
+export function findingInfoLines(
+  prefix: string,
+  { clusterFindings, nodeFindings }: HealthReport,
+  vhosts: readonly string[] = [],
+): Iterable<string> {
+  const problems = [...clusterFindings, ...nodeFindings].filter(({ severity }) => severity !== 'info')
+  const labels = problems.flatMap(({ code, severity, examples }) =>
+    examples
+      .filter((object) => !('vhost' in object) || isSelected(object, vhosts))
+      .map((object) => labelText({ code, severity, vhost: '', ...object })),
+  )
+  // An object can have a finding twice, such as a node with two alarms. Prometheus refuses duplicate series.
+  const samples = Array.from(new Set(labels), (text) => ({ labels: text, value: 1 }))
+  return gaugeLines(prefix, [['finding_info', 'is 1 for an object that has a finding', samples]])
+}
+
+/** A queue's leader reports it. While the leader is down, the first running member does. */
+export function queueStateLines(prefix: string, place: Place, vhosts: readonly string[] = []): Iterable<string> {
+  const members = membersOf(place)
+  const substitute = [...members.values()].find(({ running }) => running)?.id
+  const reporterOf = ({ leader }: QueueRecord) => (members.get(leader)?.running === true ? leader : substitute)
+  const queues = [...place.app.metadata.queues()].filter(
+    (queue) => reporterOf(queue) === place.node.id && isSelected(queue, vhosts),
+  )
+  const each = function* (sampleOf: (queue: QueueRecord, labels: Labels) => Sample): Iterable<Sample> {
+    for (const queue of queues) yield sampleOf(queue, { vhost: queue.vhost, queue: queue.name })
+  }
+  const states = each((queue, labels) => sample({ ...labels, state: availabilityOf(queue, members) }, 1))
+  const inSync = each((queue, labels) => sample(labels, replicasInSync(queue)))
+  const wanted = each((queue, labels) => sample(labels, replicasWanted(queue, members.size)))
+  return gaugeLines(prefix, [
+    ['queue_state', 'is 1 for the current state of a queue', states],
+    ['queue_replicas_in_sync', 'In-sync replicas of a queue, including its leader', inSync],
+    ['queue_replicas_wanted', 'Replicas that a queue should have, including its leader', wanted],
+  ])
+}
+
+export function linkLines(prefix: string, app: AppControl, vhosts: readonly string[] = []): Iterable<string> {
+  const shovels = app.shovels
+    .list()
+    .filter((shovel) => isSelected(shovel, vhosts))
+    .map((shovel) => sample({ vhost: shovel.vhost, shovel: shovel.name, status: shovelState(shovel) }, 1))
+  const links = app.federationLinks
+    .list()
+    .filter((link) => isSelected(link, vhosts))
+    .map(({ id, vhost, kind, name, upstream, state }) => sample({ id, vhost, kind, name, upstream, status: state }, 1))
+  return gaugeLines(prefix, [
+    ['shovel_state', 'is 1 for the current state of a shovel', shovels],
+    ['federation_link_state', 'is 1 for the current state of a federation link', links],
+  ])
+}
+
+function shovelState({ state, isBlocked }: { readonly state: string; readonly isBlocked: boolean }): string {
+  return isBlocked ? 'blocked' : state
+}
+
+function statusCounts(known: readonly string[], states: readonly string[]): readonly Sample[] {
+  return known.map((status) => sample({ status }, states.filter((state) => state === status).length))
+}
+
+function countSamples(counts: readonly FindingCount[]): readonly Sample[] {
+  return counts.map(({ code, severity, count }) => sample({ code, severity }, count))
+}
+
+function isSelected({ vhost }: { readonly vhost: string }, vhosts: readonly string[]): boolean {
+  return vhosts.length === 0 || vhosts.includes(vhost)
+}
+
+function* gaugeLines(prefix: string, gauges: readonly Gauge[]): Iterable<string> {
+  for (const [name, help, samples] of gauges) yield* familyLines(prefix, { name, type: 'gauge', help }, samples)
+}
+
+function sample(labels: Labels, value: number): Sample {
+  return { labels: labelText(labels), value }
+}
+
+function only(value: number): readonly Sample[] {
+  return [{ labels: '', value }]
+}

@@ -1,0 +1,114 @@
+/** Counts findings, queue states and replicas for the metrics. It asks no other node, so a failure delays no scrape. */
+import { replicasWanted, roleOf } from '@warren/model'
+import { type FailureDomains, failureDomains } from '../cluster/failure-domains.ts'
+import type { Place } from '../node/node-control.ts'
+import type { LeaderQueueState } from '../node/node-reports.ts'
+import { membersOf } from '../registry/run-action.ts'
+import { CLUSTER_FINDINGS, type Finding, type FindingCode, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
+import { domainFindings, eachLedQueue, eachQueue, memberFindings, serviceFindings } from './local-findings.ts'
+import { type MutedTest, mutedTest } from './mutes.ts'
+import { isDeviceQueue } from './queue-purpose.ts'
+import { availabilityOf, isAtRisk, stateFindings, replicasInSync } from './state-findings.ts'
+
+/** Per code and severity. It bounds the series that name an object. */
+const EXAMPLES_MAX = 100
+
+export interface FindingCount {
+  readonly code: FindingCode
+  readonly severity: Severity | 'muted'
+  count: number
+  readonly examples: Finding['object'][]
+}
+
+interface QueueCounts {
+  readonly states: Record<ReturnType<typeof availabilityOf>, number>
+  atRisk: number
+  /** Of the replicated queues and streams. A queue's surplus during a move does not offset another's shortfall. */
+  replicasInSync: number
+  replicasWanted: number
+}
+
+export interface HealthReport {
+  /** The same on every node that is connected to the others. */
+  readonly clusterFindings: readonly FindingCount[]
+  readonly queues: Readonly<QueueCounts>
+  readonly domains: FailureDomains
+  readonly nodeFindings: readonly FindingCount[]
+  /** The age of the oldest message that waits for a consumer, in the queues that this node leads; 0 without one. */
+  readonly oldestWaitMs: number
+}
+
+export async function healthReport(place: Place): Promise<HealthReport> {
+  const { app, node } = place
+  const { metadata } = app
+  const isMuted = mutedTest(metadata)
+  const tally = new FindingTally(isMuted)
+  const queues = await countQueues(place, tally)
+  const domains = await failureDomains(metadata)
+  tally.add([...memberFindings(app), ...domainFindings(metadata, domains), ...serviceFindings(place)])
+  tally.add(node.snapshot().alarms.map(() => findingOf('alarm', { kind: 'node', name: node.name }, {})))
+  let oldestWaitMs = 0
+  await eachLedQueue(app, (queue, findings) => {
+    tally.add(findings)
+    if (!hasBacklog(queue, findings, isMuted)) return
+    oldestWaitMs = Math.max(oldestWaitMs, app.leaderQueue(queue.record.uid)?.waits.oldestMs() ?? 0)
+  })
+  const [clusterFindings, nodeFindings] = [tally.of(CLUSTER_FINDINGS), tally.of(NODE_FINDINGS)]
+  return { clusterFindings, queues, domains, nodeFindings, oldestWaitMs }
+}
+
+async function countQueues(place: Place, tally: FindingTally): Promise<QueueCounts> {
+  const members = membersOf(place)
+  const counts = { states: { running: 0, minority: 0, down: 0 }, atRisk: 0, replicasInSync: 0, replicasWanted: 0 }
+  await eachQueue(place.app.metadata, (record) => {
+    counts.states[availabilityOf(record, members)] += 1
+    tally.add(stateFindings(record, members))
+    if (record.settings.mirroring === undefined) return
+    const wanted = replicasWanted(record, members.size)
+    counts.replicasWanted += wanted
+    counts.replicasInSync += Math.min(wanted, replicasInSync(record))
+    if (isAtRisk(record, members)) counts.atRisk += 1
+  })
+  return counts
+}
+
+/** False for a queue that is meant to hold messages. Its age would grow forever, and hide every real backlog. */
+function hasBacklog({ record, numbers }: LeaderQueueState, findings: readonly Finding[], isMuted: MutedTest): boolean {
+  if (record.pausedAtMs !== undefined) return false
+  if (numbers.messagesReady === 0 || roleOf(record.name).isInternal || isDeviceQueue(record)) return false
+  return !findings.some((one) => one.code === 'no_consumers' && (one.severity === 'info' || isMuted(one)))
+}
+
+class FindingTally {
+  readonly #isMuted: MutedTest
+  readonly #counts = new Map<FindingCode, FindingCount[]>()
+
+  constructor(isMuted: MutedTest) {
+    this.#isMuted = isMuted
+  }
+
+  add(findings: readonly Finding[]): void {
+    for (const finding of findings) {
+      const { code, severity, object } = finding
+      const entry = this.#entry(code, severity !== 'info' && this.#isMuted(finding) ? 'muted' : severity)
+      entry.count += 1
+      if (entry.examples.length < EXAMPLES_MAX) entry.examples.push(object)
+    }
+  }
+
+  /** Each code has a count for its usual severity even if it is 0, so that averages over time are correct. */
+  of(usual: Readonly<Partial<Record<FindingCode, Severity>>>): readonly FindingCount[] {
+    return (Object.entries(usual) as [FindingCode, Severity][]).flatMap(([code, severity]) => {
+      this.#entry(code, severity)
+      return this.#counts.get(code) ?? []
+    })
+  }
+
+  #entry(code: FindingCode, severity: FindingCount['severity']): FindingCount {
+    const entries = this.#counts.get(code) ?? []
+    for (const entry of entries) if (entry.severity === severity) return entry
+    const added = { code, severity, count: 0, examples: [] }
+    this.#counts.set(code, [...entries, added])
+    return added
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * The findings that a node derives without asking another node. The list of findings and the metrics both use them, so
+ * the two agree.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { Metadata, QueueRecord } from '@warren/model'
+import { criticalDomains, type FailureDomains } from '../cluster/failure-domains.ts'
+import type { AppControl, Place } from '../node/node-control.ts'
+import type { LeaderQueueState } from '../node/node-reports.ts'
+import { type Finding, findingOf } from './finding.ts'
+import { flowProblems, type QueueContext, streamDamageFinding } from './queue-findings.ts'
+import { deadLetterTargets } from './queue-purpose.ts'
+
+/** Checking this many queues blocks the event loop for a few milliseconds. */
+const QUEUES_AT_ONCE = 1_000
+
+/** Visits every queue of the cluster, over several turns. */
+export async function eachQueue(metadata: Metadata, visit: (record: QueueRecord) => void): Promise<void> {
+  let count = 0
+  for (const record of [...metadata.queues()]) {
+    count += 1
+    if (count % QUEUES_AT_ONCE === 0) await nextTurn()
+    visit(record)
+  }
+}
+
+/** Visits the queues in use that this node leads, over several turns. */
+export async function eachLedQueue(
+  app: AppControl,
+  visit: (queue: LeaderQueueState, findings: readonly Finding[]) => void,
+): Promise<void> {
+  const context = queueContext(app)
+  let count = 0
+  for (const queue of app.ledQueues()) {
+    visit(queue, flowProblems(queue, context))
+    count += 1
+    if (count % QUEUES_AT_ONCE === 0) await nextTurn()
+  }
+}
+
+export function queueContext(app: AppControl): QueueContext {
+  return {
+    wallMs: Date.now(),
+    isDeadLetterTarget: deadLetterTargets(app.metadata),
+    hasExpiringHead: ({ uid }) => app.leaderQueue(uid)?.waits.hasExpiringHead() === true,
+  }
+}
+
+/** The findings about this node's stream replicas, shovels and federation links. */
+export function serviceFindings({ app, node }: Place): readonly Finding[] {
+  const shovels = app.shovels.list().filter(({ state, isBlocked }) => state === 'terminated' || isBlocked)
+  const links = app.federationLinks.list().filter(({ state }) => state === 'error')
+  return [
+    ...app.streamDamage().map((damage) => streamDamageFinding(damage, node.name)),
+    ...shovels.map(({ vhost, name, isBlocked, reason, sinceMs }) => {
+      const facts = { state: isBlocked ? 'blocked' : 'terminated', reason, node: node.name }
+      return findingOf('shovel_down', { kind: 'shovel', vhost, name }, facts, isBlocked ? null : sinceMs)
+    }),
+    ...links.map(({ vhost, name, kind, upstream, reason, sinceMs }) =>
+      findingOf('link_down', { kind: 'link', vhost, name }, { type: kind, upstream, reason, node: node.name }, sinceMs),
+    ),
+  ]
+}
+
+/** The members as this node sees them. */
+export function memberFindings(app: AppControl): readonly Finding[] {
+  const { quorumAdvice, metadata } = app
+  const missed = new Map(Object.entries(app.view().misses_since ?? {}))
+  const firstMissed = (names: readonly string[]): number | null => {
+    const times = names.flatMap((name) => missed.get(name) ?? [])
+    return times.length === 0 ? null : Math.min(...times)
+  }
+  const found: Finding[] = []
+  if (quorumAdvice !== undefined) {
+    found.push(findingOf('no_majority', { kind: 'cluster', name: metadata.clusterName }, { way_out: quorumAdvice }))
+  }
+  for (const { node: name, cannotReach } of app.partitions()) {
+    found.push(findingOf('partition', { kind: 'node', name }, { cannot_reach: cannotReach }, firstMissed(cannotReach)))
+  }
+  for (const { name, running, isDraining: maintenance } of metadata.members()) {
+    if (!running) found.push(findingOf('node_down', { kind: 'node', name }, { maintenance }, firstMissed([name])))
+  }
+  return found
+}
+
+/** A zone or machine that contains the whole cluster is not reported, because no placement could survive its loss. */
+export function domainFindings(metadata: Metadata, report: FailureDomains): readonly Finding[] {
+  const memberCount = [...metadata.members()].length
+  const critical = criticalDomains(report).filter(({ nodes }) => nodes.length < memberCount)
+  return [
+    // A monitor's findings name only the queues of its own vhosts, so the examples are omitted.
+    ...critical.map(({ name, examples: _, ...facts }) => findingOf('zone_critical', { kind: 'cluster', name }, facts)),
+    ...report.nodes_without_zone.map((name) => findingOf('no_zone', { kind: 'node', name }, {})),
+  ]
+}

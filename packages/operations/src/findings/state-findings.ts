@@ -1,0 +1,72 @@
+/** Derives from the metadata whether a queue is available or paused, and whether it has the replicas that it should have. */
+import { isBelowMinimum, type QueueRecord, replicaCount, replicasMin, replicasWanted } from '@warren/model'
+import { isQueueDown, type Members, synchronisedMirrors } from '../queues/queue-view.ts'
+import { type Finding, findingOf, worstFirst } from './finding.ts'
+
+/** Adds the missing replicas of all queues, and synchronises them. */
+const REPAIR = 'ctl rebalance all --repair'
+/** The smallest cluster in which a quorum queue survives a failure. */
+const TOLERANT_MEMBERS = 3
+const NONE: readonly Finding[] = []
+
+export const QUEUE_STATES = ['running', 'minority', 'down'] as const
+
+export function availabilityOf(record: QueueRecord, members: Members): (typeof QUEUE_STATES)[number] {
+  if (isQueueDown(record, members)) return 'down'
+  return isBelowMinimum(record) ? 'minority' : 'running'
+}
+
+/** Includes the leader. The sync set of a queue that is down lists nodes that are not running. */
+export function replicasInSync(record: QueueRecord): number {
+  return record.state === 'down' ? 0 : record.syncSet.length
+}
+
+/**
+ * True if an available queue lacks replicas, and one more failure would stop it. That includes a cluster of two nodes,
+ * which is what remains after a lost node of three is removed. A queue that was declared that way is not at risk.
+ */
+export function isAtRisk(record: QueueRecord, members: Members): boolean {
+  const inSync = replicasInSync(record)
+  if (members.size === 1 || inSync >= replicasWanted(record, Math.max(members.size, TOLERANT_MEMBERS))) return false
+  return inSync === Math.max(1, replicasMin(record))
+}
+
+/** Allocates nothing for a healthy queue, because every scrape checks every queue. */
+export function stateFindings(record: QueueRecord, members: Members): readonly Finding[] {
+  const wanted = replicasWanted(record, members.size)
+  const isComplete = replicasInSync(record) >= Math.max(wanted, 1 + record.mirrors.length) && !isBelowMinimum(record)
+  const found = isComplete ? NONE : shortfalls(record, members, wanted)
+  const { vhost, name, pausedAtMs } = record
+  if (pausedAtMs === undefined) return found
+  return worstFirst([findingOf('paused', { kind: 'queue', vhost, name }, {}, pausedAtMs), ...found])
+}
+
+function shortfalls(record: QueueRecord, members: Members, wanted: number): readonly Finding[] {
+  const { vhost, name, leader, mirrors, settings } = record
+  const object = { kind: 'queue', vhost, name } as const
+  const nameOf = (node: QueueRecord['leader']): string => members.get(node)?.name ?? node
+  const missing = [leader, ...mirrors].filter((node) => members.get(node)?.running !== true).map(nameOf)
+  if (record.state === 'down') {
+    return [
+      findingOf('not_served', object, { state: 'down', leader: nameOf(leader), missing, durable: record.durable }),
+    ]
+  }
+  if (isBelowMinimum(record)) {
+    const facts = { state: 'minority', in_step: record.syncSet.length, needed: replicasMin(record), missing }
+    return [findingOf('not_served', object, facts)]
+  }
+  const found: Finding[] = []
+  const isGroup = settings.mirroring?.mode === 'group'
+  // A group that is too small has its own finding.
+  const replicas = isGroup ? replicaCount(record) : wanted
+  const inSync = synchronisedMirrors(record).length
+  if (inSync < replicas - 1) {
+    const facts = { mirrors_in_step: inSync, mirrors_wanted: replicas - 1, missing, at_risk: isAtRisk(record, members) }
+    found.push(findingOf('lacks_replicas', object, missing.length === 0 ? { ...facts, repair: REPAIR } : facts))
+  }
+  if (replicas < wanted) {
+    const facts = { replicas, replicas_wanted: wanted, at_risk: isAtRisk(record, members), repair: REPAIR }
+    found.push(findingOf('under_replicated', object, facts))
+  }
+  return found
+}
