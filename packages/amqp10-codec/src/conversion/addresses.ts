@@ -5,6 +5,8 @@ import { STRING8, UUID } from '../values/format-codes.ts'
 import { copyRange, writeSize } from '../values/writer.ts'
 
 const QUEUES = Buffer.from('/queues/')
+const EXCHANGES = Buffer.from('/exchanges/')
+const SLASH = 0x2f
 const PERCENT = 0x25
 const HEX = Buffer.from('0123456789ABCDEF')
 const URN_PREFIX = 'urn:uuid:'
@@ -16,10 +18,35 @@ const IS_UNRESERVED = Uint8Array.from({ length: 256 }, (_, byte) => Number(/[\w.
 
 /** Writes the string `/queues/NAME` for the queue whose name is the given range. */
 export function writeQueueAddress(writer: ByteWriter, source: Buffer, start: number, end: number): void {
-  let bytes = QUEUES.length
-  for (let at = start; at < end; at += 1) bytes += IS_UNRESERVED[source[at] as number] === 1 ? 1 : 3
-  writeSize(writer, STRING8, bytes)
+  writeSize(writer, STRING8, QUEUES.length + encodedBytes(source, start, end))
   copyRange(writer, QUEUES, 0, QUEUES.length)
+  writeEncoded(writer, source, start, end)
+}
+
+/** Writes the string `/exchanges/NAME/KEY` for two ranges. */
+export function writeExchangeAddress(
+  writer: ByteWriter,
+  source: Buffer,
+  nameStart: number,
+  nameEnd: number,
+  keyStart: number,
+  keyEnd: number,
+): void {
+  const bytes = encodedBytes(source, nameStart, nameEnd) + 1 + encodedBytes(source, keyStart, keyEnd)
+  writeSize(writer, STRING8, EXCHANGES.length + bytes)
+  copyRange(writer, EXCHANGES, 0, EXCHANGES.length)
+  writeEncoded(writer, source, nameStart, nameEnd)
+  writer.u8(SLASH)
+  writeEncoded(writer, source, keyStart, keyEnd)
+}
+
+function encodedBytes(source: Buffer, start: number, end: number): number {
+  let bytes = 0
+  for (let at = start; at < end; at += 1) bytes += IS_UNRESERVED[source[at] as number] === 1 ? 1 : 3
+  return bytes
+}
+
+function writeEncoded(writer: ByteWriter, source: Buffer, start: number, end: number): void {
   for (let at = start; at < end; at += 1) {
     const byte = source[at] as number
     if (IS_UNRESERVED[byte] === 1) writer.u8(byte)

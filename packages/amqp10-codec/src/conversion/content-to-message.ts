@@ -9,6 +9,7 @@ import {
   contentBodyOffset,
   copyBody,
   EXTENSION_AMQP10,
+  EXTENSION_MQTT,
   extensionKind,
   FRAME_HEAD_BYTES,
   FRAME_OVERHEAD_BYTES,
@@ -24,7 +25,7 @@ import { isAscii, isUtf8, rangeEquals } from '../values/encoded.ts'
 import { BINARY8, STRING8, SYMBOL8 } from '../values/format-codes.ts'
 import type { MapEntry } from '../values/value.ts'
 import * as Write from '../values/writer.ts'
-import { writeQueueAddress, writeUuid } from './addresses.ts'
+import { writeExchangeAddress, writeQueueAddress, writeUuid } from './addresses.ts'
 import {
   BASIC_PROPERTIES,
   Basic,
@@ -41,7 +42,10 @@ import {
   ENCODED_BODY_TYPE,
   X_BASIC_PROPERTIES,
   X_BASIC_TYPE,
+  X_CORRELATION_ID,
   X_EXCHANGE,
+  X_FIRST_DEATH_EXCHANGE,
+  X_REPLY_TO_TOPIC,
   X_OPT_RECEIVED_TIME,
   X_ROUTING_KEY,
 } from './names.ts'
@@ -78,6 +82,11 @@ export class ContentToMessage {
   readonly #original = new OriginalMessage()
   /** The flags of the properties that AMQP 1.0 cannot express exactly. */
   #inexact = 0
+  /** An MQTT message has a binary correlation id, and its Response Topic is the reply-to address, as in RabbitMQ. */
+  #isFromMqtt = false
+  /** For an MQTT message: the results of `textHeader`. */
+  #replyKeyAt = NONE
+  #correlationAt = NONE
 
   /** Appends the message for the content from `start` to `end` of `source`. */
   convert(
@@ -96,7 +105,7 @@ export class ContentToMessage {
       return
     }
     const encodedBody = this.#encodedBody(source, start, end)
-    this.#writeFront(source, start, encodedBody === undefined, writer, delivery)
+    this.#writeFront(source, start, end, encodedBody === undefined, writer, delivery)
     if (encodedBody === undefined) writeData(source, body, contentBodyBytes(source, start), writer, sink)
     else writeBody(writer, encodedBody, 0, encodedBody.length, sink)
   }
@@ -104,7 +113,7 @@ export class ContentToMessage {
   /** Appends the sections that precede the body. Its cost does not depend on the size of the body. */
   convertWithoutBody(source: Buffer, start: number, end: number, writer: ByteWriter): void {
     this.#scan(source, start)
-    if (extensionKind(source, end) !== EXTENSION_AMQP10) this.#writeFront(source, start, true, writer, undefined)
+    if (extensionKind(source, end) !== EXTENSION_AMQP10) this.#writeFront(source, start, end, true, writer, undefined)
     else {
       this.#restore(source, start, end, writer, undefined)
       this.#original.writeProperties(source, end, writer)
@@ -137,17 +146,23 @@ export class ContentToMessage {
   #writeFront(
     source: Buffer,
     start: number,
+    end: number,
     keepsType: boolean,
     writer: ByteWriter,
     delivery: DeliveryFields | undefined,
   ): void {
-    this.#inexact = 0
+    this.#isFromMqtt = extensionKind(source, end) === EXTENSION_MQTT
+    this.#replyKeyAt = this.#isFromMqtt ? this.textHeader(source, X_REPLY_TO_TOPIC) : NONE
+    this.#correlationAt = this.#isFromMqtt ? this.textHeader(source, X_CORRELATION_ID) : NONE
+    // A stream must be able to convert a binary id back to the property.
+    const carriesId = this.#isFromMqtt && delivery === undefined && this.#fields.has(Basic.correlationId)
+    this.#inexact = carriesId ? flagOf(Basic.correlationId) : 0
     for (let property = 0; property < BASIC_PROPERTIES; property += 1) {
       if (this.#fields.has(property) && !this.#isExact(source, property)) this.#inexact |= flagOf(property)
     }
     this.#writeHeader(source, writer, delivery)
     this.#writeAnnotations(source, start, keepsType, writer, delivery)
-    this.#writeProperties(source, writer)
+    this.#writeProperties(source, start, writer)
     this.#writeApplicationProperties(writer)
   }
 
@@ -279,7 +294,7 @@ export class ContentToMessage {
     Write.writeString(writer, carried.buffer.toString('base64', 0, carried.length))
   }
 
-  #writeProperties(source: Buffer, writer: ByteWriter): void {
+  #writeProperties(source: Buffer, start: number, writer: ByteWriter): void {
     let count = PROPERTY_SOURCES.length
     while (count > 0 && !this.#isWritten(PROPERTY_SOURCES[count - 1] as number)) count -= 1
     if (count === 0) return
@@ -287,16 +302,28 @@ export class ContentToMessage {
     const at = Write.beginCompound(writer)
     for (let index = 0; index < count; index += 1) {
       const property = PROPERTY_SOURCES[index] as number
-      if (this.#isWritten(property)) this.#writeProperty(source, property, writer)
-      else Write.writeNull(writer)
+      if (!this.#isWritten(property)) Write.writeNull(writer)
+      else if (this.#fields.has(property)) this.#writeProperty(source, property, writer)
+      else if (property === Basic.replyTo) this.#writeResponseTopic(source, start, writer)
+      else Write.writeRange(writer, BINARY8, source, this.#correlationAt + 4, textEnd(source, this.#correlationAt))
     }
     Write.endList(writer, at, count)
   }
 
   /** An id that is not text is written as a binary. */
   #isWritten(property: number): boolean {
+    if (property === Basic.replyTo && this.#replyKeyAt !== NONE) return true
+    if (property === Basic.correlationId && this.#correlationAt !== NONE) return true
     const isId = property === Basic.messageId || property === Basic.correlationId
     return property !== NONE && (isId ? this.#fields.has(property) : this.#hasExact(property))
+  }
+
+  /** The MQTT exchange is the one that the message was first published to. */
+  #writeResponseTopic(source: Buffer, start: number, writer: ByteWriter): void {
+    const first = this.textHeader(source, X_FIRST_DEATH_EXCHANGE)
+    const nameStart = first === NONE ? start + 1 : first + 4
+    const nameEnd = first === NONE ? nameStart + (source[start] as number) : textEnd(source, first)
+    writeExchangeAddress(writer, source, nameStart, nameEnd, this.#replyKeyAt + 4, textEnd(source, this.#replyKeyAt))
   }
 
   #writeProperty(source: Buffer, property: number, writer: ByteWriter): void {
@@ -305,8 +332,9 @@ export class ContentToMessage {
     switch (property) {
       case Basic.messageId:
       case Basic.correlationId:
-        if (writeUuid(writer, source, start, end)) break
-        Write.writeRange(writer, this.#hasExact(property) ? STRING8 : BINARY8, source, start, end)
+        if (this.#isFromMqtt) Write.writeRange(writer, BINARY8, source, start, end)
+        else if (!writeUuid(writer, source, start, end))
+          Write.writeRange(writer, this.#hasExact(property) ? STRING8 : BINARY8, source, start, end)
         break
       case Basic.replyTo:
         writeQueueAddress(writer, source, start, end)
@@ -330,6 +358,11 @@ export class ContentToMessage {
     Write.copyRange(writer, application.buffer, 0, application.length)
     Write.endMap(writer, at, applicationCount)
   }
+}
+
+/** The end of a header's string, whose length is at `at`. */
+function textEnd(source: Buffer, at: number): number {
+  return at + 4 + readU32(source, at)
 }
 
 /** Returns the number of keys plus values. */

@@ -14,6 +14,10 @@ export const X_STREAM_OFFSET: Buffer = Buffer.from('x-stream-offset')
 export const CC: Buffer = Buffer.from('CC')
 export const BCC: Buffer = Buffer.from('BCC')
 export const X_DEATH: Buffer = Buffer.from('x-death')
+export const X_FIRST_DEATH_EXCHANGE: Buffer = Buffer.from('x-first-death-exchange')
+/** The Response Topic of an MQTT message, as a routing key, and Correlation Data that is not a short text. */
+export const X_REPLY_TO_TOPIC: Buffer = Buffer.from('x-reply-to-topic')
+export const X_CORRELATION_ID: Buffer = Buffer.from('x-correlation-id')
 /** The type of an AMQP 0-9-1 message whose body is encoded AMQP 1.0 sections. */
 export const ENCODED_BODY_TYPE: Buffer = Buffer.from('amqp-1.0')
 
