@@ -53,9 +53,9 @@ export class RetainedBodies implements CacheHolder {
     if (this.#requests.get(key)?.push(done) !== undefined) return
     const callers = [done]
     this.#requests.set(key, callers)
-    this.#leader.read.askLeader({ uid, indexes }, (texts) => {
+    this.#leader.fetch(uid, indexes, (contents) => {
       this.#requests.delete(key)
-      const bodies = texts?.map((text, i) => (text === '' ? undefined : this.#add(`${uid} ${indexes[i]}`, text)))
+      const bodies = contents?.map((content, i) => content && this.#add(`${uid} ${indexes[i]}`, content))
       this.#account.hold(this, this.#bodies.size * ENTRY_BYTES)
       for (const caller of callers) caller(bodies)
     })
@@ -91,11 +91,10 @@ export class RetainedBodies implements CacheHolder {
     return bodies
   }
 
-  #add(key: string, text: string): RetainedBody {
+  #add(key: string, content: Buffer): RetainedBody {
     const known = this.#bodies.get(key)
     if (known !== undefined && !this.#messageLog.damage.has(known.position)) return known
     if (known !== undefined) this.#messageLog.release(known.position)
-    const content = Buffer.from(text, 'base64')
     const body = {
       position: storeContent(this.#messageLog, content, 0, content.length),
       bytes: content.length,

@@ -8,7 +8,7 @@
  */
 import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
 import type { LogIndex, MessageRef, Timers } from '@warren/kernel'
-import { isBelowMinimum, TopicTree } from '@warren/model'
+import { isBelowMinimum, NAME_BYTES_MAX, TopicTree } from '@warren/model'
 import { LRUCache } from 'lru-cache'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
@@ -31,10 +31,17 @@ export interface RetainedFacts {
   readonly expiresMs: number | undefined
 }
 
+/** The heap memory of a topic in the index, beyond that of a topic of 255 bytes. */
+export function longTopicBytes(topicLength: number): number {
+  return 3 * Math.max(0, topicLength - NAME_BYTES_MAX)
+}
+
 type CaughtUp = (isCurrent: boolean) => void
 
 export class RetainedIndex {
   readonly queue: LocalQueue
+  /** The sum of `longTopicBytes` for the indexed topics. */
+  extraBytes = 0
   readonly #directory: QueueDirectory
   readonly #timers: Timers
   readonly #content = new MqttContent()
@@ -42,7 +49,7 @@ export class RetainedIndex {
   readonly #all = new Set<RetainedFacts>()
   readonly #matches = new LRUCache<string, Float64Array>({
     maxSize: CACHED_INDEXES_MAX,
-    sizeCalculation: ({ length }) => length,
+    sizeCalculation: ({ length }, key) => length + Math.ceil(key.length / 4),
   })
   #indexedTo = 0
   /** The callers that wait for the next round. Undefined while no round runs. */
@@ -68,10 +75,12 @@ export class RetainedIndex {
     return index !== undefined && this.queue.holds(index) ? index : undefined
   }
 
-  isNewTopic({ source, contentStart, contentEnd, bodyBytes }: MessageRef): boolean {
-    return (
-      bodyBytes > 0 && this.#tree.get(this.#content.read(source, contentStart, contentEnd).topicText()) === undefined
-    )
+  topicOf({ source, contentStart, contentEnd }: MessageRef): string {
+    return this.#content.read(source, contentStart, contentEnd).topicText()
+  }
+
+  has(topic: string): boolean {
+    return this.#tree.get(topic) !== undefined
   }
 
   /** Indexes all messages that the queue has now. */
@@ -103,7 +112,7 @@ export class RetainedIndex {
 
   remove(facts: RetainedFacts): void {
     this.#tree.delete(facts.topic)
-    this.#all.delete(facts)
+    if (this.#all.delete(facts)) this.extraBytes -= longTopicBytes(facts.topic.length)
     this.queue.remove(facts.index)
   }
 
@@ -165,6 +174,7 @@ export class RetainedIndex {
     else {
       this.#tree.set(topic, facts)
       this.#all.add(facts)
+      this.extraBytes += longTopicBytes(topic.length)
     }
   }
 }

@@ -3,17 +3,24 @@ import type { Clock, Log, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { memoryRefusalText } from '../memory/memory-uses.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { type Answered, BatchedRequest, type RequestDependencies } from './batched-request.ts'
-import { type RetainedFacts, RetainedIndex } from './retained-index.ts'
+import { longTopicBytes, type RetainedFacts, RetainedIndex } from './retained-index.ts'
 
 /** The most indexes in one answer; 64 such answers take about 3 MB. */
 const MATCHES_MAX = 4_096
 /** An answer ends with the message that exceeds this size. */
 const READ_BYTES_MAX = 131_072
+/** A larger content is sent in parts, because responses share the control lane with heartbeats. */
+const PART_BYTES = 2 * 1024 ** 2
+/** Ends the base64 of a part that is not the last. */
+const CONTINUED = '.'
+/** The total length of the topics in a list. Escaped, it still fits a response of 16 MiB. */
+const LISTED_CHARACTERS_MAX = 2_560_000
 /** One lookup can visit every retained message, so other work runs once lookups have taken this long. */
 const LOOKUP_SLICE_MS = 5
-/** The heap memory of the longest topic in the index. A replica knows only the number of its messages. */
+/** The heap memory of a topic of 255 bytes in the index. A replica knows only the number of its messages. */
 const TOPIC_BYTES = 1_280
 const EXPIRY_CHECK_MS = 60_000
 const REFUSAL_LOG_MS = 60_000
@@ -38,6 +45,13 @@ export interface RetainedMatches {
   readonly rest: IndexRange | undefined
 }
 
+interface ReadQuestion {
+  readonly uid: QueueUid
+  readonly indexes: readonly LogIndex[]
+  /** The start of the part within each content. Older versions omit and ignore it, and transfer whole contents. */
+  readonly offset?: number
+}
+
 interface OperatorQuestion {
   readonly uid: QueueUid
   /** Undefined selects all topics, including those that begin with `$`. */
@@ -57,11 +71,11 @@ type LeaderDependencies = RequestDependencies & { readonly clock: Clock; readonl
 
 export class RetainedLeader {
   readonly match: BatchedRequest<MatchQuestion, RetainedMatches>
-  /** Returns the contents of the first indexes in base64; the empty text for a message that is gone. */
-  readonly read: BatchedRequest<{ readonly uid: QueueUid; readonly indexes: readonly LogIndex[] }, readonly string[]>
   readonly manage: BatchedRequest<OperatorQuestion, RetainedList>
   /** The messages in all indexes, as of the last tick. */
   count = 0
+  /** Returns the contents of the first indexes in base64; the empty text for a message that is gone. */
+  readonly #parts: BatchedRequest<ReadQuestion, readonly string[]>
   readonly #dependencies: LeaderDependencies
   readonly #directory: QueueDirectory
   readonly #indexes = new WeakMap<LocalQueue, RetainedIndex>()
@@ -76,12 +90,39 @@ export class RetainedLeader {
     this.match = new BatchedRequest(dependencies, { name: 'mqtt.retained.match', batchMax: 64 }, (question, done) =>
       this.#whenCurrent(question.uid, (index) => this.#lookUp(() => done(index && this.#match(index, question)))),
     )
-    this.read = new BatchedRequest(dependencies, { name: 'mqtt.retained.read', batchMax: 1 }, (question, done) =>
-      this.#read(question.uid, question.indexes, done),
+    this.#parts = new BatchedRequest(dependencies, { name: 'mqtt.retained.read', batchMax: 1 }, (question, done) =>
+      this.#read(question, done),
     )
     this.manage = new BatchedRequest(dependencies, { name: 'mqtt.retained.manage', batchMax: 1 }, (question, done) =>
       this.#whenCurrent(question.uid, (index) => (index ? this.#manage(index, question, done) : done(undefined))),
     )
+  }
+
+  /** Fetches the contents of the first indexes from the queue's leader. Undefined stands for a message that is gone. */
+  fetch(uid: QueueUid, indexes: readonly LogIndex[], done: Answered<readonly (Buffer | undefined)[]>): void {
+    this.#parts.askLeader({ uid, indexes, offset: 0 }, (texts) => {
+      const last = texts?.at(-1)
+      if (texts === undefined || last === undefined) {
+        done(texts && [])
+        return
+      }
+      const contents = texts.slice(0, -1).map((text) => (text === '' ? undefined : Buffer.from(text, 'base64')))
+      const parts: Buffer[] = []
+      const received = (text: string | undefined): void => {
+        parts.push(Buffer.from(text ?? '', 'base64')) // The decoder skips the marker.
+        if (text === undefined) done(undefined)
+        else if (!text.endsWith(CONTINUED)) done([...contents, text === '' ? undefined : Buffer.concat(parts)])
+        else {
+          const question = {
+            uid,
+            indexes: indexes.slice(contents.length, texts.length),
+            offset: parts.length * PART_BYTES,
+          }
+          this.#parts.askLeader(question, (next) => received(next?.[0]))
+        }
+      }
+      received(last)
+    })
   }
 
   /** Called every second. Replicas are charged too, because any of them may have to build the index. O(vhosts). */
@@ -91,15 +132,17 @@ export class RetainedLeader {
     if (isExpiryDue) this.#expiryCheckedAtMs = clock.nowMs()
     this.count = 0
     let stored = 0
+    let extraBytes = 0
     for (const { name } of metadata.metadata.vhosts()) {
       const record = metadata.metadata.queue(name, MQTT_RETAINED_QUEUE)
       const index = record && this.indexOf(record.uid)
       this.count += index?.size ?? 0
+      extraBytes += index?.extraBytes ?? 0
       if (record !== undefined) stored += index?.queue.readyCount ?? this.#directory.replicaSize(record.uid)
       index?.catchUp((isCurrent) => isCurrent && isExpiryDue && index.removeExpired(clock.wallMs()))
     }
     this.#directory.account.release('retained', this.#chargedBytes)
-    this.#chargedBytes = stored * TOPIC_BYTES
+    this.#chargedBytes = stored * TOPIC_BYTES + extraBytes
     this.#directory.account.charge('retained', this.#chargedBytes)
   }
 
@@ -118,9 +161,11 @@ export class RetainedLeader {
   /** While the share is used up, a topic can still be replaced or cleared. */
   #admits(index: RetainedIndex, message: MessageRef): boolean {
     const { clock, log } = this.#dependencies
-    const refusal = this.#directory.account.take('retained', TOPIC_BYTES)
-    if (refusal === undefined) this.#chargedBytes += TOPIC_BYTES
-    if (refusal === undefined || !index.isNewTopic(message)) return true
+    const topic = index.topicOf(message)
+    const bytes = TOPIC_BYTES + longTopicBytes(topic.length)
+    const refusal = this.#directory.account.take('retained', bytes)
+    if (refusal === undefined) this.#chargedBytes += bytes
+    if (refusal === undefined || message.bodyBytes === 0 || index.has(topic)) return true
     if (clock.nowMs() - this.#refusalLoggedAtMs < REFUSAL_LOG_MS) return false
     this.#refusalLoggedAtMs = clock.nowMs()
     log.warn('retained MQTT message rejected', { vhost: index.queue.record.vhost, reason: memoryRefusalText(refusal) })
@@ -160,7 +205,7 @@ export class RetainedLeader {
     return { indexes: page.filter((each) => index.queue.holds(each)), rest }
   }
 
-  #read(uid: QueueUid, indexes: readonly LogIndex[], done: Answered<readonly string[]>): void {
+  #read({ uid, indexes, offset }: ReadQuestion, done: Answered<readonly string[]>): void {
     const queue = this.#directory.localQueue(uid)
     const contents: string[] = []
     const readNext = (bytes: number): void => {
@@ -169,7 +214,7 @@ export class RetainedLeader {
       else if (index === undefined || bytes >= READ_BYTES_MAX) done(contents)
       else {
         queue.peek().read(index, (message) => {
-          const text = message?.source.toString('base64', message.contentStart, message.contentEnd) ?? ''
+          const text = message === undefined ? '' : partOf(message, offset)
           contents.push(text)
           readNext(bytes + text.length)
         })
@@ -181,7 +226,13 @@ export class RetainedLeader {
   #manage(index: RetainedIndex, { filter, limit, deletes }: OperatorQuestion, done: Answered<RetainedList>): void {
     const found = index.find(filter, this.#dependencies.clock.wallMs())
     if (!deletes) {
-      done({ total: found.length, messages: found.sort((a, b) => (a.topic < b.topic ? -1 : 1)).slice(0, limit) })
+      let characters = 0
+      const first = found.sort((a, b) => (a.topic < b.topic ? -1 : 1)).slice(0, limit)
+      const fits = ({ topic }: RetainedFacts): boolean => {
+        characters += topic.length
+        return characters <= LISTED_CHARACTERS_MAX
+      }
+      done({ total: found.length, messages: first.filter(fits) })
       return
     }
     for (const facts of found) index.remove(facts)
@@ -189,4 +240,10 @@ export class RetainedLeader {
       done(isSafe ? { total: found.length, messages: [] } : undefined),
     )
   }
+}
+
+function partOf({ source, contentStart, contentEnd }: PeekedMessage, offset: number | undefined): string {
+  const start = contentStart + (offset ?? 0)
+  const end = offset === undefined ? contentEnd : Math.min(contentEnd, start + PART_BYTES)
+  return source.toString('base64', start, end) + (end < contentEnd ? CONTINUED : '')
 }

@@ -4,7 +4,7 @@
  * user's channels share the cache, and each also remembers its last route.
  */
 
-import { contentExchange, contentRoutingKey } from '@warren/codec'
+import { contentExchange, contentRoutingKey, fullRoutingKey } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import {
   type HeadersSource,
@@ -151,7 +151,7 @@ export class RouteCache implements CacheHolder {
       metadata,
       this.#user,
       { vhost: this.#vhost, name: exchange },
-      routingKey,
+      fullRoutingKey(routingKey, mqttTopic),
     )
     if (outcome === undefined) {
       const noteHeaders = (): undefined => {

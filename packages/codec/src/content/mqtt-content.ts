@@ -4,9 +4,11 @@
  *
  *   u8 QoS, plus 4 if retained | shortstr topic | shortstr publisher's client id | MQTT 5.0 properties
  *
- * With 8 added to the first byte, the text of a `MqttPublishId` and its length in one byte follow the properties.
+ * With 8 added to the first byte, the text of a `MqttPublishId` and its length in one byte follow the properties. With
+ * 16 added, the routing key is truncated, because the topic is too long for it, and the topic's length has two bytes.
  */
 import { ByteWriter } from '../bytes/byte-writer.ts'
+import { readU16 } from '../bytes/integers.ts'
 import { PUBLISH_FROM_MQTT } from '../methods/publish-reader.ts'
 import { contentBitsOffset, contentIsPersistent, contentRoutingKeyOffset } from './content.ts'
 import {
@@ -19,6 +21,8 @@ import {
 
 const RETAIN = 4
 const HAS_ID = 8
+const LONG_TOPIC = 16
+const KEY_BYTES_MAX = 255
 const DOT = 0x2e
 const SLASH = 0x2f
 const PLUS = 0x2b
@@ -29,6 +33,20 @@ const CONVERTED_BYTES_MAX = 765
 /** With `isSparkplug`, the dot of a namespace such as `spBv1.0` becomes `___`, as in RabbitMQ. */
 export function topicToKey(topic: string, isSparkplug = false): string {
   return (isSparkplug ? topic.replace(/^(sp[AB]v\d+)\.(\d+\/)/, '$1___$2') : topic).replaceAll('/', '.')
+}
+
+/** The first 255 bytes of a key, without a partial character. */
+export function truncateKey(key: string): string {
+  const bytes = Buffer.from(key.slice(0, KEY_BYTES_MAX + 1))
+  if (bytes.length <= KEY_BYTES_MAX) return key
+  let end = KEY_BYTES_MAX
+  while (((bytes[end] as number) & 0xc0) === 0x80) end -= 1 // A character starts at most three bytes earlier.
+  return bytes.toString('utf8', 0, end)
+}
+
+/** The key that bindings and topic permissions see: for a long topic, more than the content's truncated routing key. */
+export function fullRoutingKey(routingKey: string, mqttTopic: string | undefined): string {
+  return mqttTopic !== undefined && mqttTopic.length > routingKey.length ? mqttTopic.replaceAll('/', '.') : routingKey
 }
 
 /** A topic cannot be empty or contain a wildcard or U+0000, so `_` takes their place. */
@@ -44,16 +62,22 @@ export function restoreSparkplugDot(topic: string): string {
 interface MqttExtension {
   readonly qos: number
   readonly retain: boolean
-  /** The topic, of at most 255 bytes, is from `topicStart` to `topicEnd`. */
+  /** The topic is from `topicStart` to `topicEnd`. */
   readonly topic: Buffer
   readonly topicStart: number
   readonly topicEnd: number
 }
 
 /** Appends the start of the payload. The caller appends the properties and calls `endExtension`. */
-export function beginMqttExtension(message: MqttExtension, publisherId: string, writer: ByteWriter): void {
-  writer.u8(message.qos | (message.retain ? RETAIN : 0))
-  writer.u8(message.topicEnd - message.topicStart)
+export function beginMqttExtension(
+  message: MqttExtension,
+  publisherId: string,
+  writer: ByteWriter,
+  isKeyTruncated = false,
+): void {
+  writer.u8(message.qos | (message.retain ? RETAIN : 0) | (isKeyTruncated ? LONG_TOPIC : 0))
+  if (isKeyTruncated) writer.u16(message.topicEnd - message.topicStart)
+  else writer.u8(message.topicEnd - message.topicStart)
   writer.range(message.topic, message.topicStart, message.topicEnd)
   writer.shortstr(publisherId)
 }
@@ -127,16 +151,15 @@ export class MqttContent implements MqttExtension {
     this.qos = ((source[at] as number) & 3) as 0 | 1 | 2
     this.retain = ((source[at] as number) & RETAIN) !== 0
     this.topic = source
-    this.topicStart = at + 2
-    this.topicEnd = at + 2 + (source[at + 1] as number)
+    this.topicStart = topicStartOf(source, at)
+    this.topicEnd = topicEndOf(source, at)
     this.publisherIdStart = this.topicEnd + 1
     this.propertiesStart = this.publisherIdStart + (source[this.topicEnd] as number)
     const payloadEnd = end - EXTENSION_TRAILER_BYTES
     const hasId = ((source[at] as number) & HAS_ID) !== 0
     this.propertiesEnd = hasId ? payloadEnd - 1 - (source[payloadEnd - 1] as number) : payloadEnd
     // Dead-lettering may have given the message another routing key.
-    if (!isTopicOfKey(source, this.topicStart, this.topicEnd, keyStart, keyEnd))
-      this.#convertKey(source, keyStart, keyEnd)
+    if (!isTopicOfKey(source, at, keyStart, keyEnd)) this.#convertKey(source, keyStart, keyEnd)
     return this
   }
 
@@ -169,9 +192,11 @@ export function mqttTopicOf(source: Buffer, start: number, end: number): string 
   const byKey = ((source[keyEnd] as number) & PUBLISH_FROM_MQTT) === 0 ? undefined : ''
   if (extensionKind(source, end) !== EXTENSION_MQTT) return byKey
   const keyStart = contentRoutingKeyOffset(source, start) + 1
-  const topicStart = contentFramesEnd(source, end) + 2
-  const topicEnd = topicStart + (source[topicStart - 1] as number)
-  if (!isTopicOfKey(source, topicStart, topicEnd, keyStart, keyEnd)) return undefined
+  const extension = contentFramesEnd(source, end)
+  if (isLongTopic(source, extension)) return longTopicOfKey(source, extension, keyStart, keyEnd)
+  if (!isTopicOfKey(source, extension, keyStart, keyEnd)) return undefined
+  const topicStart = topicStartOf(source, extension)
+  const topicEnd = topicEndOf(source, extension)
   for (let at = topicStart; at < topicEnd; at += 1) {
     if (source[at] !== DOT) continue
     const topic = source.toString('utf8', topicStart, topicEnd)
@@ -180,7 +205,38 @@ export function mqttTopicOf(source: Buffer, start: number, end: number): string 
   return ''
 }
 
-function isTopicOfKey(source: Buffer, topicStart: number, topicEnd: number, keyStart: number, keyEnd: number): boolean {
+/** Whether the routing key of the content is only the beginning of its MQTT topic. */
+export function hasLongMqttTopic(source: Buffer, end: number): boolean {
+  return extensionKind(source, end) === EXTENSION_MQTT && isLongTopic(source, contentFramesEnd(source, end))
+}
+
+/** Here and below, `extension` is the offset of the extension's payload. */
+function isLongTopic(source: Buffer, extension: number): boolean {
+  return ((source[extension] as number) & LONG_TOPIC) !== 0
+}
+
+function topicStartOf(source: Buffer, extension: number): number {
+  return extension + (isLongTopic(source, extension) ? 3 : 2)
+}
+
+function topicEndOf(source: Buffer, extension: number): number {
+  const bytes = isLongTopic(source, extension) ? readU16(source, extension + 1) : (source[extension + 1] as number)
+  return topicStartOf(source, extension) + bytes
+}
+
+/** In the form of `mqttTopicOf`. Undefined if the routing key was not derived from the topic. */
+function longTopicOfKey(source: Buffer, extension: number, keyStart: number, keyEnd: number): string | undefined {
+  const topic = source.toString('utf8', topicStartOf(source, extension), topicEndOf(source, extension))
+  const key = source.toString('utf8', keyStart, keyEnd)
+  const head = topic.slice(0, KEY_BYTES_MAX + 1)
+  if (truncateKey(topicToKey(head)) === key) return topic
+  return truncateKey(topicToKey(head, true)) === key ? topic.replace('.', '___') : undefined
+}
+
+function isTopicOfKey(source: Buffer, extension: number, keyStart: number, keyEnd: number): boolean {
+  if (isLongTopic(source, extension)) return longTopicOfKey(source, extension, keyStart, keyEnd) !== undefined
+  const topicStart = topicStartOf(source, extension)
+  const topicEnd = topicEndOf(source, extension)
   if (keyEnd - keyStart !== topicEnd - topicStart)
     return topicToKey(source.toString('utf8', topicStart, topicEnd), true) === source.toString('utf8', keyStart, keyEnd)
   for (let at = keyStart, from = topicStart; at < keyEnd; at += 1, from += 1)

@@ -4,8 +4,10 @@
  * is not cached. Routes of a topic exchange, or of one bound to exchanges, are cached by key until the vhost's topology
  * changes.
  */
+import { fullRoutingKey } from '@warren/codec'
 import type { ExchangeName, NodeId, QueueName, VhostName } from '@warren/kernel'
 import { LRUCache } from 'lru-cache'
+import { NAME_BYTES_MAX } from '../schema/names.ts'
 import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import { type ExplainedRoute, explainRoute } from './explain-route.ts'
 import type { ExchangeNode, RouteTarget } from './graph/node.ts'
@@ -159,10 +161,15 @@ export class Router {
     mqttTopic: string | undefined,
   ): RouteOutcome {
     this.#walk.mqttTopic = mqttTopic
-    if (extraKeys === undefined && isWorthCaching(start.record, start.exchangeTargets)) {
-      this.#routeCached(vhost, start, routingKey, headers, out)
+    const key = fullRoutingKey(routingKey, mqttTopic)
+    if (
+      extraKeys === undefined &&
+      key.length <= NAME_BYTES_MAX &&
+      isWorthCaching(start.record, start.exchangeTargets)
+    ) {
+      this.#routeCached(vhost, start, key, headers, out)
     } else {
-      this.#walk.run(vhost, start, routingKey, extraKeys, headers, out)
+      this.#walk.run(vhost, start, key, extraKeys, headers, out)
     }
     return out.length > 0 ? 'routed' : 'unroutable'
   }

@@ -172,6 +172,18 @@ export const MQTT_EXACT_ROUTING = stableFlag(
   'MQTT subscriptions are routed exactly, and QoS 2 needs no deduplication header',
 )
 
+/** Older members cannot read a long topic in a message or a binding, and fetch a retained message in one response. */
+export const MQTT_LONG_TOPICS = stableFlag(
+  'mqtt_long_topics',
+  'MQTT topics and filters above 255 bytes, and retained messages above 4 MiB',
+)
+
+/** Older members would read the time of a connection as the properties of its message. */
+export const MQTT_WILL_FENCING = stableFlag(
+  'mqtt_will_fencing',
+  'Queues discard an MQTT will that arrives after a later connection of its client',
+)
+
 /**
  * Older members refuse to declare a stream, and cannot host one. RabbitMQ's name, `stream_queue`, is not available,
  * because those members report it as enabled.
@@ -249,6 +261,8 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   PROTOCOL_EXTENSIONS,
   MQTT_SESSIONS,
   MQTT_EXACT_ROUTING,
+  MQTT_LONG_TOPICS,
+  MQTT_WILL_FENCING,
   STREAMS,
   TRANSACTIONAL_EXCHANGE,
   ONLINE_BACKUP,

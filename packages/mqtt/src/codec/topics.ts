@@ -1,8 +1,10 @@
 /** The syntax of topic names and topic filters (MQTT 5.0 §4.7 and §4.8.2). */
 import { MqttError, protocolError, Reason } from './mqtt-error.ts'
 
-/** A topic becomes a routing key, whose length is one byte. */
-export const TOPIC_BYTES_MAX = 255
+/** The length of a routing key is one byte. A longer topic or filter needs a feature flag. */
+export const KEY_BYTES_MAX = 255
+/** Matching takes time and stack for each word of a routing key. Mosquitto allows 200 levels. */
+const SEPARATORS_MAX = 255
 
 const SHARE_PREFIX = '$share/'
 const SHARED_FILTER = /^\$share\/[^/+#]+\/(.*)$/s
@@ -14,12 +16,17 @@ function hasWildcard(buffer: Uint8Array, start: number, end: number): boolean {
   return false
 }
 
+/** For a topic or a filter. */
+export function isWithinLimits(text: string): boolean {
+  return text.length <= SEPARATORS_MAX || text.split(/[./]/, SEPARATORS_MAX + 2).length <= SEPARATORS_MAX + 1
+}
+
 /** The bytes are a valid string. */
 export function checkTopicName(buffer: Buffer, start: number, end: number): void {
   const bytes = end - start
   if (bytes === 0) throw protocolError('the topic name is empty')
-  if (bytes > TOPIC_BYTES_MAX)
-    throw new MqttError(Reason.topicNameInvalid, `the topic name has ${bytes} bytes; the limit is ${TOPIC_BYTES_MAX}`)
+  if (bytes > SEPARATORS_MAX && !isWithinLimits(buffer.toString('latin1', start, end)))
+    throw new MqttError(Reason.topicNameInvalid, `the topic name has more than ${SEPARATORS_MAX} slashes and dots`)
   if (hasWildcard(buffer, start, end)) throw new MqttError(Reason.topicNameInvalid, 'the topic name has a wildcard')
 }
 

@@ -35,7 +35,7 @@ import {
   type Version,
 } from '../codec/packet-types.ts'
 import { encodeFilterAck, type Output, PINGRESP_PACKET, writeAck } from '../codec/server-packets.ts'
-import { isSharedFilter, TOPIC_BYTES_MAX } from '../codec/topics.ts'
+import { isSharedFilter, isWithinLimits, KEY_BYTES_MAX } from '../codec/topics.ts'
 import type { Recipient } from '../content/delivery-writer.ts'
 import { PublishResponses } from './publish-responses.ts'
 import { toMqttError } from './session-errors.ts'
@@ -74,6 +74,7 @@ export class ConnectedClient implements MqttSink, Recipient {
   readonly #shared: SharedState
   readonly #host: ClientHost
   readonly #terms: Terms
+  readonly #account: Session['account']
   #receivedAliases: Map<number, Buffer> | undefined = undefined
   #responses: PublishResponses | undefined = undefined
   /** The client id once the session may have a subscription with No Local, and otherwise empty. */
@@ -83,6 +84,7 @@ export class ConnectedClient implements MqttSink, Recipient {
     this.#shared = shared
     this.#host = host
     this.#terms = terms
+    this.#account = session.account
     this.output = host.output
     this.version = terms.version
     this.packetBytesMax = terms.packetBytesMax
@@ -105,6 +107,13 @@ export class ConnectedClient implements MqttSink, Recipient {
     // MQTT 3.1 also sets the DUP flag when it repeats PUBREL, SUBSCRIBE and UNSUBSCRIBE.
     else if (this.version === 3 && (first & FLAG_DUP) !== 0) this.receive(first & ~FLAG_DUP, reader)
     else throw malformed(`0x${first.toString(16)} is not the first byte of a packet that a client sends`)
+  }
+
+  /** Idempotent. The will is published, unless DISCONNECT has discarded it. */
+  close(): void {
+    this.session.close(true)
+    for (const topic of this.#receivedAliases?.values() ?? []) this.#account.release('subscription', aliasBytes(topic))
+    this.#receivedAliases = undefined
   }
 
   opened(isPresent: boolean): void {
@@ -167,6 +176,9 @@ export class ConnectedClient implements MqttSink, Recipient {
       // A slice of Node's buffer pool would keep the whole pool alive for as long as the connection.
       const copy = Buffer.alloc(message.topicEnd - message.topicStart)
       message.topic.copy(copy, 0, message.topicStart, message.topicEnd)
+      const refusal = aliasBytes(copy) > 0 ? this.#account.take('subscription', aliasBytes(copy)) : undefined
+      if (refusal !== undefined) throw toMqttError(refusal)
+      this.#account.release('subscription', aliasBytes(this.#receivedAliases.get(alias)))
       this.#receivedAliases.set(alias, copy)
       return
     }
@@ -198,7 +210,9 @@ export class ConnectedClient implements MqttSink, Recipient {
   #subscribe(reader: FieldReader): void {
     const { packetId, filters } = readSubscribe(reader, this.version)
     const { clientId, isBridge } = this.#terms
-    const accepted = filters.filter(({ filter }) => isShort(filter)).map((each) => (isBridge ? ofBridge(each) : each))
+    const accepted = filters
+      .filter(({ filter }) => isWithinLimits(filter))
+      .map((each) => (isBridge ? ofBridge(each) : each))
     if (accepted.some(({ noLocal }) => noLocal)) this.#publisherId = clientId
     this.session.subscribe(accepted, (outcomes) => {
       const texts = filters.map(({ filter }) => filter)
@@ -211,7 +225,7 @@ export class ConnectedClient implements MqttSink, Recipient {
 
   #unsubscribe(reader: FieldReader): void {
     const { packetId, filters } = readUnsubscribe(reader, this.version)
-    this.session.unsubscribe(filters.filter(isShort), (outcomes) => {
+    this.session.unsubscribe(filters.filter(isWithinLimits), (outcomes) => {
       // The UNSUBACK of MQTT 3 cannot report a failure.
       if (this.version !== 5 && outcomes.includes('failed'))
         this.#host.failed(new MqttError(Reason.unspecifiedError, 'a subscription could not be removed'))
@@ -237,8 +251,9 @@ export class ConnectedClient implements MqttSink, Recipient {
   }
 }
 
-function isShort(filter: string): boolean {
-  return Buffer.byteLength(filter) <= TOPIC_BYTES_MAX
+/** The charge for the topic of an alias. Short topics count as part of the connection. */
+function aliasBytes(topic: Buffer | undefined): number {
+  return topic !== undefined && topic.length > KEY_BYTES_MAX ? topic.length : 0
 }
 
 /** A bridge must not get its own messages back, and must forward retained messages as such. */
@@ -246,12 +261,14 @@ function ofBridge(subscription: MqttSubscription): MqttSubscription {
   return { ...subscription, noLocal: !isSharedFilter(subscription.filter), retainAsPublished: true }
 }
 
-/** `outcomes` covers only the filters that are short enough. */
+/** `outcomes` covers only the filters that are within the limits. */
 function reasonsOf(
   filters: readonly string[],
   outcomes: readonly (SubscribeOutcome | UnsubscribeOutcome)[],
   tooLong: Reason,
 ): readonly number[] {
   const remaining = outcomes.values()
-  return filters.map((filter) => (isShort(filter) ? FILTER_REASONS[remaining.next().value ?? 'failed'] : tooLong))
+  return filters.map((filter) =>
+    isWithinLimits(filter) ? FILTER_REASONS[remaining.next().value ?? 'failed'] : tooLong,
+  )
 }

@@ -321,7 +321,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     this.#endWithin(LINGER_MS)
     this.#intake.stop()
     this.output.close()
-    this.#client?.session.close(true)
+    this.#client?.close()
     this.#connection.close()
     this.#connection.announce(false)
     this.#connection.reading.releaseAll()

@@ -18,6 +18,6 @@ export class SharedState {
   constructor(config: MqttConfig) {
     this.config = config
     this.contentWriter = new ContentWriter(config)
-    this.deliveryWriter = new DeliveryWriter(config.sparkplug)
+    this.deliveryWriter = new DeliveryWriter(config)
   }
 }

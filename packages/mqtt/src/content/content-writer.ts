@@ -11,13 +11,13 @@ import {
   FRAME_HEAD_BYTES,
   PUBLISH_FROM_MQTT,
   topicToKey,
+  truncateKey,
   writeU32,
 } from '@warren/codec'
 import { STABLE_CONTENT_BYTES_MIN } from '@warren/session'
 import type { MessageView } from '../codec/message-view.ts'
-import { MqttError, Reason } from '../codec/mqtt-error.ts'
 import { NO_PROPERTIES, type Properties, writePropertyList } from '../codec/properties.ts'
-import { TOPIC_BYTES_MAX } from '../codec/topics.ts'
+import { KEY_BYTES_MAX } from '../codec/topics.ts'
 import { copyBytes } from './copy-bytes.ts'
 import { toBasicProperties } from './property-conversion.ts'
 
@@ -29,6 +29,9 @@ const SLASH = 0x2f
 const BODY_BYTES_OFFSET = FRAME_HEAD_BYTES + 8
 /** Enough for the address, the framing and the extension of most messages. */
 const OVERHEAD_BYTES = 2_048
+
+/** `reversible`: the topic can be restored from the routing key. */
+type KeyForm = 'reversible' | 'ambiguous' | 'truncated'
 
 /** The publish bits, the end marker, and a header frame whose only property is the delivery mode. */
 function plainHeader(deliveryMode: number): Buffer {
@@ -64,13 +67,14 @@ export class ContentWriter {
     const writer = isLarge ? new ByteWriter(payloadBytes + (payloadBytes >>> 12) + OVERHEAD_BYTES) : this.#scratch
     writer.reset()
     append(this.#exchange, writer)
-    const isTopicInKey = this.#isSparkplug ? writeSparkplugKey(message, writer) : writeKey(message, writer)
+    const isPlain = !this.#isSparkplug && message.topicEnd - message.topicStart <= KEY_BYTES_MAX
+    const key = isPlain ? writePlainKey(message, writer) : writeKey(message, this.#isSparkplug, writer)
     const properties = message.properties === NO_PROPERTIES ? undefined : forwarded(message.properties)
-    writeHeader(message, properties !== undefined, writer)
+    writeHeader(message, properties !== undefined, this.#isSparkplug, writer)
     writeBody(message, writer)
-    if (!isTopicInKey || message.qos === 2 || message.retain || properties !== undefined || publisherId !== '') {
+    if (key !== 'reversible' || message.qos === 2 || message.retain || properties !== undefined || publisherId !== '') {
       const start = writer.length
-      beginMqttExtension(message, publisherId, writer)
+      beginMqttExtension(message, publisherId, writer, key === 'truncated')
       if (properties !== undefined) writePropertyList(properties, writer)
       endExtension(EXTENSION_MQTT, start, writer)
     }
@@ -87,8 +91,7 @@ function forwarded(properties: Properties): Properties | undefined {
   return { payloadFormat, contentType, responseTopic, correlationData, userProperties }
 }
 
-/** Returns whether the topic can be restored from the routing key. */
-function writeKey({ topic, topicStart, topicEnd }: MessageView, writer: ByteWriter): boolean {
+function writePlainKey({ topic, topicStart, topicEnd }: MessageView, writer: ByteWriter): KeyForm {
   let to = writer.reserve(1 + topicEnd - topicStart)
   const { buffer } = writer
   let hasDot = false
@@ -99,24 +102,24 @@ function writeKey({ topic, topicStart, topicEnd }: MessageView, writer: ByteWrit
     to += 1
     buffer[to] = byte === SLASH ? DOT : byte
   }
-  return !hasDot
+  return hasDot ? 'ambiguous' : 'reversible'
 }
 
-function writeSparkplugKey({ topic, topicStart, topicEnd }: MessageView, writer: ByteWriter): boolean {
+function writeKey({ topic, topicStart, topicEnd }: MessageView, isSparkplug: boolean, writer: ByteWriter): KeyForm {
   const text = topic.toString('utf8', topicStart, topicEnd)
-  const key = topicToKey(text, true)
-  if (Buffer.byteLength(key) > TOPIC_BYTES_MAX)
-    throw new MqttError(Reason.topicNameInvalid, `the routing key of the topic has more than ${TOPIC_BYTES_MAX} bytes`)
+  const whole = topicToKey(text, isSparkplug)
+  const key = truncateKey(whole)
   writer.shortstr(key)
-  return !text.includes('.') && !text.includes('___')
+  if (key.length < whole.length) return 'truncated'
+  return text.includes('.') || text.includes('___') ? 'ambiguous' : 'reversible'
 }
 
-function writeHeader(message: MessageView, hasProperties: boolean, writer: ByteWriter): void {
+function writeHeader(message: MessageView, hasProperties: boolean, isSparkplug: boolean, writer: ByteWriter): void {
   const payloadBytes = message.payloadEnd - message.payloadStart
   if (hasProperties) {
     writer.u8(PUBLISH_FROM_MQTT)
     writer.u8(FRAME_END)
-    const properties = toBasicProperties(message.properties, message.qos === 0 ? TRANSIENT : PERSISTENT)
+    const properties = toBasicProperties(message.properties, message.qos === 0 ? TRANSIENT : PERSISTENT, isSparkplug)
     encodeContentHeader(properties, payloadBytes, 0, writer)
     return
   }

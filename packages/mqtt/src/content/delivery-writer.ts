@@ -18,13 +18,14 @@ import { type MqttDelivery, STABLE_CONTENT_BYTES_MIN } from '@warren/session'
 import { FLAG_DUP, FLAG_RETAIN, PUBLISH, type Version, varintBytes, writeVarint } from '../codec/packet-types.ts'
 import { MESSAGE_EXPIRY_ID, SUBSCRIPTION_ID_ID, TOPIC_ALIAS_ID, writePropertyList } from '../codec/properties.ts'
 import type { Output } from '../codec/server-packets.ts'
+import { KEY_BYTES_MAX } from '../codec/topics.ts'
 import { copyBytes } from './copy-bytes.ts'
-import { fromBasicProperties } from './property-conversion.ts'
+import { fromBasicProperties, type TopicExchange } from './property-conversion.ts'
 
 /** In a header frame: the frame's head, the class, the weight and the body size. */
 const PROPERTY_FLAGS_OFFSET = FRAME_HEAD_BYTES + 12
-/** Content type, headers, correlation id and type. */
-const CONVERTED_FLAGS = 0xa420
+/** Content type, headers, correlation id, reply-to and type. */
+const CONVERTED_FLAGS = 0xa620
 /** The property, and one more byte for each of the two lengths that it may lengthen. */
 const ALIAS_BYTES_MAX = 5
 
@@ -40,11 +41,13 @@ export interface Recipient {
 }
 
 export class DeliveryWriter {
+  readonly #exchange: TopicExchange
   readonly #content: MqttContent
   #properties = new ByteWriter()
 
-  constructor(isSparkplug: boolean) {
-    this.#content = new MqttContent(isSparkplug)
+  constructor(exchange: TopicExchange) {
+    this.#exchange = exchange
+    this.#content = new MqttContent(exchange.sparkplug)
   }
 
   /** Returns false, and writes nothing, if the packet would be larger than the recipient accepts. */
@@ -95,7 +98,7 @@ export class DeliveryWriter {
     else if ((readU16(source, contentHeaderOffset(source, start) + PROPERTY_FLAGS_OFFSET) & CONVERTED_FLAGS) !== 0) {
       // A publish does not decode headers, so they may be malformed. The message is then sent without properties.
       const properties = readContentProperties(source, start)
-      if (properties.ok) writePropertyList(fromBasicProperties(properties.value), writer)
+      if (properties.ok) writePropertyList(fromBasicProperties(properties.value, this.#exchange), writer)
     }
     if (ttlLeftMs !== NO_TTL) {
       writer.u8(MESSAGE_EXPIRY_ID)
@@ -113,9 +116,10 @@ export class DeliveryWriter {
   #useAlias(recipient: Recipient, fixedBytes: number): void {
     const bodyBytes = fixedBytes + this.#variableBytes(5)
     if (1 + varintBytes(bodyBytes) + bodyBytes + ALIAS_BYTES_MAX > recipient.packetBytesMax) return
+    const content = this.#content
+    if (content.topicEnd - content.topicStart > KEY_BYTES_MAX) return // The connection would have to keep the topic.
     recipient.sentAliases ??= new Map()
     const aliases = recipient.sentAliases
-    const content = this.#content
     const topic = content.topicText()
     let alias = aliases.get(topic)
     if (alias !== undefined) content.topicEnd = content.topicStart

@@ -20,6 +20,8 @@ const HEADER_OVERHEAD_BYTES = 6
 /** The longest expiration that a queue accepts: ten years. */
 const EXPIRY_SECONDS_MAX = 315_360_000
 const REPLY_TOPIC_HEADER = 'x-reply-to-topic'
+/** The AMQP 1.0 address of an exchange and a routing key, both percent-encoded. */
+const EXCHANGE_ADDRESS = /^\/exchanges\/([^/]+)\/([^/]+)$/
 const CORRELATION_HEADER = 'x-correlation-id'
 /** The broker's stamp is not shown to MQTT subscribers, who could not tell it from a publisher's user property. */
 const CLIENT_ID_HEADER = 'x-opt-mqtt-client-id'
@@ -29,11 +31,16 @@ const AMQP10_CONTENT_TYPE = 'message/vnd.rabbitmq.amqp'
 /** CC and BCC must be arrays of routing keys, and the broker sets the others for QoS 2 and retained messages. */
 const RESERVED_HEADER = /^(?:B?CC$|x-deduplication-header$|x-mqtt-)/
 
+export interface TopicExchange {
+  readonly exchange: string
+  readonly sparkplug: boolean
+}
+
 /** Properties that AMQP 0-9-1 cannot hold are omitted. MQTT subscribers receive the original from the extension. */
-export function toBasicProperties(properties: Properties, deliveryMode: number): BasicProperties {
+export function toBasicProperties(properties: Properties, deliveryMode: number, isSparkplug: boolean): BasicProperties {
   const { contentType, correlationData, messageExpirySeconds } = properties
   const correlationId = correlationData && shortTextOf(correlationData)
-  const headers = headersOf(properties, correlationId === undefined ? correlationData : undefined)
+  const headers = headersOf(properties, correlationId === undefined ? correlationData : undefined, isSparkplug)
   const isAmqp10 = contentType === AMQP10_CONTENT_TYPE
   return {
     contentType: contentType !== undefined && isShort(contentType) && !isAmqp10 ? contentType : undefined,
@@ -47,20 +54,35 @@ export function toBasicProperties(properties: Properties, deliveryMode: number):
 }
 
 /** The properties of a message from another protocol, except its expiry, which depends on the time of delivery. */
-export function fromBasicProperties({ contentType, correlationId, headers = [], type }: BasicProperties): Properties {
+export function fromBasicProperties(
+  { contentType, correlationId, replyTo = '', headers = [], type }: BasicProperties,
+  { exchange, sparkplug }: TopicExchange,
+): Properties {
   const replyTopic = tableLookup(headers, REPLY_TOPIC_HEADER)
+  const replyKey = replyTopic?.type === 'longstr' ? replyTopic.value : keyOfAddress(replyTo, exchange)
   return {
     contentType: type === AMQP10_TYPE ? AMQP10_CONTENT_TYPE : fitting(contentType),
-    responseTopic: replyTopic?.type === 'longstr' ? fitting(keyToTopic(replyTopic.value)) : undefined,
+    responseTopic: replyKey === undefined ? undefined : fitting(keyToTopic(replyKey, sparkplug)),
     correlationData:
       correlationId === undefined ? binaryOf(tableLookup(headers, CORRELATION_HEADER)) : Buffer.from(correlationId),
     userProperties: userPropertiesOf(headers),
   }
 }
 
+/** Undefined unless the address names the MQTT exchange, because an MQTT client can reply to no other. */
+function keyOfAddress(address: string, exchange: string): string | undefined {
+  const [, name, key] = EXCHANGE_ADDRESS.exec(address) ?? []
+  return name !== undefined && key !== undefined && percentDecoded(name) === exchange ? percentDecoded(key) : undefined
+}
+
+function percentDecoded(text: string): string {
+  return text.replace(/(?:%[\da-f]{2})+/gi, (escaped) => Buffer.from(escaped.replaceAll('%', ''), 'hex').toString())
+}
+
 function headersOf(
   { responseTopic, userProperties = [] }: Properties,
   correlation: Uint8Array | undefined,
+  isSparkplug: boolean,
 ): FieldTable {
   const headers = new Map<string, FieldValue>()
   let freeBytes = HEADERS_BYTES_MAX
@@ -71,7 +93,7 @@ function headersOf(
     headers.set(name, value)
   }
   const addText = (name: string, text: string): void => add(name, longstr(text), Buffer.byteLength(text))
-  if (responseTopic !== undefined) addText(REPLY_TOPIC_HEADER, topicToKey(responseTopic))
+  if (responseTopic !== undefined) addText(REPLY_TOPIC_HEADER, topicToKey(responseTopic, isSparkplug))
   if (correlation !== undefined)
     add(CORRELATION_HEADER, { type: 'longstr', value: '', bytes: correlation }, correlation.length)
   for (const [name, value] of userProperties) if (isShort(name) && !RESERVED_HEADER.test(name)) addText(name, value)

@@ -213,7 +213,7 @@ export const PUBLISHING_CASES: readonly Case[] = [
       await world.cluster.quiet()
       client.send({ cmd: 'pubrec', messageId: 5 }, { cmd: 'pubrel', messageId: 6 })
       await world.cluster.quiet()
-      client.send({ cmd: 'subscribe', messageId: 7, subscriptions: [{ topic: 'x'.repeat(256), qos: 0 }] })
+      client.send({ cmd: 'subscribe', messageId: 7, subscriptions: [{ topic: '/'.repeat(256), qos: 0 }] })
       client.send({ cmd: 'unsubscribe', messageId: 8, unsubscriptions: ['t'] })
       await world.cluster.quiet()
       const acks = [raw(0x40, 0, 1, 0x83), raw(0x50, 0, 2, 0x83), raw(0x62, 0, 5, 0x92), raw(0x70, 0, 6, 0x92)]

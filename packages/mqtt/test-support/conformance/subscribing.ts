@@ -44,14 +44,14 @@ export const SUBSCRIBING_CASES: readonly Case[] = [
     },
   ),
   [
-    'a topic of 255 bytes is delivered, and a longer one is refused',
+    'a topic of 65,535 bytes is delivered, and one of more than 256 levels is refused',
     { 4: '4.7.3-3', 5: '4.7.3-3' },
     async (world) => {
-      const topic = 'x'.repeat(255)
+      const topic = 'x'.repeat(65_535)
       const client = await world.subscriber(topic)
       client.publish(topic, 'm')
       expect(await client.messages()).toEqual([`${topic} m`])
-      client.publish(`${topic}x`, 'm')
+      client.publish('/'.repeat(256), 'm')
       await client.expectClosed(0x90)
     },
   ],
@@ -62,7 +62,7 @@ export const SUBSCRIBING_CASES: readonly Case[] = [
       const client = await world.connect(session)
       const subscriptions = [
         ['a', 2],
-        ['x'.repeat(256), 1],
+        ['/'.repeat(256), 1],
         ['b', 0],
         ['c', 1],
         ['a', 0],

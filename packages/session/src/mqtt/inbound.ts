@@ -11,6 +11,7 @@
 import type { SessionState } from '@warren/broker'
 import {
   contentBitsOffset,
+  contentBodyBytes,
   EXTENSION_MQTT,
   extensionKind,
   PUBLISH_MANDATORY,
@@ -23,7 +24,7 @@ import type { SessionError } from '../node/session-error.ts'
 import type { ConfirmSink } from '../publishing/confirm-tracker.ts'
 import type { ChannelSink } from '../requests/channel-scope.ts'
 import type { ClientContext } from './client-context.ts'
-import { RETAINED_BYTES_MAX, withHeaders } from './cluster/node-publisher.ts'
+import { withHeaders } from './cluster/node-publisher.ts'
 import type { SessionStore } from './cluster/session-store.ts'
 import type { PublishOutcome } from './rules/contract.ts'
 import type { PublishingChannel } from './rules/host-session.ts'
@@ -137,7 +138,10 @@ export class Inbound implements ChannelSink, ConfirmSink {
     if (isStoring) return
     const unsent = [...this.#admitted.splice(0), ...this.#arrived.splice(0)]
       .filter(({ step, packetId }) => step !== 'answered' && (packetId === 0 || this.#store === undefined))
-      .filter(({ content }) => broker.alarms.reason === undefined && content.length <= broker.config.messageBytesMax)
+      .filter(
+        ({ content }) =>
+          broker.alarms.reason === undefined && contentBodyBytes(content, 0) <= broker.config.messageBytesMax,
+      )
     done(unsent.map(({ content, step }) => ({ content, isStored: step === 'ready' })))
   }
 
@@ -313,9 +317,9 @@ export class Inbound implements ChannelSink, ConfirmSink {
 
   /** The checks of a publish, which must precede its retention. */
   #check(publish: Publish): void {
-    const { session, permissions, node, space, broker } = this.#client
-    const max = Math.min(RETAINED_BYTES_MAX, broker.config.messageBytesMax)
-    const { length: bytes } = publish.content
+    const { session, permissions, node, space } = this.#client
+    const max = node.publisher.retainedBytesMax
+    const bytes = contentBodyBytes(publish.content, 0)
     publish.step = 'checking'
     if (session.holdsPublishes()) {
       session.whenAlarmsEnd(() => this.#step(publish, 'new'))

@@ -1,8 +1,9 @@
 /** The node's side of one MQTT connection: it joins the session's parts, and takes them through opening and closing. */
 
 import type { SessionState } from '@warren/broker'
+import { hasLongMqttTopic } from '@warren/codec'
 import { present } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { MQTT_LONG_TOPICS, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
 import { whenAll } from '../node/when-all.ts'
 import { interceptIncoming } from '../publishing/message-interceptors.ts'
@@ -149,6 +150,7 @@ export class MqttClient implements MqttSession, ClientContext {
         const error = refusal ?? (will && this.node.subscriptionMemory.check(willBytes(will.content), 0))
         this.mayStoreSession = mayStore
         if (error !== undefined) this.end(error)
+        if (will !== undefined) this.#checkTopic(will.content, will.content.length)
         if (!this.isOpen) return
         if (cleanStart) takeOver()
         else permittedSubscriptions(this, takeOver)
@@ -158,6 +160,7 @@ export class MqttClient implements MqttSession, ClientContext {
   }
 
   publish(source: Buffer, start: number, end: number, packetId: number): void {
+    this.#checkTopic(source, end)
     if (!this.isOpen) return
     this.#inbound ??= new Inbound(this, undefined, NO_STATE.incoming)
     const stamped = interceptIncoming(this.broker, this, source, start, end)
@@ -255,6 +258,13 @@ export class MqttClient implements MqttSession, ClientContext {
     if (this.#closing === 'closed') done()
     else if (this.#closing === undefined) this.broker.timers.soon(() => this.whenClosed(done))
     else this.#closing.push(done)
+  }
+
+  /** Hot path. */
+  #checkTopic(source: Buffer, end: number): void {
+    const flag = MQTT_LONG_TOPICS.name
+    if (hasLongMqttTopic(source, end) && !this.broker.metadata.metadata.featureFlags.has(flag))
+      this.end({ kind: 'longTopic', flag })
   }
 
   #begin(claimed: ClaimedSession | undefined, will: MqttWill | undefined, resume: () => void): void {

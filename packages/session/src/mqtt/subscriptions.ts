@@ -8,6 +8,7 @@ import {
   type Command,
   FilterIndex,
   MQTT_EXACT_ROUTING,
+  MQTT_LONG_TOPICS,
   MQTT_RETAINED_QUEUE,
   mqttLevels,
   NAME_BYTES_MAX,
@@ -26,7 +27,7 @@ import { RetainedReplay } from './delivery/retained-replay.ts'
 import { SharedDeliveries } from './delivery/shared-deliveries.ts'
 import { type GrantedSubscription, permittedSubscriptions, sessionBindings } from './open-session.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
-import { exactKey, isShared, sessionQueueName, sharedQueueName, topicFilterOf } from './rules/names.ts'
+import { isLongFilter, isShared, sessionQueueName, sharedQueueName, topicFilterOf } from './rules/names.ts'
 import type { Decision } from './rules/permissions.ts'
 import { propose, retry } from './rules/retry.ts'
 import { subscriptionBytes } from './subscription-memory.ts'
@@ -34,8 +35,9 @@ import { subscriptionBytes } from './subscription-memory.ts'
 const SUBSCRIPTIONS_MAX = 10_000
 /** Each may need a quorum queue. */
 const SHARED_SUBSCRIPTIONS_MAX = 100
-/** Keeps the one metadata change of a SUBSCRIBE below the size limit of a command. */
+/** These keep the one metadata change of a SUBSCRIBE below the size limit of a command. */
 const BINDINGS_PER_CHANGE_MAX = 2_000
+const LONG_FILTER_BYTES_PER_CHANGE_MAX = 262_144
 /** For a message that reached the session's queue without a subscription, such as one that was sent to it by name. */
 const UNSUBSCRIBED: Terms = { qos: 1, retainAsPublished: false, subscriptionIds: [] }
 
@@ -196,14 +198,16 @@ export class Subscriptions {
     const added = new Set<string>()
     let sharedCount = this.#sharedCount
     let bytes = 0
+    let longBytes = 0
     let memoryOutcome: SubscribeOutcome | undefined
     node.subscriptionMemory.update()
     return requested.map(({ filter, qos }, i) => {
-      const names = [exactKey(filter, space), isShared(filter) ? sharedQueueName(filter) : '']
       const granted = qos === 2 && isShared(filter) ? 1 : qos
       if (decisions[i]?.ok !== true) return 'notAuthorized'
-      if (names.some((name) => Buffer.byteLength(name) > NAME_BYTES_MAX)) return 'failed'
-      if (this.#queue !== undefined && i >= BINDINGS_PER_CHANGE_MAX) return 'quotaExceeded'
+      if (!this.#hasValidLength(filter)) return 'failed'
+      if (isLongFilter(filter, space)) longBytes += Buffer.byteLength(filter)
+      const isChangeFull = i >= BINDINGS_PER_CHANGE_MAX || longBytes > LONG_FILTER_BYTES_PER_CHANGE_MAX
+      if (this.#queue !== undefined && isChangeFull) return 'quotaExceeded'
       if (this.#byFilter.has(filter) || added.has(filter)) return granted
       if (this.#byFilter.size + added.size >= SUBSCRIPTIONS_MAX) return 'quotaExceeded'
       if (isShared(filter) && sharedCount >= SHARED_SUBSCRIPTIONS_MAX) return 'quotaExceeded'
@@ -217,6 +221,16 @@ export class Subscriptions {
       if (isShared(filter)) sharedCount += 1
       return granted
     })
+  }
+
+  /** A shared subscription is part of a queue name. */
+  #hasValidLength(filter: string): boolean {
+    const { space, broker } = this.#client
+    const { featureFlags } = broker.metadata.metadata
+    if (isShared(filter)) return Buffer.byteLength(sharedQueueName(filter)) <= NAME_BYTES_MAX
+    return (
+      !isLongFilter(filter, space) || [MQTT_LONG_TOPICS, MQTT_EXACT_ROUTING].every(({ name }) => featureFlags.has(name))
+    )
   }
 
   #failure(error: SessionError): SubscribeOutcome {

@@ -2,9 +2,9 @@
  * The bindings that stand for MQTT subscriptions. Their key has one word for each level of the filter, because dots and
  * slashes change places. That is RabbitMQ's key unless a level contains a dot.
  */
-import { tableLookup, topicToKey } from '@warren/codec'
+import { tableLookup, topicToKey, truncateKey } from '@warren/codec'
 import type { RoutingKey } from '@warren/kernel'
-import { MQTT_QUEUE_PREFIX } from '../../schema/names.ts'
+import { MQTT_QUEUE_PREFIX, NAME_BYTES_MAX } from '../../schema/names.ts'
 import type { BindingRecord, QueueRecord } from '../../schema/record.ts'
 
 export const MQTT_SESSION_PREFIX = 'mqtt-subscription-'
@@ -35,11 +35,15 @@ export function mqttLevels(text: string, isSparkplug: boolean): string {
   return isSparkplug && topicToKey(text, true).length > text.length ? text.replace('.', '___') : text
 }
 
+/** The key of a long filter is its first levels and `#`, so that it matches at least what the filter matches. */
 export function keyOfLevels(levels: string): RoutingKey {
-  return swapSeparators(levels).replaceAll('+', '*') as RoutingKey
+  const key = swapSeparators(levels).replaceAll('+', '*')
+  if (Buffer.byteLength(key) <= NAME_BYTES_MAX) return key as RoutingKey
+  const head = truncateKey(`#${key}`).slice(1) // Leaves one byte for the wildcard.
+  return `${head.slice(0, head.lastIndexOf('.') + 1)}#` as RoutingKey
 }
 
-/** The inverse of `keyOfLevels`, unless a level is a literal `*`. */
+/** The inverse of `keyOfLevels`, unless a level is a literal `*` or the filter is long. */
 export function levelsOfKey(key: string): string {
   return swapSeparators(key).replace(/(?<=^|\/)\*(?=\/|$)/g, '+')
 }
@@ -63,13 +67,18 @@ function namedLevels({ routingKey, arguments: table, destination: { name } }: Bi
   const argument = tableLookup(table, MQTT_FILTER_ARGUMENT)
   const ofGroup = name.startsWith(MQTT_GROUP_PREFIX) ? name.slice(name.indexOf('/') + 1) : undefined
   const filter = argument?.type === 'longstr' ? argument.value : ofGroup
-  if (filter === undefined || !isFilterKey(routingKey)) return undefined
+  if (filter === undefined || !isFilterKey(routingKey) || !isFilter(filter)) return undefined
   return [filter, mqttLevels(filter, true)].find((levels) => keyOfLevels(levels) === routingKey)
 }
 
 /** A `+`, or a `#` before the end, would match more as a filter than the key that permissions were checked for. */
 function isFilterKey(key: string): boolean {
   return !/\+|#./s.test(key)
+}
+
+/** The key does not show the end of a long filter, which any protocol can put into the argument. */
+function isFilter(text: string): boolean {
+  return text.length <= NAME_BYTES_MAX || (text.length < 2 ** 16 && text.split(/[./]/, 257).length <= 256)
 }
 
 function swapSeparators(text: string): string {

@@ -2,6 +2,7 @@
 import { EXPIRES_AT_HEADER, SinglePublish, takeContent } from '@warren/broker'
 import {
   ByteWriter,
+  contentBodyBytes,
   contentRoutingKey,
   type FieldTable,
   MqttContent,
@@ -11,7 +12,7 @@ import {
   rewriteContent,
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
-import { isDelayQueue, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import { isDelayQueue, MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import { whenAll } from '../../node/when-all.ts'
 import type { TopicSpace } from '../rules/names.ts'
@@ -21,8 +22,9 @@ import { declareQuorumQueue } from './durable-queues.ts'
 
 /** The limits of one vhost. The leader's index takes about 600 bytes of memory for each message. */
 const RETAINED_LIMITS = { 'x-max-length': 250_000, 'x-max-length-bytes': 1024 ** 3, 'x-overflow': 'reject-publish' }
-/** A retained message travels to its subscribers' node in one response of at most 16 MiB. */
-export const RETAINED_BYTES_MAX = 4 * 1024 ** 2
+/** An older node fetches a retained message in one response of at most 16 MiB. */
+const UNFLAGGED_RETAINED_BYTES_MAX = 4 * 1024 ** 2
+const LOGGED_TOPIC_MAX = 255
 
 /** Decides before each attempt whether a message may still be published. After `unknown` it is asked again. */
 export type Fence = (decided: (verdict: 'current' | 'obsolete' | 'unknown') => void) => void
@@ -40,6 +42,13 @@ export class NodePublisher {
   constructor(broker: BrokerContext, isRunning: () => boolean) {
     this.#broker = broker
     this.#isRunning = isRunning
+  }
+
+  /** The largest body of a retained message. */
+  get retainedBytesMax(): number {
+    const { config, metadata } = this.#broker
+    const isFlagged = metadata.metadata.featureFlags.has(MQTT_LONG_TOPICS.name)
+    return isFlagged ? config.messageBytesMax : Math.min(UNFLAGGED_RETAINED_BYTES_MAX, config.messageBytesMax)
   }
 
   /** Declares the vhost's retained queue if necessary. `done` is also called if that fails. */
@@ -68,7 +77,7 @@ export class NodePublisher {
   /** Follows `prepareRetained`. `done` means the same as a confirm or a nack. */
   retain(vhost: VhostName, content: CheckedContent, done: (isSafe: boolean) => void): void {
     const queue = this.#retainedQueue(vhost)
-    if (queue === undefined || content.length > RETAINED_BYTES_MAX) {
+    if (queue === undefined || contentBodyBytes(content, 0) > this.retainedBytesMax) {
       done(false)
       return
     }
@@ -86,7 +95,7 @@ export class NodePublisher {
     { isStored = false, fence = NO_FENCE }: { readonly isStored?: boolean; readonly fence?: Fence },
   ): void {
     const { retain, qos } = this.#content.read(content, 0, content.length)
-    const topic = this.#content.topicText()
+    const topic = this.#content.topicText().slice(0, LOGGED_TOPIC_MAX)
     const insist = (attempt: (sent: (isDone: boolean) => void) => void, ended: () => void): void => {
       const failed = (): void => {
         this.#broker.log.warn('MQTT message of a closed connection was not confirmed', { vhost: space.vhost, topic })

@@ -14,8 +14,10 @@ import type { SessionError } from '../../node/session-error.ts'
 import { deduplicationArguments, hubBindingFor, type TopicSpace } from '../rules/names.ts'
 import { propose, retry } from '../rules/retry.ts'
 
-/** Keeps a change below the size limit of a command, and its application within some milliseconds. */
-const CHANGES_MAX = 1_000
+/** For each half of a change: keeps it below the size limit of a command, and its application within some milliseconds. */
+const CHANGE_BYTES_MAX = 400_000
+/** A binding in a command, besides its key and its arguments. */
+const BINDING_BYTES = 384
 const REMEMBERED_IDS = 50_000
 
 type Done = (error: SessionError | undefined) => void
@@ -147,15 +149,22 @@ export class HubBindings {
 
   #change(): void {
     const isExact = this.#isExact
-    const unbound = this.#toUnbind.splice(0, CHANGES_MAX)
+    let [unboundBytes, boundBytes] = [0, 0]
+    const excess = this.#toUnbind.findIndex((binding) => {
+      unboundBytes += bytesOf(binding)
+      return unboundBytes > CHANGE_BYTES_MAX
+    })
+    const unbound = this.#toUnbind.splice(0, excess < 0 ? this.#toUnbind.length : excess)
     const whenUnbound = this.#toUnbind.length === 0 ? this.#whenUnbound.splice(0) : []
     const bound = new Map<Entry, BindingRecord>()
     for (const entry of this.#toBind) {
-      if (bound.size === CHANGES_MAX) break
+      if (boundBytes >= CHANGE_BYTES_MAX) break
       this.#toBind.delete(entry)
       if (entry.binding !== undefined && entry.isExact === isExact) continue
       this.#serial += 1 // HUB-2
-      bound.set(entry, hubBindingFor(this.#space, this.#name, entry.filter, this.#serial, isExact))
+      const binding = hubBindingFor(this.#space, this.#name, entry.filter, this.#serial, isExact)
+      bound.set(entry, binding)
+      boundBytes += bytesOf(binding)
     }
     const changes = [
       ...Array.from(bound.values(), (each) => ({ kind: 'bind', ...each }) as const),
@@ -240,4 +249,9 @@ export class HubBindings {
       mirrors: [],
     }
   }
+}
+
+function bytesOf({ routingKey, arguments: table }: BindingRecord): number {
+  const texts = [routingKey, ...table.map(({ value }) => (value.type === 'longstr' ? value.value : ''))]
+  return texts.reduce((sum, text) => sum + Buffer.byteLength(text), BINDING_BYTES)
 }

@@ -15,6 +15,8 @@ import type { Outbound } from './outbound.ts'
 
 /** The most topics and clients in the cache of matches: a few megabytes. */
 const CACHED_MAX = 65_536
+/** A topic counts once more for each part of this length. */
+const CACHED_CHARACTERS = 128
 
 interface HubClient {
   readonly clientId: string
@@ -118,7 +120,7 @@ export class Hub implements ConsumerSink {
     if (known !== undefined) return known
     const matches = this.#match(message)
     if (this.#cachedCount > CACHED_MAX) this.#forgetMatches()
-    this.#cachedCount += 1 + matches.length
+    this.#cachedCount += 1 + matches.length + Math.floor(key.length / CACHED_CHARACTERS)
     cache.set(key, matches)
     return matches
   }

@@ -1,5 +1,5 @@
 /** A message that a queue offers to MQTT subscribers, and the terms on which each of them receives it. */
-import { contentRoutingKey, MqttContent, mqttTopicOf, readContentHeader } from '@warren/codec'
+import { contentRoutingKey, fullRoutingKey, MqttContent, mqttTopicOf, readContentHeader } from '@warren/codec'
 import { HEAD_HIDDEN_KEYS, headFlags, headHiddenKeys, NO_TTL, type Position } from '@warren/kernel'
 import type { FilterIndex } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
@@ -63,7 +63,7 @@ export class OfferedMessage {
   }
 
   get routingKey(): string {
-    return contentRoutingKey(this.source, this.start)
+    return fullRoutingKey(contentRoutingKey(this.source, this.start), this.mqttTopic)
   }
 
   get hasExtraKeys(): boolean {

@@ -15,6 +15,8 @@ import type { Waiting } from './waiting-messages.ts'
 const PAGE = 256
 /** A client that subscribes faster than it reads its retained messages is disconnected at this many filters. */
 const FILTERS_MAX = 20_000
+/** A filter counts once more for each part of this length. */
+const FILTER_CHARACTERS = 256
 
 interface Lookup {
   readonly subscription: MqttSubscription
@@ -47,7 +49,11 @@ export class RetainedReplay {
   add(subscriptions: readonly MqttSubscription[]): void {
     const { isDone } = this
     for (const subscription of subscriptions) this.#lookups.push({ subscription, matches: undefined })
-    if (this.#lookups.length > FILTERS_MAX) this.#client.end({ kind: 'retainedBacklogLimit', max: FILTERS_MAX })
+    const extra = this.#lookups.reduce(
+      (sum, each) => sum + Math.floor(each.subscription.filter.length / FILTER_CHARACTERS),
+      0,
+    )
+    if (this.#lookups.length + extra > FILTERS_MAX) this.#client.end({ kind: 'retainedBacklogLimit', max: FILTERS_MAX })
     else if (isDone) this.#client.outbound.sendRetained([], () => this.#continue())
   }
 

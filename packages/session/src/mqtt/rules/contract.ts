@@ -30,7 +30,7 @@ export interface MqttWill {
 }
 
 export interface MqttSubscription {
-  /** Valid, and at most 255 bytes. A shared subscription has the whole text, `$share/GROUP/FILTER`. */
+  /** Valid, with at most 255 slashes and dots. A shared subscription has the whole text, `$share/GROUP/FILTER`. */
   readonly filter: string
   readonly qos: Qos
   readonly noLocal: boolean
@@ -54,6 +54,8 @@ export type MqttEnd =
   | { readonly kind: 'backlogLimit'; readonly max: number }
   /** More subscriptions wait for their retained messages than the limit allows. */
   | { readonly kind: 'retainedBacklogLimit'; readonly max: number }
+  /** A topic above 255 bytes needs this feature flag. */
+  | { readonly kind: 'longTopic'; readonly flag: string }
   | SessionError
 
 /** The same object is reused for all deliveries, so it is valid only during the call. */

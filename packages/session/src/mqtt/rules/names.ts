@@ -66,6 +66,11 @@ export function topicFilterOf(filter: string): string {
   return isShared(filter) ? filter.slice(filter.indexOf('/', SHARE.length) + 1) : filter
 }
 
+/** Whether the filter is too long for the key of a binding. */
+export function isLongFilter(filter: string, { isSparkplug }: TopicSpace): boolean {
+  return Buffer.byteLength(mqttLevels(filter, isSparkplug)) > NAME_BYTES_MAX
+}
+
 /** RabbitMQ's binding key for a filter, which topic permissions see. */
 export function permissionKey(filter: string, { isSparkplug }: TopicSpace): string {
   return topicToKey(topicFilterOf(filter), isSparkplug).replaceAll('+', '*')

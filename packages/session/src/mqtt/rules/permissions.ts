@@ -1,6 +1,6 @@
 /** The permissions that MQTT clients need, as in RabbitMQ. They are the same whether or not the named queue exists. */
 import { type Permission, publishRefusal, whenSettled } from '@warren/broker'
-import { contentRoutingKey } from '@warren/codec'
+import { contentRoutingKey, fullRoutingKey, mqttTopicOf } from '@warren/codec'
 import { type Brand, fail, ok, type Result } from '@warren/kernel'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import type { SessionError } from '../../node/session-error.ts'
@@ -97,7 +97,7 @@ export class MqttPermissions {
     const { vhost, exchange: name } = this.#space
     const { principal, grants } = this.#session
     const { metadata } = this.#broker.metadata
-    const routingKey = contentRoutingKey(content, 0)
+    const routingKey = fullRoutingKey(contentRoutingKey(content, 0), mqttTopicOf(content, 0, content.length))
     const required: Permission[] = [{ access: 'write', kind: 'exchange', name }]
     if (metadata.exchange(vhost, name)?.type === 'topic')
       required.push({ access: 'write', kind: 'topic', name, routingKey })
