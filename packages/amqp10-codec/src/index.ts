@@ -1,5 +1,5 @@
 export { ContentToMessage } from './conversion/content-to-message.ts'
-export { entryHeader, hasEmptyBody } from './conversion/entry-headers.ts'
+export { entryHeader, hasEmptyBody, mayHaveHeader } from './conversion/entry-headers.ts'
 export { fromFieldTable, toFieldTable, toFieldValue } from './conversion/field-values.ts'
 export { type ContentOptions, MessageToContent } from './conversion/message-to-content.ts'
 export { ContentMatcher, PUBLISHER_HEADER, PUBLISHER_HEADER_BYTES } from './filters/content-matcher.ts'

@@ -3,6 +3,7 @@ import type { Sections } from '../message/sections.ts'
 import { bytesEnd, bytesStart, valueEnd } from '../values/encoded.ts'
 import { isBinary, isText, NULL, ULONG } from '../values/format-codes.ts'
 import { integerAt } from '../values/reader.ts'
+import { readCarriedProperties } from './carried-properties.ts'
 import { isAnnotationName } from './names.ts'
 
 /** The offset of the value of an AMQP 0-9-1 header in a scanned message, or -1. */
@@ -32,6 +33,18 @@ export function entryHeader(
   if (integer === undefined) return buffer.subarray(at, valueEnd(buffer, at, sections.end))
   if (Number.isSafeInteger(integer)) return Buffer.from(String(integer))
   return Buffer.from(String(code === ULONG ? buffer.readBigUInt64BE(at + 1) : buffer.readBigInt64BE(at + 1)))
+}
+
+/**
+ * Whether a consumer of any protocol might find a header of this name in the entry. Clients decode malformed messages
+ * too, so the name counts anywhere in an entry that is not a message.
+ */
+export function mayHaveHeader(source: Buffer, start: number, end: number, name: string, sections: Sections): boolean {
+  if (!sections.scan(source, start, end)) return source.subarray(start, end).includes(name)
+  const { buffer, body, bodyEnd } = sections
+  if (buffer.subarray(sections.start, body < 0 ? sections.end : body).includes(name)) return true
+  if (body >= 0 && buffer.subarray(bodyEnd, sections.end).includes(name)) return true
+  return readCarriedProperties(sections)?.headers.some((header) => header.name === name) === true
 }
 
 /** Whether a scanned message has no body, a null body, or only empty data. */

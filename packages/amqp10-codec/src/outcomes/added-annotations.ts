@@ -34,7 +34,7 @@ const RESERVED_PREFIXES = [
   ...['x-deduplication-header', 'x-cache-ttl'], // Deduplication.
   ...['x-deliver-at', 'x-recent-history-', 'x-stream-'], // Other exchange types, and streams.
   ...['x-moved', 'x-original-', 'x-received-from', 'x-bound-from', 'x-shovelled'], // Moves, federation and shovels.
-  ...['x-mqtt-', 'x-reply-to-topic'],
+  ...['x-mqtt-', 'x-opt-mqtt-client-id', 'x-reply-to-topic'],
 ]
 
 /** Why a consumer may not add these annotations; undefined if it may. */

@@ -295,7 +295,7 @@ const INTERCEPTOR_SETTINGS = {
   stampsClientId: flag(
     'mqtt.message_interceptors.incoming.set_client_id_annotation.enabled',
     false,
-    "Whether an MQTT message gets its publisher's client identifier as `x-opt-mqtt-client-id`. That header is then removed from the messages of other protocols, unless their user has the tag `impersonator`.",
+    "Whether an MQTT message gets its publisher's client identifier as `x-opt-mqtt-client-id`. That header is then removed from the messages of other protocols, and refused in the stream protocol, unless their user has the tag `impersonator`.",
   ),
 }
 

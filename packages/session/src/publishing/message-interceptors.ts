@@ -3,7 +3,7 @@ import { type Stamp, stampContent, stringValue } from '@warren/amqp10-codec'
 import { longstr } from '@warren/codec'
 import type { BrokerContext } from '../node/broker-context.ts'
 
-const CLIENT_ID = 'x-opt-mqtt-client-id'
+export const CLIENT_ID = 'x-opt-mqtt-client-id'
 
 type InterceptorContext = Pick<BrokerContext, 'config' | 'clock' | 'metadata' | 'nodeId'>
 

@@ -2,7 +2,7 @@
  * Checks the entries that a stream client publishes, which are stored and delivered as they were sent. Each sub-batch is
  * unpacked once, because a false length or record count would break the offsets, or exhaust the memory of every consumer.
  */
-import { Descriptor, Sections } from '@warren/amqp10-codec'
+import { Descriptor, mayHaveHeader, Sections } from '@warren/amqp10-codec'
 import {
   entryRecords,
   isSubBatch,
@@ -11,6 +11,8 @@ import {
   SUB_BATCH_PLAIN_BYTES_MAX,
   unpackSubBatch,
 } from '@warren/codec'
+import { CLIENT_ID } from '../publishing/message-interceptors.ts'
+import { publisherTags } from '../publishing/special-message.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 
 /** After unpacking this much, the publisher waits for the next turn, so that other clients are served in between. */
@@ -46,11 +48,21 @@ export class EntryChecker {
   #checkMessage(source: Buffer, start: number, end: number): EntryProblem | undefined {
     const max = this.#scope.broker.config.messageBytesMax
     if (end - start > max) return tooLarge('message', end - start, max)
+    if (this.#forgesClientId(source, start, end))
+      return { isTooLarge: false, text: `invalid message: only a user with the tag impersonator may set ${CLIENT_ID}` }
     if (source[start] !== 0 || source[start + SECTION_CODE_AT] === Descriptor.DATA) return undefined
     this.#sections ??= new Sections()
     const sections = this.#sections
     if (!sections.scan(source, start, end) || sections.checkNestedValues()) return undefined
     return { isTooLarge: false, text: `invalid message: ${sections.error}` }
+  }
+
+  /** Other protocols remove the header, but an entry cannot be changed. */
+  #forgesClientId(source: Buffer, start: number, end: number): boolean {
+    if (this.#scope.broker.config.incomingInterceptors?.stampsClientId !== true) return false
+    this.#sections ??= new Sections()
+    if (!mayHaveHeader(source, start, end, CLIENT_ID, this.#sections)) return false
+    return publisherTags(this.#scope)?.includes('impersonator') !== true
   }
 
   #checkSubBatch(source: Buffer, at: number): EntryProblem | undefined {

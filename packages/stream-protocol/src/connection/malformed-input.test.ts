@@ -1,6 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import { SUB_BATCH_PLAIN_BYTES_MAX } from '@warren/codec'
 import {
+  dataMessage,
   encodeFields,
   offsetSpec,
   publishFrame,
@@ -13,7 +14,7 @@ import {
   u64,
 } from '@warren/testkit/streams'
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { entries, open, withStream } from '../../test-support/stream-cluster.ts'
 import { Code } from '../wire/commands.ts'
 
@@ -127,4 +128,38 @@ test('randomly damaged frames cause no internal error, leave nothing behind, and
   )
   expect(offsets).toEqual(offsets.map((_, i) => i))
   expect(cluster.node().broker.listStreamClients()).toHaveLength(1)
+})
+
+describe('the client id that the broker stamps on MQTT messages', () => {
+  const NAME = 'x-opt-mqtt-client-id'
+  const broker = { incomingInterceptors: { stampsClientId: true } }
+  const text = (value: string) => `\xa1${String.fromCharCode(value.length)}${value}`
+  const map = (section: string, key: string, value: string) =>
+    Buffer.from(
+      `\0S${section}\xc1${String.fromCharCode(key.length + value.length + 5)}\x02${text(key)}${text(value)}`,
+      'latin1',
+    )
+  const header = `\x14${NAME}S\0\0\0\x01m`
+  const carried = Buffer.from(` \0\0\0\0${String.fromCharCode(header.length)}${header}`).toString('base64')
+  const body = dataMessage(NAME)
+  const annotated = Buffer.concat([map('r', NAME, 'm'), body])
+
+  test.each([
+    ['an annotation', sized(annotated)],
+    ['an application property', sized(Buffer.concat([map('t', NAME, 'm'), body]))],
+    ['a carried header', sized(Buffer.concat([map('r', 'x-basic-properties', carried), body]))],
+    ['an annotation after the body', sized(Buffer.concat([body, map('r', NAME, 'm')]))],
+    ['a compressed annotation', subBatch([body, annotated], 'gzip')],
+  ])('cannot be forged as %s', async (_, entry) => {
+    const { client } = await withStream({ broker })
+    expect(await client.publish(0, [[1, sized(Buffer.concat([map('r', 'x-other', 'm'), body]))]])).toEqual([1])
+    client.write(publishFrame(0, [[2, entry]]))
+    expect(await client.drain()).toMatchObject([['close', { code: preconditionFailed }]])
+  })
+
+  test('can be passed on by an impersonator', async () => {
+    const { cluster, client } = await withStream({ broker })
+    await cluster.commit({ kind: 'setUserTags', name: 'guest', tags: ['impersonator'] } as never)
+    expect(await client.publish(0, [[1, sized(annotated)]])).toEqual([1])
+  })
 })
