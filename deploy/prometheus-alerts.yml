@@ -1,5 +1,7 @@
-# Prometheus alert rules. Load them with rule_files: ['prometheus-alerts.yml'].
+# Prometheus alert rules. Load them with rule_files: ['prometheus-alerts.yml'], and scrape /metrics of every node in a
+# job named "warren". If that job has several clusters, give the targets of each cluster a label of their own.
 # The group "broker" also works for RabbitMQ nodes; the group "warren" is specific to Warren.
+# A duration in seconds is written as a multiple of 60, 3600 or 86400, so that `npm run soak -- drill` can scale it.
 groups:
   - name: broker
     rules:
@@ -9,75 +11,198 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} is down or cannot be scraped'
+          runbook: packages/docs/alerts.md#brokernodedown
+      - alert: BrokerNodeUnreachable
+        expr: count without(instance, pod) (erlang_vm_dist_node_state < 3)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Node {{ $labels.peer }} is unreachable from {{ $value }} of the other nodes'
+          runbook: packages/docs/alerts.md#brokernodeunreachable
       - alert: BrokerPublishersBlocked
         expr: rabbitmq_alarms_memory_used_watermark == 1 or rabbitmq_alarms_free_disk_space_watermark == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has a memory or disk alarm: publishers are blocked on all nodes'
-      - alert: BrokerMemoryHigh
-        expr: rabbitmq_process_resident_memory_bytes / (rabbitmq_resident_memory_limit_bytes > 0) > 0.8
-        for: 10m
+          runbook: packages/docs/alerts.md#brokerpublishersblocked
+      # The short window ends the alert soon after the disk has stopped filling.
+      - alert: BrokerDiskFillingUp
+        expr: predict_linear(rabbitmq_disk_space_available_bytes[30m], 4 * 3600) < rabbitmq_disk_space_available_limit_bytes and predict_linear(rabbitmq_disk_space_available_bytes[10m], 4 * 3600) < rabbitmq_disk_space_available_limit_bytes
+        for: 15m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} uses more than 80 % of its memory high watermark'
+          summary: '{{ $labels.instance }} will reach its disk_free_limit within four hours at the current rate'
+          runbook: packages/docs/alerts.md#brokerdiskfillingup
       - alert: BrokerDiskLow
         expr: rabbitmq_disk_space_available_bytes < 2 * rabbitmq_disk_space_available_limit_bytes
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space, less than twice its disk_free_limit'
+          runbook: packages/docs/alerts.md#brokerdisklow
+      - alert: BrokerMemoryHigh
+        expr: rabbitmq_process_resident_memory_bytes / (rabbitmq_resident_memory_limit_bytes > 0) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} uses more than 80 % of its memory high watermark'
+          runbook: packages/docs/alerts.md#brokermemoryhigh
       - alert: BrokerFilesRunOut
         expr: rabbitmq_process_open_fds / (rabbitmq_process_max_fds > 0) > 0.9
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} uses more than 90 % of its file descriptors'
-      - alert: BrokerNobodyConsumes
-        expr: rabbitmq_queue_messages_ready > 0 and rabbitmq_queue_consumers == 0
-        for: 30m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Messages are ready on {{ $labels.instance }}, and none of its queues has a consumer'
+          runbook: packages/docs/alerts.md#brokerfilesrunout
+      # An MQTT topic without subscribers is normal.
       - alert: BrokerMessagesDropped
-        expr: rate(rabbitmq_global_messages_unroutable_dropped_total[5m]) > 0
-        for: 5m
+        expr: rate(rabbitmq_global_messages_unroutable_dropped_total{protocol!~"mqtt.*"}[5m]) > 0
+        for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'Messages published on {{ $labels.instance }} are unroutable and dropped'
+          runbook: packages/docs/alerts.md#brokermessagesdropped
       - alert: BrokerLoginsRefused
         expr: sum without(protocol) (rate(rabbitmq_auth_attempts_failed_total[5m])) > 1
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has more than one failed authentication per second'
+          runbook: packages/docs/alerts.md#brokerloginsrefused
   - name: warren
     rules:
+      - alert: BrokerNoMetadataQuorum
+        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code="no_majority"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The cluster has no metadata quorum: declarations and failovers do not work'
+          runbook: packages/docs/alerts.md#brokernometadataquorum
+      - alert: BrokerQueueDown
+        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code="not_served", severity="error"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Queues that are down or cannot confirm publishes: {{ $value }}'
+          runbook: packages/docs/alerts.md#brokerqueuedown
+      - alert: BrokerQueueAtRisk
+        expr: max without(instance, pod) (rabbitmq_cluster_queues_at_risk) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Replicated queues that one more failure would stop: {{ $value }}'
+          runbook: packages/docs/alerts.md#brokerqueueatrisk
+      - alert: BrokerReplicasMissing
+        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code=~"lacks_replicas|under_replicated", severity="warning"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Queues have replicas that are missing or out of sync: when all nodes are running, run ctl rebalance all --repair'
+          runbook: packages/docs/alerts.md#brokerreplicasmissing
+      - alert: BrokerZoneCritical
+        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code=~"zone_critical|no_zone", severity="warning"}) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The cluster would not survive the loss of a zone, or a node has no zone'
+          runbook: packages/docs/alerts.md#brokerzonecritical
+      - alert: BrokerMessagesDamaged
+        expr: sum without(code, severity) (rabbitmq_node_findings{code="damaged", severity="error"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'Queues on {{ $labels.instance }} have lost messages to disk corruption'
+          runbook: packages/docs/alerts.md#brokermessagesdamaged
+      - alert: BrokerQueueAbandoned
+        expr: sum without(instance, pod, code, severity) (rabbitmq_node_findings{code="no_consumers", severity="warning"}) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Queues that have messages but no consumer: {{ $value }}'
+          runbook: packages/docs/alerts.md#brokerqueueabandoned
+      # Rules with avg_over_time also catch a problem that is interrupted now and then.
+      - alert: BrokerConsumersStuck
+        expr: sum without(instance, pod, code, severity) (avg_over_time(rabbitmq_node_findings{code=~"stuck|in_circles", severity=~"error|warning"}[10m])) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Consumers do not acknowledge their messages, or keep requeueing them'
+          runbook: packages/docs/alerts.md#brokerconsumersstuck
+      - alert: BrokerBacklogGrowing
+        expr: sum without(instance, pod, code, severity) (avg_over_time(rabbitmq_node_findings{code="too_slow", severity="warning"}[10m])) > 0.5
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A queue keeps growing because its consumers are too slow'
+          runbook: packages/docs/alerts.md#brokerbackloggrowing
       - alert: BrokerMessagesWait
-        expr: rabbitmq_queue_oldest_message_age_seconds > 3600
+        expr: rabbitmq_queue_oldest_message_age_seconds > 1 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'A message on {{ $labels.instance }} has waited for {{ $value | humanizeDuration }}'
-      - alert: BrokerMessagesDamaged
-        expr: rabbitmq_queue_messages_damaged_total > 0
-        labels: { severity: critical }
-        annotations:
-          summary: 'Disk corruption on {{ $labels.instance }} has lost {{ $value }} messages: run ctl list_damaged_messages, and replace the disk'
-      - alert: BrokerNodeNotHeard
-        expr: erlang_vm_dist_node_state < 3
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $labels.instance }} cannot reach {{ $labels.peer }}'
-      - alert: BrokerElections
-        expr: max without(instance) (increase(rabbitmq_raft_term_total[15m])) > 5
+          runbook: packages/docs/alerts.md#brokermessageswait
+      - alert: BrokerStreamLagGrowing
+        expr: (rabbitmq_stream_group_lag_seconds > 5 * 60 and deriv(rabbitmq_stream_group_lag_messages[15m]) > 0) or (rabbitmq_stream_consumer_max_offset_lag > 10000 and deriv(rabbitmq_stream_consumer_max_offset_lag[15m]) > 0)
+        for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'The metadata leader was elected {{ $value | humanize }} times in 15 minutes: check the network and CPU load of the nodes'
-      - alert: BrokerEventLoopHeldUp
+          summary: 'A stream consumer or consumer group on {{ $labels.instance }} keeps falling behind'
+          runbook: packages/docs/alerts.md#brokerstreamlaggrowing
+      - alert: BrokerRoutingBlocked
+        expr: sum without(instance, pod, code, severity) (rabbitmq_node_findings{code=~"dead_letters_blocked|commits_blocked|old_transaction", severity="warning"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Dead-lettered or transactional messages cannot reach their queues'
+          runbook: packages/docs/alerts.md#brokerroutingblocked
+      - alert: BrokerQueuePaused
+        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code="paused", severity="warning"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'Queues that have been paused for over an hour: {{ $value }}'
+          runbook: packages/docs/alerts.md#brokerqueuepaused
+      - alert: BrokerShovelDown
+        expr: sum without(instance, pod, code, severity) (avg_over_time(rabbitmq_node_findings{code="shovel_down", severity="error"}[5m])) > 0.5
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A shovel is stopped or blocked, or keeps failing'
+          runbook: packages/docs/alerts.md#brokershoveldown
+      - alert: BrokerFederationLinkDown
+        expr: sum without(instance, pod, code, severity) (avg_over_time(rabbitmq_node_findings{code="link_down", severity="error"}[5m])) > 0.5
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A federation link is down, or keeps failing'
+          runbook: packages/docs/alerts.md#brokerfederationlinkdown
+      - alert: BrokerCertificateExpiring
+        expr: min without(protocol, address, port) (rabbitmq_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A TLS certificate of {{ $labels.instance }} expires within 14 days, or has expired'
+          runbook: packages/docs/alerts.md#brokercertificateexpiring
+      # For daily backups. Backups of selected vhosts or queues count only in a cluster that has had no full backup.
+      - alert: BrokerBackupOverdue
+        expr: time() - (max without(instance, pod, scope) (rabbitmq_cluster_last_backup_timestamp_seconds{scope="full"} > 0) or max without(instance, pod, scope) (rabbitmq_cluster_last_backup_timestamp_seconds{scope="selection"} > 0)) > 26 * 3600
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The last complete backup was {{ $value | humanizeDuration }} ago'
+          runbook: packages/docs/alerts.md#brokerbackupoverdue
+      # The term of a node that joins jumps, so only an increase on every node counts.
+      - alert: BrokerElections
+        expr: min without(instance, pod) (increase(rabbitmq_raft_term_total[15m])) > 5
+        labels: { severity: warning }
+        annotations:
+          summary: 'The metadata leader was elected {{ $value | humanize }} times in 15 minutes'
+          runbook: packages/docs/alerts.md#brokerelections
+      - alert: BrokerEventLoopStalled
         expr: rabbitmq_event_loop_delay_seconds > 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has event loop stalls of over a second: check its CPU load'
+          summary: '{{ $labels.instance }} has event loop stalls of over a second'
+          runbook: packages/docs/alerts.md#brokereventloopstalled

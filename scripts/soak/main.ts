@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { runAwkwardInputs } from '@warren/testkit/awkward'
 import { chaos } from '@warren/testkit/chaos'
+import { runDrill } from '@warren/testkit/drill'
 import { heapFlags } from '@warren/testkit/nodes'
 import { moveQueues, pagedKills } from '@warren/testkit/workloads'
 import { cutZones } from '@warren/testkit/zones'
@@ -73,6 +74,15 @@ const RUNS: Readonly<Record<string, Run>> = {
       log(JSON.stringify(totals))
       for (const violation of violations) console.error(violation)
       if (violations.length > 0) process.exitCode = 1
+    },
+  },
+  drill: {
+    syntax: '',
+    purpose: 'incidents must raise their Prometheus alerts, and the runbook must clear them (Linux, root)',
+    async start() {
+      exitOnSignals()
+      const { confirmed, seconds } = await runDrill(log)
+      log(`drill passed in ${seconds} s: ${confirmed} messages confirmed, none lost`)
     },
   },
   jepsen: program('scripts/jepsen/main.ts', 'the Jepsen queue workload (Linux, root)'),

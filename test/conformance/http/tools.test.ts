@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { ALERTS, deployedQueries } from '@warren/testkit/manual'
 import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ALERT_CASES, alertTests } from './alert-cases.ts'
+import { ALERT_CASES, alertTest } from './alert-cases.ts'
 import { OVERVIEW_LABELS, OVERVIEW_METRICS } from './official-dashboards.ts'
 
 const run = promisify(execFile)
@@ -77,6 +77,7 @@ const DETAILED_FAMILIES = [
   ...['connection_churn_metrics', 'connection_coarse_metrics', 'connection_metrics', 'auth_attempt_metrics'],
   ...['channel_metrics', 'channel_exchange_metrics', 'channel_queue_metrics', 'channel_process_metrics'],
   ...['node_metrics', 'node_coarse_metrics', 'ra_metrics', 'vhost_status', 'exchange_names', 'exchange_bindings'],
+  ...['finding_metrics', 'queue_state_metrics', 'link_metrics'],
 ]
 
 test.runIf(hasPromtool)('promtool finds nothing wrong with any scrape', async () => {
@@ -108,11 +109,17 @@ test.runIf(hasPromtool)('promtool reads the alert rules and the queries of the d
   expect(stdout.match(/SUCCESS/g)).toHaveLength(2)
 })
 
-test.runIf(hasPromtool)('each alert fires when it should, and says what is wrong', async () => {
+test('each alert has its tests and a runbook entry', () => {
   const alerts = Array.from(readFileSync(ALERTS, 'utf8').matchAll(/- alert: (\w+)/g), ([, name]) => name)
-  expect(ALERT_CASES.map(({ alert }) => alert)).toEqual(alerts)
-  const file = join(folder, 'alert-tests.yml')
-  writeFileSync(file, alertTests(ALERTS))
+  expect([...new Set(ALERT_CASES.map(({ alert }) => alert))]).toEqual(alerts)
+  expect(ALERT_CASES.filter(({ silent }) => silent.length === 0)).toEqual([])
+  const runbook = readFileSync(join(import.meta.dirname, '../../../packages/docs/alerts.md'), 'utf8')
+  expect(Array.from(runbook.matchAll(/^### (\w+)$/gm), ([, name]) => name).sort()).toEqual(alerts.toSorted())
+})
+
+test.runIf(hasPromtool).each(ALERT_CASES)('$alert fires when it should, and only then', async (alertCase) => {
+  const file = join(folder, 'alert-test.yml')
+  writeFileSync(file, alertTest(ALERTS, alertCase))
   expect((await run('promtool', ['test', 'rules', file])).stdout).toContain('SUCCESS')
 })
 

@@ -1,1 +1,2 @@
 export * from './zone-cuts.ts'
+export * from './zone-load.ts'

@@ -1,4 +1,4 @@
-// The load of the zone run: through every node, one client publishes to every queue and consumes from every queue.
+// The load of the zone run and the drill: through every node, one client publishes to every queue and consumes from every queue.
 // Consumers never acknowledge some of the messages, so that the queues have a backlog that a failover could lose.
 import type { ConsumeMessage } from 'amqplib'
 import { ClientState, pause, Session } from '../chaos/chaos-clients.ts'
@@ -17,6 +17,8 @@ const DRAIN_MS = 20_000
 export interface LoadedQueue {
   readonly name: string
   readonly isStream: boolean
+  /** Something else consumes the queue, such as a shovel. */
+  readonly isPublishOnly?: boolean
 }
 
 interface Publish {
@@ -30,10 +32,12 @@ export class ZoneLoad {
   readonly ledger = new Ledger<Publish>()
   readonly #queues: readonly LoadedQueue[]
   readonly #sessions = new Set<Session>()
+  readonly #paceMs: number
   #isStopped = false
 
-  constructor(nodes: readonly LocalNode[], queues: readonly LoadedQueue[]) {
+  constructor(nodes: readonly LocalNode[], queues: readonly LoadedQueue[], paceMs = PACE_MS) {
     this.#queues = queues
+    this.#paceMs = paceMs
     for (const node of nodes) void this.#run(node)
   }
 
@@ -89,6 +93,7 @@ export class ZoneLoad {
 
   async #use(session: Session, node: LocalNode): Promise<void> {
     for (const queue of this.#queues) {
+      if (queue.isPublishOnly === true) continue
       await session.channel.prefetch(queue.isStream ? STREAM_PREFETCH : 0)
       await session.channel.consume(queue.name, (message) => this.#delivered(session, node, queue, message))
     }
@@ -102,7 +107,7 @@ export class ZoneLoad {
         const body = Buffer.from(id.padEnd(BODY_BYTES))
         session.try((channel) => channel.sendToQueue(queue, body, { persistent: true }, answered))
       }
-      await pause(PACE_MS)
+      await pause(this.#paceMs)
     }
   }
 
