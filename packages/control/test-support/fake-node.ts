@@ -67,6 +67,9 @@ export class FakeNode implements NodeControl {
   async forceReset(): Promise<void> {
     this.calls.push('forceReset')
   }
+  async lastMetadata() {
+    return this.running.metadata
+  }
   async changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>> {
     this.calls.push(`change to ${role}`)
     return this.changeRoleOutcome

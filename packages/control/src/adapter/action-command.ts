@@ -4,6 +4,8 @@ import type { ExchangeRecord, QueueRecord } from '@warren/model'
 import {
   type Action,
   type ActionError,
+  type DeletedQueue,
+  deletedQueueText,
   type Outcome,
   type QueueAction,
   runAction,
@@ -96,6 +98,14 @@ export function queueOrNotFound(context: AppContext): Promise<QueueRecord> {
 export function rowsReply(context: AppContext, rows: Iterable<Json>, warnings: readonly string[] = []): ControlReply {
   for (const row of rows) context.emitRow(row)
   return warnings.length === 0 ? DONE : done({ warnings })
+}
+
+/** Names the queues of a vhost or super stream that was deleted: on standard error, and not with `--quiet`. */
+export function deletedQueuesReply(queues: readonly DeletedQueue[], context: AppContext): ControlReply {
+  return rowsReply(
+    context,
+    queues.map((queue) => ({ progress: deletedQueueText(queue) })),
+  )
 }
 
 /** Shows the warnings of a command that succeeded. */

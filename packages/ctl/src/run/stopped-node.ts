@@ -85,6 +85,10 @@ async function forget(
     )
   }
   await run.stoppedNodes.addIntent(directory, { isForced: true, forget: [member] })
+  // Only a node can read the metadata.
+  run.output.writeError(
+    `Warning: the next start deletes the queues that exist only on node ${member}, and logs their names\n`,
+  )
   return undefined
 }
 

@@ -6,6 +6,8 @@ import {
   type ActionContext,
   type ActionError,
   actionErrorText,
+  type DeletedQueue,
+  deletedQueueText,
   type Outcome,
   type QueueAction,
   runAction,
@@ -128,6 +130,17 @@ const HEADER_LENGTH_MAX = 2048
 export function withWarnings({ log }: Pick<Call, 'log'>, reply: Reply, warnings: readonly string[]): Reply {
   if (warnings.length === 0) return reply
   for (const warning of warnings) log.warn('change applied with a warning', { warning })
+  return withWarningHeader(reply, warnings)
+}
+
+/** The response to a deletion that includes queues. They are in the log already. */
+export function deletedQueuesReply(queues: readonly DeletedQueue[]): Reply {
+  // More names than this never fit into the header.
+  const named = queues.slice(0, HEADER_LENGTH_MAX / 16).map(deletedQueueText)
+  return named.length === 0 ? NO_CONTENT : withWarningHeader(NO_CONTENT, named)
+}
+
+function withWarningHeader(reply: Reply, warnings: readonly string[]): Reply {
   // Names may contain any character, and a header only printable ASCII.
   const text = warnings
     .join(' | ')

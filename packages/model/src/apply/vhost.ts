@@ -40,6 +40,7 @@ export function decideDeleteVhost(state: MetadataState, command: DeleteVhost): D
   const topology = state.vhosts.get(command.name)
   if (topology === undefined) return refuse({ kind: 'noSuchVhost', vhost: command.name })
   return change((target) => {
+    const queues = [...topology.queues.keys()]
     target.emptyVhost(topology)
     for (const permission of state.permissions.values()) {
       if (permission.vhost === command.name) target.removePermission(permission)
@@ -50,6 +51,6 @@ export function decideDeleteVhost(state: MetadataState, command: DeleteVhost): D
     for (const policy of state.policies.get(command.name)?.records() ?? []) target.removePolicy(policy)
     for (const policy of state.operatorPolicies.get(command.name)?.records() ?? []) target.removeOperatorPolicy(policy)
     for (const one of state.parameters.values()) if (one.vhost === command.name) target.removeParameter(one)
-    target.removeVhost(topology)
+    target.removeVhost(topology, queues)
   })
 }

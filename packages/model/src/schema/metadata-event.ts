@@ -2,6 +2,7 @@
  * The changes that a command made. The order is the same on every node, except among the bindings of a deleted
  * exchange.
  */
+import type { QueueName } from '@warren/kernel'
 import type {
   BindingRecord,
   ExchangeRecord,
@@ -34,7 +35,7 @@ export type MetadataEvent =
   | { readonly kind: 'unbound'; readonly binding: BindingRecord }
   | { readonly kind: 'vhostAdded'; readonly vhost: VhostRecord }
   /** The vhost's exchanges, queues and bindings are deleted too, without events of their own. */
-  | { readonly kind: 'vhostDeleted'; readonly vhost: VhostRecord }
+  | { readonly kind: 'vhostDeleted'; readonly vhost: VhostRecord; readonly queues: readonly QueueName[] }
   | { readonly kind: 'userAdded'; readonly user: UserRecord }
   | { readonly kind: 'userChanged'; readonly user: UserRecord; readonly before: UserRecord }
   | { readonly kind: 'userDeleted'; readonly user: UserRecord }

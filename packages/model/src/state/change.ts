@@ -1,6 +1,6 @@
 /** Writes the state. Each method makes one change, updates the derived tables and records the event. */
 
-import { assert, type NodeId, present, type VhostName } from '@warren/kernel'
+import { assert, type NodeId, present, type QueueName, type VhostName } from '@warren/kernel'
 import { type DeclaredExchange, exchangeRecord } from '../arguments/exchange-arguments.ts'
 import { type Policy, PolicyTable } from '../policies/policy-table.ts'
 import type { BindingNode, ExchangeNode } from '../routing/graph/node.ts'
@@ -65,11 +65,12 @@ export class Change {
     topology.exchanges.clear()
   }
 
-  removeVhost(topology: VhostTopology): void {
+  /** `queues` are those that `emptyVhost` has dropped. */
+  removeVhost(topology: VhostTopology, queues: readonly QueueName[]): void {
     assert(topology.queues.size === 0 && topology.exchanges.size === 0, 'a deleted vhost is empty')
     this.state.vhosts.delete(topology.record.name)
     this.state.permissionGeneration = this.index
-    this.#routed({ kind: 'vhostDeleted', vhost: topology.record })
+    this.#routed({ kind: 'vhostDeleted', vhost: topology.record, queues })
   }
 
   /** The new exchange follows the policy that matches its name. */

@@ -251,6 +251,11 @@ export interface NodeControl {
   reset(): Promise<Result<void, ResetRefusal>>
   /** Application stopped. Wipes the data without informing the other members, which still list this node. */
   forceReset(): Promise<void>
+  /**
+   * The metadata as this node last knew it, for naming the queues that a reset or a forced start deletes. Undefined if the
+   * node has none, or cannot read it.
+   */
+  lastMetadata(): Promise<Metadata | undefined>
   /** Application stopped. Leaves the cluster, wipes the data and joins again. */
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>>
   /** Application stopped. Wipes this node, then makes it a member. `seed` may end in `:port` (its inter-node port). */

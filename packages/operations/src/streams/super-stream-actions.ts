@@ -12,6 +12,7 @@ import { type FieldTable, fieldInteger, longstr, plainToTable, tableLookup } fro
 import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { type Command, PARTITIONS_AFTER_ARGUMENT, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
+import { logDeletedQueues } from '../node/deleted-queues.ts'
 import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { EXCHANGE, JSON_OBJECT, QUEUE_UID, VHOST } from '../registry/fields.ts'
 import { proposeAll, runOnAllNodes } from '../registry/run-action.ts'
@@ -52,6 +53,7 @@ export const addSuperStream = defineAction({
   },
 })
 
+/** The result is the partitions that were deleted. */
 export const deleteSuperStream = defineAction({
   name: 'deleteSuperStream',
   summary: 'Delete a super stream and its partitions',
@@ -65,12 +67,15 @@ export const deleteSuperStream = defineAction({
     const needed = partitions.value.map((record): Needed => ['configure', 'queue', record.name])
     const allowed = await permitted(context, vhost, [['configure', 'exchange', name], ...needed])
     if (!allowed.ok) return allowed
-    return proposeAll(context, [
+    const outcome = await proposeAll(context, [
       ...partitions.value.map(
         ({ name: queue, uid }): Command => ({ kind: 'deleteQueue', vhost, name: queue, uid, force: false }),
       ),
       { kind: 'deleteExchange', vhost, name, ifUnused: false },
     ])
+    const deleted = partitions.value.filter(({ uid }) => context.app.metadata.queueByUid(uid) === undefined)
+    logDeletedQueues(context.log, 'super stream deleted', deleted)
+    return outcome.ok ? ok(deleted) : outcome
   },
 })
 

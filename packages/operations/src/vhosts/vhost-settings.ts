@@ -1,6 +1,6 @@
 /** Adds, updates and deletes vhosts. The settings that can change are stored as parameters of the vhost. */
 
-import { fail, type VhostName } from '@warren/kernel'
+import { fail, type VhostName, ok } from '@warren/kernel'
 import {
   type Command,
   DEFAULT_QUEUE_TYPE,
@@ -17,7 +17,8 @@ import {
 } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import { defineAction, refusal } from '../registry/action.ts'
+import type { DeletedQueue } from '../node/deleted-queues.ts'
+import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { NO_INPUT, STRINGS, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
 
@@ -133,19 +134,22 @@ export const updateVhost = defineAction({
   },
 })
 
+/** The result is the queues that were deleted. Every node logs them. */
 export const deleteVhost = defineAction({
   name: 'deleteVhost',
   summary: 'Delete a virtual host',
   input: z.object({ name: VHOST }),
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
-  async run({ app }, { name }) {
+  async run({ app }, { name }): Promise<Outcome<readonly DeletedQueue[]>> {
     const isProtected = [...app.metadata.parameters()].some(
       (one) => one.component === VHOST_PROTECTION && one.vhost === name,
     )
-    return isProtected
-      ? refusal('protected', `Refusing to delete virtual host '${name}' because it is protected from deletion`)
-      : app.propose({ kind: 'deleteVhost', name })
+    if (isProtected)
+      return refusal('protected', `Refusing to delete virtual host '${name}' because it is protected from deletion`)
+    const queues = [...app.metadata.queues(name)]
+    const outcome = await app.propose({ kind: 'deleteVhost', name })
+    return outcome.ok ? ok(queues) : outcome
   },
 })
 

@@ -13,7 +13,7 @@ import type { MetadataService, PartitionEvent, Peer } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { CommandRefusal, wrongState } from '@warren/control'
 import { fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
-import type { MemberRole } from '@warren/model'
+import type { MemberRole, Metadata, MetadataEvent } from '@warren/model'
 import type {
   AppControl,
   AppState,
@@ -28,6 +28,7 @@ import type {
   StartRefusal,
   UpdateContactsRefusal,
 } from '@warren/operations'
+import { logDeletionEvents } from '@warren/operations'
 import {
   accepts,
   errorWithAdvice,
@@ -39,6 +40,7 @@ import {
 } from '@warren/platform'
 import type { Json } from '@warren/rpc/client'
 import { type ApplicationOptions, startApplication } from '../application/application.ts'
+import { readStoredMetadata } from './stored-metadata.ts'
 import type { PeerState } from '../formation/formation-rules.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { type Identity, type InterNode, isBlank, localMember } from '../membership/identity.ts'
@@ -93,6 +95,8 @@ export class NodeRuntime implements NodeControl {
   #loadedAs: NodeId | undefined = undefined
   /** The number of stop requests so far. */
   #stops = 0
+  /** The metadata at the last stop of a ram node, which stores none. */
+  #ramMetadata: Metadata | undefined = undefined
 
   constructor(options: NodeRuntimeOptions) {
     this.#options = options
@@ -160,6 +164,7 @@ export class NodeRuntime implements NodeControl {
         stopAsked.abort()
         this.#state = { kind: 'stopping' }
         await control.stop()
+        if (this.#identity.now.role === 'ram') this.#ramMetadata = control.metadata
         await this.#identity.written()
         this.#state = { kind: 'stopped' }
         this.#options.log.info('application stopped', { node: this.name })
@@ -174,6 +179,17 @@ export class NodeRuntime implements NodeControl {
 
   forceReset(): Promise<void> {
     return this.#whileStopped(() => this.#membership.forceReset())
+  }
+
+  async lastMetadata(): Promise<Metadata | undefined> {
+    const { disk, log } = this.#options
+    if (this.#state.kind === 'running') return this.#state.control.metadata
+    if (this.#state.kind === 'booting') return this.#state.service?.metadata
+    return this.#inTurn(async () => {
+      if (this.#state.kind !== 'stopped') return this.app()?.metadata
+      if (this.#identity.now.role === 'ram') return this.#ramMetadata
+      return this.isBlank ? undefined : readStoredMetadata(disk, this.id, log)
+    })
   }
 
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>> {
@@ -240,6 +256,7 @@ export class NodeRuntime implements NodeControl {
     }
     const { signal } = state.stopAsked
     this.#state = state
+    this.#ramMetadata = undefined
     const onWait = (waitsFor: string) => {
       state.waitsFor = waitsFor
     }
@@ -272,6 +289,11 @@ export class NodeRuntime implements NodeControl {
         state.service = service
         this.#identity.watch(service, (error) => this.#failed(error))
         service.onMembers(this.#options.onMembers)
+        service.onEvents((events) => {
+          // A start applies old changes again, or catches up with those that the other nodes have logged.
+          const isForcing = forced !== undefined && events.some((event) => isForgotten(event, forced.forget))
+          if (this.#state.kind === 'running' || isForcing) logDeletionEvents(log, events)
+        })
         service.onDeclaredDown((reason) => this.#restart(reason))
         service.onPartition((event) => this.#onPartition(event, service))
         // The service starts after this callback returns, and can be stopped only then.
@@ -413,4 +435,8 @@ export class NodeRuntime implements NodeControl {
     this.#last = turn.catch(() => undefined) // The caller receives the error.
     return turn
   }
+}
+
+function isForgotten(event: MetadataEvent, forgotten: readonly NodeId[]): boolean {
+  return event.kind === 'memberRemoved' && forgotten.includes(event.member.id)
 }

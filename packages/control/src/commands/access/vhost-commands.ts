@@ -4,7 +4,7 @@ import type { VhostName } from '@warren/kernel'
 import { isQueueType, type QueueType } from '@warren/model'
 import { type ActionInput, addVhost, deleteVhost, updateVhost } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
-import { actionCommand } from '../../adapter/action-command.ts'
+import { actionCommand, deletedQueuesReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   argument,
@@ -35,6 +35,7 @@ export const VHOST_COMMANDS: ControlCommandTable = {
   delete_vhost: actionCommand(deleteVhost, {
     arguments: 1,
     input: (_, name) => ({ name }),
+    reply: deletedQueuesReply,
     refused: ({ kind }) => (kind === 'protected' ? refused(PROTECTED_TEXT, EXIT_BAD_DATA) : undefined),
   }),
   enable_vhost_deletion_protection: protection(true),

@@ -13,6 +13,8 @@ import {
   setClusterName,
   snapshotsOf,
   takeCookieStep,
+  watchRemoval,
+  deletedQueueText,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
 import { actionCommand } from '../../adapter/action-command.ts'
@@ -93,7 +95,7 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
 }
 
 async function forget(context: CommandContext, text: string): Promise<ControlReply> {
-  const { node, request } = context
+  const { node, request, log, emitRow } = context
   const name = withoutPort(text)
   const app = node.app()
   if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked up.
@@ -101,8 +103,19 @@ async function forget(context: CommandContext, text: string): Promise<ControlRep
   await app.barrier() // The member may have joined through another node a moment ago.
   const member = memberNamed({ node, app }, name)
   if (member === undefined) return forgetRefused({ kind: 'notMember' })
+  const lossesSince = watchRemoval(app.metadata, member.id)
   const outcome = await app.forgetMember(member.id)
-  return outcome.ok ? DONE : forgetRefused(outcome.error)
+  if (!outcome.ok) return forgetRefused(outcome.error)
+  await app.barrier()
+  const { deleted, incomplete } = lossesSince(app.metadata)
+  // Every node logs the deleted queues when it applies the removal.
+  for (const queue of deleted) emitRow({ warning: `${deletedQueueText(queue)}: it existed only on node ${name}` })
+  for (const { vhost, name: queue } of incomplete) {
+    const consequence = 'continues on a replica that was not in sync, and may have lost messages'
+    log.warn(`queue ${consequence}`, { vhost, queue, removed: name })
+    emitRow({ warning: `queue '${queue}' in vhost '${vhost}' ${consequence}` })
+  }
+  return DONE
 }
 
 function forgetRefused(refusal: ForgetError): Failure {

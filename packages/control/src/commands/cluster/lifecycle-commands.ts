@@ -3,13 +3,16 @@
 import { isDeepStrictEqual } from 'node:util'
 import { assertNever, type NodeName, parseNodeName, withoutPort } from '@warren/kernel'
 import { EVENT_EXCHANGE_PARAMETER, isReservedName, type MemberRole, type Metadata } from '@warren/model'
-import type {
-  ChangeRoleRefusal,
-  ForceRefusal,
-  JoinRefusal,
-  NodeControl,
-  ResetRefusal,
-  StartRefusal,
+import {
+  type ChangeRoleRefusal,
+  deletedQueueText,
+  type ForceRefusal,
+  type JoinRefusal,
+  logDeletedQueues,
+  type NodeControl,
+  queuesOnlyOn,
+  type ResetRefusal,
+  type StartRefusal,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import {
@@ -42,10 +45,10 @@ export const LIFECYCLE_COMMANDS: ControlCommandTable = {
   shutdown: { needs: 'anything', run: shutdown },
   stop_app: { needs: 'anything', arguments: 0, run: stopApp },
   start_app: { needs: 'anything', arguments: 0, run: startApp },
-  reset: { needs: 'stopped', arguments: 0, run: reset },
-  force_reset: { needs: 'stopped', arguments: 0, run: forceReset },
+  reset: { needs: 'stopped', arguments: 0, run: namingDeletedQueues(reset) },
+  force_reset: { needs: 'stopped', arguments: 0, run: namingDeletedQueues(forceReset) },
   join_cluster: { needs: 'anything', arguments: 1, run: joinCluster },
-  change_cluster_node_type: { needs: 'stopped', run: changeType },
+  change_cluster_node_type: { needs: 'stopped', run: namingDeletedQueues(changeType) },
   update_cluster_nodes: { needs: 'stopped', run: updateClusterNodes },
   // This includes a node whose start is waiting for the other members.
   force_boot: { needs: 'notRunning', arguments: 0, run: forceBoot },
@@ -113,6 +116,21 @@ async function formationState({ node }: CommandContext): Promise<ControlReply> {
   return done({ name: node.name, state: node.isBlank ? 'blank' : 'member', running: node.appState === 'running' })
 }
 
+/** For the commands that may wipe the node's data, which gives the node a new id. */
+function namingDeletedQueues(run: (context: CommandContext) => Promise<ControlReply>): typeof run {
+  return async (context) => {
+    const { node, log, emitRow } = context
+    const { id } = node
+    const metadata = await node.lastMetadata()
+    const reply = await run(context)
+    const deleted = metadata === undefined || node.id === id ? [] : queuesOnlyOn(metadata, id)
+    logDeletedQueues(log, 'the data of this node was wiped', deleted)
+    for (const queue of deleted)
+      emitRow({ warning: `${deletedQueueText(queue)}: it existed only on node ${node.name}` })
+    return reply
+  }
+}
+
 async function reset({ node }: CommandContext): Promise<ControlReply> {
   const outcome = await node.reset()
   return outcome.ok ? DONE : resetRefused(outcome.error)
@@ -132,7 +150,8 @@ async function changeType({ node, request }: CommandContext): Promise<ControlRep
   return outcome.ok ? done({ outcome: outcome.value, type: role }) : changeTypeRefused(outcome.error)
 }
 
-async function joinCluster({ node, request, log }: CommandContext, text: string): Promise<ControlReply> {
+async function joinCluster(context: CommandContext, text: string): Promise<ControlReply> {
+  const { node, request, log } = context
   const role = roleOption(request)
   const seed = parseNodeName(text)
   if (!seed.ok) throw new CommandRefusal(unsupportedName(seed.error.kind))
@@ -140,7 +159,8 @@ async function joinCluster({ node, request, log }: CommandContext, text: string)
   const app = node.app()
   if (app === undefined && node.appState !== 'stopped') return wrongState('stopped')
   log.info('join_cluster requested by ctl', { seed: seed.value, role })
-  return app === undefined ? join(node, seed.value, role) : joinWhileRunning(node, app.metadata, seed.value, role)
+  if (app !== undefined) return joinWhileRunning(node, app.metadata, seed.value, role)
+  return namingDeletedQueues(() => join(node, seed.value, role))(context)
 }
 
 /** Stops the application, joins, and starts it again, as RabbitMQ does since 4.1. Unlike RabbitMQ, it never discards data. */
@@ -304,7 +324,8 @@ async function forceBoot({ node, log }: CommandContext): Promise<ControlReply> {
 }
 
 /** `forget_cluster_node` on a node whose application is not running, which requires `--offline`. */
-export async function forgetFromOffline({ node, log, request }: CommandContext, name: NodeName): Promise<ControlReply> {
+export async function forgetFromOffline(context: CommandContext, name: NodeName): Promise<ControlReply> {
+  const { node, log, request, emitRow } = context
   if (!node.otherMembers.includes(name)) return notClusterNode()
   if (!flagOption(request, 'offline')) {
     return refusedTerm(
@@ -313,8 +334,16 @@ export async function forgetFromOffline({ node, log, request }: CommandContext, 
     )
   }
   log.warn('forget_cluster_node --offline requested by ctl', { forget: name })
+  const metadata = await node.lastMetadata()
+  const member = [...(metadata?.members() ?? [])].find((one) => one.name === name)
+  const queues = metadata === undefined || member === undefined ? [] : queuesOnlyOn(metadata, member.id)
   const outcome = await node.forceBoot(name)
-  return outcome.ok ? DONE : forceRefused(outcome.error)
+  if (!outcome.ok) return forceRefused(outcome.error)
+  for (const queue of queues) {
+    const subject = `queue '${queue.name}' in vhost '${queue.vhost}'`
+    emitRow({ warning: `${subject} exists only on node ${name}, and is deleted when this node starts` })
+  }
+  return DONE
 }
 
 export function onlineWithOfflineFlag(): Failure {

@@ -17,7 +17,7 @@ import {
   runAction,
 } from '@warren/operations'
 import type { ControlRequest } from '@warren/rpc'
-import { accepted, actionCommand, rowsReply } from '../../adapter/action-command.ts'
+import { accepted, actionCommand, deletedQueuesReply, rowsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   allowOptions,
@@ -50,6 +50,7 @@ export const GROUP_COMMANDS: ControlCommandTable = {
   delete_super_stream: actionCommand(deleteSuperStream, {
     arguments: 1,
     input: ({ request }, name) => ({ vhost: vhostOption(request), name }),
+    reply: deletedQueuesReply,
   }),
   grow_super_stream: actionCommand(addPartitions, {
     arguments: 2,

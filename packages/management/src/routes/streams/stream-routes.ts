@@ -16,7 +16,7 @@ import {
   truncateStream,
 } from '@warren/operations'
 import { z } from 'zod'
-import { actionEndpoint, perform, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
+import { actionEndpoint, deletedQueuesReply, perform, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { FREE_OBJECT, parseInput, QUERY_TEXT, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
 import { byVhostAndName, queueViews, vhostsOf } from '../../endpoint/lookups.ts'
@@ -59,6 +59,7 @@ export const STREAM_ROUTES: Resources = {
     }),
     DELETE: actionEndpoint(deleteSuperStream, superStreamOf, {
       permissions: 'configure the exchange and its partitions',
+      reply: deletedQueuesReply,
     }),
   },
   '/stream/super-streams/:vhost/:name/partitions': {
