@@ -90,6 +90,8 @@ export class RemoteQueue implements QueueOperations {
     this.#afterPublishes(() => {
       if (this.isDown || this.isOutdated) done(fail({ kind: 'leaderDown' }))
       else this.client.consume(this.uid, options, done)
+      // The leader may apply the pause later than this node.
+      if (this.record.pausedAtMs !== undefined) this.client.setPaused(this.uid, true)
     })
   }
 

@@ -1,4 +1,5 @@
 /** Takes messages from a queue, waits for the first if it is empty, and holds them until the client settles them. */
+import type { BrowsedPage } from '@warren/broker'
 import {
   type BasicProperties,
   contentExchange,
@@ -14,6 +15,7 @@ import type { HttpSession } from './http-session.ts'
 const BATCH_BYTES_MAX = 16 * 1024 ** 2
 const CONSUMER = 'http'
 const POLL_MS = 200
+const BROWSED_AT_ONCE = 256
 
 export interface Received {
   readonly tag: number
@@ -49,6 +51,30 @@ export function getMessage(session: HttpSession, queue: string, noAck: boolean):
       done({ ...read(tag, redelivered, content, 0, content.length), remaining })
     }),
   )
+}
+
+/** Copies ready messages in the order of their arrival, without delivering them. Stops once `bytesMax` is exceeded. */
+export async function browseMessages(
+  session: HttpSession,
+  queue: string,
+  count: number,
+  bytesMax: number,
+): Promise<readonly Received[]> {
+  const messages: Received[] = []
+  let [bytes, from] = [0, 0]
+  while (messages.length < count && bytes < bytesMax) {
+    const max = Math.min(count - messages.length, BROWSED_AT_ONCE)
+    const page = await session.request<BrowsedPage>({ queue }, (channel, done) =>
+      channel.browse(queue, from, max, done),
+    )
+    for (const { redelivered, content } of page.messages) {
+      messages.push(read(0, redelivered, content, 0, content.length))
+      bytes += content.length
+    }
+    if (page.isLast) break
+    from = page.next
+  }
+  return messages
 }
 
 export async function takeMessages(session: HttpSession, options: TakeOptions): Promise<readonly Received[]> {

@@ -38,7 +38,7 @@ import {
   openSession,
 } from '../../messaging/http-session.ts'
 import { publishBatch } from '../../messaging/publish-batch.ts'
-import { getMessage, type Received, takeMessages, UnackedBatch } from '../../messaging/take-messages.ts'
+import { browseMessages, getMessage, type Received, takeMessages, UnackedBatch } from '../../messaging/take-messages.ts'
 
 const ACK_MODES = z.enum(['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'])
 const PUBLISH_BODY = z.object({
@@ -179,9 +179,16 @@ async function getMessages(call: Call, body: JsonObject): Promise<Reply> {
   if (encoding !== 'auto' && encoding !== 'base64') throw badRequest(['unsupported_encoding', encoding ?? ''])
   const truncate =
     body['truncate'] === undefined ? Number.POSITIVE_INFINITY : Number(textOf(body['truncate'], 'truncate'))
+  const queue = parameter(call, 'name')
+  // A paused queue delivers nothing, but a get that would requeue the messages only inspects them.
+  const isPaused = call.app.metadata.queue(call.vhost, queue as QueueName)?.pausedAtMs !== undefined // Only looked up.
+  const isBrowsing = isPaused && String(mode).endsWith('_true')
   const messages = await asUser(
     call,
-    (session) => take(session, parameter(call, 'name'), wanted, String(mode)),
+    (session) =>
+      isBrowsing
+        ? browseMessages(session, queue, wanted, RESPONSE_BYTES_MAX)
+        : take(session, queue, wanted, String(mode)),
     ({ code, message: text }) => (code === NOT_FOUND ? missing(text) : badRequest(text)),
   )
   return list(messages.map((message) => messageJson(message, encoding, truncate)))
