@@ -16,7 +16,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   backlog: ['./backlog.ts', 'memory, disk and start time with a large backlog'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   'live-sync': ['./live-sync.ts', 'confirm latency while a new mirror is synchronised'],
-  devices: ['./protocols/devices.ts', 'memory and reconnect time of 50,000 MQTT clients on three nodes'],
+  devices: ['./protocols/devices/main.ts', 'the cost of MQTT sessions beside Mosquitto; mass reconnects and failover'],
   shovels: ['./shovels.ts', "shovel throughput, beside RabbitMQ's"],
   delayed: ['./features/delayed.ts', 'publish rate and punctuality of delayed messages'],
   transactional: ['./features/transactional.ts', 'transactions per second, and the memory of pending ones'],
@@ -40,8 +40,8 @@ if (name === 'list') console.log(list)
 else if (benchmark === undefined) stop(list)
 else {
   const needsPeer = !process.argv.some((word) => /^--(?:alone|against|watched|arguments|help)\b/.test(word))
-  if (['messages', 'protocols', 'streams'].includes(name) && needsPeer && !process.env['COMPARED_RABBITMQ'])
-    selectReferenceRelease()
+  const comparesRabbitmq = ['messages', 'protocols', 'streams'].includes(name) || process.argv.includes('--rabbitmq')
+  if (comparesRabbitmq && needsPeer && !process.env['COMPARED_RABBITMQ']) selectReferenceRelease()
   // Installed nodes run from the bundle, which starts faster and takes less memory than the sources.
   if (name === 'stream-scale' && !process.argv.includes('--help')) useBundle({ isAsShipped: true })
   await import(benchmark[0])

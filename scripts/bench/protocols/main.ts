@@ -68,12 +68,12 @@ async function sample(row: Row, { ports, processId }: RunningBroker, name: strin
   const load = await row.start(ports, name)
   try {
     await sleep(WARM_UP_MS)
-    const before = { deliveries: load.deliveries(), cpuMs: processorMs([processId]), atMs: performance.now() }
+    const before = { deliveries: load.deliveries(), cpuMs: processorMs([processId()]), atMs: performance.now() }
     await sleep(seconds * 1000)
     const deliveries = load.deliveries() - before.deliveries
     return {
       perSecond: (deliveries * 1000) / (performance.now() - before.atMs),
-      cpuMicroseconds: ((processorMs([processId]) - before.cpuMs) * 1000) / deliveries,
+      cpuMicroseconds: ((processorMs([processId()]) - before.cpuMs) * 1000) / deliveries,
     }
   } finally {
     await load.stop()

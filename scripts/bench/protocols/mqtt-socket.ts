@@ -14,6 +14,8 @@ export interface MqttClientOptions {
   readonly isPersistent?: boolean
   readonly localAddress?: string
   readonly subscription?: { readonly filter: string; readonly qos: number }
+  /** Called with the CONNACK, which messages may follow before `connectMqtt` resolves. */
+  readonly onAccepted?: (socket: Socket, isSessionPresent: boolean) => void
   /** Called for each PUBLISH and PUBACK. `body` is the offset after the fixed header. */
   readonly onPacket?: (type: number, buffer: Buffer, body: number) => void
   /** Called after the packets of each read. */
@@ -39,7 +41,12 @@ export function connectMqtt(options: MqttClientOptions): Promise<Socket> {
       if (type !== CONNACK && type !== SUBACK) options.onPacket?.(type, buffer, body)
       else if (type === CONNACK ? buffer[body + 1] !== 0 : buffer[body + 2] !== subscription?.qos)
         socket.destroy(new Error(`the broker refused ${clientId}`))
-      else if (type === SUBACK || subscription === undefined) resolve(socket)
+      else if (type === CONNACK) accepted(buffer[body] === 1)
+      else resolve(socket)
+    }
+    const accepted = (isSessionPresent: boolean): void => {
+      options.onAccepted?.(socket, isSessionPresent)
+      if (subscription === undefined) resolve(socket)
       else socket.write(packet(0x82, Buffer.of(0, 1), text(subscription.filter), Buffer.of(subscription.qos)))
     }
     let rest: Buffer | undefined

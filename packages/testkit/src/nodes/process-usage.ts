@@ -2,17 +2,25 @@
 import { readFileSync } from 'node:fs'
 
 const MS_PER_TICK = 10 // /proc uses this unit regardless of the kernel's tick rate.
+/** The places of `utime` and `cutime` after the name in a `stat` file, each followed by the system time. See proc(5). */
+const OWN_TIMES = 11
+const CHILDREN_TIMES = 13
 
 /** The total user and system time of these processes. A process that cannot be read counts as 0. */
 export function processorMs(processIds: readonly (number | undefined)[]): number {
   return processIds.reduce((sum: number, id) => sum + (id === undefined ? 0 : ticks(id)), 0) * MS_PER_TICK
 }
 
-function ticks(processId: number): number {
+/** The CPU time of the child processes of this one that have exited. */
+export function childrenProcessorMs(): number {
+  return ticks(process.pid, CHILDREN_TIMES) * MS_PER_TICK
+}
+
+function ticks(processId: number, field = OWN_TIMES): number {
   try {
     const stat = readFileSync(`/proc/${processId}/stat`, 'latin1')
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ') // The name before it may hold spaces.
-    return Number(fields[11]) + Number(fields[12]) // utime and stime, see proc(5).
+    return Number(fields[field]) + Number(fields[field + 1])
   } catch {
     return 0 // The process has exited, or the system has no /proc.
   }
