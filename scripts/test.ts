@@ -28,6 +28,7 @@ const CHECKS: readonly Step[] = [
   { name: 'manual', command: node, args: ['scripts/docs/check-docs.ts'] },
   { name: 'generated code', command: node, args: ['scripts/generate/generate-proto.ts', '--check'] },
   { name: 'generated codec', command: node, args: ['scripts/generate/generate-codec.ts', '--check'] },
+  { name: 'generated responses', command: node, args: ['scripts/generate/generate-responses.ts', '--check'] },
 ]
 const TESTS: Step = {
   name: 'tests',

@@ -1,21 +1,30 @@
 /**
- * The fields of HTTP API responses that the console reads. `management` builds the responses, but it also serves the
- * console, so the types are in this package. Most fields are optional: older nodes and unavailable queues omit them.
+ * The responses of the HTTP API that are not the result of an action. The console reads them, and the OpenAPI document is
+ * generated from them with their comments. `management` builds the responses, but it also serves the console, so the
+ * types are in this package. Most fields are optional: older nodes and unavailable queues omit them.
  */
-import type { Access, PermissionRecord, QueueType, TopicPermissionRecord } from '@warren/model'
+import type { Access, Json, PermissionRecord, QueueType, TopicPermissionRecord } from '@warren/model'
+import type { Consumer } from './client-responses.ts'
 import type { policyDefinition, userDefinition } from './definitions/export-definitions.ts'
 import type { Finding } from './findings/finding.ts'
+import type { MessageView } from './messages/message-view.ts'
 import type { ListenerSnapshot } from './node/node-reports.ts'
 import type { JsonObject } from './registry/fields.ts'
 import type { ListedLink } from './shovels/cluster-shovels.ts'
 
-export type Rate = {
+/** Optional fields of one type. */
+export type Fields<Name extends string, Value> = { readonly [Field in Name]?: Value }
+/** Optional numbers, each with its rate of change. */
+export type Rated<Name extends string> = Fields<Name, number> & Fields<`${Name}_details`, Rate>
+
+/** The change per second. The other fields are present if the query asks for samples. */
+export type Rate = Fields<'avg' | 'avg_rate', number> & {
   /** Null if the rate is not known yet and the query has `unknown_rates=null`. */
   readonly rate?: number | null
   readonly samples?: readonly { readonly sample: number; readonly timestamp: number }[]
 }
 
-/** Counters with their `X_details`. */
+/** Counters such as `publish`, `deliver_get` and `ack`. The rate of a counter `X` is in `X_details`. */
 export type Counted = Readonly<Record<string, number | Rate>>
 
 /** Identifies a queue, an exchange or another object in a vhost. */
@@ -24,71 +33,76 @@ export type ObjectName = {
   readonly vhost: string
 }
 
-export type Queue = ObjectName & {
-  readonly type?: QueueType
-  readonly state?: string
-  readonly node?: string
-  readonly durable?: boolean
-  readonly auto_delete?: boolean
-  readonly exclusive?: boolean
-  /** Absent unless deliveries are paused. */
-  readonly paused?: boolean
-  /** In milliseconds since 1970. */
-  readonly paused_since?: number
-  /** The queue's next leader, while `move_queue` copies its messages. */
-  readonly moving_to?: string
-  /** Former names remain aliases. */
-  readonly former_names?: readonly string[]
-  readonly arguments?: JsonObject
-  readonly policy?: string | null
-  readonly operator_policy?: string | null
-  readonly effective_policy_definition?: JsonObject
-  readonly slave_nodes?: readonly string[]
-  readonly synchronised_slave_nodes?: readonly string[]
-  readonly members?: readonly string[]
-  readonly online?: readonly string[]
-  readonly messages?: number
-  readonly messages_ready?: number
-  readonly messages_unacknowledged?: number
-  readonly messages_delayed?: number
-  readonly message_groups?: number
-  readonly messages_deduplicated?: number
-  readonly deduplication_ids?: number
-  readonly message_bytes?: number
-  readonly message_bytes_ready?: number
-  readonly message_bytes_persistent?: number
-  readonly messages_persistent?: number
-  readonly memory?: number
-  readonly consumers?: number
-  readonly consumer_details?: readonly Consumer[]
-  /** Only in lists, and only if `columns` names it. */
-  readonly findings?: readonly Pick<Finding, 'code' | 'severity'>[]
-  readonly oldest_message_age_seconds?: number | null
-  readonly message_stats?: Counted
+type Lengths = Rated<'messages' | 'messages_ready' | 'messages_unacknowledged'>
+
+export type Queue = ObjectName &
+  Lengths &
+  Fields<`message_bytes${'' | `_${'ready' | 'unacknowledged' | 'persistent' | 'ram' | 'paged_out'}`}`, number> &
+  Fields<`messages_${'persistent' | 'ram' | 'ready_ram' | 'unacknowledged_ram' | 'paged_out' | 'dlx'}`, number> &
+  Fields<'consumer_capacity' | 'consumer_utilisation' | 'storage_version', number> &
+  Fields<'exclusive_consumer_tag' | 'single_active_consumer_tag', string | null> &
+  Fields<'internal' | 'internal_owner', boolean> &
+  Fields<'deliveries' | 'incoming', readonly []> &
+  StreamFields & {
+    readonly leader?: string
+    readonly recoverable_slaves?: null
+    readonly backing_queue_status?: { readonly len: number; readonly mode: string; readonly version: number }
+    readonly head_message_timestamp?: number | null
+    /** The connection that owns an exclusive queue. */
+    readonly owner_pid_details?: { readonly name: string; readonly peer_host: string; readonly peer_port: number }
+    readonly type?: QueueType
+    readonly state?: string
+    readonly node?: string
+    readonly durable?: boolean
+    readonly auto_delete?: boolean
+    readonly exclusive?: boolean
+    /** Absent unless deliveries are paused. */
+    readonly paused?: boolean
+    /** In milliseconds since 1970. */
+    readonly paused_since?: number
+    /** The queue's next leader, while `move_queue` copies its messages. */
+    readonly moving_to?: string
+    /** Former names remain aliases. */
+    readonly former_names?: readonly string[]
+    readonly arguments?: JsonObject
+    readonly policy?: string | null
+    readonly operator_policy?: string | null
+    readonly effective_policy_definition?: JsonObject
+    readonly slave_nodes?: readonly string[]
+    readonly synchronised_slave_nodes?: readonly string[]
+    readonly members?: readonly string[]
+    readonly online?: readonly string[]
+    readonly messages_delayed?: number
+    readonly message_groups?: number
+    readonly messages_deduplicated?: number
+    readonly deduplication_ids?: number
+    readonly memory?: number
+    readonly consumers?: number
+    readonly consumer_details?: readonly Consumer[]
+    /** Only in lists, and only if `columns` names it. */
+    readonly findings?: readonly Pick<Finding, 'code' | 'severity'>[]
+    readonly oldest_message_age_seconds?: number | null
+    readonly message_stats?: Counted
+  }
+
+type StreamFields = Fields<'segments' | 'disk_bytes' | 'first_offset' | 'committed_offset', number> & {
+  /** The number of a stream's readers by node. */
+  readonly readers?: Readonly<Record<string, number>>
 }
 
-export type Consumer = {
-  readonly consumer_tag: string
-  readonly ack_required?: boolean
-  readonly active?: boolean
-  readonly exclusive?: boolean
-  readonly prefetch_count?: number
-  readonly messages_unacknowledged?: number | null
-  readonly queue?: ObjectName
-  readonly channel_details?: { readonly name?: string; readonly connection_name?: string; readonly user?: string }
-  /** Absent in a queue's `consumer_details` and on older nodes. */
-  readonly message_stats?: Counted
-}
+export type ReplicaStatus = Readonly<Record<'Node Name' | 'Raft State', string>> &
+  Readonly<Record<'Log Index' | 'Commit Index' | 'Term', number | null>>
 
-export type Exchange = ObjectName & {
-  readonly type: string
-  readonly durable?: boolean
-  readonly auto_delete?: boolean
-  readonly internal?: boolean
-  readonly arguments?: JsonObject
-  readonly policy?: string | null
-  readonly message_stats?: Counted
-}
+export type Exchange = ObjectName &
+  Fields<'incoming' | 'outgoing', readonly []> & {
+    readonly type: string
+    readonly durable?: boolean
+    readonly auto_delete?: boolean
+    readonly internal?: boolean
+    readonly arguments?: JsonObject
+    readonly policy?: string | null
+    readonly message_stats?: Counted
+  }
 
 export type Binding = {
   readonly source: string
@@ -100,59 +114,82 @@ export type Binding = {
   readonly properties_key: string
 }
 
-export type Listener = Pick<ListenerSnapshot, 'protocol' | 'port'> & Readonly<Record<'node' | 'ip_address', string>>
+export type Listener = Pick<ListenerSnapshot, 'protocol' | 'port'> &
+  Readonly<Record<'node' | 'ip_address', string>> & { readonly tls: boolean; readonly socket_opts: JsonObject }
 
-export type Node = {
-  readonly name: string
-  readonly type?: string
-  readonly running?: boolean
-  readonly being_drained?: boolean
-  readonly uptime?: number
-  readonly os_pid?: string
-  readonly processors?: number
-  readonly mem_used?: number
-  readonly mem_limit?: number
-  readonly memory_by_use?: Readonly<Record<string, { readonly bytes: number; readonly limit: number }>>
-  readonly mem_alarm?: boolean
-  readonly disk_free?: number
-  readonly disk_free_limit?: number
-  readonly disk_free_alarm?: boolean
-  readonly fd_used?: number
-  readonly fd_total?: number
-  readonly sockets_used?: number
-  readonly sockets_total?: number
-  readonly applications?: readonly { readonly name: string; readonly description: string; readonly version: string }[]
-  readonly db_dir?: string
-  readonly log_files?: readonly string[]
-  readonly config_files?: readonly string[]
-  readonly memory?: JsonObject
-  readonly mem_used_details?: Rate
-  readonly sockets_used_details?: Rate
+type Extension = { readonly name: string; readonly description: string; readonly enabled: boolean }
+/** An HTTP listener. */
+type WebContext = Readonly<Record<'node' | 'description' | 'path' | 'port', string>> &
+  Fields<'ip' | 'ssl', string> & { readonly ssl_opts: readonly [] }
+type Versions = Fields<'rabbitmq_version' | 'erlang_version' | 'erlang_full_version', string>
+
+/** Bytes by category. */
+export type MemoryBreakdown = {
+  readonly [category: string]: number | string | Readonly<Record<'allocated' | 'erlang' | 'rss', number>>
 }
 
-export type Overview = {
-  readonly product_version?: string
-  readonly rabbitmq_version?: string
-  readonly erlang_full_version?: string
-  readonly object_totals?: Readonly<Record<string, number>>
-  readonly queue_totals?: Counted
-  readonly message_stats?: Counted
-  readonly churn_rates?: Counted
-  readonly listeners?: readonly Listener[]
-}
+export type Node = Versions &
+  Rated<'disk_free' | `${'fd' | 'mem' | 'proc' | 'sockets'}_used`> &
+  Rated<`${'channel' | 'connection'}_${'closed' | 'created'}` | `queue_${'created' | 'declared' | 'deleted'}`> &
+  Rated<`io_${'read' | 'write' | 'sync'}_${'count' | 'avg_time'}` | `io_${'read' | 'write'}_bytes`> &
+  Fields<'net_ticktime' | 'proc_total' | 'run_queue', number> &
+  Fields<'mem_calculation_strategy' | 'rates_mode', string> &
+  Fields<'auth_mechanisms' | 'exchange_types', readonly Extension[]> & {
+    readonly contexts?: readonly WebContext[]
+    readonly cluster_links?: readonly []
+    readonly enabled_plugins?: readonly string[]
+    /** The nodes that this node cannot reach. */
+    readonly partitions?: readonly string[]
+    readonly name: string
+    readonly type?: string
+    readonly running?: boolean
+    readonly being_drained?: boolean
+    readonly uptime?: number
+    readonly os_pid?: string
+    readonly processors?: number
+    readonly mem_limit?: number
+    readonly memory_by_use?: Readonly<Record<string, { readonly bytes: number; readonly limit: number }>>
+    readonly mem_alarm?: boolean
+    readonly disk_free_limit?: number
+    readonly disk_free_alarm?: boolean
+    readonly fd_total?: number
+    readonly sockets_total?: number
+    readonly applications?: readonly { readonly name: string; readonly description: string; readonly version: string }[]
+    readonly db_dir?: string
+    readonly log_files?: readonly string[]
+    readonly config_files?: readonly string[]
+    readonly memory?: MemoryBreakdown
+  }
 
-export type Vhost = {
-  readonly name: string
-  readonly description?: string
+export type Overview = Versions &
+  Fields<'product_name' | 'product_version' | 'management_version' | 'crypto_lib_version', string> &
+  Fields<'cluster_name' | 'node' | 'default_queue_type' | 'rates_mode', string> &
+  Fields<'disable_stats' | 'enable_queue_totals' | 'is_op_policy_updating_enabled', boolean> & {
+    readonly sample_retention_policies?: Readonly<Record<'global' | 'basic' | 'detailed', readonly number[]>>
+    readonly exchange_types?: readonly Extension[]
+    readonly contexts?: readonly WebContext[]
+    readonly statistics_db_event_queue?: number
+    readonly object_totals?: Readonly<Record<string, number>>
+    readonly queue_totals?: Counted
+    readonly message_stats?: Counted
+    readonly churn_rates?: Counted
+    readonly listeners?: readonly Listener[]
+  }
+
+type VhostMetadata = Fields<'description' | 'default_queue_type', string> & {
   readonly tags?: readonly string[]
-  readonly default_queue_type?: string
-  readonly tracing?: boolean
-  readonly cluster_state?: Readonly<Record<string, string>>
-  readonly messages?: number
-  readonly messages_ready?: number
-  readonly messages_unacknowledged?: number
-  readonly message_stats?: Counted
+  readonly protected_from_deletion?: boolean
 }
+
+export type Vhost = VhostMetadata &
+  Lengths &
+  Rated<'recv_oct' | 'send_oct'> & {
+    readonly metadata?: VhostMetadata
+    readonly name: string
+    readonly tracing?: boolean
+    readonly cluster_state?: Readonly<Record<string, string>>
+    readonly message_stats?: Counted
+  }
 
 export type Traffic = { readonly recv_oct_details: Rate; readonly send_oct_details: Rate }
 export type Policy = ObjectName & Readonly<Omit<ReturnType<typeof policyDefinition>, keyof ObjectName>>
@@ -169,6 +206,7 @@ export type UserRecord = Readonly<ReturnType<typeof userDefinition>> & LastLogin
 
 export type ShovelJson = Partial<ObjectName> & {
   readonly node?: string
+  readonly type?: string
   /** `starting`, `running`, or `terminated` from a failure until the shovel reconnects or is restarted. */
   readonly state?: string
   readonly blocked_status?: string
@@ -176,12 +214,17 @@ export type ShovelJson = Partial<ObjectName> & {
   readonly reason?: string | null
   /** In UTC. */
   readonly timestamp?: string
-} & { readonly [Field in `${'src' | 'dest'}_${'uri' | 'queue' | 'exchange'}`]?: string }
+} & Fields<`${'src' | 'dest'}_${'uri' | 'protocol' | 'queue' | 'exchange' | 'exchange_key'}`, string>
 
 export type FederationLink = Pick<ListedLink, 'id' | 'vhost' | 'node' | 'upstream' | 'uri'> & {
   readonly type: ListedLink['kind']
   readonly exchange?: string
   readonly queue?: string
+  readonly upstream_exchange?: string
+  readonly upstream_queue?: string
+  readonly consumer_tag?: string | null
+  /** In UTC. */
+  readonly timestamp: string
   readonly status: ListedLink['state']
   readonly error?: string
 }
@@ -192,4 +235,83 @@ export type Alarm = {
   readonly resource: string
   /** Unix time in milliseconds. */
   readonly since?: number | null
+}
+
+export type Identity = { readonly name: string; readonly tags: readonly string[] }
+export type OAuthSettings = Fields<'oauth_enabled' | 'enable_uaa' | 'oauth_disable_basic_auth', boolean> &
+  Fields<`uaa_${'client_id' | 'location'}` | `oauth_${'client_id' | 'provider_url' | 'scopes'}`, string>
+
+type Feature = Readonly<Record<'name' | 'desc' | 'doc_url' | 'state' | 'provided_by', string>>
+export type FeatureFlag = Feature & { readonly stability: string }
+export type DeprecatedFeature = Feature & { readonly deprecation_phase: string }
+
+export type GlobalParameter = { readonly name: string; readonly value: Json }
+export type Parameter = GlobalParameter & { readonly vhost: string; readonly component: string }
+/** By the name of the limit, such as `max-connections`. */
+export type Limits = Readonly<Record<string, number>>
+
+/** The export of one vhost omits the vhost. */
+type Declared = Fields<'vhost', string> & { readonly arguments: JsonObject }
+type Durability = { readonly name: string; readonly durable: boolean; readonly auto_delete: boolean }
+
+/** The export of one vhost has no users, vhosts, permissions or global parameters. */
+export type Definitions = Readonly<
+  Record<'rabbit_version' | 'rabbitmq_version' | 'product_name' | 'product_version', string>
+> & {
+  readonly users?: readonly UserRecord[]
+  readonly vhosts?: readonly Pick<Vhost, 'name' | 'metadata'>[]
+  readonly permissions?: readonly UserPermission[]
+  readonly topic_permissions?: readonly TopicPermission[]
+  readonly parameters: readonly Parameter[]
+  readonly global_parameters?: readonly GlobalParameter[]
+  readonly policies: readonly Policy[]
+  readonly queues: readonly (Declared &
+    Durability & {
+      /** The names and arguments that clients may still use after a change of the queue. */
+      readonly former?: {
+        readonly names: readonly string[]
+        readonly arguments: readonly JsonObject[]
+        readonly original_arguments: JsonObject
+      }
+    })[]
+  readonly exchanges: readonly (Declared & Durability & { readonly type: string; readonly internal: boolean })[]
+  readonly bindings: readonly (Declared & Omit<Binding, 'vhost' | 'arguments' | 'properties_key'>)[]
+}
+
+export type FetchedMessage = Pick<
+  MessageView,
+  'exchange' | 'routing_key' | 'redelivered' | 'properties' | 'payload' | 'payload_bytes' | 'payload_encoding'
+> & {
+  /** The messages that remain in the queue. */
+  readonly message_count?: number
+}
+
+export type FetchedBatch = {
+  /** Settles the messages. Null if there are none. */
+  readonly token: string | null
+  readonly messages: readonly (FetchedMessage & { readonly tag: number })[]
+}
+
+export type PublishedBatch = {
+  readonly confirmed: number
+  /** In the order of the messages. */
+  readonly results: readonly ('confirmed' | 'unroutable' | 'refused' | 'unknown')[]
+  /** The error that ended the batch. */
+  readonly reason?: string
+}
+
+export type PassedCheck = Fields<'reason' | 'protocol', string> & {
+  readonly status: 'ok'
+  readonly port?: number
+  readonly protocols?: readonly string[]
+}
+/** The further fields depend on the check. */
+export type FailedCheck = JsonObject & { readonly status: 'failed'; readonly reason: string }
+
+export type ApiError = {
+  /** Such as `bad_request`, `not_authorised` or `Object Not Found`. */
+  readonly error: string
+  /** A text, or a list of terms in some of RabbitMQ's errors. */
+  readonly reason: Json
+  readonly detail?: string
 }

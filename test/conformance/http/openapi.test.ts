@@ -5,6 +5,7 @@ import type { OpenApiDocument, Operation, Schema } from '../../../packages/manag
 import { apiReferencePage } from '../../../packages/management/src/pages/api-reference.ts'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
+import { operationsOf, problemsOf } from './openapi/response-schemas.ts'
 
 /** These are served outside the route table. */
 const SIGN_IN = [
@@ -25,11 +26,7 @@ beforeAll(async () => {
   broker = await startBroker({ http: true })
   api = apiClient(broker)
   document = (await apiClient(broker, null)('GET', '/openapi.json')).json as OpenApiDocument
-  operations = new Map(
-    Object.entries(document.paths).flatMap(([path, methods]) =>
-      Object.entries(methods).map(([method, operation]) => [`${method.toUpperCase()} ${path}`, operation] as const),
-    ),
-  )
+  operations = operationsOf(document)
 })
 afterAll(() => broker.stop())
 
@@ -110,7 +107,8 @@ test('the documented tags and permissions are those that the permission test ver
 
 test('each route accepts its documented body fields, and responds with a documented status and shape', async () => {
   let successes = 0
-  for (const [route, { responses }] of operations) {
+  for (const [route, operation] of operations) {
+    const { responses } = operation
     if (route === 'POST /session/provider') continue // It needs an identity provider.
     const schema = bodySchema(route)
     const full = schema && (sample(schema) as Record<string, unknown>)
@@ -124,9 +122,7 @@ test('each route accepts its documented body fields, and responds with a documen
       expect(text, route).not.toMatch(/unknown field|key_missing|not_present|not_boolean|not_int|: expected \w+, rec/)
       if (!SIGN_IN.includes(route)) expect(Object.keys(responses), `${route} ${text}`).toContain(String(status))
       if (status < 300) successes += 1
-      const result = responses[status]
-      const type = result && 'content' in result ? result.content?.['application/json']?.schema.type : undefined
-      if (type === 'array' || type === 'object') expect(Array.isArray(json), route).toBe(type === 'array')
+      if (text !== '' || status < 400) expect(problemsOf(document, operation, status, json), route).toEqual([])
     }
   }
   expect(successes).toBeGreaterThan(150)
@@ -148,6 +144,7 @@ test('the reference page shows every operation and its fields, and has no script
   const html = await response.text()
   for (const { operationId } of operations.values()) expect(html).toContain(`<details id="${operationId}">`)
   expect(html).toContain('<td><code>to.queue</code></td><td>string</td>')
+  expect(html).toContain('<td><code>last_disconnect</code></td><td>MqttDisconnect | null</td>')
   expect(html).not.toContain('<script')
   expect(response.headers.get('content-security-policy')).toContain("default-src 'none'")
   const stylesheet = new URL(/rel="stylesheet" href="([^"]+)"/.exec(html)?.[1] ?? '', response.url)

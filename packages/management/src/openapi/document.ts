@@ -1,6 +1,7 @@
-/** Generates the OpenAPI 3.1 document from the route declarations. */
+/** Generates the OpenAPI 3.1 document from the route declarations and the types in `responses.ts`. */
 import { z } from 'zod'
 import { COMMON_QUERY, type EndpointInfo, PAGE_QUERY, RATES_QUERY } from '../endpoint/endpoint.ts'
+import { COMPONENT_SCHEMAS, RESPONSE_SCHEMAS } from './generated/response-schemas.ts'
 
 /** Route declarations by tag, path and method. */
 type TaggedRoutes = Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, EndpointInfo>>>>>>
@@ -33,7 +34,8 @@ export type OpenApiDocument = ReturnType<typeof openApiDocument>
 
 const DESCRIPTION = `Every node serves this API for the whole cluster. Names in paths are percent-encoded: the virtual \
 host / is %2F. The administrator tag includes all other user tags, and each tag includes management. A user without \
-the administrator tag also needs permissions in the virtual host that a path names.`
+the administrator tag also needs permissions in the virtual host that a path names. With the query parameter \
+columns, a response has only the selected fields, even if others are required.`
 
 const SHARED_QUERY = { ...COMMON_QUERY, ...PAGE_QUERY, ...RATES_QUERY }
 const DEFAULT_STATUS: Readonly<Record<string, readonly number[]>> = { PUT: [201, 204], DELETE: [204] }
@@ -43,8 +45,13 @@ const ERRORS = {
   401: 'Authentication failed, or the user lacks a tag or permission',
   404: 'An object that the request names does not exist',
   413: 'The request body exceeds the size limit',
-  503: 'The node or the cluster is unavailable, or a health check failed',
+  503: 'The node or the cluster is unavailable',
   default: 'Another error',
+}
+/** The errors for which `responses.ts` may give a route its own type. */
+const OWN_ERRORS = {
+  409: 'The current state prevents the request',
+  503: 'The check failed, or the node is unavailable',
 }
 
 /** Other path parameters are explained by their name. */
@@ -65,22 +72,8 @@ const PATH_PARAMETERS: Readonly<Record<string, string>> = {
 
 const OBJECT: Schema = { type: 'object' }
 const COUNT: Schema = { type: 'integer' }
-const LIST: Schema = { type: 'array', items: OBJECT }
-const SCHEMAS: Readonly<Record<string, Schema>> = {
-  Error: { type: 'object', properties: { error: { type: 'string' }, reason: {}, detail: { type: 'string' } } },
-  Page: {
-    type: 'object',
-    properties: {
-      items: LIST,
-      page: COUNT,
-      page_size: COUNT,
-      page_count: COUNT,
-      item_count: COUNT,
-      filtered_count: COUNT,
-      total_count: COUNT,
-    },
-  },
-}
+const PAGE_COUNTS = ['page', 'page_size', 'page_count', 'item_count', 'filtered_count', 'total_count']
+const DOWNLOAD: Content = { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } }
 const SECURITY_SCHEMES = {
   basic: { type: 'http', scheme: 'basic', description: 'A username and password' },
   bearer: { type: 'http', scheme: 'bearer', description: 'An OAuth 2 access token, if that backend is enabled' },
@@ -91,14 +84,12 @@ export function openApiDocument(routes: TaggedRoutes, url: string, version: stri
   const paths: Record<string, Record<string, Operation>> = {}
   for (const [tag, resources] of Object.entries(routes)) {
     for (const [route, resource] of Object.entries(resources)) {
-      // `:of` is a vhost whose absence the route reports itself.
-      const path = route.replace(/:(\w+)/g, (_, name: string) => `{${name === 'of' ? 'vhost' : name}}`)
-      paths[path] = Object.fromEntries(
-        Object.entries(resource).map(([method, info]) => [method.toLowerCase(), operationOf(tag, method, path, info)]),
+      paths[templated(route)] = Object.fromEntries(
+        Object.entries(resource).map(([method, info]) => [method.toLowerCase(), operationOf(tag, method, route, info)]),
       )
     }
   }
-  const content = jsonContent({ $ref: '#/components/schemas/Error' })
+  const content = jsonContent(RESPONSE_SCHEMAS['default'] ?? {})
   return {
     openapi: '3.1.0',
     info: { title: 'Warren HTTP API', version, description: DESCRIPTION },
@@ -108,7 +99,7 @@ export function openApiDocument(routes: TaggedRoutes, url: string, version: stri
     paths,
     components: {
       securitySchemes: SECURITY_SCHEMES,
-      schemas: SCHEMAS,
+      schemas: COMPONENT_SCHEMAS,
       parameters: Object.fromEntries(Object.entries(SHARED_QUERY).map((entry) => [entry[0], queryParameter(...entry)])),
       responses: Object.fromEntries(
         Object.entries(ERRORS).map(([key, description]) => [key, { description, content }]),
@@ -117,7 +108,13 @@ export function openApiDocument(routes: TaggedRoutes, url: string, version: stri
   }
 }
 
-function operationOf(tag: string, method: string, path: string, info: EndpointInfo): Operation {
+/** `:of` is a vhost whose absence the route reports itself. */
+function templated(route: string): string {
+  return route.replace(/:(\w+)/g, (_, name: string) => `{${name === 'of' ? 'vhost' : name}}`)
+}
+
+function operationOf(tag: string, method: string, route: string, info: EndpointInfo): Operation {
+  const path = templated(route)
   const { needs, summary, body, status = DEFAULT_STATUS[method] ?? [200] } = info
   const isPublic = needs === 'nobody'
   const names = path.match(/(?<=\{)\w+/g) ?? []
@@ -137,8 +134,15 @@ function operationOf(tag: string, method: string, path: string, info: EndpointIn
     ],
     ...(body === undefined ? {} : { requestBody: requestBodyOf(body, info.bodyType) }),
     responses: Object.fromEntries([
-      ...status.map((code) => [code, { description: SUCCESSES[code], ...(code === 200 && responseOf(info)) }]),
+      ...status.map((code) => [
+        code,
+        { description: SUCCESSES[code], ...(code === 200 && responseOf(method, route, info)) },
+      ]),
       ...errors.filter(Boolean).map((code) => [code, { $ref: `#/components/responses/${code}` }]),
+      ...Object.entries(OWN_ERRORS).flatMap(([code, description]) => {
+        const schema = responseSchema(`${code} ${method}`, route)
+        return schema === undefined ? [] : [[code, { description, content: jsonContent(schema) }]]
+      }),
     ]),
   }
 }
@@ -168,11 +172,25 @@ function requestBodyOf(body: z.ZodType | 'definitions', type = 'application/json
   return { required: schema.required !== undefined, content: { [type]: { schema } } }
 }
 
-/** The query parameters show whether the response is a list and whether it is paged. */
-function responseOf({ response, query = {} }: EndpointInfo): { readonly content: Content } {
+/** The query parameters show whether a list is paged and whether a payload can be downloaded. */
+function responseOf(
+  method: string,
+  route: string,
+  { response, query = {} }: EndpointInfo,
+): { readonly content: Content } {
   if (response !== undefined) return { content: { [response]: { schema: { type: 'string' } } } }
-  if ('page' in query) return { content: jsonContent({ anyOf: [LIST, { $ref: '#/components/schemas/Page' }] }) }
-  return { content: jsonContent('sort' in query ? LIST : {}) }
+  const schema = responseSchema(method, route) ?? {}
+  const properties = { items: schema, ...Object.fromEntries(PAGE_COUNTS.map((name) => [name, COUNT])) }
+  const page: Schema = { type: 'object', properties, required: Object.keys(properties) }
+  const content = jsonContent('page' in query && schema.type === 'array' ? { anyOf: [schema, page] } : schema)
+  return { content: 'raw' in query ? { ...content, ...DOWNLOAD } : content }
+}
+
+/** `start` is the part of a key of `Responses` before its routes. */
+function responseSchema(start: string, route: string): Schema | undefined {
+  const entries = Object.entries(RESPONSE_SCHEMAS).filter(([key]) => key.startsWith(`${start} /`))
+  const find = (matches: (pattern: string) => boolean) => entries.find(([key]) => key.split(' ').some(matches))?.[1]
+  return find((pattern) => pattern === route) ?? find((one) => one.endsWith('*') && route.startsWith(one.slice(0, -1)))
 }
 
 function jsonContent(schema: Schema): Content {

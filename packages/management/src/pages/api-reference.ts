@@ -17,6 +17,7 @@ export function apiReferencePage({ info, servers, tags, paths, components }: Ope
   const sections = [
     ...tags.map(({ name }) => [name, ...operations.filter(({ tag }) => tag === name).map(({ html }) => html)]),
     ['Common query parameters', parameterTable(Object.values(components.parameters))],
+    ['Response types', ...Object.entries(components.schemas).map(([name, schema]) => typeHtml(name, schema))],
     ['Errors', table(['Status', 'Meaning'], errors)],
   ]
   const schemes = Object.values(components.securitySchemes).map(({ scheme, description }) => [scheme, description])
@@ -34,6 +35,8 @@ function operationHtml(method: string, path: string, operation: Operation): stri
   const { operationId, summary, description, parameters, requestBody, responses } = operation
   const shared = parameters.flatMap((one) => ('$ref' in one ? one.$ref.split('/').slice(-1) : []))
   const [[mediaType, body] = []] = Object.entries(requestBody?.content ?? {})
+  const success = responses[200]
+  const result = success && 'content' in success ? success.content?.['application/json']?.schema : undefined
   const statuses = Object.entries(responses)
     .filter(([status]) => status !== 'default')
     .map(([status, response]) => ('$ref' in response ? status : `${status} (${response.description})`))
@@ -45,8 +48,17 @@ function operationHtml(method: string, path: string, operation: Operation): stri
     shared.length === 0 ? '' : `<p>${sectionLink('Common query parameters')}: ${shared.map(code).join(', ')}</p>`,
     body === undefined ? '' : `<p>Body: ${code(mediaType ?? '')} ${escapeHtml(body.schema.description ?? '')}</p>`,
     table(['Body field', 'Type', 'Required', 'Description'], fieldRows(body?.schema ?? {})),
-    `<p>Status: ${escapeHtml(statuses.join(', '))}</p></details>`,
+    `<p>Status: ${escapeHtml(statuses.join(', '))}</p>`,
+    result === undefined ? '' : `<p>${sectionLink('Response types')}: ${code(typeText(result))}</p>`,
+    table(['Response field', 'Type', 'Required', 'Description'], fieldRows(result ?? {})),
+    '</details>',
   ].join('')
+}
+
+function typeHtml(name: string, schema: Schema): string {
+  const fields = table(['Field', 'Type', 'Required', 'Description'], fieldRows(schema))
+  const text = `<p>${code(typeText(schema))} ${escapeHtml(schema.description ?? '')}</p>`
+  return `<details><summary>${code(name)}</summary>${text}${fields}</details>`
 }
 
 function parameterTable(parameters: readonly Parameter[]): string {
@@ -70,9 +82,12 @@ function fieldRows(schema: Schema, prefix = ''): Row[] {
 function typeText(schema: Schema): string {
   const { anyOf, items, minimum, maximum, type = 'any' } = schema
   const values = schema.const === undefined ? schema.enum : [schema.const]
-  if (values !== undefined) return values.join(' | ')
+  if (schema.$ref !== undefined) return schema.$ref.slice(schema.$ref.lastIndexOf('/') + 1)
+  if (values !== undefined) return values.map(String).join(' | ')
   if (anyOf !== undefined) return anyOf.map(typeText).join(' | ')
   if (isSchema(items)) return `array of ${typeText(items)}`
+  if (isSchema(schema.additionalProperties) && Object.keys(schema.additionalProperties).length > 0)
+    return `object of ${typeText(schema.additionalProperties)}`
   const range = `${minimum === undefined ? '' : ` from ${minimum}`}${maximum === undefined ? '' : ` to ${maximum}`}`
   return [type].flat().join(' | ') + range
 }

@@ -147,7 +147,7 @@ export function queueConsumerJson(
     ack_required: !consumer.noAck,
     active: consumer.active,
     activity_status: consumer.active ? 'up' : 'waiting',
-    arguments: tableToPlain(consumer.arguments, exactInteger) as Json,
+    arguments: tableToPlain(consumer.arguments, exactInteger) as JsonObject,
     channel_details: channelDetails(consumer.channelName, node, consumer.user),
     consumer_tag: consumer.consumerTag,
     exclusive: consumer.exclusive,

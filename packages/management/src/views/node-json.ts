@@ -22,7 +22,7 @@ const PLAIN_TYPES = ['direct', 'fanout', 'headers', 'topic'].map((name) => ({
   enabled: true,
 }))
 
-export const EXCHANGE_TYPES: Json = [
+export const EXCHANGE_TYPES: NonNullable<Node['exchange_types']> = [
   ...PLAIN_TYPES,
   { name: 'x-consistent-hash', description: 'Consistent Hashing Exchange', enabled: true },
   { name: 'x-local-random', description: 'Picks one random local binding (queue) to route via (to).', enabled: true },
@@ -49,7 +49,7 @@ export function listenerJson(
 }
 
 /** RabbitMQ's web contexts, one per HTTP listener. The port is a string. */
-export function contextsJson(listeners: readonly ListenerSnapshot[], node: string): Json[] {
+export function contextsJson(listeners: readonly ListenerSnapshot[], node: string): NonNullable<Node['contexts']> {
   return listeners
     .filter(({ protocol }) => protocol.startsWith('http'))
     .map(({ interface: address, port, purpose, protocol }) => {
@@ -135,7 +135,7 @@ export function versionsJson({ rabbitmqVersion, runtimeVersion }: NodeSnapshot) 
   }
 }
 
-function mechanismsJson(enabled: readonly string[] = ['PLAIN', 'AMQPLAIN']): Json {
+function mechanismsJson(enabled: readonly string[] = ['PLAIN', 'AMQPLAIN']): NonNullable<Node['auth_mechanisms']> {
   return Object.entries(AUTH_MECHANISMS).flatMap(([name, description]) =>
     enabled.includes(name) ? [{ name, description, enabled: true }] : [],
   )

@@ -22,6 +22,7 @@ export const TRANSACTION_ROUTES: Resources = {
     GET: strictEndpoint('management', showTransaction.summary, show, { permissions: 'read the exchange' }),
     POST: strictEndpoint('management', decideTransaction.summary, decide, {
       body: DECISION,
+      status: [204],
       permissions: 'write to the exchange',
     }),
   },
