@@ -45,9 +45,16 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/quorum-queue-confirms-in-a-minority',
     file: 'packages/broker/src/queues/mirror/mirror-leader.ts',
-    original: 'if (!needsMajority(record) || !isBelowMinimum(record)) this.#safe',
-    faulty: 'this.#safe',
+    original: 'mayConfirm(record) ? safe',
+    faulty: 'true ? safe',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
+  },
+  {
+    name: 'mirror/converted-queue-confirms-on-its-leader-alone',
+    file: 'packages/model/src/schema/quorum.ts',
+    original: '!isForming && ',
+    faulty: '',
+    test: 'packages/broker/src/queues/local/changed-queue.test.ts',
   },
   {
     name: 'mirror/acknowledges-before-the-sync',

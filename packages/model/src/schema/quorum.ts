@@ -6,11 +6,14 @@
  * Q2 Nothing is confirmed while the sync set is smaller than a majority of the group.
  * Q3 `QueueRecord.quorum` is the last sync set that was a majority, so each of its members has every confirmed message.
  * Any running member of it or of the sync set may lead, so the disks of any majority of the group are enough.
+ * Q4 A queue that was changed in place may have become a quorum queue with only its leader in sync. Its confirms wait
+ * until a majority of its initial group is.
  */
 
 import type { NodeId } from '@warren/kernel'
 import { needsMajority } from './queue-types.ts'
 import type { QueueRecord } from './record.ts'
+import { replicaCount } from './replica-count.ts'
 
 /** Returns the size that the sync set must have for confirms, for a queue of any type. */
 export function replicasMin(queue: QueueRecord): number {
@@ -23,6 +26,15 @@ export function replicasMin(queue: QueueRecord): number {
 /** True if too few replicas are in sync to confirm a message. */
 export function isBelowMinimum(queue: QueueRecord): boolean {
   return queue.syncSet.length < replicasMin(queue)
+}
+
+/** False while the confirms of a quorum queue must wait (Q2, Q4). */
+export function mayConfirm(queue: QueueRecord): boolean {
+  const { mirroring } = queue.settings
+  if (mirroring?.mode !== 'group') return true
+  const initialSize = Math.min(mirroring.size, replicaCount(queue))
+  const isForming = queue.former !== undefined && queue.syncSet.length * 2 <= initialSize
+  return !isForming && !isBelowMinimum(queue)
 }
 
 /** Returns `queue` with an updated `quorum` (Q3). `parted` must already be up to date. */

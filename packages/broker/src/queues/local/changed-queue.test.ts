@@ -4,7 +4,7 @@ import type { LogIndex, NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { GROUPS_BY_ROUTING_KEY } from '@warren/model'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { consume, QueueCluster, TestSink } from '../../../test-support/queue-cluster.ts'
+import { consume, QueueCluster, TestSink, TestTracker } from '../../../test-support/queue-cluster.ts'
 
 const [a, b] = ['a' as NodeId, 'b' as NodeId]
 
@@ -56,6 +56,29 @@ test('a backlog is handed out by priority once its queue has priorities, and wha
   await cluster.quiet()
   expect(sink.seen.slice(3)).toEqual(['high2*', 'low1*', 'low2'])
   expect(sink.cancellation).toBeUndefined()
+})
+
+test.each([
+  ['no mirror', undefined],
+  ['a mirror that is not in sync', '{"ha-mode":"all"}'],
+])('a queue with %s that becomes a quorum queue confirms only what a majority has', async (_, definition) => {
+  const { cluster, uid, queue, publish } = await open()
+  await publish({ first: {}, second: {} })
+  const policy = { vhost: '/', name: 'ha', pattern: '', applyTo: 'queues', priority: 0, definition }
+  if (definition !== undefined) cluster.shared.commit({ kind: 'setPolicy', ...policy })
+  await cluster.quiet()
+  cluster.network.port(b).hold(a)
+  await change(cluster, uid, { 'x-queue-type': 'quorum' })
+  const tracker = new TestTracker()
+  cluster.publish(a, [queue], 'third', { tracker })
+  expect((await cluster.take(queue)).text).toBe('first')
+  expect([tracker.state, cluster.record(a, uid).syncSet]).toEqual(['w', [a]])
+  cluster.network.port(b).release(a)
+  for (let step = 0; step < 50; step += 1) {
+    cluster.time.advance(100)
+    await cluster.quiet()
+  }
+  expect([tracker.state, cluster.record(a, uid).syncSet]).toEqual(['a', [a, b]])
 })
 
 test('without priorities it goes by arrival again', async () => {

@@ -21,7 +21,7 @@
  */
 
 import type { LogIndex, NodeId } from '@warren/kernel'
-import { isBelowMinimum, needsMajority } from '@warren/model'
+import { mayConfirm } from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SafeIndex } from '../../pending-parts.ts'
@@ -315,7 +315,8 @@ export class MirrorLeader {
     for (const node of record.syncSet) safe = Math.min(safe, this.reachedBy(node))
     for (const node of this.#changes.coming()) safe = Math.min(safe, this.reachedBy(node))
     this.known.advance(safe)
-    if (!needsMajority(record) || !isBelowMinimum(record)) this.#safe.advance(safe) // L5
+    // L5. The index is infinite if the queue had no mirror in sync before it became a quorum queue.
+    this.#safe.advance(mayConfirm(record) ? safe : Math.min(this.#safe.value, this.#queue.lastIndex))
   }
 
   /** Whether confirms wait for this mirror. */
