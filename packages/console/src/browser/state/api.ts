@@ -57,17 +57,18 @@ export function withQuery(path: string, query: RequestOptions['query'] = {}): st
 export async function callApi<Value>(path: string, options: RequestOptions = {}): Promise<Value> {
   const { method = 'GET', query, body, headers, isExact = false, signal } = options
   const timeout = AbortSignal.timeout(TIMEOUT_MS)
+  const failed = (error: unknown): never => {
+    throw signal?.aborted === true ? error : new ApiError(0, 'The node is not responding.')
+  }
   const response = await fetch(withQuery(path, query), {
     method,
     headers: { ...OWN_HEADER, ...headers },
     signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
     ...(body === undefined ? {} : { body: body instanceof Blob ? body : exactText(body) }),
-  }).catch((error: unknown) => {
-    if (signal?.aborted === true) throw error
-    throw new ApiError(0, 'The node is not responding.')
-  })
+  }).catch(failed)
   noticeVersion(response.headers.get(OWN_NAME))
-  const text = await response.text().catch(() => '')
+  // Only the body of a 401 response distinguishes a missing permission from the end of the session.
+  const text = await response.text().catch(failed)
   if (!response.ok) throw refusal(response.status, text)
   // A response that is not JSON comes from a proxy or an error page.
   try {
