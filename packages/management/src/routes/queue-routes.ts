@@ -3,7 +3,7 @@
 import { permissionsToChangeQueue, permissionsToDeclareQueue } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
-import { declarer, type Json, type QueueRecord, withDefaultType } from '@warren/model'
+import { declarer, type Json, type QueueRecord, roleOf, withDefaultType } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
@@ -73,7 +73,14 @@ import {
 
 const CONTENTS_KEYS = /\b(?:messages_persistent|message_bytes_persistent|head_message_timestamp)\b/
 
-const LIST = { GET: endpoint('management', 'List queues', listQueues, { query: PAGED_RATES_QUERY }) }
+const LIST = {
+  GET: endpoint('management', 'List queues', listQueues, {
+    query: {
+      ...PAGED_RATES_QUERY,
+      hide_internal: QUERY_FLAG.describe('Omit the queues that the broker declares for its own use'),
+    },
+  }),
+}
 const DELETE_QUERY = {
   'if-empty': QUERY_FLAG.describe('Refuse if the queue has messages'),
   'if-unused': QUERY_FLAG.describe('Refuse if the queue has consumers'),
@@ -149,7 +156,7 @@ export const QUEUE_ROUTES: Resources = {
 
 async function listQueues(call: Call): Promise<Reply> {
   const { query, growthOf } = call
-  const records = queuesOf(call)
+  const records = query.get('hide_internal') === 'true' ? queuesOf(call).filter(isDeclaredByUser) : queuesOf(call)
   const isPlain = query.get('disable_stats') === 'true'
   const hasTotals = query.get('enable_queue_totals') === 'true'
   const ownerOf = await ownerDetails(call, isPlain ? [] : records)
@@ -181,6 +188,11 @@ async function listQueues(call: Call): Promise<Reply> {
   if (page !== undefined || field !== '')
     return selected(await mapInBatches(records, (record) => show(viewOf(record))), query, true)
   return list(mapped(records, (record) => withColumns(query)(show(viewOf(record)))))
+}
+
+/** A federation link marks its queue on the upstream with the argument. */
+function isDeclaredByUser({ name, arguments: table }: QueueRecord): boolean {
+  return !roleOf(name).isInternal && !table.some((field) => field.name === 'x-internal-purpose')
 }
 
 /** The connection that owns an exclusive queue. Connections are gathered only if the response can show one. */

@@ -5,7 +5,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count } from '../../parts/amount.tsx'
 import { Section } from '../../parts/facts.tsx'
-import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
+import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
 import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
@@ -50,14 +50,27 @@ function NameForm(): JSX.Element {
 }
 
 function RebalanceForm(): JSX.Element {
+  const [repairs, setRepairs] = useState(false)
+  const path = `api/rebalance/queues${repairs ? '?repair=true' : ''}`
   return (
     <Panel title="Rebalance queue leaders">
-      <Form action="Rebalance" request={{ method: 'POST', path: 'api/rebalance/queues' }} ctl={['rebalance', 'all']}>
+      <Form
+        action="Rebalance"
+        request={{ method: 'POST', path }}
+        ctl={['rebalance', 'all', ...(repairs ? ['--repair'] : [])]}
+      >
         <p class="quiet">
           Moves the leaders of replicated queues until each node has about the same number. If nodes have zones or
           machines, replicas are spread over them first. Rebalancing runs in the background; the “Leaders” column shows
           the progress.
         </p>
+        <CheckField
+          label="Restore missing replicas"
+          apiKey="repair"
+          help="Use this after a node was replaced."
+          value={repairs}
+          onChange={setRepairs}
+        />
       </Form>
     </Panel>
   )

@@ -15,7 +15,7 @@ import {
 } from '../../parts/chart/history.tsx'
 import { Arguments, type Fact, Facts, Meter, Section, Stats } from '../../parts/facts.tsx'
 import { FormLink, openForm } from '../../parts/form/form.tsx'
-import { Name, ObjectLink, State } from '../../parts/name.tsx'
+import { Name, ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
@@ -36,9 +36,10 @@ import { StreamGroups } from '../streams/stream-groups.tsx'
 import { StreamReplicas, StreamStats, TruncateForm, useStreamStatus } from '../streams/stream-state.tsx'
 import { HttpClients, QueueClients } from './clients/queue-clients.tsx'
 import { ChangeForm, RetryForm, Spreading } from './in-place/change-forms.tsx'
+import { Moving, Pausing } from './in-place/operation-forms.tsx'
 import { numberSetting, textSetting } from './in-place/queue-settings.ts'
 import { confirmDelete, confirmPurge } from './queue-confirmations.ts'
-import { Features, QueueRate } from './queues-page.tsx'
+import { Features, QueueRate, stateOf } from './queues-page.tsx'
 
 const TABS = [
   { id: 'state', title: 'Overview' },
@@ -64,7 +65,8 @@ export function QueuePage({ vhost, name }: ObjectName): JSX.Element {
         tags={
           queue === undefined ? null : (
             <>
-              <State state={queue.state} /> <Features queue={queue} />
+              <State state={stateOf(queue)} /> <Features queue={queue} />
+              {queue.moving_to === undefined ? null : <Tag text={`moving to ${queue.moving_to}`} tone="fair" />}
             </>
           )
         }
@@ -123,6 +125,13 @@ function QueueActions({ queue, permissions }: QueueProps): JSX.Element {
       {mayPublish ? <FormLink form="publish">Publish</FormLink> : null}
       {mayBind ? <FormLink form="bind">Bind</FormLink> : null}
       {mayChange ? <FormLink form="change">Edit</FormLink> : null}
+      {permissions.configure &&
+      queue.state !== 'down' &&
+      !isStream &&
+      storage === undefined &&
+      !name.startsWith('amq.mqtt.') ? (
+        <Pausing queue={queue} />
+      ) : null}
       {mayChange ? <Spreading queue={queue} /> : null}
       {permissions.configure && isServed && isStream ? <FormLink form="truncate">Truncate</FormLink> : null}
       {permissions.read && isServed && storage?.kind !== 'transactions' ? (
@@ -267,6 +276,7 @@ function QueueState({ queue, permissions }: QueueProps): JSX.Element {
   const { message_stats: stats } = queue
   const isStream = queue.type === 'stream'
   const stream = useStreamStatus(queue)
+  const mayMove = isAdministrator.value && queue.exclusive !== true && queue.state !== 'down'
   return (
     <>
       {isStream ? <StreamStats queue={queue} status={stream.value} /> : <QueueStats queue={queue} />}
@@ -285,7 +295,15 @@ function QueueState({ queue, permissions }: QueueProps): JSX.Element {
         <Section title="Settings">
           <Settings queue={queue} />
         </Section>
-        <Section title="Replicas" actions={<Synchronise queue={queue} />}>
+        <Section
+          title="Replicas"
+          actions={
+            <>
+              <Synchronise queue={queue} />
+              {mayMove ? <Moving queue={queue} /> : null}
+            </>
+          }
+        >
           {isStream ? <StreamReplicas {...stream} /> : <Places queue={queue} />}
         </Section>
       </div>

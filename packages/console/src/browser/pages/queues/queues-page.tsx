@@ -5,6 +5,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { PerSecond } from '../../parts/amount.tsx'
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
+import { AddressChoice } from '../../parts/choice.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
@@ -21,7 +22,7 @@ import {
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { State, Tag } from '../../parts/name.tsx'
 import { address, go } from '../../state/address-bar.ts'
-import { apiPath } from '../../state/api.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
 import { rateOrZero } from '../../state/api-types.ts'
 import { nodes } from '../../state/cluster.ts'
 import { mayAccess } from '../../state/permissions.ts'
@@ -56,7 +57,11 @@ const QUEUE_COLUMNS: readonly Column<Queue>[] = [
     isExtra: true,
     cell: ({ policy, operator_policy }) => [policy, operator_policy].filter(Boolean).join(', '),
   }),
-  stateColumn({ fields: ['state', 'findings'], cell: (queue) => <QueueHealth queue={queue} /> }),
+  stateColumn({
+    fields: ['state', 'paused', 'findings'],
+    cell: (queue) => <QueueHealth queue={queue} />,
+    text: stateOf,
+  }),
   textColumn('node', 'Replicas', {
     fields: ['node', 'slave_nodes', 'synchronised_slave_nodes', 'members', 'online', 'findings'],
     cell: (queue) => <Replicas queue={queue} />,
@@ -127,12 +132,19 @@ function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
   )
 }
 
+/** The API reports a paused queue as running, because it accepts messages. */
+export function stateOf({ state, paused }: Queue): string | undefined {
+  return paused === true && state === 'running' ? 'paused' : state
+}
+
 /** A running queue shows its most severe finding instead of its state. The width is fixed, so that rows do not shift. */
-function QueueHealth({ queue: { state, findings = [] } }: { readonly queue: Queue }): JSX.Element {
+function QueueHealth({ queue }: { readonly queue: Queue }): JSX.Element {
+  const { findings = [] } = queue
   const [worst] = findings
+  const state = stateOf(queue)
   return (
     <div class="health" title={findings.map(({ code }) => findingLabel(code)).join(', ') || undefined}>
-      {worst === undefined || worst.code === 'not_served' || state === 'syncing' ? (
+      {worst === undefined || worst.code === 'not_served' || state === 'syncing' || state === 'paused' ? (
         <State state={state} />
       ) : (
         <span class={`state ${worst.severity === 'error' ? 'bad' : 'fair'}`}>{findingLabel(worst.code)}</span>
@@ -195,13 +207,20 @@ export function Features({ queue }: { readonly queue: Queue }): JSX.Element {
   )
 }
 
+const INTERNAL_CHOICES = [
+  ['', 'internal queues hidden'],
+  ['shown', 'internal queues shown'],
+] as const
+
 export function QueuesPage(): JSX.Element {
   return (
     <>
       <ListPage<Queue>
         noun="queue"
         title="Queues"
-        path={vhostPath('queues')}
+        path={withQuery(vhostPath('queues'), {
+          hide_internal: address.value.query['internal'] === 'shown' ? undefined : true,
+        })}
         isPaged
         columns={QUEUE_COLUMNS}
         keyOf={queueKey}
@@ -224,7 +243,12 @@ export function QueuesPage(): JSX.Element {
             ) : null}
           </>
         )}
-        filters={<VhostChoice />}
+        filters={
+          <>
+            <VhostChoice />
+            <AddressChoice name="internal" label="Internal queues" preset="" values={INTERNAL_CHOICES} />
+          </>
+        }
         empty={<p>No queues yet.</p>}
       />
       {openForm() === 'add' ? <QueueForm /> : null}
