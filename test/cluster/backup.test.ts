@@ -286,3 +286,18 @@ test('a killed node fails a backup clearly, and a restore completes without dupl
   const restored = await consume(await channelTo(first), 'bulk', BULK.length)
   expect(restored.every(({ content }, at) => content.equals(BULK[at]))).toBe(true)
 })
+
+test('a backup that skips a queue says so in its exit code and in the file', async () => {
+  const [first, , third] = source.nodes
+  await (await channelTo(third)).assertQueue('unreplicated')
+  await third.stop()
+  const named = expect.stringContaining(
+    "incomplete. These queues were unavailable, and some or all of their messages are missing:\n  queue 'unreplicated'",
+  )
+  const backup = await first.ctl('backup', file, '--queue-pattern', '^(unreplicated|events)$', '--skip-unavailable')
+  expect(backup).toMatchObject({ exitCode: 3, stdout: named })
+  expect(await first.ctl('list_backup', file)).toMatchObject({ exitCode: 0, stdout: named })
+  const restore = (...options: string[]) => target.node(1).ctl('restore', file, '--to-vhost', 'partial', ...options)
+  expect(await restore('--queue', 'events')).toMatchObject({ exitCode: 0 })
+  expect(await restore('--vhost', '/')).toMatchObject({ exitCode: 3, stdout: named })
+})

@@ -73,8 +73,10 @@ class BackupWriter {
     await cluster.requireFeatureFlags()
     const { clock } = cluster.service.dependencies
     const skipsAtMs = clock.nowMs() + SKIP_AFTER_MS
-    const maySkip = ({ leader }: QueueRecord): boolean =>
-      cluster.metadata.member(leader)?.running !== true || clock.nowMs() >= skipsAtMs
+    const maySkip = (queue: QueueRecord): boolean => {
+      const { leader } = cluster.metadata.queueByUid(queue.uid) ?? queue // It may have failed over just now.
+      return cluster.metadata.member(leader)?.running !== true || clock.nowMs() >= skipsAtMs
+    }
     const isSelected = (queue: QueueRecord): boolean => isBackedUp(queue) && this.#options.isSelected(queue)
     let attempt = 0
     let snapshot: ClusterSnapshot | undefined

@@ -53,21 +53,35 @@ export class RestoreConflicts {
     const { metadata } = this.#place.app
     const read = commandsFor(this.#place, section, item, { isCopy: true })
     if (!read.ok) return true // The import reports the error.
-    const changes = read.value.commands.filter((command) => metadata.evaluate(command)?.ok !== true)
+    const changes = read.value.commands.filter(
+      (command) => metadata.evaluate(command)?.ok !== true && !this.#isSamePassword(command),
+    )
     const [first] = changes
     if (first === undefined) return true
     const exists = isPresent(metadata, section, item)
-    const conflict = exists ? `it has ${differenceOf(changes)}` : await this.#sideEffectOf(first, item)
+    const conflict = exists ? `the cluster has ${differenceOf(changes)}` : await this.#sideEffectOf(first, item)
     const isImported = conflict === undefined || this.#rules.mayOverwrite || (exists && this.#isInitial(section, item))
     const label = definitionLabel(section, item, 0)
+    const is = section.endsWith('permissions') ? 'are' : 'is'
     if (conflict !== undefined && isImported)
-      warn(`${label} is ${exists ? 'replaced' : 'restored'}, although ${conflict}`)
-    if (!isImported) warn(`${label} is not restored, because ${conflict}. Use --overwrite-definitions to restore it.`)
+      warn(`${label} ${is} ${exists ? 'replaced' : 'restored'}, although ${conflict}`)
+    if (!isImported) warn(`${label} ${is} not restored, because ${conflict}. --overwrite-definitions overrides this.`)
     if (isImported && !exists) {
       this.created[section] = (this.created[section] ?? 0) + 1
-      if (section === 'users') this.createdUsers.push(String(item['name']))
+      if (first.kind === 'addUser') this.createdUsers.push(first.name)
+      // Skipping them would leave an interrupted restore without them.
+      if (first.kind === 'setPermissions' && metadata.user(first.user) && metadata.vhost(first.vhost))
+        warn(`${label} are restored, although the user exists and has none there`)
     }
     return isImported
+  }
+
+  /** Each hash has its own salt, so only a password that the node knows can be compared. */
+  #isSamePassword(command: Command): boolean {
+    if (command.kind !== 'changePassword') return false
+    const { app, node } = this.#place
+    const current = app.metadata.user(command.name)?.passwordHash ?? ''
+    return node.isDefaultPassword(current) && node.isDefaultPassword(command.passwordHash)
   }
 
   /**
@@ -172,7 +186,7 @@ function isPresent(metadata: Metadata, section: Section, item: JsonObject): bool
 
 function differenceOf(changes: readonly Command[]): string {
   const isPassword = changes.some(({ kind }) => kind === 'changePassword')
-  return isPassword ? 'another password hash in the cluster' : 'other settings in the cluster'
+  return isPassword ? 'another password hash' : 'other settings'
 }
 
 /** Whether the default vhost has no settings of its own. */

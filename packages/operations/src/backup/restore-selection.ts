@@ -69,6 +69,8 @@ export class RestoreSelection {
   /** The selected queues and the keys of their exchanges, by their names in the backup. */
   readonly #queues: readonly QueueAddress[]
   readonly #exchanges = new Set<string>()
+  /** The keys of the exchanges that have a binding which is not selected. */
+  readonly #partlyBound = new Set<string>()
   /** By the key of a selected queue: the dead-letter exchange of a policy that matches it. */
   readonly #deadLetterExchanges = new Map<string, string>()
 
@@ -93,6 +95,10 @@ export class RestoreSelection {
       if (route.isToQueue && isKept && isSelected(route)) this.#exchanges.add(keyOf(sourceOf(route)))
     }
     if (this.#renaming === undefined) addUpstream(this.#exchanges, catalog.routes)
+    for (const route of catalog.routes) {
+      const isRestored = route.isToQueue ? isSelected(route) : this.#exchanges.has(keyOf(route))
+      if (!isRestored) this.#partlyBound.add(keyOf(sourceOf(route)))
+    }
   }
 
   targetOf(queue: QueueAddress): QueueAddress | undefined {
@@ -204,15 +210,9 @@ export class RestoreSelection {
     if (!this.#exchanges.has(keyOf({ vhost, name }))) return undefined
     const renamed = this.#renamed(name)
     const to = this.#toVhost ?? vhost
-    if (this.#metadata.exchange(to, renamed as ExchangeName) === undefined) {
-      const isLost = this.#catalog.routes.some(
-        (route) =>
-          route.source === name &&
-          route.vhost === vhost &&
-          (route.isToQueue ? this.targetOf(route) === undefined : !this.#exchanges.has(keyOf(route))),
-      )
-      if (isLost) warn(`exchange '${renamed}' in vhost '${to}' is created without its bindings to unselected queues`)
-    }
+    const isNew = this.#metadata.exchange(to, renamed as ExchangeName) === undefined // Only looked up.
+    if (isNew && this.#partlyBound.has(keyOf({ vhost, name })))
+      warn(`exchange '${renamed}' in vhost '${to}' is created without its bindings to unselected queues`)
     return { ...item, name: renamed }
   }
 
