@@ -27,6 +27,8 @@ const LARGE_PAGES = 'glibc.malloc.hugetlb=1'
  * ignores Ctrl-Z and tolerates receiving the same Ctrl-C twice.
  */
 export async function runProgram(url, { isBroker = false } = {}) {
+  // A check of the configuration writes nothing, not even to the compile cache.
+  if (isBroker && process.argv.some((word) => word.startsWith('--check'))) process.env.NODE_DISABLE_COMPILE_CACHE = '1'
   const node = chooseNode()
   if (node !== process.execPath) {
     runBy(node, [fileURLToPath(url), ...process.argv.slice(2)], isBroker)

@@ -5,11 +5,20 @@ import { Command, CommanderError, Option } from 'commander'
 import type { SettingsTable } from './schema.ts'
 import type { Family, Setting } from './values/setting.ts'
 
+/** The node is not started. Its configuration and definitions are only checked. */
+export interface CheckRequest {
+  /** Definitions to import after those of the configuration. */
+  readonly definitions: string | undefined
+  /** The vhost into which `definitions` are imported. */
+  readonly vhost: string | undefined
+  readonly failsOnWarnings: boolean
+}
+
 type CommandLine =
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'version' }
   /** The text of each flag that was given, by the setting's field. */
-  | { readonly kind: 'flags'; readonly flags: ReadonlyMap<string, string> }
+  | { readonly kind: 'flags'; readonly flags: ReadonlyMap<string, string>; readonly check: CheckRequest | undefined }
 
 /** Fails with one sentence for the user. */
 export function parseCommandLine(argv: readonly string[], table: SettingsTable): Result<CommandLine, string> {
@@ -32,6 +41,11 @@ export function parseCommandLine(argv: readonly string[], table: SettingsTable):
     '--detached',
     'Runs the node in the background and logs to warren.log in the data directory. Also: -detached.',
   )
+  program
+    .option('--check', 'Checks the configuration and the definitions that it loads, and exits. Starts no node.')
+    .option('--check-definitions <path>', 'Like --check, and also checks this definitions file or folder.')
+    .option('--check-vhost <vhost>', 'With --check-definitions: the file is imported into this virtual host.')
+    .option('--fail-on-warnings', 'With --check or --check-definitions: a warning fails the check too.')
   program.option('-h, --help', 'Shows this help.').option('-v, --version', 'Shows the version.')
   try {
     program.action(() => undefined).parse([...argv], { from: 'user' })
@@ -47,7 +61,12 @@ export function parseCommandLine(argv: readonly string[], table: SettingsTable):
     const value = given[attribute]
     if (typeof value === 'string') flags.set(field, value)
   }
-  return ok({ kind: 'flags', flags })
+  const [definitions, vhost] = [given['checkDefinitions']?.toString(), given['checkVhost']?.toString()]
+  const isCheck = given['check'] === true || definitions !== undefined
+  const failsOnWarnings = given['failOnWarnings'] === true
+  if (vhost !== undefined && definitions === undefined) return fail('--check-vhost needs --check-definitions')
+  if (failsOnWarnings && !isCheck) return fail('--fail-on-warnings needs --check or --check-definitions')
+  return ok({ kind: 'flags', flags, check: isCheck ? { definitions, vhost, failsOnWarnings } : undefined })
 }
 
 const FOOTER = `

@@ -40,6 +40,13 @@ export function useCookie(given: GivenCookie, warn: (text: string) => void): Res
   return cookie
 }
 
+/** The error that `useCookie` or `readOrCreateCookie` would return for an existing cookie. Writes nothing. */
+export function cookieProblem(cookie: string | undefined, file: string, isFileNamed: boolean): string | undefined {
+  const given = cookie === undefined ? undefined : checkCookie('RABBITMQ_ERLANG_COOKIE', cookie.trim())
+  const used = given?.ok === false || (given !== undefined && !isFileNamed) ? given : readCookie(file)
+  return used?.ok === false ? used.error : undefined
+}
+
 function writeCookie(file: string, cookie: string): Result<undefined, string> {
   try {
     mkdirSync(dirname(file), { recursive: true })

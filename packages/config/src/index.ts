@@ -1,5 +1,6 @@
 export type { FormationConfig } from './cluster/formation-settings.ts'
-export { newCookie, readOrCreateCookie, useCookie } from './cookie.ts'
+export type { CheckRequest } from './command-line.ts'
+export { cookieProblem, newCookie, readOrCreateCookie, useCookie } from './cookie.ts'
 export { describeConfig } from './describe-config.ts'
 export type { ErlangTerm } from './erlang/erlang-terms.ts'
 export { FILES } from './file/file-system.ts'

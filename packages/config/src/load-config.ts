@@ -4,7 +4,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import { mergeErlangSettings, readErlangFile } from './advanced/advanced-config.ts'
 import { readErlangArguments } from './advanced/erlang-arguments.ts'
 import { staticShovelsOf } from './advanced/static-shovels.ts'
-import { parseCommandLine } from './command-line.ts'
+import { type CheckRequest, parseCommandLine } from './command-line.ts'
 import { assembleConfig, type Config, dataDirectoryOf } from './config.ts'
 import { type FileSources, matchingFiles, readConfigFiles, readOptionalFile } from './file/config-files.ts'
 import { findConfigFiles, readEnabledPlugins } from './rabbitmq/config-locations.ts'
@@ -28,7 +28,7 @@ export interface ConfigSources extends FileSources {
 }
 
 type Loaded =
-  | { readonly kind: 'config'; readonly config: Config }
+  | { readonly kind: 'config'; readonly config: Config; readonly check: CheckRequest | undefined }
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'version' }
 
@@ -51,7 +51,7 @@ export function loadConfig(sources: ConfigSources): Result<Loaded, ConfigRefusal
   if (commandLine.value.kind !== 'flags') return ok(commandLine.value)
   const findings: Findings = { problems: [], warnings: [] }
   const config = readConfig(commandLine.value.flags, sources, findings)
-  if (findings.problems.length === 0) return ok({ kind: 'config', config })
+  if (findings.problems.length === 0) return ok({ kind: 'config', config, check: commandLine.value.check })
   const problems = findings.problems.slice(0, PROBLEMS_SHOWN_MAX)
   const more = findings.problems.length - problems.length
   return fail({ exitCode: EXIT_CONFIG, problems: more > 0 ? [...problems, `and ${more} more problems`] : problems })

@@ -1,6 +1,6 @@
 /** Collects the values of all settings from files, environment and flags, with the problems found on the way. */
 
-import type { Result } from '@warren/kernel'
+import { nearestWord, type Result } from '@warren/kernel'
 import type { ConfigEntry } from './file/config-files.ts'
 import { isKnownKey, knownKeysLike } from './rabbitmq/known-keys.ts'
 import { isTaken } from './rabbitmq/taken-keys.ts'
@@ -162,44 +162,11 @@ export class SettingReader {
 
   #suggest(key: string): string {
     const isWorthIt = this.#findings.problems.length < SUGGESTIONS_MAX && key.length < SHOWN_LENGTH_MAX
-    const nearest = isWorthIt ? nearestKey(key, [...this.#byKey.keys(), ...knownKeysLike(key)]) : undefined
+    const nearest = isWorthIt ? nearestWord(key, [...this.#byKey.keys(), ...knownKeysLike(key)]) : undefined
     return `${nearest === undefined ? '' : ` Did you mean ${nearest}?`} CONFIG.md lists all keys.`
   }
 }
 
 function shown(value: string): string {
   return JSON.stringify(value.length > SHOWN_LENGTH_MAX ? `${value.slice(0, SHOWN_LENGTH_MAX)}...` : value)
-}
-
-/** The candidate with the fewest edits, unless more than a third of the word would have to change. */
-function nearestKey(word: string, candidates: readonly string[]): string | undefined {
-  let best: string | undefined
-  let bestDistance = Math.floor(Math.max(word.length, 3) / 3) + 1
-  for (const candidate of candidates) {
-    if (Math.abs(candidate.length - word.length) >= bestDistance) continue
-    const distance = editDistance(word, candidate)
-    if (distance >= bestDistance) continue
-    best = candidate
-    bestDistance = distance
-  }
-  return best
-}
-
-/** Insertions, deletions, replacements and swaps of neighbours that turn `from` into `to` (optimal string alignment). */
-function editDistance(from: string, to: string): number {
-  let beforePrevious: number[] = []
-  let previous = Array.from({ length: to.length + 1 }, (_, column) => column)
-  for (let row = 1; row <= from.length; row += 1) {
-    const current = [row]
-    for (let column = 1; column <= to.length; column += 1) {
-      const replaced = (previous[column - 1] ?? 0) + (from[row - 1] === to[column - 1] ? 0 : 1)
-      let cost = Math.min((previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1, replaced)
-      const isSwap = from[row - 1] === to[column - 2] && from[row - 2] === to[column - 1]
-      if (isSwap && row > 1 && column > 1) cost = Math.min(cost, (beforePrevious[column - 2] ?? 0) + 1)
-      current.push(cost)
-    }
-    beforePrevious = previous
-    previous = current
-  }
-  return previous[to.length] ?? 0
 }

@@ -42,6 +42,12 @@ if (!loaded.ok) {
 } else if (loaded.value.kind === 'version') {
   await import('./process/run-node.ts') // Fills the compile cache, and shows that the installation is complete.
   console.log(VERSION)
+} else if (loaded.value.check !== undefined) {
+  const { checkNode } = await import('./process/check-node.ts')
+  // The timers of a node do not keep its process alive. Its ports do, and the check opens none.
+  const keepAlive = setInterval(() => undefined, 60_000)
+  process.exitCode = await checkNode(loaded.value.config, loaded.value.check, console)
+  clearInterval(keepAlive)
 } else if (isDetached) {
   const { config } = loaded.value
   process.exitCode = await startDetached(argv, config.dataDirectory, memoryLimitBytes(config))

@@ -23,7 +23,10 @@ test.each(['"\\ud800"', '"\\udc00\\ud800"', '{"a\\uD83Dx":1}', '"\ud800"'])('%j 
 
 test('a syntax error names its line and column', () => {
   expect(parseJson('{\r\n  "a": 1,\r\n  }')).toMatchObject({
-    error: { kind: 'syntax', message: 'invalid JSON: expected a key in double quotes at line 3, column 3' },
+    error: {
+      kind: 'syntax',
+      message: 'invalid JSON: expected a key in double quotes at line 3, column 3: remove the comma before it',
+    },
   })
   expect(parseJson('[1')).toMatchObject({
     error: { message: "invalid JSON: expected ',' or ']' but the text ends at line 1, column 3" },

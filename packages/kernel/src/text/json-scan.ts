@@ -35,8 +35,23 @@ export function scanJson(text: string, limits: JsonLimits, isExact: boolean): Re
   } catch (error) {
     if (!(error instanceof ScanError)) throw error
     const { line, column } = positionOf(text, scanner.at)
-    return fail({ kind: error.kind, line, column, message: `${error.message} at line ${line}, column ${column}` })
+    const cause = error.kind === 'syntax' ? likelyCause(text, scanner.at) : ''
+    return fail({
+      kind: error.kind,
+      line,
+      column,
+      message: `${error.message} at line ${line}, column ${column}${cause}`,
+    })
   }
+}
+
+/** Names the mistakes that are common in files which were edited by hand. */
+function likelyCause(text: string, at: number): string {
+  const next = text.slice(at, at + 9)
+  if (/^(?:\/[/*]|#)/.test(next)) return ': JSON allows no comments'
+  if (next.startsWith('```')) return ': remove the Markdown code fence'
+  if (/^(?:NaN|-?Infinity)/.test(next)) return ': JSON has only finite numbers'
+  return /^[\]}]/.test(next) && text.slice(0, at).trimEnd().endsWith(',') ? ': remove the comma before it' : ''
 }
 
 class ScanError extends Error {

@@ -33,6 +33,13 @@ const UNDELAYABLE_TYPES: ReadonlySet<string> = new Set<ExchangeType>([
   'x-local-random',
   'x-message-deduplication',
 ])
+/** The arguments that have an effect on an exchange of some type. */
+export const EXCHANGE_ARGUMENTS: readonly string[] = [
+  ...['alternate-exchange', 'hash-header', 'hash-property', 'x-super-stream', DELAYED_TYPE],
+  ...['x-recent-history-length', 'x-cache-size', 'x-cache-ttl', 'x-cache-persistence'],
+  ...[TRANSACTIONAL_TYPE, 'x-check-queue', 'x-check-after', 'x-check-interval', 'x-check-limit'],
+  ...['x-decision-ttl', 'x-decision-limit', 'x-dead-letter-exchange', 'x-dead-letter-routing-key'],
+]
 const HASH_PROPERTIES: readonly string[] = ['correlation_id', 'message_id', 'timestamp'] satisfies MessageProperty[]
 
 /** The exchange types that have a routing algorithm of their own. */

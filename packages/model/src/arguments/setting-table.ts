@@ -292,3 +292,8 @@ export const SETTINGS = {
 } satisfies Record<string, Setting<unknown>>
 
 export const ALL_SETTINGS: readonly Setting<unknown>[] = Object.values(SETTINGS)
+
+/** The arguments that have an effect on a queue of some type. */
+export const QUEUE_ARGUMENTS: readonly string[] = Object.values(SETTINGS).flatMap((setting) =>
+  'argument' in setting ? [setting.argument] : [],
+)

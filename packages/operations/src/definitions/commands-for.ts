@@ -35,7 +35,6 @@ import {
   withDefaultType,
 } from '@warren/model'
 import { hashingAlgorithm } from '../access/users.ts'
-import type { Place } from '../node/node-control.ts'
 import { componentCommand } from '../parameters/components.ts'
 import { checkLimits, type LimitOwner, limitsCommand } from '../parameters/limits.ts'
 import { deliveryLimitWarning } from '../previews/policy-preview.ts'
@@ -46,6 +45,7 @@ import {
   flagField,
   type ImportContext,
   type ImportOptions,
+  type ImportPlace,
   InvalidDefinition,
   integerField,
   listField,
@@ -78,7 +78,7 @@ const READERS: { readonly [section in Section]: (context: ImportContext, item: J
 
 /** Fails with the reason if a field is missing or has the wrong type. */
 export function commandsFor(
-  place: Place,
+  place: ImportPlace,
   section: Section,
   item: JsonObject,
   options: ImportOptions,

@@ -3,8 +3,17 @@
 import { type FieldTable, plainToTable } from '@warren/codec'
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Command, Json } from '@warren/model'
-import type { Place } from '../node/node-control.ts'
+import type { AppControl, NodeControl, NodeSettings } from '../node/node-control.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
+import { misspellingOf } from './unknown-fields.ts'
+
+/** The parts of a node that an import uses. The offline check provides them without a node. */
+export interface ImportPlace {
+  readonly node: Pick<NodeControl, 'id' | 'hashPassword' | 'verifyPassword'> & {
+    readonly settings: Pick<NodeSettings, 'vhostsMax' | 'defaultQueueType' | 'passwordProblem'>
+  }
+  readonly app: Pick<AppControl, 'metadata' | 'propose'>
+}
 
 /** Thrown while one object is read, and caught by `commandsFor`. */
 export class InvalidDefinition extends Error {
@@ -13,8 +22,9 @@ export class InvalidDefinition extends Error {
 
 export function required(item: JsonObject, key: string): Json {
   const value = item[key]
-  if (value === undefined || value === null) throw new InvalidDefinition(`"${key}" is missing`)
-  return value
+  if (value !== undefined && value !== null) return value
+  const misspelt = misspellingOf(key, item)
+  throw new InvalidDefinition(`"${key}" is missing${misspelt === undefined ? '' : `: is "${misspelt}" misspelt?`}`)
 }
 
 /** The field is required unless there is a `fallback`. `Name` is a brand that command validation checks later. */
@@ -92,13 +102,13 @@ export interface ImportOptions {
 }
 
 export interface ImportContext extends ImportOptions {
-  readonly place: Place
+  readonly place: ImportPlace
   /** Adds a warning about the current object. */
   warn(text: string): void
 }
 
 export function vhostField({ vhost }: ImportContext, item: JsonObject): VhostName {
   if (vhost !== undefined) return vhost
-  if (item['vhost'] !== undefined) return textField(item, 'vhost')
+  if (item['vhost'] !== undefined || misspellingOf('vhost', item) !== undefined) return textField(item, 'vhost')
   throw new InvalidDefinition('"vhost" is missing: import the export of a single vhost into that vhost')
 }

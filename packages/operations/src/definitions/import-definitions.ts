@@ -11,7 +11,6 @@ import type { Unavailable } from '@warren/cluster'
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type Metadata, validateCommand } from '@warren/model'
 import { z } from 'zod'
-import type { Place } from '../node/node-control.ts'
 import { type ActionContext, defineAction, unavailable } from '../registry/action.ts'
 import { isJsonObject, JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
 import { commandsFor } from './commands-for.ts'
@@ -25,10 +24,11 @@ import {
   sectionOf,
   withObjects,
 } from './definition-document.ts'
-import type { ImportOptions } from './definition-fields.ts'
+import type { ImportOptions, ImportPlace } from './definition-fields.ts'
 import { translatePolicy } from './rabbitmq-policy.ts'
+import { isMisspelling, unknownFieldWarnings } from './unknown-fields.ts'
 
-export type { ImportOptions }
+export type { ImportOptions, ImportPlace }
 
 interface ImportError {
   /** Names the object and the reason. */
@@ -74,13 +74,17 @@ export function optionsOf({ user }: ActionContext, vhost: VhostName | undefined)
 }
 
 export async function importDefinitions(
-  place: Place,
+  place: ImportPlace,
   document: JsonObject,
   given: ImportOptions = {},
 ): Promise<Result<Imported, ImportError>> {
   const prepared = prepareImport(place.app.metadata, document, given)
   const problem = await firstInvalid(place, prepared)
-  if (problem !== undefined) return fail(problem)
+  // A misspelt field or section is often the cause of an error elsewhere.
+  const misspelling = prepared.warnings.find(isMisspelling)
+  const failWith = (error: ImportError): Result<never, ImportError> =>
+    fail(misspelling === undefined ? error : { ...error, text: `${error.text} (warning: ${misspelling})` })
+  if (problem !== undefined) return failWith(problem)
   const warnings = [...prepared.warnings]
   for (const [section, items] of prepared.sections) {
     // The limit on vhosts is checked against those that exist, so they are added one by one.
@@ -90,7 +94,7 @@ export async function importDefinitions(
       const outcomes = await Promise.all(batch.map((item) => importItem(place, section, item, prepared.options)))
       for (const [offset, outcome] of outcomes.entries()) {
         const label = definitionLabel(section, batch[offset] ?? {}, start + offset)
-        if (!outcome.ok) return fail(labelled(label, outcome.error))
+        if (!outcome.ok) return failWith(labelled(label, outcome.error))
         for (const warning of outcome.value) warnings.push(`${label}: ${warning}`)
       }
       await nextTurn() // Existing objects need no proposal, so the import would otherwise never yield.
@@ -101,7 +105,7 @@ export async function importDefinitions(
 
 /** Returns the error with which `importDefinitions` would refuse the document before its first change. */
 export function checkDefinitions(
-  place: Place,
+  place: ImportPlace,
   document: JsonObject,
   given: ImportOptions,
 ): Promise<ImportError | undefined> {
@@ -113,7 +117,10 @@ export function abridged(warnings: readonly string[]): readonly string[] {
   return omitted <= 0 ? warnings : [...warnings.slice(0, WARNINGS_MAX), `${omitted} more warnings are not shown`]
 }
 
-async function firstInvalid(place: Place, { sections, options }: PreparedImport): Promise<ImportError | undefined> {
+async function firstInvalid(
+  place: ImportPlace,
+  { sections, options }: PreparedImport,
+): Promise<ImportError | undefined> {
   for (const [section, items] of sections) {
     for (const [index, item] of items.entries()) {
       if (index % BATCH_SIZE === 0) await nextTurn()
@@ -130,7 +137,7 @@ const CREATED_MEANWHILE: ReadonlySet<string> = new Set(['userExists', 'vhostExis
 
 /** Returns the warnings. */
 async function importItem(
-  place: Place,
+  place: ImportPlace,
   section: Section,
   item: JsonObject,
   options: ImportOptions,
@@ -169,17 +176,11 @@ const CLUSTER_SECTIONS: readonly Section[] = [
   'topic_permissions',
   'global_parameters',
 ]
-/** Lists that exports of a single vhost have beside the sections. */
-const OTHER_LISTS = ['limits', 'tags']
 
 /** The steps that concern the file as a whole, before its objects are imported or compared. */
 export function prepareImport(metadata: Metadata, document: JsonObject, options: ImportOptions): PreparedImport {
-  const warnings: string[] = []
+  const warnings = unknownFieldWarnings(document)
   const sections = new Map(SECTIONS.map((section) => [section, sectionOf(document, section)]))
-  for (const [key, value] of Object.entries(document)) {
-    const isKnown = sections.has(key as Section) || OTHER_LISTS.includes(key)
-    if (!isKnown && Array.isArray(value) && value.length > 0) warnings.push(`"${key}" is skipped: unknown section`)
-  }
   for (const section of options.vhost === undefined ? [] : CLUSTER_SECTIONS) {
     if (sections.get(section)?.length !== 0) warnings.push(`"${section}" is skipped in an import into one vhost`)
     sections.delete(section)

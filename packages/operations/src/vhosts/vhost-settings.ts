@@ -3,6 +3,7 @@
 import { fail, type VhostName, ok } from '@warren/kernel'
 import {
   type Command,
+  type CommandOk,
   DEFAULT_QUEUE_TYPE,
   EVENT_EXCHANGE_PARAMETER,
   isQueueType,
@@ -16,8 +17,8 @@ import {
   type VhostRecord,
 } from '@warren/model'
 import { z } from 'zod'
-import type { Place } from '../node/node-control.ts'
 import type { DeletedQueue } from '../node/deleted-queues.ts'
+import type { AppControl, NodeSettings } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { NO_INPUT, STRINGS, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
@@ -55,7 +56,16 @@ export function vhostFacts(metadata: Metadata, records: Iterable<VhostRecord>): 
 }
 
 /** RabbitMQ's error text if adding the vhost would exceed this node's `vhost_max`; otherwise undefined. */
-export function vhostLimitReached({ node, app }: Place, name: string): string | undefined {
+export function vhostLimitReached(
+  {
+    node,
+    app,
+  }: {
+    readonly node: { readonly settings: Pick<NodeSettings, 'vhostsMax'> }
+    readonly app: Pick<AppControl, 'metadata'>
+  },
+  name: string,
+): string | undefined {
   const { vhostsMax } = node.settings
   if (vhostsMax === undefined) return undefined
   const names = [...app.metadata.vhosts()].map((vhost): string => vhost.name)
@@ -174,16 +184,22 @@ export const enableEventExchange = defineAction({
   input: z.object({ vhost: VHOST }),
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
-  async run({ app }, { vhost }) {
-    const flag = RABBITMQ_4_DEFINITIONS.name
-    if (!app.metadata.featureFlags.has(flag)) return fail({ kind: 'featureFlagDisabled', flag })
-    if (app.metadata.vhost(vhost) === undefined) {
-      const added = await app.propose({ kind: 'addVhost', name: vhost, description: '', tags: [] })
-      if (!added.ok && added.error.kind !== 'vhostExists') return added
-    }
-    return app.propose(eventExchangeCommand(vhost))
-  },
+  run: ({ app }, { vhost }) => enableEvents(app, vhost),
 })
+
+/** Creates the vhost if it is missing. */
+export async function enableEvents(
+  app: Pick<AppControl, 'metadata' | 'propose'>,
+  vhost: VhostName,
+): Promise<Outcome<CommandOk>> {
+  const flag = RABBITMQ_4_DEFINITIONS.name
+  if (!app.metadata.featureFlags.has(flag)) return fail({ kind: 'featureFlagDisabled', flag })
+  if (app.metadata.vhost(vhost) === undefined) {
+    const added = await app.propose({ kind: 'addVhost', name: vhost, description: '', tags: [] })
+    if (!added.ok && added.error.kind !== 'vhostExists') return added
+  }
+  return app.propose(eventExchangeCommand(vhost))
+}
 
 export const disableEventExchange = defineAction({
   name: 'disableEventExchange',

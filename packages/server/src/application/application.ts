@@ -25,6 +25,7 @@ import {
   MetadataService,
   type OwnVitals,
   type Peer,
+  type ProposalFilter,
   type ProposeOutcome,
   type Superseded,
 } from '@warren/cluster'
@@ -277,11 +278,7 @@ async function startMetadata(
     },
     ...(lineage === undefined ? {} : { lineage }),
     ...(forced === undefined ? {} : { forced }),
-    proposalFilters: [
-      declarationLimitsFilter(config, NODE_TIMERS),
-      heapFilter(isHeapFull, NODE_TIMERS),
-      vhostDefaultsFilter(config.vhostDefaults, hashPassword),
-    ],
+    proposalFilters: proposalFiltersOf(config, isHeapFull),
     vitals,
   })
   undo.push({ name: 'metadata', run: () => new Promise<void>((resolve) => service.stop(resolve)) })
@@ -309,6 +306,15 @@ async function startMetadata(
     case 'stopped':
       return fail({ kind: 'bootFailed', text: 'the start was stopped' })
   }
+}
+
+/** The rules of this node's configuration for every change that it proposes. */
+export function proposalFiltersOf(config: Config, isHeapFull: () => boolean): readonly ProposalFilter[] {
+  return [
+    declarationLimitsFilter(config, NODE_TIMERS),
+    heapFilter(isHeapFull, NODE_TIMERS),
+    vhostDefaultsFilter(config.vhostDefaults, hashPassword),
+  ]
 }
 
 function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSource): Stores {

@@ -60,22 +60,27 @@ export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSo
     const decoded = snapshot === undefined ? {} : { metadata: await restoreInSteps(snapshot.state) }
     return { store, recovery: { hardState, entries, snapshot, ...decoded }, ...owned }
   }
-  const clusterName = config.clusterName ?? self.name
-  const guestPasswordHash = hashPassword(config.defaultUser === 'guest' ? config.defaultPassword : 'guest')
-  const recovery = await new Promise<RaftRecovery>((resolve, reject) => {
-    // The commands are part of the cluster's first log, so an interrupted first start skips none.
-    const commands = firstBootCommands(config, hashPassword)
-    const founded: { readonly recovery: RaftRecovery } = {
-      recovery: foundCluster({ self, store: recovered.log, clusterName, guestPasswordHash, commands }, (error) => {
-        if (error === undefined) setImmediate(() => resolve(founded.recovery))
-        else reject(error)
-      }),
-    }
-  }).catch(async (error: unknown) => {
+  const recovery = await foundConfiguredCluster(config, self, recovered.log).catch(async (error: unknown) => {
     await owned.close()
     throw error
   })
   return { store: recovered.log, recovery, ...owned }
+}
+
+/** Writes the first log of a new cluster. Rejects if the configuration does not allow its default user. */
+export function foundConfiguredCluster(config: Config, self: LocalMember, store: RaftStore): Promise<RaftRecovery> {
+  const clusterName = config.clusterName ?? self.name
+  const guestPasswordHash = hashPassword(config.defaultUser === 'guest' ? config.defaultPassword : 'guest')
+  return new Promise<RaftRecovery>((resolve, reject) => {
+    // The commands are part of the cluster's first log, so an interrupted first start skips none.
+    const commands = firstBootCommands(config, hashPassword)
+    const founded: { readonly recovery: RaftRecovery } = {
+      recovery: foundCluster({ self, store, clusterName, guestPasswordHash, commands }, (error) => {
+        if (error === undefined) setImmediate(() => resolve(founded.recovery))
+        else reject(error)
+      }),
+    }
+  })
 }
 
 /** Yields between steps, so that ctl and other nodes are still served. */

@@ -23,6 +23,8 @@ function accessLog(directory: string, log: Log): (line: string) => void {
 
 const MANAGEMENT_PORT = 15_672
 const METRICS_PORT = 15_692
+export const API_PURPOSE = 'HTTP API'
+export const METRICS_PURPOSE = 'Prometheus exporter API'
 
 interface PortSpec {
   /** The description in listener lists and errors. */
@@ -83,12 +85,12 @@ export async function openHttpPorts(
     },
   }
   const api = {
-    purpose: 'HTTP API',
+    purpose: API_PURPOSE,
     protocol: 'http',
     listen: (place: Place) => HttpServer.listenForApi({ ...common, ...place, ...answering }),
   }
   const metrics = {
-    purpose: 'Prometheus exporter API',
+    purpose: METRICS_PURPOSE,
     protocol: 'http/prometheus',
     listen: (place: Place) =>
       HttpServer.listenForMetrics({

@@ -4,27 +4,22 @@ import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '@warren/config'
-import type { Log } from '@warren/kernel'
+import type { Log, VhostName } from '@warren/kernel'
 import {
   type AppControl,
   actionErrorText,
-  enableEventExchange,
+  enableEvents,
+  type ImportOptions,
+  type ImportPlace,
   importDefinitions,
   type JsonObject,
-  type NodeControl,
   parseDefinitions,
-  runAction,
   sectionOf,
 } from '@warren/operations'
 
 /** The internal parameter that holds the hash of the last import. It is neither listed nor exported. */
 const IMPORTED = { component: 'imported-definitions', vhost: '', name: 'sha256' } as const
 const RETRY_MS = 1000
-
-interface Place {
-  readonly node: NodeControl
-  readonly app: AppControl
-}
 
 interface LoadOptions {
   readonly config: Config
@@ -45,7 +40,7 @@ interface DefinitionsFile {
 
 /** Rejects with a text for the operator: a node must not run without the users and queues that it was given. */
 export async function applyConfiguredTopology(
-  place: Place,
+  place: ImportPlace,
   options: LoadOptions,
 ): Promise<PendingDefinitions | undefined> {
   const { app } = place
@@ -53,7 +48,7 @@ export async function applyConfiguredTopology(
   if (config.hasEventExchange) {
     // First, because the definitions may bind queues to it.
     const vhost = config.eventExchangeVhost ?? config.defaultVhost
-    const enabled = await runAction(place, enableEventExchange, { vhost })
+    const enabled = await enableEvents(app, vhost as VhostName) // The command validates it.
     if (!enabled.ok) log.warn('event exchange not enabled', { reason: actionErrorText(enabled.error) })
   }
   const { definitionsFile: path, skipsUnchangedDefinitions, targetClusterSize } = config
@@ -91,7 +86,7 @@ export async function applyConfiguredTopology(
  * a member that is down. A cluster that has a queue is in use, whatever its size. The broker's own queues do not count,
  * because some exchange types create them.
  */
-function isForming({ metadata }: AppControl, targetSize: number): boolean {
+function isForming({ metadata }: ImportPlace['app'], targetSize: number): boolean {
   if (startedMembers(metadata) >= targetSize) return false
   for (const { name } of metadata.queues()) if (!name.startsWith('amq.')) return false
   return true
@@ -99,6 +94,15 @@ function isForming({ metadata }: AppControl, targetSize: number): boolean {
 
 function startedMembers(metadata: AppControl['metadata']): number {
   return [...metadata.members()].filter(({ incarnation }) => incarnation > 0).length
+}
+
+/** Imports a file or a folder. Rejects with a text for the operator. */
+export async function importPath(
+  place: ImportPlace,
+  path: string,
+  options: LoadOptions & ImportOptions,
+): Promise<void> {
+  for (const file of (await readDefinitions(path, options.log)).files) await importFile(place, file, options)
 }
 
 async function readDefinitions(path: string, log: Log): Promise<{ files: readonly DefinitionsFile[]; hash: string }> {
@@ -117,12 +121,12 @@ async function readDefinitions(path: string, log: Log): Promise<{ files: readonl
 
 /** Like the rest of a start, the import waits for a quorum. */
 async function importFile(
-  place: Place,
+  place: ImportPlace,
   { file, document }: DefinitionsFile,
-  { log, signal }: LoadOptions,
+  { log, signal, vhost }: LoadOptions & ImportOptions,
 ): Promise<void> {
   for (;;) {
-    const outcome = await importDefinitions(place, document)
+    const outcome = await importDefinitions(place, document, vhost === undefined ? {} : { vhost })
     if (outcome.ok) {
       for (const warning of outcome.value.warnings) log.warn('definitions imported with a warning', { file, warning })
       log.info('definitions imported', { file })

@@ -106,7 +106,8 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   }
 }
 
-function loadCertificates({ clientTls, pluginListeners }: Config, log: Log): ClientCertificates {
+/** Throws with a text for the operator if a file is unusable. */
+export function loadCertificates({ clientTls, pluginListeners }: Config, log: Log): ClientCertificates {
   const listeners = [
     { config: clientTls, purpose: 'AMQP listener' },
     ...pluginListeners.map(({ plugin, webSocket }) => ({ config: webSocket?.tls, purpose: `listener of ${plugin}` })),

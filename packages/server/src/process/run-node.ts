@@ -165,7 +165,8 @@ async function takeDirectory(config: Config): Promise<DirectoryLock> {
   throw nameTaken(other)
 }
 
-function readTls({ interNodeTls, nodeName }: Config, log: Log): TlsIdentity | undefined {
+/** Throws a StartError if a file is unusable. */
+export function readTls({ interNodeTls, nodeName }: Config, log: Log): TlsIdentity | undefined {
   if (interNodeTls === undefined) return undefined
   const nowMs = Date.now()
   const read = readTlsFiles(interNodeTls, { ownHost: nodeHost(nodeName), nowMs })

@@ -137,7 +137,7 @@ test('objects that RabbitMQ skips are skipped and reported', async () => {
     ],
   })
   expect(warnings).toEqual([
-    '"queus" is skipped: unknown section',
+    '"queus" is skipped: unknown section. Did you mean "queues"?',
     "queue 'q' in vhost '/': not changed: it exists with other properties or arguments",
     "queue 'amq.gen-1' in vhost '/': skipped: names that begin with 'amq.' are reserved",
     "exchange 'amq.mine' in vhost '/': skipped: names that begin with 'amq.' are reserved",

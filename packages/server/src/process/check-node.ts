@@ -1,0 +1,169 @@
+/**
+ * `warren --check`: runs the steps of a first start that depend only on the configuration and its files, with the code
+ * of a start. The metadata is that of a new cluster in memory. Nothing is written, and no port is opened.
+ */
+import { Oauth2Provider, openBackends } from '@warren/auth-backends'
+import { type ControlLanes, type LocalMember, MemoryRaftStore, MetadataService } from '@warren/cluster'
+import { type CheckRequest, type Config, cookieProblem, passwordProblem, VERSION } from '@warren/config'
+import {
+  type Incarnation,
+  type Log,
+  type LogFields,
+  nodeHost,
+  redact,
+  SILENT_LOG,
+  type VhostName,
+} from '@warren/kernel'
+import { domainErrorText } from '@warren/model'
+import { definitionSections, type ImportPlace } from '@warren/operations'
+import {
+  CertificateReloader,
+  errorWithAdvice,
+  hashPassword,
+  NODE_CLOCK,
+  NODE_PASSWORD_HASH,
+  NODE_RANDOM,
+  NODE_TIMERS,
+} from '@warren/platform'
+import { proposalFiltersOf } from '../application/application.ts'
+import { foundConfiguredCluster } from '../application/raft-source.ts'
+import { newIdentity } from '../membership/identity.ts'
+import { API_PURPOSE, METRICS_PURPOSE } from '../node/http-ports.ts'
+import { applyConfiguredTopology, importPath } from '../node/load-definitions.ts'
+import { loadCertificates } from '../node/open-node.ts'
+import { EXIT_CONFIG } from '../node/start-error.ts'
+import { readTls } from './run-node.ts'
+
+/** A cluster of one elects itself at once. The limit is generous for a busy machine. */
+const ELECTION_MS = 60_000
+
+interface CheckOutput {
+  log(line: string): void
+  error(line: string): void
+}
+
+/** Resolves to the exit code. */
+export async function checkNode(config: Config, request: CheckRequest, output: CheckOutput): Promise<number> {
+  const counts = { errors: 0, warnings: 0 }
+  const warn = (text: string): void => {
+    counts.warnings += 1
+    output.error(`warren: warning: ${redact(text)}`)
+  }
+  const log = warningLog(warn)
+  for (const warning of config.warnings) warn(warning)
+  output.log(`Configuration files: ${config.configFiles.join(', ') || '(none)'}`)
+  const checkImport = async (): Promise<void> => output.log(await checkDefinitions(config, request, log))
+  for (const step of [...fileSteps(config, log), checkImport]) {
+    try {
+      await step()
+    } catch (error) {
+      counts.errors += 1
+      for (const line of errorWithAdvice(error).split(/\n+/)) output.error(`warren: ${redact(line)}`)
+    }
+  }
+  const hasFailed = counts.errors > 0 || (request.failsOnWarnings && counts.warnings > 0)
+  output.log(`The check ${hasFailed ? 'failed' : 'passed'}. Errors: ${counts.errors}, warnings: ${counts.warnings}.`)
+  return hasFailed ? EXIT_CONFIG : 0
+}
+
+/** Each step throws as it does during a start. */
+function fileSteps(config: Config, log: Log): readonly (() => unknown)[] {
+  const { https, metricsTls, singleSignOn } = config
+  const clock = NODE_CLOCK
+  return [
+    () => {
+      const problem = cookieProblem(config.cookie, config.cookieFile, config.isCookieFileNamed)
+      if (problem !== undefined) throw new Error(problem)
+    },
+    () => readTls(config, log),
+    () => {
+      for (const certificate of loadCertificates(config, log).values()) certificate.close()
+    },
+    () => https && new CertificateReloader({ config: https.tls, purpose: API_PURPOSE, log }).close(),
+    () => metricsTls && new CertificateReloader({ config: metricsTls.tls, purpose: METRICS_PURPOSE, log }).close(),
+    () => singleSignOn && new Oauth2Provider(singleSignOn, { clock, log }),
+    () => openBackends(config, { clock, log, changed: () => {} })?.close(),
+  ]
+}
+
+/** Resolves to a line that counts the objects of the resulting cluster. */
+async function checkDefinitions(config: Config, { definitions, vhost }: CheckRequest, log: Log): Promise<string> {
+  const { nodeName: name, vhostsMax, defaultQueueType } = config
+  const { id, role } = newIdentity(name)
+  const address = { host: nodeHost(name), clusterPort: config.clusterPort, amqpPort: 0 }
+  const service = await clusterInMemory(config, {
+    id,
+    name,
+    role,
+    ...address,
+    incarnation: 1 as Incarnation,
+    version: VERSION,
+  })
+  const place: ImportPlace = {
+    node: {
+      id,
+      hashPassword,
+      verifyPassword: (hash, password) => NODE_PASSWORD_HASH.verify(hash, password),
+      settings: { vhostsMax, defaultQueueType, passwordProblem: (password) => passwordProblem(config, password) },
+    },
+    app: {
+      metadata: service.metadata,
+      propose: (command) => new Promise((resolve) => service.propose(command, resolve)),
+    },
+  }
+  // The queues are imported as if the other nodes had joined.
+  const options = { config: { ...config, targetClusterSize: 0 }, log, signal: AbortSignal.abort() }
+  try {
+    await applyConfiguredTopology(place, options)
+    const into = vhost === undefined ? {} : { vhost: await withVhost(place, vhost as VhostName) } // Validated there.
+    if (definitions !== undefined) await importPath(place, definitions, { ...options, ...into })
+    const counts = definitionSections(service.metadata).map(({ name, items }) => `${name}: ${[...items].length}`)
+    return `A new cluster would have ${counts.join(', ').replaceAll('_', ' ')}.`
+  } finally {
+    await new Promise<void>((resolve) => service.stop(resolve))
+  }
+}
+
+async function withVhost({ app }: ImportPlace, name: VhostName): Promise<VhostName> {
+  if (app.metadata.vhost(name) !== undefined) return name
+  const added = await app.propose({ kind: 'addVhost', name, description: '', tags: [] })
+  if (added.ok) return name
+  throw new Error(
+    `--check-vhost: ${added.error.kind === 'unavailable' ? added.error.text : domainErrorText(added.error).text}`,
+  )
+}
+
+async function clusterInMemory(config: Config, self: LocalMember): Promise<MetadataService> {
+  const store = new MemoryRaftStore(NODE_TIMERS)
+  const lanes: ControlLanes = { listener: undefined, send() {}, setPeers() {}, ask() {} } // There is no other member.
+  const service = new MetadataService({
+    self,
+    store,
+    recovery: await foundConfiguredCluster(config, self, store),
+    contacts: [],
+    lanes,
+    clock: NODE_CLOCK,
+    timers: NODE_TIMERS,
+    random: NODE_RANDOM,
+    log: SILENT_LOG,
+    proposalFilters: proposalFiltersOf(config, () => false),
+    onFailure(error) {
+      throw error // A store in memory does not fail.
+    },
+  })
+  const started = await new Promise<{ readonly ok: boolean }>((resolve) => service.start(ELECTION_MS, resolve))
+  const isUp = started.ok && (await new Promise<{ readonly ok: boolean }>((resolve) => service.announce(resolve))).ok
+  if (!isUp) throw new Error('the definitions were not checked: the metadata in memory did not start in time')
+  return service
+}
+
+/** Shows the warnings that a start would log. */
+function warningLog(warn: (text: string) => void): Log {
+  const show = (text: string, fields: LogFields = {}): void => {
+    const { file, warning } = fields
+    const values = Object.entries(fields).map(([key, value]) => `${key}: ${value}`)
+    warn(warning !== undefined ? `${file}: ${warning}` : values.length === 0 ? text : `${text} (${values.join(', ')})`)
+  }
+  const log: Log = { ...SILENT_LOG, warn: show, error: show, scope: () => log }
+  return log
+}
