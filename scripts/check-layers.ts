@@ -19,7 +19,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   broker: ['kernel', 'codec', 'amqp10-codec', 'model', 'queue', 'storage', 'cluster'],
   backup: ['kernel', 'codec', 'model', 'cluster', 'broker'],
   stomp: ['kernel', 'codec', 'session'],
-  shovel: ['kernel', 'codec', 'model'],
+  shovel: ['kernel', 'codec', 'amqp10-codec', 'model', 'amqp10'],
   session: ['kernel', 'codec', 'amqp10-codec', 'model', 'storage', 'cluster', 'broker'],
   amqp: ['kernel', 'codec', 'model', 'session'],
   mqtt: ['kernel', 'codec', 'session'],

@@ -1,5 +1,6 @@
 export type { TlsWishes } from './addresses/broker-address.ts'
 export { type BrokerAddress, parseBrokerAddress, shownAddress } from './addresses/broker-address.ts'
+export { SPARE_DELIVERIES } from './amqp10/inspecting-source.ts'
 export { type BodySample, fingerprint } from './carrying/tally.ts'
 export type { ByteStream, Dialer, StreamOwner } from './client/byte-stream.ts'
 export { FederationLinks } from './federation/federation-links.ts'
@@ -7,6 +8,8 @@ export type { FederationLinkStatus } from './federation/link-run.ts'
 export { UPSTREAM, UPSTREAM_SET, upstreamFaults, upstreamSetFaults } from './federation/upstream-parameter.ts'
 export {
   type Declaration,
+  isAmqp10,
+  KEEP_PROTOCOL,
   NO_VHOST,
   ON_DEMAND,
   readShovel,

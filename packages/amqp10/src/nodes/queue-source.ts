@@ -18,6 +18,12 @@ import { type MessageSource, SendingLink } from '../links/sending-link.ts'
 import { writeEntry } from './stream-entries.ts'
 import type { StreamSelection } from './stream-filters.ts'
 
+/**
+ * A link property for this node's own shovels, which have no user name. Each delivery is then one byte for `redelivered`
+ * and the stored content, which shows the protocol that the message was published with.
+ */
+export const STORED_CONTENT = 'warren:stored-content'
+
 const FIRST_DELIVERY = { firstAcquirer: true, deliveryCount: 0 }
 
 interface ConsumeRequest {
@@ -57,6 +63,7 @@ class QueueSource implements MessageSource, DeliverySink {
   readonly #consumerTag: string
   /** A message that exceeds the link's size limit must stay in its queue, so such a link always acknowledges. */
   readonly #noAck: boolean
+  readonly #sendsStored: boolean
 
   constructor(link: Link, request: ConsumeRequest) {
     this.queue = request.queue
@@ -65,6 +72,8 @@ class QueueSource implements MessageSource, DeliverySink {
     this.#request = request
     this.#consumerTag = String(link.handle)
     this.#noAck = this.#sender.sendsSettled && link.attach.messageBytesMax === 0
+    this.#sendsStored =
+      link.host.connection.session.user === '' && mapLookup(link.attach.properties, STORED_CONTENT) !== undefined
   }
 
   subscribe(): void {
@@ -108,6 +117,13 @@ class QueueSource implements MessageSource, DeliverySink {
     failures?: number,
   ): void {
     const { workspace } = this.#link.host.connection
+    if (this.#sendsStored) {
+      const stored = workspace.emptyMessage()
+      stored.u8(redelivered ? 1 : 0)
+      stored.range(source, start, end)
+      this.#send(tag, stored)
+      return
+    }
     const split = workspace.splitIfLarge(end - start, source)
     const message = toMessage(workspace, redelivered, source, start, end, failures, split)
     this.#send(tag, split?.end() ?? message)

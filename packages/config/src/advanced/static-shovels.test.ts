@@ -45,7 +45,7 @@ test('the current format and that of RabbitMQ 3.6 give the same shovel', () => {
 
 test.each([
   [URIS, 'the source needs a queue'],
-  [`${URIS}, {queue, q}, {protocol, amqp10}`, 'AMQP 1.0 is not supported'],
+  [`${URIS}, {queue, q}, {protocol, amqp10}`, 'the protocol amqp10 needs a source_address'],
   [`${URIS}, {queue, q}, {prefetch, 1}`, 'unsupported options in source: prefetch'],
   [`${URIS}, {queue, q}, {declarations, ['queue.delete']}`, 'a declaration must be'],
   [`${URIS}, {queue, q}, {consumer_args, [{a, long, x}]}`, 'does not fit its type'],

@@ -81,27 +81,18 @@ function staticShovel(name: string, shovel: Options): StaticShovel {
   const destination = new Options('destination', shovel.take('destinations') ?? shovel.take('destination'))
   // The old format has only addresses and declarations at each end, and the other options at the top.
   const [consuming, publishing] = legacySource === undefined ? [source, destination] : [shovel, shovel]
-  const fields = new Options('publish_fields', publishing.take('publish_fields'))
-  const { headers, ...properties } = Object.fromEntries(
-    propertiesOf(publishing.list('publish_properties')) ?? [['', '']],
-  )
-  const queue = consuming.text('queue')
-  if (queue === undefined) throw new ShovelError('the source needs a queue')
+  const [sourceProtocol, destinationProtocol] = [source.text('protocol'), destination.text('protocol')]
+  const target = destinationProtocol === 'amqp10' ? amqp10Target(destination) : basicTarget(publishing)
   // The dynamic shovel with the same meaning, so that both kinds are validated and read in one way.
   const parameter = withoutUndefined({
-    'src-protocol': source.text('protocol'),
+    'src-protocol': sourceProtocol,
     'src-uri': addressesOf(source),
-    'src-queue': queue,
-    'src-predeclared': true,
+    ...(sourceProtocol === 'amqp10' ? { 'src-address': linkAddress(source, 'source') } : basicOrigin(consuming)),
     'src-prefetch-count': scalar(consuming.take('prefetch_count')),
     'src-delete-after': scalar(consuming.take('delete_after')),
-    'dest-protocol': destination.text('protocol'),
+    'dest-protocol': destinationProtocol,
     'dest-uri': addressesOf(destination),
-    'dest-exchange': fields.text('exchange'),
-    'dest-exchange-key': fields.text('routing_key'),
-    'dest-publish-properties': Object.fromEntries(
-      Object.entries(properties).map(([key, value]) => [key, property(key, value)]),
-    ),
+    ...target.keys,
     'dest-add-forward-headers': publishing.flag('add_forward_headers'),
     'dest-add-timestamp-header': publishing.flag('add_timestamp_header'),
     'ack-mode': shovel.text('ack_mode')?.replace('_', '-'),
@@ -110,18 +101,71 @@ function staticShovel(name: string, shovel: Options): StaticShovel {
   const [fault] = shovelFaults(name, parameter, () => undefined)
   if (fault !== undefined) throw new ShovelError(fault.replace(/\/\/\S*@/g, '//'))
   const read = readShovel(parameter)
-  const fixedHeaders = headers === undefined ? {} : { headers: tableOf(headers) }
+  const fixedHeaders = target.headers === undefined ? {} : { headers: tableOf(target.headers) }
+  // An AMQP 1.0 end leaves its declarations unread, which refuses them.
+  const declarationsOf = (end: Options, protocol: string | undefined): readonly Declaration[] =>
+    protocol === 'amqp10' ? [] : end.list('declarations').map(declaration)
   const settings = {
     ...read,
     destination: { ...read.destination, properties: { ...read.destination.properties, ...fixedHeaders } },
     static: {
-      sourceDeclarations: source.list('declarations').map(declaration),
-      destinationDeclarations: destination.list('declarations').map(declaration),
+      sourceDeclarations: declarationsOf(source, sourceProtocol),
+      destinationDeclarations: declarationsOf(destination, destinationProtocol),
       consumerArguments: consuming.table('consumer_args'),
     },
   }
-  for (const options of [fields, source, destination]) options.finish(undefined)
+  for (const options of [source, destination]) options.finish(undefined)
   return shovel.finish({ name, settings })
+}
+
+type Keys = Readonly<Record<string, Json | undefined>>
+type Target = { readonly keys: Keys; readonly headers?: ErlangTerm | undefined }
+
+function basicOrigin(consuming: Options): Keys {
+  const queue = consuming.text('queue')
+  if (queue === undefined) throw new ShovelError('the source needs a queue')
+  return { 'src-queue': queue, 'src-predeclared': true }
+}
+
+function basicTarget(publishing: Options): Target {
+  const fields = new Options('publish_fields', publishing.take('publish_fields'))
+  const { headers, ...properties } = Object.fromEntries(
+    propertiesOf(publishing.list('publish_properties')) ?? [['', '']],
+  )
+  const keys = {
+    'dest-exchange': fields.text('exchange'),
+    'dest-exchange-key': fields.text('routing_key'),
+    'dest-publish-properties': Object.fromEntries(
+      Object.entries(properties).map(([key, value]) => [key, property(key, value)]),
+    ),
+  }
+  return fields.finish({ keys, headers })
+}
+
+function amqp10Target(destination: Options): Target {
+  const mapOf = (name: string): Json =>
+    Object.fromEntries(
+      destination.list(name).map((entry) => {
+        const [key, value] = tupleOf(entry) ?? []
+        const isFlag = value === 'true' || value === 'false'
+        const simple = typeof value === 'number' ? value : isFlag ? value === 'true' : textOf(value)
+        if (simple === undefined) throw new ShovelError(`${name} must be a list of {name, string, number or boolean}`)
+        return [shortString(key, `a name in ${name}`), simple]
+      }),
+    )
+  const keys = {
+    'dest-address': linkAddress(destination, 'target'),
+    'dest-properties': mapOf('properties'),
+    'dest-application-properties': mapOf('application_properties'),
+    'dest-message-annotations': mapOf('message_annotations'),
+  }
+  return { keys }
+}
+
+function linkAddress(end: Options, terminus: 'source' | 'target'): string {
+  const address = textOf(end.take(`${terminus}_address`))
+  if (address === undefined) throw new ShovelError(`the protocol amqp10 needs a ${terminus}_address`)
+  return address
 }
 
 function addressesOf(end: Options): readonly string[] {

@@ -116,6 +116,12 @@ export const LOOK_AROUND = stableFlag('look_around', 'Lookahead and lookbehind i
 /** Older members store shovel parameters, but would never run the shovels assigned to them. */
 export const SHOVELS = stableFlag('shovels', 'Shovels, which move messages between brokers')
 
+/** Older members would run such a shovel with AMQP 0-9-1, and ignore its addresses. */
+export const AMQP10_SHOVELS = stableFlag('amqp10_shovels', 'Dynamic shovels with the protocol amqp10')
+
+/** Older members would take the stored counts for the migration itself. */
+export const MIGRATION_LOSSES = stableFlag('migration_losses', 'A migration remembers missing messages across restarts')
+
 /** Older members refuse policies that name upstreams. */
 export const FEDERATION = stableFlag('federation', 'Exchange and queue federation')
 
@@ -245,6 +251,8 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   QUEUE_DECLARERS,
   EXCHANGE_DECLARERS,
   SHOVELS,
+  AMQP10_SHOVELS,
+  MIGRATION_LOSSES,
   FEDERATION,
   DELAYED_RETRY,
   KEEP_DROPPED,

@@ -5,8 +5,17 @@
 
 import { mayEnter, type Principal } from '@warren/broker'
 import { fail, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
-import { type Command, FEDERATION, type FeatureFlag, type Json, type Metadata, SHOVELS } from '@warren/model'
 import {
+  AMQP10_SHOVELS,
+  type Command,
+  FEDERATION,
+  type FeatureFlag,
+  type Json,
+  type Metadata,
+  SHOVELS,
+} from '@warren/model'
+import {
+  isAmqp10,
   parseBrokerAddress,
   readShovel,
   SHOVEL,
@@ -44,7 +53,8 @@ export function componentCommand(
   { component, vhost, name, value }: ComponentParameter,
   author?: Principal,
 ): Result<Setting, string> {
-  const flag = Object.hasOwn(FLAGS, component) ? FLAGS[component] : undefined
+  const usesAmqp10 = component === SHOVEL && (isAmqp10(value, 'src') || isAmqp10(value, 'dest'))
+  const flag = usesAmqp10 ? AMQP10_SHOVELS : Object.hasOwn(FLAGS, component) ? FLAGS[component] : undefined
   if (flag === undefined) return invalid([`component ${component} not found`])
   if (!metadata.featureFlags.has(flag.name))
     return fail(`The feature flag '${flag.name}' has to be enabled first: older members would not run it`)
@@ -70,7 +80,9 @@ export function componentCommand(
 function forgesUserId(shovel: Json, { name: user, tags }: Principal): boolean {
   if (!isJsonObject(shovel) || tags.includes('impersonator') || tags.includes('administrator')) return false
   const { addresses, properties } = readShovel(shovel).destination
-  if (properties.userId === undefined || properties.userId === user) return false
+  const amqp10Properties = shovel['dest-properties']
+  const userId = isJsonObject(amqp10Properties) ? amqp10Properties['user_id'] : properties.userId
+  if (userId === undefined || userId === user) return false
   return addresses.some((text) => {
     const address = parseBrokerAddress(text)
     return address.ok && address.value.host === undefined && address.value.user === undefined

@@ -1,9 +1,10 @@
 /** An AMQP connection inside the process, for shovels and federation links that use their own node. */
 import { AMQP_0_9_1 } from '@warren/amqp'
+import { amqp10Protocol } from '@warren/amqp10'
 import { type Principal, type TransportFacts, UNRESTRICTED } from '@warren/broker'
 import type { UserName } from '@warren/kernel'
 import { NODE_TIMERS } from '@warren/platform'
-import type { Broker, Transport } from '@warren/session'
+import type { Broker, Protocol, Transport } from '@warren/session'
 import type { BrokerAddress, ByteStream, StreamOwner } from '@warren/shovel'
 
 export const CLOSED_BY_NODE = 'connection closed by this node'
@@ -15,8 +16,18 @@ const NOBODY: Principal = {
   permissions: UNRESTRICTED,
 }
 
-export function connectInside(broker: Broker, address: BrokerAddress, owner: StreamOwner): ByteStream {
-  return new InnerTransport(broker, address.user === undefined ? NOBODY : undefined, owner).clientEnd()
+/** A shovel uses one session, always names its vhost, and logs in with PLAIN. */
+export function innerAmqp10(): Protocol {
+  return amqp10Protocol({ sessionsMax: 1, linksMax: 256, defaultVhost: '/', anonymousLogin: undefined })
+}
+
+export function connectInside(
+  broker: Broker,
+  address: BrokerAddress,
+  owner: StreamOwner,
+  protocol: Protocol = AMQP_0_9_1,
+): ByteStream {
+  return new InnerTransport(broker, address.user === undefined ? NOBODY : undefined, owner, protocol).clientEnd()
 }
 
 /** The broker's end of the connection. Bytes cross in a later turn, so neither end is called from inside its own write. */
@@ -25,7 +36,7 @@ class InnerTransport implements Transport {
   readonly insider: Principal | undefined
   readonly #toBroker: Buffer[] = []
   readonly #toClient: { readonly buffer: Buffer; readonly done: () => void }[] = []
-  readonly #connection: ReturnType<typeof AMQP_0_9_1.accept>
+  readonly #connection: ReturnType<Protocol['accept']>
   /** Undefined once the client has destroyed its end. */
   #owner: StreamOwner | undefined
   #unsentBytes = 0
@@ -33,10 +44,10 @@ class InnerTransport implements Transport {
   #isClientPaused = false
   #isClosed = false
 
-  constructor(broker: Broker, insider: Principal | undefined, owner: StreamOwner) {
+  constructor(broker: Broker, insider: Principal | undefined, owner: StreamOwner, protocol: Protocol) {
     this.insider = insider
     this.#owner = owner
-    this.#connection = AMQP_0_9_1.accept(this, broker)
+    this.#connection = protocol.accept(this, broker)
   }
 
   clientEnd(): ByteStream {

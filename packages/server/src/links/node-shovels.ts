@@ -16,7 +16,7 @@ import {
   type StaticShovel,
   type StreamOwner,
 } from '@warren/shovel'
-import { CLOSED_BY_NODE, connectInside } from './inner-stream.ts'
+import { CLOSED_BY_NODE, connectInside, innerAmqp10 } from './inner-stream.ts'
 import { SocketStream } from './socket-stream.ts'
 
 /** Clients may declare thousands of queues a second. */
@@ -43,12 +43,13 @@ export interface NodeShovels {
 export function startShovels({ metadata, broker, self, staticShovels, log }: NodeShovelsOptions): NodeShovels {
   let isReleased = false
   const mayRun = (): boolean => isReleased && !metadata.status().isPaused
-  const open = (address: BrokerAddress, owner: StreamOwner): ByteStream => {
+  const amqp10 = innerAmqp10()
+  const open = (address: BrokerAddress, owner: StreamOwner, protocol?: 'amqp10'): ByteStream => {
     if (address.host !== undefined) return new SocketStream(address, owner)
     if (!mayRun()) throw new Error(CLOSED_BY_NODE)
-    return connectInside(broker, address, owner)
+    return connectInside(broker, address, owner, protocol && amqp10)
   }
-  const dialer: Dialer = { dial: (address, owner) => dialed(owner, () => open(address, owner)) }
+  const dialer: Dialer = { dial: (address, owner, protocol) => dialed(owner, () => open(address, owner, protocol)) }
   const parts = {
     dialer,
     clock: NODE_CLOCK,

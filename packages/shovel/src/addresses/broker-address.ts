@@ -19,8 +19,19 @@ export interface BrokerAddress {
   readonly timeoutMs: number
   /** Undefined for a plain connection. */
   readonly tls: TlsWishes | undefined
+  readonly amqp10: Amqp10Wishes
 }
 
+/** The settings of a connection that uses AMQP 1.0. */
+interface Amqp10Wishes {
+  readonly mechanism: 'PLAIN' | 'ANONYMOUS' | 'EXTERNAL'
+  /** RabbitMQ and Warren read `vhost:NAME` as the virtual host. */
+  readonly hostname: string
+  readonly containerId: string | undefined
+  readonly idleMs: number | undefined
+}
+
+const VHOST = 'vhost:'
 const PORT = 5672
 const TLS_PORT = 5671
 const PORT_MAX = 65_535
@@ -57,13 +68,26 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
   if (host === '' && port !== undefined) throw new Refusal('port_requires_host')
   if (host === '' && scheme === 'amqps') throw new Refusal('tls_requires_host')
   const [user, password] = credentialsOf(userInfo)
-  const options = readOptions(query, scheme === 'amqps')
+  const { given, ...options } = readOptions(query, scheme === 'amqps')
+  const text10 = (name: string): string | undefined => (given.has(name) ? decoded(given.get(name) ?? '') : undefined)
+  const hostname = text10('hostname')
+  const named = vhostOf(path) ?? (host === '' && hostname?.startsWith(VHOST) ? hostname.slice(VHOST.length) : undefined)
+  const vhost = named ?? vhostWithout
+  const isExternal = given.get('sasl') === 'external' || options.mechanism === 'EXTERNAL'
+  const isAnonymous = host !== '' && (user === undefined || given.get('sasl') === 'anon')
   return {
     ...options,
+    amqp10: {
+      mechanism: isExternal ? 'EXTERNAL' : isAnonymous ? 'ANONYMOUS' : 'PLAIN',
+      // On the local cluster it must be the virtual host whose permissions were checked.
+      hostname: host === '' || named !== undefined ? `${VHOST}${vhost}` : (hostname ?? decoded(host)),
+      containerId: text10('container_id'),
+      idleMs: /^\d{1,9}$/.test(given.get('idle_time_out') ?? '') ? Number(given.get('idle_time_out')) : undefined,
+    },
     shown: `${scheme}://${host}${port === undefined ? '' : `:${number}`}${path ?? ''}`,
     host: host === '' ? undefined : decoded(host).replace(/^\[|\]$/g, ''), // Strips the brackets of an IPv6 address.
     port: number,
-    vhost: vhostOf(path) ?? vhostWithout,
+    vhost,
     user,
     password,
   }
@@ -126,7 +150,9 @@ export interface TlsWishes {
   readonly serverName: string | null | undefined
 }
 
-type AddressOptions = Pick<BrokerAddress, 'mechanism' | 'heartbeatSeconds' | 'timeoutMs' | 'tls'>
+type AddressOptions = Pick<BrokerAddress, 'mechanism' | 'heartbeatSeconds' | 'timeoutMs' | 'tls'> & {
+  readonly given: ReadonlyMap<string, string>
+}
 
 const HEARTBEAT_SECONDS = 10
 const TIMEOUT_MS = 30_000
@@ -158,6 +184,7 @@ function readOptions(query: string, hasTls: boolean): AddressOptions {
   const mechanism = asked === undefined ? 'PLAIN' : MECHANISMS[asked]
   if (mechanism === undefined) throw new Refusal(`{unknown_mechanism,"${asked}"}`)
   return {
+    given: options,
     mechanism,
     heartbeatSeconds: Number(options.get('heartbeat') ?? HEARTBEAT_SECONDS),
     timeoutMs: Number(options.get('connection_timeout') ?? TIMEOUT_MS) || TIMEOUT_MS,

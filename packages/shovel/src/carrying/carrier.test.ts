@@ -12,7 +12,15 @@ function draining() {
   const nothing = (): void => undefined
   const connection = () => {
     const listen = (owner: ConnectionOwner) => owners.push(owner)
-    const parts = { out: new ByteWriter(), unsentBytes: 0, listen, flush: nothing, pause: nothing, resume: nothing }
+    const parts = {
+      out: new ByteWriter(),
+      unsentBytes: 0,
+      listen,
+      settle: nothing,
+      flush: nothing,
+      pause: nothing,
+      resume: nothing,
+    }
     return parts as unknown as ClientConnection // All that a carrier asks of it here.
   }
   const [time, tally] = [new ManualTime(), new Tally()]

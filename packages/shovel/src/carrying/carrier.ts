@@ -12,32 +12,33 @@
  * C5 A message that makes the destination close the channel is not requeued repeatedly either. After the first time,
  *    the next carrier is wary: it takes one message at a time, which identifies that message and spares the others.
  *    It holds the message unacknowledged and republishes its copy on new connections until one accepts it.
+ *    A wary carrier that loses its source ends only when the destination has confirmed the message in flight.
  * C6 A message whose properties exceed the destination's frame_max can never be published. It stays unacknowledged at
  *    the source, and the messages behind it move on.
  */
-import { NACK_REQUEUE, SETTLEMENT_FRAME_BYTES, SETTLEMENT_MULTIPLE, writeAck, writeNack } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
-import { CARRYING, type ClientConnection, type ConnectionOwner } from '../client/client-connection.ts'
+import type { ConnectionOwner } from '../client/client-connection.ts'
 import type { AckMode } from '../parameters/shovel-parameter.ts'
+import type { Destination, Source } from './ends.ts'
 import { OpenTags } from './open-tags.ts'
 import type { Publisher } from './publisher.ts'
 import { Repeats } from './repeats.ts'
 import { type BodySample, Tally } from './tally.ts'
 
-/** The owner of a wary carrier (C5). The source must have a prefetch count of 1, and the mode must be `on-confirm`. */
+/** The owner of a wary carrier (C5). The source must have a prefetch count of 1. */
 export interface WaryOwner {
   /** The destination closed the channel because of a message, which is held until `goOn`. */
-  stalled(reason: string): void
-  /**
-   * Called once, when the requeued messages and a first delivery have been confirmed. The prefetch may then be raised.
-   */
+  readonly stalled: ((reason: string) => void) | undefined
+  /** The carrier has lost its source, and waits for a confirm. */
+  sourceLost(reason: string): void
+  /** Called once, when the requeued messages have been confirmed. The prefetch may then be raised. */
   passed(): void
 }
 
 export interface CarrierOptions {
-  readonly source: ClientConnection
-  readonly destination: ClientConnection
-  readonly publisher: Publisher
+  readonly source: Source
+  readonly destination: Destination
+  readonly publisher: Pick<Publisher, 'publish'>
   readonly ackMode: AckMode
   /** The number of messages to move, or undefined for no limit. */
   readonly limit: number | undefined
@@ -70,10 +71,12 @@ export const SKIPPED_TEXT = "message not moved: its properties exceed the destin
 
 export class Carrier {
   readonly #options: CarrierOptions
-  #destination: ClientConnection
+  #destination: Destination
   #wary: WaryOwner | undefined
   #isOver = false
   #isBlocked = false
+  /** Why the source was lost, while a wary carrier waits for its last confirm. */
+  #sourceFailure: string | undefined
   /** Runs during the pause after a nack. */
   #rest: Timer | undefined
   #lastTag = 0
@@ -101,6 +104,15 @@ export class Carrier {
   /** The number of deliveries that are settled. */
   get arrived(): number {
     return this.#lastTag - this.#unsettled
+  }
+
+  get deliveries(): number {
+    return this.#lastTag
+  }
+
+  /** The number of messages that stay at the source (C6). */
+  get skipped(): number {
+    return this.#skipped.size
   }
 
   /** No message is in flight, and the destination accepts publishes. */
@@ -138,7 +150,7 @@ export class Carrier {
   }
 
   /** Resumes after `stalled`, on a new connection in confirm mode. */
-  goOn(destination: ClientConnection): void {
+  goOn(destination: Destination): void {
     if (destination.frameBytesMax < this.#destination.frameBytesMax)
       this.#end('destination: frame_max is lower than on the previous connection')
     if (this.#isOver) return
@@ -195,8 +207,15 @@ export class Carrier {
       blocked: () => undefined,
       drained: () => undefined,
       lost: (reason) => {
+        if (this.#isOver || this.#sourceFailure !== undefined) return
         this.#countUncertainAcks()
-        this.#end(`source: ${reason}`)
+        const wary = this.#drained === undefined && this.#unsettled > 0 ? this.#wary : undefined
+        if (wary === undefined) this.#end(`source: ${reason}`)
+        else {
+          this.#sourceFailure = `source: ${reason}`
+          this.#tally.uncertain += this.#unsettled
+          wary.sourceLost(this.#sourceFailure)
+        }
       },
     }
   }
@@ -214,6 +233,7 @@ export class Carrier {
         this.#options.source.flush()
         this.#applyBackPressure()
         this.#checkLimit()
+        if (this.#sourceFailure !== undefined && this.#unsettled === 0) this.#end(this.#sourceFailure)
         if (this.#wary !== undefined) this.#checkPassed(this.#wary)
         if (this.#drained !== undefined && this.#open.size === 0) this.stop()
       },
@@ -228,8 +248,9 @@ export class Carrier {
 
   /** Holds the message if the carrier is wary (C5), and otherwise ends. */
   #destinationLost(reason: string): void {
-    const wary = this.#isOver || this.#drained !== undefined ? undefined : this.#wary
-    if (wary === undefined || !this.#destination.wasRefused || this.#unsettled !== 1) {
+    const isHolding = !this.#isOver && this.#drained === undefined && this.#options.ackMode === 'on-confirm'
+    const stalled = isHolding ? this.#wary?.stalled : undefined
+    if (stalled === undefined || !this.#destination.wasRefused || this.#unsettled !== 1) {
       this.#end(reason)
       return
     }
@@ -238,14 +259,19 @@ export class Carrier {
     this.#isBlocked = false
     this.#repeats.restart(this.#lastTag)
     this.#open = new OpenTags()
-    wary.stalled(reason)
+    stalled(reason)
   }
 
-  /** Requeued messages are at the head of the queue, so a first delivery means that they have all passed. */
+  /**
+   * Requeued messages are at the head of the queue, and are no more than the prefetch count. A first delivery also means
+   * that they have all passed.
+   */
   #checkPassed(wary: WaryOwner): void {
     if (this.#isOver || this.#lastTag === 0 || this.#unsettled > 0) return
+    const { source, prefetch } = this.#options
+    const mayBeRequeued = source.isRedelivered && (prefetch === 0 || this.#lastTag < prefetch)
     // A skipped message uses up the prefetch count of 1, so no other one would follow.
-    if (this.#options.source.isRedelivered && this.#skipped.size === 0) return
+    if (mayBeRequeued && this.#skipped.size === 0) return
     this.#wary = undefined
     wary.passed()
   }
@@ -255,7 +281,7 @@ export class Carrier {
    */
   #needsCopy(): boolean {
     const { source, limit, ackMode } = this.#options
-    if (this.#wary !== undefined) return true
+    if (this.#wary !== undefined) return ackMode === 'on-confirm'
     return limit === undefined ? this.#wasRefused && source.isRedelivered : ackMode === 'on-confirm'
   }
 
@@ -291,9 +317,7 @@ export class Carrier {
       this.#count(settled, false)
       return
     }
-    const at = source.out.reserve(SETTLEMENT_FRAME_BYTES)
-    if (positive) writeAck(source.out.buffer, at, CARRYING, tag, multiple)
-    else writeNack(source.out.buffer, at, CARRYING, tag, NACK_REQUEUE | (multiple ? SETTLEMENT_MULTIPLE : 0))
+    source.settle(tag, multiple, positive)
     this.#count(settled, positive)
     this.#settleSamples(tag, multiple, positive)
   }
@@ -314,12 +338,13 @@ export class Carrier {
       this.#settle(this.#lastTag, true, true)
       source.flush()
     } else if (ackMode === 'on-publish') {
-      writeAck(source.out.buffer, source.out.reserve(SETTLEMENT_FRAME_BYTES), CARRYING, this.#lastTag, true)
+      source.settle(this.#lastTag, true, true)
       source.flush()
     }
     this.#count(this.#open.settle(this.#lastTag, true), true)
     this.#settleSamples(this.#lastTag, true, true)
     this.#checkLimit()
+    if (this.#wary !== undefined) this.#checkPassed(this.#wary)
   }
 
   #count(settled: number, hasArrived: boolean): void {

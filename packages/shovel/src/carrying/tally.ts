@@ -2,7 +2,8 @@
  * Counts the messages that a shovel has moved, and samples some by size, hash and time, so that their arrival can be
  * verified.
  */
-import { FRAME_HEAD_BYTES, FRAME_OVERHEAD_BYTES, readU32 } from '@warren/codec'
+import { FLAG_EXPIRATION, FRAME_HEAD_BYTES, FRAME_OVERHEAD_BYTES, readU16, readU32 } from '@warren/codec'
+import { SourceCount } from './source-count.ts'
 
 /** JSON, because the message is searched for on the node that leads its queue. */
 export type BodySample = { readonly atMs: number; readonly bytes: number; readonly hash: number }
@@ -10,10 +11,14 @@ export type BodySample = { readonly atMs: number; readonly bytes: number; readon
 const SAMPLES_MAX = 16
 /** Only this much of a large body is hashed. */
 const HASHED_BYTES_MAX = 65_536
+/** In a header frame, after the class, the weight and the body size. */
+const FLAGS_OFFSET = FRAME_HEAD_BYTES + 12
 const FNV_START = 0x811c9dc5
 const FNV_FACTOR = 0x01000193
 
 class BodySamples {
+  /** Whether a sampled message had a TTL of its own. */
+  hasExpiration = false
   #messageCount = 0
   #next = 1
   #taken = 0
@@ -29,6 +34,7 @@ class BodySamples {
   /** `header` and `end` delimit the message's frames. */
   take(source: Buffer, header: number, end: number, atMs: number): BodySample {
     this.#next += 1 + (this.#messageCount >> 3)
+    this.hasExpiration ||= (readU16(source, header + FLAGS_OFFSET) & FLAG_EXPIRATION) !== 0
     const body = header + FRAME_OVERHEAD_BYTES + readU32(source, header + 3)
     return { atMs, ...fingerprint(source, body, end) }
   }
@@ -67,6 +73,8 @@ export function fingerprint(
 export class Tally {
   /** Confirmed by the destination, or merely sent if the acknowledgement mode uses no confirms. */
   confirmed = 0
+  /** The part of `confirmed` that was published over AMQP 1.0. */
+  confirmedOverAmqp10 = 0
   /** Delivered by the source with `redelivered` set. */
   again = 0
   /** In flight when a run was interrupted. These messages are sent again, and may have arrived already. */
@@ -74,4 +82,6 @@ export class Tally {
   /** In flight now. */
   open = 0
   readonly samples = new BodySamples()
+  /** Only a shovel that consumes on demand takes readings. */
+  readonly source = new SourceCount()
 }

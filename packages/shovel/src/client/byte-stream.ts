@@ -24,5 +24,6 @@ export interface StreamOwner {
 }
 
 export interface Dialer {
-  dial(address: BrokerAddress, owner: StreamOwner): ByteStream
+  /** The protocol matters only to an in-process connection. The default is AMQP 0-9-1. */
+  dial(address: BrokerAddress, owner: StreamOwner, protocol?: 'amqp10'): ByteStream
 }

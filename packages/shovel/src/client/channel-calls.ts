@@ -3,27 +3,32 @@ import type { FieldTable } from '@warren/codec'
 import type { AckMode, Declaration } from '../parameters/shovel-parameter.ts'
 import { type ClientConnection, Refused } from './client-connection.ts'
 
-interface Consumer {
-  readonly queue: string
-  readonly ackMode: AckMode
-  readonly prefetch: number
-  /** If empty, the broker generates a tag. */
-  readonly consumerTag: string
-  readonly arguments: FieldTable
-}
-
 const QUEUE = { kind: 'queue.declare', exclusive: false, autoDelete: false, noWait: false } as const
+export const PASSIVE = { ...QUEUE, passive: true, durable: false, arguments: [] } as const
 
-export async function consume(source: ClientConnection, { ackMode, prefetch, ...consumer }: Consumer): Promise<void> {
+export function consumersOf(
+  source: ClientConnection,
+  { ackMode, ...consumer }: { readonly queue: string; readonly ackMode: AckMode; readonly arguments: FieldTable },
+): Consumers {
   const noAck = ackMode === 'no-ack'
-  const qos = { kind: 'basic.qos', prefetchSize: 0, prefetchCount: prefetch, global: false } as const
-  if (!noAck) await source.call(qos, 'basic.qos-ok')
-  const flags = { noLocal: false, noAck, exclusive: false, noWait: false }
-  await source.call({ kind: 'basic.consume', ...consumer, ...flags }, 'basic.consume-ok')
+  return {
+    async consume(consumerTag, prefetch) {
+      const qos = { kind: 'basic.qos', prefetchSize: 0, prefetchCount: prefetch, global: false } as const
+      if (!noAck) await source.call(qos, 'basic.qos-ok')
+      const flags = { noLocal: false, noAck, exclusive: false, noWait: false }
+      await source.call({ kind: 'basic.consume', ...consumer, consumerTag, ...flags }, 'basic.consume-ok')
+    },
+    async cancel(consumerTag) {
+      await source.call({ kind: 'basic.cancel', consumerTag, noWait: false }, 'basic.cancel-ok')
+    },
+  }
 }
 
-export async function cancel(source: ClientConnection, consumerTag: string): Promise<void> {
-  await source.call({ kind: 'basic.cancel', consumerTag, noWait: false }, 'basic.cancel-ok')
+/** Starts and cancels the consumers of a source. */
+export interface Consumers {
+  /** An empty tag lets the broker generate one. A prefetch count of 0 is unlimited. */
+  consume(consumerTag: string, prefetch: number): Promise<void>
+  cancel(consumerTag: string): Promise<void>
 }
 
 /** Enables publisher confirms if the acknowledgement mode uses them. */
@@ -38,8 +43,7 @@ export interface QueueCounts {
 
 /** The counts of a queue that must exist. */
 export async function findQueue(connection: ClientConnection, queue: string): Promise<QueueCounts> {
-  const passiveDeclare = { ...QUEUE, queue, passive: true, durable: false, arguments: [] } as const
-  const answer = await connection.ask(passiveDeclare, 'queue.declare-ok')
+  const answer = await connection.ask({ ...PASSIVE, queue }, 'queue.declare-ok')
   if (answer.kind !== 'queue.declare-ok') return { ready: 0, consumers: 0 }
   return { ready: answer.messageCount, consumers: answer.consumerCount }
 }

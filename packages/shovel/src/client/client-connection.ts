@@ -14,8 +14,13 @@ import {
   longstr,
   type Method,
   type MethodKind,
+  NACK_REQUEUE,
   PROTOCOL_HEADER,
+  SETTLEMENT_FRAME_BYTES,
+  SETTLEMENT_MULTIPLE,
   tableLookup,
+  writeAck,
+  writeNack,
 } from '@warren/codec'
 import type { Timer, Timers } from '@warren/kernel'
 import type { BrokerAddress } from '../addresses/broker-address.ts'
@@ -41,11 +46,14 @@ const LENGTH_BYTES = 4
 
 const NOT_FOUND = 404
 const CONNECTION_FORCED = 320
+const INTERNAL_ERROR = 541
 
 /** Receives the events of a connection. */
 export interface ConnectionOwner {
   /** See `FrameReader`. */
   delivered(tag: number, source: Buffer, addressStart: number, addressEnd: number, header: number, end: number): void
+  /** A basic.get found no message. One that it finds is `delivered`. */
+  foundEmpty?(): void
   /** A publisher confirm: basic.ack or basic.nack. */
   settled(tag: number, multiple: boolean, positive: boolean): void
   /** A mandatory message was returned as unroutable. */
@@ -82,6 +90,8 @@ export class ClientConnection {
   readonly #stream: ByteStream
   readonly #reader: FrameReader
   readonly #calls = new Map<number, Call>()
+  /** By channel. Each settles with the latest call, and never rejects. */
+  readonly #answers = new Map<number, Promise<unknown>>()
   #owner: ConnectionOwner | undefined
   #out = new ByteWriter(WRITER_BYTES)
   #failure: Error | undefined
@@ -115,6 +125,11 @@ export class ClientConnection {
     return this.#failure instanceof Refused && !this.#failure.isForced
   }
 
+  /** Whether the connection broke or the broker reported an internal error. */
+  get wasInterrupted(): boolean {
+    return this.#failure instanceof Refused ? this.#failure.isInternal : this.#failure !== undefined
+  }
+
   get unsentBytes(): number {
     return this.#stream.unsentBytes + this.#out.length
   }
@@ -124,11 +139,25 @@ export class ClientConnection {
     return this.#out
   }
 
+  /** Acknowledges or requeues deliveries. */
+  settle(tag: number, multiple: boolean, positive: boolean): void {
+    const at = this.#out.reserve(SETTLEMENT_FRAME_BYTES)
+    if (positive) writeAck(this.#out.buffer, at, CARRYING, tag, multiple)
+    else writeNack(this.#out.buffer, at, CARRYING, tag, NACK_REQUEUE | (multiple ? SETTLEMENT_MULTIPLE : 0))
+  }
+
+  /** Sends `count` basic.get requests. Each is answered with `delivered` or `foundEmpty`. */
+  get(queue: string, count: number): void {
+    for (let left = count; left > 0; left -= 1)
+      encodeMethodFrame({ kind: 'basic.get', queue, noAck: false }, CARRYING, this.#out)
+    this.flush()
+  }
+
   flush(): void {
     const { length } = this.#out
     if (length === 0) return
     this.#hasSent = true
-    this.#stream.write(this.#out.view())
+    if (this.#failure === undefined) this.#stream.write(this.#out.view())
     this.#out = new ByteWriter(Math.max(WRITER_BYTES, length))
   }
 
@@ -162,9 +191,15 @@ export class ClientConnection {
     if (this.#failure !== undefined) owner.lost(this.#failure.message)
   }
 
-  /** Sends a method and waits for `expected`. Rejects with `Refused` if the broker closes the channel instead. */
-  call(method: Method, expected: MethodKind, channel = CARRYING): Promise<Method> {
-    return this.#expect(channel, expected, CALL_MS, () => this.#send(method, channel))
+  /**
+   * Sends a method and waits for `expected`. Rejects with `Refused` if the broker closes the channel instead. The calls
+   * of a channel run one at a time.
+   */
+  async call(method: Method, expected: MethodKind, channel = CARRYING): Promise<Method> {
+    while (this.#calls.has(channel) && channel !== 0) await this.#answers.get(channel)
+    const answer = this.#expect(channel, expected, CALL_MS, () => this.#send(method, channel))
+    this.#answers.set(channel, Promise.allSettled([answer]))
+    return answer
   }
 
   /** Uses a separate channel, so that a channel error ends nothing else. The channel stays open for the next call. */
@@ -250,7 +285,8 @@ export class ClientConnection {
       this.#isAskingOpen = false
       this.#settle(channel, call)
       call.reject(refused)
-    } else if (method.kind === 'connection.blocked') this.#owner?.blocked(true)
+    } else if (method.kind === 'basic.get-empty') this.#owner?.foundEmpty?.()
+    else if (method.kind === 'connection.blocked') this.#owner?.blocked(true)
     else if (method.kind === 'connection.unblocked') this.#owner?.blocked(false)
     else if (method.kind === 'basic.cancel')
       this.#fail(new ConnectionLost('consumer cancelled by the broker: the queue was deleted or is unavailable'))
@@ -334,10 +370,12 @@ export class Refused extends Error {
   readonly isNotFound: boolean
   /** Whether the cause was a shutdown or an operator, rather than something that the client sent. */
   readonly isForced: boolean
+  readonly isInternal: boolean
 
   constructor(code: number, text: string) {
     super(text)
     this.isNotFound = code === NOT_FOUND
+    this.isInternal = code === INTERNAL_ERROR
     this.isForced = code === CONNECTION_FORCED
   }
 }

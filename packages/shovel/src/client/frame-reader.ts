@@ -6,6 +6,7 @@
 import {
   BASIC_ACK,
   BASIC_DELIVER,
+  BASIC_GET_OK,
   BASIC_NACK,
   BASIC_RETURN,
   ContentAssembler,
@@ -28,6 +29,8 @@ import type { ConnectionOwner } from './client-connection.ts'
 
 /** The delivery tag and the redelivered flag, which follow the consumer tag. */
 const TAG_BYTES = 9
+/** The message count at the end of basic.get-ok. */
+const COUNT_BYTES = 4
 /**
  * A header frame cannot be split, so brokers send it whole even if it exceeds the negotiated frame_max: after dead-lettering
  * has added headers, or when the publisher negotiated a larger limit.
@@ -68,7 +71,10 @@ export class FrameReader {
   #method(): string | undefined {
     const { buffer, payloadStart, payloadEnd, channel } = this.#scanner
     const id = readMethodId(buffer, payloadStart, payloadEnd)
-    if (id === BASIC_DELIVER) return this.#deliver(buffer, payloadStart, payloadEnd)
+    // The consumer tag is within the payload of a method.
+    if (id === BASIC_DELIVER)
+      return this.#deliver(buffer, payloadStart + 5 + (buffer[payloadStart + 4] as number), payloadEnd)
+    if (id === BASIC_GET_OK) return this.#deliver(buffer, payloadStart + 4, payloadEnd - COUNT_BYTES)
     if (id === BASIC_ACK || id === BASIC_NACK) {
       const multiple = (settlementBits(buffer, payloadStart) & SETTLEMENT_MULTIPLE) !== 0
       this.owner?.settled(settlementTag(buffer, payloadStart), multiple, id === BASIC_ACK)
@@ -83,22 +89,21 @@ export class FrameReader {
     return undefined
   }
 
-  #deliver(buffer: Buffer, payloadStart: number, payloadEnd: number): string | undefined {
-    const tagStart = payloadStart + 5 + (buffer[payloadStart + 4] as number) // Within the payload of a method.
+  #deliver(buffer: Buffer, tagStart: number, addressEnd: number): string | undefined {
     const tag = readU64(buffer, tagStart)
     const address = tagStart + TAG_BYTES
-    if (contentBitsOffset(buffer, address) !== payloadEnd) return 'malformed basic.deliver'
+    if (contentBitsOffset(buffer, address) !== addressEnd) return 'malformed basic.deliver'
     const scanner = this.#scanner
     this.#isReturn = false
     this.isRedelivered = buffer[address - 1] === 1
     if (scanner.takeContent()) {
       repairHeaders(buffer, scanner.contentStart) // The destination would refuse the message at every attempt.
-      this.owner?.delivered(tag, buffer, address, payloadEnd, scanner.contentStart, scanner.contentEnd)
+      this.owner?.delivered(tag, buffer, address, addressEnd, scanner.contentStart, scanner.contentEnd)
       return undefined
     }
     this.#tag = tag
-    // The frame-end byte takes the place of the publish flags, which are never read.
-    this.#assembler.begin(buffer, address, payloadEnd)
+    // The byte after the address takes the place of the publish flags, which are never read.
+    this.#assembler.begin(buffer, address, addressEnd)
     return undefined
   }
 

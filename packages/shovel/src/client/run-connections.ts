@@ -1,14 +1,20 @@
 /** Owns the connections of one run of a shovel or federation link, so that all of them close with it. */
 import type { Random } from '@warren/kernel'
-import { parseBrokerAddress } from '../addresses/broker-address.ts'
+import { type BrokerAddress, parseBrokerAddress } from '../addresses/broker-address.ts'
+import { Amqp10Connection } from './amqp10-connection.ts'
 import { ClientConnection, ConnectionLost, type ConnectionParts } from './client-connection.ts'
 
 type Parts = ConnectionParts & { readonly random: Random }
 
+interface Connection {
+  open(): Promise<void>
+  close(): void
+}
+
 export class RunConnections {
   readonly #name: string
   readonly #parts: Parts
-  readonly #all = new Set<ClientConnection>()
+  readonly #all = new Set<Pick<Connection, 'close'>>()
   #isClosed = false
 
   /** `name` appears in the brokers' lists of connections. */
@@ -17,8 +23,25 @@ export class RunConnections {
     this.#parts = parts
   }
 
+  connect(addresses: readonly string[], vhostWithout?: string): Promise<ClientConnection> {
+    return this.#connect(ClientConnection, addresses, vhostWithout)
+  }
+
+  connectAmqp10(addresses: readonly string[]): Promise<Amqp10Connection> {
+    return this.#connect(Amqp10Connection, addresses, undefined)
+  }
+
+  drop(connection: Pick<Connection, 'close'>): void {
+    connection.close()
+    this.#all.delete(connection)
+  }
+
   /** Tries the addresses from a random position on, to spread links over a cluster. Rejects with the last error. */
-  async connect(addresses: readonly string[], vhostWithout?: string): Promise<ClientConnection> {
+  async #connect<Opened extends Connection>(
+    Kind: new (address: BrokerAddress, name: string, parts: Parts) => Opened,
+    addresses: readonly string[],
+    vhostWithout: string | undefined,
+  ): Promise<Opened> {
     const first = this.#parts.random.below(addresses.length)
     let refusal: unknown = new ConnectionLost('no address is configured')
     for (let at = 0; at < addresses.length && !this.#isClosed; at += 1) {
@@ -27,7 +50,7 @@ export class RunConnections {
         refusal = new ConnectionLost(address.error)
         continue
       }
-      const connection = new ClientConnection(address.value, this.#name, this.#parts)
+      const connection = new Kind(address.value, this.#name, this.#parts)
       this.#all.add(connection)
       try {
         await connection.open()
@@ -38,11 +61,6 @@ export class RunConnections {
       }
     }
     throw refusal
-  }
-
-  drop(connection: ClientConnection): void {
-    connection.close()
-    this.#all.delete(connection)
   }
 
   /** Also closes connections that are still opening. */

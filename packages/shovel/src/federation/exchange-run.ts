@@ -5,7 +5,8 @@
  */
 import { type FieldTable, longstr, plainToTable, tableToPlain } from '@warren/codec'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
-import { consume, isExchange } from '../client/channel-calls.ts'
+import type { Subscription } from '../carrying/recovery.ts'
+import { isExchange } from '../client/channel-calls.ts'
 import { type ClientConnection, Refused } from '../client/client-connection.ts'
 import type { Run, RunEvents } from '../shovels/recurring-run.ts'
 import { type FederationParts, type LinkEnds, LinkRun, type LinkSubject } from './link-run.ts'
@@ -61,15 +62,13 @@ export class ExchangeRun implements Run {
     const outer = upstream.exchange ?? name
     await this.#ensureExchange(source, outer, found.record)
     const queue = this.#queueName(outer, source.address.vhost)
-    await this.#declareQueue(source, queue)
+    const ready = await this.#declareQueue(source, queue)
     const old = await this.#makeInner(source, queue)
     this.#source = source
     await this.#bindAgain(source)
     await source.ask({ kind: 'exchange.delete', exchange: old, ifUnused: false, noWait: false }, 'exchange.delete-ok')
     if (this.#link.isOver) return
-    this.#carry(ends, outer)
-    const { ackMode, prefetch } = upstream
-    await consume(source, { queue, ackMode, prefetch, consumerTag: '', arguments: [] })
+    await this.#carry(ends, outer, queue, ready).set(true)
     this.#link.reportRunning(source)
     await this.#check(source)
   }
@@ -88,13 +87,16 @@ export class ExchangeRun implements Run {
     return `federation: ${exchange} -> ${this.#parts.clusterName()}${end}`
   }
 
-  async #declareQueue(source: ClientConnection, queue: string): Promise<void> {
+  /** Resolves to the number of ready messages. */
+  async #declareQueue(source: ClientConnection, queue: string): Promise<number> {
     const { expiresMs, messageTtlMs, queueType } = this.#subject.upstream
     const wanted = { 'x-expires': expiresMs, 'x-message-ttl': messageTtlMs, 'x-queue-type': queueType }
     const given = Object.entries(wanted).flatMap(([key, value]) => (value === undefined ? [] : [[key, value] as const]))
     const flags = { passive: false, durable: true, exclusive: false, autoDelete: false, noWait: false }
     const declareArguments = [...plainToTable(Object.fromEntries(given)), ...PURPOSE]
-    await source.call({ kind: 'queue.declare', queue, ...flags, arguments: declareArguments }, 'queue.declare-ok')
+    const declare = { kind: 'queue.declare', queue, ...flags, arguments: declareArguments } as const
+    const answer = await source.call(declare, 'queue.declare-ok')
+    return answer.kind === 'queue.declare-ok' ? answer.messageCount : 0
   }
 
   /** Declares and binds the new internal exchange, and returns the name of the one that it replaces. */
@@ -179,11 +181,12 @@ export class ExchangeRun implements Run {
     return wanted
   }
 
-  #carry(ends: LinkEnds, exchange: string): void {
+  #carry(ends: LinkEnds, exchange: string, queue: string, ready: number): Subscription {
     const { name, upstream } = this.#subject
     const { source } = ends
     const station = { ...this.#clusters(source), uri: source.address.shown, exchange, maxHops: upstream.maxHops }
-    this.#link.carry(ends, {
+    const consumer = { queue, ready, consumerTag: '', arguments: [] }
+    return this.#link.carry(ends, consumer, {
       exchange: name,
       routingKey: undefined,
       isMandatory: false,

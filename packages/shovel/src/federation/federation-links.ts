@@ -112,15 +112,13 @@ export class FederationLinks {
       timers,
       clock,
       pauseMs: upstream.reconnectMs,
-      begin: ({ running, interrupted }) => {
+      failed: (reason, retryInMs) => log.warn('federation link failed', { ...place, reason, retryInMs }),
+      begin: (given) => {
         const events = {
+          ...given,
           running: (uri: string): void => {
             log.info('federation link started', { ...place, uri })
-            running(uri)
-          },
-          interrupted: (reason: string): void => {
-            log.warn('federation link failed', { ...place, reason, retryInMs: upstream.reconnectMs })
-            interrupted(reason)
+            given.running(uri)
           },
         }
         if (kind === 'queue') return new QueueRun(subject, this.#options, () => queueOf(metadata(), subject), events)

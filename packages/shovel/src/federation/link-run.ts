@@ -1,9 +1,10 @@
 /** What exchange and queue federation share: the definition of a link, and the connections and carrier of a run. */
-import type { BasicProperties } from '@warren/codec'
+import type { BasicProperties, FieldTable } from '@warren/codec'
 import { errorMessage, type NodeId, type Timer } from '@warren/kernel'
 import { Carrier, SKIPPED_TEXT } from '../carrying/carrier.ts'
 import { Publisher, type PublishRules } from '../carrying/publisher.ts'
-import { askForConfirms } from '../client/channel-calls.ts'
+import { Subscription } from '../carrying/recovery.ts'
+import { askForConfirms, consumersOf } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
 import { RunConnections } from '../client/run-connections.ts'
 import type { LinkParts, RunEvents } from '../shovels/recurring-run.ts'
@@ -51,12 +52,21 @@ export interface LinkEnds {
   readonly destination: ClientConnection
 }
 
+interface UpstreamConsumer {
+  readonly queue: string
+  /** The number of ready messages when the run began. */
+  readonly ready: number
+  readonly consumerTag: string
+  readonly arguments: FieldTable
+}
+
 export class LinkRun {
   readonly #subject: LinkSubject
   readonly #parts: FederationParts
   readonly #events: RunEvents<string>
   readonly #connections: RunConnections
   #carrier: Carrier | undefined
+  #subscription: Subscription | undefined
   #rest: Timer | undefined
   #isOver = false
 
@@ -85,9 +95,25 @@ export class LinkRun {
     return this.#connections.connect(this.#subject.upstream.addresses, this.#subject.vhost)
   }
 
-  /** Starts moving the source's deliveries. The user id is removed before `rewrite`, unless the upstream is trusted. */
-  carry(ends: LinkEnds, rules: PublishRules & { readonly rewrite: NonNullable<PublishRules['rewrite']> }): void {
+  /**
+   * Moves the deliveries of the returned subscription, which the caller starts. The user id is removed before `rewrite`,
+   * unless the upstream is trusted.
+   */
+  carry(
+    ends: LinkEnds,
+    { ready, consumerTag, ...consumer }: UpstreamConsumer,
+    rules: PublishRules & { readonly rewrite: NonNullable<PublishRules['rewrite']> },
+  ): Subscription {
     const { ackMode, prefetch, trustsUserId } = this.#subject.upstream
+    const { recovery, waiting } = this.#events
+    const subscription = new Subscription({
+      ...{ source: ends.source, consumerTag, prefetch, ackMode, recovery },
+      consumers: consumersOf(ends.source, { ...consumer, ackMode }),
+      mayHaveBacklog: ready > 0,
+      clock: this.#parts.clock,
+    })
+    this.#subscription = subscription
+    const wary = { stalled: undefined, sourceLost: waiting, passed: () => this.watch(subscription.widen()) }
     const trusted = (properties: BasicProperties): BasicProperties =>
       trustsUserId ? properties : { ...properties, userId: undefined }
     this.#carrier = new Carrier({
@@ -96,7 +122,7 @@ export class LinkRun {
       prefetch,
       limit: undefined,
       tally: undefined,
-      wary: undefined,
+      wary: recovery.isWary ? wary : undefined,
       timers: this.#parts.timers,
       clock: this.#parts.clock,
       publisher: new Publisher({
@@ -106,6 +132,7 @@ export class LinkRun {
       skipped: () => this.#parts.log.warn(SKIPPED_TEXT, { vhost: this.#subject.vhost, name: this.#subject.name }),
       ended: (reason) => this.#end(reason ?? ''),
     })
+    return subscription
   }
 
   reportRunning(source: ClientConnection): void {
@@ -133,6 +160,7 @@ export class LinkRun {
 
   #end(reason: string): void {
     if (this.#isOver) return
+    this.#subscription?.failed(this.#carrier?.deliveries ?? 0)
     this.stop()
     this.#events.interrupted(reason)
   }

@@ -1,8 +1,8 @@
 /** One run of a queue federation link. It consumes from the upstream queue while local consumers are idle. */
 import { plainToTable } from '@warren/codec'
 import type { QueueRecord } from '@warren/model'
-import { cancel, consume, ensureQueue } from '../client/channel-calls.ts'
-import type { ClientConnection } from '../client/client-connection.ts'
+import type { Subscription } from '../carrying/recovery.ts'
+import { ensureQueue } from '../client/channel-calls.ts'
 import type { Run, RunEvents } from '../shovels/recurring-run.ts'
 import { type FederationParts, LinkRun, type LinkSubject, upstreamNameOf } from './link-run.ts'
 import { receivedFromQueue } from './received-from.ts'
@@ -36,16 +36,17 @@ export class QueueRun implements Run {
   }
 
   async #begin(): Promise<void> {
-    const { name } = this.#subject
+    const { name, upstream } = this.#subject
     const ends = await this.#link.connect()
     const { source } = ends
     const record = this.#read()
     if (record === undefined) throw new Error('the federated queue was deleted')
     const queue = upstreamNameOf(this.#subject)
-    await ensureQueue(source, queue, record.arguments)
+    const ready = await ensureQueue(source, queue, record.arguments)
     if (this.#link.isOver) return
     const station = { uri: source.address.shown, queue }
-    this.#link.carry(ends, {
+    const consumer = { queue, ready, consumerTag: upstream.consumerTag, arguments: LAST }
+    const subscription = this.#link.carry(ends, consumer, {
       exchange: '',
       routingKey: name,
       isMandatory: true,
@@ -53,19 +54,15 @@ export class QueueRun implements Run {
         receivedFromQueue(properties, station, { exchange, routingKey }, source.isRedelivered),
     })
     this.#link.reportRunning(source)
-    await this.#attend(source, queue)
+    await this.#attend(subscription)
   }
 
-  async #attend(source: ClientConnection, queue: string): Promise<void> {
-    const { vhost, name, upstream } = this.#subject
-    const { consumerTag, prefetch, ackMode } = upstream
-    let isConsuming = false
+  async #attend(subscription: Subscription): Promise<void> {
+    const { vhost, name } = this.#subject
     while (!this.#link.isOver) {
       const isHungry = await this.#parts.isHungry(vhost, name)
       if (this.#link.isOver) return
-      if (isHungry && !isConsuming) await consume(source, { queue, ackMode, prefetch, consumerTag, arguments: LAST })
-      else if (!isHungry && isConsuming) await cancel(source, consumerTag)
-      isConsuming = isHungry
+      await subscription.set(isHungry)
       await this.#link.rest(POLL_MS)
     }
   }

@@ -45,8 +45,20 @@ test.each<[Json, readonly string[]]>([
   expect(faults(value)).toEqual(expected)
 })
 
-test('AMQP 1.0 is refused in a sentence', () => {
-  expect(faults({ ...GOOD, 'src-protocol': 'amqp10' })).toEqual([expect.stringContaining('AMQP 1.0 is not supported')])
+test('an AMQP 1.0 end takes an address instead of a queue or exchange', () => {
+  const ends = { 'src-uri': 'amqp://', 'dest-uri': 'amqp://', 'src-protocol': 'amqp10', 'dest-protocol': 'amqp10' }
+  const good = { ...ends, 'src-address': '/queues/a', 'dest-address': '/queues/b' }
+  expect(faults({ ...good, 'dest-properties': { subject: 's', creation_time: 1 } })).toEqual([])
+  expect(faults(ends)).toEqual([expect.stringContaining('"dest-address"'), expect.stringContaining('"src-address"')])
+  for (const wrong of [
+    { 'src-queue': 'a' },
+    { 'src-address': '' },
+    { 'src-delete-after': 'queue-length' },
+    { 'dest-properties': { group_sequence: -1 } },
+    { 'dest-properties': { unknown: 'x' } },
+    { 'dest-application-properties': { nested: [1] } },
+  ])
+    expect(faults({ ...good, ...wrong })).toHaveLength(1)
 })
 
 test('the protocol local of RabbitMQ 4 is taken for addresses of this cluster alone', () => {

@@ -3,6 +3,13 @@ import type { BasicProperties, FieldTable, Method } from '@warren/codec'
 import { erlangTermOfJson, type Json } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import {
+  type Amqp10Target,
+  areAmqp10Properties,
+  areSimpleValues,
+  isLinkAddress,
+  readAmqp10Target,
+} from './amqp10-fields.ts'
+import {
   areArguments,
   type Check,
   faultsOf,
@@ -21,10 +28,11 @@ export const SHOVEL = 'shovel'
 export const ACK_MODES = ['no-ack', 'on-publish', 'on-confirm'] as const
 export type AckMode = (typeof ACK_MODES)[number]
 
-/** A shovel consumes from a queue, or from an exchange through an exclusive queue. */
+/** A shovel consumes from a queue, from an exchange through an exclusive queue, or from an AMQP 1.0 address. */
 type ShovelOrigin =
   | { readonly kind: 'queue'; readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean }
   | { readonly kind: 'exchange'; readonly exchange: string; readonly routingKey: string }
+  | { readonly kind: 'address'; readonly address: string }
 
 /**
  * Key of the settings of `OnDemand` in a parameter. Only a migration sets it: validation rejects it from operators, and
@@ -36,6 +44,19 @@ export interface OnDemand {
   readonly pollMs: number
   /** True: messages move only while the destination queue has consumers. False: a backlog moves as well. */
   readonly needsConsumers: boolean
+  /** Whether the settings of the queue let messages leave it without a consumer. */
+  readonly mayExpire: boolean
+}
+
+/** Key of the settings of `KeepProtocol`. As with `ON_DEMAND`, only a migration sets it, and older nodes ignore it. */
+export const KEEP_PROTOCOL = 'keep-protocol'
+
+/** Each message is published with AMQP 1.0 if it was first published with it. Both brokers must serve both protocols. */
+interface KeepProtocol {
+  /** False: a remote source is inspected only after it has failed to deliver a message over AMQP 0-9-1. */
+  readonly inspects: boolean
+  /** That of the source queue. */
+  readonly deliveryLimit: number | undefined
 }
 
 export type Declaration = Extract<
@@ -71,6 +92,8 @@ export interface ShovelSettings {
   }
   readonly destination: {
     readonly addresses: readonly string[]
+    /** Undefined for an AMQP 0-9-1 destination. */
+    readonly amqp10: Amqp10Target | undefined
     readonly queue: string | undefined
     readonly queueArguments: JsonObject
     /** If true, the shovel waits for the queue instead of declaring it. */
@@ -82,6 +105,7 @@ export interface ShovelSettings {
     readonly tellsWay: boolean
     readonly tellsTime: boolean
   }
+  readonly keepsProtocol: KeepProtocol | undefined
   readonly ackMode: AckMode
   /** 0 disables reconnection. */
   readonly reconnectMs: number
@@ -89,11 +113,9 @@ export interface ShovelSettings {
 
 const PREFETCH = 1000
 const RECONNECT_SECONDS = 5
-const NO_AMQP_10 = 'AMQP 1.0 is not supported: src-protocol and dest-protocol can only be amqp091'
 const ENDINGS = 'a number greater than or equal to 0, "never" or "queue-length"'
 
 const isProtocol: Check = (name, value) => {
-  if (value === 'amqp10') return [NO_AMQP_10]
   // RabbitMQ 4.2's protocol for the local cluster. Warren always uses it for an address without a host.
   if (value === 'local') return []
   return isOneOf('amqp10', 'amqp091')(name, value)
@@ -104,6 +126,12 @@ const isEnding: Check = (name, value) => {
   if (isCount || value === 'never' || value === 'queue-length') return []
   return [`${name} should be ${ENDINGS}, actually was ${erlangTermOfJson(value)}`]
 }
+
+/** An AMQP 1.0 source does not report the length of its queue. */
+const isAmqp10Ending: Check = (name, value) =>
+  value === 'queue-length'
+    ? [`${name} should be a number greater than or equal to 0 or "never" with the protocol amqp10`]
+    : isEnding(name, value)
 
 const isInteger: Check = (name, value) =>
   typeof value === 'number' && !Number.isInteger(value)
@@ -130,50 +158,73 @@ const PROPERTY_RULES: Rules = Object.fromEntries(Object.entries(PROPERTIES).map(
 const areProperties: Check = (name, value) =>
   Array.isArray(value) && value.length === 0 ? [] : faultsOf(name, PROPERTY_RULES, value)
 
+const BASIC_SOURCE: Rules = {
+  'src-exchange': isText,
+  'src-exchange-key': isText,
+  'src-queue': isText,
+  'src-queue-args': areArguments,
+  'src-consumer-args': areArguments,
+  'src-predeclared': isFlag,
+  'prefetch-count': isNumber,
+  'src-prefetch-count': isNumber,
+  'delete-after': isEnding,
+  'src-delete-after': isEnding,
+}
+
+const BASIC_DESTINATION: Rules = {
+  'dest-exchange': isShortText,
+  'dest-exchange-key': isShortText,
+  'dest-queue': isShortText,
+  'dest-queue-args': areArguments,
+  'dest-predeclared': isFlag,
+  'add-forward-headers': isFlag,
+  'add-timestamp-header': isFlag,
+  'dest-add-forward-headers': isFlag,
+  'dest-add-timestamp-header': isFlag,
+  'publish-properties': areProperties,
+  'dest-publish-properties': areProperties,
+}
+
+const AMQP10_DESTINATION: Rules = {
+  'dest-address': { needed: isLinkAddress },
+  'dest-add-forward-headers': isFlag,
+  'dest-add-timestamp-header': isFlag,
+  'dest-application-properties': areSimpleValues,
+  'dest-message-annotations': areSimpleValues,
+  'dest-properties': areAmqp10Properties,
+}
+
 /** Returns one message per problem. `mayEnter` returns why the user may not access a local vhost, if so. */
 export function shovelFaults(
   name: string,
   value: Json,
   mayEnter: (vhost: string) => string | undefined,
 ): readonly string[] {
-  if (isObject(value) && (value['src-protocol'] === 'amqp10' || value['dest-protocol'] === 'amqp10'))
-    return [NO_AMQP_10]
+  const source: Rules = isAmqp10(value, 'src')
+    ? { 'src-address': { needed: isLinkAddress }, 'src-prefetch-count': isNumber, 'src-delete-after': isAmqp10Ending }
+    : BASIC_SOURCE
   const rules: Rules = {
     'reconnect-delay': isNumber,
     'ack-mode': isOneOf(...ACK_MODES),
     'src-protocol': isProtocol,
     'dest-protocol': isProtocol,
     'src-uri': { needed: isAddress(mayEnter) },
-    'src-exchange': isText,
-    'src-exchange-key': isText,
-    'src-queue': isText,
-    'src-queue-args': areArguments,
-    'src-consumer-args': areArguments,
-    'src-predeclared': isFlag,
-    'prefetch-count': isNumber,
-    'src-prefetch-count': isNumber,
-    'delete-after': isEnding,
-    'src-delete-after': isEnding,
+    ...source,
     'dest-uri': { needed: isAddress(mayEnter) },
-    'dest-exchange': isShortText,
-    'dest-exchange-key': isShortText,
-    'dest-queue': isShortText,
-    'dest-queue-args': areArguments,
-    'dest-predeclared': isFlag,
-    'add-forward-headers': isFlag,
-    'add-timestamp-header': isFlag,
-    'dest-add-forward-headers': isFlag,
-    'dest-add-timestamp-header': isFlag,
-    'publish-properties': areProperties,
-    'dest-publish-properties': areProperties,
+    ...(isAmqp10(value, 'dest') ? AMQP10_DESTINATION : BASIC_DESTINATION),
   }
   return [...(isObject(value) ? contradictions(value) : []), ...faultsOf(name, rules, value)]
+}
+
+export function isAmqp10(shovel: Json, end: 'src' | 'dest'): boolean {
+  return isObject(shovel) && shovel[`${end}-protocol`] === 'amqp10'
 }
 
 function contradictions(value: JsonObject): readonly string[] {
   const has = (key: string): boolean => value[key] !== undefined
   const faults: string[] = []
-  if (!has('src-exchange') && !has('src-queue')) faults.push("Must specify 'src-exchange' or 'src-queue'")
+  if (!has('src-exchange') && !has('src-queue') && !isAmqp10(value, 'src'))
+    faults.push("Must specify 'src-exchange' or 'src-queue'")
   if (has('src-exchange') && has('src-queue')) faults.push("Cannot specify 'src-exchange' and 'src-queue'")
   if (value['ack-mode'] === 'no-ack' && typeof (value['src-delete-after'] ?? value['delete-after']) === 'number')
     faults.push("Cannot specify 'no-ack' and numerical 'delete-after'")
@@ -199,13 +250,15 @@ export function readShovel(value: JsonObject): ShovelSettings {
   const endsAfter = first('src-delete-after', 'delete-after')
   const queue = text('src-queue')
   const onDemand = value[ON_DEMAND]
+  const keepsProtocol = value[KEEP_PROTOCOL]
   const isPredeclared = value['src-predeclared'] === true
   const destinationQueue = text('dest-queue')
   return {
     source: {
       addresses: addressesOf(value['src-uri']),
-      origin:
-        queue === undefined
+      origin: isAmqp10(value, 'src')
+        ? { kind: 'address', address: text('src-address') ?? '' }
+        : queue === undefined
           ? { kind: 'exchange', exchange: text('src-exchange') ?? '', routingKey: text('src-exchange-key') ?? '' }
           : { kind: 'queue', queue, arguments: objectOf(value['src-queue-args']), isPredeclared },
       consumerArguments: objectOf(value['src-consumer-args']),
@@ -214,12 +267,17 @@ export function readShovel(value: JsonObject): ShovelSettings {
         Math.max(0, Math.floor(number(first('src-prefetch-count', 'prefetch-count'), PREFETCH))),
       ),
       onDemand: isObject(onDemand)
-        ? { pollMs: Number(onDemand['poll-ms']), needsConsumers: onDemand['needs-consumers'] === true }
+        ? {
+            pollMs: Number(onDemand['poll-ms']),
+            needsConsumers: onDemand['needs-consumers'] === true,
+            mayExpire: onDemand['may-expire'] === true,
+          }
         : undefined,
       endsAfter: endsAfter === 'queue-length' || typeof endsAfter === 'number' ? endsAfter : undefined,
     },
     destination: {
       addresses: addressesOf(value['dest-uri']),
+      amqp10: isAmqp10(value, 'dest') ? readAmqp10Target(value) : undefined,
       queue: destinationQueue,
       queueArguments: objectOf(value['dest-queue-args']),
       isPredeclared: value['dest-predeclared'] === true,
@@ -229,7 +287,15 @@ export function readShovel(value: JsonObject): ShovelSettings {
       tellsWay: first('dest-add-forward-headers', 'add-forward-headers') === true,
       tellsTime: first('dest-add-timestamp-header', 'add-timestamp-header') === true,
     },
-    ackMode: ACK_MODES.find((mode) => mode === value['ack-mode']) ?? 'on-confirm',
+    keepsProtocol: isObject(keepsProtocol)
+      ? {
+          inspects: keepsProtocol['inspects'] === true,
+          deliveryLimit:
+            typeof keepsProtocol['delivery-limit'] === 'number' ? keepsProtocol['delivery-limit'] : undefined,
+        }
+      : undefined,
+    // A message that waits for link credit has not been published, so only its outcome can settle it.
+    ackMode: ACK_MODES.find((mode) => mode === value['ack-mode'] && !isAmqp10(value, 'dest')) ?? 'on-confirm',
     reconnectMs: Math.max(0, number(value['reconnect-delay'], RECONNECT_SECONDS)) * 1000,
   }
 }

@@ -1,5 +1,7 @@
 /** Rewrites the properties of shovelled messages: fixed values, forwarding headers and a timestamp. */
+import { type MapEntry, stringValue, symbolValue } from '@warren/amqp10-codec'
 import { type BasicProperties, type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/codec'
+import type { Amqp10Target } from '../parameters/amqp10-fields.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 
 const WAY = 'x-shovelled'
@@ -29,9 +31,9 @@ export function propertiesRewriter(
     'shovel-vhost': staticOptions === undefined ? station.vhost : undefined,
     'src-uri': station.sourceAddress,
     'dest-uri': station.destinationAddress,
-    ...(origin.kind === 'queue'
-      ? { 'src-queue': origin.queue }
-      : { 'src-exchange': origin.exchange, 'src-exchange-key': origin.routingKey }),
+    'src-queue': origin.kind === 'queue' ? origin.queue : undefined,
+    'src-address': origin.kind === 'address' ? origin.address : undefined,
+    ...(origin.kind === 'exchange' ? { 'src-exchange': origin.exchange, 'src-exchange-key': origin.routingKey } : {}),
     ...(destination.queue === undefined
       ? { 'dest-exchange': destination.exchange, 'dest-exchange-key': destination.routingKey }
       : { 'dest-queue': destination.queue }),
@@ -42,6 +44,38 @@ export function propertiesRewriter(
     if (tellsTime) headers = withField(headers, TIME, { type: 'long', value: Math.floor(wallMs() / 1000) })
     return { ...properties, ...fixed, ...(tellsWay || tellsTime ? { headers } : {}) }
   }
+}
+
+/** Adds the annotations with which RabbitMQ marks a message that is shovelled to an AMQP 1.0 destination. */
+export function amqp10Changes(
+  { destination, static: staticOptions }: ShovelSettings,
+  target: Amqp10Target,
+  { clusterName, name }: ShovelHop,
+  wallMs: () => number,
+): Amqp10Target & { stamp(): MapEntry | undefined } {
+  const path = {
+    'x-opt-shovelled-by': clusterName,
+    'x-opt-shovel-type': staticOptions === undefined ? 'dynamic' : 'static',
+    'x-opt-shovel-name': name,
+  }
+  const added = Object.entries(destination.tellsWay ? path : {})
+  return {
+    ...target,
+    annotations: [
+      ...target.annotations,
+      ...added.map(([key, text]): MapEntry => [symbolValue(key), stringValue(text)]),
+    ],
+    stamp: () =>
+      destination.tellsTime
+        ? [symbolValue('x-opt-shovelled-timestamp'), { type: 'long', value: Math.floor(wallMs()) }]
+        : undefined,
+  }
+}
+
+/** A quorum queue adds this header to each message that `InspectingSource` has returned to it. */
+export function withoutDeliveryCount(properties: BasicProperties): BasicProperties {
+  const headers = properties.headers?.filter(({ name }) => name !== 'x-delivery-count')
+  return headers?.length === properties.headers?.length ? properties : { ...properties, headers }
 }
 
 /** Prepends `entry` to the array in the header `name`. */

@@ -9,6 +9,7 @@ test('a failure stays visible during automatic retries, until one succeeds or an
     timers: time,
     clock: time,
     pauseMs: 5000,
+    failed: () => undefined,
     begin(events) {
       attempts.push(events)
       return { stop() {} }

@@ -1,5 +1,6 @@
 /** Runs a shovel or federation link, and restarts it after a delay whenever it fails. */
 import type { Clock, Log, Random, Timer, Timers } from '@warren/kernel'
+import { Recovery } from '../carrying/recovery.ts'
 import type { Dialer } from '../client/byte-stream.ts'
 
 /** The dependencies that a node supplies to its shovels and federation links. */
@@ -22,7 +23,11 @@ export interface Run {
 }
 
 export interface RunEvents<Facts> {
+  /** The same for all runs of a link. */
+  readonly recovery: Recovery
   running(facts: Facts): void
+  /** The run has failed, but retries or finishes a message by itself. */
+  waiting(reason: string): void
   /** Called at most once per run. */
   interrupted(reason: string): void
 }
@@ -32,12 +37,15 @@ interface RecurringOptions<Facts, Begun extends Run> {
   readonly clock: Clock
   /** The delay before a restart. 0 disables restarts. */
   readonly pauseMs: number
-  /** Starts a run, which must not report before this call returns. It reports `waiting` while it retries by itself. */
-  begin(events: RunEvents<Facts> & { waiting(reason: string): void }): Begun
+  /** Starts a run, which must not report before this call returns. */
+  begin(events: RunEvents<Facts>): Begun
+  /** `retryInMs` is 0 if no run follows. */
+  failed(reason: string, retryInMs: number): void
 }
 
 export class RecurringRun<Facts, Begun extends Run> {
   readonly #options: RecurringOptions<Facts, Begun>
+  readonly #recovery = new Recovery()
   #run: Begun | undefined
   #pause: Timer | undefined
   #life: Life<Facts> = { kind: 'starting' }
@@ -64,6 +72,7 @@ export class RecurringRun<Facts, Begun extends Run> {
 
   restart(): void {
     this.stop()
+    this.#recovery.failedAttempts = 0
     this.#become({ kind: 'starting' })
     this.#begin()
   }
@@ -77,10 +86,14 @@ export class RecurringRun<Facts, Begun extends Run> {
   /** The last failure stays visible during a retry. Otherwise a periodic status check could miss it every time. */
   #begin(): void {
     this.#run = this.#options.begin({
+      recovery: this.#recovery,
       running: (facts) => this.#become({ kind: 'running', facts }),
       waiting: (reason) => this.#become({ kind: 'terminated', reason }),
-      interrupted: (reason) => {
-        const { pauseMs, timers } = this.#options
+      interrupted: (failure) => {
+        const { pauseMs: reconnectMs, timers } = this.#options
+        const pauseMs = this.#recovery.pauseMs(reconnectMs)
+        const reason = this.#recovery.explain(failure, reconnectMs)
+        this.#options.failed(reason, pauseMs)
         this.#run = undefined
         this.#become({ kind: 'terminated', reason })
         if (pauseMs > 0) this.#pause = timers.after(pauseMs, () => this.#begin())

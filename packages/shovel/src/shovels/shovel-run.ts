@@ -1,26 +1,19 @@
 /** One run of a shovel: from connecting until the first failure, or until it has moved its limit of messages. */
-import { plainToTable } from '@warren/codec'
 import { errorMessage, type Timer } from '@warren/kernel'
+import { Amqp10Publisher } from '../amqp10/amqp10-publisher.ts'
+import { InspectingSource } from '../amqp10/inspecting-source.ts'
 import { Carrier, type CarrierOptions, SKIPPED_TEXT, type WaryOwner } from '../carrying/carrier.ts'
 import { Publisher } from '../carrying/publisher.ts'
+import { type Recovery, Subscription } from '../carrying/recovery.ts'
 import type { Tally } from '../carrying/tally.ts'
-import {
-  askForConfirms,
-  cancel,
-  consume,
-  countConsumers,
-  declareAll,
-  ensureQueue,
-  findQueue,
-  isExchange,
-} from '../client/channel-calls.ts'
-import { type ClientConnection, Refused } from '../client/client-connection.ts'
+import { countConsumers, findQueue } from '../client/channel-calls.ts'
+import type { ClientConnection } from '../client/client-connection.ts'
 import { RunConnections } from '../client/run-connections.ts'
-import type { JsonObject } from '../parameters/field-rules.ts'
-import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
+import type { OnDemand, ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { DemandConsumer } from './demand-consumer.ts'
-import { propertiesRewriter } from './forward-headers.ts'
+import { amqp10Changes, propertiesRewriter, withoutDeliveryCount } from './forward-headers.ts'
 import type { LinkParts } from './recurring-run.ts'
+import { type OpenDestination, type OpenSource, openDestination, openSource, type Reading } from './shovel-ends.ts'
 
 export interface ShovelIdentity {
   readonly vhost: string
@@ -29,38 +22,38 @@ export interface ShovelIdentity {
 
 interface RunOwner {
   running(sourceAddress: string, destinationAddress: string): void
-  /** The run holds a message until its next attempt to connect to the destination (C5 in carrier.ts). */
+  /** The run holds a message until the destination has confirmed it (C5 in carrier.ts). */
   waiting(reason: string): void
   /** Called once, unless the run is stopped. */
-  ended(end: Omit<Past, 'tally'> & { readonly reason: string | undefined }): void
+  ended(end: Pick<Past, 'left' | 'reading'> & { readonly reason: string | undefined }): void
 }
 
 /** The state that one run passes to the next. */
 export interface Past {
   /** The messages still to move, if the shovel has a limit. */
   readonly left: number | undefined
-  /** Whether the destination closed the channel because of a message that may not have been moved yet (C5). */
-  readonly isWary: boolean
+  readonly reading: Reading
+  readonly recovery: Recovery
   readonly tally: Tally
 }
 
-/** The tag of the consumer with a prefetch count of 1 (C5). */
-const WARY_TAG = 'one-at-a-time'
 const DEMAND_TAG = 'on-demand'
+const VANISHED_TEXT = 'messages left the source queue without being moved or consumed'
 
 export class ShovelRun {
   readonly #identity: ShovelIdentity
   readonly #settings: ShovelSettings
   readonly #parts: LinkParts
   readonly #owner: RunOwner
-  readonly #tally: Tally
+  readonly #past: Past
   readonly #connections: RunConnections
   #carrier: Carrier | undefined
-  #destination: ClientConnection | undefined
+  #subscription: Subscription | undefined
+  #source: OpenSource | undefined
+  #destination: OpenDestination | undefined
   #pause: Timer | undefined
   #demand: DemandConsumer | undefined
   #limit: number | undefined
-  #isWary: boolean
   #isOver = false
 
   constructor(identity: ShovelIdentity, settings: ShovelSettings, past: Past, parts: LinkParts, owner: RunOwner) {
@@ -68,9 +61,8 @@ export class ShovelRun {
     this.#settings = settings
     this.#parts = parts
     this.#owner = owner
+    this.#past = past
     this.#limit = past.left
-    this.#isWary = past.isWary
-    this.#tally = past.tally
     this.#connections = new RunConnections(`Shovel ${identity.name}`, parts)
     this.#watch(this.#begin())
   }
@@ -89,111 +81,77 @@ export class ShovelRun {
   }
 
   async #begin(): Promise<void> {
-    const { source: from, destination: to, ackMode } = this.#settings
-    const [source, destination] = await Promise.all([
-      named('source', this.#connections.connect(from.addresses)),
-      named('destination', this.#connections.connect(to.addresses)),
-    ])
-    await named('destination', this.#openTarget(destination))
-    const { queue, ready } = await named('source', this.#openOrigin(source))
-    this.#setLimit(ready)
+    const { source: settings, ackMode } = this.#settings
+    const { recovery, tally, reading } = this.#past
+    const to = await named('destination', openDestination(this.#connections, this.#settings, tally))
+    const from = await named('source', openSource(this.#connections, this.#settings, reading))
+    this.#setLimit(from.ready ?? 0)
     if (this.#isOver) return
     if (this.#limit === 0) {
       this.#end(undefined)
       return
     }
-    const consumerArguments = this.#settings.static?.consumerArguments ?? plainToTable(from.consumerArguments)
-    const consumer = { queue, ackMode, prefetch: from.prefetch, arguments: consumerArguments }
-    const { onDemand } = from
-    const consumeAll = (): Promise<void> =>
-      consume(source, { ...consumer, consumerTag: onDemand === undefined ? '' : DEMAND_TAG })
-    const followDemand = (isConsuming: boolean): void => {
-      if (onDemand === undefined || this.#isOver) return
-      const ends = {
-        isIdle: () => this.#carrier?.isIdle === true,
-        source: () => named('source', findQueue(source, queue)),
-        destinationConsumers: () => named('destination', countConsumers(this.#destination ?? destination, queue)),
-        consume: () => named('source', consumeAll()),
-        cancel: () => named('source', cancel(source, DEMAND_TAG)),
-      }
-      this.#demand = new DemandConsumer(onDemand, ends, this.#parts.timers)
-      this.#watch(this.#demand.run(isConsuming))
-    }
-    const widen = async (): Promise<void> => {
-      // In this order, because an auto-delete queue is deleted with its last consumer.
-      await consumeAll()
-      await cancel(source, WARY_TAG)
-      followDemand(true)
-    }
-    this.#carry({ source, destination }, this.#isWary ? this.#waryOwner(source, widen) : undefined)
-    if (this.#isWary) await consume(source, { ...consumer, prefetch: 1, consumerTag: WARY_TAG })
-    else if (onDemand === undefined) await consumeAll()
-    else followDemand(false)
-    if (!this.#isOver) this.#owner.running(source.address.shown, destination.address.shown)
+    const { onDemand, prefetch } = settings
+    const subscription = new Subscription({
+      ...{ source: from.source, consumers: from.consumers, prefetch, ackMode, recovery },
+      consumerTag: onDemand === undefined ? '' : DEMAND_TAG,
+      mayHaveBacklog: from.ready !== 0,
+      clock: this.#parts.clock,
+    })
+    this.#source = from
+    this.#destination = to
+    this.#subscription = subscription
+    this.#carry(from, to, recovery.isWary ? this.#waryOwner(from, subscription) : undefined)
+    if (this.#isOver) return
+    if (onDemand === undefined || from.basic === undefined) await named('source', subscription.set(true))
+    else this.#followDemand(onDemand, subscription, from.basic, from.queue)
+    if (!this.#isOver) this.#owner.running(from.shown, to.shown)
   }
 
-  #waryOwner(source: ClientConnection, widen: () => Promise<void>): WaryOwner {
+  #followDemand(settings: OnDemand, subscription: Subscription, source: ClientConnection, queue: string): void {
+    const { tally } = this.#past
+    const destinationConsumers = async (): Promise<number> => {
+      const destination = this.#destination?.basic
+      return destination === undefined ? 0 : countConsumers(destination, queue)
+    }
+    const ends = {
+      subscription,
+      count: tally.source,
+      isIdle: () => this.#carrier?.isIdle === true,
+      taken: () => tally.confirmed + (this.#carrier?.skipped ?? 0),
+      hasExpiringMessages: () => tally.samples.hasExpiration,
+      source: () => named('source', findQueue(source, queue)),
+      destinationConsumers: () => named('destination', destinationConsumers()),
+      vanished: (messages: number) => this.#parts.log.warn(VANISHED_TEXT, { ...this.#identity, queue, messages }),
+    }
+    this.#demand = new DemandConsumer(settings, ends, this.#parts.timers)
+    this.#watch(this.#demand.run())
+  }
+
+  #waryOwner(from: OpenSource, subscription: Subscription): WaryOwner {
     return {
       stalled: (reason) => {
-        this.#pause = this.#parts.timers.after(this.#settings.reconnectMs, () => this.#watch(this.#reconnect(source)))
+        this.#pause = this.#parts.timers.after(this.#settings.reconnectMs, () => this.#watch(this.#reconnect(from)))
         this.#owner.waiting(reason)
       },
-      passed: () => {
-        this.#isWary = false
-        this.#watch(named('source', widen()))
-      },
+      sourceLost: (reason) => this.#owner.waiting(reason),
+      passed: () => this.#watch(named('source', subscription.widen())),
     }
   }
 
   /** If the destination cannot be opened, the run ends. The next run consumes nothing until it can. */
-  async #reconnect(source: ClientConnection): Promise<void> {
-    if (this.#destination !== undefined) this.#connections.drop(this.#destination)
-    const destination = await named('destination', this.#connections.connect(this.#settings.destination.addresses))
-    await named('destination', this.#openTarget(destination))
+  async #reconnect(from: OpenSource): Promise<void> {
+    this.#destination?.close()
+    const to = await named('destination', openDestination(this.#connections, this.#settings, this.#past.tally))
     if (this.#isOver) return
-    this.#destination = destination
-    this.#owner.running(source.address.shown, destination.address.shown)
-    this.#carrier?.goOn(destination)
+    this.#destination = to
+    this.#owner.running(from.shown, to.shown)
+    this.#carrier?.goOn(to.destination)
   }
 
   /** The run ends if `work` fails. */
   #watch(work: Promise<void>): void {
     work.catch((error: unknown) => this.#end(errorMessage(error)))
-  }
-
-  /**
-   * Checks the exchange first, because each failed publish to a missing one would requeue all unacked messages (C4).
-   */
-  async #openTarget(destination: ClientConnection): Promise<void> {
-    const { destination: to, reconnectMs, ackMode } = this.#settings
-    await declareAll(destination, this.#settings.static?.destinationDeclarations)
-    await askForConfirms(destination, ackMode)
-    if (to.queue !== undefined) await openQueue(destination, { ...to, queue: to.queue, arguments: to.queueArguments })
-    if (!to.exchange || reconnectMs === 0) return
-    const isThere = await isExchange(destination, to.exchange).catch((error: unknown) => {
-      if (error instanceof Refused) return true // A user who may not inspect the exchange may still publish to it.
-      throw error
-    })
-    if (!isThere) throw new Error(`NOT_FOUND - no exchange '${to.exchange}' in vhost '${destination.address.vhost}'`)
-  }
-
-  async #openOrigin(source: ClientConnection): Promise<{ readonly queue: string; readonly ready: number }> {
-    const { origin } = this.#settings.source
-    const lastDeclared = await declareAll(source, this.#settings.static?.sourceDeclarations)
-    if (origin.kind === 'queue') {
-      const queue = origin.queue || lastDeclared
-      return { queue, ready: await openQueue(source, { ...origin, queue }) }
-    }
-    const flags = { passive: false, durable: false, exclusive: true, autoDelete: false, noWait: false }
-    const declare = { kind: 'queue.declare', queue: '', ...flags, arguments: [] } as const
-    const declared = await source.call(declare, 'queue.declare-ok')
-    const queue = declared.kind === 'queue.declare-ok' ? declared.queue : ''
-    const { exchange, routingKey } = origin
-    await source.call(
-      { kind: 'queue.bind', queue, exchange, routingKey, noWait: false, arguments: [] },
-      'queue.bind-ok',
-    )
-    return { queue, ready: 0 }
   }
 
   #setLimit(ready: number): void {
@@ -202,57 +160,62 @@ export class ShovelRun {
     else this.#limit ??= endsAfter
   }
 
-  #carry({ source, destination }: Pick<CarrierOptions, 'source' | 'destination'>, wary: WaryOwner | undefined): void {
-    const { source: from, destination: to, ackMode } = this.#settings
+  #carry(from: OpenSource, to: OpenDestination, wary: WaryOwner | undefined): void {
     const { timers, clock } = this.#parts
-    const station = {
-      ...this.#identity,
-      clusterName: this.#parts.clusterName(),
-      sourceAddress: source.address.shown,
-      destinationAddress: destination.address.shown,
-    }
-    this.#destination = destination
     this.#carrier = new Carrier({
-      source,
-      destination,
-      ackMode,
+      source: from.source,
+      destination: to.destination,
+      ackMode: this.#settings.ackMode,
       limit: this.#limit,
-      prefetch: from.prefetch,
+      prefetch: this.#settings.source.prefetch,
       timers,
       clock,
-      tally: this.#tally,
+      tally: this.#past.tally,
       wary,
-      publisher: new Publisher({
-        exchange: to.exchange,
-        routingKey: to.routingKey,
-        isMandatory: to.queue !== undefined,
-        rewrite: propertiesRewriter(this.#settings, station, () => clock.wallMs()),
-      }),
+      publisher: this.#publisher(from, to),
       skipped: () => this.#parts.log.warn(SKIPPED_TEXT, { ...this.#identity }),
       ended: (reason) => this.#end(reason),
     })
   }
 
+  #publisher({ source, shown }: OpenSource, to: OpenDestination): CarrierOptions['publisher'] {
+    const settings = this.#settings
+    const { exchange, routingKey, queue, amqp10 } = settings.destination
+    const wallMs = (): number => this.#parts.clock.wallMs()
+    const clusterName = this.#parts.clusterName()
+    const hop = { ...this.#identity, clusterName, sourceAddress: shown, destinationAddress: to.shown }
+    if (amqp10 !== undefined)
+      return new Amqp10Publisher({ source, target: amqp10Changes(settings, amqp10, hop, wallMs) })
+    const rewrite =
+      source instanceof InspectingSource ? withoutDeliveryCount : propertiesRewriter(settings, hop, wallMs)
+    const basic = new Publisher({ exchange, routingKey, isMandatory: queue !== undefined, rewrite })
+    if (settings.keepsProtocol === undefined) return basic
+    return new Amqp10Publisher({ source, target: { basic, exchange, routingKey } })
+  }
+
   #end(reason: string | undefined): void {
     if (this.#isOver) return
     const left = this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
-    const wasClosedOver = this.#settings.ackMode === 'on-confirm' && this.#destination?.wasRefused === true
+    const { failedAttempts } = this.#past.recovery
+    this.#subscription?.failed(this.#carrier?.deliveries ?? 0)
+    const reading = this.#nextReading(this.#past.recovery.failedAttempts > failedAttempts)
     this.#isOver = true
     this.#pause?.cancel()
     this.#demand?.stop()
     this.#carrier?.stop()
     this.#connections.close()
-    this.#owner.ended({ reason, left, isWary: this.#isWary || wasClosedOver })
+    this.#owner.ended({ reason, left, reading })
   }
-}
 
-/** Resolves to the number of ready messages. */
-async function openQueue(
-  connection: ClientConnection,
-  wish: { readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean },
-): Promise<number> {
-  if (wish.isPredeclared) return (await findQueue(connection, wish.queue)).ready
-  return ensureQueue(connection, wish.queue, plainToTable(wish.arguments))
+  /** RabbitMQ closes the connection if it cannot convert the first message, which the other protocol may deliver. */
+  #nextReading(hasFailedAtFirstMessage: boolean): Reading {
+    const { reading } = this.#past
+    if (this.#source === undefined) return reading
+    if (reading === 'amqp091') return hasFailedAtFirstMessage ? 'inspecting' : reading
+    const { source } = this.#source
+    const needsGet = hasFailedAtFirstMessage && source instanceof InspectingSource && source.hasFailedToConvert
+    return needsGet ? 'inspectingAfterGet' : 'inspecting'
+  }
 }
 
 /** Prefixes an error with the side on which it occurred. */

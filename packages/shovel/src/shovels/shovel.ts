@@ -21,40 +21,38 @@ export class Shovel {
   readonly #identity: ShovelIdentity
   readonly #settings: ShovelSettings
   readonly #life: RecurringRun<Ends, ShovelRun>
-  #past: Past
+  #past: Pick<Past, 'left' | 'reading'>
 
   constructor(identity: ShovelIdentity, settings: ShovelSettings, parts: LinkParts, { tally, done }: ShovelOwner) {
     this.#identity = identity
     this.#settings = settings
-    this.#past = { left: undefined, isWary: false, tally }
+    this.#past = { left: undefined, reading: settings.keepsProtocol?.inspects === true ? 'inspecting' : 'amqp091' }
+    tally.source.restart()
     const { timers, clock, log } = parts
     const { reconnectMs: pauseMs } = settings
     this.#life = new RecurringRun<Ends, ShovelRun>({
       timers,
       clock,
       pauseMs,
-      begin: ({ running, waiting, interrupted }) =>
-        new ShovelRun(identity, settings, this.#past, parts, {
+      failed: (reason, retryInMs) => log.warn('shovel failed', { ...identity, reason, retryInMs }),
+      begin: ({ recovery, running, waiting, interrupted }) =>
+        new ShovelRun(identity, settings, { ...this.#past, recovery, tally }, parts, {
           running: (source, destination) => {
             log.info('shovel started', { ...identity, source, destination })
             running({ source, destination })
           },
           waiting: (reason) => {
-            log.warn('shovel blocked: the destination refuses a message', {
+            log.warn('shovel blocked: the destination has not accepted a message', {
               ...identity,
               reason,
               retryInMs: pauseMs,
             })
             waiting(reason)
           },
-          ended: ({ reason, left, isWary }) => {
-            this.#past = { left, isWary, tally }
-            if (reason === undefined) {
-              done()
-              return
-            }
-            log.warn('shovel failed', { ...identity, reason, retryInMs: pauseMs })
-            interrupted(reason)
+          ended: ({ reason, ...past }) => {
+            this.#past = past
+            if (reason === undefined) done()
+            else interrupted(reason)
           },
         }),
     })
@@ -73,6 +71,8 @@ export class Shovel {
       isBlocked: ends !== undefined && run?.isBlocked === true,
       source: ends?.source ?? null,
       destination: ends?.destination ?? null,
+      ...(origin.kind === 'address' ? { sourceAddress: origin.address } : {}),
+      ...(to.amqp10 === undefined ? {} : { destinationAddress: to.amqp10.address }),
       sourceQueue: origin.kind === 'queue' ? origin.queue : null,
       sourceExchange: origin.kind === 'exchange' ? origin.exchange : null,
       sourceExchangeKey: origin.kind === 'exchange' ? origin.routingKey : null,
@@ -105,6 +105,9 @@ export type ShovelStatus = {
   /** The addresses without credentials, while the shovel runs. */
   readonly source: string | null
   readonly destination: string | null
+  /** Only for an end with the protocol `amqp10`. */
+  readonly sourceAddress?: string
+  readonly destinationAddress?: string
   readonly sourceQueue: string | null
   readonly sourceExchange: string | null
   readonly sourceExchangeKey: string | null

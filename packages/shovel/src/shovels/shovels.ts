@@ -131,6 +131,13 @@ type CarriedCounts = {
   readonly uncertain: number
   readonly open: number
   readonly samples: readonly BodySample[]
+  /** Older nodes report none of the following. */
+  readonly confirmedOverAmqp10?: number
+  /** See `SourceCount`. */
+  readonly consumed?: number
+  readonly expired?: number
+  readonly vanished?: number
+  readonly isInDoubt?: boolean
 }
 
 /** The report is JSON, because other nodes request it. */
@@ -172,8 +179,10 @@ class Tallies {
 
   report(): CarriedReport {
     const links = Array.from(this.#tallies.values(), ({ vhost, name, isInward, tally }) => {
-      const { confirmed, again, uncertain, open, samples } = tally
-      return { vhost, name, isInward, confirmed, again, uncertain, open, samples: samples.list() }
+      const { confirmed, confirmedOverAmqp10, again, uncertain, open, samples } = tally
+      const { consumed, expired, vanished, isInDoubt } = tally.source
+      const counts = { confirmed, confirmedOverAmqp10, again, uncertain, open, consumed, expired, vanished, isInDoubt }
+      return { vhost, name, isInward, ...counts, samples: samples.list() }
     })
     return { sinceMs: this.#sinceMs, links }
   }

@@ -35,7 +35,10 @@ async function showShovels(context: AppContext): Promise<ControlReply> {
 
 /** Uses RabbitMQ's columns. */
 function shovelRow(shovel: ListedShovel) {
-  const protocol = shovel.state === 'running' ? 'amqp091' : ''
+  const protocolOf = (address: string | undefined): string => {
+    if (shovel.state !== 'running') return ''
+    return address === undefined ? 'amqp091' : 'amqp10'
+  }
   return {
     name: shovel.name,
     vhost: shovel.vhost,
@@ -43,13 +46,13 @@ function shovelRow(shovel: ListedShovel) {
     state: shovel.state,
     node: shovel.node,
     source: shovel.source ?? '',
-    source_protocol: protocol,
-    source_queue: shovel.sourceQueue ?? '',
+    source_protocol: protocolOf(shovel.sourceAddress),
+    source_queue: shovel.sourceQueue ?? shovel.sourceAddress ?? '',
     source_exchange: shovel.sourceExchange ?? '',
     source_exchange_key: shovel.sourceExchangeKey ?? '',
     destination: shovel.destination ?? '',
-    destination_protocol: protocol,
-    destination_queue: shovel.destinationQueue ?? '',
+    destination_protocol: protocolOf(shovel.destinationAddress),
+    destination_queue: shovel.destinationQueue ?? shovel.destinationAddress ?? '',
     destination_exchange: shovel.destinationExchange ?? '',
     destination_exchange_key: shovel.destinationExchangeKey ?? '',
     termination_reason: shovel.reason ?? '',

@@ -87,9 +87,11 @@ function shovelJson(shovel: ListedShovel): ShovelJson {
   if (state === 'terminated') return { ...facts, reason: shovel.reason }
   const ends = {
     src_uri: shovel.source,
-    src_protocol: 'amqp091',
-    dest_protocol: 'amqp091',
+    src_protocol: shovel.sourceAddress === undefined ? 'amqp091' : 'amqp10',
+    dest_protocol: shovel.destinationAddress === undefined ? 'amqp091' : 'amqp10',
     dest_uri: shovel.destination,
+    src_address: shovel.sourceAddress ?? null,
+    dest_address: shovel.destinationAddress ?? null,
     src_queue: shovel.sourceQueue,
     src_exchange: shovel.sourceExchange,
     src_exchange_key: shovel.sourceExchangeKey,

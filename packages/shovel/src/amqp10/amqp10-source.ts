@@ -1,0 +1,103 @@
+/** Consumes over an AMQP 1.0 link. Its credit is the prefetch count minus the unsettled deliveries. */
+import { Code } from '@warren/amqp10'
+import type { Sections } from '@warren/amqp10-codec'
+import type { Source } from '../carrying/ends.ts'
+import type { Consumers } from '../client/channel-calls.ts'
+import type { ConnectionOwner } from '../client/client-connection.ts'
+import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-connection.ts'
+import { DeliveryReporter, UnsettledIds } from './deliveries.ts'
+
+/** The credit that stands for an unlimited prefetch count. */
+const CREDIT_MAX = 65_535
+
+export class Amqp10Source implements Source, Consumers {
+  readonly #connection: Amqp10Connection
+  readonly #options: LinkOptions
+  readonly #isStored: boolean
+  readonly #reporter = new DeliveryReporter()
+  readonly #unsettled = new UnsettledIds()
+  #link: Link | undefined
+  #consumerTag = ''
+  /** 0 while the link is being stopped. */
+  #prefetch = 0
+
+  /** With `isStored`, the link must have the property `STORED_CONTENT`. */
+  constructor(connection: Amqp10Connection, options: Omit<LinkOptions, 'isReceiver'>, isStored = false) {
+    this.#connection = connection
+    this.#options = { ...options, isReceiver: true }
+    this.#isStored = isStored
+  }
+
+  get isRedelivered(): boolean {
+    return this.#reporter.isRedelivered
+  }
+
+  get original(): Sections | undefined {
+    return this.#reporter.original
+  }
+
+  get wasInterrupted(): boolean {
+    return this.#connection.wasInterrupted
+  }
+
+  listen(owner: ConnectionOwner): void {
+    this.#connection.listen({
+      delivered: (id, isSettled, buffer, start, end) => {
+        const tag = this.#unsettled.add(isSettled ? undefined : id)
+        if (this.#isStored) this.#reporter.stored(owner, tag, buffer, start, end)
+        else this.#reporter.message(owner, tag, buffer, start, end)
+        // The mode `no-ack` settles nothing, although a broker may ignore the request for settled deliveries.
+        if (this.#options.isSettled === true) this.settle(tag, false, true)
+      },
+      settled: () => undefined,
+      turnEnded: () => {
+        owner.turnEnded()
+        this.flush()
+      },
+      drained: () => undefined,
+      lost: (reason) => owner.lost(reason),
+    })
+  }
+
+  /** One link serves all consumers, and has the prefetch count of the latest. */
+  async consume(consumerTag: string, prefetch: number): Promise<void> {
+    this.#consumerTag = consumerTag
+    this.#prefetch = prefetch || CREDIT_MAX
+    this.#link ??= await this.#connection.attach(this.#options)
+    this.flush()
+  }
+
+  /** Waits for the deliveries that are under way, because the detach would requeue them. */
+  async cancel(consumerTag: string): Promise<void> {
+    const link = this.#link
+    if (link === undefined || consumerTag !== this.#consumerTag) return
+    this.#prefetch = 0
+    if (link.credit > 0) this.#connection.grant(link, link.credit, true)
+    await this.#connection.until(() => link.credit === 0 && this.#unsettled.size === 0)
+    this.#link = undefined
+    await this.#connection.detach(link)
+  }
+
+  settle(tag: number, multiple: boolean, positive: boolean): void {
+    this.#unsettled.take(tag, multiple, positive ? this.#accept : this.#release)
+  }
+
+  flush(): void {
+    const link = this.#link
+    const credit = this.#prefetch - this.#unsettled.size
+    if (link !== undefined && credit > 2 * link.credit) this.#connection.grant(link, credit)
+    this.#connection.flush()
+    this.#connection.wake()
+  }
+
+  pause(): void {
+    this.#connection.pause()
+  }
+
+  resume(): void {
+    this.#connection.resume()
+  }
+
+  readonly #accept = (first: number, last: number): void => this.#connection.settle(first, last, Code.accepted)
+  readonly #release = (first: number, last: number): void => this.#connection.settle(first, last, Code.released)
+}

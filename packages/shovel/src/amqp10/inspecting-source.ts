@@ -1,0 +1,283 @@
+/**
+ * Reads each message of a RabbitMQ 4 queue in the protocol that keeps all of it. Neither protocol does so for every
+ * message: AMQP 0-9-1 loses fields of AMQP 1.0, AMQP 1.0 loses headers that are tables or arrays, and only the AMQP 1.0
+ * form shows which of the two a message needs.
+ *
+ * I1 A batch is read over AMQP 1.0. The messages that are certainly of that protocol stay unsettled. The others are
+ *    returned to the head of the queue and fetched again with basic.get. The carrier receives all in the queue's order.
+ * I2 Another consumer may take a returned message, so that basic.get fetches one that was not inspected. Such a message
+ *    is requeued at the end of the batch.
+ * I3 A message is returned only if its delivery limit leaves room. Otherwise it is moved as it was read.
+ */
+import { Code } from '@warren/amqp10'
+import { bytesEnd, bytesStart, Sections } from '@warren/amqp10-codec'
+import {
+  type BasicProperties,
+  FRAME_HEAD_BYTES,
+  FRAME_OVERHEAD_BYTES,
+  fieldInteger,
+  PropertyEditor,
+  readU32,
+  tableLookup,
+} from '@warren/codec'
+import { errorMessage } from '@warren/kernel'
+import type { Source } from '../carrying/ends.ts'
+import { type Consumers, PASSIVE } from '../client/channel-calls.ts'
+import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
+import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-connection.ts'
+import { DeliveryReporter, deliveryCountOf, mayBeRedelivered, UnsettledIds } from './deliveries.ts'
+import { isCertainlyAmqp10, wasAmqp10 } from './message-origin.ts'
+
+interface InspectionOptions extends Omit<LinkOptions, 'isReceiver'> {
+  readonly queue: string
+  readonly deliveryLimit: number | undefined
+  /** The first message is fetched without inspection, because the broker fails to deliver it over AMQP 1.0. */
+  readonly startsWithGet: boolean
+}
+
+interface Inspected {
+  readonly id: number
+  readonly bytes: Buffer
+  /** Undefined unless the message is returned and fetched again. */
+  readonly returned: Sections | undefined
+}
+
+const BATCH_MAX = 256
+/** The size that batches aim at, going by the largest message of the previous one. */
+const BATCH_BYTES = 1_048_576
+/** The rest of a batch that exceeds this is returned, and read again in the next. */
+const BATCH_BYTES_MAX = 32 * 1_048_576
+/** A returned message must still survive a failure or two. */
+export const SPARE_DELIVERIES = 2
+const FLAGS_OFFSET = FRAME_HEAD_BYTES + 12
+
+export class InspectingSource implements Source, Consumers {
+  isRedelivered = false
+  original: Sections | undefined
+  readonly #amqp10: Amqp10Connection
+  readonly #basic: ClientConnection
+  readonly #options: InspectionOptions
+  readonly #reporter = new DeliveryReporter()
+  /** Delivery ids of AMQP 1.0, and delivery tags of AMQP 0-9-1 as negative numbers. */
+  readonly #unsettled = new UnsettledIds()
+  /** Passes the fields of the reporter on before the carrier reads them. */
+  #owner: ConnectionOwner | undefined
+  #consumerTag = ''
+  /** 0 while the link is being stopped. */
+  #prefetch = 0
+  #reading: Promise<void> | undefined
+  #batch: Inspected[] = []
+  #batchBytes = 0
+  /** The ids of the deliveries beyond `BATCH_BYTES_MAX`. */
+  #excess: number[] = []
+  /** The delivery tags to requeue (I2). Undefined while a message is fetched that must not be requeued. */
+  #strays: number[] | undefined = []
+  #pendingGets = 0
+
+  constructor(amqp10: Amqp10Connection, basic: ClientConnection, options: InspectionOptions) {
+    this.#amqp10 = amqp10
+    this.#basic = basic
+    this.#options = options
+  }
+
+  get wasInterrupted(): boolean {
+    return this.#amqp10.wasInterrupted || this.#basic.wasInterrupted
+  }
+
+  /** Whether the broker ended the AMQP 1.0 session with an internal error. */
+  get hasFailedToConvert(): boolean {
+    return this.#amqp10.wasInterrupted && this.#amqp10.wasRefused
+  }
+
+  listen(owner: ConnectionOwner): void {
+    const nothing = (): void => undefined
+    const lost = (reason: string): void => owner.lost(reason)
+    this.#owner = {
+      ...owner,
+      delivered: (tag, buffer, addressStart, addressEnd, header, end) => {
+        this.isRedelivered = this.#reporter.isRedelivered
+        this.original = this.#reporter.original
+        owner.delivered(tag, buffer, addressStart, addressEnd, header, end)
+      },
+    }
+    this.#amqp10.listen({
+      delivered: (id, _isSettled, buffer, start, end) => this.#inspect(id, buffer, start, end),
+      settled: nothing,
+      turnEnded: nothing,
+      drained: nothing,
+      lost,
+    })
+    this.#basic.listen({
+      ...owner,
+      delivered: (basicTag, buffer, addressStart, addressEnd, header, end) => {
+        this.#pendingGets -= 1
+        if (!this.#match(basicTag, buffer, header, end)) return
+        this.original = undefined
+        owner.delivered(this.#unsettled.add(-basicTag), buffer, addressStart, addressEnd, header, end)
+      },
+      foundEmpty: () => {
+        this.#pendingGets -= 1
+      },
+      turnEnded: () => {
+        owner.turnEnded()
+        this.#amqp10.wake()
+      },
+    })
+  }
+
+  async consume(consumerTag: string, prefetch: number): Promise<void> {
+    this.#consumerTag = consumerTag
+    this.#prefetch = prefetch || Number.POSITIVE_INFINITY
+    this.#amqp10.wake()
+    if (this.#reading !== undefined) return
+    const link = await this.#amqp10.attach({ ...this.#options, isReceiver: true })
+    this.#reading = this.#read(link).catch((error: unknown) => this.#owner?.lost(errorMessage(error)))
+  }
+
+  async cancel(consumerTag: string): Promise<void> {
+    if (consumerTag !== this.#consumerTag) return
+    this.#prefetch = 0
+    this.#amqp10.wake()
+    await this.#reading
+    this.#reading = undefined
+  }
+
+  settle(tag: number, multiple: boolean, positive: boolean): void {
+    this.#unsettled.take(tag, multiple, (first, last) => {
+      for (let id = first; id <= Math.min(last, -1); id += 1) this.#basic.settle(-id, false, positive)
+      if (last >= 0) this.#amqp10.settle(Math.max(0, first), last, positive ? Code.accepted : Code.modified)
+    })
+  }
+
+  flush(): void {
+    this.#basic.flush()
+    this.#amqp10.flush()
+    this.#amqp10.wake()
+  }
+
+  pause(): void {
+    this.#basic.pause()
+    this.#amqp10.pause()
+  }
+
+  resume(): void {
+    this.#basic.resume()
+    this.#amqp10.resume()
+  }
+
+  /** Reads batches until the consumer is cancelled. */
+  async #read(link: Link): Promise<void> {
+    const amqp10 = this.#amqp10
+    const capacity = (): number => this.#prefetch - this.#unsettled.size
+    if (this.#options.startsWithGet && this.#unsettled.isUnused) {
+      this.#strays = undefined
+      await this.#get(1)
+      this.#strays = []
+    }
+    for (let size = 1; ; ) {
+      await amqp10.until(() => this.#prefetch === 0 || capacity() >= Math.min(size, this.#prefetch))
+      if (this.#prefetch === 0) break
+      amqp10.grant(link, 1)
+      await amqp10.until(() => link.credit === 0 || this.#prefetch === 0)
+      const more = link.credit > 0 ? 1 : Math.min(size, capacity()) - 1
+      if (more > 0) amqp10.grant(link, more, true)
+      await amqp10.until(() => link.credit === 0)
+      const largest = Math.max(1, ...this.#batch.map(({ bytes }) => bytes.length))
+      size = Math.max(1, Math.min(2 * size, BATCH_MAX, Math.floor(BATCH_BYTES / largest)))
+      await this.#finishBatch(link)
+    }
+    await amqp10.until(() => this.#unsettled.size === 0)
+    await amqp10.detach(link)
+  }
+
+  #inspect(id: number, buffer: Buffer, start: number, end: number): void {
+    const sections = new Sections()
+    const bytes = Buffer.from(buffer.subarray(start, end))
+    const isMessage = sections.scan(bytes, 0, bytes.length)
+    const mayReturn = isMessage && this.#mayReturn(deliveryCountOf(sections))
+    if (mayReturn && this.#batchBytes > BATCH_BYTES_MAX) {
+      this.#excess.push(id)
+      return
+    }
+    this.#batchBytes += bytes.length
+    this.#batch.push({ id, bytes, returned: mayReturn && !isCertainlyAmqp10(sections) ? sections : undefined })
+  }
+
+  #mayReturn(deliveryCount: number): boolean {
+    return deliveryCount + SPARE_DELIVERIES <= (this.#options.deliveryLimit ?? Number.POSITIVE_INFINITY)
+  }
+
+  async #finishBatch(link: Link): Promise<void> {
+    const returned = this.#batch.filter((one) => one.returned !== undefined).map(({ id }) => id)
+    // A quorum queue without a delivery limit would move a released message to its tail.
+    for (const id of [...returned, ...this.#excess]) this.#amqp10.settle(id, id, Code.modified)
+    if (returned.length + this.#excess.length > 0) await this.#amqp10.echo(link)
+    await this.#get(returned.length)
+    this.#reportUpTo(this.#batch.length)
+    this.#batchBytes = 0
+    this.#excess = []
+    this.#owner?.turnEnded()
+    const strays = this.#strays?.splice(0) ?? []
+    for (const tag of strays) this.#basic.settle(tag, false, false)
+    this.flush()
+    // The requeued messages must be back before the next batch is read.
+    if (strays.length > 0) await this.#basic.call({ ...PASSIVE, queue: this.#options.queue }, 'queue.declare-ok')
+  }
+
+  #get(count: number): Promise<void> {
+    this.#pendingGets += count
+    this.#basic.get(this.#options.queue, count)
+    return this.#amqp10.until(() => this.#pendingGets <= 0)
+  }
+
+  /** Removes the first messages of the batch. Those that were returned have gone to another consumer. */
+  #reportUpTo(count: number): void {
+    for (const { id, bytes, returned } of this.#batch.splice(0, count))
+      if (returned === undefined) this.#report(id, bytes)
+  }
+
+  #report(id: number, bytes: Buffer): void {
+    if (this.#owner !== undefined) this.#reporter.message(this.#owner, this.#unsettled.add(id), bytes, 0, bytes.length)
+  }
+
+  /** Finds a fetched message in the batch. Returns whether its AMQP 0-9-1 form is to be moved. */
+  #match(basicTag: number, buffer: Buffer, header: number, end: number): boolean {
+    const body = header + FRAME_OVERHEAD_BYTES + readU32(buffer, header + 3)
+    const properties = new PropertyEditor(buffer, header + FLAGS_OFFSET, body - 1).original
+    const isReturned = this.#basic.isRedelivered
+    const at = this.#batch.findIndex(({ returned }) => isReturned && returned && hasBody(returned, buffer, body, end))
+    this.#reportUpTo(Math.max(0, at))
+    const inspected = at < 0 ? undefined : this.#batch.shift()
+    if (inspected?.returned === undefined) {
+      this.isRedelivered = isReturned
+      if (this.#strays === undefined || !this.#mayReturn(basicDeliveryCountOf(properties))) return true
+      this.#strays.push(basicTag)
+      return false
+    }
+    this.isRedelivered = mayBeRedelivered(inspected.returned)
+    if (!wasAmqp10(inspected.returned, properties)) return true
+    this.#report(-basicTag, inspected.bytes)
+    return false
+  }
+}
+
+function basicDeliveryCountOf({ headers = [] }: BasicProperties): number {
+  const count = tableLookup(headers, 'x-delivery-count')
+  return Number((count && fieldInteger(count)) ?? 0)
+}
+
+/** Whether the one data section of the message equals the body frames from `start` to `end`. */
+function hasBody(sections: Sections, frames: Buffer, start: number, end: number): boolean {
+  const value = sections.sectionValue(sections.body)
+  const dataEnd = bytesEnd(sections.buffer, value)
+  let at = bytesStart(sections.buffer, value)
+  for (let frame = start; frame < end; ) {
+    const size = readU32(frames, frame + 3)
+    const payload = frame + FRAME_HEAD_BYTES
+    if (at + size > dataEnd || frames.compare(sections.buffer, at, at + size, payload, payload + size) !== 0)
+      return false
+    at += size
+    frame += size + FRAME_OVERHEAD_BYTES
+  }
+  return at === dataEnd
+}

@@ -1,0 +1,153 @@
+/** Opens the source and the destination of a shovel, each in its protocol. */
+import { STORED_CONTENT } from '@warren/amqp10'
+import { type MapEntry, symbolValue } from '@warren/amqp10-codec'
+import { plainToTable } from '@warren/codec'
+import { Amqp10Destination } from '../amqp10/amqp10-destination.ts'
+import { addressOf } from '../amqp10/amqp10-publisher.ts'
+import { Amqp10Source } from '../amqp10/amqp10-source.ts'
+import { InspectingSource } from '../amqp10/inspecting-source.ts'
+import type { Destination, Source } from '../carrying/ends.ts'
+import type { Tally } from '../carrying/tally.ts'
+import {
+  askForConfirms,
+  type Consumers,
+  consumersOf,
+  declareAll,
+  ensureQueue,
+  findQueue,
+  isExchange,
+} from '../client/channel-calls.ts'
+import { type ClientConnection, Refused } from '../client/client-connection.ts'
+import type { RunConnections } from '../client/run-connections.ts'
+import type { JsonObject } from '../parameters/field-rules.ts'
+import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
+
+interface OpenEnd {
+  /** The address without credentials. */
+  readonly shown: string
+  /** Undefined for an end with the protocol `amqp10`. */
+  readonly basic: ClientConnection | undefined
+}
+
+export interface OpenSource extends OpenEnd {
+  readonly source: Source
+  readonly consumers: Consumers
+  readonly queue: string
+  /** Undefined if the protocol does not report the length of the queue. */
+  readonly ready: number | undefined
+}
+
+export interface OpenDestination extends OpenEnd {
+  readonly destination: Destination
+  close(): void
+}
+
+/** How a shovel with `keepsProtocol` reads a remote source in this run. */
+export type Reading = 'amqp091' | 'inspecting' | 'inspectingAfterGet'
+
+export async function openSource(
+  connections: RunConnections,
+  settings: ShovelSettings,
+  reading: Reading,
+): Promise<OpenSource> {
+  const { source: from, ackMode, keepsProtocol } = settings
+  const { origin } = from
+  if (origin.kind === 'address') {
+    const connection = await connections.connectAmqp10(from.addresses)
+    const source = new Amqp10Source(connection, { address: origin.address, isSettled: ackMode === 'no-ack' })
+    const { shown } = connection.address
+    return { shown, basic: undefined, source, consumers: source, queue: origin.address, ready: undefined }
+  }
+  const basic = await connections.connect(from.addresses)
+  const lastDeclared = await declareAll(basic, settings.static?.sourceDeclarations)
+  const queue = origin.kind === 'queue' ? origin.queue || lastDeclared : await declareBound(basic, origin)
+  const ready = origin.kind === 'queue' ? await openQueue(basic, { ...origin, queue }) : 0
+  const end = { shown: basic.address.shown, basic, queue, ready }
+  const isLocal = basic.address.host === undefined
+  if (keepsProtocol === undefined || (!isLocal && reading === 'amqp091')) {
+    const table = settings.static?.consumerArguments ?? plainToTable(from.consumerArguments)
+    return { ...end, source: basic, consumers: consumersOf(basic, { queue, ackMode, arguments: table }) }
+  }
+  const connection = await connections.connectAmqp10(from.addresses)
+  const address = addressOf('', queue)
+  const priority = Number(from.consumerArguments['x-priority'] ?? 0)
+  const properties: MapEntry[] = [[symbolValue('rabbitmq:priority'), { type: 'int', value: priority }]]
+  if (isLocal) properties.push([symbolValue(STORED_CONTENT), { type: 'boolean', value: true }])
+  const source = isLocal
+    ? new Amqp10Source(connection, { address, properties }, true)
+    : new InspectingSource(connection, basic, {
+        ...{ address, properties, queue },
+        deliveryLimit: keepsProtocol.deliveryLimit,
+        startsWithGet: reading === 'inspectingAfterGet',
+      })
+  return { ...end, source, consumers: source }
+}
+
+export async function openDestination(
+  connections: RunConnections,
+  settings: ShovelSettings,
+  tally: Tally,
+): Promise<OpenDestination> {
+  const { addresses, amqp10: target } = settings.destination
+  const accepted = (count: number): void => {
+    tally.confirmedOverAmqp10 += count
+  }
+  if (target !== undefined) {
+    const connection = await connections.connectAmqp10(addresses)
+    const destination = new Amqp10Destination({ connect: async () => connection, basic: undefined, accepted })
+    await destination.attach(target.address)
+    return { shown: connection.address.shown, basic: undefined, destination, close: () => connections.drop(connection) }
+  }
+  const basic = await connections.connect(addresses)
+  await prepareTarget(basic, settings)
+  const opened: { close(): void }[] = [basic]
+  const connect = async (): ReturnType<RunConnections['connectAmqp10']> => {
+    const connection = await connections.connectAmqp10(addresses)
+    opened.push(connection)
+    return connection
+  }
+  return {
+    shown: basic.address.shown,
+    basic,
+    destination: settings.keepsProtocol === undefined ? basic : new Amqp10Destination({ connect, basic, accepted }),
+    close: () => {
+      for (const connection of opened) connections.drop(connection)
+    },
+  }
+}
+
+/** Checks the exchange first, because each failed publish to a missing one would requeue all unacked messages (C4). */
+async function prepareTarget(destination: ClientConnection, settings: ShovelSettings): Promise<void> {
+  const { destination: to, reconnectMs, ackMode } = settings
+  await declareAll(destination, settings.static?.destinationDeclarations)
+  await askForConfirms(destination, ackMode)
+  if (to.queue !== undefined) await openQueue(destination, { ...to, queue: to.queue, arguments: to.queueArguments })
+  if (!to.exchange || reconnectMs === 0) return
+  const isThere = await isExchange(destination, to.exchange).catch((error: unknown) => {
+    if (error instanceof Refused) return true // A user who may not inspect the exchange may still publish to it.
+    throw error
+  })
+  if (!isThere) throw new Error(`NOT_FOUND - no exchange '${to.exchange}' in vhost '${destination.address.vhost}'`)
+}
+
+/** Declares an exclusive queue that is bound to the exchange, and returns its name. */
+async function declareBound(
+  source: ClientConnection,
+  { exchange, routingKey }: { readonly exchange: string; readonly routingKey: string },
+): Promise<string> {
+  const flags = { passive: false, durable: false, exclusive: true, autoDelete: false, noWait: false }
+  const declare = { kind: 'queue.declare', queue: '', ...flags, arguments: [] } as const
+  const declared = await source.call(declare, 'queue.declare-ok')
+  const queue = declared.kind === 'queue.declare-ok' ? declared.queue : ''
+  await source.call({ kind: 'queue.bind', queue, exchange, routingKey, noWait: false, arguments: [] }, 'queue.bind-ok')
+  return queue
+}
+
+/** Resolves to the number of ready messages. */
+async function openQueue(
+  connection: ClientConnection,
+  wish: { readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean },
+): Promise<number> {
+  if (wish.isPredeclared) return (await findQueue(connection, wish.queue)).ready
+  return ensureQueue(connection, wish.queue, plainToTable(wish.arguments))
+}
