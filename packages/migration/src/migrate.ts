@@ -12,6 +12,7 @@ import {
 } from '@warren/operations'
 import { carriedQueues } from './carrying/carried-queue.ts'
 import { clearShovels, setShovels, tryLogin } from './carrying/migration-shovels.ts'
+import { clearLosses } from './carrying/missing-messages.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
 import { newDefinitions, ownDefinitions } from './definitions/returned-definitions.ts'
 import { type MigrationPlan, type PlannedMigration, planDefinitions, planMigration } from './migration-plan.ts'
@@ -94,9 +95,18 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     const problem = amqpAddressProblem(amqp) ?? (first && (await tryLogin(place, amqp, first)))
     if (problem !== undefined) obstacles.push(`AMQP: ${problem} (--amqp sets another address)`)
   }
-  const { streams } = planned.value
+  const { streams, amqp10 } = planned.value
   const copying = streams.length === 0 ? {} : { streams, streamPorts: overview.streamPorts }
-  const record = { api, amqp, goal, sinceMs: known?.sinceMs ?? Date.now(), rules: rules.value, restartsTtl, ...copying }
+  const record = {
+    api,
+    amqp,
+    goal,
+    sinceMs: known?.sinceMs ?? Date.now(),
+    rules: rules.value,
+    restartsTtl,
+    ...copying,
+    ...(amqp10 && { amqp10 }),
+  }
   const warnings = [...plan.warnings, ...streamWarnings(record)]
   return ok({
     ...planned.value,
@@ -189,6 +199,7 @@ export async function finishMigration(
   const warnings = await cleanUp(place, record)
   if (!warnings.ok) return warnings
   if (!(await storeMigration(app, undefined)).ok) return fail(`${NO_QUORUM}; run finish again`)
+  await clearLosses(app)
   const unverified = unknown.map((text) => `could not verify ${text}`)
   return ok({ goal: record.goal, queues, carried: carriedIn(proof), warnings: [...unverified, ...warnings.value] })
 }

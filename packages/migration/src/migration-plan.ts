@@ -2,7 +2,7 @@
 
 import { mayAccess, type Principal, whenSettled } from '@warren/broker'
 import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
-import { type Access, compilePattern, type Metadata, SHOVELS } from '@warren/model'
+import { type Access, compilePattern, type Metadata, PROTOCOL_EXTENSIONS, SHOVELS } from '@warren/model'
 import { compareDefinitions, isJsonObject, type JsonObject, type Place, sectionOf } from '@warren/operations'
 import { lastingQueues } from './carrying/carried-queue.ts'
 import { type ClientWarning, clientWarnings, usesOnRabbitmq, usesOnWarren } from './client-warnings.ts'
@@ -14,7 +14,7 @@ import {
   ownDefinitions,
   returnedDefinitions,
 } from './definitions/returned-definitions.ts'
-import { protocolWarnings } from './protocol-warnings.ts'
+import { amqp10Warnings, bothSidesWarnings, protocolWarnings } from './protocol-warnings.ts'
 import {
   parseApiAddress,
   type RabbitmqApi,
@@ -60,6 +60,7 @@ export interface PlannedMigration {
   /** The definitions that `back` imports into RabbitMQ. */
   readonly returned: JsonObject
   readonly overview: RabbitmqOverview
+  readonly amqp10: MigrationRecord['amqp10']
   /** The queues whose messages are moved. */
   readonly carried: readonly { readonly vhost: VhostName; readonly name: string }[]
   /** One of those queues that exists on RabbitMQ, for the login test. */
@@ -139,7 +140,11 @@ export async function planMigration(
       ? [`at most ${CARRIED_MAX} queues can be moved at a time, not ${carried.length}: use --exclude`]
       : []),
   ]
-  const uses = [usesOnRabbitmq(queues, consumers), await usesOnWarren(place)]
+  const before = migrationOf(metadata)?.amqp10
+  const amqp10 = await amqp10Of(metadata, rabbitmq, overview, request)
+  // A shovel that inspects messages uses basic.get itself.
+  const used = queues.map((queue) => (before?.inspects ? { ...queue, isPolled: queue.wasPolledEmpty === true } : queue))
+  const uses = [usesOnRabbitmq(used, consumers), await usesOnWarren(place)]
   const warnings = [
     ...all
       .filter(({ name }) => isExcluded(name))
@@ -148,10 +153,32 @@ export async function planMigration(
     ...(back?.warnings ?? delayedExchangeWarnings(definitions)),
     ...userIdWarnings(overview),
     ...(back === undefined ? protocolWarnings(overview.listeners, place.node.settings.plugins.enabled) : []),
+    ...amqp10Warnings(
+      overview,
+      amqp10,
+      queues.filter(({ name }) => !isExcluded(name)),
+    ),
+    ...bothSidesWarnings(overview.listeners),
   ]
   const plan = { ...taken.plan, obstacles, warnings, differences: (back ?? taken.plan).differences }
   const known = theirs.find(({ name }) => !isExcluded(name))
-  return ok({ document: taken.document, returned, plan, overview, carried, known, streams })
+  return ok({ document: taken.document, returned, plan, overview, amqp10, carried, known, streams })
+}
+
+/** If RabbitMQ does not say whether it has AMQP 1.0 clients, its messages are inspected. */
+async function amqp10Of(
+  metadata: Metadata,
+  rabbitmq: RabbitmqApi,
+  { hasNativeAmqp10 }: RabbitmqOverview,
+  request: MigrationRequest,
+): Promise<MigrationRecord['amqp10']> {
+  if (!hasNativeAmqp10 || !metadata.featureFlags.has(PROTOCOL_EXTENSIONS.name)) return undefined
+  const before = migrationOf(metadata)?.amqp10
+  const choice = request.amqp10 ?? before?.choice ?? 'auto'
+  if (choice !== 'auto') return { choice, inspects: choice === 'always' }
+  // RabbitMQ forgets its logins when it restarts.
+  const logins = before?.inspects === true ? ok(true) : await rabbitmq.hasAmqp10Logins()
+  return { choice, inspects: !logins.ok || logins.value }
 }
 
 function lastingIn(document: JsonObject, hasType: (type: string) => boolean): PlannedMigration['carried'] {

@@ -4,14 +4,16 @@
  *
  * V1 A broker's own publish count, read later and once it has caught up, covers all that it confirmed to the shovels.
  * V2 A queue from which nothing has been consumed contains every message that the shovels sampled.
+ * V3 A message that was in a source queue is still there, was moved, or left it in a way that the queue explains: through
+ *    a client or a TTL. Each shovel checks this against exact queue lengths whenever it is idle.
  */
 
-import { ok, type Result } from '@warren/kernel'
-import type { Place } from '@warren/operations'
+import { ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import { type Place, queueNumbers } from '@warren/operations'
 import { type MigratedQueue, type MigrationStatus, migrationAt, migrationStatus } from './migration-status.ts'
 import type { RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
 import { keyOf } from './state/migration-exchanges.ts'
-import type { Side } from './state/migration-record.ts'
+import type { MigrationRecord, Side } from './state/migration-record.ts'
 import { type Arrivals, arrivalsOf, type CarriedSum, carriedSums } from './verifying/carried-sums.ts'
 import { type SoughtSamples, soughtSamples } from './verifying/find-bodies.ts'
 
@@ -23,6 +25,9 @@ type VerifiedQueue = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_here' | 'm
   readonly under_way: number
   /** An upper bound on the number of duplicates. */
   readonly twice: number
+  /** Messages that left the source queue through its clients, and by a TTL. Both are lower bounds. */
+  readonly consumed_on_source: number
+  readonly expired_on_source: number
   readonly missing: number
   /** Sampled messages that were searched for in Warren. Those not found may have been consumed. */
   readonly sought: number
@@ -36,6 +41,8 @@ const NUMBERS = [
   'carried_there',
   'under_way',
   'twice',
+  'consumed_on_source',
+  'expired_on_source',
   'missing',
   'sought',
   'found',
@@ -57,18 +64,22 @@ export type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
 export const DELAYED_MESSAGES = 'messages in delayed-message exchanges'
 const NO_SAMPLES: SoughtSamples = { sought: 0, found: 0, missing: 0 }
 const SIDES: Readonly<Record<Side, string>> = { here: 'Warren', there: 'RabbitMQ' }
+/** By the side that a shovel moves messages to. */
+const SOURCES: Readonly<Record<Side, string>> = { here: 'RabbitMQ', there: 'Warren' }
 
 export async function verifyMigration(place: Place): Promise<Result<MigrationProof, string>> {
   const migration = migrationAt(place)
   if (!migration.ok) return migration
   const { rabbitmq, record } = migration.value
-  const carried = await carriedSums(place, record.sinceMs)
+  const carried = await carriedSums(place, record)
   const arrivals = await arrivalsOf(place, rabbitmq, carried)
   const samples = await soughtSamples(place, carried.sums)
   const status = await migrationStatus(place)
   if (!status.ok) return status
   const { from, goal, left, queues: rows } = status.value
   const sums = new Map(carried.sums.map((sum) => [keyOf(sum.vhost, sum.queue, sum.to), sum]))
+  const fetched = await fetchedByClients(place, migration.value, carried.sums)
+  if (!fetched.ok) return fetched
   const missing: string[] = []
   const queues = rows.map((row): VerifiedQueue => {
     const { vhost, name, messages_here, messages_there } = row
@@ -83,6 +94,14 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
       missing.push(
         `queue "${name}" in vhost "${vhost}": ${content.missing} messages that Warren confirmed are not in the queue, although no client consumed from it`,
       )
+    const both = [here, there].flatMap((sum) => sum ?? [])
+    const polled = (sum: CarriedSum): number => Math.min(sum.vanished, fetched.value.get(sum) ?? 0)
+    const lost = (sum: CarriedSum): number => sum.vanished - polled(sum)
+    const added = (count: (sum: CarriedSum) => number): number => both.reduce((all, sum) => all + count(sum), 0)
+    for (const sum of both.filter((one) => lost(one) > 0))
+      missing.push(
+        `queue "${name}" in vhost "${vhost}": ${lost(sum)} messages left the queue on ${SOURCES[sum.to]} without being moved or consumed (dropped at the delivery limit, purged, or lost in a restart)`,
+      )
     return {
       vhost,
       name,
@@ -92,10 +111,14 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
       carried_there: there?.confirmed ?? 0,
       under_way: (here?.open ?? 0) + (there?.open ?? 0),
       twice: (here?.doubtful ?? 0) + (there?.doubtful ?? 0),
-      missing: Math.max(
-        content.missing,
-        lacks.reduce((sum, { count }) => sum + count, 0),
-      ),
+      consumed_on_source: added((sum) => sum.consumed + polled(sum)),
+      expired_on_source: added((sum) => sum.expired),
+      missing:
+        added(lost) +
+        Math.max(
+          content.missing,
+          lacks.reduce((sum, { count }) => sum + count, 0),
+        ),
       sought: content.sought,
       found: content.found,
     }
@@ -119,9 +142,43 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
       ...Object.entries(arrivals.problems).map(
         ([side, problem]) => `messages moved to ${SIDES[side as Side]}: ${problem}`,
       ),
+      // Only a running shovel notices that its last messages were dropped.
+      ...rows
+        .filter((row) => row.problem !== null && row[row.to === 'there' ? 'messages_here' : 'messages_there'] === 0)
+        .map(
+          ({ vhost, name, problem }) =>
+            `messages of queue "${name}" in vhost "${vhost}": its shovel has failed: ${problem}`,
+        ),
       ...(goal === 'here' ? await uncountedDelays(rabbitmq) : []),
     ],
   })
+}
+
+/** For each sum with vanished messages, how many clients have fetched with basic.get, which a shovel cannot see. */
+async function fetchedByClients(
+  place: Place,
+  { rabbitmq, record }: { readonly rabbitmq: RabbitmqApi; readonly record: MigrationRecord },
+  all: readonly CarriedSum[],
+): Promise<Result<ReadonlyMap<CarriedSum, number>, string>> {
+  const sums = all.filter(({ vanished }) => vanished > 0)
+  const theirs = sums.some(({ to }) => to === 'here') ? await rabbitmq.queues() : ok([])
+  if (!theirs.ok) return theirs
+  const fetched = new Map(theirs.value.map((queue) => [keyOf(queue.vhost, queue.name), queue.fetched ?? 0]))
+  // The casts are only for a lookup.
+  const recordOf = ({ vhost, queue }: CarriedSum) => place.app.metadata.queue(vhost as VhostName, queue as QueueName)
+  const numbers = await queueNumbers(
+    place,
+    sums.flatMap((sum) => recordOf(sum) ?? []),
+    { contents: false, warnings: [] },
+  )
+  const countOf = (sum: CarriedSum): number => {
+    const own = recordOf(sum)
+    if (sum.to === 'there') return (own && numbers.get(own.uid)?.got) ?? 0
+    // A shovel that inspects messages uses basic.get itself.
+    const byShovel = record.amqp10?.inspects === true ? sum.confirmed + sum.doubtful : 0
+    return Math.max(0, (fetched.get(keyOf(sum.vhost, sum.queue)) ?? 0) - byShovel)
+  }
+  return ok(new Map(sums.map((sum) => [sum, countOf(sum)])))
 }
 
 /** The delayed-message plugin stores messages per node, and the HTTP API counts only those of the node that answers. */
@@ -141,6 +198,6 @@ function lackOf(
   arrivals: Arrivals,
 ): readonly { readonly to: Side; readonly count: number; readonly confirmed: number }[] {
   const arrived = sum && arrivals.of(sum)
-  if (sum === undefined || arrived === undefined || arrived >= sum.confirmed) return []
-  return [{ to: sum.to, count: sum.confirmed - arrived, confirmed: sum.confirmed }]
+  if (sum === undefined || arrived === undefined || arrived >= sum.counted) return []
+  return [{ to: sum.to, count: sum.counted - arrived, confirmed: sum.confirmed }]
 }

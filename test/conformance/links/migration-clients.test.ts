@@ -79,6 +79,8 @@ test('plan names each queue whose clients will notice, and a missing impersonato
     await channel.assertQueue('wait', WAIT)
     await channel.assertQueue('expiring', { deadLetterExchange: '' })
     expect(await warnings({})).toEqual({
+      'direct reply-to': expect.stringContaining('amq.rabbitmq.reply-to'),
+      'temporary queues': expect.stringContaining('only what is published on their own broker'),
       exclusive: expect.stringContaining('exclusive consumer'),
       single: expect.stringContaining('single active consumer'),
       polled: expect.stringContaining('basic.get'),

@@ -15,7 +15,7 @@ import {
   migrationShovel,
   type Place,
 } from '@warren/operations'
-import { ON_DEMAND } from '@warren/shovel'
+import { KEEP_PROTOCOL, ON_DEMAND, SPARE_DELIVERIES } from '@warren/shovel'
 import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { keyOf, migrationExchange, UNROUTED } from '../state/migration-exchanges.ts'
 import type { MigrationRecord, Side } from '../state/migration-record.ts'
@@ -28,6 +28,8 @@ export interface CarriedQueue {
 }
 
 const RECONNECT_SECONDS = 2
+/** RabbitMQ 4's default for quorum queues. */
+const DELIVERY_LIMIT = 20
 /** All idle shovels together poll each broker at most this often, and each at most once per second. */
 const POLLS_PER_SECOND_MAX = 1_000
 
@@ -64,10 +66,41 @@ export function isWaitQueue({ settings }: QueueRecord): boolean {
   return settings.messageTtlMs !== undefined && settings.deadLetterExchange !== undefined
 }
 
-/** The setting that makes the shovel of `queue` consume on demand. `shovels` is their number in the migration. */
-export function demandSetting(queue: QueueRecord, { restartsTtl }: MigrationRecord, shovels: number): JsonObject {
-  const pollMs = 1_000 * Math.max(1, Math.ceil(shovels / POLLS_PER_SECOND_MAX))
-  return { [ON_DEMAND]: { 'poll-ms': pollMs, 'needs-consumers': isWaitQueue(queue) && restartsTtl !== true } }
+/** The settings that only a migration's shovels have. `shovels` is their number. */
+export function ownSettings(queue: QueueRecord, to: Side, record: MigrationRecord, shovels: number): JsonObject {
+  const { messageTtlMs, messageBytesMax } = queue.settings
+  const demand = {
+    'poll-ms': 1_000 * Math.max(1, Math.ceil(shovels / POLLS_PER_SECOND_MAX)),
+    'needs-consumers': isWaitQueue(queue) && record.restartsTtl !== true,
+    'may-expire': messageTtlMs !== undefined || messageBytesMax !== undefined,
+  }
+  const protocol = protocolSetting(queue, to, record)
+  return { [ON_DEMAND]: demand, ...(protocol === undefined ? {} : { [KEEP_PROTOCOL]: protocol }) }
+}
+
+/**
+ * Whether RabbitMQ can deliver the queue's messages a second time, with basic.get. The settings of the two brokers' queues
+ * are the same.
+ */
+export function mayBeReadTwice(queue: {
+  readonly isQuorum: boolean
+  readonly hasSingleActiveConsumer: boolean
+  readonly deliveryLimit: number | undefined
+}): boolean {
+  const { isQuorum, hasSingleActiveConsumer, deliveryLimit = DELIVERY_LIMIT } = queue
+  return !isQuorum || (!hasSingleActiveConsumer && (deliveryLimit < 0 || deliveryLimit >= SPARE_DELIVERIES))
+}
+
+function protocolSetting({ settings }: QueueRecord, to: Side, { amqp10 }: MigrationRecord): JsonObject | undefined {
+  if (amqp10 === undefined || amqp10.choice === 'never') return undefined
+  if (to === 'there') return {}
+  const { type, singleActiveConsumer: hasSingleActiveConsumer, deliveryLimit } = settings
+  const isQuorum = type === 'quorum'
+  // With a limit of 0 the shovel returns no message, and so reads all over AMQP 1.0.
+  if (!mayBeReadTwice({ isQuorum, hasSingleActiveConsumer, deliveryLimit }))
+    return amqp10.choice === 'always' ? { inspects: true, 'delivery-limit': 0 } : undefined
+  const limit = deliveryLimit ?? (isQuorum ? DELIVERY_LIMIT : undefined)
+  return { inspects: amqp10.inspects, ...(limit === undefined ? {} : { 'delivery-limit': limit }) }
 }
 
 /** Queues that are not deleted with their clients. */

@@ -15,8 +15,8 @@ import {
   type ConsumerCounts,
   carriedQueues,
   countConsumers,
-  demandSetting,
   directionOf,
+  ownSettings,
   shovelName,
   shovelOf,
 } from './carried-queue.ts'
@@ -129,8 +129,8 @@ async function setAll(
     const command = componentCommand(app.metadata, { component: SHOVEL, vhost, name: shovelName(name), value })
     // The text of a validation error may repeat an address with its password.
     if (!command.ok) return `cannot create the shovel of queue "${name}": its settings are invalid`
-    const withDemand = JSON.stringify({ ...value, ...demandSetting(queue, record, total) })
-    const outcome = await app.propose({ ...command.value, value: withDemand })
+    const whole = JSON.stringify({ ...value, ...ownSettings(queue, to, record, total) })
+    const outcome = await app.propose({ ...command.value, value: whole })
     return outcome.ok ? undefined : `cannot create the shovel of queue "${name}": ${outcome.error.kind}`
   }
   for (let at = 0; at < ways.length; at += CHANGES_AT_ONCE) {

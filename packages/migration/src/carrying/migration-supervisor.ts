@@ -11,6 +11,7 @@ import type { NodeControl, Place } from '@warren/operations'
 import { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
 import { StreamCopier } from '../streams/stream-copier.ts'
+import { storeLosses } from './missing-messages.ts'
 import { BacklogTurns } from './backlog-turns.ts'
 import { bothSides, consumersOnRabbitmq, consumersOnWarren, type SideConsumers } from './carried-queue.ts'
 import { clearShovels, turnShovels } from './migration-shovels.ts'
@@ -46,6 +47,7 @@ export class MigrationSupervisor {
   #timer: NodeJS.Timeout | undefined
   #problem: string | undefined
   #isOver = false
+  #nextLossesMs = 0
   #supervision: Supervision | undefined
 
   /** The supervisor is idle while the application is stopped or paused. */
@@ -81,9 +83,14 @@ export class MigrationSupervisor {
     const app = node.appState === 'running' ? node.app() : undefined
     const before = this.#supervision
     this.#supervision = undefined
-    // The first running member supervises. If two overlap briefly, they make the same changes.
-    if (app === undefined || [...app.metadata.members()].find(({ running }) => running)?.id !== node.id) return POLL_MS
+    if (app === undefined) return POLL_MS
     const record = migrationOf(app.metadata)
+    if (record !== undefined && performance.now() >= this.#nextLossesMs) {
+      this.#nextLossesMs = performance.now() + POLL_MS / 2
+      storeLosses({ node, app }, record).catch((error: unknown) => this.#logProblem(errorMessage(error)))
+    }
+    // The first running member supervises. If two overlap briefly, they make the same changes.
+    if ([...app.metadata.members()].find(({ running }) => running)?.id !== node.id) return POLL_MS
     if (record === undefined) {
       // Reversing a shovel may have recreated it while the migration was being finished.
       if (before !== undefined) await clearShovels(app)

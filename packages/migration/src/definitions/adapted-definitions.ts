@@ -25,6 +25,7 @@ import type { SourceState } from '../rabbitmq/rabbitmq-api.ts'
 import { isRefusedArgument } from '../rabbitmq/release.ts'
 import { keyOf, withoutMigrationObjects } from '../state/migration-exchanges.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
+import { isSessionQueue } from './mqtt-sessions.ts'
 
 export type Difference = {
   /** The kind of definition, such as `queue` or `policy`. */
@@ -150,6 +151,8 @@ function withOwnArguments({ metadata, version }: Adaption, queue: JsonObject): J
   // The casts are only for a lookup.
   const present = metadata.queue(queue['vhost'] as VhostName, queue['name'] as QueueName)
   const own = present === undefined ? given : (tableToPlain(present.arguments, BigInt) as JsonObject)
+  if (present !== undefined && isSessionQueue(present.name))
+    return { ...queue, type: present.settings.type, arguments: own }
   // RabbitMQ 4 exports the type of every queue, and lacks the arguments that it refuses.
   const essence = (all: JsonObject): JsonObject =>
     Object.fromEntries(

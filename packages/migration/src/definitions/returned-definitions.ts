@@ -1,5 +1,5 @@
 /** Warren's definitions in the form that a given RabbitMQ accepts, with a report of everything that it cannot do. */
-import type { Json, Metadata, QueueRecord } from '@warren/model'
+import { type Json, type Metadata, MQTT_GROUP_PREFIX, type QueueRecord } from '@warren/model'
 import {
   definitionName,
   definitionOf,
@@ -13,6 +13,7 @@ import { isRefusedArgument, isRelease4, isStrictRelease } from '../rabbitmq/rele
 import { keyOf } from '../state/migration-exchanges.ts'
 import { type AdaptedDefinitions, bindingName, type Difference } from './adapted-definitions.ts'
 import { argumentsOf, typeOf } from './definitions-file.ts'
+import { isSessionQueue, isSubscription, returnedSession, returnedSubscription } from './mqtt-sessions.ts'
 
 const UNCHANGED = ['users', 'vhosts', 'permissions', 'topic_permissions'] as const
 /** Policies and parameters may have keys that only Warren knows, and addresses that mean something else on RabbitMQ. */
@@ -33,7 +34,7 @@ export function returnedDefinitions(own: JsonObject, { version, exchangeTypes }:
       return skip('queue', queue, 'RabbitMQ refuses transient non-exclusive queues: its messages stay on Warren')
     if (String(queue['name']).startsWith('amq.'))
       return skip('queue', queue, 'RabbitMQ does not import server-named queues: its messages stay on Warren')
-    return [returnedQueue(queue, version, differences)]
+    return [returnedQueue(isSessionQueue(queue['name']) ? returnedSession(queue) : queue, version, differences)]
   })
   const exchanges = sectionOf(own, 'exchanges').flatMap((exchange) => {
     if (exchangeTypes?.includes(String(exchange['type'])) !== false) return [exchange]
@@ -43,7 +44,7 @@ export function returnedDefinitions(own: JsonObject, { version, exchangeTypes }:
   const bindings = sectionOf(own, 'bindings').flatMap((binding) => {
     const { vhost, source, destination, destination_type: type } = binding
     if (!skipped.has(keyOf('exchange', vhost, source)) && !skipped.has(keyOf(type, vhost, destination)))
-      return [binding]
+      return [isSubscription(binding) ? returnedSubscription(binding) : binding]
     return skip('binding', { ...binding, name: bindingName(binding) }, 'its source or destination is skipped')
   })
   for (const policy of sectionOf(own, 'policies')) {
@@ -72,7 +73,7 @@ function returnedQueue(queue: JsonObject, version: string, differences: Differen
 
 /** Features that the queue has on Warren, by argument or policy, and that this RabbitMQ lacks. */
 export function lostFeatures(
-  { settings, former }: QueueRecord,
+  { name: queue, settings, former }: QueueRecord,
   { version, exchangeTypes }: RabbitmqOverview,
 ): readonly string[] {
   const isQuorum = settings.type === 'quorum'
@@ -80,7 +81,11 @@ export function lostFeatures(
   const features: readonly (readonly [isLost: boolean, name: string])[] = [
     [settings.groupKey !== undefined, 'message groups (x-message-group-key)'],
     [settings.retry !== undefined && !(isQuorum && isStrictRelease(version)), 'delayed retry (x-delayed-retry-*)'],
-    [settings.deduplication !== undefined && !hasDeduplicationPlugin, 'deduplication (x-message-deduplication)'],
+    [
+      settings.deduplication !== undefined && !hasDeduplicationPlugin && !isSessionQueue(queue),
+      'deduplication (x-message-deduplication)',
+    ],
+    [queue.startsWith(MQTT_GROUP_PREFIX), 'shared MQTT subscriptions'],
     [settings.keepDropped !== undefined, 'retention of dropped messages (x-retain-dropped)'],
     [settings.deliveryLimit !== undefined && !isQuorum, 'a delivery limit on a classic queue (x-delivery-limit)'],
     [settings.traceSamplingRate !== undefined, 'message tracing (x-trace-sampling-rate)'],
@@ -94,8 +99,10 @@ export function lostFeatures(
 export function newDefinitions(document: JsonObject, present: JsonObject): JsonObject {
   return Object.fromEntries(
     SECTIONS.map((section) => {
-      const known = new Set(sectionOf(present, section).map((item) => definitionName(section, item)))
-      return [section, sectionOf(document, section).filter((item) => !known.has(definitionName(section, item)))]
+      const nameOf = (item: JsonObject): string =>
+        definitionName(section, isSubscription(item) ? { ...returnedSubscription(item), arguments: {} } : item)
+      const known = new Set(sectionOf(present, section).map(nameOf))
+      return [section, sectionOf(document, section).filter((item) => !known.has(nameOf(item)))]
     }),
   )
 }

@@ -2,10 +2,11 @@
 
 import { errorMessage, fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { isJsonObject, type JsonObject } from '@warren/operations'
+import { isJsonObject, type JsonObject, PRODUCT_NAME } from '@warren/operations'
 import { HttpClient, HttpError, NETWORK_ERRORS } from '@warren/platform'
 import { keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
 import type { StreamPorts } from '../state/migration-record.ts'
+import { isRelease4 } from './release.ts'
 
 export interface RabbitmqQueue extends NamedQueue {
   readonly type: string
@@ -20,6 +21,10 @@ export interface RabbitmqQueue extends NamedQueue {
   readonly settings?: JsonObject
   /** A client has used basic.get on the queue. Absent for a file. */
   readonly isPolled?: boolean
+  /** A basic.get has found the queue empty. Absent for a file. */
+  readonly wasPolledEmpty?: boolean
+  /** The messages that basic.get has delivered. Absent for a file. */
+  readonly fetched?: number
 }
 
 /** The state of RabbitMQ, from its API or from a definitions file. */
@@ -52,6 +57,8 @@ interface RabbitmqTracking {
 export interface RabbitmqOverview {
   readonly version: string
   readonly clusterName: string
+  /** Whether the broker stores AMQP 1.0 messages unchanged, as RabbitMQ 4 and Warren do. */
+  readonly hasNativeAmqp10: boolean
   readonly user: string
   readonly isAdministrator: boolean
   readonly tags: readonly string[]
@@ -113,6 +120,7 @@ export class RabbitmqApi {
     return ok({
       version: String(version),
       clusterName: String(clusterName ?? ''),
+      hasNativeAmqp10: isRelease4(String(version)) || overview.value['product_name'] === PRODUCT_NAME,
       user: String(who.value['name']),
       isAdministrator: tags.includes('administrator'),
       tags,
@@ -184,6 +192,21 @@ export class RabbitmqApi {
     return ok({ offsets: integers(offsets, Number), sequences: integers(writers, BigInt) })
   }
 
+  /** Whether an AMQP 1.0 client has logged in to a running node since that node started. */
+  async hasAmqp10Logins(): Promise<Result<boolean, string>> {
+    const nodes = await this.#list('/nodes?columns=name,running', (all) =>
+      all.filter(({ running }) => running !== false),
+    )
+    if (!nodes.ok) return nodes
+    for (const { name } of nodes.value) {
+      const found = await this.#list(`/auth/attempts/${encodeURIComponent(String(name))}`, (rows) =>
+        rows.some((row) => row['protocol'] === 'amqp10' && numberIn(row, 'auth_attempts_succeeded') > 0),
+      )
+      if (!found.ok || found.value) return found
+    }
+    return ok(false)
+  }
+
   nodeCount(): Promise<Result<number, string>> {
     return this.#list('/nodes?columns=name', (nodes) => nodes.length)
   }
@@ -253,6 +276,8 @@ function readQueue(queue: JsonObject): RabbitmqQueue {
     messageBytes: numberIn(queue, 'message_bytes'),
     settings: { ...(isJsonObject(policy) ? policy : {}), ...Object.fromEntries(declared) },
     isPolled: GET_COUNTERS.some((counter) => numberIn(queue, 'message_stats', counter) > 0),
+    wasPolledEmpty: numberIn(queue, 'message_stats', 'get_empty') > 0,
+    fetched: numberIn(queue, 'message_stats', 'get') + numberIn(queue, 'message_stats', 'get_no_ack'),
     isCounted: typeof queue['messages'] === 'number',
     published: numberIn(queue, 'message_stats', 'publish_details', 'rate'),
     isMirrored: isJsonObject(policy) && policy['ha-mode'] !== undefined,

@@ -11,6 +11,10 @@ export const NO_QUORUM = 'the cluster cannot accept metadata changes right now'
 /** Queues whose names match the pattern are excluded from the migration, or included again. */
 export type QueueRule = { readonly pattern: string; readonly isExcluded: boolean }
 
+/** `auto` inspects RabbitMQ's messages if an AMQP 1.0 client has logged in to it. */
+export const AMQP10_CHOICES = ['auto', 'always', 'never'] as const
+export type Amqp10Choice = (typeof AMQP10_CHOICES)[number]
+
 export type MigrationRecord = {
   /** Address of RabbitMQ's HTTP API, with credentials. */
   readonly api: string
@@ -22,6 +26,8 @@ export type MigrationRecord = {
   readonly rules?: readonly QueueRule[]
   /** Messages of wait queues are moved too. */
   readonly restartsTtl?: boolean
+  /** Absent if the shovels use only AMQP 0-9-1, because a broker lacks AMQP 1.0 or in records of older versions. */
+  readonly amqp10?: { readonly choice: Amqp10Choice; readonly inspects: boolean }
   /** The streams that are copied to Warren, and the ports of RabbitMQ's stream listeners. */
   readonly streams?: readonly { readonly vhost: string; readonly name: string }[]
   readonly streamPorts?: StreamPorts
@@ -30,11 +36,12 @@ export type MigrationRecord = {
 export type StreamPorts = { readonly plain?: number | undefined; readonly tls?: number | undefined }
 
 /** Lists and exports of parameters omit this component, because the record has a password. */
-const PLACE = { component: 'migration', vhost: '', name: 'migration' } as const
+export const COMPONENT = 'migration'
+const PLACE = { component: COMPONENT, vhost: '', name: 'migration' } as const
 
 export function migrationOf(metadata: Metadata): MigrationRecord | undefined {
-  for (const { component, value } of metadata.parameters()) {
-    if (component !== PLACE.component) continue
+  for (const { component, name, value } of metadata.parameters()) {
+    if (component !== COMPONENT || name !== PLACE.name) continue
     const record = JSON.parse(value) as Json // Written by `storeMigration`.
     return isJsonObject(record) ? (record as unknown as MigrationRecord) : undefined
   }

@@ -4,7 +4,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import { compilePattern } from '@warren/model'
 import type { ImportOptions } from '@warren/operations'
 import { parseBrokerAddress } from '@warren/shovel'
-import type { MigrationRecord, QueueRule, Side } from './migration-record.ts'
+import type { Amqp10Choice, MigrationRecord, QueueRule, Side } from './migration-record.ts'
 
 export interface MigrationRequest extends Pick<ImportOptions, 'refusalOf'> {
   /** Address of RabbitMQ's HTTP API. Undefined: that of the migration in progress. */
@@ -18,6 +18,8 @@ export interface MigrationRequest extends Pick<ImportOptions, 'refusalOf'> {
   readonly include?: string | undefined
   /** Also moves the messages of wait queues, although that restarts their TTL. Undefined: as before in this direction. */
   readonly restartsTtl?: boolean | undefined
+  /** Undefined: as before. */
+  readonly amqp10?: Amqp10Choice | undefined
   /** The HTTP user whose permissions apply. Undefined for ctl, which holds the cookie. */
   readonly user?: Principal | undefined
 }

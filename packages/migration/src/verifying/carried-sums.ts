@@ -8,9 +8,10 @@ import { ok } from '@warren/kernel'
 import { defineAction, gatherRows, NO_INPUT, type Place, runOnAllNodes } from '@warren/operations'
 import type { BodySample } from '@warren/shovel'
 import { queueOfShovel } from '../carrying/carried-queue.ts'
+import { lossesName, storedLosses } from '../carrying/missing-messages.ts'
 import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { keyOf, migrationExchange } from '../state/migration-exchanges.ts'
-import type { Side } from '../state/migration-record.ts'
+import type { MigrationRecord, Side } from '../state/migration-record.ts'
 
 export interface CarriedSum {
   readonly vhost: string
@@ -18,7 +19,13 @@ export interface CarriedSum {
   readonly to: Side
   /** Messages that the receiving broker has confirmed. */
   readonly confirmed: number
+  /** The part of `confirmed` that the receiving broker counts as publishes to the queue's migration exchange. */
+  readonly counted: number
   readonly open: number
+  /** Messages that left the source queue without being moved: see `SourceCount` in the shovel package. */
+  readonly consumed: number
+  readonly expired: number
+  readonly vanished: number
   /** Messages that may have arrived twice. */
   readonly doubtful: number
   readonly samples: readonly BodySample[]
@@ -32,6 +39,8 @@ interface CarriedSums {
   readonly missing: readonly string[]
 }
 
+const COUNTS = ['confirmed', 'counted', 'open', 'doubtful', 'consumed', 'expired', 'vanished'] as const
+
 export const carriedByNode = defineAction({
   name: 'carried',
   summary: "Count the messages that a node's shovels have moved",
@@ -41,34 +50,44 @@ export const carriedByNode = defineAction({
   run: ({ app }) => ok(app.shovels.carried()),
 })
 
-/** `startedMs` is the start of the migration. */
-export async function carriedSums(place: Place, startedMs: number): Promise<CarriedSums> {
-  const { answers } = await runOnAllNodes(place, carriedByNode, {})
+/** A shovel confirms a shortfall with its next reading, a second later. */
+const SECOND_READING_MS = 3_000
+
+export async function carriedSums(place: Place, record: MigrationRecord): Promise<CarriedSums> {
+  let { answers } = await runOnAllNodes(place, carriedByNode, {})
+  const isInDoubt = (): boolean => answers.some(({ value }) => value.links.some((link) => link.isInDoubt === true))
+  for (const endMs = Date.now() + SECOND_READING_MS; isInDoubt() && Date.now() < endMs; ) {
+    await sleep(POLL_MS)
+    answers = (await runOnAllNodes(place, carriedByNode, {})).answers
+  }
   const reports = answers.map(({ value }) => value)
   const missing = [...place.app.metadata.members()]
     .filter(({ id }) => !answers.some(({ member }) => member.id === id))
     .map(({ name }) => name)
-  const sinceMs = Math.max(startedMs, ...reports.map((report) => report.sinceMs))
-  const isWhole = missing.length === 0 && sinceMs === startedMs
+  const sinceMs = Math.max(record.sinceMs, ...reports.map((report) => report.sinceMs))
+  const isWhole = missing.length === 0 && sinceMs === record.sinceMs
   const sums = new Map<string, CarriedSum>()
+  const add = (vhost: string, queue: string, to: Side, part: Partial<CarriedSum>): void => {
+    const sum = sums.get(keyOf(vhost, queue, to))
+    const counts = COUNTS.map((name) => [name, (sum?.[name] ?? 0) + (part[name] ?? 0)])
+    sums.set(keyOf(vhost, queue, to), {
+      ...{ vhost, queue, to },
+      ...(Object.fromEntries(counts) as Record<(typeof COUNTS)[number], number>), // Has every key.
+      samples: [...(sum?.samples ?? []), ...(part.samples ?? [])],
+    })
+  }
   for (const link of reports.flatMap(({ links }) => links)) {
     const queue = queueOfShovel(link.name)
     if (queue === undefined) continue
-    const to = link.isInward ? 'here' : 'there'
-    const key = keyOf(link.vhost, queue, to)
-    const sum = sums.get(key)
     // If a node's counts are lost, its in-flight messages are unknown, so any redelivered message may be a duplicate.
     const doubtful = isWhole ? Math.min(link.again, link.uncertain) : link.again
-    sums.set(key, {
-      vhost: link.vhost,
-      queue,
-      to,
-      confirmed: (sum?.confirmed ?? 0) + link.confirmed,
-      open: (sum?.open ?? 0) + link.open,
-      doubtful: (sum?.doubtful ?? 0) + doubtful,
-      samples: [...(sum?.samples ?? []), ...link.samples],
-    })
+    // RabbitMQ keeps no statistics of AMQP 1.0 publishers.
+    const counted = link.confirmed - (link.isInward ? 0 : (link.confirmedOverAmqp10 ?? 0))
+    add(link.vhost, queue, link.isInward ? 'here' : 'there', { ...link, doubtful, counted })
   }
+  const live = answers.map(({ member, value }) => lossesName(record, String(member.id), value.sinceMs))
+  for (const { vhost, queue, to, count } of storedLosses(place.app.metadata, record, live))
+    add(vhost, queue, to, { vanished: count })
   return { sums: [...sums.values()], sinceMs, missing }
 }
 
@@ -90,7 +109,7 @@ export async function arrivalsOf(
   rabbitmq: RabbitmqApi,
   { sums, sinceMs }: { readonly sums: readonly CarriedSum[]; readonly sinceMs: number },
 ): Promise<Arrivals> {
-  const wanted = sums.filter(({ queue, confirmed }) => confirmed > 0 && migrationExchange(queue) !== undefined)
+  const wanted = sums.filter(({ queue, counted }) => counted > 0 && migrationExchange(queue) !== undefined)
   const isThereAsked = wanted.some(({ to }) => to === 'there')
   for (const endMs = Date.now() + CATCH_UP_MS; ; await sleep(POLL_MS)) {
     const here = await countsOnWarren(place)
@@ -98,7 +117,7 @@ export async function arrivalsOf(
     const sides = { here, there }
     const countOf = ({ vhost, queue, to }: Parameters<Arrivals['of']>[0]): number =>
       sides[to].counts.get(keyOf(vhost, migrationExchange(queue))) ?? 0
-    const behind = wanted.filter((sum) => countOf(sum) < sum.confirmed)
+    const behind = wanted.filter((sum) => countOf(sum) < sum.counted)
     if (behind.length > 0 && Date.now() < endMs) continue
     // Incomplete counts are too low, never too high, so they matter only if a queue is behind.
     const problems = Object.fromEntries(

@@ -1,6 +1,7 @@
 /** migrate: moves definitions and messages from RabbitMQ to Warren step by step, and back. */
 
 import {
+  AMQP10_CHOICES,
   finishMigration,
   type MigrationRequest,
   migrationStatus,
@@ -33,7 +34,7 @@ interface Step {
   run(context: AppContext): Promise<Outcome>
 }
 
-const MOVE_OPTIONS = ['amqp', 'exclude', 'include', 'restart-ttl']
+const MOVE_OPTIONS = ['amqp', 'amqp10', 'exclude', 'include', 'restart-ttl']
 
 const STEPS: Readonly<Record<string, Step>> = {
   plan: { takesAddress: true, options: MOVE_OPTIONS, run: (context) => plan(context, 'here') },
@@ -81,6 +82,9 @@ async function migrate(context: AppContext): Promise<ControlReply> {
   if (stray !== undefined) return usage(`--${stray} cannot be used with migrate ${name}${isFile ? ' and a file' : ''}.`)
   if (!isFile && vhostOption(request) !== '/')
     return usage('--vhost applies to a definitions file only: a migration covers all virtual hosts.')
+  const amqp10 = request.options['amqp10']
+  if (amqp10 !== undefined && !AMQP10_CHOICES.some((choice) => choice === amqp10))
+    return badArgument(`--amqp10 must be one of ${AMQP10_CHOICES.join(', ')}`)
   await context.app.barrier() // Best effort.
   const outcome = await step.run(context)
   return outcome.ok ? done(outcome.value) : refused(outcome.error)
@@ -106,6 +110,7 @@ function requestOf(request: ControlRequest, goal: Side): MigrationRequest {
     goal,
     exclude: textOption(request, 'exclude'),
     include: textOption(request, 'include'),
+    amqp10: AMQP10_CHOICES.find((choice) => choice === textOption(request, 'amqp10')),
     restartsTtl: flagOption(request, 'restart-ttl') || undefined,
   }
 }

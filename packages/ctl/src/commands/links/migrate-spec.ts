@@ -11,7 +11,7 @@ const BANNERS: ReadonlyMap<string, string> = new Map([
   ['start', 'Starting the migration ...'],
   ['back', 'Migrating back to RabbitMQ ...'],
   ['status', 'Querying both brokers ...'],
-  ['verify', 'Checking that every moved message has arrived; this can take 30 seconds ...'],
+  ['verify', 'Checking that no message is missing; this can take 30 seconds ...'],
   ['finish', 'Finishing the migration ...'],
 ])
 
@@ -20,7 +20,7 @@ export const MIGRATE_SPEC: CommandDeclaration = {
   section: 'Operations',
   summary: 'Migrates definitions and messages from a running RabbitMQ, or back to it',
   usage:
-    '(plan | start | back [--dry-run]) [<address>] [--password-file <file>] [--amqp <addresses>] [--exclude <pattern>] [--include <pattern>] [--restart-ttl] | (plan | start) <file> | status | verify | finish [--ignore-uncounted-delayed] [--force]',
+    '(plan | start | back [--dry-run]) [<address>] [--password-file <file>] [--amqp <addresses>] [--amqp10 <when>] [--exclude <pattern>] [--include <pattern>] [--restart-ttl] | (plan | start) <file> | status | verify | finish [--ignore-uncounted-delayed] [--force]',
   arguments: [
     {
       name: 'step',
@@ -35,6 +35,10 @@ export const MIGRATE_SPEC: CommandDeclaration = {
   options: [
     { flags: '--password-file <file>', text: 'reads the password from this file; - is standard input' },
     { flags: '--amqp <addresses>', text: 'comma-separated AMQP addresses, if not the port that the HTTP API reports' },
+    {
+      flags: '--amqp10 <when>',
+      text: "when to inspect RabbitMQ's messages over AMQP 1.0: auto (default), always or never",
+    },
     { flags: '--exclude <pattern>', text: 'does not move the messages of queues whose names match' },
     { flags: '--include <pattern>', text: 'moves the messages of excluded queues whose names match' },
     { flags: '--restart-ttl', text: 'also moves the messages of wait queues, which restarts their TTL' },
@@ -199,6 +203,7 @@ function proofText(proof: Facts): string {
     `Moved to Warren:   ${number('carried_here')} messages\n`,
     `Moved to RabbitMQ: ${number('carried_there')} messages\n`,
     `Not moved yet:     ${number('not_moved', proof)}, of which ${number('under_way')} in flight\n`,
+    `Left the source:   at least ${number('consumed_on_source')} consumed by its clients, ${number('expired_on_source')} expired\n`,
     `Duplicates:        at most ${number('twice')}\n`,
     `Queued now:        ${number('messages_here')} on Warren, ${number('messages_there')} on RabbitMQ\n`,
     factNumber(totals, 'sought') === 0

@@ -4,6 +4,7 @@
  */
 import type { Result } from '@warren/kernel'
 import {
+  AMQP10_CHOICES,
   finishMigration,
   type MigrationPlan,
   type MigrationRequest,
@@ -26,6 +27,7 @@ const BODY = z
   .strictObject({
     address: z.string().optional().describe('The HTTP API of RabbitMQ: http://USER:PASSWORD@HOST:15672'),
     amqp: z.union([z.string(), z.array(z.string())], 'expected an address or an array of addresses').optional(),
+    amqp10: z.enum(AMQP10_CHOICES).optional().describe("Whether RabbitMQ's messages are inspected over AMQP 1.0"),
     exclude: z.string().optional(),
     include: z.string().optional(),
     restart_ttl: z.boolean().optional(),
@@ -36,7 +38,7 @@ const BODY = z
   .refine(
     ({ definitions, vhost: _vhost, goal, ...others }) =>
       definitions === undefined || (Object.keys(others).length === 0 && goal !== 'there'),
-    '"definitions" cannot be combined with "address", "amqp", "exclude", "include", "restart_ttl" or the goal "there"',
+    '"definitions" cannot be combined with "address", "amqp", "amqp10", "exclude", "include", "restart_ttl" or the goal "there"',
   )
   .refine(
     ({ definitions, vhost }) => vhost === undefined || definitions !== undefined,
@@ -120,7 +122,7 @@ function requireMigration({ app }: Call): void {
 
 function requestOf(
   call: Call,
-  { address, amqp = [], goal = 'here', exclude, include, restart_ttl }: Body,
+  { address, amqp = [], goal = 'here', exclude, include, restart_ttl, amqp10 }: Body,
 ): MigrationRequest {
   const given = typeof amqp === 'string' ? amqp.split(',') : amqp
   return {
@@ -130,6 +132,7 @@ function requestOf(
     exclude,
     include,
     restartsTtl: restart_ttl,
+    amqp10,
     user: call.caller.user,
     refusalOf: importRefusals(call),
   }
