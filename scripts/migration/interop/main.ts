@@ -1,6 +1,6 @@
 // `npm run interop`: tests shovels, federation and migration between Warren and a real RabbitMQ, and prints each
 // result.
-//   npm run interop -- [--only links|trouble|move|streams|clients]
+//   npm run interop -- [--only links|trouble|move|streams|clients|protocols]
 import { inspect } from 'node:util'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags } from '../../command-line.ts'
@@ -8,10 +8,11 @@ import { clientTrials } from './client-trials.ts'
 import { linkTrials } from './link-trials.ts'
 import { moveTrials } from './move-trials.ts'
 import { type Pair, startPair, type Trial } from './pair.ts'
+import { protocolTrials } from './protocol-trials.ts'
 import { streamTrials } from './stream-trials.ts'
 import { troubleTrials } from './trouble-trials.ts'
 
-const USAGE = 'Usage: npm run interop -- [--only links|trouble|move|streams|clients]'
+const USAGE = 'Usage: npm run interop -- [--only links|trouble|move|streams|clients|protocols]'
 /** Each group starts its own brokers. */
 const GROUPS: Readonly<Record<string, (pair: Pair) => Iterable<Trial> | Promise<Iterable<Trial>>>> = {
   links: linkTrials,
@@ -19,6 +20,7 @@ const GROUPS: Readonly<Record<string, (pair: Pair) => Iterable<Trial> | Promise<
   move: moveTrials,
   streams: streamTrials,
   clients: clientTrials,
+  protocols: protocolTrials,
 }
 
 const { only } = readFlags(USAGE, { only: { type: 'string' } })
@@ -45,4 +47,5 @@ for (const [name, trialsOf] of groups) {
     await pair.stop()
   }
 }
+console.log(failures === 0 ? 'PASSED' : `FAILED: ${failures} trials`)
 process.exit(failures === 0 ? 0 : 1)

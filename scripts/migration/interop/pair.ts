@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort, type LocalNode, startCluster } from '@warren/testkit/nodes'
 import { RabbitmqNode } from '@warren/testkit/rabbitmq'
+import type { Ports } from './protocol-clients.ts'
 import { Side } from './side.ts'
 
 export interface Pair {
@@ -12,6 +13,7 @@ export interface Pair {
   readonly warrenNode: LocalNode
   readonly rabbitmqNode: RabbitmqNode
   readonly rabbitmqStreamPort: number
+  readonly rabbitmqPorts: Ports
   /** Whether the RabbitMQ is of release 4 or later. */
   readonly isRelease4: boolean
   stop(): Promise<void>
@@ -20,26 +22,29 @@ export interface Pair {
 /** A description, and a function that returns its observation or throws. */
 export type Trial = readonly [what: string, run: () => Promise<string>]
 
-const PLUGINS = ['management', 'shovel_management', 'federation_management', 'stream_management']
+const PLUGINS = ['management', 'shovel_management', 'federation_management', 'stream_management', 'mqtt', 'stomp']
 
 export async function startPair(): Promise<Pair> {
   const [ownPort, theirPort, rabbitmqStreamPort] = [await freePort(), await freePort(), await freePort()]
+  const rabbitmqPorts = { amqp: await freePort(), mqtt: await freePort(), stomp: await freePort() }
   const cluster = await startCluster(1, {
     joined: false,
-    protocols: ['stream'],
+    protocols: ['stream', 'mqtt', 'stomp'],
     flags: ['--http-port', String(ownPort)],
   })
   const warrenNode = cluster.node(1)
   const rabbitmqNode = new RabbitmqNode({
     name: `interop-${process.pid}@localhost`,
     folder: mkdtempSync(join(tmpdir(), 'interop-')),
-    amqpPort: await freePort(),
+    amqpPort: rabbitmqPorts.amqp,
     distributionPort: await freePort(),
     plugins: PLUGINS.map((name) => `rabbitmq_${name}`),
     settings: [
       `management.tcp.port = ${theirPort}`,
       'management.tcp.ip = 127.0.0.1',
       `stream.listeners.tcp.1 = 127.0.0.1:${rabbitmqStreamPort}`,
+      `mqtt.listeners.tcp.1 = 127.0.0.1:${rabbitmqPorts.mqtt}`,
+      `stomp.listeners.tcp.1 = 127.0.0.1:${rabbitmqPorts.stomp}`,
     ],
   })
   process.once('exit', () => rabbitmqNode.signal('SIGKILL'))
@@ -77,6 +82,7 @@ export async function startPair(): Promise<Pair> {
     warrenNode,
     rabbitmqNode,
     rabbitmqStreamPort,
+    rabbitmqPorts,
     isRelease4: !rabbitmqNode.hasMirroredQueues,
     stop,
   }
