@@ -49,7 +49,7 @@ function wholeSegments(): number {
 
 /** To the last block. */
 function fillDisk(): void {
-  const file = openSync(others, 'w')
+  const file = openSync(others, 'a')
   for (const bytes of [1_048_576, 4096]) {
     try {
       for (;;) writeSync(file, Buffer.alloc(bytes))
@@ -86,7 +86,7 @@ async function consume(channel: Channel, queue: string, count: number): Promise<
 }
 
 test.runIf(isMounted)(
-  'a node lives on a full disk: it gives out and deletes, refuses what is new, and says why',
+  'a node lives on a full disk: it restarts, delivers and deletes, refuses what is new, and says why',
   async () => {
     const broker = await startNode()
     const connection = await open(broker.uri)
@@ -106,8 +106,17 @@ test.runIf(isMounted)(
     expect((await broker.ctl('add_user', 'new', 'secret')).stderr).toContain('is full')
     expect(await refusal(connection, (channel) => channel.assertQueue('kept'))).toBe('none')
     expect(await refusal(connection, (channel) => channel.deleteQueue('deleted'))).toBe('none')
-    await consume(await connection.createChannel(), 'drained', MESSAGES)
     await connection.close()
+    await broker.kill()
+    fillDisk()
+    broker.start()
+    await broker.ready()
+    fillDisk()
+    await broker.mustCtl('stop_app')
+    await broker.mustCtl('start_app')
+    const restarted = await open(broker.uri)
+    await consume(await restarted.createChannel(), 'drained', MESSAGES)
+    await restarted.close()
     await broker.stop()
     rmSync(others)
     broker.start()

@@ -128,6 +128,9 @@ export async function lockDirectory(
       await rm(join(directory, lifeSocketOf(other)), { force: true })
       return false
     },
+  }).catch(async (error: unknown) => {
+    await socket?.close()
+    throw error
   })
   if (claim.kind === 'claimed') {
     const release = async (): Promise<void> => {

@@ -30,9 +30,9 @@ interface FileClaimant {
 
 export async function claimFile({ path, token, text, isHeld }: FileClaimant): Promise<FileClaim> {
   const ownFile = `${path}.${token}`
-  // Without the flush, a power loss could leave an empty file that names no holder and is never removed.
-  await writeFile(ownFile, text, { mode: 0o600, flush: true })
   try {
+    // Without the flush, a power loss could leave an empty file that names no holder and is never removed.
+    await writeFile(ownFile, text, { mode: 0o600, flush: true })
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
       if (await linked(ownFile, path)) return { kind: 'claimed' }
       const other = await textOf(path)

@@ -50,8 +50,12 @@ export function withPath(path: string, error: unknown): Error {
 /** Adds the path. Returns a DiskFullError if the disk is full or the quota is exceeded. */
 export function fileError(path: string, error: unknown): Error {
   const named = withPath(path, error)
-  const isFull = error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
-  return isFull ? new DiskFullError(named.message, { cause: error }) : named
+  return isDiskFull(error) ? new DiskFullError(named.message, { cause: error }) : named
+}
+
+export function isDiskFull(error: unknown): boolean {
+  if (error instanceof DiskFullError) return true
+  return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
 }
 
 /** Like `fileError`, for reading or opening a file. Returns an UnreadableError if the medium cannot return the data. */

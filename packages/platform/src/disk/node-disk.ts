@@ -10,6 +10,7 @@ import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Lo
 import { whenDescriptorFree } from '../resources/file-descriptors.ts'
 import { freeDiskSpace } from '../resources/free-disk-space.ts'
 import { DiskSpaceWaiter, fileError, readError } from './disk-errors.ts'
+import type { StartReserve } from './start-reserve.ts'
 
 /**
  * Zeroes are written and synced in pieces of this size, so that a sync of messages waits behind one piece and not a
@@ -30,14 +31,17 @@ export class NodeDisk implements Disk {
   readonly counts: DiskCounts
   readonly #path: string
   readonly #spaceWaiter: DiskSpaceWaiter
+  #reserve: StartReserve | undefined = undefined
 
   /**
    * Creates the directory if it is absent, and removes the temporary files that a crash left. Afterwards its entries
    * and its own name are durable: the previous process may have ended between a rename and its sync. A full disk is
-   * reported to `log`.
+   * reported to `log`. The files of this directory, but not of those below it, are replaced from `reserve` if necessary.
    */
-  static open(path: string, log?: Log): Promise<NodeDisk> {
-    return NodeDisk.#open(path, new DiskSpaceWaiter(log), new DiskCounts())
+  static async open(path: string, log?: Log, reserve?: StartReserve): Promise<NodeDisk> {
+    const disk = await NodeDisk.#open(path, new DiskSpaceWaiter(log), new DiskCounts())
+    disk.#reserve = reserve
+    return disk
   }
 
   static async #open(path: string, spaceWaiter: DiskSpaceWaiter, counts: DiskCounts): Promise<NodeDisk> {
@@ -87,7 +91,12 @@ export class NodeDisk implements Disk {
     }
   }
 
-  async replaceFile(name: string, ...parts: readonly Uint8Array[]): Promise<void> {
+  replaceFile(name: string, ...parts: readonly Uint8Array[]): Promise<void> {
+    const replace = (): Promise<void> => this.#replace(name, parts)
+    return this.#reserve === undefined ? replace() : this.#reserve.cover(replace)
+  }
+
+  async #replace(name: string, parts: readonly Uint8Array[]): Promise<void> {
     const target = this.#pathOf(name)
     const temporary = target + TEMPORARY
     try {

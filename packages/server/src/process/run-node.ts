@@ -27,6 +27,7 @@ import {
   NodeDisk,
   NodeNames,
   openLog,
+  StartReserve,
   withPath,
 } from '@warren/platform'
 import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc'
@@ -40,6 +41,7 @@ import { writePidFile } from './pid-file.ts'
 /** A stop that takes longer is aborted. Everything confirmed is on disk already. */
 const STOP_MS = 60_000
 const READY_POLL_MS = 60_000
+const RESERVE_REFILL_MS = 60_000
 const EXPIRES_SOON_MS = 30 * 24 * 3_600_000
 
 /** Runs until a signal or `ctl stop`; a node that cannot start says why in one line and sets the exit code. */
@@ -73,10 +75,13 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   const cookie = cookieOf(config, log)
   if (!cookie.ok) throw new StartError(cookie.error, EXIT_CONFIG)
   const tls = readTls(config, log)
-  const lock = await takeDirectory(config)
+  const reserve = new StartReserve(config.dataDirectory)
+  const lock = await takeDirectory(config, reserve)
   if (config.pidFile !== undefined)
     writePidFile(config.pidFile, { dataDirectory: config.dataDirectory, keepsFile: config.keepsPidFile, log })
-  const disk = await NodeDisk.open(config.dataDirectory, log)
+  const disk = await NodeDisk.open(config.dataDirectory, log, reserve)
+  await reserve.refill()
+  setInterval(() => void reserve.refill(), RESERVE_REFILL_MS).unref()
   await applyRename(config.dataDirectory, disk, config.nodeName, log)
   if (!config.isNodeNamed) await renameWithMachine(disk, config.nodeName, log)
   logStart(config, log)
@@ -148,16 +153,18 @@ function logStart(config: Config, log: Log): void {
   for (const what of config.warnings) log.warn('configuration warning', { what })
 }
 
-async function takeDirectory(config: Config): Promise<DirectoryLock> {
+async function takeDirectory(config: Config, reserve: StartReserve): Promise<DirectoryLock> {
   try {
     mkdirSync(config.dataDirectory, { recursive: true, mode: 0o700 })
   } catch (error) {
     const exitCode = diskAdvice(error) === undefined ? EXIT_CONFIG : EXIT_UNAVAILABLE
     throw new StartError(`the data directory cannot be created: ${errorWithAdvice(error)}`, exitCode)
   }
-  const lock = await lockDirectory(config.dataDirectory, config.nodeName).catch((error: unknown) => {
-    throw withPath(config.dataDirectory, error)
-  })
+  const lock = await reserve
+    .cover(() => lockDirectory(config.dataDirectory, config.nodeName))
+    .catch((error: unknown) => {
+      throw withPath(config.dataDirectory, error)
+    })
   if (!lock.ok) throw new StartError(directoryLockErrorText(lock.error), EXIT_UNAVAILABLE)
   const other = await findRegisteredNode(config.nodeName)
   if (other === undefined) return lock.value
