@@ -108,6 +108,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       clock: this.#options.clock,
       timers: this.#options.timers,
       lane: (node) => this.#lane(node),
+      isRunning: (node) => this.#options.metadata.metadata.member(node)?.running === true,
       incarnationOf: (node) => this.#options.metadata.metadata.member(node)?.incarnation ?? 0,
       mark: () => queue.pump.mark(),
       propose: proposeWith(this.#options.metadata),

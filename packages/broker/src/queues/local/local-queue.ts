@@ -253,7 +253,7 @@ export class LocalQueue implements QueueOperations {
   /** Hot. Whether the queue accepts the message. Called before anything is written. */
   admit(message: MessageRef, isConfirmed: boolean): Admittance {
     if (message.priority > NORMAL_PRIORITY_MAX) this.notePriorities()
-    const admittance = this.admission.ask(message, isConfirmed)
+    const admittance = this.admission.ask(message, isConfirmed && this.mirrors?.awaitsFormerLeader !== true)
     this.#refusesNext = admittance === 'refusedAndDeadLettered'
     return this.#refusesNext && (message.isDeadLetter || message.isCommitted) ? 'taken' : admittance // This queue dead-letters it in turn, so its source must not retry.
   }

@@ -15,13 +15,15 @@
  * L4 An answer does not count for a replica that was recreated, or whose node has restarted: each answer names its
  * replication session.
  * L5 In a quorum queue nothing becomes safe while fewer than a majority of the replicas are in sync.
+ * L6 A planned change of leader takes the former leader out of the sync set until it has compared its messages. If that
+ * costs a quorum queue its majority, publishes wait by L5 instead of being refused.
  *
  * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
  * metadata promotes a member of the sync set, which has every confirmed message by L1.
  */
 
-import type { LogIndex, NodeId } from '@warren/kernel'
-import { mayConfirm } from '@warren/model'
+import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import { isBelowMinimum, mayConfirm, needsMajority, placeOfQueue, replicasMin } from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SafeIndex } from '../../pending-parts.ts'
@@ -40,6 +42,8 @@ import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 import { ackTimeoutMs, SyncSetChanges } from './sync-set-changes.ts'
 
 export class MirrorLeader {
+  /** L6 */
+  awaitsFormerLeader = false
   readonly #queue: MirroredQueue
   readonly #host: MirrorLeaderHost
   readonly #mirrors = new Map<NodeId, MirrorProgress>()
@@ -106,7 +110,17 @@ export class MirrorLeader {
       if (!this.#incarnations.has(node)) this.#incarnations.set(node, this.#host.incarnationOf(node))
     }
     this.#inSync = syncSet
+    this.awaitsFormerLeader = this.#isAfterHandOver()
     this.#advance()
+  }
+
+  /** True if a quorum queue lacks its majority, its former leader runs, and no mirror has changed since the promotion. */
+  #isAfterHandOver(): boolean {
+    const { record } = this.#queue
+    const [began, former] = [record.epochs.at(-1), record.mirrors.at(-1)]
+    if (began === undefined || former === undefined || !needsMajority(record) || !isBelowMinimum(record)) return false
+    const isUnchanged = placeOfQueue(began.begunAt as QueueUid).index === record.mirrorsChangedAt // Encoded like a uid.
+    return isUnchanged && record.syncSet.length + 1 >= replicasMin(record) && this.#host.isRunning(former)
   }
 
   /** The mirrors that left this leader's sync set, each with its incarnation and the index that it had reached. */

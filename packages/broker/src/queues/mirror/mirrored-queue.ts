@@ -36,6 +36,7 @@ export interface MirrorLeaderHost {
   /** Undefined while the lane is closed. */
   lane(node: NodeId): MirrorLane | undefined
   /** The node's latest incarnation in the metadata. */
+  isRunning(node: NodeId): boolean
   incarnationOf(node: NodeId): number
   /** Schedules `MirrorLeader.flush` for the end of the turn. */
   mark(): void
