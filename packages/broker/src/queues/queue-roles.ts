@@ -90,6 +90,9 @@ export class QueueRoles {
         if (!this.isIdle(event.queue)) this.openLocal(event.queue)
         break
       case 'queueChanged':
+        // Without this step the replica would not trust its delivery watermark, and mark every message as redelivered.
+        if (joinsAsLeader(event, nodeId))
+          mirrors.replica(event.queue.uid)?.follow({ ...event.before, syncSet: [nodeId] })
         this.#changed(event.queue)
         break
       case 'queueDeleted':
@@ -289,4 +292,14 @@ export class QueueRoles {
   #isKnown(uid: QueueUid): boolean {
     return this.#parts.metadata.metadata.queueByUid(uid) !== undefined
   }
+}
+
+/**
+ * True if one command has put the target of a move into the sync set and made it the leader. A failover can also promote
+ * a replica from outside the sync set: a member of the last majority, or any mirror if the policy allows that.
+ */
+function joinsAsLeader({ before, queue }: Extract<MetadataEvent, { kind: 'queueChanged' }>, node: NodeId): boolean {
+  if (before.move?.to !== node || before.state === 'down' || queue.leader !== node) return false
+  const { promoteOnFailure, promoteOnShutdown } = before.settings.mirroring ?? {}
+  return !before.quorum.includes(node) && promoteOnFailure !== 'always' && promoteOnShutdown !== 'always'
 }
