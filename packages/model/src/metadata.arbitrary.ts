@@ -22,6 +22,7 @@ import {
 import type { BindingDestination, QueueRecord } from './schema/record.ts'
 
 const MIRRORING = [
+  'queue_maintenance',
   MIRRORED_QUEUES.name,
   REPLICA_SUCCESSION.name,
   MERGED_DEFINITIONS.name,

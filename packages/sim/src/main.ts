@@ -29,6 +29,7 @@ KIND is one of these, or all (the default):
   damaged    both queue types on disks that corrupt data
   changed    both queue types while they are changed in place
   zones      queues and streams whose replicas move between zones and are rebuilt
+  maintenance  queues and streams that operators move to other nodes, and pause
   carried    delayed messages, and messages that operators move
   combined   AMQP clients on queues with random combinations of features
   stream     streams with publishers, readers and a consumer group
@@ -71,6 +72,11 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
         ? new StreamRun(seed, traceEvents, { isZoned: true })
         : new MirrorRun(seed, { traceEvents, isQuorum: seed % 3 === 1, isZoned: true })
     return { mode: 'zones', run: () => run.run() }
+  },
+  maintenance: (seed, traceEvents) => {
+    const options = { traceEvents, isQuorum: seed % 4 === 1, isChanging: seed % 8 === 2, isMaintained: true }
+    const run = seed % 4 === 0 ? new StreamRun(seed, traceEvents, options) : new MirrorRun(seed, options)
+    return { mode: 'maintenance', run: () => run.run() }
   },
   carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
   combined: (seed, traceEvents) => {

@@ -7,6 +7,7 @@ import { DEDUPLICATION_FAULTS } from './deduplication.ts'
 import { MIRROR_FAULTS } from './mirror.ts'
 import { MQTT_FAULTS } from './mqtt.ts'
 import { BACKUP_FAULTS } from './operations/backup.ts'
+import { MAINTENANCE_FAULTS } from './operations/maintenance.ts'
 import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { MEMORY_FAULTS } from './queues/memory.ts'
@@ -28,6 +29,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...DEAD_LETTER_FAULTS,
   ...AMQP10_FAULTS,
   ...BACKUP_FAULTS,
+  ...MAINTENANCE_FAULTS,
   ...COMBINED_FAULTS,
   ...MQTT_FAULTS,
   ...SELECTOR_FAULTS,

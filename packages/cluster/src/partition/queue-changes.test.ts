@@ -163,3 +163,11 @@ test('a change that was pending when the side began to run alone is refused too'
   const outcome = loser.commit({ kind: 'addReplica', uid: queue('orders')?.uid, node: winner.id } as Command)
   expect(outcome).toMatchObject({ ok: false, error: { kind: 'partitioned' } })
 })
+
+test('a pause on the losing side is merged, also for a queue that only that side declared', () => {
+  part()
+  declare('new')
+  for (const name of ['orders', 'new']) commit({ kind: 'setQueuePaused', vhost, name, pausedAtMs: 5 })
+  heal()
+  expect(['orders', 'new', 'other'].map((name) => queue(name)?.pausedAtMs)).toEqual([5, 5, undefined])
+})

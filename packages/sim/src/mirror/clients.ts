@@ -10,6 +10,7 @@ import {
 import { ByteWriter, encodeContent, plainToTable } from '@warren/codec'
 import { type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import { checkNotPaused } from '../cluster/maintenance-operator.ts'
 import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
 import type { World } from '../world/world.ts'
 import { GROUP_HEADER, type Groups, groupIn } from './checks/groups.ts'
@@ -299,6 +300,7 @@ class Subscription implements ConsumerSink {
     const copy = copyOf(source, start, end)
     world.note('deliver', name, record.name, copy, index, redelivered)
     if (this.#isOver) world.fail(`${name} is given a message and is gone`)
+    checkNotPaused(world, node, record.uid)
     const entry = ledger.given(record.uid, index, copy, redelivered, dependencies.checker.mayForget())
     dependencies.handOuts.check(this.queue, entry, redelivered)
     dependencies.retryDelays.check(this.queue, index, node.process.nowMs())
@@ -377,6 +379,8 @@ export function getOne(options: GetOptions, dependencies: ClientDependencies): v
     const { index, redelivered, source, contentStart, contentEnd } = result.value
     const copy = copyOf(source, contentStart, contentEnd)
     world.note('got', node.id, record.name, copy, index, noAck)
+    // Another node's answer may have been sent before that node applied the pause.
+    if (queue.kind === 'local') checkNotPaused(world, node, record.uid)
     const entry = ledger.given(record.uid, index, copy, redelivered, dependencies.checker.mayForget())
     dependencies.handOuts.check(queue, entry, redelivered)
     dependencies.retryDelays.check(queue, index, node.process.nowMs())

@@ -6,6 +6,7 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type MetadataEvent } from '@warren/model'
 import { changedQueues } from '../checkers/changed-queues.ts'
+import { MaintenanceOperator } from '../cluster/maintenance-operator.ts'
 import { type MemberHooks, MirrorCluster } from '../cluster/mirror-cluster.ts'
 import { MirrorFaults } from '../cluster/mirror-faults.ts'
 import type { MirrorNode } from '../cluster/mirror-node.ts'
@@ -54,6 +55,8 @@ interface MirrorRunOptions {
   readonly isChanging?: boolean
   /** Replicas move between zones, and are rebuilt when their node is down. */
   readonly isZoned?: boolean
+  /** Operators move queues to other nodes, and pause them. */
+  readonly isMaintained?: boolean
 }
 
 export class MirrorRun {
@@ -76,6 +79,7 @@ export class MirrorRun {
   #epochs = 0
   readonly #isRepeating: boolean
   readonly #isZoned: boolean
+  readonly #isMaintained: boolean
 
   constructor(seed: number, options: MirrorRunOptions = {}) {
     const {
@@ -85,6 +89,7 @@ export class MirrorRun {
       isRotting,
       isChanging = false,
       isZoned = false,
+      isMaintained = false,
     } = options
     const world = new World(seed, traceEvents)
     this.#world = world
@@ -125,12 +130,14 @@ export class MirrorRun {
     this.#endings = new Endings({ ...checks, checker: this.#checker, truth: () => truth })
     this.#drain = new Drain({ ...checks, nodes: this.#nodes, isRotting: isRotting === true })
     this.#detectMs = world.between(200, 1_500)
-    this.#flags = world.chance(0.8) || isQuorum || isChanging || isZoned ? FEATURE_FLAG_NAMES : OLD_FLAGS
+    this.#flags =
+      world.chance(0.8) || isQuorum || isChanging || isZoned || isMaintained ? FEATURE_FLAG_NAMES : OLD_FLAGS
     this.#workload.isQuorum = isQuorum
     this.#workload.isChanging = isChanging
     rules.hasNewest = this.#flags === FEATURE_FLAG_NAMES
     this.#isRepeating = isRepeating
     this.#isZoned = isZoned
+    this.#isMaintained = isMaintained
   }
 
   async run(): Promise<MirrorRunReport> {
@@ -138,7 +145,8 @@ export class MirrorRun {
     this.#consensus.onCommitted = (command, events) => this.#committed(command, events)
     this.#cluster.check = () => this.#check()
     const zones = this.#isZoned ? new ZoneOperator(world, this.#cluster) : undefined
-    this.#cluster.found(this.#hooks(), zones && ZONED_NODES)
+    const maintenance = this.#isMaintained ? new MaintenanceOperator(world, this.#cluster) : undefined
+    this.#cluster.found(this.#hooks(), (zones ?? maintenance) && ZONED_NODES)
     await this.#cluster.until('the nodes serve', RECOVERY_MS_MAX, () => this.#cluster.areServing())
     for (const queue of this.#queues) {
       const options = { durable: world.chance(0.85) || this.#isRepeating, isAlone: world.chance(0.3) }
@@ -150,6 +158,7 @@ export class MirrorRun {
     this.#faults.begin()
     this.#rot?.begin()
     zones?.begin(FAULT_MS)
+    maintenance?.begin(FAULT_MS)
     this.#cluster.detect(this.#detectMs)
     if (world.chance(0.3)) world.schedule(world.between(500, FAULT_MS), () => this.#joinInFaults())
     if (world.chance(0.2)) world.schedule(world.between(500, FAULT_MS), () => this.#breakOne())
@@ -157,6 +166,7 @@ export class MirrorRun {
     const healedMs = world.nowMs
     await this.#heal()
     const recoveryMs = world.nowMs - healedMs
+    if (maintenance !== undefined) await maintenance.finish()
     await this.#cluster.pass(QUIET_MS)
     if (world.chance(0.5)) await this.#tour()
     this.#checker.checkAll()
@@ -171,6 +181,7 @@ export class MirrorRun {
       ...clients,
       ...this.#endings.counts,
       ...zones?.counts,
+      ...maintenance?.counts,
       queuesExpired: this.#endings.queuesExpired,
       rested: this.#retryDelays.count,
       rotten: this.#rot?.count ?? 0,

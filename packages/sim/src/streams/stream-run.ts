@@ -6,6 +6,7 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import type { StreamStore } from '@warren/storage'
+import { MaintenanceOperator } from '../cluster/maintenance-operator.ts'
 import { type MemberHooks, MirrorCluster } from '../cluster/mirror-cluster.ts'
 import { MirrorFaults } from '../cluster/mirror-faults.ts'
 import { ZONED_NODES, ZoneOperator } from '../cluster/zone-operator.ts'
@@ -33,11 +34,14 @@ export class StreamRun {
   readonly #context: StreamContext
   readonly #clients = new Map<NodeId, StreamClients>()
   readonly #named: NamedPublisher
-  readonly #zones: ZoneOperator | undefined
+  readonly #mover: ZoneOperator | MaintenanceOperator | undefined
   #hasBegun = false
 
-  /** With `isZoned`, replicas move between zones, and are rebuilt when their node is down. */
-  constructor(seed: number, traceEvents?: number, { isZoned = false } = {}) {
+  /**
+   * With `isZoned`, replicas move between zones, and are rebuilt when their node is down. With `isMaintained`, operators
+   * move the leaders to other nodes.
+   */
+  constructor(seed: number, traceEvents?: number, { isZoned = false, isMaintained = false } = {}) {
     const world = new World(seed, traceEvents)
     this.#world = world
     this.#cluster = new MirrorCluster(world)
@@ -49,9 +53,10 @@ export class StreamRun {
       Math.max(...[...nodes.values()].map(({ process }) => process.wallMs())) + this.#faults.jumpedMs
     const drawn = drawStreamPlan(world)
     // A move could give up the only intact copy of a corrupt segment, and a stream on all nodes cannot move.
-    const isMoving = isZoned && drawn.hazard !== 'corruption'
+    const isMoving = (isZoned || isMaintained) && drawn.hazard !== 'corruption'
     const ledger = new StreamLedger(world, isMoving ? { ...drawn, replicas: 3 } : drawn, latestWallMs)
-    this.#zones = isMoving ? new ZoneOperator(world, this.#cluster) : undefined
+    const Mover = isZoned ? ZoneOperator : MaintenanceOperator
+    this.#mover = isMoving ? new Mover(world, this.#cluster) : undefined
     this.#context = { world, ledger, group: new GroupChecker(world, ledger), isDraining: false }
     this.#named = new NamedPublisher('named', partitionName(0), this.#context)
   }
@@ -71,7 +76,7 @@ export class StreamRun {
     for (const clients of this.#clients.values()) clients.begin(this.#named)
     operator.begin(world.pick([300, 1_000]) ?? 0)
     this.#beginFaults()
-    this.#zones?.begin(FAULT_MS)
+    this.#mover?.begin(FAULT_MS)
     await cluster.pass(FAULT_MS)
     if (this.faultMode === 'crashes' && world.chance(0.2)) await this.#cutOneLink()
     const healedMs = world.nowMs
@@ -86,7 +91,7 @@ export class StreamRun {
     const { crashes, stops, cuts } = this.#faults
     const leaderChanges = [...cluster.consensus.truth.queues()].reduce((sum, { epoch }) => sum + epoch - 1, 0)
     const counts = { ...ledger.counts, ...group.counts, ...operator.counts, leaderChanges, crashes, stops, cuts }
-    return { seed: world.seed, events: world.ran, ...counts, ...this.#zones?.counts, recoveryMs }
+    return { seed: world.seed, events: world.ran, ...counts, ...this.#mover?.counts, recoveryMs }
   }
 
   #found(): void {
@@ -104,7 +109,7 @@ export class StreamRun {
         this.#clients.delete(id)
       },
     }
-    this.#cluster.found(hooks, this.#zones && ZONED_NODES)
+    this.#cluster.found(hooks, this.#mover && ZONED_NODES)
   }
 
   #observe(store: StreamStore): void {

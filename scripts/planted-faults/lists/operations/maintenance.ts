@@ -1,0 +1,56 @@
+/** Faults in pausing and moving queues, in repairing replicas, and in the permissions of those actions. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const SIMULATION = 'test/sim/maintenance.test.ts'
+const QUEUES = 'packages/broker/src/queues/queue-maintenance.test.ts'
+const MODEL = 'packages/model/src/apply/queue-maintenance.test.ts'
+const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
+const ACTIONS = 'packages/operations/src/queues/queue-maintenance.ts'
+const CONFIGURE = "permission: { tag: 'management', queue: 'configure' },\n  runsOn: 'thisNode',\n"
+const ANY_QUEUE = "permission: { tag: 'management' },\n  runsOn: 'thisNode',\n"
+const PAUSE = '  run: (context, _input, queue) => setPaused(context, queue, Date.now())'
+const RESUME = '  run: (context, _input, queue) => setPaused(context, queue, undefined)'
+
+export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('maintenance', 'packages/model/src/state/placement.ts', SIMULATION, {
+    'promotes-the-target-before-it-is-in-sync': ['if (!queue.syncSet.includes(to)) return current', ''],
+    'keeps-the-old-replica': ['isReplacing(move) ? withoutReplaced(led, move, index) : led', 'led'],
+    'forgets-the-pause-in-a-failover': [
+      '    leader: successor,\n',
+      '    leader: successor,\n    pausedAtMs: undefined,\n',
+    ],
+  }),
+  ...faultsIn('maintenance', 'packages/broker/src/queues/local/local-queue.ts', SIMULATION, {
+    'opens-a-paused-queue-unpaused': [
+      'this.machine.isPaused = record.pausedAtMs !== undefined\n    this.admission =',
+      'this.admission =',
+    ],
+  }),
+  ...faultsIn('maintenance', 'packages/queue/src/queue-machine.ts', QUEUES, {
+    'delivers-while-paused': ['if (this.isPaused) return true', ''],
+    'answers-a-get-while-paused': ['if (this.isPaused) return false', ''],
+  }),
+  ...faultsIn('maintenance', 'packages/broker/src/queues/peers/client/remote-consumer.ts', QUEUES, {
+    'delivers-the-stash-while-paused': ['!this.#isPaused && ', ''],
+  }),
+  ...faultsIn('maintenance', 'packages/broker/src/queues/mirror/mirror-leader.ts', QUEUES, {
+    'waits-for-a-former-leader-that-is-down': ['this.awaitsFormerLeader = this', 'this.awaitsFormerLeader ||= this'],
+  }),
+  ...faultsIn('maintenance', 'packages/model/src/schema/replica-count.ts', MODEL, {
+    'forgets-the-former-group-size': ['queue.formerGroupSize ?? 0', '0'],
+  }),
+  ...faultsIn('permissions/maintenance', ACTIONS, ALL_ROUTES, {
+    'pauses-any-queue': [CONFIGURE + PAUSE, ANY_QUEUE + PAUSE],
+    'resumes-any-queue': [CONFIGURE + RESUME, ANY_QUEUE + RESUME],
+    'lets-any-user-move-a-queue': ["{ tag: 'administrator' }", "{ tag: 'management' }"],
+  }),
+  ...faultsIn('permissions/maintenance', ACTIONS, 'test/conformance/http/exclusive-pause.test.ts', {
+    'pauses-an-exclusive-queue': [' && !isAdministrator', ' && false'],
+  }),
+  ...faultsIn('permissions/maintenance', 'packages/management/src/routes/node-routes.ts', ALL_ROUTES, {
+    'lets-any-user-repair': [
+      "endpoint('administrator', 'Start rebalancing",
+      "endpoint('management', 'Start rebalancing",
+    ],
+  }),
+]
