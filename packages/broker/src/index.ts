@@ -51,6 +51,7 @@ export {
   serveSessionNotes,
   sessionOwner,
 } from './mqtt/session-notes.ts'
+export { mqttClientKey, WILL_FENCE_MS } from './queues/deduplication/will-fences.ts'
 export { storeContent } from './mqtt/store-content.ts'
 export type { PublishingDependencies } from './publishing/internal-publisher.ts'
 export type {

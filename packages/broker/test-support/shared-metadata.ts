@@ -137,6 +137,12 @@ export class NodeMetadata implements MetadataAccess {
   reachable(): boolean {
     return true
   }
+  /** Set by tests of `cluster_partition_handling = ignore`. */
+  servesAlone = false
+  readonly exited = new Set<string>()
+  hasExited(node: NodeId): boolean {
+    return this.exited.has(node)
+  }
   /** Arrives and is answered in later steps. */
   request(node: NodeId, name: string, payload: Uint8Array, done: RequestDone): void {
     const copy = Uint8Array.from(payload)

@@ -326,6 +326,14 @@ export class MetadataService implements MetadataAccess {
     return this.#watch.isReachable(node, as)
   }
 
+  hasExited(node: NodeId): boolean {
+    return this.#watch.detector.isGone(node, this.metadata.member(node)?.incarnation ?? 0)
+  }
+
+  get servesAlone(): boolean {
+    return this.#partition.servesAlone
+  }
+
   /** This node has been cut off from the majority, which is about to declare it down. Called once for each cut. */
   onIsolated(listener: () => void): Unsubscribe {
     return this.#isolation.listen(listener)

@@ -26,6 +26,7 @@ import {
   type VhostName,
 } from '@warren/kernel'
 import { changedQueue } from './apply/change-queue.ts'
+import { newQueue } from './apply/queue.ts'
 import { decide } from './decide.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
@@ -293,6 +294,11 @@ export class Metadata {
     for (const { record, target } of this.#state.vhosts.get(vhost)?.bindings() ?? []) {
       if (target.kind === 'exchange' || target.record.state === 'running') yield record
     }
+  }
+
+  /** The record that the command would create, for a queue that only its own node knows. Nothing changes. */
+  unlistedQueue(command: Parameters<typeof newQueue>[1], uid: QueueUid): QueueRecord {
+    return { ...newQueue(this.#state, command, 0), uid }
   }
 
   hasBinding(binding: BindingRecord): boolean {

@@ -176,7 +176,7 @@ describe('clean sessions', () => {
     expect(await second.messages()).toEqual(['t x'])
   })
 
-  test('are refused without a metadata quorum, and leave no binding behind', async () => {
+  test('are refused while the metadata is unavailable, and leave no binding behind', async () => {
     const world = await open()
     const client = await world.subscriber('first')
     world.cluster.shared.isUnavailable = true
@@ -390,7 +390,7 @@ test.each([
   expect(Math.max(...charged)).toBeGreaterThan(100_000)
   expect(Math.max(...charged)).toBeLessThanOrEqual(250_000)
   await client.disconnect()
-  expect(memory.shares.cache.bytes === 0).toBe(isOwn)
+  expect(memory.shares.cache.bytes < 2_000).toBe(isOwn) // The record of the disconnect remains.
 })
 
 test.each(['a', 'b'])('the events of a connection end before those of its successor on node %s begin', async (node) => {

@@ -132,6 +132,27 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     test: 'packages/mqtt/src/cluster.test.ts',
   },
   {
+    name: 'mqtt/queues-accept-a-late-will',
+    file: 'packages/broker/src/queues/deduplication/will-fences.ts',
+    original: 'if (origin.isWill) return origin.connectedMs < (this.#find(key)?.fenceMs ?? 0)',
+    faulty: 'if (origin.isWill) return false',
+    test: SIMULATION,
+  },
+  {
+    name: 'mqtt/a-takeover-raises-no-fence-on-other-nodes',
+    file: 'packages/session/src/mqtt/mqtt-service.ts',
+    original: 'broker.directory.willFences.raise(key, connectedMs)',
+    faulty: '',
+    test: 'packages/mqtt/src/node-failure.test.ts',
+  },
+  {
+    name: 'mqtt/a-message-raises-no-fence',
+    file: 'packages/broker/src/queues/deduplication/will-fences.ts',
+    original: 'this.raise(key, origin.connectedMs)',
+    faulty: '',
+    test: 'packages/mqtt/src/node-failure.test.ts',
+  },
+  {
     name: 'mqtt/a-session-outlives-the-permission-for-its-queue',
     file: 'packages/session/src/mqtt/subscriptions.ts',
     original: 'session.grants.hold(this, decision.value, this.#revoked)',

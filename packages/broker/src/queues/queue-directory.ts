@@ -30,6 +30,7 @@ import type { WatchEndings } from './local/pump/machine-host.ts'
 import { MessageDispatcher, type QueueHandle } from './message-dispatcher.ts'
 import type { Replica } from './mirror/replica.ts'
 import { MirrorRegistry } from './mirror-registry.ts'
+import { WillFences } from './deduplication/will-fences.ts'
 import type { Note } from './notes/queue-notes.ts'
 import { OwnLeadership } from './own-leadership.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
@@ -77,6 +78,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   readonly dispatcher: MessageDispatcher
   readonly claims: DeliveryClaims
   readonly groupHolders: GroupHolders
+  readonly willFences: WillFences
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly timers: Timers
@@ -102,6 +104,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     const { recovered, ...settings } = options // The parts must not keep the recovered messages in memory.
     const { nodeId, metadata, messageLog, turn, clock } = options
     this.account = new NodeMemory(options.timers).open()
+    this.willFences = new WillFences(this.account, clock)
     this.messageLog = messageLog
     this.turn = turn
     this.timers = options.timers
@@ -138,6 +141,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
         publisherTo: (queue) => this.publisherTo(queue),
         delayFor: (headers) => this.dispatcher.delayFor(headers),
       },
+      willFences: this.willFences,
       mirroredIdBytes: () => this.#mirrors.idBytes,
       ledStreams: () => this.#streams.led(),
       collectClaims: (queue) => this.claims.collect(queue),
@@ -238,6 +242,16 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     const record = this.#metadata.metadata.queueByUid(uid)
     if (record === undefined || isStream(record)) return undefined
     return this.#leadership.covers(record) ? this.#roles.openLocal(record) : undefined
+  }
+
+  /** Opens a transient queue that is not in the metadata, until `closeUnlisted` or until a snapshot is restored. */
+  openUnlisted(record: QueueRecord): LocalQueue {
+    return this.#local.open(record, undefined, undefined)
+  }
+
+  closeUnlisted(queue: LocalQueue): void {
+    if (!queue.isClosed) this.#local.close(queue, 'queueDeleted')
+    this.changed()
   }
 
   /** Calls `done` once the queue's present messages are safe, or with false if this node stops leading it first. */
@@ -341,6 +355,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       this.#mirrors.tick()
       this.#local.idBudget.update()
       this.#streams.tick()
+      this.willFences.tick()
       this.groupHolders.tick(this.#generation)
       this.#transactions?.tick()
       if (this.#leadership.isAnnounced) this.#unclaimed.releaseStrays(this.#metadata.metadata, this.#nodeId)

@@ -110,6 +110,10 @@ export interface MetadataAccess {
   handle(name: string, handler: RequestHandler): void
   /** Always true for the local node. */
   reachable(node: NodeId): boolean
+  /** Whether the member's port refuses connections, so that its running incarnation has probably exited. */
+  hasExited(node: NodeId): boolean
+  /** As in `status`: the node serves clients, but no metadata change can succeed and no node can be declared down. */
+  readonly servesAlone: boolean
   /** Reports the local view of peers. The replicated view changes with the nodeUp and nodeDown events. */
   onReachable(listener: (node: NodeId, reachable: boolean) => void): Unsubscribe
   status(): ClusterStatus

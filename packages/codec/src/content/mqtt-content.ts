@@ -6,6 +6,7 @@
  *
  * With 8 added to the first byte, the text of a `MqttPublishId` and its length in one byte follow the properties. With
  * 16 added, the routing key is truncated, because the topic is too long for it, and the topic's length has two bytes.
+ * With 32 added, the time at which the publisher connected follows the first byte as u48, and a further 64 marks a will.
  */
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { readU16 } from '../bytes/integers.ts'
@@ -22,6 +23,9 @@ import {
 const RETAIN = 4
 const HAS_ID = 8
 const LONG_TOPIC = 16
+const HAS_CONNECT_TIME = 32
+const WILL = 64
+const CONNECT_TIME_BYTES = 6
 const KEY_BYTES_MAX = 255
 const DOT = 0x2e
 const SLASH = 0x2f
@@ -111,6 +115,44 @@ export function readMqttPublishId(source: Buffer, end: number): MqttPublishId | 
   const textEnd = end - EXTENSION_TRAILER_BYTES - 1
   const [id = '', floor, ttlMs] = source.toString('latin1', textEnd - (source[textEnd] as number), textEnd).split(' ')
   return { id, floor: Number(floor), ttlMs: Number(ttlMs) }
+}
+
+/** The connection that published a message. Queues order a will and the client's later messages by it. */
+export interface MqttOrigin {
+  readonly clientId: string
+  /** Increases from one connection of a client to the next. */
+  readonly connectedMs: number
+  readonly isWill: boolean
+}
+
+/** A copy of a content from MQTT that has neither an origin nor a `MqttPublishId`, with the origin. */
+export function withMqttOrigin(source: Buffer, start: number, end: number, origin: MqttOrigin): Buffer {
+  const content = new MqttContent().read(source, start, end)
+  const writer = new ByteWriter(end - start + 2 * KEY_BYTES_MAX + 32)
+  writer.range(source, start, contentFramesEnd(source, end))
+  const payloadStart = writer.length
+  beginMqttExtension(content, origin.clientId, writer, hasLongMqttTopic(source, end))
+  writer.range(source, content.propertiesStart, content.propertiesEnd)
+  const payloadEnd = writer.reserve(CONNECT_TIME_BYTES)
+  writer.buffer.copyWithin(payloadStart + 1 + CONNECT_TIME_BYTES, payloadStart + 1, payloadEnd)
+  writer.buffer.writeUIntBE(origin.connectedMs, payloadStart + 1, CONNECT_TIME_BYTES)
+  writer.buffer[payloadStart] = (writer.buffer[payloadStart] as number) | HAS_CONNECT_TIME | (origin.isWill ? WILL : 0)
+  endExtension(EXTENSION_MQTT, payloadStart, writer)
+  return writer.view()
+}
+
+/** Hot path; few messages have an origin. */
+export function readMqttOrigin(source: Buffer, end: number): MqttOrigin | undefined {
+  if (extensionKind(source, end) !== EXTENSION_MQTT) return undefined
+  const extension = contentFramesEnd(source, end)
+  const flags = source[extension] as number // An extension is never empty.
+  if ((flags & HAS_CONNECT_TIME) === 0) return undefined
+  const idAt = topicEndOf(source, extension)
+  return {
+    clientId: source.toString('utf8', idAt + 1, idAt + 1 + (source[idAt] as number)),
+    connectedMs: source.readUIntBE(extension + 1, CONNECT_TIME_BYTES),
+    isWill: (flags & WILL) !== 0,
+  }
 }
 
 /** Hot path: reads a content of any protocol in place. The fields are valid until the next `read`. */
@@ -215,12 +257,17 @@ function isLongTopic(source: Buffer, extension: number): boolean {
   return ((source[extension] as number) & LONG_TOPIC) !== 0
 }
 
+function topicLengthAt(source: Buffer, extension: number): number {
+  return extension + (((source[extension] as number) & HAS_CONNECT_TIME) === 0 ? 1 : 1 + CONNECT_TIME_BYTES)
+}
+
 function topicStartOf(source: Buffer, extension: number): number {
-  return extension + (isLongTopic(source, extension) ? 3 : 2)
+  return topicLengthAt(source, extension) + (isLongTopic(source, extension) ? 2 : 1)
 }
 
 function topicEndOf(source: Buffer, extension: number): number {
-  const bytes = isLongTopic(source, extension) ? readU16(source, extension + 1) : (source[extension + 1] as number)
+  const at = topicLengthAt(source, extension)
+  const bytes = isLongTopic(source, extension) ? readU16(source, at) : (source[at] as number)
   return topicStartOf(source, extension) + bytes
 }
 

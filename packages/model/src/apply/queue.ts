@@ -164,7 +164,7 @@ function findRefusal(state: MetadataState, existing: QueueRecord, command: Decla
   return { kind: 'inequivalentArgument', ...difference, entity: 'queue', name: existing.name, vhost: existing.vhost }
 }
 
-function newQueue(state: MetadataState, command: DeclareQueue, index: number): QueueRecord {
+export function newQueue(state: MetadataState, command: DeclareQueue, index: number): QueueRecord {
   const owner = ownerOf(command)
   const mirrors = owner === undefined ? command.mirrors : []
   const { name, vhost } = command

@@ -3,7 +3,7 @@ import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import type { MessageProperty } from '../arguments/exchange-arguments.ts'
 import type { QueueRecord } from '../schema/record.ts'
-import type { BindingNode, ExchangeNode, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
+import type { BindingNode, ExchangeNode, LocalFilters, QueueNode, RouteTarget, RouteVisitor } from './graph/node.ts'
 import type { SlotList } from './graph/slot-list.ts'
 import type { VhostTopology } from './topology.ts'
 
@@ -98,6 +98,10 @@ export class RouteWalk implements RouteVisitor {
     this.#headersSource('nothing')
   }
 
+  #matchesAny(filters: LocalFilters, key: string, extraKeys: readonly string[]): boolean {
+    return [key, ...extraKeys].some((each) => filters.matching(each, this.mqttTopic).length > 0)
+  }
+
   #visit(vhost: VhostTopology, exchange: ExchangeNode, key: string, extraKeys: readonly string[]): void {
     const matcher = exchange.matcher
     if (!matcher.isCacheable) this.#isCacheable = false
@@ -106,6 +110,8 @@ export class RouteWalk implements RouteVisitor {
     if (!matcher.ignoresKey) {
       for (let i = 0; i < extraKeys.length; i += 1) matcher.match(extraKeys[i] as string, this) // Within bounds.
     }
+    const local = exchange.localSubscriptions
+    if (local !== undefined && this.#matchesAny(local.filters, key, extraKeys)) this.reach(local.target)
     const name = exchange.record.alternateExchange
     if (this.#matched > 0 || name === undefined || name === '') return // The default exchange cannot be an alternate.
     if (exchange.record.type === 'x-transactional' && !this.isCommitted) return // Its internal queue is down.

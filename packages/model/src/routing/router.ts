@@ -10,7 +10,7 @@ import { LRUCache } from 'lru-cache'
 import { NAME_BYTES_MAX } from '../schema/names.ts'
 import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
 import { type ExplainedRoute, explainRoute } from './explain-route.ts'
-import type { ExchangeNode, RouteTarget } from './graph/node.ts'
+import { type ExchangeNode, type LocalFilters, QueueNode, type RouteTarget } from './graph/node.ts'
 import { orderedPartitions, type StreamPartition, SuperStreamMatcher } from './matchers/super-stream-matcher.ts'
 import type { ExplainedMessage } from './mismatch.ts'
 import { type HeadersSource, RouteWalk } from './route-walk.ts'
@@ -41,6 +41,24 @@ export class Router {
   /** Names the node that this router runs on. Until then, `x-local-random` exchanges route nothing. */
   setLocalNode(node: NodeId): void {
     this.#walk.localNode = node
+  }
+
+  /**
+   * Makes this node route the messages that match the MQTT filters to the queue, although the metadata has no bindings for
+   * them. The metadata may lack the queue too. Call it again after the filters have changed, and without `local` to end it.
+   */
+  setLocalSubscriptions(
+    { vhost, exchange }: { readonly vhost: VhostName; readonly exchange: ExchangeName },
+    local?: { readonly filters: LocalFilters; readonly queue: QueueRecord },
+  ): void {
+    const topology = this.#vhosts.get(vhost)
+    const node = topology?.exchanges.get(exchange)
+    if (topology === undefined || node === undefined) return
+    node.localSubscriptions = local && {
+      filters: local.filters,
+      target: topology.queue(local.queue.name) ?? new QueueNode(local.queue),
+    }
+    topology.queuesChanged()
   }
 
   /**

@@ -35,7 +35,7 @@ export class DisconnectHistory implements CacheHolder {
     this.#account = account
   }
 
-  /** `key` is a `clientKey`. */
+  /** `key` is an `mqttClientKey`. */
   of(key: string): Disconnect | undefined {
     return this.#recent.get(key) ?? this.#older.get(key)
   }

@@ -1,7 +1,7 @@
 /** The node's side of one MQTT connection: it joins the session's parts, and takes them through opening and closing. */
 
-import type { SessionState } from '@warren/broker'
-import { hasLongMqttTopic } from '@warren/codec'
+import { mqttClientKey, type SessionState } from '@warren/broker'
+import { hasLongMqttTopic, withMqttOrigin } from '@warren/codec'
 import { present } from '@warren/kernel'
 import { MQTT_LONG_TOPICS, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
@@ -71,6 +71,10 @@ export class MqttClient implements MqttSession, ClientContext {
   isOpen = true
   /** False if the user may not declare the session's queue. The client can then publish, but has no stored session. */
   mayStoreSession = true
+  /** As in `MqttOrigin`. The takeover sets it. */
+  connectedMs = 0
+  /** Until then the messages name their connection, because some node may not know of it (`WillFences`). 0 afterwards. */
+  namesOriginUntilMs = 0
   #isAccepted = false
   /** These two exist once the session is open. */
   #outbound: Outbound | undefined = undefined
@@ -101,7 +105,7 @@ export class MqttClient implements MqttSession, ClientContext {
   }
 
   get key(): string {
-    return clientKey(this.space.vhost, this.clientId)
+    return mqttClientKey(this.space.vhost, this.clientId)
   }
 
   get ownerId(): string {
@@ -163,7 +167,7 @@ export class MqttClient implements MqttSession, ClientContext {
     this.#checkTopic(source, end)
     if (!this.isOpen) return
     this.#inbound ??= new Inbound(this, undefined, NO_STATE.incoming)
-    const stamped = interceptIncoming(this.broker, this, source, start, end)
+    const stamped = this.#stamp(source, start, end)
     if (stamped === undefined) this.#inbound.publish(source, start, end, packetId)
     else this.#inbound.publish(stamped, 0, stamped.length, packetId)
   }
@@ -260,6 +264,15 @@ export class MqttClient implements MqttSession, ClientContext {
     else this.#closing.push(done)
   }
 
+  /** Hot path. Undefined if the content does not change. */
+  #stamp(source: Buffer, start: number, end: number): Buffer | undefined {
+    const { broker, clientId, connectedMs } = this
+    if (this.namesOriginUntilMs > 0 && broker.clock.nowMs() > this.namesOriginUntilMs) this.namesOriginUntilMs = 0
+    if (this.namesOriginUntilMs === 0) return interceptIncoming(broker, this, source, start, end)
+    const content = withMqttOrigin(source, start, end, { clientId, connectedMs, isWill: false })
+    return interceptIncoming(broker, this, content, 0, content.length) ?? content
+  }
+
   /** Hot path. */
   #checkTopic(source: Buffer, end: number): void {
     const flag = MQTT_LONG_TOPICS.name
@@ -277,7 +290,13 @@ export class MqttClient implements MqttSession, ClientContext {
     const opened = (): void => {
       if (will !== undefined) {
         const delayMs = 1000 * Math.min(will.delaySeconds, this.expirySeconds)
-        this.#will = { space, content: will.content, delayMs, principal: this.session.principal }
+        this.#will = {
+          space,
+          content: will.content,
+          delayMs,
+          principal: this.session.principal,
+          connectedMs: this.connectedMs,
+        }
         node.wills.connected(this.key, this.#will, this.session.grants)
       }
       this.#isAccepted = true
@@ -363,9 +382,4 @@ export class MqttClient implements MqttSession, ClientContext {
     const commands = queue !== undefined && this.expirySeconds === 0 ? sessionQueues(this).map(deletionOf) : changes
     whenAll(this.#isTakenOver ? [] : commands, (command, ended) => metadata.propose(command, ended), done)
   }
-}
-
-/** Client ids are unique within a vhost. */
-export function clientKey(vhost: string, clientId: string): string {
-  return `${vhost.length}:${vhost}${clientId}`
 }

@@ -1,5 +1,5 @@
 /** Lists, describes and deletes MQTT sessions and retained messages for operators. */
-import { type RetainedList, sessionOwner } from '@warren/broker'
+import { mqttClientKey, type RetainedList, sessionOwner } from '@warren/broker'
 import { MqttContent } from '@warren/codec'
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
@@ -7,7 +7,7 @@ import type { SessionError } from '../node/session-error.ts'
 import { expirySecondsOf } from './cluster/durable-queues.ts'
 import type { Waiting } from './delivery/waiting-messages.ts'
 import type { Disconnect } from './disconnect-history.ts'
-import { type ClientRegistry, clientKey, type MqttClient } from './mqtt-client.ts'
+import type { ClientRegistry, MqttClient } from './mqtt-client.ts'
 import { deletionOf } from './open-session.ts'
 import type { MqttSubscription, Qos } from './rules/contract.ts'
 import { clientIdOf, sessionQueueName, subscriptionOf } from './rules/names.ts'
@@ -117,7 +117,7 @@ export class MqttOperations {
   }
 
   client(vhost: VhostName, clientId: string): MqttClientFacts {
-    const key = clientKey(vhost, clientId)
+    const key = mqttClientKey(vhost, clientId)
     const client = this.#clients.get(key)
     const lastDisconnect = this.#node.disconnects.of(key)
     const record = this.#queueOf(vhost, clientId)
@@ -143,7 +143,7 @@ export class MqttOperations {
   deleteSession(vhost: VhostName, clientId: string, done: Done<void>): void {
     const { broker } = this.#node
     const failed = (error: SessionError): void => done(fail(error))
-    this.#evict(clientKey(vhost, clientId), () =>
+    this.#evict(mqttClientKey(vhost, clientId), () =>
       retry(broker, { subject: `MQTT session '${clientId}'`, isWanted: () => true, failed }, (again) => {
         const deleteNext = (): void => {
           const queue = this.#queueOf(vhost, clientId, 0) ?? this.#queueOf(vhost, clientId)

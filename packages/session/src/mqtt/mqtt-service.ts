@@ -11,8 +11,10 @@ import {
   RouteCache,
   type SessionNotes,
   serveSessionNotes,
+  WILL_FENCE_MS,
 } from '@warren/broker'
-import type { ExchangeName, Timer } from '@warren/kernel'
+import type { ExchangeName, NodeId, Timer } from '@warren/kernel'
+import { MQTT_WILL_FENCING } from '@warren/model'
 import type { BrokerContext } from '../node/broker-context.ts'
 import { whenAll } from '../node/when-all.ts'
 import { NodePublisher } from './cluster/node-publisher.ts'
@@ -49,6 +51,8 @@ interface Takeover {
   readonly endsSession: boolean
   /** An operator deletes the session, and no connection follows. Older versions ignore it. */
   readonly isDeletion?: true
+  /** As in `MqttOrigin`. Absent for a deletion, in a cluster of one node, and from older versions. */
+  readonly connectedMs?: number
 }
 
 export class MqttService implements ClientRegistry {
@@ -64,7 +68,9 @@ export class MqttService implements ClientRegistry {
   readonly disconnects: DisconnectHistory
   readonly operations: MqttOperations
   readonly #groups: SharedGroups
-  readonly #takeovers: BatchedRequest<Takeover, true>
+  /** The answer is false if a will of the client is still under way. */
+  readonly #takeovers: BatchedRequest<Takeover, boolean>
+  readonly #fences: BatchedRequest<{ readonly key: string; readonly connectedMs: number }, true>
   readonly #clients = new Map<string, MqttClient>()
   readonly #vhosts = new Map<string, VhostParts>()
   readonly #hubs = new Map<TopicSpace, Hub>()
@@ -84,10 +90,14 @@ export class MqttService implements ClientRegistry {
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
     this.wills = new Wills(broker, this.publisher, (key) => this.#clients.get(key)?.isConnected === true)
     this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
-      this.#evict(takeover, this.#clients.get(takeover.key), () => done(true)),
+      this.#evict(takeover, this.#clients.get(takeover.key), done),
     )
+    this.#fences = new BatchedRequest(broker, { name: 'mqtt.fence', batchMax: 256 }, ({ key, connectedMs }, done) => {
+      broker.directory.willFences.raise(key, connectedMs)
+      done(true)
+    })
     this.operations = new MqttOperations(this, this.#clients, (key, done) =>
-      this.#evictEverywhere({ key, endsSession: true, isDeletion: true }, this.#clients.get(key), done),
+      this.#evictEverywhere({ key, endsSession: true, isDeletion: true }, this.#clients.get(key), () => done()),
     )
     this.#tickLater()
   }
@@ -137,7 +147,14 @@ export class MqttService implements ClientRegistry {
     const { key } = client
     const earlier = this.#clients.get(key)
     this.#clients.set(key, client)
-    this.#evictEverywhere({ key, endsSession }, earlier, done)
+    const { metadata, directory, clock } = this.broker
+    const connectedMs = Math.max(Math.floor(clock.wallMs()), directory.willFences.latestMs(key) + 1)
+    const [, second] = metadata.metadata.members()
+    client.connectedMs = connectedMs
+    this.#evictEverywhere({ key, endsSession, ...(second && { connectedMs }) }, earlier, (answered, isConfirmed) => {
+      if (isConfirmed || !metadata.metadata.featureFlags.has(MQTT_WILL_FENCING.name)) done()
+      else this.#raiseFence(client, answered, done)
+    })
   }
 
   forget(client: MqttClient): void {
@@ -155,27 +172,60 @@ export class MqttService implements ClientRegistry {
     this.wills.stop()
   }
 
-  #evictEverywhere(takeover: Takeover, earlier: MqttClient | undefined, done: () => void): void {
+  /** `done` receives the other nodes that have answered, and whether all confirm that no will of the client is under way. */
+  #evictEverywhere(
+    takeover: Takeover,
+    earlier: MqttClient | undefined,
+    done: (answered: readonly NodeId[], isConfirmed: boolean) => void,
+  ): void {
     const { metadata, nodeId } = this.broker
-    const nodes = [...metadata.metadata.members()].filter(
-      ({ id, running }) => running && id !== nodeId && metadata.reachable(id),
-    )
-    whenAll(
-      [nodeId, ...nodes.map(({ id }) => id)],
-      (node, ended) =>
-        node === nodeId ? this.#evict(takeover, earlier, ended) : this.#takeovers.ask(node, takeover, ended),
-      done,
-    )
+    const members = [...metadata.metadata.members()]
+    const nodes = members.filter(({ id, running }) => running && id !== nodeId && metadata.reachable(id))
+    const answered: NodeId[] = []
+    let confirmed = 0
+    const evict = (node: NodeId, ended: () => void): void => {
+      const evicted = (isSettled: boolean | undefined): void => {
+        if (isSettled !== undefined && node !== nodeId) answered.push(node)
+        if (isSettled === true) confirmed += 1
+        ended()
+      }
+      if (node === nodeId) this.#evict(takeover, earlier, evicted)
+      else this.#takeovers.ask(node, takeover, evicted)
+    }
+    whenAll([nodeId, ...nodes.map(({ id }) => id)], evict, () => done(answered, confirmed >= members.length))
   }
 
-  #evict({ key, endsSession, isDeletion }: Takeover, client: MqttClient | undefined, done: () => void): void {
+  /** Keeps an earlier will of the client from reaching a queue after `done`. */
+  #raiseFence(client: MqttClient, nodes: readonly NodeId[], done: () => void): void {
+    const { metadata, directory, clock, nodeId } = this.broker
+    const { key, connectedMs } = client
+    const unaware = new Set(Array.from(metadata.metadata.members(), ({ id, running }) => (running ? id : nodeId)))
+    unaware.delete(nodeId)
+    directory.willFences.raise(key, connectedMs)
+    const ask = (node: NodeId, ended: () => void): void =>
+      this.#fences.ask(node, { key, connectedMs }, (answer) => {
+        if (answer === true) unaware.delete(node)
+        ended()
+      })
+    whenAll(nodes, ask, () => {
+      if (unaware.size > 0) client.namesOriginUntilMs = clock.nowMs() + WILL_FENCE_MS
+      done()
+    })
+  }
+
+  #evict(
+    { key, endsSession, isDeletion, connectedMs }: Takeover,
+    client: MqttClient | undefined,
+    done: (isSettled: boolean) => void,
+  ): void {
+    if (connectedMs !== undefined) this.broker.directory.willFences.connecting(key, connectedMs)
     let timer: Timer | undefined
     let isDone = false
     const finish = (): void => {
       timer?.cancel()
       if (isDone) return
       isDone = true
-      done()
+      done(!this.wills.isUnderWay(key))
     }
     const closed = (): void => {
       const last = this.disconnects.of(key)

@@ -280,7 +280,8 @@ export class Subscriptions {
     for (const subscription of subscriptions) this.#activate(subscription)
     const retained = client.broker.metadata.metadata.queue(client.space.vhost, MQTT_RETAINED_QUEUE)
     if (retained !== undefined && replayed.length > 0) {
-      if (this.#replay?.isDone !== false) this.#replay = new RetainedReplay(client, client.node, retained.uid)
+      if (this.#replay?.isDone !== false)
+        this.#replay = new RetainedReplay(client, client.node, retained.uid, (filter) => this.#byFilter.has(filter))
       this.#replay.add(replayed)
     }
     acknowledge()

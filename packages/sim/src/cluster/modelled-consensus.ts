@@ -209,6 +209,15 @@ export class ConsensusReplica implements MetadataAccess {
     return this.#options.requests?.reachable(node) ?? true
   }
 
+  hasExited(): boolean {
+    return false
+  }
+
+  /** A node without a majority waits for one. */
+  get servesAlone(): boolean {
+    return false
+  }
+
   status(): never {
     throw new Error('no status here')
   }

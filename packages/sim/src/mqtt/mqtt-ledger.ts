@@ -8,7 +8,8 @@
  * Q5 A message arrives with the topic and the QoS of its publish, but at QoS 1 in the group. A lower QoS would evade Q2.
  * Q6 A clean session receives every acknowledged message that was published while it was subscribed, unless it ends.
  * Q7 A message is routed, and delivered, exactly if a filter matches it.
- * Q8 The will of a connection does not arrive after a message of the same client's next connection.
+ * Q8 The will of a connection does not arrive after a message of the same client's next connection. A leader may
+ * deliver that message before it is safe, and then fail. The message must then be delivered again, after the will.
  */
 import type { World } from '../world/world.ts'
 import type { Message } from './mqtt-link.ts'
@@ -32,6 +33,8 @@ export class MqttLedger {
   readonly #listeners = new Map<string, Set<string>>()
   /** By subscriber: the highest connection number that it has seen online. */
   readonly #online = new Map<string, number>()
+  /** By the delivery that has to be repeated. */
+  readonly #lateWills = new Map<string, string>()
   /** By payload. */
   readonly #published = new Map<string, Message>()
 
@@ -60,17 +63,27 @@ export class MqttLedger {
     this.#listeners.delete(listener)
   }
 
-  /** Only the first arrival of a will counts, because QoS 1 may repeat it. */
-  statusDelivered(subscriber: string, payload: string, isOrdered: boolean): void {
+  /** Q8 holds if this is empty at the end. */
+  get lateWills(): readonly string[] {
+    return [...this.#lateWills.values()]
+  }
+
+  statusDelivered(subscriber: string, payload: string, mayLoseLeaders: boolean): void {
     const [kind, number] = payload.split(' ')
     const online = this.#online.get(subscriber) ?? 0
     const key = `${subscriber} ${payload}`
-    if (kind === 'online') this.#online.set(subscriber, Math.max(online, Number(number)))
-    if (kind === 'online' || this.#received.has(key)) return
+    if (kind === 'online') {
+      this.#online.set(subscriber, Math.max(online, Number(number)))
+      this.#lateWills.delete(key)
+      return
+    }
+    if (this.#received.has(key)) return // A subscriber that reconnects may receive it again.
     this.#received.add(key)
     this.counts.wills += 1
-    if (isOrdered && Number(number) < online)
-      this.#world.fail(`Q8: ${subscriber} received ${payload} after online ${online}`)
+    if (Number(number) >= online) return
+    const problem = `${subscriber} received ${payload} after online ${online}`
+    if (!mayLoseLeaders) this.#world.fail(`Q8: ${problem}`)
+    this.#lateWills.set(`${subscriber} online ${online}`, problem)
   }
 
   acknowledged({ topic, payload, retain }: Message): void {

@@ -20,6 +20,7 @@ const FAULT_MS = 2_000
 const RECOVERY_MS_MAX = 120_000
 const PUBLISH_GAP_MS_MAX = 90
 const MOVE_GAP_MS_MAX = 250
+const REPORTER_GAP_MS_MAX = 400
 const TRANSFER_GAP_MS_MAX = 1_000
 const SUBSCRIBERS = ['s1', 's2']
 const LISTENERS = ['c1', 'c2']
@@ -88,6 +89,7 @@ export class MqttRun {
       () => this.#watched.size === ledger.retained.size,
     )
     await cluster.pass(LINGER_MS)
+    await this.#drain()
     const { crashes, stops, cuts } = this.#faults
     const connections = this.#devices.reduce((sum, device) => sum + device.connections, 0)
     return { seed: world.seed, events: world.ran, ...ledger.counts, connections, crashes, stops, cuts, recoveryMs }
@@ -158,9 +160,8 @@ export class MqttRun {
       clientId,
       filters: [...FILTERS, STATUS_TOPIC, '$share/group/shared/#'],
       delivered: (message) => {
-        // A will that is under way when a node or the network fails can be overtaken.
         if (message.topic === STATUS_TOPIC)
-          this.#ledger.statusDelivered(clientId, message.payload, this.faultMode === 'none')
+          this.#ledger.statusDelivered(clientId, message.payload, this.faultMode !== 'none')
         else this.#ledger.delivered(clientId, message)
       },
     })
@@ -204,6 +205,7 @@ export class MqttRun {
           device.publish({ topic: STATUS_TOPIC, payload: `online ${connection}`, qos: 1, retain: false })
       },
     })
+    this.#repeat(REPORTER_GAP_MS_MAX, () => device.reconnect())
   }
 
   #burst(): void {
@@ -298,9 +300,12 @@ export class MqttRun {
   }
 
   async #drain(): Promise<void> {
-    for (let waitedMs = 0; this.#ledger.owed.length > 0; waitedMs += LINGER_MS) {
-      if (waitedMs > RECOVERY_MS_MAX / 4)
-        this.#world.fail(`Q1, Q6: acknowledged messages are lost: ${this.#ledger.owed.join(', ')}`)
+    const ledger = this.#ledger
+    for (let waitedMs = 0; ledger.owed.length + ledger.lateWills.length > 0; waitedMs += LINGER_MS) {
+      if (waitedMs > RECOVERY_MS_MAX / 4) {
+        const lost = `Q1, Q6: acknowledged messages are lost: ${ledger.owed.join(', ')}`
+        this.#world.fail(ledger.owed.length > 0 ? lost : `Q8: ${ledger.lateWills.join(', ')}`)
+      }
       await this.#cluster.pass(LINGER_MS)
     }
   }

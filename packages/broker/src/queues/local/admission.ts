@@ -11,12 +11,13 @@ import {
   type ScopedId,
 } from '../deduplication/deduplication.ts'
 import type { OpenedState, RememberedId } from '../deduplication/remembered-ids.ts'
+import type { WillFences } from '../deduplication/will-fences.ts'
 import { PublishFilter, type SelectorDependencies } from './selectors.ts'
 
 /**
  * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, so
- * the publisher must retry. `duplicate`: the queue already had the message, or its `PublishFilter` excludes it. The
- * message is confirmed without being written.
+ * the publisher must retry. `duplicate`: the queue already had the message, or its `PublishFilter` or `WillFences`
+ * exclude it. The message is confirmed without being written.
  */
 export type Admittance = 'taken' | 'duplicate' | 'refused' | 'refusedAndDeadLettered' | 'unsafe'
 
@@ -42,6 +43,7 @@ export interface TransactionJudge {
 
 export interface AdmissionDependencies extends DeduplicationDependencies, SelectorDependencies {
   readonly lengthLimits: LengthLimiter
+  readonly willFences: WillFences
   judgeOf(uid: QueueUid): TransactionJudge | undefined
   isDeleted(uid: QueueUid): boolean
 }
@@ -142,7 +144,7 @@ export class Admission {
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
   ask(message: MessageRef, isConfirmed: boolean): Admittance {
     const isAccepted = this.#filter === undefined || this.#filter.accepts(message)
-    if (!isAccepted) return 'duplicate'
+    if (!isAccepted || this.#dependencies.willFences.discards(this.#vhost, message)) return 'duplicate'
     return message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
   }
 

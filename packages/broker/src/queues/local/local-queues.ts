@@ -16,6 +16,7 @@ import type { Tracer } from '../../tracing/tracer.ts'
 import type { Turn, TurnTime } from '../../turn.ts'
 import { DeduplicatingExchanges } from '../deduplication/deduplicating-exchanges.ts'
 import { IdBudget } from '../deduplication/remembered-ids.ts'
+import type { WillFences } from '../deduplication/will-fences.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
 import type { LengthLimiter, TransactionJudge } from './admission.ts'
@@ -33,6 +34,7 @@ interface LocalQueuesOptions {
   readonly account: Account
   /** The memory of the deduplication ids of the queues that this node mirrors. */
   readonly mirroredIdBytes: () => number
+  readonly willFences: WillFences
   readonly limits: LimitTable
   readonly metadata: MetadataAccess
   readonly messageLog: MessageLog
@@ -71,6 +73,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly lengthLimits: LengthLimiter
   readonly deduplicating: DeduplicatingExchanges
   readonly idBudget: IdBudget
+  readonly willFences: WillFences
   readonly history: BindingHistory
   readonly #options: LocalQueuesOptions
   readonly #queues = new Map<QueueUid, LocalQueue>()
@@ -80,6 +83,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
 
   constructor(options: LocalQueuesOptions) {
     this.account = options.account
+    this.willFences = options.willFences
     this.messageLog = options.messageLog
     this.turn = options.turn
     this.clock = options.clock

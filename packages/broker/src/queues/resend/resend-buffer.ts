@@ -15,6 +15,8 @@
  * enqueued before any other.
  * K5 The queue of a node's clean MQTT sessions has a buffer too. Its subscribers stay connected when a lane breaks, so
  * they must get the publish. They end with their node, so the publish is confirmed once that node is declared down.
+ * Without a metadata quorum no node is declared down, so the node counts as gone once it has exited, or after
+ * `LEADERLESS_MS_MAX`. Publishers do not wait at the gate for the node, because its failure must not affect them.
  *
  * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. The buffer is in
  * memory only: if this node crashes, none of its publishes was confirmed.
@@ -32,6 +34,7 @@ import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
 /** Failure detection takes up to five seconds, and a promotion about one. Well beyond that, a nack is more useful. */
 const LEADERLESS_MS_MAX = 15_000
+const EXIT_CHECK_MS = 100
 
 /** The current destination: a session with the leader, or the queue itself if this node leads it. */
 type Target =
@@ -54,6 +57,9 @@ export class ResendBuffer {
   #cursor = 1
   #leaderless: Timer | undefined = undefined
   #hasGivenUp = false
+  /** K5 */
+  readonly #isOfCleanSessions: boolean
+  #exitCheck: Timer | undefined = undefined
   /** Actions that must wait until the publishes before `sequence` have been sent. */
   readonly #waitingActions: { readonly sequence: number; readonly action: () => void }[] = []
   #isPumping = false
@@ -61,6 +67,7 @@ export class ResendBuffer {
   constructor(record: QueueRecord, resendBuffers: ResendBuffers) {
     this.uid = record.uid
     this.#record = record
+    this.#isOfCleanSessions = record.name.startsWith(MQTT_NODE_PREFIX)
     this.#resendBuffers = resendBuffers
     this.#unconfirmed = new UnconfirmedPublishes(resendBuffers.slabs)
     this.retarget()
@@ -74,7 +81,7 @@ export class ResendBuffer {
   }
   /** Whether a publish is sent, or buffered until it can be. */
   get takesPublishes(): boolean {
-    return this.#target !== undefined || (this.#mayFindLeader && !this.#hasGivenUp)
+    return this.#target !== undefined || (this.#mayFindLeader && !this.#hasGivenUp) || this.#areSessionsGone
   }
   /** The gate at which a publisher must wait now, if any. */
   get shutGate(): FlowGate | undefined {
@@ -85,6 +92,10 @@ export class ResendBuffer {
 
   /** Hot. Buffers and sends one part of a publish. `tracker` is called once for it. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
+    if (this.#target === undefined && this.#areSessionsGone) {
+      tracker?.partDone(seqNo)
+      return
+    }
     if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
       tracker?.partFailed(seqNo)
       return
@@ -92,7 +103,7 @@ export class ResendBuffer {
     const flags = tracker === undefined ? 0 : PRODUCE_CONFIRMED
     this.#resendBuffers.reserve(this.#unconfirmed.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs))
     this.pump()
-    if (this.isUnsent || this.#resendBuffers.isFull) this.gate.shut()
+    if (this.#mustWait) this.gate.shut()
   }
 
   /** Runs `action` once all earlier publishes have been sent, or at once if there is no leader to send to. */
@@ -175,8 +186,9 @@ export class ResendBuffer {
       this.pump()
     } else if (!this.#mayFindLeader || this.#hasGivenUp) {
       this.#stopWaiting()
-      this.#settleAll(true)
+      this.#settleAll(!this.#areSessionsGone)
     } else {
+      if (this.#isOfCleanSessions && this.#exitCheck === undefined) this.#checkExitLater()
       this.#leaderless ??= this.#resendBuffers.timers.after(LEADERLESS_MS_MAX, () => this.#giveUp())
       this.considerGate()
     }
@@ -205,7 +217,7 @@ export class ResendBuffer {
    * node (`isLost`).
    */
   deleted(isLost: boolean): void {
-    this.#close(isLost && !this.#record.name.startsWith(MQTT_NODE_PREFIX)) // K5
+    this.#close(isLost && !this.#isOfCleanSessions) // K5
   }
 
   /** The application stops. */
@@ -215,7 +227,24 @@ export class ResendBuffer {
 
   considerGate(): void {
     if (this.#waitingActions.length > 0) this.#runWaitingActions()
-    if (!this.isUnsent && !this.#resendBuffers.isFull) this.gate.open()
+    if (!this.#mustWait) this.gate.open()
+  }
+
+  get #mustWait(): boolean {
+    return this.#resendBuffers.isFull || (this.isUnsent && (this.#target !== undefined || !this.#isOfCleanSessions))
+  }
+
+  /** K5. Valid while there is no target. */
+  get #areSessionsGone(): boolean {
+    const { metadata } = this.#resendBuffers
+    return this.#isOfCleanSessions && metadata.servesAlone && (this.#hasGivenUp || metadata.hasExited(this.leader))
+  }
+
+  #checkExitLater(): void {
+    this.#exitCheck = this.#resendBuffers.timers.after(EXIT_CHECK_MS, () => {
+      this.#checkExitLater()
+      if (this.#areSessionsGone) this.#settleAll(false)
+    })
   }
 
   /** Whether a leader may still appear: the lane may reopen, the leader may restart, or a mirror may be promoted. */
@@ -317,18 +346,21 @@ export class ResendBuffer {
   }
 
   #giveUp(): void {
-    this.#leaderless = undefined
+    this.#stopWaiting()
     this.#hasGivenUp = true
-    this.#resendBuffers.log.warn('queue has no leader: rejecting pending publishes', {
-      uid: this.uid,
-      leader: this.leader,
-    })
-    this.#settleAll(true)
+    const isGone = this.#areSessionsGone
+    const event = isGone
+      ? 'node unreachable without a metadata quorum: its clean MQTT sessions miss messages'
+      : 'queue has no leader: rejecting pending publishes'
+    this.#resendBuffers.log.warn(event, { uid: this.uid, leader: this.leader })
+    this.#settleAll(!isGone)
   }
 
   #stopWaiting(): void {
     this.#leaderless?.cancel()
     this.#leaderless = undefined
+    this.#exitCheck?.cancel()
+    this.#exitCheck = undefined
     if (this.#target !== undefined) this.#hasGivenUp = false
   }
 

@@ -1,4 +1,5 @@
 /** The resend buffers of this node, one for each remote mirrored queue, and their shared memory limit. */
+import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -23,6 +24,7 @@ interface ResendBuffersOptions {
   readonly buffers: BufferPool
   readonly timers: Timers
   readonly log: Log
+  readonly metadata: Pick<MetadataAccess, 'servesAlone' | 'hasExited'>
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
   /** The connection to a peer, if its session is open. */
   readonly openLane: (node: NodeId) => PeerConnection | undefined
@@ -35,6 +37,7 @@ export class ResendBuffers {
   readonly timers: Timers
   readonly time: TurnTime
   readonly log: Log
+  readonly metadata: ResendBuffersOptions['metadata']
   readonly slabs: SlabPool
   readonly #options: ResendBuffersOptions
   readonly #resendBuffers = new Map<QueueUid, ResendBuffer>()
@@ -52,6 +55,7 @@ export class ResendBuffers {
     this.time = options.publisher.time
     this.timers = options.timers
     this.log = options.log
+    this.metadata = options.metadata
   }
 
   /** Whether publishers must wait. */

@@ -72,6 +72,11 @@ export class QueueNode {
   }
 }
 
+/** A `FilterIndex`. */
+export interface LocalFilters {
+  matching(routingKey: string, mqttTopic: string | undefined): readonly unknown[]
+}
+
 export class ExchangeNode {
   readonly kind = 'exchange'
   record: ExchangeRecord
@@ -84,6 +89,8 @@ export class ExchangeNode {
   outbound = 0
   /** The number of those bindings that lead to exchanges. */
   exchangeTargets = 0
+  /** Not replicated; see `Router.setLocalSubscriptions`. */
+  localSubscriptions: { readonly filters: LocalFilters; readonly target: QueueNode } | undefined = undefined
   /** The prefix of its keys in the route cache. Unique even among earlier exchanges of the same name. */
   readonly cachePrefix: string
   /** Shared by all bindings to this exchange. */

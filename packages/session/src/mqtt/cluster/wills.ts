@@ -9,10 +9,12 @@
  * older versions check nothing, so the backup has a copy only while the user has the permission.
  * W5 A will must not follow a later connection of its client, which may be on a node that could not reach this one. So
  * before each attempt, the node confirms that it has not been declared down, and that no node has the client connected.
+ * W6 A will that is already under way cannot be recalled. It names its connection, so that `WillFences` can discard it.
  */
 import { BatchedRequest, type Principal, UNRESTRICTED } from '@warren/broker'
+import { withMqttOrigin } from '@warren/codec'
 import type { NodeId, Timer, UserName } from '@warren/kernel'
-import type { MemberRecord } from '@warren/model'
+import { type MemberRecord, MQTT_WILL_FENCING } from '@warren/model'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import { whenAll } from '../../node/when-all.ts'
 import { interceptIncoming } from '../../publishing/message-interceptors.ts'
@@ -36,6 +38,8 @@ export interface Will {
   /** Already limited to the session's expiry interval. */
   readonly delayMs: number
   readonly principal: Principal
+  /** As in `MqttOrigin`. Undefined in a copy from an older version. */
+  readonly connectedMs: number | undefined
 }
 
 interface OwnWill {
@@ -48,7 +52,7 @@ interface OwnWill {
   whenPublished: (() => void)[] | undefined
 }
 
-interface CopiedWill extends Pick<Will, 'space' | 'delayMs'> {
+interface CopiedWill extends Pick<Will, 'space' | 'delayMs' | 'connectedMs'> {
   readonly content: string
   /** Absent in a copy from an older version. `isInternal`: the internal database has the user's permissions. */
   readonly user?: { readonly name: UserName; readonly clientId: string | undefined; readonly isInternal: boolean }
@@ -80,6 +84,8 @@ export class Wills {
   readonly #changed = new Set<string>()
   /** By client, in the order of `atMs`: the next check of each will that lacks its permission. */
   readonly #rechecks = new Map<string, { readonly atMs: number; check(): void }>()
+  /** The number of wills that are under way, by client. A will that was discarded meanwhile still counts. */
+  readonly #underWay = new Map<string, number>()
   #backup: Incarnation | undefined = undefined
   #version = 0
   #unanswered = 0
@@ -124,6 +130,10 @@ export class Wills {
   /** A later connection of the client replaces the will. */
   of(key: string): Will | undefined {
     return this.#own.get(key)?.will
+  }
+
+  isUnderWay(key: string): boolean {
+    return this.#underWay.has(key)
   }
 
   discard(key: string): void {
@@ -173,7 +183,9 @@ export class Wills {
     for (const [key, { from, will }] of this.#copies) {
       if (will === undefined || !this.#hasEnded(from)) continue
       this.#setCopy(key, undefined)
-      if (this.#own.has(key)) continue
+      const isReplaced =
+        this.#broker.directory.willFences.latestMs(key) > (will.connectedMs ?? Number.POSITIVE_INFINITY)
+      if (this.#own.has(key) || isReplaced) continue // W1, for a copy that has arrived after the takeover.
       this.connected(key, this.#adopt(will))
       this.disconnected(key, Number.POSITIVE_INFINITY, () => {})
     }
@@ -200,12 +212,17 @@ export class Wills {
     own.whenPublished = callers
     own.timer?.cancel()
     own.timer = undefined
+    this.#countUnderWay(key, 1)
     const ended = (): void => {
+      this.#countUnderWay(key, -1)
       if (this.#own.get(key) === own) this.discard(key) // W2
       for (const caller of callers) caller()
     }
-    const { space, content } = own.will
-    const clientId = key.slice(key.indexOf(':') + 1 + space.vhost.length) // See `clientKey`.
+    const { space, connectedMs } = own.will
+    const clientId = key.slice(key.indexOf(':') + 1 + space.vhost.length) // See `mqttClientKey`.
+    let { content } = own.will
+    if (connectedMs !== undefined && this.#broker.metadata.metadata.featureFlags.has(MQTT_WILL_FENCING.name))
+      content = withMqttOrigin(content, 0, content.length, { clientId, connectedMs, isWill: true }) // W6
     const stamped = interceptIncoming(this.#broker, { clientId }, content, 0, content.length)
     this.#check({ ...own.will, content: stamped ?? content }, (decision) => {
       const fence: Fence = (decided) =>
@@ -213,6 +230,12 @@ export class Wills {
       if (decision.ok) this.#publisher.publish(own.will.space, decision.value.content, ended, { fence })
       else ended()
     })
+  }
+
+  #countUnderWay(key: string, change: 1 | -1): void {
+    const count = (this.#underWay.get(key) ?? 0) + change
+    if (count === 0) this.#underWay.delete(key)
+    else this.#underWay.set(key, count)
   }
 
   /** W5. The barrier comes last, so that a node that is cut off while it waits for answers does not pass. */
@@ -230,12 +253,13 @@ export class Wills {
         answered()
       })
     const confirmed = (error: unknown): void => {
-      if (error !== undefined) decided(metadata.status().servesAlone ? 'current' : 'unknown')
+      if (error !== undefined) decided(metadata.servesAlone ? 'current' : 'unknown')
       else decided(this.#hasEnded({ id, incarnation }) ? 'obsolete' : 'current')
     }
     const reachable = members.filter((member) => member.running && metadata.reachable(member.id))
     whenAll(reachable, ask, () => {
       if (isConnected) decided('obsolete')
+      else if (metadata.servesAlone) decided('current')
       else metadata.barrier(confirmed)
     })
   }
@@ -257,14 +281,14 @@ export class Wills {
   }
 
   /** Only the permissions of an internal user can be checked again on this node (W4). */
-  #adopt({ space, content, delayMs, user }: CopiedWill): Will {
+  #adopt({ space, content, delayMs, connectedMs, user }: CopiedWill): Will {
     const principal: Principal = {
       name: user?.name ?? ('' as UserName), // No real user has this name.
       tags: [],
       ...(user?.clientId !== undefined && { clientId: user.clientId }),
       ...(user?.isInternal !== true && { permissions: UNRESTRICTED }),
     }
-    return { space, content: Buffer.from(content, 'base64'), delayMs, principal }
+    return { space, content: Buffer.from(content, 'base64'), delayMs, connectedMs, principal }
   }
 
   #copyLater(key: string): void {
@@ -320,8 +344,8 @@ export function willBytes(content: Buffer | string): number {
   return WILL_BYTES + content.length
 }
 
-function copyOf({ space, content, delayMs, principal }: Will): CopiedWill {
+function copyOf({ space, content, delayMs, connectedMs, principal }: Will): CopiedWill {
   const { name, clientId, permissions } = principal
   const user = { name, clientId, isInternal: permissions === undefined }
-  return { space, content: content.toString('base64'), delayMs, user }
+  return { space, content: content.toString('base64'), delayMs, connectedMs, user }
 }

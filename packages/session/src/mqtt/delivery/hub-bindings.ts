@@ -2,23 +2,27 @@
  * The exclusive queue of a hub, and its bindings: one for each distinct filter, for as long as the filter has users. One
  * metadata change is in progress at a time, and the next carries all that was requested meanwhile.
  *
- * HUB-1 `acquire` succeeds only while every node has the bindings.
+ * HUB-1 `whenBound` succeeds only once every node has the bindings, unless this node serves without a metadata quorum.
  * HUB-2 No two bindings are equal, so a delayed change whose outcome was unknown cannot remove a later binding.
  * HUB-3 Without a metadata quorum a binding outlasts its users, so that a client that reconnects can subscribe again.
+ * HUB-4 Without a metadata quorum a new filter is bound on this node only, and on all nodes when the quorum returns.
  */
-import type { ConsumerSink } from '@warren/broker'
-import type { QueueName } from '@warren/kernel'
-import { type BindingRecord, type Command, MQTT_EXACT_ROUTING, MQTT_NODE_PREFIX } from '@warren/model'
+import type { ConsumeOptions, ConsumerSink } from '@warren/broker'
+import type { QueueName, Timer } from '@warren/kernel'
+import { type BindingRecord, type Command, MQTT_EXACT_ROUTING, MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import type { SessionError } from '../../node/session-error.ts'
 import { deduplicationArguments, hubBindingFor, type TopicSpace } from '../rules/names.ts'
 import { propose, retry } from '../rules/retry.ts'
+import { type Declaration, LocalBindings } from './local-bindings.ts'
 
 /** For each half of a change: keeps it below the size limit of a command, and its application within some milliseconds. */
 const CHANGE_BYTES_MAX = 400_000
 /** A binding in a command, besides its key and its arguments. */
 const BINDING_BYTES = 384
 const REMEMBERED_IDS = 50_000
+/** How often the quorum is checked while a request waits or a filter is bound locally. */
+const QUORUM_CHECK_MS = 100
 
 type Done = (error: SessionError | undefined) => void
 
@@ -28,6 +32,11 @@ interface Entry {
   /** Defined once every node has it. */
   binding: BindingRecord | undefined
   isExact: boolean
+}
+
+interface Request {
+  readonly entries: readonly Entry[]
+  readonly done: Done
 }
 
 export class HubBindings {
@@ -41,12 +50,16 @@ export class HubBindings {
   readonly #entries = new Map<string, Entry>()
   readonly #toBind = new Set<Entry>()
   #toUnbind: BindingRecord[] = []
-  #requests: { readonly entries: readonly Entry[]; readonly done: Done }[] = []
+  #requests: Request[] = []
   /** The callers that wait until `#toUnbind` has been proposed. */
   #whenUnbound: (() => void)[] = []
   #serial = 0
   #isChanging = false
-  #isConsuming = false
+  /** Defined once the hub consumes it. */
+  #queue: QueueRecord | undefined = undefined
+  #local: LocalBindings | undefined = undefined
+  #quorumCheck: Timer | undefined = undefined
+  #wasAlone = false
 
   constructor(broker: BrokerContext, space: TopicSpace, sink: ConsumerSink) {
     const serial = broker.nextSerial()
@@ -74,8 +87,9 @@ export class HubBindings {
     if (!this.isOpen) done({ kind: 'timedOut', subject: this.#name })
     else if (entries.length === 0) done(undefined)
     else {
-      for (const entry of entries) this.#toBind.add(entry)
       this.#requests.push({ entries, done })
+      if (!this.#broker.metadata.servesAlone) for (const entry of entries) this.#toBind.add(entry)
+      this.#followQuorum()
       this.#changeSoon()
     }
   }
@@ -105,6 +119,8 @@ export class HubBindings {
     const isExact = this.#isExact
     for (const entry of this.#entries.values()) {
       if (entry.users === 0) this.#removeUnused(entry)
+      else if (this.#local?.has(entry.filter) === true)
+        this.#wasAlone = true // The next check of the quorum binds it.
       else if ((mayHaveLost && !this.#verify(entry)) || entry.isExact !== isExact) this.#toBind.add(entry)
     }
     this.#changeSoon()
@@ -113,6 +129,8 @@ export class HubBindings {
   close(): void {
     if (!this.isOpen) return
     this.isOpen = false
+    this.#quorumCheck?.cancel()
+    this.#local?.close()
     for (const { done } of this.#requests.splice(0)) done({ kind: 'timedOut', subject: this.#name })
     for (const done of this.#whenUnbound.splice(0)) done()
     this.#broker.releaseOwner(this.#ownerId, () => {})
@@ -126,7 +144,47 @@ export class HubBindings {
     return this.#broker.metadata.isCurrent(this.#broker.clock.nowMs())
   }
 
+  /** HUB-4 */
+  #followQuorum(): void {
+    const { metadata, timers } = this.#broker
+    const isAlone = metadata.servesAlone
+    if (isAlone) for (const request of this.#requests.splice(0)) this.#bindLocally(request)
+    else if (this.#wasAlone) {
+      for (const entry of this.#entries.values()) if (this.#local?.has(entry.filter) === true) this.#toBind.add(entry)
+      this.#changeSoon()
+    }
+    this.#wasAlone = isAlone
+    if (!this.isOpen || (this.#requests.length === 0 && this.#local === undefined)) return
+    this.#quorumCheck ??= timers.after(QUORUM_CHECK_MS, () => {
+      this.#quorumCheck = undefined
+      if (this.#local?.isEmpty === true) {
+        this.#local.close()
+        this.#local = undefined
+      }
+      this.#followQuorum()
+    })
+  }
+
+  #bindLocally({ entries, done }: Request): void {
+    const { vhost, exchange: name } = this.#space
+    if (this.#broker.metadata.metadata.exchange(vhost, name) === undefined) {
+      done({ kind: 'notFound', entity: 'exchange', name, vhost })
+      return
+    }
+    // The end of the local queue must not end the hub.
+    const sink: ConsumerSink = {
+      hasCredit: () => true,
+      deliver: this.#sink.deliver.bind(this.#sink),
+      cancelled: () => {},
+    }
+    this.#local ??= new LocalBindings(this.#broker, this.#space, this.#declaration(), this.#consumer(sink))
+    if (this.#queue !== undefined) this.#local.useQueue(this.#queue)
+    for (const { filter, users, binding } of entries) if (users > 0 && binding === undefined) this.#local.add(filter)
+    done(undefined)
+  }
+
   #removeUnused(entry: Entry): void {
+    this.#local?.delete(entry.filter)
     this.#toBind.delete(entry)
     if (entry.binding !== undefined && !this.#hasQuorum) return // HUB-3
     this.#entries.delete(entry.filter)
@@ -176,11 +234,14 @@ export class HubBindings {
         const obsolete = isKept ? entry.binding : binding
         if (obsolete !== undefined) this.#toUnbind.push(obsolete)
         if (isKept) Object.assign(entry, { binding, isExact })
+        if (isKept) this.#local?.delete(entry.filter)
       }
       if (error !== undefined) this.#toUnbind.push(...unbound)
       this.#isChanging = false
       this.#answer(error)
       for (const done of whenUnbound) done()
+      // Filters that were bound locally must not wait for `repair` because an older change has timed out.
+      if (error?.kind === 'timedOut' && this.#local !== undefined) this.#wasAlone = true
       if (error === undefined) this.#changeSoon()
     }
     if (changes.length === 0) ended(undefined)
@@ -204,7 +265,7 @@ export class HubBindings {
       const attempt = { again, failed: done }
       const change = (): void => propose(broker, command, attempt, () => done(undefined))
       if (!this.isOpen) done({ kind: 'timedOut', subject: this.#name })
-      else if (this.#isConsuming) change()
+      else if (this.#queue !== undefined) change()
       else propose(broker, this.#declaration(), attempt, () => this.#consume(again, change))
     })
   }
@@ -212,29 +273,28 @@ export class HubBindings {
   #consume(again: () => void, done: () => void): void {
     const { metadata, directory } = this.#broker
     const record = metadata.metadata.queue(this.#space.vhost, this.#name)
-    const identity = { consumerTag: 'mqtt', connectionId: this.#ownerId, channelName: 'MQTT clients', user: '' }
-    const options = {
-      sink: this.#sink,
-      noAck: true,
-      exclusive: true,
-      priority: 0,
-      arguments: [],
-      prefetch: 0,
-      ...identity,
-    }
     if (!this.isOpen)
       this.#broker.releaseOwner(this.#ownerId, again) // The declaration may have followed `close`.
     else if (record === undefined) again()
     else {
-      directory.get(record).consume(options, (result) => {
-        this.#isConsuming = result.ok
-        if (result.ok) done()
-        else again()
+      directory.get(record).consume(this.#consumer(this.#sink), (result) => {
+        if (!result.ok) {
+          again()
+          return
+        }
+        this.#queue = record
+        this.#local?.useQueue(record)
+        done()
       })
     }
   }
 
-  #declaration(): Command {
+  #consumer(sink: ConsumerSink): ConsumeOptions {
+    const identity = { consumerTag: 'mqtt', connectionId: this.#ownerId, channelName: 'MQTT clients', user: '' }
+    return { sink, noAck: true, exclusive: true, priority: 0, arguments: [], prefetch: 0, ...identity }
+  }
+
+  #declaration(): Declaration {
     return {
       kind: 'declareQueue',
       vhost: this.#space.vhost,

@@ -2,6 +2,8 @@
  * Sends the retained messages of new subscriptions to one client, a page at a time. Other messages wait meanwhile. A
  * message is retained before it is routed, and a subscription is active before its retained messages are looked up. So
  * the client misses no value, and the last one that it receives for a topic is the current one.
+ *
+ * A lookup needs a metadata quorum. Without one the other messages flow, and the lookups continue when it returns.
  */
 import type { IndexRange, RetainedBodies, RetainedBody, RetainedLeader, RetainedMatches } from '@warren/broker'
 import type { LogIndex, QueueUid } from '@warren/kernel'
@@ -18,6 +20,8 @@ const FILTERS_MAX = 20_000
 /** A filter counts once more for each part of this length. */
 const FILTER_CHARACTERS = 256
 
+const QUORUM_CHECK_MS = 1_000
+
 interface Lookup {
   readonly subscription: MqttSubscription
   /** Undefined until the filter has been looked up. */
@@ -29,13 +33,18 @@ export class RetainedReplay {
   readonly #leader: RetainedLeader
   readonly #bodies: RetainedBodies
   readonly #uid: QueueUid
+  readonly #isSubscribed: (filter: string) => boolean
   #lookups: Lookup[] = []
+  /** Increases when the lookups are postponed, which ends the questions in progress. */
+  #round = 0
 
   constructor(
     client: SourceClient,
     { retained, bodies }: { retained: RetainedLeader; bodies: RetainedBodies },
     uid: QueueUid,
+    isSubscribed: (filter: string) => boolean,
   ) {
+    this.#isSubscribed = isSubscribed
     this.#client = client
     this.#leader = retained
     this.#bodies = bodies
@@ -65,13 +74,31 @@ export class RetainedReplay {
     if (lookup === undefined) this.#client.outbound.endRetained()
     else if (lookup.matches === undefined) {
       const unknown = this.#lookups.slice(0, PAGE).filter(({ matches }) => matches === undefined)
+      const round = this.#round
       whenAll(
         unknown,
-        (each, done) => this.#match(each, undefined, done),
+        (each, done) => round === this.#round && this.#match(each, undefined, done),
         () => this.#continue(),
       )
     } else if (lookup.matches.indexes.length === 0) this.#match(lookup, lookup.matches.rest, () => this.#continue())
     else this.#read(lookup, lookup.matches)
+  }
+
+  #postpone(): void {
+    const { broker, outbound, isOpen } = this.#client
+    this.#round += 1
+    if (!isOpen) return
+    outbound.endRetained()
+    broker.timers.after(QUORUM_CHECK_MS, () => {
+      if (broker.metadata.servesAlone || !this.#client.isOpen) this.#postpone()
+      else {
+        outbound.sendRetained([], () => {
+          this.#lookups = this.#lookups.filter(({ subscription }) => this.#isSubscribed(subscription.filter))
+          for (const lookup of this.#lookups) lookup.matches = undefined // Newer messages may have been delivered since.
+          this.#continue()
+        })
+      }
+    })
   }
 
   #match(lookup: Lookup, range: IndexRange | undefined, done: () => void): void {
@@ -125,14 +152,19 @@ export class RetainedReplay {
   ): void {
     const client = this.#client
     const { broker } = client
-    const isWanted = (): boolean => client.isOpen
-    retry(broker, { subject: 'retained MQTT messages', isWanted, failed: (error) => client.end(error) }, (again) =>
+    const round = this.#round
+    const isWanted = (): boolean => client.isOpen && round === this.#round
+    retry(broker, { subject: 'retained MQTT messages', isWanted, failed: (error) => client.end(error) }, (again) => {
+      if (broker.metadata.servesAlone) {
+        this.#postpone()
+        return
+      }
       ask((answer) => {
-        if (!client.isOpen) return
+        if (!isWanted()) return
         if (answer !== undefined) done(answer)
         else if (broker.metadata.metadata.queueByUid(this.#uid) === undefined) done(ifDeleted)
         else again()
-      }),
-    )
+      })
+    })
   }
 }

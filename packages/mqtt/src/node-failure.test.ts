@@ -1,0 +1,157 @@
+/** The failure of a node, or of the metadata quorum, affects only the clients of the failed nodes. */
+import type { NodeId } from '@warren/kernel'
+import { describe, expect, test, vi } from 'vitest'
+import { TestChannel } from '../../session/test-support/test-channel.ts'
+import { type MqttClient, MqttWorld } from '../test-support/test-client.ts'
+
+const NODES = ['a', 'b', 'c']
+const open = () => MqttWorld.open(5, {}, NODES)
+const keysOf = (world: MqttWorld) =>
+  Array.from(world.cluster.node('b').metadata.metadata.bindings('/'), ({ routingKey }) => routingKey)
+const codes = async (client: MqttClient) => (await client.all()).map(({ code }) => code)
+
+function setQuorum(world: MqttWorld, hasQuorum: boolean): void {
+  world.cluster.shared.isUnavailable = !hasQuorum
+  Object.assign(world.cluster.node('a').metadata, { hasLease: hasQuorum, servesAlone: !hasQuorum })
+}
+
+describe('without a metadata quorum', () => {
+  test.each([[[]], [['new/+', 'old']]])(
+    'a new filter receives from its node, which had the filters %j',
+    async (known) => {
+      const world = await open()
+      for (const filter of known) await world.subscriber(filter)
+      setQuorum(world, false)
+      const [client, leaving] = [await world.subscriber('new/#', 1), await world.subscriber('left')]
+      await leaving.vanish()
+      const [publisher, channel] = [await world.connect(), await TestChannel.open(world.cluster, 'a')]
+      for (const topic of ['new/1', 'left']) publisher.publish(topic, 'x', { qos: 1 })
+      expect(await codes(publisher)).toEqual([0, 0x10])
+      await channel.publish('new.2', 'x', { exchange: 'amq.topic' })
+      await world.cluster.pass(65_000)
+      setQuorum(world, true)
+      // Each message arrives once while the binding and the queue replace their local forms.
+      for (let i = 3; i < 9; i += 1) {
+        publisher.publish(`new/${i}`, 'x')
+        await world.cluster.pass(40)
+      }
+      ;(await world.connect({ node: 'b' })).publish('new/9', 'x')
+      expect(await client.messages()).toEqual(Array.from({ length: 9 }, (_, i) => `new/${i + 1} x`))
+      expect(keysOf(world).slice(known.length)).toEqual(['new.#'])
+      expect([...world.cluster.node('a').broker.directory.localQueues()]).toHaveLength(1)
+    },
+  )
+
+  test('a SUBSCRIBE that was waiting is answered once the quorum counts as lost', async () => {
+    const world = await open()
+    const client = await world.connect()
+    world.cluster.shared.isUnavailable = true
+    client.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 't', qos: 0 }] })
+    await world.cluster.pass(2_000)
+    expect(await client.all()).toEqual([])
+    setQuorum(world, false)
+    await world.cluster.pass(100)
+    expect(await client.all()).toMatchObject([{ cmd: 'suback', granted: [0] }])
+    await world.cluster.pass(25_000)
+    setQuorum(world, true)
+    await world.cluster.pass(1_000)
+    expect(keysOf(world)).toEqual(['t'])
+  })
+
+  test('live messages do not wait for the retained ones, which follow with the quorum', async () => {
+    const world = await open()
+    for (const topic of ['r/1', 'other']) await world.publish(topic, 'retained', { qos: 1, retain: true })
+    setQuorum(world, false)
+    const client = await world.subscriber('r/+')
+    await client.subscribe('other')
+    client.send({ cmd: 'unsubscribe', messageId: 1, unsubscriptions: ['other'] })
+    await client.next()
+    await world.publish('r/2', 'live')
+    await world.cluster.pass(30_000)
+    expect(await client.messages()).toEqual(['r/2 live'])
+    setQuorum(world, true)
+    await world.cluster.pass(1_100)
+    expect(await client.messages()).toEqual(['r/1 retained'])
+  })
+
+  test.each([
+    ['has exited', 200],
+    ['is unreachable', 15_000],
+  ])(
+    'a publish for a clean session whose node %s is confirmed after %i ms, and later ones at once',
+    async (state, waitMs) => {
+      const world = await open()
+      const [, near] = [await world.subscriber('t', 0, { node: 'b' }), await world.subscriber('t')]
+      const publisher = await world.connect()
+      world.cluster.network.break('a', 'b')
+      publisher.publish('t', '1', { qos: 1 })
+      await world.cluster.pass(100)
+      setQuorum(world, false)
+      expect(await codes(publisher)).toEqual([])
+      if (state === 'has exited') world.cluster.node('a').metadata.exited.add('b')
+      await world.cluster.pass(waitMs)
+      publisher.publish('t', '2', { qos: 1 })
+      expect([await codes(publisher), await near.messages()]).toEqual([
+        [0, 0],
+        ['t 1', 't 2'],
+      ])
+    },
+  )
+})
+
+test('a publish for a clean session on an unreachable node holds back no other publish', async () => {
+  const world = await open()
+  const [far, near] = [await world.subscriber('far', 0, { node: 'b' }), await world.subscriber('near')]
+  const publisher = await world.connect()
+  world.cluster.network.break('a', 'b')
+  await world.cluster.quiet()
+  for (const topic of ['far', 'near', 'far', 'near']) {
+    publisher.publish(topic, 'x', { qos: 1 })
+    await world.cluster.quiet()
+  }
+  expect([await near.messages(), await codes(publisher)]).toEqual([['near x', 'near x'], []])
+  world.cluster.network.connect('a', 'b')
+  await world.cluster.pass(2_000)
+  expect([await far.messages(), await codes(publisher)]).toEqual([
+    ['far x', 'far x'],
+    [0, 0, 0, 0],
+  ])
+})
+
+describe('a will that is under way', () => {
+  /** The will waits on node a for the watcher's node b, while its client connects to node c. */
+  async function reconnect(prepare = (_world: MqttWorld) => {}) {
+    const world = await open()
+    const watcher = await world.subscriber('status', 0, { node: 'b' })
+    const device = { clientId: 'device', will: { topic: 'status', payload: 'offline', qos: 1 } } as const
+    const first = await world.connect(device)
+    world.cluster.network.break('a', 'b')
+    await first.vanish()
+    prepare(world)
+    const second = world.attempt({ ...device, node: 'c' })
+    await world.cluster.pass(4_500)
+    expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
+    const heal = async () => {
+      await world.cluster.quiet()
+      world.cluster.network.connect('a', 'b')
+      await world.cluster.pass(2_000)
+      return watcher.messages()
+    }
+    return { second, watcher, heal }
+  }
+
+  test('is discarded once its client is connected again, unlike the next will', async () => {
+    const { second, watcher, heal } = await reconnect()
+    expect(await heal()).toEqual([])
+    await second.vanish()
+    expect(await watcher.messages()).toEqual(['status offline'])
+  })
+
+  test('does not follow a message of the next connection on a node that missed the takeover', async () => {
+    const { second, heal } = await reconnect((world) =>
+      vi.spyOn(world.cluster.node('c').metadata, 'reachable').mockImplementation((node: NodeId) => node !== 'b'),
+    )
+    second.publish('status', 'online', { qos: 1, properties: { userProperties: { a: 'b' } } })
+    expect(await heal()).toEqual(['status online'])
+  })
+})
