@@ -51,7 +51,6 @@ export {
   serveSessionNotes,
   sessionOwner,
 } from './mqtt/session-notes.ts'
-export { mqttClientKey, WILL_FENCE_MS } from './queues/deduplication/will-fences.ts'
 export { storeContent } from './mqtt/store-content.ts'
 export type { PublishingDependencies } from './publishing/internal-publisher.ts'
 export type {
@@ -69,6 +68,7 @@ export type {
   SettleOutcome,
 } from './queue-operations.ts'
 export { contentMessageId } from './queues/deduplication/message-id.ts'
+export { mqttClientKey, WILL_FENCE_MS } from './queues/deduplication/will-fences.ts'
 export type { DeliveryHolder, UnackedSource } from './queues/delivery-claims.ts'
 export type { DeduplicationFacts } from './queues/local/admission.ts'
 export type { LocalQueue } from './queues/local/local-queue.ts'
