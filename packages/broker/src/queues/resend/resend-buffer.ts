@@ -349,10 +349,10 @@ export class ResendBuffer {
     this.#stopWaiting()
     this.#hasGivenUp = true
     const isGone = this.#areSessionsGone
-    const event = isGone
-      ? 'node unreachable without a metadata quorum: its clean MQTT sessions miss messages'
-      : 'queue has no leader: rejecting pending publishes'
-    this.#resendBuffers.log.warn(event, { uid: this.uid, leader: this.leader })
+    const { log } = this.#resendBuffers
+    const fields = { uid: this.uid, leader: this.leader }
+    if (isGone) log.warn('node unreachable without a metadata quorum: its clean MQTT sessions miss messages', fields)
+    else log.warn('queue has no leader: rejecting pending publishes', fields)
     this.#settleAll(!isGone)
   }
 
