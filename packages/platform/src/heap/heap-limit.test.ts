@@ -14,6 +14,9 @@ function startsWith(watermarkMib: number, NODE_OPTIONS = '', args: readonly stri
     `import { writeSync } from 'node:fs'
     import { heapFlagsFor, heapLimitBytes, restartWithFlags } from '${new URL('heap-limit.ts', import.meta.url)}'
     import { allocatorVariablesFor } from '${new URL('allocator.ts', import.meta.url)}'
+    if (process.env.IS_SECURE_MODE) delete process.env.MALLOC_MMAP_THRESHOLD_
+    process.env.STARTS = Number(process.env.STARTS ?? 0) + 1
+    if (process.env.STARTS > 3) process.exit()
     const threshold = process.env.MALLOC_MMAP_THRESHOLD_
     writeSync(1, JSON.stringify({ id: process.pid, mib: heapLimitBytes() / 2 ** 20, threshold }) + '\\n')
     restartWithFlags(heapFlagsFor(${watermarkMib} * 2 ** 20), allocatorVariablesFor(${watermarkMib} * 2 ** 20))`,
@@ -41,6 +44,13 @@ test.runIf(process.platform === 'linux')(
     expect(startsWith(100).map(({ threshold }) => threshold)).toEqual([undefined, '262144'])
     expect(startsWith(100, '', [], { MALLOC_MMAP_THRESHOLD_: '1' })).toMatchObject([{ threshold: '1' }])
     expect(startsWith(100, '', [], { GLIBC_TUNABLES: 'glibc.malloc.mmap_threshold=1' })).toHaveLength(1)
+  },
+)
+
+test.runIf(process.platform === 'linux')(
+  'a process from which glibc removes the threshold starts again only once',
+  () => {
+    expect(startsWith(100, '', [], { IS_SECURE_MODE: '1' })).toHaveLength(2)
   },
 )
 
