@@ -68,6 +68,21 @@ test('memory that is free again and stays with the process raises no alarm until
   expect(alarms).toEqual([1, 0, 0, 1])
 })
 
+test('freed memory that the system has taken back is not subtracted from the resident size again', () => {
+  const { memoryUsage } = process
+  const usage = { rss: 100, heapTotal: 20, heapUsed: 10, external: 0, arrayBuffers: 0 }
+  process.memoryUsage = Object.assign(() => usage, { rss: () => usage.rss })
+  const monitor = new ResourceMonitor({ limits: { ...PLENTY, memoryAbsolute: 350 }, broker: DEAF, stores: NO_MESSAGES })
+  const alarms = [800, 450, 240].map((external) => {
+    Object.assign(usage, { external, rss: 100 + external })
+    void monitor.sample()
+    return monitor.alarms.length
+  })
+  monitor.stop()
+  process.memoryUsage = memoryUsage
+  expect(alarms).toEqual([1, 1, 0])
+})
+
 test('an alarm that only fragmentation causes ends, and returns when the process grows or uses the memory', () => {
   const { memoryUsage } = process
   const usage = { rss: 200, heapTotal: 20, heapUsed: 10, external: 130, arrayBuffers: 0 }

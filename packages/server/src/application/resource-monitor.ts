@@ -85,6 +85,7 @@ export class ResourceMonitor {
   #asking: Promise<void> | undefined = undefined
   /** The peak usage since the process exceeded the watermark. */
   #usedBytesMax = 0
+  #residentBytesMax = 0
   /** The program's code and the runtime's own memory, which V8 does not report. */
   readonly #runtimeBytes = Math.max(0, residentBytes() - usedBytes())
   /** The resident size that was last found to be due to fragmentation, or 0. */
@@ -168,15 +169,19 @@ export class ResourceMonitor {
     const limit = memoryLimitBytes(this.#limits)
     if (residentBytes() <= limit) {
       this.#usedBytesMax = 0
+      this.#residentBytesMax = 0
       this.#fragmentedBytes = 0
       return false
     }
     this.#usedBytesMax = Math.max(this.#usedBytesMax, usedBytes())
+    this.#residentBytesMax = Math.max(this.#residentBytesMax, residentBytes())
     this.#collectGarbage()
     if (this.#isOnlyFragmented(limit)) return false
     const freedBytes = this.#usedBytesMax - usedBytes()
+    // The resident size no longer includes what the system has taken back, so that must not be subtracted twice.
+    const neededBytes = Math.min(residentBytes(), this.#residentBytesMax - freedBytes)
     // A freed buffer may never have been resident, so the difference can even be negative. The heap is a lower bound.
-    return Math.max(residentBytes() - freedBytes, memoryUsage().heapUsed) > limit
+    return Math.max(neededBytes, memoryUsage().heapUsed) > limit
   }
 
   /**
