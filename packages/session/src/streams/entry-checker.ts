@@ -2,7 +2,7 @@
  * Checks the entries that a stream client publishes, which are stored and delivered as they were sent. Each sub-batch is
  * unpacked once, because a false length or record count would break the offsets, or exhaust the memory of every consumer.
  */
-import { Descriptor, mayHaveHeader, Sections } from '@warren/amqp10-codec'
+import { Descriptor, mayHaveHeader, Sections, valueEnd } from '@warren/amqp10-codec'
 import {
   entryRecords,
   isSubBatch,
@@ -50,7 +50,8 @@ export class EntryChecker {
     if (end - start > max) return tooLarge('message', end - start, max)
     if (this.#forgesClientId(source, start, end))
       return { isTooLarge: false, text: `invalid message: only a user with the tag impersonator may set ${CLIENT_ID}` }
-    if (source[start] !== 0 || source[start + SECTION_CODE_AT] === Descriptor.DATA) return undefined
+    if (source[start] !== 0) return undefined
+    if (source[start + SECTION_CODE_AT] === Descriptor.DATA && valueEnd(source, start, end) === end) return undefined
     this.#sections ??= new Sections()
     const sections = this.#sections
     if (!sections.scan(source, start, end) || sections.checkNestedValues()) return undefined

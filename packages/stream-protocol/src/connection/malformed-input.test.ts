@@ -29,6 +29,7 @@ const bomb = gzipSync(Buffer.alloc(1_000_000))
 
 /** Message annotations whose one value is a list with an unknown type inside, and a body. */
 const MALFORMED_HEADER = Buffer.from('005372c10802a30178c00201ff005375a00161', 'hex')
+const AFTER_BODY = Buffer.concat([MALFORMED_HEADER.subarray(-6), MALFORMED_HEADER.subarray(0, -6)])
 
 test.each([
   ['an empty frame', u32(0), unknownFrame],
@@ -57,6 +58,7 @@ test.each([
   ['a sub-batch with a wrong record count', after(batch(0x80, 2, 5, sized('x'))), preconditionFailed],
   ['a malformed nested header', after(sized(MALFORMED_HEADER)), preconditionFailed],
   ['a malformed nested header in a sub-batch', after(subBatch([MALFORMED_HEADER], 'gzip')), preconditionFailed],
+  ['a malformed nested header after the body', after(sized(AFTER_BODY)), preconditionFailed],
   ['an unknown compression', after(batch(0xf0, 1, 5, sized('x'))), preconditionFailed],
   ['a wrong gzip checksum', after(batch(0x90, 1, 5, wrongChecksum)), preconditionFailed],
   ['a compression bomb that hides its size', after(batch(0x90, 1, 5, bomb)), preconditionFailed],
