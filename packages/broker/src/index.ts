@@ -31,7 +31,7 @@ export { readStream, type SealedStream, type StreamState, sealStream } from './b
 export { readChunks, StreamRestore, type StreamWrite } from './backup/stream-restore.ts'
 export type * from './client-facts.ts'
 export { type ConfirmParts, SinglePublish } from './confirm-parts.ts'
-export type { FlowGate } from './flow-gate.ts'
+export { FlowGate } from './flow-gate.ts'
 export { ConnectionLimiter, type FullPlace, type LimitSlot } from './limits/connection-limiter.ts'
 export { LimitTable } from './limits/limit-table.ts'
 export { limitUsage, type OwnerUsage } from './limits/limit-usage.ts'

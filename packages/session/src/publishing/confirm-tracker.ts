@@ -10,10 +10,13 @@
  * only: after a crash, the client republishes its unconfirmed messages.
  */
 
-import type { ConfirmParts, Turn, TurnMember } from '@warren/broker'
+import { type ConfirmParts, FlowGate, type Turn, type TurnMember } from '@warren/broker'
 import { assert } from '@warren/kernel'
+import type { ChannelHost } from '../requests/channel-scope.ts'
 
 const SLOTS_INITIAL = 16
+/** The connection is not read while this many publishes follow the oldest unsettled one. Each takes five bytes. */
+const SPAN_MAX = 500_000
 const FAILED = 1
 const ANNOUNCED = 2
 
@@ -29,6 +32,8 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   marked = false
   readonly #turn: Turn
   readonly #sink: ConfirmSink
+  readonly #publisher: Pick<ChannelHost, 'waitAtGate'>
+  #gate: FlowGate | undefined = undefined
   /** Parts outstanding, by `seqNo` modulo the length (a power of two). */
   #parts = new Int32Array(SLOTS_INITIAL)
   #flags = new Uint8Array(SLOTS_INITIAL)
@@ -44,7 +49,8 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   #earlyAnnounced = 0
   #isClosed = false
 
-  constructor(turn: Turn, sink: ConfirmSink) {
+  constructor(turn: Turn, sink: ConfirmSink, publisher: Pick<ChannelHost, 'waitAtGate'>) {
+    this.#publisher = publisher
     this.#turn = turn
     this.#sink = sink
   }
@@ -71,6 +77,10 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     this.#parts[slot] = parts
     this.#flags[slot] = 0
     if (parts === 0) this.#settled(seqNo)
+    if (this.#next - this.#oldest < SPAN_MAX || this.#gate !== undefined) return
+    this.#gate = new FlowGate()
+    this.#gate.shut()
+    this.#publisher.waitAtGate(this.#gate)
   }
 
   partDone(seqNo: number): void {
@@ -108,12 +118,20 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
       this.#sink.confirmed(seqNo, false)
     }
     early.length = 0
+    if (this.#next - this.#oldest < SPAN_MAX) this.#openGate()
   }
 
   /** Announces what has settled and ignores whatever settles later. */
   close(): void {
     this.flush()
     this.#isClosed = true
+    this.#openGate()
+  }
+
+  #openGate(): void {
+    const gate = this.#gate
+    this.#gate = undefined
+    gate?.open()
   }
 
   #settled(seqNo: number): void {

@@ -131,7 +131,7 @@ export class ChannelPublisher implements Publisher {
 
   enableConfirms(sink: ConfirmSink): void {
     if (this.transaction !== undefined) throw new Refusal({ kind: 'alreadyTransactional' })
-    this.#confirms ??= new ConfirmTracker(this.#scope.broker.turn, sink)
+    this.#confirms ??= new ConfirmTracker(this.#scope.broker.turn, sink, this.#scope.host)
   }
 
   enableTransactions(): void {

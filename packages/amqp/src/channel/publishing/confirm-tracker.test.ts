@@ -14,7 +14,8 @@ function open() {
   const transport = new TestTransport(time)
   const outbox = new Outbox(transport, turn, new OutboxPool(new BufferPool(), new NodeMemory().open()), () => {})
   const output = { outbox, frameBytesMax: 4_096, supportsConsumerCancel: false, write() {} }
-  const tracker = new ConfirmTracker(turn, new ChannelWriter(output, 1))
+  const gates = []
+  const tracker = new ConfirmTracker(turn, new ChannelWriter(output, 1), { waitAtGate: (gate) => gates.push(gate) })
   /** The announcements of a turn: `ack 3+` is multiple. */
   const announced = (): string[] => {
     turn.run()
@@ -27,7 +28,7 @@ function open() {
     }
     return found
   }
-  return { tracker, announced }
+  return { tracker, announced, gates }
 }
 
 test('what settles in order in one turn is one acknowledgement', () => {
@@ -137,3 +138,19 @@ test('random orders tell each publish exactly once, as it ended', () => {
     expect(told.size).toBe(expected.size)
   }
 })
+
+test.each(['settles', 'is abandoned'])(
+  'the publisher waits 500,000 publishes after the oldest until that %s',
+  (end) => {
+    const { tracker, gates } = open()
+    for (let seqNo = 1; seqNo < 500_000; seqNo += 1) tracker.expect(seqNo, 1)
+    expect(gates).toEqual([])
+    tracker.expect(500_000, 1)
+    tracker.flush()
+    expect(gates.map(({ isShut }) => isShut)).toEqual([true])
+    if (end === 'settles') tracker.partDone(1)
+    else tracker.close()
+    tracker.flush()
+    expect(gates[0].isShut).toBe(false)
+  },
+)
