@@ -237,6 +237,11 @@ export class OpenChannel {
     else transaction.annotate(tag, annotations)
   }
 
+  /** The consumer tag of an unacknowledged delivery. */
+  consumerTagOf(tag: number): string | undefined {
+    return this.#deliveries.consumerOf(tag)?.options.tag
+  }
+
   /** Requeues all unacknowledged messages at once, except those that the open transaction settles. */
   recover(): void {
     const { transaction } = this.#publisher

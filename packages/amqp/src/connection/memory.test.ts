@@ -154,3 +154,20 @@ test('consumers are refused by name above their share, and a new connection can 
   modest.send(1, consumeOf('q', 'c'))
   expect((await modest.all()).map(({ method }) => method.kind)).toEqual(['basic.consume-ok'])
 })
+
+test.each(['ack', 'close'])('a cancelled consumer stays charged until its deliveries end (%s)', async (end) => {
+  const { memory, open } = await start()
+  const client = await open()
+  const { subscription } = memory.shares
+  const idleBytes = subscription.bytes
+  client.publish(1, 'q', 'm')
+  await client.call(1, { ...consumeOf('q'), consumerTag: 'c', noAck: false })
+  await client.all()
+  const subscribedBytes = subscription.bytes
+  await client.call(1, { kind: 'basic.cancel', consumerTag: 'c', noWait: false })
+  expect(subscription.bytes).toBe(subscribedBytes)
+  if (end === 'ack') client.send(1, { kind: 'basic.ack', deliveryTag: 1, multiple: false })
+  else client.send(1, { kind: 'channel.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 })
+  await client.all()
+  expect(subscription.bytes).toBe(end === 'ack' ? idleBytes : 0)
+})

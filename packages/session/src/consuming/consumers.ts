@@ -301,7 +301,10 @@ export class Consumers {
   #remove(consumer: Consumer): void {
     const { options, source } = consumer
     this.#scope.host.grants.release(consumer)
-    if (this.#unregister(consumer)) this.#scope.broker.events.consumer('deleted', this.#scope, options)
+    if (this.#unregister(consumer)) {
+      this.deliveries.holdCancelled(consumer, bytesOf(consumer))
+      this.#scope.broker.events.consumer('deleted', this.#scope, options)
+    }
     this.deliveries.retireSource(source)
   }
 

@@ -62,6 +62,8 @@ export class Deliveries {
   readonly #sources: (DeliverySource | undefined)[] = []
   /** By tag, for unacknowledged deliveries from deduplicating queues. */
   readonly #ids = new Map<number, DeliveredId>()
+  /** The charges of cancelled consumers, which their unacknowledged deliveries keep in memory. */
+  #cancelled: Map<Consumer, number> | undefined = undefined
   #chargedSlots = 0
   #lastTag = 0
   #globalPrefetch = 0
@@ -159,6 +161,14 @@ export class Deliveries {
     if (source.unacked === 0) this.#sources[source.slot] = undefined
   }
 
+  /** Charges a consumer that has left its channel again, until its last delivery is settled. */
+  holdCancelled(consumer: Consumer, bytes: number): void {
+    if (consumer.unacked === 0) return
+    this.#cancelled ??= new Map()
+    this.#cancelled.set(consumer, bytes)
+    this.#account.charge('subscription', bytes)
+  }
+
   hasCapacityFor(consumer: Consumer): boolean {
     const options = consumer.options
     if (options.prefetch > 0 && !options.noAck && consumer.unacked >= options.prefetch) return false
@@ -208,6 +218,12 @@ export class Deliveries {
     if (id === undefined) return
     this.#ids.set(tag, { uid: record.uid, id })
     this.#account.charge('unacknowledged', ID_BYTES + id.length)
+  }
+
+  /** The consumer of an unacknowledged delivery. */
+  consumerOf(tag: number): Consumer | undefined {
+    const place = this.#unacked.find(tag)
+    return place < 0 ? undefined : this.#sources[this.#unacked.sourceAt(place)]?.consumer
   }
 
   idOf(tag: number): DeliveredId | undefined {
@@ -292,6 +308,7 @@ export class Deliveries {
     unacked.clear()
     this.#chargeSlots()
     for (const tag of this.#ids.keys()) this.#forgetId(tag)
+    for (const consumer of this.#cancelled?.keys() ?? []) this.#releaseCancelled(consumer)
     for (const source of this.#sources) if (source !== undefined) source.unacked = 0
     for (const [queue, indexes] of returned) queue.takeBack(indexes)
   }
@@ -346,6 +363,7 @@ export class Deliveries {
     if (consumer !== undefined) {
       consumer.unacked -= 1
       this.#consumed -= 1
+      if (source.isRetired && consumer.unacked === 0) this.#releaseCancelled(consumer)
       if (!this.#isBlocked) consumer.creditReturned()
     }
     if (source.isRetired && source.unacked === 0) this.#sources[slot] = undefined
@@ -369,6 +387,11 @@ export class Deliveries {
   #isFull(): boolean {
     const { count, capacity } = this.#unacked
     return count >= UNACKED_ALLOWANCE && count * 2 >= capacity && this.#account.hasFairPart('unacknowledged')
+  }
+
+  #releaseCancelled(consumer: Consumer): void {
+    this.#account.release('subscription', this.#cancelled?.get(consumer) ?? 0)
+    this.#cancelled?.delete(consumer)
   }
 
   #forgetId(tag: number): void {

@@ -14,6 +14,8 @@ const SENT_SLOTS_MAX = 1024
 /** The connection is not read while this many receipts wait for a confirm, or their ids have this many characters. */
 const WAITING_MAX = 4_096
 const WAITING_LENGTH_MAX = 131_072
+/** The connection is not read either while this many outcomes wait for that of an earlier publish. */
+const EARLY_MAX = 65_536
 
 export interface ReceiptHost {
   readonly frames: FrameWriter
@@ -52,7 +54,9 @@ export class Receipts implements ConfirmSink {
   }
 
   get isFull(): boolean {
-    return this.#publishes.size >= WAITING_MAX || this.#waitingLength >= WAITING_LENGTH_MAX
+    return (
+      this.#publishes.size >= WAITING_MAX || this.#waitingLength >= WAITING_LENGTH_MAX || this.#early.size >= EARLY_MAX
+    )
   }
 
   /** Hot path. Call it before each publish. */

@@ -234,6 +234,19 @@ describe('messages', () => {
     expect([(await client.summary()).length, queues().length]).toEqual([count, 2])
   })
 
+  test('no frame is executed while 65,536 confirms wait for an earlier one', async () => {
+    const { cluster, client, declare, queues } = await start()
+    await declare('q')
+    cluster.node().disk.hold()
+    client.send('SEND', { destination: '/amq/queue/q', persistent: true })
+    await client.bytes('SEND\ndestination:/topic/t\n\n\0'.repeat(65_536)).frames()
+    await client.send('SEND', { destination: '/topic/t' }).send('SEND', { destination: 'later' }).frames()
+    expect(queues()).toHaveLength(1)
+    cluster.node().disk.proceed()
+    await client.frames()
+    expect(queues()).toHaveLength(2)
+  })
+
   test('a rejected message ends the receipts, or fails the DISCONNECT if it asked for none', async () => {
     const { client, open, declare } = await start()
     await Promise.all([declare('q'), declare('full', FULL)])
@@ -257,6 +270,18 @@ describe('acknowledgements', () => {
     const [, second] = await client.frames()
     client.send('UNSUBSCRIBE', { id: 'q' }).send('ACK', { id: second.headers.ack }).send('DISCONNECT')
     expect([await client.summary(), await contents('q'), await contents('other')]).toEqual([[], left, ['MESSAGE 0']])
+  })
+
+  test("an ACK is cumulative for the delivery's own subscription, whichever one its id names", async () => {
+    const { client, contents } = await start()
+    client.send('SUBSCRIBE', { id: 'q', destination: 'q', ack: 'client' })
+    for (const body of ['1', '2', '3']) client.send('SEND', { destination: 'q' }, body)
+    const [, second] = await client.frames()
+    await client
+      .send('ACK', { id: `other${second.headers.ack}` })
+      .send('DISCONNECT')
+      .frames()
+    expect(await contents('q')).toEqual(['MESSAGE 3'])
   })
 
   test('NACK requeues unless it says otherwise, and STOMP 1.1 names the message by message-id', async () => {

@@ -135,8 +135,10 @@ export class Subscriptions {
   }
 
   /** Hot path. In the mode `client` this includes the earlier messages of the same subscription, and no others. */
-  settle({ consumerTag, tag }: MessageId, outcome: SettleOutcome): void {
+  settle({ consumerTag: named, tag }: MessageId, outcome: SettleOutcome): void {
     const { channel } = this.#dependencies
+    // An id that names another subscription would leave the tag in the ring of its own.
+    const consumerTag = this.#cumulative.size === 0 ? named : (channel.consumerTagOf(tag) ?? named)
     const tags = this.#cumulative.size === 0 ? undefined : this.#cumulative.get(consumerTag)
     if (tags !== undefined && contains(tags, tag)) {
       for (let earlier = tags.shift(); earlier !== tag; earlier = tags.shift()) channel.settle(earlier, false, outcome)
