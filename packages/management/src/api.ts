@@ -95,7 +95,9 @@ export class Api {
       }
       await this.#send(this.#failure(error, request), request, response)
     } finally {
-      this.#bodies.release(request)
+      // The socket may still hold the response.
+      if (response.destroyed) this.#bodies.release(request)
+      else response.once('close', () => this.#bodies.release(request))
       const fact = this.#options.audited && requestFact(request, response, this.#users.get(request) ?? '')
       if (fact !== undefined) this.#options.audited?.(fact)
     }
@@ -204,6 +206,7 @@ export class Api {
       query,
       request,
       raw,
+      holdResponse: (bytes) => this.#bodies.holdResponse(request, app.memory, bytes),
       clearRates: () => this.#rates.clear(),
     }
     const run = async (): Promise<Reply> => {

@@ -39,6 +39,8 @@ export interface HttpsOptions {
 /** The time limits for a request's headers and for the whole request. */
 const HEADERS_MS = 10_000
 const REQUEST_MS = 300_000
+/** A connection is closed if it has more requests without a complete response. */
+const PIPELINED_MAX = 64
 
 export class HttpServer {
   readonly #server: Server
@@ -54,9 +56,16 @@ export class HttpServer {
     const reply = (request: IncomingMessage, response: ServerResponse): void => {
       cap.requested(request, response)
       const responses = pending.get(request.socket) ?? new Set()
+      const previous = [...responses].at(-1)
       pending.set(request.socket, responses.add(response))
       response.once('close', () => responses.delete(response))
       if (logAccess !== undefined) response.once('finish', () => logAccess(accessLine(request, response, new Date())))
+      // One request at a time, or a client that reads nothing would make the node hold all the responses.
+      if (responses.size > PIPELINED_MAX) request.socket.destroy()
+      else if (previous === undefined) handle(request, response)
+      else previous.once('close', () => response.socket?.destroyed === false && handle(request, response))
+    }
+    const handle = (request: IncomingMessage, response: ServerResponse): void => {
       handler ??= load().catch((error: unknown) => {
         handler = undefined // Loading opens files, which may succeed next time.
         throw error

@@ -12,6 +12,8 @@ export interface Call {
   readonly growthOf: GrowthOf
   /** Clears all rates and their history on this node. */
   clearRates(): void
+  /** Charges a part of the response until it is sent. Returns false if the node has no memory for a further part. */
+  holdResponse(bytes: number): boolean
   readonly log: Log
   readonly caller: Caller
   readonly restrictions: Restrictions

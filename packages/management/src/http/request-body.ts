@@ -18,10 +18,10 @@ const VALUES_BASE = 100_000
 /** A body of this size is always read, so that large ones cannot lock out ordinary requests. */
 const ALLOWANCE_BYTES = 65_536
 
-/** Charges the bodies of the requests in progress to the node's memory. */
+/** Charges the bodies of the requests in progress, and the messages that they fetch, to the node's memory. */
 export class RequestBodies {
   readonly #bodyBytesMax: number
-  /** In the order in which the bodies exceeded the allowance. */
+  /** In the order of their first charge. */
   readonly #accounts = new Map<IncomingMessage, Account>()
 
   constructor(bodyBytesMax: number) {
@@ -41,6 +41,15 @@ export class RequestBodies {
       account.charge('http', addedBytes)
       return undefined
     })
+  }
+
+  /** Charges a part of the response, and returns whether a further part may be added. */
+  holdResponse(request: IncomingMessage, memory: NodeMemory, bytes: number): boolean {
+    const account = this.#accounts.get(request) ?? memory.open()
+    this.#accounts.set(request, account)
+    account.charge('http', bytes)
+    const [oldest] = this.#accounts.keys()
+    return oldest === request || account.bytesOf('http') <= ALLOWANCE_BYTES || !account.isFull('http')
   }
 
   release(request: IncomingMessage): void {

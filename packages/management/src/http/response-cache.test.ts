@@ -25,3 +25,11 @@ test('a failure reaches every waiting request and is not cached', async () => {
   await expect(shared.get('a', 60_000, () => Promise.reject(new Error('gone')))).rejects.toThrow('gone')
   expect(textOf(await shared.get('a', 60_000, async () => json(1)))).toBe('1')
 })
+
+test('the oldest responses are dropped when all together are too large', async () => {
+  const shared = new ResponseCache()
+  const large: Reply = { kind: 'gzipped', type: 'application/json', bytes: Buffer.alloc(6 * 1024 ** 2) }
+  for (const key of ['a', 'b', 'c']) await shared.get(key, 60_000, async () => large)
+  expect((await shared.get('b', 60_000, async () => json(1))) === large).toBe(true)
+  expect((await shared.get('a', 60_000, async () => json(1))) === large).toBe(false)
+})

@@ -6,10 +6,14 @@ import { chunksOf, type Reply } from './reply.ts'
 
 const compress = promisify(gzip)
 const RESPONSES_MAX = 200
+/** For all compressed responses together. */
+const BYTES_MAX = 16 * 1024 ** 2
 
 interface Shared {
   readonly requestedAtMs: number
   readonly reply: Promise<Reply>
+  /** 0 until the response is ready. */
+  bytes: number
 }
 
 export class ResponseCache {
@@ -22,13 +26,26 @@ export class ResponseCache {
     if (known !== undefined && nowMs - known.requestedAtMs < ageMs) return known.reply
     const reply = make().then(compressed)
     this.#responses.delete(key) // Keeps the map ordered by age.
-    this.#responses.set(key, { requestedAtMs: nowMs, reply })
-    for (const oldest of this.#responses.keys()) {
-      if (this.#responses.size <= RESPONSES_MAX) break
-      this.#responses.delete(oldest)
-    }
-    reply.catch(() => this.#responses.delete(key))
+    const shared: Shared = { requestedAtMs: nowMs, reply, bytes: 0 }
+    this.#responses.set(key, shared)
+    this.#dropOldest()
+    reply.then(
+      (made) => {
+        if (made.kind === 'gzipped') shared.bytes = made.bytes.length
+        this.#dropOldest()
+      },
+      () => this.#responses.delete(key),
+    )
     return reply
+  }
+
+  #dropOldest(): void {
+    let totalBytes = [...this.#responses.values()].reduce((sum, { bytes }) => sum + bytes, 0)
+    for (const [oldest, { bytes }] of this.#responses) {
+      if (this.#responses.size <= RESPONSES_MAX && totalBytes <= BYTES_MAX) break
+      this.#responses.delete(oldest)
+      totalBytes -= bytes
+    }
   }
 }
 

@@ -4,6 +4,7 @@ import type { UserName } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { RequestBodies } from '../http/request-body.ts'
 import { HttpSession } from './http-session.ts'
 import { takeMessages, UnackedBatch } from './take-messages.ts'
 
@@ -21,7 +22,14 @@ test('getting many messages from a local queue does not block the event loop', a
   const session = await HttpSession.open({ servingBroker: broker } as unknown as AppControl, login)
   const gone = new AbortController().signal
 
-  const taken = takeMessages(session, { queue: 'q', count: COUNT, waitMs: 0, isAutoDelete: () => false, gone })
+  const taken = takeMessages(session, {
+    queue: 'q',
+    count: COUNT,
+    waitMs: 0,
+    isAutoDelete: () => false,
+    gone,
+    hold: () => true,
+  })
   await nextTurn()
   expect(broker.protocolSums()[0].sums.got).toBeLessThan(COUNT / 2)
 
@@ -45,7 +53,14 @@ test('a batch that holds a message group cannot be settled once its node has los
   const login = { user: { name: 'guest' as UserName, tags: [] }, vhost: '/', peerHost: '127.0.0.1' }
   const session = await HttpSession.open({ servingBroker: cluster.node('c').broker } as unknown as AppControl, login)
   const gone = new AbortController().signal
-  const taken = takeMessages(session, { queue: 'q', count: 1, waitMs: 0, isAutoDelete: () => false, gone })
+  const taken = takeMessages(session, {
+    queue: 'q',
+    count: 1,
+    waitMs: 0,
+    isAutoDelete: () => false,
+    gone,
+    hold: () => true,
+  })
   await nextTurn()
   await cluster.quiet()
   const batch = new UnackedBatch('guest', session, await taken)
@@ -53,4 +68,28 @@ test('a batch that holds a message group cannot be settled once its node has los
   cluster.network.break('a', 'c')
   await cluster.pass(16_000)
   await expect(batch.settle({ ack: 'all', requeue: [], reject: [] })).rejects.toThrow('are reassigned')
+})
+
+test('fetched messages are charged, and beyond the share only the oldest request takes more than one', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await cluster.open()
+  await client.channel(1)
+  await client.declareQueue(1, 'q')
+  for (let i = 0; i < 6; i += 1) client.publish(1, 'q', 'x'.repeat(70_000))
+  await cluster.quiet()
+  const { broker } = cluster.node()
+  broker.memory.setLimit('http', 100_000)
+  const login = { user: { name: 'guest' as UserName, tags: [] }, vhost: '/', peerHost: '127.0.0.1' }
+  const session = await HttpSession.open({ servingBroker: broker } as unknown as AppControl, login)
+  const [bodies, requests] = [new RequestBodies(1_000), [{}, {}]]
+  const options = { queue: 'q', count: 3, waitMs: 0, isAutoDelete: () => false, gone: new AbortController().signal }
+  const counts = []
+  for (const request of requests) {
+    const hold = (bytes) => bodies.holdResponse(request, broker.memory, bytes)
+    counts.push((await takeMessages(session, { ...options, hold })).length)
+  }
+  expect(counts).toEqual([3, 1])
+  expect(broker.memory.shares.http.bytes).toBeGreaterThan(280_000)
+  for (const request of requests) bodies.release(request)
+  expect(broker.memory.shares.http.bytes).toBe(0)
 })

@@ -11,8 +11,10 @@ import {
 import type { TakenAnswer, TakenBatch, TakenTags } from '@warren/operations'
 import type { HttpSession } from './http-session.ts'
 
-/** A batch ends with the message whose body exceeds this total. */
+/** A batch ends with the message that exceeds this total. */
 const BATCH_BYTES_MAX = 16 * 1024 ** 2
+/** The heap memory of a message besides its content. */
+const MESSAGE_BYTES = 512
 const CONSUMER = 'http'
 const POLL_MS = 200
 const BROWSED_AT_ONCE = 256
@@ -24,6 +26,8 @@ export interface Received {
   readonly routingKey: string
   readonly properties: BasicProperties
   readonly body: Buffer
+  /** The estimated memory of the message, with its properties. */
+  readonly bytes: number
   /** The ready messages left in the queue; unknown for a message that was delivered to a consumer. */
   readonly remaining?: number
 }
@@ -36,6 +40,8 @@ interface TakeOptions {
   readonly isAutoDelete: () => boolean
   /** Aborted when the client has disconnected. */
   readonly gone: AbortSignal
+  /** As `Call.holdResponse`. */
+  readonly hold: (bytes: number) => boolean
 }
 
 /** Resolves to undefined if the queue is empty. */
@@ -121,16 +127,18 @@ async function pollMessages(session: HttpSession, options: TakeOptions): Promise
 /** Appends the ready messages to `taken`, up to the limits of a batch. */
 async function getMessages(
   session: HttpSession,
-  { queue, count }: TakeOptions,
+  { queue, count, hold }: TakeOptions,
   taken: readonly Received[],
 ): Promise<readonly Received[]> {
   const messages = [...taken]
-  let bytes = taken.reduce((sum, { body }) => sum + body.length, 0)
-  while (messages.length < count && bytes < BATCH_BYTES_MAX) {
+  let bytes = taken.reduce((sum, message) => sum + message.bytes, 0)
+  let hasMemory = bytes === 0 || hold(bytes)
+  while (hasMemory && messages.length < count && bytes < BATCH_BYTES_MAX) {
     const received = await getMessage(session, queue, false)
     if (received === undefined) break
     messages.push(received)
-    bytes += received.body.length
+    bytes += received.bytes
+    hasMemory = hold(received.bytes)
   }
   return messages
 }
@@ -144,6 +152,7 @@ function read(tag: number, redelivered: boolean, source: Buffer, start: number, 
     routingKey: contentRoutingKey(source, start),
     properties: properties.ok ? properties.value : {},
     body: copyBody(source, start, end),
+    bytes: MESSAGE_BYTES + end - start,
   }
 }
 

@@ -128,7 +128,7 @@ export const MESSAGE_ROUTES: Resources = {
   },
 }
 
-/** The limit of the payloads in one response. Further messages stay in the queue. */
+/** The limit of the messages in one response. Further messages stay in the queue. */
 const RESPONSE_BYTES_MAX = 64 * 1024 ** 2
 const ALIVENESS_QUEUE = 'aliveness-test'
 const NOT_FOUND = 404
@@ -188,14 +188,15 @@ async function getMessages(call: Call, body: JsonObject): Promise<Reply> {
     (session) =>
       isBrowsing
         ? browseMessages(session, queue, wanted, RESPONSE_BYTES_MAX)
-        : take(session, queue, wanted, String(mode)),
+        : take(session, call, wanted, String(mode)),
     ({ code, message: text }) => (code === NOT_FOUND ? missing(text) : badRequest(text)),
   )
   return list(messages.map((message) => messageJson(message, encoding, truncate)))
 }
 
 /** Messages are requeued only after the last get, or each get would return the same message. */
-async function take(session: HttpSession, queue: string, count: number, mode: string): Promise<readonly Received[]> {
+async function take(session: HttpSession, call: Call, count: number, mode: string): Promise<readonly Received[]> {
+  const queue = parameter(call, 'name')
   const noAck = mode === 'ack_requeue_false'
   const messages: Received[] = []
   let bytes = 0
@@ -203,7 +204,8 @@ async function take(session: HttpSession, queue: string, count: number, mode: st
     const received = await getMessage(session, queue, noAck)
     if (received === undefined) break
     messages.push(received)
-    bytes += received.body.length
+    bytes += received.bytes
+    if (!call.holdResponse(received.bytes)) break
   }
   if (noAck || messages.length === 0) return messages
   await session.request({}, (channel, done) => {
@@ -311,7 +313,14 @@ async function takeBatch(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<R
     session = await openSession(call)
     const queue = stripLineBreaks(parameter(call, 'name')) // As basic.consume does.
     const isAutoDelete = () => app.metadata.queue(call.vhost, queue as QueueName)?.autoDelete === true // Looked up only.
-    const messages = await takeMessages(session, { queue, count, waitMs, isAutoDelete, gone: left.signal })
+    const messages = await takeMessages(session, {
+      queue,
+      count,
+      waitMs,
+      isAutoDelete,
+      gone: left.signal,
+      hold: call.holdResponse,
+    })
     if (messages.length === 0 || left.signal.aborted) {
       session.close()
       return json({ token: null, messages: [] })
