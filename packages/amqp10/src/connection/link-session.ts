@@ -333,10 +333,16 @@ export class LinkSession implements LinkHost, ChannelSink {
     const { state } = disposition
     const { nextDeliveryId } = this.transfers
     if (!disposition.isFromReceiver) return
-    if (state.transactionId !== ABSENT && !this.transactions.has(state.transactionId)) {
+    const { transactionId } = state
+    if (transactionId !== ABSENT && !this.transactions.has(transactionId)) {
       this.#fail({ condition: 'transaction:unknown-id', description: 'the transaction is not open on this session' })
-    } else if (state.annotations === undefined) this.unsettled.dispose(disposition, nextDeliveryId)
+      return
+    }
+    const transaction = transactionId === ABSENT ? undefined : this.transactions.get(transactionId)
+    const { retiredCount } = this.unsettled
+    if (state.annotations === undefined) this.unsettled.dispose(disposition, nextDeliveryId)
     else this.#disposeAnnotated(disposition, state.annotations)
+    transaction?.holdOutcomes(this.unsettled.retiredCount - retiredCount)
   }
 
   /** An outcome cannot be refused, so invalid annotations end the links of its deliveries. */
@@ -348,6 +354,9 @@ export class LinkSession implements LinkHost, ChannelSink {
         ? `they exceed ${ANNOTATED_BYTES_MAX} bytes for all deliveries of the disposition`
         : annotationsProblem(annotations)
     if (problem === undefined) {
+      const { state } = disposition
+      if (state.transactionId !== ABSENT && !this.transactions.holdAnnotations(state.transactionId, count, annotations))
+        state.annotations = undefined
       this.unsettled.dispose(disposition, nextDeliveryId)
       return
     }

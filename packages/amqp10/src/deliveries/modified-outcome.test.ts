@@ -183,3 +183,55 @@ test.each([
   expect(await dispose(modified(annotations, true))).toEqual(['detached amqp:invalid-field'])
   expect((await client.manage('GET', '/queues/dead'))[1].message_count).toBe(1)
 })
+
+/** Delivers further messages, so that the client has `count` unsettled ones. */
+async function deliverMore({ client, sender }, count) {
+  for (let sent = 1; sent < count; sent += 1) client.send(sender, MESSAGE)
+  await client.events()
+  client.flow(client.receiver(Q), count)
+  await client.events()
+}
+
+test('the outcomes in a transaction are charged, and annotations beyond the share fail its commit', async () => {
+  const started = await start('a', ['a'])
+  const { cluster, client } = started
+  const { memory } = cluster.node('a').broker
+  memory.setLimit('transaction', 100_000)
+  await deliverMore(started, 40)
+  const coordinator = client.sender(described('coordinator'))
+  client.send(coordinator, { value: described('declare') })
+  await client.events()
+  const id = Buffer.from(client.frames.findLast(({ name }) => name === 'disposition').fields[4].declared[0], 'latin1')
+  client.dispose(client.messages[0].id, described('transactionalState', [id, described('accepted')]))
+  await client.events()
+  expect(memory.shares.transaction.bytes).toBeGreaterThan(0)
+  const state = described('transactionalState', [id, modified({ 'x-a': 'x'.repeat(8_000) })])
+  for (const delivery of client.messages.slice(1)) client.dispose(delivery.id, state)
+  await client.events()
+  expect(memory.shares.transaction.bytes).toBeGreaterThan(100_000)
+  expect(memory.shares.transaction.bytes).toBeLessThan(120_000)
+  client.send(coordinator, { value: described('discharge', [id, false]) })
+  expect((await client.events()).join()).toContain('transaction:rollback')
+  expect([memory.shares.transaction.bytes, notesOn(cluster, 'a')]).toEqual([0, []])
+})
+
+test('the annotations of all queues share a part of the memory, until their messages or queues are gone', async () => {
+  const started = await start('a', ['a'])
+  const { cluster, client } = started
+  const { memory } = cluster.node('a').broker
+  memory.setLimit('annotations', 25_000)
+  await deliverMore(started, 4)
+  client.dispose(client.messages[0].id, modified({ 'x-a': 'x'.repeat(8_000) }), { last: client.messages[3].id })
+  await client.events()
+  const { bytes } = memory.shares.annotations
+  expect(notesOn(cluster, 'a')).toHaveLength(2)
+  client.dispose(client.messages.find(({ annotations }) => 'x-a' in annotations).id)
+  await client.events()
+  expect(memory.shares.annotations.bytes).toBe(bytes / 2)
+  await cluster.restart()
+  const later = await connect(cluster)
+  const { annotations } = cluster.node('a').broker.memory.shares
+  expect(annotations.bytes).toBe(bytes / 2)
+  await later.manage('DELETE', Q)
+  expect(annotations.bytes).toBe(0)
+})

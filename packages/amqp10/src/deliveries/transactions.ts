@@ -4,7 +4,7 @@
  */
 import type { Value } from '@warren/amqp10-codec'
 import type { SessionChannel, Transaction } from '@warren/session'
-import { type Failure, LinkError } from '../frames/errors.ts'
+import { type Failure, failureOf, LinkError } from '../frames/errors.ts'
 import type { UnsettledDeliveries } from './unsettled-deliveries.ts'
 
 /** JMS has one transaction per session. */
@@ -47,6 +47,13 @@ export class Transactions {
   /** A message of the transaction was refused. */
   fail(id: number, failure: Failure): void {
     if (this.#open.has(id)) this.#failures.set(id, failure)
+  }
+
+  /** Returns false if the node has no memory for them. The transaction can then only be rolled back. */
+  holdAnnotations(id: number, count: number, annotations: Buffer): boolean {
+    const error = this.get(id).holdAnnotations(count, annotations)
+    if (error !== undefined) this.fail(id, failureOf(error))
+    return error === undefined
   }
 
   /** If the channel refuses the commit, the caller must call `rollBack`. */

@@ -34,6 +34,10 @@ export class UnsettledDeliveries {
     return this.#deliveries.count
   }
 
+  get retiredCount(): number {
+    return this.#retired.size
+  }
+
   /** Hot. */
   add(deliveryId: number, tag: number, handle: number): void {
     this.#deliveries.push(deliveryId, tag, handle)

@@ -227,6 +227,7 @@ function byUse<Value>(create: () => Value): Record<MemoryUse, Value> {
     output: create(),
     subscription: create(),
     unacknowledged: create(),
+    annotations: create(),
     backlog: create(),
     retained: create(),
     deduplication: create(),

@@ -17,8 +17,8 @@ export const SCARCE_FACTOR = 0.25
 export const MEMORY_USES = {
   /** When it is used up, large messages are read one at a time. */
   input: { share: 0.1, text: 'partly received messages' },
-  /** A further large body is refused. */
-  http: { share: 0.05, text: 'HTTP request bodies' },
+  /** A further large body is refused, and requests fetch fewer messages. */
+  http: { share: 0.05, text: 'HTTP requests in progress' },
   /** A further publish is refused. */
   transaction: { share: 0.15, text: 'open transactions' },
   /** Large deliveries wait, and clients that do not read are disconnected. */
@@ -27,6 +27,8 @@ export const MEMORY_USES = {
   subscription: { share: 0.2, text: 'channels, consumers and subscriptions' },
   /** A channel that would grow beyond its part gets no further deliveries. */
   unacknowledged: { share: 0.1, text: 'the records of unacknowledged deliveries' },
+  /** Further annotations are dropped. */
+  annotations: { share: 0.05, text: 'the annotations that consumers add to messages' },
   backlog: { share: 0.08, text: 'messages that wait for slow subscribers outside a queue' },
   retained: { share: 0.1, text: 'retained topics' },
   /** A new id replaces the oldest. */

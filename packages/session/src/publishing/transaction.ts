@@ -17,12 +17,13 @@ import {
 } from '@warren/broker'
 import { MessageRef, NO_TTL } from '@warren/kernel'
 import type { Deliveries } from '../consuming/deliveries.ts'
-import { Refusal } from '../node/session-error.ts'
+import { Refusal, type SessionError } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 
 /** The heap memory of a buffered publish or annotation, besides its bytes. */
 const ENTRY_BYTES = 400
 const SETTLEMENT_BYTES = 100
+const OUTCOME_BYTES = 128
 
 interface BufferedPublish {
   readonly targets: readonly QueueHandle[]
@@ -79,6 +80,21 @@ export class Transaction {
     this.#charge(-this.#bufferedBytes)
     this.refuse()
     throw new Refusal(error)
+  }
+
+  /** Charges the outcomes that a protocol holds until the commit. They are never refused, like settlements. */
+  holdOutcomes(count: number): void {
+    this.#charge(count * OUTCOME_BYTES)
+  }
+
+  /** Charges the annotations of `count` such outcomes, or charges nothing and returns the refusal. */
+  holdAnnotations(count: number, annotations: Buffer): SessionError | undefined {
+    const { host } = this.#scope
+    const bytes = count * (ENTRY_BYTES + annotations.length)
+    const error = host.holdBytes('transaction', bytes)
+    if (error === undefined) this.#bufferedBytes += bytes
+    else host.account.release('transaction', bytes)
+    return error
   }
 
   /** Settlements are never refused, because they free memory. The unacknowledged deliveries bound their number. */

@@ -86,7 +86,7 @@ export class LocalQueue implements QueueOperations {
   /** Persistent messages are logged. False for an exclusive queue, which ends with its connection. */
   readonly isDurable: boolean
   readonly notes: QueueNotes
-  readonly annotations = new AnnotationNotes(this)
+  readonly annotations: AnnotationNotes
   readonly machine: QueueMachine<LocalRequest>
   readonly pump: QueuePump
   readonly admission: Admission
@@ -116,6 +116,7 @@ export class LocalQueue implements QueueOperations {
     this.uid = record.uid
     this.isDurable = record.durable && record.exclusiveOwner === undefined
     this.#dependencies = dependencies
+    this.annotations = new AnnotationNotes(this, dependencies.account)
     this.#deletion = new QueueDeletion(this, dependencies)
     this.#host = new MachineHost(this, dependencies)
     this.machine = this.#host.machine
@@ -396,6 +397,7 @@ export class LocalQueue implements QueueOperations {
     }
     this.consumerRegistry.close()
     this.admission.close()
+    this.annotations.close()
     const isDeleted = reason === 'queueDeleted'
     if (!isDemoted) this.notes.close(isDeleted)
     this.mirrors?.close(isDeleted)

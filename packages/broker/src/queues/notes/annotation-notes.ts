@@ -4,12 +4,15 @@
  */
 import { mergeAnnotations, withAnnotations } from '@warren/amqp10-codec'
 import type { LogIndex } from '@warren/kernel'
+import type { Account } from '../../memory/account.ts'
 import type { QueueNotes } from './queue-notes.ts'
 
 /** The key continues with the message's index. The text is the encoded map in base64. */
 export const ANNOTATIONS_NOTE = 'annotations '
 /** Notes are never paged out. */
 const QUEUE_BYTES_MAX = 33_554_432
+/** The heap memory of a note besides its text. */
+const NOTE_BYTES = 300
 
 interface AnnotatedQueue {
   readonly notes: QueueNotes
@@ -19,11 +22,14 @@ interface AnnotatedQueue {
 
 export class AnnotationNotes {
   readonly #queue: AnnotatedQueue
-  /** The length of all texts. */
+  readonly #account: Account
+  /** The memory of all notes. It is charged until the queue closes. */
   #bytes = 0
+  #isClosed = false
 
-  constructor(queue: AnnotatedQueue) {
+  constructor(queue: AnnotatedQueue, account: Account) {
     this.#queue = queue
+    this.#account = account
   }
 
   /** Counts the notes of an earlier leader, and deletes those of messages that are gone. */
@@ -31,19 +37,21 @@ export class AnnotationNotes {
     const { notes } = this.#queue
     for (const [key, text] of notes.startingWith(ANNOTATIONS_NOTE)) {
       const index = Number(key.slice(ANNOTATIONS_NOTE.length)) as LogIndex // `add` has written it.
-      if (this.#queue.holds(index)) this.#bytes += text.length
+      if (this.#queue.holds(index)) this.#charge(bytesOf(text))
       else notes.set(key, '')
     }
   }
 
-  /** Returns false, without effect, if the queue has reached its limit. */
+  /** Returns false, without effect, if the queue or the node has reached its limit. */
   add(index: LogIndex, annotations: Buffer): boolean {
     if (!this.#queue.holds(index)) return true
     const earlier = this.#text(index)
     const merged = earlier === '' ? annotations : mergeAnnotations(Buffer.from(earlier, 'base64'), annotations)
     const text = merged.toString('base64')
-    if (this.#bytes + text.length - earlier.length > QUEUE_BYTES_MAX) return false
-    this.#bytes += text.length - earlier.length
+    const bytes = bytesOf(text) - bytesOf(earlier)
+    if (bytes > 0 && (this.#bytes + bytes > QUEUE_BYTES_MAX || this.#account.check('annotations', bytes) !== undefined))
+      return false
+    this.#charge(bytes)
     this.#queue.note(ANNOTATIONS_NOTE + index, text)
     return true
   }
@@ -57,12 +65,27 @@ export class AnnotationNotes {
   /** Hot. The message has left the queue. */
   forget(index: LogIndex): void {
     if (this.#bytes === 0) return
-    const { length } = this.#text(index)
-    this.#bytes -= length
-    if (length > 0) this.#queue.note(ANNOTATIONS_NOTE + index, '')
+    const text = this.#text(index)
+    if (text === '') return
+    this.#charge(-bytesOf(text))
+    this.#queue.note(ANNOTATIONS_NOTE + index, '')
+  }
+
+  close(): void {
+    this.#account.release('annotations', this.#bytes)
+    this.#isClosed = true
+  }
+
+  #charge(bytes: number): void {
+    this.#bytes += bytes
+    if (!this.#isClosed) this.#account.charge('annotations', bytes)
   }
 
   #text(index: LogIndex): string {
     return this.#bytes === 0 ? '' : (this.#queue.notes.get(ANNOTATIONS_NOTE + index) ?? '')
   }
+}
+
+function bytesOf(text: string): number {
+  return text === '' ? 0 : NOTE_BYTES + text.length
 }
