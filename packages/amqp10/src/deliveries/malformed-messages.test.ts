@@ -2,9 +2,10 @@
 import { appendOriginal, MessageToContent, Sections } from '@warren/amqp10-codec'
 import { ByteWriter, contentBitsOffset } from '@warren/codec'
 import { sized } from '@warren/testkit/streams'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { StreamConsumer, streamOf } from '../../../amqp/test-support/stream-clients.ts'
+import { EntryChecker } from '../../../session/src/streams/entry-checker.ts'
 import { TestChannel } from '../../../session/test-support/test-channel.ts'
 import { StompClient } from '../../../stomp/test-support/stomp-client.ts'
 import { withStream } from '../../../stream-protocol/test-support/stream-cluster.ts'
@@ -68,8 +69,11 @@ describe.each([
 
   async function start(settings = {}) {
     const { cluster, client } = await withStream({ settings })
+    // Older versions stored entries without this check.
+    const check = vi.spyOn(EntryChecker.prototype, 'check').mockReturnValue(undefined)
     for (const [id, bytes] of [keyed('first'), entry, keyed('last')].entries())
       await client.publish(0, [[id, sized(bytes)]])
+    check.mockRestore()
     return cluster
   }
 
