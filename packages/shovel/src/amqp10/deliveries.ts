@@ -1,5 +1,5 @@
 /** What the sources that read AMQP 1.0 share: reporting a message to the carrier, and finding its delivery id again. */
-import { ContentToMessage, HeaderField, integerAt, FormatCode, MessageToContent, Sections } from '@warren/amqp10-codec'
+import { ContentToMessage, FormatCode, HeaderField, integerAt, MessageToContent, Sections } from '@warren/amqp10-codec'
 import {
   ByteWriter,
   contentBitsOffset,
@@ -88,10 +88,6 @@ export class UnsettledIds {
 
   get size(): number {
     return this.#ids.size
-  }
-
-  get isUnused(): boolean {
-    return this.#lastTag === 0
   }
 
   /** Returns the tag of the next delivery. `id` is undefined for one that the broker has settled. */

@@ -8,6 +8,9 @@
  * I2 Another consumer may take a returned message, so that basic.get fetches one that was not inspected. Such a message
  *    is requeued at the end of the batch.
  * I3 A message is returned only if its delivery limit leaves room. Otherwise it is moved as it was read.
+ * I4 A quorum queue puts a returned message behind those that it has taken back before, for example after a failure.
+ *    While it has such messages, they are inspected one at a time until the first comes round again, and then fetched.
+ *    A message that RabbitMQ cannot convert to AMQP 1.0 is fetched in the same way.
  */
 import { Code } from '@warren/amqp10'
 import { bytesEnd, bytesStart, Sections } from '@warren/amqp10-codec'
@@ -22,22 +25,24 @@ import {
 } from '@warren/codec'
 import { errorMessage } from '@warren/kernel'
 import type { Source } from '../carrying/ends.ts'
+import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-connection.ts'
 import { type Consumers, PASSIVE } from '../client/channel-calls.ts'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
-import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-connection.ts'
 import { DeliveryReporter, deliveryCountOf, mayBeRedelivered, UnsettledIds } from './deliveries.ts'
 import { isCertainlyAmqp10, wasAmqp10 } from './message-origin.ts'
+import type { Rotation } from './rotation.ts'
 
 interface InspectionOptions extends Omit<LinkOptions, 'isReceiver'> {
   readonly queue: string
+  /** Undefined for a classic queue. */
   readonly deliveryLimit: number | undefined
-  /** The first message is fetched without inspection, because the broker fails to deliver it over AMQP 1.0. */
-  readonly startsWithGet: boolean
+  readonly rotation: Rotation
 }
 
 interface Inspected {
   readonly id: number
   readonly bytes: Buffer
+  readonly deliveryCount: number
   /** Undefined unless the message is returned and fetched again. */
   readonly returned: Sections | undefined
 }
@@ -70,9 +75,11 @@ export class InspectingSource implements Source, Consumers {
   #batchBytes = 0
   /** The ids of the deliveries beyond `BATCH_BYTES_MAX`. */
   #excess: number[] = []
-  /** The delivery tags to requeue (I2). Undefined while a message is fetched that must not be requeued. */
-  #strays: number[] | undefined = []
+  /** The delivery tags to requeue (I2). */
+  readonly #strays: number[] = []
   #pendingGets = 0
+  /** What the source is waiting for. */
+  #step: 'idle' | 'first' | 'batch' = 'idle'
 
   constructor(amqp10: Amqp10Connection, basic: ClientConnection, options: InspectionOptions) {
     this.#amqp10 = amqp10
@@ -84,14 +91,12 @@ export class InspectingSource implements Source, Consumers {
     return this.#amqp10.wasInterrupted || this.#basic.wasInterrupted
   }
 
-  /** Whether the broker ended the AMQP 1.0 session with an internal error. */
-  get hasFailedToConvert(): boolean {
-    return this.#amqp10.wasInterrupted && this.#amqp10.wasRefused
+  get isHolding(): boolean {
+    return this.#step === 'batch' || this.#batch.length > 0
   }
 
   listen(owner: ConnectionOwner): void {
     const nothing = (): void => undefined
-    const lost = (reason: string): void => owner.lost(reason)
     this.#owner = {
       ...owner,
       delivered: (tag, buffer, addressStart, addressEnd, header, end) => {
@@ -105,7 +110,11 @@ export class InspectingSource implements Source, Consumers {
       settled: nothing,
       turnEnded: nothing,
       drained: nothing,
-      lost,
+      lost: (reason) => {
+        const { wasInterrupted, wasRefused } = this.#amqp10
+        if (this.#step === 'first' && wasInterrupted && wasRefused) this.#options.rotation.failed()
+        owner.lost(reason)
+      },
     })
     this.#basic.listen({
       ...owner,
@@ -116,6 +125,7 @@ export class InspectingSource implements Source, Consumers {
         owner.delivered(this.#unsettled.add(-basicTag), buffer, addressStart, addressEnd, header, end)
       },
       foundEmpty: () => {
+        this.#options.rotation.end()
         this.#pendingGets -= 1
       },
       turnEnded: () => {
@@ -169,65 +179,85 @@ export class InspectingSource implements Source, Consumers {
   async #read(link: Link): Promise<void> {
     const amqp10 = this.#amqp10
     const capacity = (): number => this.#prefetch - this.#unsettled.size
-    if (this.#options.startsWithGet && this.#unsettled.isUnused) {
-      this.#strays = undefined
-      await this.#get(1)
-      this.#strays = []
-    }
-    for (let size = 1; ; ) {
+    const { rotation } = this.#options
+    for (let size = 1; ; this.#step = 'idle') {
       await amqp10.until(() => this.#prefetch === 0 || capacity() >= Math.min(size, this.#prefetch))
       if (this.#prefetch === 0) break
+      if (rotation.isComplete) {
+        this.#step = 'batch'
+        await this.#finishBatch(1)
+        continue
+      }
+      this.#step = 'first'
       amqp10.grant(link, 1)
       await amqp10.until(() => link.credit === 0 || this.#prefetch === 0)
-      const more = link.credit > 0 ? 1 : Math.min(size, capacity()) - 1
+      this.#step = 'batch'
+      const more = link.credit > 0 ? 1 : (this.#isRotating() ? 1 : Math.min(size, capacity())) - 1
       if (more > 0) amqp10.grant(link, more, true)
       await amqp10.until(() => link.credit === 0)
+      const isRotating = this.#isRotating()
       const largest = Math.max(1, ...this.#batch.map(({ bytes }) => bytes.length))
-      size = Math.max(1, Math.min(2 * size, BATCH_MAX, Math.floor(BATCH_BYTES / largest)))
-      await this.#finishBatch(link)
+      size = isRotating ? 1 : Math.max(1, Math.min(2 * size, BATCH_MAX, Math.floor(BATCH_BYTES / largest)))
+      const returned = await this.#giveBack(link)
+      if (isRotating) for (const sections of returned) rotation.returned(sections)
+      await this.#finishBatch(isRotating ? 0 : returned.length)
     }
     await amqp10.until(() => this.#unsettled.size === 0)
     await amqp10.detach(link)
+  }
+
+  /** I4. A first delivery at the head of a quorum queue shows that the queue has no returned messages. */
+  #isRotating(): boolean {
+    const { rotation, deliveryLimit } = this.#options
+    return rotation.isActive || (deliveryLimit !== undefined && (this.#batch[0]?.deliveryCount ?? 0) > 0)
   }
 
   #inspect(id: number, buffer: Buffer, start: number, end: number): void {
     const sections = new Sections()
     const bytes = Buffer.from(buffer.subarray(start, end))
     const isMessage = sections.scan(bytes, 0, bytes.length)
-    const mayReturn = isMessage && this.#mayReturn(deliveryCountOf(sections))
+    const deliveryCount = isMessage ? deliveryCountOf(sections) : 0
+    const mayReturn = isMessage && this.#mayReturn(deliveryCount)
     if (mayReturn && this.#batchBytes > BATCH_BYTES_MAX) {
       this.#excess.push(id)
       return
     }
     this.#batchBytes += bytes.length
-    this.#batch.push({ id, bytes, returned: mayReturn && !isCertainlyAmqp10(sections) ? sections : undefined })
+    this.#batch.push({
+      id,
+      bytes,
+      deliveryCount,
+      returned: mayReturn && !isCertainlyAmqp10(sections) ? sections : undefined,
+    })
   }
 
   #mayReturn(deliveryCount: number): boolean {
     return deliveryCount + SPARE_DELIVERIES <= (this.#options.deliveryLimit ?? Number.POSITIVE_INFINITY)
   }
 
-  async #finishBatch(link: Link): Promise<void> {
-    const returned = this.#batch.filter((one) => one.returned !== undefined).map(({ id }) => id)
+  /** Resolves to the messages to fetch, once the queue has them again. */
+  async #giveBack(link: Link): Promise<readonly Sections[]> {
+    const returned = this.#batch.filter((one) => one.returned !== undefined)
+    const ids = [...returned.map(({ id }) => id), ...this.#excess]
     // A quorum queue without a delivery limit would move a released message to its tail.
-    for (const id of [...returned, ...this.#excess]) this.#amqp10.settle(id, id, Code.modified)
-    if (returned.length + this.#excess.length > 0) await this.#amqp10.echo(link)
-    await this.#get(returned.length)
+    for (const id of ids) this.#amqp10.settle(id, id, Code.modified)
+    if (ids.length > 0) await this.#amqp10.echo(link)
+    return returned.flatMap((one) => one.returned ?? [])
+  }
+
+  async #finishBatch(gets: number): Promise<void> {
+    this.#pendingGets += gets
+    this.#basic.get(this.#options.queue, gets)
+    await this.#amqp10.until(() => this.#pendingGets <= 0)
     this.#reportUpTo(this.#batch.length)
     this.#batchBytes = 0
     this.#excess = []
     this.#owner?.turnEnded()
-    const strays = this.#strays?.splice(0) ?? []
+    const strays = this.#strays.splice(0)
     for (const tag of strays) this.#basic.settle(tag, false, false)
     this.flush()
     // The requeued messages must be back before the next batch is read.
     if (strays.length > 0) await this.#basic.call({ ...PASSIVE, queue: this.#options.queue }, 'queue.declare-ok')
-  }
-
-  #get(count: number): Promise<void> {
-    this.#pendingGets += count
-    this.#basic.get(this.#options.queue, count)
-    return this.#amqp10.until(() => this.#pendingGets <= 0)
   }
 
   /** Removes the first messages of the batch. Those that were returned have gone to another consumer. */
@@ -240,24 +270,28 @@ export class InspectingSource implements Source, Consumers {
     if (this.#owner !== undefined) this.#reporter.message(this.#owner, this.#unsettled.add(id), bytes, 0, bytes.length)
   }
 
-  /** Finds a fetched message in the batch. Returns whether its AMQP 0-9-1 form is to be moved. */
+  /** Finds the inspection of a fetched message. Returns whether its AMQP 0-9-1 form is to be moved. */
   #match(basicTag: number, buffer: Buffer, header: number, end: number): boolean {
     const body = header + FRAME_OVERHEAD_BYTES + readU32(buffer, header + 3)
     const properties = new PropertyEditor(buffer, header + FLAGS_OFFSET, body - 1).original
     const isReturned = this.#basic.isRedelivered
-    const at = this.#batch.findIndex(({ returned }) => isReturned && returned && hasBody(returned, buffer, body, end))
-    this.#reportUpTo(Math.max(0, at))
-    const inspected = at < 0 ? undefined : this.#batch.shift()
-    if (inspected?.returned === undefined) {
-      this.isRedelivered = isReturned
-      if (this.#strays === undefined || !this.#mayReturn(basicDeliveryCountOf(properties))) return true
-      this.#strays.push(basicTag)
-      return false
-    }
-    this.isRedelivered = mayBeRedelivered(inspected.returned)
-    if (!wasAmqp10(inspected.returned, properties)) return true
-    this.#report(-basicTag, inspected.bytes)
+    const { rotation } = this.#options
+    const found = rotation.isActive ? rotation.fetched(buffer, body, end, isReturned) : this.#find(buffer, body, end)
+    const sections = found?.sections
+    this.isRedelivered = sections === undefined ? isReturned : mayBeRedelivered(sections)
+    if (found === undefined && this.#mayReturn(basicDeliveryCountOf(properties))) this.#strays.push(basicTag)
+    else if (sections === undefined || !wasAmqp10(sections, properties)) return true
+    else this.#report(-basicTag, sections.buffer)
     return false
+  }
+
+  /** Reports the messages of the batch that precede the one with this body, and removes them and it. */
+  #find(buffer: Buffer, body: number, end: number): { readonly sections: Sections | undefined } | undefined {
+    if (!this.#basic.isRedelivered) return undefined
+    const at = this.#batch.findIndex(({ returned }) => returned !== undefined && hasBody(returned, buffer, body, end))
+    if (at < 0) return undefined
+    this.#reportUpTo(at)
+    return { sections: this.#batch.shift()?.returned }
   }
 }
 

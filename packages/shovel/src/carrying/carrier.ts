@@ -117,7 +117,7 @@ export class Carrier {
 
   /** No message is in flight, and the destination accepts publishes. */
   get isIdle(): boolean {
-    return this.#unsettled === 0 && !this.#isBlocked
+    return this.#unsettled === 0 && !this.#isBlocked && this.#options.source.isHolding !== true
   }
 
   /** Whether the destination has sent connection.blocked. */

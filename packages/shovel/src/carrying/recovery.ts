@@ -3,7 +3,7 @@
  * flight, including those that the link has not read yet, and a quorum queue drops a message after 20 attempts.
  *
  * R1 After a failure the link is wary: it takes one message at a time until it has passed all requeued ones. A further
- *    failure therefore costs only the first message an attempt.
+ *    failure therefore costs only one message an attempt.
  * R2 A wary carrier that has received that message publishes it before the link reconnects (C5 in carrier.ts).
  * R3 If the source fails before it delivers anything, the first message may be the cause, or may be healthy. The pauses
  *    between such attempts grow, and after `ATTEMPTS_MAX` the link waits for an operator.

@@ -62,11 +62,19 @@ export function fingerprint(
     const size = readU32(source, frame + 3)
     const payload = frame + FRAME_HEAD_BYTES
     const hashed = Math.min(size, Math.max(0, HASHED_BYTES_MAX - bytes))
-    for (let at = payload; at < payload + hashed; at += 1) hash = Math.imul(hash ^ (source[at] as number), FNV_FACTOR) // Within the frame.
+    hash = hashBytes(source, payload, payload + hashed, hash)
     bytes += size
     frame += size + FRAME_OVERHEAD_BYTES
   }
   return { bytes, hash: hash >>> 0 }
+}
+
+/** The `hash` of a body that is one range. */
+export function hashBytes(source: Buffer, start: number, end: number, seed = FNV_START): number {
+  const last = Math.min(end, start + HASHED_BYTES_MAX)
+  let hash = seed
+  for (let at = start; at < last; at += 1) hash = Math.imul(hash ^ (source[at] as number), FNV_FACTOR) // Within the range.
+  return hash >>> 0
 }
 
 /** The totals of one direction of a link, over all of its runs on this node. */

@@ -6,6 +6,7 @@ import { Amqp10Destination } from '../amqp10/amqp10-destination.ts'
 import { addressOf } from '../amqp10/amqp10-publisher.ts'
 import { Amqp10Source } from '../amqp10/amqp10-source.ts'
 import { InspectingSource } from '../amqp10/inspecting-source.ts'
+import type { Rotation } from '../amqp10/rotation.ts'
 import type { Destination, Source } from '../carrying/ends.ts'
 import type { Tally } from '../carrying/tally.ts'
 import {
@@ -42,13 +43,11 @@ export interface OpenDestination extends OpenEnd {
   close(): void
 }
 
-/** How a shovel with `keepsProtocol` reads a remote source in this run. */
-export type Reading = 'amqp091' | 'inspecting' | 'inspectingAfterGet'
-
+/** With `rotation`, a shovel that has `keepsProtocol` inspects the messages of a remote source. */
 export async function openSource(
   connections: RunConnections,
   settings: ShovelSettings,
-  reading: Reading,
+  rotation: Rotation | undefined,
 ): Promise<OpenSource> {
   const { source: from, ackMode, keepsProtocol } = settings
   const { origin } = from
@@ -64,7 +63,7 @@ export async function openSource(
   const ready = origin.kind === 'queue' ? await openQueue(basic, { ...origin, queue }) : 0
   const end = { shown: basic.address.shown, basic, queue, ready }
   const isLocal = basic.address.host === undefined
-  if (keepsProtocol === undefined || (!isLocal && reading === 'amqp091')) {
+  if (keepsProtocol === undefined || (!isLocal && rotation === undefined)) {
     const table = settings.static?.consumerArguments ?? plainToTable(from.consumerArguments)
     return { ...end, source: basic, consumers: consumersOf(basic, { queue, ackMode, arguments: table }) }
   }
@@ -73,13 +72,14 @@ export async function openSource(
   const priority = Number(from.consumerArguments['x-priority'] ?? 0)
   const properties: MapEntry[] = [[symbolValue('rabbitmq:priority'), { type: 'int', value: priority }]]
   if (isLocal) properties.push([symbolValue(STORED_CONTENT), { type: 'boolean', value: true }])
-  const source = isLocal
-    ? new Amqp10Source(connection, { address, properties }, true)
-    : new InspectingSource(connection, basic, {
-        ...{ address, properties, queue },
-        deliveryLimit: keepsProtocol.deliveryLimit,
-        startsWithGet: reading === 'inspectingAfterGet',
-      })
+  const source =
+    isLocal || rotation === undefined
+      ? new Amqp10Source(connection, { address, properties }, true)
+      : new InspectingSource(connection, basic, {
+          ...{ address, properties, queue },
+          deliveryLimit: keepsProtocol.deliveryLimit,
+          rotation,
+        })
   return { ...end, source, consumers: source }
 }
 

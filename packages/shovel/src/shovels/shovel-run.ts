@@ -2,6 +2,7 @@
 import { errorMessage, type Timer } from '@warren/kernel'
 import { Amqp10Publisher } from '../amqp10/amqp10-publisher.ts'
 import { InspectingSource } from '../amqp10/inspecting-source.ts'
+import { Rotation } from '../amqp10/rotation.ts'
 import { Carrier, type CarrierOptions, SKIPPED_TEXT, type WaryOwner } from '../carrying/carrier.ts'
 import { Publisher } from '../carrying/publisher.ts'
 import { type Recovery, Subscription } from '../carrying/recovery.ts'
@@ -13,7 +14,7 @@ import type { OnDemand, ShovelSettings } from '../parameters/shovel-parameter.ts
 import { DemandConsumer } from './demand-consumer.ts'
 import { amqp10Changes, propertiesRewriter, withoutDeliveryCount } from './forward-headers.ts'
 import type { LinkParts } from './recurring-run.ts'
-import { type OpenDestination, type OpenSource, openDestination, openSource, type Reading } from './shovel-ends.ts'
+import { type OpenDestination, type OpenSource, openDestination, openSource } from './shovel-ends.ts'
 
 export interface ShovelIdentity {
   readonly vhost: string
@@ -25,14 +26,15 @@ interface RunOwner {
   /** The run holds a message until the destination has confirmed it (C5 in carrier.ts). */
   waiting(reason: string): void
   /** Called once, unless the run is stopped. */
-  ended(end: Pick<Past, 'left' | 'reading'> & { readonly reason: string | undefined }): void
+  ended(end: Pick<Past, 'left' | 'rotation'> & { readonly reason: string | undefined }): void
 }
 
 /** The state that one run passes to the next. */
 export interface Past {
   /** The messages still to move, if the shovel has a limit. */
   readonly left: number | undefined
-  readonly reading: Reading
+  /** Defined once the source is to be inspected: see `openSource`. */
+  readonly rotation: Rotation | undefined
   readonly recovery: Recovery
   readonly tally: Tally
 }
@@ -49,7 +51,6 @@ export class ShovelRun {
   readonly #connections: RunConnections
   #carrier: Carrier | undefined
   #subscription: Subscription | undefined
-  #source: OpenSource | undefined
   #destination: OpenDestination | undefined
   #pause: Timer | undefined
   #demand: DemandConsumer | undefined
@@ -82,9 +83,9 @@ export class ShovelRun {
 
   async #begin(): Promise<void> {
     const { source: settings, ackMode } = this.#settings
-    const { recovery, tally, reading } = this.#past
+    const { recovery, tally, rotation } = this.#past
     const to = await named('destination', openDestination(this.#connections, this.#settings, tally))
-    const from = await named('source', openSource(this.#connections, this.#settings, reading))
+    const from = await named('source', openSource(this.#connections, this.#settings, rotation))
     this.#setLimit(from.ready ?? 0)
     if (this.#isOver) return
     if (this.#limit === 0) {
@@ -98,7 +99,6 @@ export class ShovelRun {
       mayHaveBacklog: from.ready !== 0,
       clock: this.#parts.clock,
     })
-    this.#source = from
     this.#destination = to
     this.#subscription = subscription
     this.#carry(from, to, recovery.isWary ? this.#waryOwner(from, subscription) : undefined)
@@ -198,23 +198,15 @@ export class ShovelRun {
     const left = this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
     const { failedAttempts } = this.#past.recovery
     this.#subscription?.failed(this.#carrier?.deliveries ?? 0)
-    const reading = this.#nextReading(this.#past.recovery.failedAttempts > failedAttempts)
+    // RabbitMQ closes the connection if it cannot convert the first message, which AMQP 1.0 may deliver.
+    const hasFailedAtFirst = this.#past.recovery.failedAttempts > failedAttempts
+    const rotation = this.#past.rotation ?? (hasFailedAtFirst ? new Rotation() : undefined)
     this.#isOver = true
     this.#pause?.cancel()
     this.#demand?.stop()
     this.#carrier?.stop()
     this.#connections.close()
-    this.#owner.ended({ reason, left, reading })
-  }
-
-  /** RabbitMQ closes the connection if it cannot convert the first message, which the other protocol may deliver. */
-  #nextReading(hasFailedAtFirstMessage: boolean): Reading {
-    const { reading } = this.#past
-    if (this.#source === undefined) return reading
-    if (reading === 'amqp091') return hasFailedAtFirstMessage ? 'inspecting' : reading
-    const { source } = this.#source
-    const needsGet = hasFailedAtFirstMessage && source instanceof InspectingSource && source.hasFailedToConvert
-    return needsGet ? 'inspectingAfterGet' : 'inspecting'
+    this.#owner.ended({ reason, left, rotation })
   }
 }
 

@@ -1,4 +1,5 @@
 /** A shovel on the node that runs it. After a failure it restarts once its reconnect delay has passed. */
+import { Rotation } from '../amqp10/rotation.ts'
 import type { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { type LinkParts, RecurringRun } from './recurring-run.ts'
@@ -21,12 +22,12 @@ export class Shovel {
   readonly #identity: ShovelIdentity
   readonly #settings: ShovelSettings
   readonly #life: RecurringRun<Ends, ShovelRun>
-  #past: Pick<Past, 'left' | 'reading'>
+  #past: Pick<Past, 'left' | 'rotation'>
 
   constructor(identity: ShovelIdentity, settings: ShovelSettings, parts: LinkParts, { tally, done }: ShovelOwner) {
     this.#identity = identity
     this.#settings = settings
-    this.#past = { left: undefined, reading: settings.keepsProtocol?.inspects === true ? 'inspecting' : 'amqp091' }
+    this.#past = { left: undefined, rotation: settings.keepsProtocol?.inspects === true ? new Rotation() : undefined }
     tally.source.restart()
     const { timers, clock, log } = parts
     const { reconnectMs: pauseMs } = settings

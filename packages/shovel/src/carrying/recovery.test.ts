@@ -1,0 +1,39 @@
+import { ManualTime } from '@warren/testkit/fakes'
+import { expect, test } from 'vitest'
+import type { Source } from './ends.ts'
+import { Recovery, Subscription } from './recovery.ts'
+
+/** One run whose source is interrupted. Returns the prefetch count that it asked for. */
+async function failedRun(recovery: Recovery, { deliveries = 0, mayHaveBacklog = true, lastsMs = 0 } = {}) {
+  const clock = new ManualTime()
+  const prefetches: number[] = []
+  const consumers = { consume: async (_: string, count: number) => void prefetches.push(count), cancel: async () => {} }
+  const source = { wasInterrupted: true } as Source
+  const settings = { consumerTag: '', prefetch: 1000, ackMode: 'on-confirm' } as const
+  const subscription = new Subscription({ ...settings, source, consumers, mayHaveBacklog, recovery, clock })
+  await subscription.set(true)
+  clock.skip(lastsMs)
+  subscription.failed(deliveries)
+  return prefetches[0]
+}
+
+test('a source that never delivers is given up after half of the default delivery limit (R1, R3)', async () => {
+  const recovery = new Recovery()
+  const [prefetches, pauses] = [[] as unknown[], [] as number[]]
+  while (pauses.at(-1) !== 0 && pauses.length < 20) {
+    prefetches.push(await failedRun(recovery))
+    pauses.push(recovery.pauseMs(5_000) / 1000)
+  }
+  expect(prefetches).toEqual([1000, 1, 1, 1, 1, 1, 1, 1, 1, 1])
+  expect(pauses).toEqual([5, 20, 80, 320, 1280, 5120, 20_480, 81_920, 327_680, 0])
+  expect(recovery.explain('source: closed', 5_000)).toContain('waits for a restart')
+})
+
+test.each([{ deliveries: 1 }, { mayHaveBacklog: false }, { lastsMs: 60_000 }])(
+  'a failure that no first message has caused keeps the reconnect delay: %j',
+  async (run) => {
+    const recovery = new Recovery()
+    for (const one of [{}, {}, run, run]) await failedRun(recovery, one)
+    expect(recovery.pauseMs(5_000)).toBe(5_000)
+  },
+)
