@@ -50,21 +50,26 @@ export function clientWarnings(
   })
 }
 
-export function usesOnRabbitmq(queues: readonly RabbitmqQueue[], consumers: readonly RabbitmqConsumer[]): QueueUses {
+/** Shovels that inspect messages use basic.get themselves, so only an empty result then shows a polling client. */
+export function usesOnRabbitmq(
+  queues: readonly RabbitmqQueue[],
+  consumers: readonly RabbitmqConsumer[],
+  isInspected: boolean,
+): QueueUses {
   const clients = consumers.filter((consumer) => !isOwnConsumer(consumer.arguments['x-priority']))
   const keys = (some: readonly RabbitmqConsumer[]): ReadonlySet<string> =>
     new Set(some.map(({ vhost, queue }) => keyOf(vhost, queue)))
   const consumed = keys(clients)
   const exclusive = keys(clients.filter(({ isExclusive }) => isExclusive))
   return new Map(
-    queues.map(({ vhost, name, settings = {}, isPolled = false }) => {
+    queues.map(({ vhost, name, settings = {}, isPolled = false, wasPolledEmpty = false }) => {
       const key = keyOf(vhost, name)
       const hasDeadLetterExchange = settings['dead-letter-exchange'] !== undefined
       const use = {
         hasConsumers: consumed.has(key),
         hasExclusiveConsumer: exclusive.has(key),
         isSingleActive: settings['single-active-consumer'] === true,
-        isPolled,
+        isPolled: isInspected ? wasPolledEmpty : isPolled,
         hasDeadLetterExchange,
         isWaitQueue: hasDeadLetterExchange && settings['message-ttl'] !== undefined,
       }

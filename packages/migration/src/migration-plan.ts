@@ -115,6 +115,7 @@ export async function planMigration(
     ...new Map([...theirs, ...(back?.carried ?? [])].map((one) => [keyOf(one.vhost, one.name), one])).values(),
   ]
   const carried = all.filter(({ name }) => !isExcluded(name))
+  const included = queues.filter(({ name }) => !isExcluded(name))
   const returned = back?.document ?? {}
   const permissions = [...sectionOf(definitions, 'permissions'), ...sectionOf(returned, 'permissions')]
   const obstacles = [
@@ -130,21 +131,13 @@ export async function planMigration(
       ? []
       : await warrenAccessObstacles(metadata, request.user, [...carried, ...streams])),
     // A full disk on Warren must not prevent moving back.
-    ...(back === undefined
-      ? diskObstacles(
-          place,
-          queues.filter(({ name }) => !isExcluded(name)),
-        )
-      : []),
+    ...(back === undefined ? diskObstacles(place, included) : []),
     ...(carried.length > CARRIED_MAX
       ? [`at most ${CARRIED_MAX} queues can be moved at a time, not ${carried.length}: use --exclude`]
       : []),
   ]
-  const before = migrationOf(metadata)?.amqp10
   const amqp10 = await amqp10Of(metadata, rabbitmq, overview, request)
-  // A shovel that inspects messages uses basic.get itself.
-  const used = queues.map((queue) => (before?.inspects ? { ...queue, isPolled: queue.wasPolledEmpty === true } : queue))
-  const uses = [usesOnRabbitmq(used, consumers), await usesOnWarren(place)]
+  const uses = [usesOnRabbitmq(queues, consumers, amqp10?.inspects === true), await usesOnWarren(place)]
   const warnings = [
     ...all
       .filter(({ name }) => isExcluded(name))
@@ -153,11 +146,7 @@ export async function planMigration(
     ...(back?.warnings ?? delayedExchangeWarnings(definitions)),
     ...userIdWarnings(overview),
     ...(back === undefined ? protocolWarnings(overview.listeners, place.node.settings.plugins.enabled) : []),
-    ...amqp10Warnings(
-      overview,
-      amqp10,
-      queues.filter(({ name }) => !isExcluded(name)),
-    ),
+    ...amqp10Warnings(overview, amqp10, included),
     ...bothSidesWarnings(overview.listeners),
   ]
   const plan = { ...taken.plan, obstacles, warnings, differences: (back ?? taken.plan).differences }

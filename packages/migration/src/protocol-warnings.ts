@@ -47,7 +47,7 @@ const ONE_BROKER: readonly { readonly name: string; readonly protocol?: RegExp; 
 
 const AMQP10_TEXTS = {
   inspected:
-    'is in use on RabbitMQ. Its messages are moved unchanged. To find them, the shovels read every other message twice, which is slower, counts once towards its delivery limit, and marks it as redelivered if a consumer on RabbitMQ takes it in between. --amqp10 never turns this off.',
+    'is in use on RabbitMQ. Its messages are moved unchanged. To find them, the shovels read all other messages twice, which is slower, counts once towards their delivery limit, and marks one as redelivered if a consumer on RabbitMQ takes it in between. --amqp10 never turns this off.',
   unseen:
     'has had no login since RabbitMQ started, so messages are read with AMQP 0-9-1. If the queues hold older AMQP 1.0 messages, add --amqp10 always, or they lose the fields that AMQP 0-9-1 lacks.',
   unused: 'is not used to move messages. Its messages lose the fields that AMQP 0-9-1 lacks, such as subject.',

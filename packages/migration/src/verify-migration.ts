@@ -81,48 +81,7 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
   const fetched = await fetchedByClients(place, migration.value, carried.sums)
   if (!fetched.ok) return fetched
   const missing: string[] = []
-  const queues = rows.map((row): VerifiedQueue => {
-    const { vhost, name, messages_here, messages_there } = row
-    const [here, there] = (['here', 'there'] as const).map((to) => sums.get(keyOf(vhost, name, to)))
-    const content = samples.get(keyOf(vhost, name)) ?? NO_SAMPLES
-    const lacks = [here, there].flatMap((sum) => lackOf(sum, arrivals))
-    for (const { to, count, confirmed } of lacks)
-      missing.push(
-        `queue "${name}" in vhost "${vhost}": ${count} of ${confirmed} messages that ${SIDES[to]} confirmed are not in its publish count`,
-      )
-    if (content.missing > 0)
-      missing.push(
-        `queue "${name}" in vhost "${vhost}": ${content.missing} messages that Warren confirmed are not in the queue, although no client consumed from it`,
-      )
-    const both = [here, there].flatMap((sum) => sum ?? [])
-    const polled = (sum: CarriedSum): number => Math.min(sum.vanished, fetched.value.get(sum) ?? 0)
-    const lost = (sum: CarriedSum): number => sum.vanished - polled(sum)
-    const added = (count: (sum: CarriedSum) => number): number => both.reduce((all, sum) => all + count(sum), 0)
-    for (const sum of both.filter((one) => lost(one) > 0))
-      missing.push(
-        `queue "${name}" in vhost "${vhost}": ${lost(sum)} messages left the queue on ${SOURCES[sum.to]} without being moved or consumed (dropped at the delivery limit, purged, or lost in a restart)`,
-      )
-    return {
-      vhost,
-      name,
-      messages_here,
-      messages_there,
-      carried_here: here?.confirmed ?? 0,
-      carried_there: there?.confirmed ?? 0,
-      under_way: (here?.open ?? 0) + (there?.open ?? 0),
-      twice: (here?.doubtful ?? 0) + (there?.doubtful ?? 0),
-      consumed_on_source: added((sum) => sum.consumed + polled(sum)),
-      expired_on_source: added((sum) => sum.expired),
-      missing:
-        added(lost) +
-        Math.max(
-          content.missing,
-          lacks.reduce((sum, { count }) => sum + count, 0),
-        ),
-      sought: content.sought,
-      found: content.found,
-    }
-  })
+  const queues = rows.map((row) => verifiedQueue(row, { sums, samples, arrivals, fetched: fetched.value }, missing))
   const total = (name: (typeof NUMBERS)[number]): number => queues.reduce((sum, queue) => sum + queue[name], 0)
   return ok({
     from,
@@ -154,6 +113,62 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
   })
 }
 
+interface Evidence {
+  /** By `keyOf` vhost, queue and side. */
+  readonly sums: ReadonlyMap<string, CarriedSum>
+  readonly samples: ReadonlyMap<string, SoughtSamples>
+  readonly arrivals: Arrivals
+  readonly fetched: ReadonlyMap<CarriedSum, number>
+}
+
+/** Adds a sentence to `missing` for each invariant that the queue violates. */
+function verifiedQueue(
+  row: MigratedQueue,
+  { sums, samples, arrivals, fetched }: Evidence,
+  missing: string[],
+): VerifiedQueue {
+  const { vhost, name, messages_here, messages_there } = row
+  const [here, there] = (['here', 'there'] as const).map((to) => sums.get(keyOf(vhost, name, to)))
+  const content = samples.get(keyOf(vhost, name)) ?? NO_SAMPLES
+  const lacks = [here, there].flatMap((sum) => lackOf(sum, arrivals))
+  for (const { to, count, confirmed } of lacks)
+    missing.push(
+      `queue "${name}" in vhost "${vhost}": ${count} of ${confirmed} messages that ${SIDES[to]} confirmed are not in its publish count`,
+    )
+  if (content.missing > 0)
+    missing.push(
+      `queue "${name}" in vhost "${vhost}": ${content.missing} messages that Warren confirmed are not in the queue, although no client consumed from it`,
+    )
+  const both = [here, there].flatMap((sum) => sum ?? [])
+  const polled = (sum: CarriedSum): number => Math.min(sum.vanished, fetched.get(sum) ?? 0)
+  const lost = (sum: CarriedSum): number => sum.vanished - polled(sum)
+  const added = (count: (sum: CarriedSum) => number): number => both.reduce((all, sum) => all + count(sum), 0)
+  for (const sum of both.filter((one) => lost(one) > 0))
+    missing.push(
+      `queue "${name}" in vhost "${vhost}": ${lost(sum)} messages left the queue on ${SOURCES[sum.to]} without being moved or consumed (dropped at the delivery limit, purged, or lost in a restart)`,
+    )
+  return {
+    vhost,
+    name,
+    messages_here,
+    messages_there,
+    carried_here: here?.confirmed ?? 0,
+    carried_there: there?.confirmed ?? 0,
+    under_way: (here?.open ?? 0) + (there?.open ?? 0),
+    twice: (here?.doubtful ?? 0) + (there?.doubtful ?? 0),
+    consumed_on_source: added((sum) => sum.consumed + polled(sum)),
+    expired_on_source: added((sum) => sum.expired),
+    missing:
+      added(lost) +
+      Math.max(
+        content.missing,
+        lacks.reduce((sum, { count }) => sum + count, 0),
+      ),
+    sought: content.sought,
+    found: content.found,
+  }
+}
+
 /** For each sum with vanished messages, how many clients have fetched with basic.get, which a shovel cannot see. */
 async function fetchedByClients(
   place: Place,
@@ -163,7 +178,10 @@ async function fetchedByClients(
   const sums = all.filter(({ vanished }) => vanished > 0)
   const theirs = sums.some(({ to }) => to === 'here') ? await rabbitmq.queues() : ok([])
   if (!theirs.ok) return theirs
-  const fetched = new Map(theirs.value.map((queue) => [keyOf(queue.vhost, queue.name), queue.fetched ?? 0]))
+  // A shovel that may inspect messages uses basic.get itself, but a polling client also finds the queue empty.
+  const mayInspect = record.amqp10 !== undefined && record.amqp10.choice !== 'never'
+  const polled = theirs.value.filter(({ wasPolledEmpty }) => !mayInspect || wasPolledEmpty === true)
+  const fetched = new Map(polled.map((queue) => [keyOf(queue.vhost, queue.name), queue.fetched ?? 0]))
   // The casts are only for a lookup.
   const recordOf = ({ vhost, queue }: CarriedSum) => place.app.metadata.queue(vhost as VhostName, queue as QueueName)
   const numbers = await queueNumbers(
@@ -174,7 +192,6 @@ async function fetchedByClients(
   const countOf = (sum: CarriedSum): number => {
     const own = recordOf(sum)
     if (sum.to === 'there') return (own && numbers.get(own.uid)?.got) ?? 0
-    // A shovel that inspects messages uses basic.get itself.
     const byShovel = record.amqp10?.inspects === true ? sum.confirmed + sum.doubtful : 0
     return Math.max(0, (fetched.get(keyOf(sum.vhost, sum.queue)) ?? 0) - byShovel)
   }

@@ -8,10 +8,10 @@ import { ok } from '@warren/kernel'
 import { defineAction, gatherRows, NO_INPUT, type Place, runOnAllNodes } from '@warren/operations'
 import type { BodySample } from '@warren/shovel'
 import { queueOfShovel } from '../carrying/carried-queue.ts'
-import { lossesName, storedLosses } from '../carrying/missing-messages.ts'
+import { lossesName, storedLosses, storeLosses } from '../carrying/missing-messages.ts'
 import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { keyOf, migrationExchange } from '../state/migration-exchanges.ts'
-import type { MigrationRecord, Side } from '../state/migration-record.ts'
+import { type MigrationRecord, migrationOf, type Side } from '../state/migration-record.ts'
 
 export interface CarriedSum {
   readonly vhost: string
@@ -47,7 +47,13 @@ export const carriedByNode = defineAction({
   input: NO_INPUT,
   permission: { tag: 'administrator' },
   runsOn: 'allNodes',
-  run: ({ app }) => ok(app.shovels.carried()),
+  async run(place) {
+    const report = place.app.shovels.carried()
+    // A loss that was reported once must not disappear with a restart.
+    const record = migrationOf(place.app.metadata)
+    if (record !== undefined) await storeLosses(place, record)
+    return ok(report)
+  },
 })
 
 /** A shovel confirms a shortfall with its next reading, a second later. */
