@@ -41,7 +41,11 @@ export function isPolicyKey(name: string): boolean {
 
 /** Accepts the keys of a shovel definition. */
 export function isParameterKey(name: string): boolean {
-  return isRecognised(shovelFaults('', { [name]: null }, () => undefined))
+  return ['amqp091', 'amqp10'].some((protocol) =>
+    isRecognised(
+      shovelFaults('', { 'src-protocol': protocol, 'dest-protocol': protocol, [name]: null }, () => undefined),
+    ),
+  )
 }
 
 export function isUpstreamKey(name: string): boolean {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect as connectSocket } from 'node:net'
 import { until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
-import { connect as connectMqtt, connectAsync } from 'mqtt'
+import { connectAsync, connect as connectMqtt } from 'mqtt'
 import rhea from 'rhea'
 
 export const PROTOCOLS = ['amqp091', 'amqp10', 'mqtt', 'stomp'] as const
@@ -23,7 +23,7 @@ export interface Publishers {
 }
 
 const HOST = '127.0.0.1'
-const ARRIVAL_MS = 120_000
+const ARRIVAL_MS = 90_000
 const ID = /(?:amqp091|amqp10|mqtt|stomp)-[a-z]+-\d+/
 const SESSION = {
   protocolVersion: 5,
@@ -31,8 +31,8 @@ const SESSION = {
   reconnectPeriod: 0,
   properties: { sessionExpiryInterval: 3600 },
 } as const
-/** The messages of a round that a consumer receives. RabbitMQ cannot deliver two of them to every protocol. */
-export const PER_ROUND: Readonly<Record<ProtocolName, number>> = { amqp091: 9, amqp10: 9, mqtt: 8, stomp: 8 }
+/** The messages of a round that a consumer receives. RabbitMQ cannot deliver a UUID property to every protocol. */
+export const PER_ROUND: Readonly<Record<ProtocolName, number>> = { amqp091: 8, amqp10: 9, mqtt: 8, stomp: 8 }
 
 export async function startPublishers(ports: Ports): Promise<Publishers> {
   const basic = await connect(`amqp://${HOST}:${ports.amqp}`)
@@ -97,9 +97,6 @@ export async function startPublishers(ports: Ports): Promise<Publishers> {
       await send091('all.plain', `amqp091-plain-${round}`, {})
       const key = rhea.types.wrap_uuid(Buffer.alloc(16, 7))
       await send10(toOwn, { body: data(`amqp10-uuid-${round}`), application_properties: { key } })
-      const price = { '!': 'decimal', value: { places: 2, digits: 1999 } }
-      // Each such message costs the shovel three connections.
-      await send091('amqp091.price', `amqp091-price-${round}`, { headers: round === 1 ? { price } : {} })
     },
     async close() {
       stomp.close()
@@ -184,7 +181,11 @@ const CONSUMERS: Readonly<Record<ProtocolName, Consumer>> = {
     const client = await StompSocket.connect(ports.stomp)
     client.onMessage = (headers, body) => {
       const key = headers['destination']?.split('/').at(-1)
-      add(body, { ...without(headers, 'destination', 'message-id', 'redelivered', 'x-delivery-count'), key, body })
+      add(body, {
+        ...without(headers, 'destination', 'message-id', 'redelivered', 'receipt', 'x-delivery-count'),
+        key,
+        body,
+      })
     }
     await client.request(`SUBSCRIBE\nid:0\ndestination:/amq/queue/${queue}\nack:auto`, '')
     return () => client.request('DISCONNECT', '').then(() => client.close())

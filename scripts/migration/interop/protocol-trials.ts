@@ -24,6 +24,7 @@ import { streamTrials } from './stream-trials.ts'
 /** Half of the rounds are a backlog, and the others are published while the messages move. */
 const ROUNDS = 20
 const BACKLOG = 1_000
+const AROUND_DECIMAL = 100
 const MOVE_MS = 120_000
 const QUEUES = PROTOCOLS.flatMap((protocol) =>
   (protocol === 'mqtt' ? ['session'] : ['classic', 'quorum']).map((type) => ({ protocol, type })),
@@ -48,16 +49,15 @@ function warrenPorts({ warrenNode }: Pair): Ports {
   return { amqp: Number(new URL(warrenNode.uri).port), mqtt: warrenNode.port('mqtt'), stomp: warrenNode.port('stomp') }
 }
 
-/** Leaves `poisoned` on RabbitMQ for the migration: ordinary messages, one with a UUID, and more ordinary ones. */
+/** Leaves `poisoned` on RabbitMQ for the migration: a message with a UUID, and ordinary ones. */
 async function blockedShovel({ rabbitmq, warren, rabbitmqPorts }: Pair): Promise<string> {
-  await rabbitmq.declare('poisoned', ofType('quorum'))
-  await rabbitmq.fill('poisoned', BACKLOG / 10)
+  for (const side of [rabbitmq, warren]) await side.declare('poisoned', ofType('quorum'))
   await sendAmqp10(rabbitmqPorts, 'poisoned', {
     body: rhea.message.data_section(Buffer.from(String(BACKLOG))),
     application_properties: { key: rhea.types.wrap_uuid(Buffer.alloc(16, 7)) },
   })
   await rabbitmq.fill('poisoned', BACKLOG)
-  const ends = { 'src-uri': rabbitmq.uri(), 'src-queue': 'poisoned', 'dest-uri': 'amqp://', 'dest-queue': 'spared' }
+  const ends = { 'src-uri': rabbitmq.uri(), 'src-queue': 'poisoned', 'dest-uri': 'amqp://', 'dest-queue': 'poisoned' }
   await warren.ask('PUT', '/parameters/shovel/%2F/blocked', { value: { ...ends, 'reconnect-delay': 0.02 } })
   let reason = ''
   const hasBackedOff = async (): Promise<boolean> => {
@@ -66,8 +66,7 @@ async function blockedShovel({ rabbitmq, warren, rabbitmqPorts }: Pair): Promise
   }
   await until('the shovel has failed five times', hasBackedOff, MOVE_MS)
   await warren.ask('DELETE', '/parameters/shovel/%2F/blocked')
-  await warren.takeAll('spared', BACKLOG / 10)
-  assert.equal(await rabbitmq.ready('poisoned'), BACKLOG + 1)
+  assert.equal((await warren.ready('poisoned')) + (await rabbitmq.ready('poisoned')), BACKLOG + 1)
   return reason
 }
 
@@ -113,12 +112,34 @@ async function moveHere(pair: Pair, expected: Expected): Promise<string> {
       })
     }
   }
+  await fillWithDecimal(pair)
   await publishAround(rabbitmqPorts, () => migrate(pair, 'start', rabbitmq.api(), '--exclude', 'twin-'))
   for (const { protocol, type } of QUEUES)
     expected.set(protocol, await receive(protocol, rabbitmqPorts, `twin-${protocol}-${type}`, count(protocol)))
   const compared = await compare(warrenPorts(pair), expected)
   await warren.takeAll('poisoned', BACKLOG + 1)
+  for (const type of ['classic', 'quorum']) {
+    const received = await receive('amqp091', warrenPorts(pair), `decimal-${type}`, AROUND_DECIMAL)
+    for (const { id, seen } of received)
+      assert.partialDeepStrictEqual(seen, { headers: decimalHeaders(Number(id)) }, `message ${id} in decimal-${type}`)
+  }
   return `${compared}\n${await migrate(pair, 'verify')}`
+}
+
+/** RabbitMQ ends the AMQP 1.0 connection that is to receive a header of type decimal. */
+async function fillWithDecimal({ rabbitmq }: Pair): Promise<void> {
+  for (const type of ['classic', 'quorum']) {
+    await rabbitmq.declare(`decimal-${type}`, ofType(type))
+    await rabbitmq.work(async (channel) => {
+      for (let number = 0; number < AROUND_DECIMAL; number += 1)
+        channel.sendToQueue(`decimal-${type}`, Buffer.from(String(number)), { headers: decimalHeaders(number) })
+      await channel.waitForConfirms()
+    })
+  }
+}
+
+function decimalHeaders(number: number): object {
+  return number === 40 ? { price: { '!': 'decimal', value: { places: 2, digits: 1999 } } } : { nested: [number] }
 }
 
 /** Purges a queue whose shovel is held up by a destination that refuses messages. */
@@ -131,6 +152,13 @@ async function purge(pair: Pair): Promise<string> {
   await rabbitmq.fill('purged', 2 * BACKLOG)
   await migrate(pair, 'start')
   await until('the shovel consumes', async () => (await rabbitmq.ready('purged')) < 2 * BACKLOG + 50, MOVE_MS)
+  const isListed = async (): Promise<boolean> =>
+    (await rabbitmq.ask<readonly { readonly queue: Facts }[]>('GET', '/consumers')).some(
+      ({ queue }) => queue['name'] === 'purged',
+    )
+  await until('RabbitMQ lists the link of the shovel', isListed, MOVE_MS)
+  const { queues } = await warren.ask<{ readonly queues: readonly Facts[] }>('GET', '/migration')
+  assert.partialDeepStrictEqual(queues, [{ name: 'purged', consumers_there: 0, to: 'here' }])
   const { messageCount } = await rabbitmq.work((channel) => channel.purgeQueue('purged'))
   await warren.ask('DELETE', '/policies/%2F/full')
   let output = ''

@@ -7,6 +7,7 @@ import { DEDUPLICATION_FAULTS } from './deduplication.ts'
 import { MIRROR_FAULTS } from './mirror.ts'
 import { MQTT_FAULTS } from './mqtt.ts'
 import { BACKUP_FAULTS } from './operations/backup.ts'
+import { LINK_FAULTS } from './operations/links.ts'
 import { MAINTENANCE_FAULTS } from './operations/maintenance.ts'
 import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
@@ -30,6 +31,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...AMQP10_FAULTS,
   ...BACKUP_FAULTS,
   ...MAINTENANCE_FAULTS,
+  ...LINK_FAULTS,
   ...COMBINED_FAULTS,
   ...MQTT_FAULTS,
   ...SELECTOR_FAULTS,

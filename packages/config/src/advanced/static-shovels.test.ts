@@ -43,6 +43,22 @@ test('the current format and that of RabbitMQ 3.6 give the same shovel', () => {
   expect(config(shovel(`${legacy}, ${consuming}, ${publishing}, ${common}`)).staticShovels).toEqual(staticShovels)
 })
 
+test('AMQP 1.0 ends have addresses, and the destination sets properties', () => {
+  const source = `{source, [{protocol, amqp10}, ${URIS}, {source_address, <<"/queues/a">>}, {prefetch_count, 10}]}`
+  const sets = '{properties, [{subject, <<"s">>}]}, {application_properties, [{<<"hops">>, 1}]}'
+  const destination = `{destination, [{protocol, amqp10}, ${URIS}, {target_address, <<"/queues/b">>}, ${sets}]}`
+  expect(config(shovel(`${source}, ${destination}`)).staticShovels[0]?.settings).toMatchObject({
+    source: { origin: { kind: 'address', address: '/queues/a' }, prefetch: 10 },
+    destination: {
+      amqp10: {
+        address: '/queues/b',
+        properties: new Map([[3, { type: 'string', value: 's' }]]),
+        applicationProperties: [[{ value: 'hops' }, { type: 'long', value: 1 }]],
+      },
+    },
+  })
+})
+
 test.each([
   [URIS, 'the source needs a queue'],
   [`${URIS}, {queue, q}, {protocol, amqp10}`, 'the protocol amqp10 needs a source_address'],

@@ -1,0 +1,17 @@
+/** Faults that make shovels, federation links or a migration lose or change messages. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const FAILING_SOURCE = 'test/conformance/links/failing-source.test.ts'
+const AMQP10 = 'test/conformance/links/amqp10-links.test.ts'
+
+export const LINK_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('links', 'packages/shovel/src/carrying/recovery.ts', FAILING_SOURCE, {
+    'reconnects-with-full-prefetch': ['recovery.isWary ? 1 : prefetch', 'prefetch'],
+  }),
+  ...faultsIn('links', 'packages/shovel/src/amqp10/amqp10-destination.ts', AMQP10, {
+    'takes-any-outcome-for-a-confirm': ['outcome === Code.accepted', 'outcome !== Code.received'],
+  }),
+  ...faultsIn('links', 'packages/migration/src/verify-migration.ts', AMQP10, {
+    'ignores-vanished-messages': ['sum.vanished - polled(sum)', '0 * sum.vanished'],
+  }),
+]
