@@ -16,6 +16,20 @@ const SMALL = { width: 360, colorScheme: 'dark' } as const
 /** The horizontal overflow of the page, panels and dialogs. */
 const TOO_WIDE = `Math.max(document.documentElement.scrollWidth - innerWidth,
   ...[...document.querySelectorAll('.panel, dialog[open]')].map((one) => one.scrollWidth - one.clientWidth))`
+/** Words of ordinary length that a line break splits. Payloads and commands may break anywhere. */
+const BROKEN_WORDS = `(() => {
+  const broken = new Set(), range = new Range(), texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+  while (texts.nextNode()) {
+    const text = texts.currentNode
+    if (text.parentElement.closest('pre, textarea, .unseen') !== null) continue
+    for (const { 0: word, index } of text.data.matchAll(/\\b[A-Za-z]{2,14}\\b/g)) {
+      range.setStart(text, index)
+      range.setEnd(text, index + word.length)
+      if (new Set([...range.getClientRects()].map(({ top }) => Math.round(top))).size > 1) broken.add(word)
+    }
+  }
+  return [...broken].join(', ')
+})()`
 
 type Appearance = { readonly width: number; readonly colorScheme: 'light' | 'dark' }
 type Finding = { readonly id: string; readonly impact: string; readonly nodes: readonly { readonly html: string }[] }
@@ -31,6 +45,8 @@ export async function faultsOf(page: Page, name: string): Promise<readonly strin
     await show(page, look)
     const tooWide = Number(await page.evaluate(TOO_WIDE))
     const found = [...(tooWide > 0 ? [`${tooWide} pixels too wide`] : []), ...(await findings(page))]
+    const broken = String(await page.evaluate(BROKEN_WORDS))
+    if (broken !== '') found.push(`words are broken: ${broken}`)
     faults.push(...found.map((fault) => `${name} at ${look.width}: ${fault}`))
   }
   return faults

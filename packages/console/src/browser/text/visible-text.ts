@@ -7,8 +7,8 @@ interface TextPart {
 
 /** Control characters, and those that change direction or have no width. */
 const HIDDEN = /[\u0000-\u001f\u007f-\u009f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g
-/** Allows a line break after a separator, except within an IP address or an arrow. */
-const BREAK = /(?<=[./_:@-])(?=[^./_:@>\d-])/
+/** Allows a line break after a separator, except within an IP address or an arrow, and between camel case words. */
+const BREAK = /(?<=[./_:@-])(?=[^./_:@>\d-])|(?<=[a-z]{3})(?=[A-Z][a-z]{2})/
 
 export function visibleParts(text: string): readonly TextPart[] {
   const parts: TextPart[] = []

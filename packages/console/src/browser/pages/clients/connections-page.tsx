@@ -107,7 +107,7 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
     cell: ({ ssl }) => (ssl === true ? 'yes' : 'no'),
     text: ({ ssl }) => ssl,
   },
-  countColumn('channels', 'Channels', { isMain: true }),
+  countColumn('channels', 'Channels'),
   trafficColumn('recv_oct', 'From client'),
   trafficColumn('send_oct', 'To client'),
   {

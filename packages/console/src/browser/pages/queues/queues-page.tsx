@@ -20,7 +20,7 @@ import {
   textColumn,
 } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
-import { State, Tag } from '../../parts/name.tsx'
+import { Name, State, Tag } from '../../parts/name.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { rateOrZero } from '../../state/api-types.ts'
@@ -81,7 +81,7 @@ const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   rate('publish', 'Incoming'),
   rate('deliver_get', 'Outgoing'),
   rate('ack', 'Acked'),
-  countColumn('consumers', 'Consumers', { isMain: true }),
+  countColumn('consumers', 'Consumers'),
   countColumn('oldest_message_age_seconds', 'Oldest', {
     id: 'oldest',
     cell: ({ oldest_message_age_seconds: age }) => (isKnown(age) ? durationText(age * 1000) : '–'),
@@ -120,7 +120,7 @@ function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
     queue.findings?.some(({ code }) => code === 'lacks_replicas' || code === 'not_served') !== true
   return (
     <span class="tags">
-      {queue.node}
+      <Name text={queue.node ?? ''} />
       {count === undefined ? null : (
         <Tag
           text={count.inSync === count.all ? `+${count.all}` : `+${count.inSync} of ${count.all}`}
