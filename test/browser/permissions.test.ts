@@ -140,7 +140,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     onTestFinished(async () => void (await console.api('DELETE', 'vhosts/own')))
     await console.api('PUT', 'permissions/own/monitoring', { configure: '.*', write: '', read: '' })
     await become('monitoring', '#/queues')
-    const choices = () => page.locator('.choice').getByRole('option').allTextContents()
+    const choices = () => page.locator('.choice', { hasText: 'Virtual host' }).getByRole('option').allTextContents()
     await shows(choices, ['all vhosts', 'vhost /', 'vhost own'])
     await page.getByRole('link', { name: 'Add a queue' }).click()
     await shows(() => form.getByLabel('Virtual host').getByRole('option').allTextContents(), ['own'])

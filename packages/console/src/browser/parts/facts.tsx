@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import type { Table } from '../state/api-types.ts'
 import { exactText } from '../text/exact-json.ts'
-import { Code, Name, shown } from './name.tsx'
+import { Code, Name } from './name.tsx'
 
 interface Stat {
   readonly name: string
@@ -37,7 +37,7 @@ export function Facts({ facts }: { readonly facts: readonly (Fact | undefined)[]
         fact === undefined || fact[1] === undefined || fact[1] === null ? null : (
           <div key={fact[0]}>
             <dt>{fact[0]}</dt>
-            <dd>{shown(fact[1])}</dd>
+            <dd>{typeof fact[1] === 'string' ? <Name text={fact[1]} /> : fact[1]}</dd>
           </div>
         ),
       )}

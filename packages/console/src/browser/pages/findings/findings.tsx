@@ -34,10 +34,18 @@ interface FindingProps {
   /** Omits the object's name, on the object's own page. */
   readonly isOwn?: boolean
   readonly consequences?: readonly Finding[]
+  /** The list of findings is cut off, so there may be more consequences. */
+  readonly isPartial?: boolean
   readonly canMute?: boolean
 }
 
-function FindingNotice({ finding, isOwn = false, consequences = [], canMute = true }: FindingProps): JSX.Element {
+function FindingNotice({
+  finding,
+  isOwn = false,
+  consequences = [],
+  isPartial = false,
+  canMute = true,
+}: FindingProps): JSX.Element {
   const { severity, object, since } = finding
   const { title, advice } = findingText(finding)
   const place = pathOf(finding)
@@ -71,7 +79,7 @@ function FindingNotice({ finding, isOwn = false, consequences = [], canMute = tr
         <>
           <Name text={advice} /> <Offer finding={finding} place={place} />
           {canMute ? <MuteButton finding={finding} /> : null}
-          <Consequences findings={consequences} />
+          <Consequences findings={consequences} isPartial={isPartial} />
         </>
       )}
     </Notice>
@@ -118,7 +126,13 @@ function MuteButton({ finding: { code, severity, object, muted } }: { readonly f
   )
 }
 
-function Consequences({ findings }: { readonly findings: readonly Finding[] }): JSX.Element | null {
+function Consequences({
+  findings,
+  isPartial,
+}: {
+  readonly findings: readonly Finding[]
+  readonly isPartial: boolean
+}): JSX.Element | null {
   if (findings.length === 0) return null
   const unavailable = findings.filter(({ code }) => code === 'not_served').length
   const counts = [
@@ -127,7 +141,7 @@ function Consequences({ findings }: { readonly findings: readonly Finding[] }): 
   ]
   return (
     <details class="more">
-      <summary>{counts.join(', ')}</summary>
+      <summary>{(isPartial ? 'At least ' : '') + counts.join(', ')}</summary>
       <ul>
         {findings.map((finding) => (
           <li key={JSON.stringify(finding.object)}>
@@ -158,7 +172,10 @@ export function Attention(): JSX.Element | null {
   const muted = findings.filter((finding) => finding.muted === true).map((cause) => ({ cause, consequences: [] }))
   const omitted = Number(active.at(-1)?.facts['omitted'] ?? 0)
   // The frame already shows alarms on every page.
-  const incidents = incidentsOf(active.filter(({ code }) => code !== 'alarm'))
+  const incidents = incidentsOf(active.filter(({ code }) => code !== 'alarm')).map((incident) => ({
+    ...incident,
+    isPartial: omitted > 0,
+  }))
   return (
     <section aria-label="Findings">
       {active.length === 0 ? <Notice tone="good" title="No problems found." /> : null}
@@ -201,9 +218,11 @@ export function QueueDiagnosis({ queue }: { readonly queue: Queue }): JSX.Elemen
   if (findings === undefined) return null
   return (
     <section aria-label="Diagnosis">
-      {findings.map((finding) => (
-        <FindingNotice key={finding.code} finding={withCounts(finding, queue)} isOwn />
-      ))}
+      {findings
+        .filter(({ severity }) => severity !== 'info' || queue.paused !== true)
+        .map((finding) => (
+          <FindingNotice key={finding.code} finding={withCounts(finding, queue)} isOwn />
+        ))}
       {findings.some(({ code }) => code === 'damaged') ? <DamagedMessages vhost={vhost} name={name} /> : null}
     </section>
   )
