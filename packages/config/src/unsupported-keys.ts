@@ -110,9 +110,26 @@ export const HAZARDS: readonly Hazard[] = [
     consequence: 'leave messages without the values that consumers expect, and let publishers set them',
   },
   {
-    key: /^mqtt\.retained_message_store$/,
-    settings: '`mqtt.retained_message_store` with the store `noop` or that of a plugin',
-    consequence: 'store retained messages on the nodes and send them to subscribers',
+    key: /^mqtt\.tcp_listen_options\.(?:sndbuf|recbuf|tos|priority|dontroute|linger\.on|fd|port)$/,
+    settings:
+      '`sndbuf`, `recbuf`, `tos`, `priority`, `dontroute`, `linger.on`, `fd` and `port` in `mqtt.tcp_listen_options`',
+    consequence: "leave the operating system's default for this socket option. Remove the key to accept that default",
+  },
+  {
+    key: /^web_mqtt\.ws_opts\.compress$/,
+    settings: '`web_mqtt.ws_opts.compress = true`',
+    consequence: 'send WebSocket messages uncompressed. Remove the key to accept that',
+  },
+  {
+    key: /^web_mqtt\.cowboy_opts\.max_empty_lines$/,
+    settings: '`web_mqtt.cowboy_opts.max_empty_lines`',
+    consequence: 'accept any number of empty lines before an upgrade request. Remove the key to accept them',
+  },
+  {
+    key: /^web_mqtt\.ssl\.secure_renegotiate$/,
+    applies: isInUse,
+    settings: '`web_mqtt.ssl.secure_renegotiate = false`',
+    consequence: 'refuse clients that renegotiate insecurely. Remove the key to refuse them',
   },
   {
     key: /^mqtt\.retained_message_store\.max_|^stream\.(?:initial_frame_max|max_\w+)$/,

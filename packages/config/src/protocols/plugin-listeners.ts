@@ -24,6 +24,15 @@ const WEB_PLUGINS = {
 type TcpPlugin = keyof typeof TCP_PLUGINS
 type WebPlugin = keyof typeof WEB_PLUGINS
 
+/** The limits of an upgrade request that the operator has set. */
+export interface RequestLimits {
+  readonly lineBytesMax?: number | undefined
+  readonly headersMax?: number | undefined
+  readonly nameBytesMax?: number | undefined
+  readonly valueBytesMax?: number | undefined
+  readonly timeoutMs?: number | undefined
+}
+
 export interface WebSocketConfig {
   readonly path: string
   /** The limit on one WebSocket message from a client. */
@@ -34,6 +43,7 @@ export interface WebSocketConfig {
   readonly sendsText: boolean
   /** A connection without traffic for this long is closed. 0: never. */
   readonly idleMs: number
+  readonly request: RequestLimits
   /** The TLS options of a `wss` listener. */
   readonly tls: TlsConfig | undefined
 }
@@ -51,6 +61,8 @@ export interface PluginListener {
   readonly isProxied: boolean
   /** Whether its sockets use TCP keepalive. */
   readonly keepsAlive: boolean
+  /** Whether its sockets use Nagle's algorithm. */
+  readonly delaysWrites: boolean
   /** The limit on the connections of all listeners of the plugin. */
   readonly connectionsMax: number | undefined
   readonly webSocket: WebSocketConfig | undefined
@@ -111,6 +123,12 @@ function tcpSettings<Name extends TcpPlugin>(key: Name) {
       default: false,
       text: `Whether ${title} connections use TCP keepalive, with the intervals of the operating system.`,
     }),
+    HasNoDelay: single({
+      key: `${key}.tcp_listen_options.nodelay`,
+      type: BOOLEAN,
+      default: true,
+      text: `Whether ${title} connections send small packets at once, without Nagle's algorithm.`,
+    }),
     ...commonSettings(key, title),
   })
 }
@@ -161,6 +179,29 @@ function webSettings<Name extends WebPlugin>(name: Name) {
   })
 }
 
+function requestLimit(name: string, example: number, subject: string) {
+  return optional({
+    key: `web_mqtt.cowboy_opts.${name}`,
+    type: strict(wholeNumber(1, 2 ** 31 - 1, example)),
+    defaultText: 'only the limit of 32 KiB for the whole request',
+    text: `Maximum ${subject} of a WebSocket upgrade request.`,
+  })
+}
+
+const WEB_MQTT_SETTINGS = {
+  webMqttLineBytesMax: requestLimit('max_request_line_length', 8000, 'length of the first line'),
+  webMqttHeadersMax: requestLimit('max_headers', 100, 'number of headers'),
+  webMqttNameBytesMax: requestLimit('max_header_name_length', 64, 'length of a header name'),
+  webMqttValueBytesMax: requestLimit('max_header_value_length', 4096, 'length of a header value'),
+  webMqttRequestTimeoutMs: optional({
+    key: 'web_mqtt.cowboy_opts.idle_timeout',
+    aliases: ['web_mqtt.cowboy_opts.timeout'],
+    type: withWords(strict(duration('ms', 0, Number.MAX_SAFE_INTEGER, 60_000)), { infinity: undefined }),
+    defaultText: 'the value of handshake_timeout, which is also the maximum',
+    text: 'Time that a client has to send its WebSocket upgrade request.',
+  }),
+}
+
 export const PLUGIN_LISTENER_SETTINGS = {
   ...tcpSettings('stomp'),
   ...tcpSettings('mqtt'),
@@ -174,6 +215,7 @@ export const PLUGIN_LISTENER_SETTINGS = {
     text: 'The type of the WebSocket messages that the node sends. Output that is not valid UTF-8 is always sent as binary.',
   }),
   ...webSettings('webMqtt'),
+  ...WEB_MQTT_SETTINGS,
   ...tlsSettings('webMqttTls'),
   ...webSettings('webAmqp'),
   ...tlsSettings('webAmqpTls'),
@@ -201,6 +243,7 @@ function tcpListenersOf(key: TcpPlugin, values: ListenerValues): readonly Plugin
     usesClientTls,
     isProxied: values[`${key}IsProxied`],
     keepsAlive: values[`${key}KeepsAlive`],
+    delaysWrites: !values[`${key}HasNoDelay`],
     connectionsMax: values[`${key}ConnectionsMax`],
     webSocket: undefined,
   })
@@ -208,6 +251,16 @@ function tcpListenersOf(key: TcpPlugin, values: ListenerValues): readonly Plugin
     ...[...(named ?? [{ host: undefined, port: TCP_PLUGINS[key].port }])].map((address) => listener(address, false)),
     ...[...(values[`${key}TlsListeners`]?.values() ?? [])].map((address) => listener(address, true)),
   ]
+}
+
+function requestLimitsOf(values: ListenerValues): RequestLimits {
+  return {
+    lineBytesMax: values.webMqttLineBytesMax,
+    headersMax: values.webMqttHeadersMax,
+    nameBytesMax: values.webMqttNameBytesMax,
+    valueBytesMax: values.webMqttValueBytesMax,
+    timeoutMs: values.webMqttRequestTimeoutMs,
+  }
 }
 
 function webListenersOf(name: WebPlugin, values: ListenerValues, dependencies: TlsDependencies): PluginListener[] {
@@ -222,6 +275,7 @@ function webListenersOf(name: WebPlugin, values: ListenerValues, dependencies: T
     usesClientTls: false,
     isProxied: values[`${name}IsProxied`],
     keepsAlive: false,
+    delaysWrites: false,
     connectionsMax: values[`${name}ConnectionsMax`],
     webSocket: {
       path: values[`${name}Path`],
@@ -229,6 +283,7 @@ function webListenersOf(name: WebPlugin, values: ListenerValues, dependencies: T
       idleMs: values[`${name}IdleMs`] ?? 0,
       origins: origins.length === 0 || origins.includes('*') ? undefined : origins,
       sendsText: name === 'webStomp' && values.webStompFrames === 'text',
+      request: name === 'webMqtt' ? requestLimitsOf(values) : {},
       tls,
     },
   })

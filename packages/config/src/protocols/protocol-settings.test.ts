@@ -8,6 +8,12 @@ test.each([
   ['mqtt.subscription_ttl = 2592000000', { sessionExpirySecondsMax: 2_592_000 }],
   ['mqtt.subscription_ttl = undefined', { sessionExpirySecondsMax: Number.POSITIVE_INFINITY }],
   ['mqtt.subscription_ttl = 1000\nmqtt.max_session_expiry_interval_seconds = 5', { sessionExpirySecondsMax: 5 }],
+  ['mqtt.retained_message_store = rabbit_mqtt_retained_msg_store_noop', { discardsRetained: true }],
+  [
+    'mqtt.durable_queue_type = classic\nmqtt.mailbox_soft_limit = 5',
+    { sessionQueueType: 'classic', qos0BacklogMax: 5 },
+  ],
+  ['mqtt.tcp_listen_options.send_timeout = 120\nmqtt.tcp_listen_options.linger.on = false', { sendTimeoutMs: 120 }],
   ['mqtt.prefetch = 0', { prefetch: 65_535 }],
   ['mqtt.ignore_colons_in_username = true', { ignoresColons: true }],
 ])('MQTT settings have the effect that they have in RabbitMQ (%#)', (file, mqtt) => {
@@ -15,7 +21,9 @@ test.each([
 })
 
 test.each([
-  'mqtt.retained_message_store = rabbit_mqtt_retained_msg_store_noop',
+  'mqtt.retained_message_store = store_of_a_plugin',
+  'mqtt.tcp_listen_options.sndbuf = 4096',
+  'mqtt.tcp_listen_options.linger.on = true',
   'mqtt.message_interceptors.incoming.other.enabled = true',
   'message_interceptors.incoming.other.overwrite = true',
 ])('%s prevents the start by name', (line) => {

@@ -16,6 +16,12 @@ const PASSWORD = text('a password', 'secret')
 const VHOST = text('a virtual host', '/')
 const EXCHANGE = text('an exchange', 'amq.topic')
 const LOGIN_TIMEOUT = duration('ms', 100, 600_000, 10_000)
+const TIMER_MS_MAX = 2 ** 31 - 1
+const RETAINED_STORES = {
+  rabbit_mqtt_retained_msg_store_dets: 'stored',
+  rabbit_mqtt_retained_msg_store_ets: 'stored',
+  rabbit_mqtt_retained_msg_store_noop: 'discarded',
+} as const
 const HOST_NAME = text('a host name', 'mq.example.org')
 const ADVERTISED_PORT = strict(wholeNumber(1, 65_535, 5552))
 
@@ -159,6 +165,31 @@ const MQTT_SETTINGS = {
     1024 * 1024 * MIB,
     'Maximum size of the messages that wait for one slow MQTT client with a clean session. They are paged out to disk. At the limit the client is disconnected.',
   ),
+  mqttQos0BacklogMax: optional({
+    key: 'mqtt.mailbox_soft_limit',
+    type: withWords(wholeNumber(1, Number.MAX_SAFE_INTEGER, 200), { 0: Number.POSITIVE_INFINITY }),
+    defaultText: 'as many as take 4 MiB',
+    text: 'Number of waiting messages at which a clean session that does not read fast enough loses further QoS 0 messages. With 0, only `mqtt.max_backlog_size` applies.',
+  }),
+  mqttQueueType: single({
+    key: 'mqtt.durable_queue_type',
+    type: oneOf({ classic: 'classic', quorum: 'quorum' } as const, 'quorum'),
+    default: 'quorum' as const,
+    text: 'The type of the queue of a new persistent session. A classic queue is not replicated unless a policy mirrors it.',
+  }),
+  mqttRetains: single({
+    key: 'mqtt.retained_message_store',
+    type: oneOf(RETAINED_STORES, 'stored'),
+    default: 'stored' as const,
+    defaultText: '`rabbit_mqtt_retained_msg_store_dets`',
+    text: 'With `rabbit_mqtt_retained_msg_store_noop`, retained messages are neither stored nor sent to new subscriptions. The other stores both mean a replicated queue.',
+  }),
+  mqttSendTimeoutMs: optional({
+    key: 'mqtt.tcp_listen_options.send_timeout',
+    type: withWords(strict(duration('ms', 0, TIMER_MS_MAX, 15_000)), { infinity: undefined }),
+    defaultText: 'no limit',
+    text: 'Time after which the TCP connection of a client that does not read its pending output is closed.',
+  }),
   mqttLoginPacketBytesMax: size(
     'mqtt.max_packet_size_unauthenticated',
     64 * KIB,
@@ -174,7 +205,7 @@ const MQTT_SETTINGS = {
   }),
   mqttLoginTimeoutMs: single({
     key: 'mqtt.login_timeout',
-    type: LOGIN_TIMEOUT,
+    type: strict(duration('ms', 0, TIMER_MS_MAX, 10_000)),
     default: 10_000,
     text: 'Time that an MQTT client has to log in.',
   }),
@@ -367,6 +398,10 @@ function mqttOf(values: ProtocolValues) {
     ignoresColons: values.mqttIgnoresColons,
     prefetch: values.mqttPrefetch,
     backlogBytesMax: values.mqttBacklogBytesMax,
+    qos0BacklogMax: values.mqttQos0BacklogMax,
+    sessionQueueType: values.mqttQueueType,
+    discardsRetained: values.mqttRetains === 'discarded',
+    sendTimeoutMs: values.mqttSendTimeoutMs,
     packetBytesMaxUnauthenticated: values.mqttLoginPacketBytesMax,
     packetBytesMax: values.mqttPacketBytesMax,
     topicAliasMax: values.mqttTopicAliasMax,

@@ -28,8 +28,6 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
   'management.tcp.max_keepalive': '*',
   'management.tcp.request_timeout': '*',
   'management.tcp.shutdown_timeout': '*',
-  'mqtt.durable_queue_type': 'quorum',
-  'mqtt.retained_message_store': 'rabbit_mqtt_retained_msg_store_dets rabbit_mqtt_retained_msg_store_ets',
   'mqtt.retained_message_store_dets_sync_interval': '*',
   'num_acceptors.ssl': '*',
   'num_acceptors.tcp': '*',
@@ -48,7 +46,29 @@ export const TAKEN_KEYS: Readonly<Record<string, string>> = {
     'num_acceptors.$': '*',
     tcp_listen_options: 'none',
     'tcp_listen_options.backlog': '*',
-    'tcp_listen_options.nodelay': 'true',
+  }),
+  ...inGroups('mqtt.tcp_listen_options', {
+    // These tune the Erlang VM's socket driver, and change nothing that a client or the network can observe.
+    buffer: '*',
+    delay_send: '*',
+    exit_on_close: '*',
+    high_msgq_watermark: '*',
+    high_watermark: '*',
+    low_msgq_watermark: '*',
+    low_watermark: '*',
+    // RabbitMQ closes the connection after a send timeout with either value.
+    send_timeout_close: '*',
+    dontroute: 'false',
+    'linger.on': 'false',
+    'linger.timeout': '*',
+    priority: '0',
+    tos: '0',
+  }),
+  ...inGroups('web_mqtt', {
+    // A connection has one request, which is its upgrade.
+    'cowboy_opts.max_keepalive': '*',
+    'ssl.secure_renegotiate': 'true',
+    use_file_handle_cache: '*',
   }),
   ...inGroups('web_amqp web_mqtt web_stomp', {
     'num_acceptors.$': '*',

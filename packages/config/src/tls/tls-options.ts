@@ -68,6 +68,7 @@ export interface TlsConfig {
   readonly ciphers: readonly string[] | undefined
   readonly honorsCipherOrder: boolean
   readonly refusesRenegotiation?: boolean
+  readonly refusesResumption?: boolean
   /** Files and directories. If absent or empty, revocation is not checked. */
   readonly revocationLists?: readonly string[] | undefined
   /** The certificates for SNI, by lower-case host name. */
@@ -92,7 +93,7 @@ export function tlsSettings<Name extends TlsGroup>(name: Name, aliases: readonly
       ...(environment === undefined ? {} : { environment }),
     }
   }
-  return prefixed(name, { ...fileSettings(named), ...ruleSettings(named) })
+  return prefixed(name, { ...fileSettings(named), ...ruleSettings(named), ...handshakeSettings(named) })
 }
 
 type Named = Pick<Setting<unknown>, 'aliases' | 'environment' | 'sameAs'> & { readonly key: string }
@@ -170,11 +171,22 @@ function ruleSettings(named: (option: string) => Named) {
       default: true,
       text: "Whether the server's order of cipher suites takes precedence over the client's.",
     }),
+  }
+}
+
+function handshakeSettings(named: (option: string) => Named) {
+  return {
     Renegotiation: single({
       ...named('client_renegotiation'),
       type: BOOLEAN,
       default: true,
       text: 'Whether a TLS 1.2 client may renegotiate. Node.js allows at most three times in ten minutes.',
+    }),
+    Resumption: single({
+      ...named('reuse_sessions'),
+      type: BOOLEAN,
+      default: true,
+      text: 'Whether a client may resume an earlier TLS session, with a session ticket.',
     }),
     Revocation: single({
       ...named('crl_check'),
@@ -239,6 +251,7 @@ export function tlsOf<Group extends TlsGroup>(
     ciphers: ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], dependencies),
     honorsCipherOrder: values[`${group}HonorsCipherOrder`],
     refusesRenegotiation: !values[`${group}Renegotiation`],
+    refusesResumption: !values[`${group}Resumption`],
     revocationLists: asksCertificate
       ? revocationListsOf(key, values[`${group}Revocation`], values[`${group}RevocationLists`], dependencies)
       : [],

@@ -202,6 +202,13 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
   }
 
   tick(nowMs: number, stallMs: number): boolean {
+    if (this.#hasSendTimedOut(nowMs)) {
+      this.failed(
+        new MqttError(Reason.unspecifiedError, 'the client does not read (mqtt.tcp_listen_options.send_timeout)'),
+      )
+      this.#transport.destroy()
+      return true
+    }
     const isReadingPaused = this.#connection.reading.isPaused
     const outcome = this.#liveness.check({
       nowMs,
@@ -251,6 +258,12 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
       sentCount: output.sentPackets,
       sendPending: output.inFlightBytes + output.offset,
     }
+  }
+
+  #hasSendTimedOut(nowMs: number): boolean {
+    const { sendTimeoutMs } = this.#shared.config
+    if (sendTimeoutMs === undefined || this.#state !== 'running' || this.#transport.facts.isWebSocket) return false
+    return this.output.stalledMs(nowMs) > sendTimeoutMs
   }
 
   /** From here to CONNACK, every wait holds the input. */

@@ -15,6 +15,12 @@ export interface MqttConfig {
   readonly prefetch: number
   /** The most that may wait for a client without a persistent session. */
   readonly backlogBytesMax: number
+  /** As in `MqttOptions`. */
+  readonly qos0BacklogMax: number | undefined
+  readonly sessionQueueType: 'classic' | 'quorum'
+  readonly discardsRetained: boolean
+  /** A TCP client that reads none of its pending output for this long is disconnected. */
+  readonly sendTimeoutMs: number | undefined
   readonly packetBytesMaxUnauthenticated: number
   readonly packetBytesMax: number
   /** The number of aliases in each direction. */
@@ -37,6 +43,10 @@ export const DEFAULT_MQTT_CONFIG: MqttConfig = Object.freeze({
   sessionExpirySecondsMax: 86_400,
   prefetch: 10,
   backlogBytesMax: 2 * 1024 ** 3,
+  qos0BacklogMax: undefined,
+  sessionQueueType: 'quorum',
+  discardsRetained: false,
+  sendTimeoutMs: undefined,
   packetBytesMaxUnauthenticated: 65_536,
   packetBytesMax: 16_777_216,
   topicAliasMax: 16,

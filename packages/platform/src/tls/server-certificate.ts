@@ -42,6 +42,9 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
   const chain = chainOf(own, [...given.value, ...authorities.value])
   const expiresAtMs = Date.parse(own.validTo)
   if (Number.isNaN(expiresAtMs)) return fail([`${config.certFile}: the expiry date of the certificate is invalid`])
+  const secureOptions =
+    (config.refusesRenegotiation === true ? constants.SSL_OP_NO_RENEGOTIATION : 0) |
+    (config.refusesResumption === true ? constants.SSL_OP_NO_TICKET : 0)
   const trustsSystem = config.caCertFile === undefined && config.asksCertificate
   return ok({
     subject: nameLine(own.subject),
@@ -54,7 +57,7 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       minVersion: config.minVersion,
       maxVersion: config.maxVersion,
       honorCipherOrder: config.honorsCipherOrder,
-      ...(config.refusesRenegotiation === true ? { secureOptions: constants.SSL_OP_NO_RENEGOTIATION } : {}),
+      ...(secureOptions === 0 ? {} : { secureOptions }),
       ...(revoked.value.length === 0 ? {} : { crl: [...revoked.value] }),
       ...(config.ciphers === undefined ? {} : { ciphers: config.ciphers.join(':') }),
     },

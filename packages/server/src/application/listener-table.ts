@@ -62,7 +62,7 @@ export class ListenerTable {
   }
 
   #pluginRow(listener: PluginListener): ListenerSpec {
-    const { plugin, address, setting, webSocket, isProxied, keepsAlive, connectionsMax } = listener
+    const { plugin, address, setting, webSocket, isProxied, keepsAlive, delaysWrites, connectionsMax } = listener
     const protocol = this.#protocol(listener.protocol)
     if (connectionsMax !== undefined && !this.#counts.has(plugin))
       this.#counts.set(plugin, { max: connectionsMax, open: 0 })
@@ -72,6 +72,7 @@ export class ListenerTable {
       address,
       setting,
       keepsAlive,
+      delaysWrites,
       tls: this.#tls(listener.usesClientTls ? this.#config.clientTls : webSocket?.tls),
       proxyTimeoutMs: isProxied ? this.#config.handshakeTimeoutMs : undefined,
       connections: this.#counts.get(plugin),
@@ -87,7 +88,7 @@ export class ListenerTable {
       name: plugin.replace('rabbitmq_web_', 'web-'),
       ...present(WEB_SOCKETS[protocol], 'only these protocols have a WebSocket listener'),
       needsSubprotocol: protocol !== 'stomp',
-      upgradeTimeoutMs: handshakeTimeoutMs,
+      upgradeTimeoutMs: Math.min(handshakeTimeoutMs, config.request.timeoutMs ?? handshakeTimeoutMs),
       loginBytesMax: Math.max(LOGIN_BYTES_MIN, mqtt.packetBytesMaxUnauthenticated, stomp.loginFrameBytesMax),
     }
   }

@@ -54,6 +54,7 @@ export interface ListenerSpec {
   /** If present, it replaces the value in `ListenerDependencies`. */
   readonly proxyTimeoutMs?: number | undefined
   readonly keepsAlive?: boolean
+  readonly delaysWrites?: boolean
   readonly connections?: ConnectionCount | undefined
 }
 
@@ -95,7 +96,7 @@ export class TcpListener {
     this.#refusals = new RepeatedLines(log)
     this.#server = createServer({
       pauseOnConnect: true,
-      noDelay: true,
+      noDelay: spec.delaysWrites !== true,
       allowHalfOpen: false,
       keepAlive: spec.keepsAlive,
     })
@@ -233,7 +234,7 @@ export class TcpListener {
   }
 
   #connect(socket: Socket, client: Client, { endpoints, settled }: AcceptedClient, tls: TlsFacts | undefined): void {
-    socket.setNoDelay(true)
+    socket.setNoDelay(this.spec.delaysWrites !== true)
     let failure: Error | undefined
     socket.on('error', (error) => {
       failure = error

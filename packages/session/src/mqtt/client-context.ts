@@ -7,7 +7,7 @@ import type { Hub } from './delivery/hub.ts'
 import type { DeliveryTotals } from './delivery/outbound.ts'
 import type { SourceClient } from './delivery/queue-source.ts'
 import type { WaitingMessages } from './delivery/waiting-messages.ts'
-import type { MqttSink } from './rules/contract.ts'
+import type { MqttOptions, MqttSink } from './rules/contract.ts'
 import type { HostSession } from './rules/host-session.ts'
 import type { TopicSpace } from './rules/names.ts'
 import type { MqttPermissions } from './rules/permissions.ts'
@@ -35,5 +35,6 @@ export interface ClientContext extends SourceClient {
   readonly sink: MqttSink
   readonly permissions: MqttPermissions
   readonly expirySeconds: number
+  readonly sessionQueueType: MqttOptions['sessionQueueType']
   readonly mayStoreSession: boolean
 }

@@ -102,7 +102,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     const publish: Publish = {
       content: copyContent(source, start, end),
       packetId,
-      retain: content?.retain === true,
+      retain: content?.retain === true && !this.#client.space.discardsRetained,
       step: 'new',
     }
     if (content?.qos === 2 && !this.#beginExchange(publish)) return

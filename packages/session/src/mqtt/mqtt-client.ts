@@ -67,6 +67,8 @@ export class MqttClient implements MqttSession, ClientContext {
   readonly clientId: string
   readonly receiveMaximum: number
   readonly backlogBytesMax: number
+  readonly qos0BacklogMax: number | undefined
+  readonly sessionQueueType: MqttOptions['sessionQueueType']
   expirySeconds: number
   isOpen = true
   /** False if the user may not declare the session's queue. The client can then publish, but has no stored session. */
@@ -101,6 +103,8 @@ export class MqttClient implements MqttSession, ClientContext {
     this.clientId = options.clientId
     this.receiveMaximum = options.receiveMaximum
     this.backlogBytesMax = options.backlogBytesMax
+    this.qos0BacklogMax = options.qos0BacklogMax
+    this.sessionQueueType = options.sessionQueueType
     this.expirySeconds = options.expirySeconds
   }
 

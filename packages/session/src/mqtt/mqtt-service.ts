@@ -109,6 +109,7 @@ export class MqttService implements ClientRegistry {
       vhost: session.vhost,
       exchange: options.exchange as ExchangeName,
       isSparkplug: options.isSparkplug,
+      discardsRetained: options.discardsRetained,
     })
     const { principal, user, vhost } = session
     if (principal.permissions === undefined) {

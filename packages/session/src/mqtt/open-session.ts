@@ -1,5 +1,6 @@
 /** Finds, creates or discards the queue of a persistent MQTT session, and makes a connection its owner. */
 import type { SessionState } from '@warren/broker'
+import { plainToTable } from '@warren/codec'
 import { fail } from '@warren/kernel'
 import { type BindingRecord, type Command, MQTT_SESSIONS, PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
 import type { SessionError } from '../node/session-error.ts'
@@ -83,7 +84,7 @@ export function openSession(
   cleanStart: boolean,
   done: (claimed: ClaimedSession | undefined) => void,
 ): void {
-  const { broker, space, session, clientId, expirySeconds } = client
+  const { broker, space, clientId, expirySeconds } = client
   const name = sessionQueueName(clientId)
   const failed = (error: SessionError): void => client.end(error)
   /** The queue that this connection has declared. */
@@ -107,10 +108,7 @@ export function openSession(
       if (refusal !== undefined) failed(refusal)
       else if (cleanStart && old !== undefined) change(deletionOf(old))
       else if (queue === undefined && (expirySeconds === 0 || !client.mayStoreSession)) done(undefined)
-      else if (queue === undefined)
-        change(
-          declareQuorumQueue(broker, { vhost: space.vhost, name, user: session.user }, expiryArguments(expirySeconds)),
-        )
+      else if (queue === undefined) change(declarationOf(client))
       else if (expiry !== undefined) change(expiry)
       else claim(client, queue, 0, again, (state) => done({ queue, state, isPresent: !wasAbsent }))
     }
@@ -134,4 +132,12 @@ function claim(
       else again()
     },
   )
+}
+
+function declarationOf({ broker, space, session, clientId, expirySeconds, sessionQueueType }: ClientContext): Command {
+  const queue = { vhost: space.vhost, name: sessionQueueName(clientId), user: session.user }
+  const command = declareQuorumQueue(broker, queue, expiryArguments(expirySeconds))
+  if (sessionQueueType === 'quorum' || command.kind !== 'declareQueue') return command
+  const common = command.arguments.filter(({ name }) => name !== 'x-queue-type' && !name.startsWith('x-quorum-'))
+  return { ...command, arguments: [...plainToTable({ 'x-queue-type': sessionQueueType }), ...common] }
 }

@@ -279,7 +279,7 @@ export class Subscriptions {
     const client = this.#client
     for (const subscription of subscriptions) this.#activate(subscription)
     const retained = client.broker.metadata.metadata.queue(client.space.vhost, MQTT_RETAINED_QUEUE)
-    if (retained !== undefined && replayed.length > 0) {
+    if (retained !== undefined && replayed.length > 0 && !client.space.discardsRetained) {
       if (this.#replay?.isDone !== false)
         this.#replay = new RetainedReplay(client, client.node, retained.uid, (filter) => this.#byFilter.has(filter))
       this.#replay.add(replayed)

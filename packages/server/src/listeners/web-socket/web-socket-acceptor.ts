@@ -9,6 +9,8 @@ import { WebSocketStream } from './web-socket-stream.ts'
 
 /** Leaves room for cookies and tokens. */
 const REQUEST_HEADER_BYTES_MAX = 32_768
+/** The limits of `WebSocketConfig.request` raise that size up to this. */
+const RAISED_HEADER_BYTES_MAX = 1024 ** 2
 /** Pages on this machine. The origin `null` is not among them, because any site can obtain it with a sandboxed frame. */
 const LOCAL_ORIGIN = /^(?:file:\/\/|(?:https?|wss?):\/\/(?:(?:[\w.-]+\.)?localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?)$/i
 const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-real-ip']
@@ -56,7 +58,9 @@ export class WebSocketAcceptor {
       maxPayload: options.messageBytesMax,
       handleProtocols: (offered) => options.subprotocols.find((name) => offered.has(name)) ?? false,
     })
-    this.#http = createServer({ maxHeaderSize: REQUEST_HEADER_BYTES_MAX })
+    const { lineBytesMax = 0, valueBytesMax = 0 } = options.request
+    const maxHeaderSize = Math.min(REQUEST_HEADER_BYTES_MAX + lineBytesMax + valueBytesMax, RAISED_HEADER_BYTES_MAX)
+    this.#http = createServer({ maxHeaderSize })
     this.#http.on('request', (request) =>
       this.#refuse(request, this.#refusalOfPath(request) ?? [426, 'this endpoint only accepts WebSocket connections']),
     )
@@ -85,7 +89,7 @@ export class WebSocketAcceptor {
 
   #upgrade(request: IncomingMessage, head: Buffer): void {
     const { socket } = request
-    const refusal = this.#refusalOfPath(request) ?? this.#refusalOfHeaders(request)
+    const refusal = this.#refusalOfSize(request) ?? this.#refusalOfPath(request) ?? this.#refusalOfHeaders(request)
     const callbacks = this.#waiting.get(socket)
     if (refusal !== undefined) this.#refuse(request, refusal)
     else if (callbacks !== undefined) {
@@ -102,6 +106,17 @@ export class WebSocketAcceptor {
     const { origin } = headers
     const isForeign = origin !== undefined && this.#options.origins === undefined && !LOCAL_ORIGIN.test(origin)
     return isForeign || PROXY_HEADERS.some((name) => headers[name] !== undefined)
+  }
+
+  /** The parser has read the request as Latin-1, so a character is a byte. */
+  #refusalOfSize({ method, url, httpVersion, rawHeaders }: IncomingMessage): Refusal | undefined {
+    const { lineBytesMax, headersMax, nameBytesMax, valueBytesMax } = this.#options.request
+    const exceeds = (size: number, max: number | undefined): boolean => max !== undefined && size > max
+    if (exceeds(`${method} ${url} HTTP/${httpVersion}`.length, lineBytesMax))
+      return [414, 'the request line is too long']
+    if (exceeds(rawHeaders.length / 2, headersMax)) return [431, 'the request has too many headers']
+    const isTooLong = rawHeaders.some(({ length }, i) => exceeds(length, i % 2 === 0 ? nameBytesMax : valueBytesMax))
+    return isTooLong ? [431, 'a request header is too long'] : undefined
   }
 
   #refusalOfPath({ url = '' }: IncomingMessage): Refusal | undefined {

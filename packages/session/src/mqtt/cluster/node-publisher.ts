@@ -123,7 +123,7 @@ export class NodePublisher {
         whenAll([...left], send, () => sent(left.size === 0))
       }, done)
     }
-    if (retain && !isStored)
+    if (retain && !isStored && !space.discardsRetained)
       this.prepareRetained(space.vhost, () => insist((sent) => this.retain(space.vhost, content, sent), route))
     else route()
   }

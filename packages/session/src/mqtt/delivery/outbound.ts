@@ -55,6 +55,7 @@ interface Receiver {
   readonly output: Backpressure
   readonly receiveMaximum: number
   readonly backlogBytesMax: number
+  readonly qos0BacklogMax: number | undefined
   readonly node: { readonly totals: DeliveryTotals; readonly waiting: WaitingMessages }
   readonly isOpen: boolean
   end(reason: MqttEnd): void
@@ -183,10 +184,12 @@ export class Outbound {
   }
 
   #admits(qos: Qos, publishedQos: Qos): boolean {
-    const { backlogBytesMax } = this.#receiver
-    const max = publishedQos === 0 ? Math.min(QOS0_BACKLOG_BYTES_MAX, backlogBytesMax) : backlogBytesMax
+    const { backlogBytesMax, qos0BacklogMax, output } = this.#receiver
+    const isCounted = publishedQos === 0 && qos0BacklogMax !== undefined
+    const hasTooMany = isCounted && this.#backlog.length - this.#head >= qos0BacklogMax && !output.hasCapacity()
+    const max = publishedQos === 0 && !isCounted ? Math.min(QOS0_BACKLOG_BYTES_MAX, backlogBytesMax) : backlogBytesMax
     const isNodeFull = this.#backlogBytes >= SMALL_BACKLOG_BYTES && this.#waiting.refusal !== undefined
-    if (this.#backlogBytes < max && !isNodeFull) return true
+    if (this.#backlogBytes < max && !isNodeFull && !hasTooMany) return true
     if (qos === 0) this.#totals.dropped += 1
     else {
       this.#totals.slowClientsClosed += 1

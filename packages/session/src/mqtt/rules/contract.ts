@@ -20,6 +20,12 @@ export interface MqttOptions {
   readonly receiveMaximum: number
   /** The most that may wait for a client without a persistent session. */
   readonly backlogBytesMax: number
+  /** Such a client loses QoS 0 messages while its output is congested and this many wait. Undefined: a limit in bytes. */
+  readonly qos0BacklogMax: number | undefined
+  /** For a persistent session that does not exist yet. */
+  readonly sessionQueueType: 'classic' | 'quorum'
+  /** Retained messages are routed like others, but neither stored nor looked up. */
+  readonly discardsRetained: boolean
   readonly will: MqttWill | undefined
 }
 

@@ -31,7 +31,7 @@ const COARSE_WORDS_MAX = 8
 export const MQTT_CLIENT_ID_BYTES_MAX: number = NAME_BYTES_MAX - `${MQTT_SESSION_PREFIX}qos1`.length
 
 /** Where the MQTT messages of a vhost are published. */
-export interface TopicSpace extends Pick<MqttOptions, 'isSparkplug'> {
+export interface TopicSpace extends Pick<MqttOptions, 'isSparkplug'>, Partial<Pick<MqttOptions, 'discardsRetained'>> {
   readonly vhost: VhostName
   readonly exchange: ExchangeName
 }
