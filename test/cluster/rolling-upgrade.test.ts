@@ -12,6 +12,7 @@ import { connect as connectStream } from 'rabbitmq-stream-js-client'
 import rhea from 'rhea'
 import { expect, onTestFinished, test } from 'vitest'
 import { StompSocket } from '../conformance/protocols/stomp-socket.ts'
+import { storeMqttState } from './mqtt-state.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const TYPES = { mirrored: {}, quorum: { 'x-queue-type': 'quorum' } }
@@ -193,8 +194,12 @@ test.for(UPGRADABLE_COMMITS)(
     const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
     writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
     const programs = extractRelease(folder, commit)
+    const hasMqtt = commit !== RELEASED_COMMIT
     const upgraded = await localNodes(3, folder, ['--zone', 'a'], ['mqtt', 'stomp', 'stream'])
-    const nodes = upgraded.map(({ options }) => new LocalNode({ ...options, ports: {}, flags: [], programs }))
+    const nodes = upgraded.map(
+      ({ options }) =>
+        new LocalNode({ ...options, ports: hasMqtt ? { mqtt: options.ports.mqtt } : {}, flags: [], programs }),
+    )
     const node = (number: number): LocalNode => nodeNumber(nodes, ((number - 1) % 3) + 1)
     onTestFinished(async () => {
       await Promise.all(nodes.map((each) => each.kill()))
@@ -210,6 +215,7 @@ test.for(UPGRADABLE_COMMITS)(
           for (const name of [number, 'backlog']) await channel.assertQueue(`${type}.${name}`, { arguments: settings })
       })
 
+    const checkMqttState = hasMqtt ? await storeMqttState(node) : undefined
     const load = new Load()
     for (const number of [1, 2, 3])
       await load.during(node(number + 1), async () => {
@@ -238,6 +244,7 @@ test.for(UPGRADABLE_COMMITS)(
       await load.progress()
     })
 
+    await checkMqttState?.()
     expect(await node(2).mustCtl('list_feature_flags')).not.toContain('disabled')
     // The zones waited for their feature flag, and need no further restart.
     const zone = `Zone: a, status: critical, nodes: ${nodes.map(({ name }) => name).join(', ')}`
