@@ -32,6 +32,12 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
     at: ERRORS,
   },
   { why: '`--version` together with other options is reported as an invalid option.', line: /--version/, at: ERRORS },
+  {
+    why: '`change_cluster_node_type` names the queues that it deletes on standard error.',
+    line: /-n node3 change_cluster_node_type ram$/,
+    at: ERRORS,
+    release: '3.10',
+  },
   { why: '`ping` does not mention epmd.', line: / ping/, at: OUTPUT },
   {
     why: "Status, environment, memory, log, TLS and feature flag reports describe Warren's own components.",
