@@ -6,6 +6,7 @@ const CONFIGURED = 'test/conformance/http/configured-access-checks.test.ts'
 const DIAGNOSIS = 'packages/operations/src/findings/diagnosis.test.ts'
 const RESTRICTIONS = 'test/conformance/entry/restrictions.test.ts'
 const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
+const MQTT_SESSIONS = 'test/conformance/http/mqtt-sessions.test.ts'
 const MIGRATION = 'packages/migration/src/migration-plan.test.ts'
 
 export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
@@ -151,8 +152,11 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/management/src/endpoint/permissions.ts', RESTRICTIONS, {
     'imports-an-operator-policy': ["command.kind === 'setOperatorPolicy'", 'false'],
   }),
-  ...faultsIn('permissions/http', 'packages/operations/src/mqtt/mqtt-state.ts', HTTP, {
-    'lists-the-sessions-of-others': ['user?.isMonitor !== false', 'true'],
+  ...faultsIn('permissions/http', 'packages/operations/src/mqtt/mqtt-sessions.ts', HTTP, {
+    'lists-the-sessions-of-others': ['user?.isMonitor === false', 'false'],
+  }),
+  ...faultsIn('permissions/http', 'packages/operations/src/mqtt/mqtt-client.ts', MQTT_SESSIONS, {
+    'shows-the-session-of-another-user': ['context.user?.isMonitor !== false', 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/findings/diagnosis.ts', HTTP, {
     'lists-the-findings-of-any-vhost': [' && (user?.seesVhost(name) ?? true)', ''],
