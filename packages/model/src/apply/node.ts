@@ -22,9 +22,9 @@ import type { NodeId } from '@warren/kernel'
 import type { NodeDown, NodeUp, SetDraining } from '../schema/command.ts'
 import { missingFeatureFlags, QUEUE_MAINTENANCE, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
 import { needsMajority } from '../schema/queue-types.ts'
-import { replicaCount } from '../schema/replica-count.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
+import { replicaCount } from '../schema/replica-count.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
@@ -134,6 +134,8 @@ export function leaveQueues(target: Change, node: NodeId): void {
     const left = {
       ...queue,
       formerGroupSize: groupSizeToRestore(target.state, queue, node),
+      // `place` does not cancel the move of a queue that is down, and never sees a queue that is left without replicas.
+      move: queue.move?.isRequested === true && queue.move.to === node ? undefined : queue.move,
       mirrors: without(queue.mirrors, node),
       mirrorsChangedAt: target.index,
       syncSet: without(queue.syncSet, node),

@@ -77,6 +77,15 @@ describe('the move of a queue without replicas', () => {
     is({ leader: 'a', mirrors: [], move: undefined })
   })
 
+  test('is cancelled when the new node is removed while the old one is down', () => {
+    const { replica, is } = moving()
+    replica.do(nodeDown('a', 1))
+    replica.do(nodeDown('b', 1))
+    replica.do({ kind: 'removeMember', id: 'b' })
+    replica.do(nodeUp('a', 2))
+    is({ leader: 'a', state: 'running', mirrors: [], move: undefined })
+  })
+
   test('is replaced by a move to another node', () => {
     const { replica, moveTo, is } = moving()
     replica.do(moveTo('c'))
