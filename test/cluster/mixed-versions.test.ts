@@ -62,6 +62,13 @@ test('each version runs the actions that the other forwards', { timeout: TEST_MS
     })
   }
 
+  for (const words of [
+    ['pause_queue', 'on-released'],
+    ['move_queue', 'on-current', released.options.name],
+  ])
+    expect((await current.ctl(...words)).stderr).toContain('queue_maintenance')
+  await current.mustCtl('rebalance', 'all', '--repair')
+
   // A backup is refused through either node. The second command is this checkout's ctl against the released node.
   const file = join(folder, 'refused.backup')
   const throughReleased = new LocalNode(nodeNumber(nodes, 1).options)

@@ -1,5 +1,6 @@
 // Pausing a queue, and moving it to another node, through ctl and the HTTP API while clients use it.
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { ConfirmedLoad, OrderedConsumer, open } from '@warren/testkit/clients'
 import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
@@ -47,13 +48,13 @@ afterEach(async () => {
 })
 afterAll(() => cluster?.close())
 
-test('a paused queue delivers to no consumer of any protocol or node, until it is resumed', async () => {
-  await declare('paused', 1)
+/** Starts consumers that take one message each and acknowledge none. Returns their numbers of deliveries. */
+async function consumersOf(name: string, localVia: number) {
   const received = { local: 0, remote: 0, amqp10: 0, stomp: 0 }
-  for (const [name, via] of [['local', 1] as const, ['remote', 2] as const]) {
+  for (const [consumer, via] of [['local', localVia] as const, ['remote', 2] as const]) {
     const channel = await channelOn(via)
     await channel.prefetch(1)
-    await channel.consume('paused', () => (received[name] += 1))
+    await channel.consume(name, () => (received[consumer] += 1))
   }
   const amqp10 = rhea.connect({
     host: '127.0.0.1',
@@ -62,16 +63,21 @@ test('a paused queue delivers to no consumer of any protocol or node, until it i
     password: 'guest',
   })
   closers.push(() => amqp10.close())
-  const link = amqp10.open_receiver({ source: '/queues/paused', credit_window: 0, autoaccept: false })
+  const link = amqp10.open_receiver({ source: `/queues/${name}`, credit_window: 0, autoaccept: false })
   link.on('message', () => (received.amqp10 += 1)).add_credit(1)
   const stomp = connect(node(2).port('stomp'), '127.0.0.1')
   closers.push(() => stomp.destroy())
   stomp.on('data', (data) => (received.stomp += String(data).split('MESSAGE\n').length - 1))
   stomp.write('CONNECT\naccept-version:1.2\nhost:/\nlogin:guest\npasscode:guest\n\n\0')
   await once(stomp, 'data')
-  stomp.write('SUBSCRIBE\nid:1\ndestination:/amq/queue/paused\nack:client\nprefetch-count:1\n\n\0')
-  await expect.poll(async () => (await queue('paused')).consumers).toBe(4)
+  stomp.write(`SUBSCRIBE\nid:1\ndestination:/amq/queue/${name}\nack:client\nprefetch-count:1\n\n\0`)
+  await expect.poll(async () => (await queue(name)).consumers).toBe(4)
+  return received
+}
 
+test('a paused queue delivers to no consumer of any protocol or node, until it is resumed', async () => {
+  await declare('paused', 1)
+  const received = await consumersOf('paused', 1)
   await node(3).mustCtl('pause_queue', 'paused')
   await publish('paused', 10)
   for (const via of [1, 2]) expect(await (await channelOn(via)).get('paused')).toBe(false)
@@ -150,6 +156,12 @@ test.each([
   expect(facts?.sync_set).toHaveLength(type === 'classic' ? 1 : 2)
 })
 
+test('the log names a queue that an operator has deleted', async () => {
+  await declare('unwanted', 1)
+  await node(2).mustCtl('delete_queue', 'unwanted')
+  await expect.poll(() => readFileSync(node(2).logFile, 'utf8')).toMatch(/queues deleted with their messages.*unwanted/)
+})
+
 test('a stream moves its leader to a node without a replica', async () => {
   await declare('moved.log', 1, { 'x-queue-type': 'stream', 'x-initial-cluster-size': 1 })
   await publish('moved.log', 100)
@@ -182,6 +194,37 @@ test('a moving queue keeps its policy, dead-letters rejected messages, and takes
   await node(1).mustCtl('move_queue', 'expiring', node(3).name)
   expect(await queue('amq.dropped.expiring')).toMatchObject({ node: node(3).name })
   await ready('amq.dropped.expiring', 5)
+
+  // A cancelled move can leave the two queues on different nodes.
+  await node(1).mustCtl('move_queue', 'amq.dropped.expiring', node(1).name)
+  await node(1).mustCtl('move_queue', 'expiring', node(2).name)
+  expect(await queue('amq.dropped.expiring')).toMatchObject({ node: node(2).name })
+})
+
+test('consumers of every protocol stay subscribed through the failover of a paused queue, and get nothing', async () => {
+  await declare('failing', 1, QUORUM)
+  const received = await consumersOf('failing', 3)
+  const options = { host: '127.0.0.1', username: 'guest', password: 'guest', reconnectPeriod: 0 }
+  const device = await mqtt.connectAsync({ ...options, port: node(2).port('mqtt'), clientId: 'valve', clean: false })
+  closers.push(() => device.end(true))
+  const commands: string[] = []
+  device.on('message', (_, payload) => commands.push(String(payload)))
+  await device.subscribeAsync('valve', { qos: 1 })
+  const names = ['failing', 'mqtt-subscription-valveqos1']
+  for (const name of names) {
+    await node(2).mustCtl('move_queue', name, node(1).name)
+    await node(2).mustCtl('pause_queue', name)
+  }
+  await publish('failing', 10, 10, 2)
+  await device.publishAsync('valve', 'close', { qos: 1 })
+  await restart(1)
+  await expect.poll(() => queue('failing', 2)).toMatchObject({ consumers: 4, messages_ready: 10, paused: true })
+  await expect.poll(() => queue('mqtt-subscription-valveqos1', 2)).toMatchObject({ consumers: 1, messages_ready: 1 })
+  expect({ ...received, commands }).toEqual({ local: 0, remote: 0, amqp10: 0, stomp: 0, commands: [] })
+  for (const name of names) await node(3).mustCtl('resume_queue', name)
+  await expect
+    .poll(() => ({ ...received, commands }))
+    .toEqual({ local: 1, remote: 1, amqp10: 1, stomp: 1, commands: ['close'] })
 })
 
 test('a pause survives a failover and a restart', async () => {

@@ -40,7 +40,7 @@ async function setPaused(
   return ok(undefined)
 }
 
-/** Returns once the move has started. The queue that stores its dropped messages follows it from the same node. */
+/** Returns once the move has started. The queue that stores its dropped messages moves to the same node. */
 export const moveQueue = defineQueueAction({
   name: 'moveQueue',
   summary: 'Start moving a queue, or the leader of a replicated queue, to another node',
@@ -53,7 +53,7 @@ export const moveQueue = defineQueueAction({
     const member = memberNamed(context, input.node)
     if (member === undefined) return refusal('invalid', `node '${input.node}' is not a member of the cluster`)
     const dropped = app.metadata.queue(queue.vhost, droppedQueueName(queue.name))
-    for (const { uid, vhost, name, leader } of dropped?.leader === queue.leader ? [queue, dropped] : [queue]) {
+    for (const { uid, vhost, name, leader } of dropped?.state === 'running' ? [queue, dropped] : [queue]) {
       const outcome = await app.propose({ kind: 'moveQueue', uid, node: member.id })
       if (!outcome.ok) return outcome
       if (!outcome.value.changed) continue

@@ -3,6 +3,7 @@ import type { QueueError } from '@warren/broker'
 import { assertNever } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord, roleOf } from '@warren/model'
 import { z } from 'zod'
+import { logDeletedQueues } from '../node/deleted-queues.ts'
 import type { AppControl } from '../node/node-control.ts'
 import { defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
@@ -14,12 +15,13 @@ export const deleteQueue = defineQueueAction({
   input: z.object({ ifUnused: z.boolean(), ifEmpty: z.boolean() }),
   permission: { tag: 'management', queue: 'configure' },
   runsOn: 'thisNode',
-  async run({ app }, options, queue) {
+  async run({ app, log }, options, queue) {
     if (!roleOf(queue.name).isDeletable) {
       const contents = isTransactionQueue(queue.name) ? 'transactions' : 'scheduled messages'
       return refusal('rejected', `This queue holds the ${contents} of an exchange, and is deleted with that exchange`)
     }
     const outcome = await app.deleteQueue(queue, options)
+    if (outcome.ok) logDeletedQueues(log, 'deleted by an operator', [queue])
     return outcome.ok ? outcome : queueRefusal(app, queue, outcome.error)
   },
 })

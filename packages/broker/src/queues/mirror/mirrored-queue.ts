@@ -35,8 +35,8 @@ export interface MirrorLeaderHost {
   readonly timers: Timers
   /** Undefined while the lane is closed. */
   lane(node: NodeId): MirrorLane | undefined
-  /** The node's latest incarnation in the metadata. */
   isRunning(node: NodeId): boolean
+  /** The node's latest incarnation in the metadata. */
   incarnationOf(node: NodeId): number
   /** Schedules `MirrorLeader.flush` for the end of the turn. */
   mark(): void
