@@ -7,7 +7,7 @@ import { appendFile, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDiskFull } from './disk-errors.ts'
 
-const FILE_NAME = 'start-reserve'
+export const START_RESERVE_FILE = 'start-reserve'
 const RESERVE_BYTES = 1024 * 1024
 const STEP_BYTES = 64 * 1024
 
@@ -15,7 +15,7 @@ export class StartReserve {
   readonly #path: string
 
   constructor(directory: string) {
-    this.#path = join(directory, FILE_NAME)
+    this.#path = join(directory, START_RESERVE_FILE)
   }
 
   /** Runs `write`. While it fails for a full disk, releases a part of the reserve and runs it again. */

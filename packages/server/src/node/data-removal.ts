@@ -3,13 +3,13 @@ import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { PLUGINS_FILE } from '@warren/config'
 import { LOCK_FILE } from '@warren/node-files'
-import type { NodeDisk } from '@warren/platform'
+import { type NodeDisk, START_RESERVE_FILE } from '@warren/platform'
 import { IDENTITY_FILE } from '../membership/identity.ts'
 import type { IdentityFiles } from '../membership/identity-store.ts'
 
 /** In the data directory. A detached node has no terminal to log to. */
 export const DETACHED_LOG_FILE = 'warren.log'
-const PRESERVED_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE, PLUGINS_FILE]
+const PRESERVED_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE, PLUGINS_FILE, START_RESERVE_FILE]
 
 /** Each removal is synced before it resolves, because the identity file then records it as done. */
 export function removals(

@@ -5,6 +5,7 @@ import { SILENT_LOG } from '@warren/kernel'
 import { LOCK_FILE } from '@warren/node-files'
 import { expect, onTestFinished, test } from 'vitest'
 import { NodeDisk } from '../../../platform/src/disk/node-disk.ts'
+import { StartReserve } from '../../../platform/src/disk/start-reserve.ts'
 import { removals } from '../node/data-removal.ts'
 import { writePidFile } from './pid-file.ts'
 
@@ -23,11 +24,12 @@ test('the lock of the data directory is not overwritten when it is named as the 
   expect(readFileSync(lockFile, 'utf8')).toBe(holder)
 })
 
-test('a PID file in the data directory survives a reset', async () => {
+test('a PID file in the data directory survives a reset, and so does the reserve for a full disk', async () => {
   const dataDirectory = temporaryDirectory()
   const pidFile = join(dataDirectory, 'rabbit.pid')
   writePidFile(pidFile, { dataDirectory, keepsFile: true, log: SILENT_LOG })
   writeFileSync(join(dataDirectory, 'data'), '')
+  await new StartReserve(dataDirectory).refill()
   await removals(dataDirectory, await NodeDisk.open(dataDirectory, SILENT_LOG), pidFile).wipe()
-  expect(readdirSync(dataDirectory)).toEqual(['rabbit.pid'])
+  expect(readdirSync(dataDirectory).sort()).toEqual(['rabbit.pid', 'start-reserve'])
 })

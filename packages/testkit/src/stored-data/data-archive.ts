@@ -10,13 +10,13 @@ interface ArchivedFile {
   readonly used: number
 }
 
-/** The node must be stopped. The lock file is skipped. */
+/** The node must be stopped. The lock file is skipped, and so is the reserve, whose bytes are random. */
 export function packFolder(folder: string): Buffer {
   const files: ArchivedFile[] = []
   const parts: Buffer[] = []
   for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
     const path = relative(folder, join(entry.parentPath, entry.name))
-    if (!entry.isFile() || path === 'node.pid') continue
+    if (!entry.isFile() || path === 'node.pid' || path === 'start-reserve') continue
     const content = readFileSync(join(folder, path))
     const used = content.findLastIndex((byte) => byte !== 0) + 1
     files.push({ path, bytes: content.length, used })
