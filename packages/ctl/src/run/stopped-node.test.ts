@@ -89,7 +89,7 @@ test('forget_cluster_node --offline takes a member out at the next start', async
   expect(await ctl('forget_cluster_node', '--offline', 'rabbit@b')).toEqual({
     exitCode: 0,
     out: 'Removing node rabbit@b from the cluster\n',
-    err: '',
+    err: 'Warning: the next start deletes the queues that exist only on node rabbit@b, and logs their names\n',
   })
   expect(left[0]?.more).toEqual({ isForced: true, forget: ['rabbit@b'] })
 })
