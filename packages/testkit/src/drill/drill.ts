@@ -13,8 +13,9 @@ import { type DrillSite, OUTBOX, QUEUES, withSite } from './drill-site.ts'
 const RUNBOOK = join(import.meta.dirname, '../../../docs/alerts.md')
 /** Each client publishes to each queue this often. */
 const PACE_MS = 25
-const ALERT_MS = 90_000
-const FILL_BYTES_PER_SECOND = 6 * 1024 * 1024
+const ALERT_MS = 180_000
+/** The alert needs about 30 s at this rate, and the disk alarm about 80 s. */
+const FILL_BYTES_PER_SECOND = 4 * 1024 * 1024
 /** The metric covers an unscaled minute, so one stall on a busy machine would fire this alert. */
 const UNSCALED = 'BrokerEventLoopStalled'
 
@@ -29,7 +30,7 @@ const INCIDENTS: readonly Incident[] = [
   { title: 'a node is killed and replaced', sideEffects: [], run: replaceNode },
   {
     title: "a shovel's destination stops",
-    sideEffects: ['BrokerQueueAbandoned'], // The shovel is the only consumer of its source.
+    sideEffects: ['BrokerQueueAbandoned', 'BrokerMessagesWait'], // The shovel is the only consumer of its source.
     run: stopDestination,
   },
   {

@@ -6,7 +6,10 @@ import { ALERTS } from '../manual/index.ts'
 import { freePort, until } from '../nodes/index.ts'
 
 const SPEED = 60
-const INTERVAL = '500ms'
+/** Also the scrape timeout, which cannot be longer. A node on a busy machine needs that long to respond. */
+const INTERVAL = '2s'
+/** Five scrapes. With less, one slow scrape would fire an alert or leave a range without a rate. */
+const SECONDS_MIN = 10
 const UNIT_SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3600 }
 
 export interface PromSample {
@@ -20,7 +23,8 @@ interface QueryResponse {
 
 /** Changes only durations: `for`, the ranges of selectors, and the multiples of 60, 3600 and 86400 seconds. */
 export function scaledRules(rules: string): string {
-  const scaled = (count: string, unit: string): string => `${(Number(count) * (UNIT_SECONDS[unit] ?? 0)) / SPEED}s`
+  const scaled = (count: string, unit: string): string =>
+    `${Math.max(SECONDS_MIN, (Number(count) * (UNIT_SECONDS[unit] ?? 0)) / SPEED)}s`
   return rules
     .replace(/(?<=\bfor: |\[)(\d+)([mh])\b/g, (_, count: string, unit: string) => scaled(count, unit))
     .replace(/(?<= \* )(?:60|3600|86400)\b/g, (seconds) => String(Number(seconds) / SPEED))
