@@ -113,6 +113,11 @@ export class Sections {
     return reader.error === undefined
   }
 
+  /** Follows `checkNestedValues`: the number of decoded values beyond one for each byte of the message. */
+  get freeValuesUsed(): number {
+    return this.#hasNestedValues ? this.#reader.freeValuesUsed(this.start) : 0
+  }
+
   /** Drops the references to the scanned buffer, so that an idle object does not keep it in memory. */
   forget(): void {
     this.buffer = NO_BYTES

@@ -40,6 +40,11 @@ export class Reader {
     return this
   }
 
+  /** The values that were decoded since the reset, beyond one for each byte of the range that began at `start`. */
+  freeValuesUsed(start: number): number {
+    return Math.max(0, Math.min(VALUE_COUNT_MAX - (this.end - start), FREE_VALUES) - this.#valuesLeft)
+  }
+
   /** Keeps only the first failure, because later ones are its consequences. */
   fail(error: string): void {
     this.error ??= error

@@ -17,6 +17,8 @@ import type { ChannelScope } from '../requests/channel-scope.ts'
 
 /** After unpacking this much, the publisher waits for the next turn, so that other clients are served in between. */
 const TURN_PLAIN_BYTES_MAX = 4_194_304
+/** Array elements without width cost time but no input, so one batch may have only this many more values than bytes. */
+const BATCH_FREE_VALUES_MAX = 1_000_000
 const PLAIN_LENGTH_AT = 3
 /** The position of a section's code after the constructors of a described value and a small integer. */
 const SECTION_CODE_AT = 2
@@ -32,6 +34,7 @@ export class EntryChecker {
   readonly #scope: ChannelScope
   #sections: Sections | undefined = undefined
   #batchBytes = 0
+  #batchFreeValues = 0
   #bytesSincePause = 0
 
   constructor(scope: ChannelScope) {
@@ -54,8 +57,14 @@ export class EntryChecker {
     if (source[start + SECTION_CODE_AT] === Descriptor.DATA && valueEnd(source, start, end) === end) return undefined
     this.#sections ??= new Sections()
     const sections = this.#sections
-    if (!sections.scan(source, start, end) || sections.checkNestedValues()) return undefined
-    return { isTooLarge: false, text: `invalid message: ${sections.error}` }
+    if (!sections.scan(source, start, end)) return undefined
+    if (!sections.checkNestedValues()) return { isTooLarge: false, text: `invalid message: ${sections.error}` }
+    this.#batchFreeValues += sections.freeValuesUsed
+    if (this.#batchFreeValues <= BATCH_FREE_VALUES_MAX) return undefined
+    return {
+      isTooLarge: false,
+      text: `invalid batch: its headers have over ${BATCH_FREE_VALUES_MAX} empty array elements`,
+    }
   }
 
   /** Other protocols remove the header, but an entry cannot be changed. */
@@ -90,6 +99,7 @@ export class EntryChecker {
     this.#sections?.forget()
     this.#bytesSincePause += this.#batchBytes
     this.#batchBytes = 0
+    this.#batchFreeValues = 0
     if (this.#bytesSincePause < TURN_PLAIN_BYTES_MAX) return
     this.#bytesSincePause = 0
     const scope = this.#scope

@@ -30,6 +30,8 @@ const bomb = gzipSync(Buffer.alloc(1_000_000))
 /** Message annotations whose one value is a list with an unknown type inside, and a body. */
 const MALFORMED_HEADER = Buffer.from('005372c10802a30178c00201ff005375a00161', 'hex')
 const AFTER_BODY = Buffer.concat([MALFORMED_HEADER.subarray(-6), MALFORMED_HEADER.subarray(0, -6)])
+/** The same with an array of 1,000 nulls, which have no width. */
+const WIDE_HEADER = Buffer.from('005372c10e02a30178f000000005000003e840005375a00161', 'hex')
 
 test.each([
   ['an empty frame', u32(0), unknownFrame],
@@ -59,6 +61,7 @@ test.each([
   ['a malformed nested header', after(sized(MALFORMED_HEADER)), preconditionFailed],
   ['a malformed nested header in a sub-batch', after(subBatch([MALFORMED_HEADER], 'gzip')), preconditionFailed],
   ['a malformed nested header after the body', after(sized(AFTER_BODY)), preconditionFailed],
+  ['too many values without width', after(subBatch(Array(1_100).fill(WIDE_HEADER), 'gzip')), preconditionFailed],
   ['an unknown compression', after(batch(0xf0, 1, 5, sized('x'))), preconditionFailed],
   ['a wrong gzip checksum', after(batch(0x90, 1, 5, wrongChecksum)), preconditionFailed],
   ['a compression bomb that hides its size', after(batch(0x90, 1, 5, bomb)), preconditionFailed],
