@@ -2,8 +2,9 @@
  * The responses of routes. Large ones are sent in chunks, so that a long list or a slow client does not block the node.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { pipeline, Readable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { createGzip, gunzipSync, gzipSync } from 'node:zlib'
+import { createGunzip, createGzip, gzipSync } from 'node:zlib'
 import { stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 
@@ -106,11 +107,15 @@ function sendGzipped(
   response: ServerResponse,
 ): void {
   const takesGzip = acceptsGzip(request.headers['accept-encoding'])
-  const body = takesGzip ? reply.bytes : gunzipSync(reply.bytes)
+  const { bytes } = reply
   if (takesGzip) response.setHeader('content-encoding', 'gzip')
   response.setHeader('content-type', reply.type)
-  response.setHeader('content-length', body.length)
-  response.end(request.method === 'HEAD' ? undefined : body)
+  // A gzip member ends with its uncompressed size (RFC 1952, section 2.3.1).
+  response.setHeader('content-length', takesGzip ? bytes.length : bytes.readUInt32LE(bytes.length - 4))
+  if (request.method === 'HEAD') response.end()
+  else if (takesGzip) response.end(bytes)
+  // The bytes are shared, so a slow client holds only one chunk of its own. Only a closed connection fails the pipeline.
+  else pipeline(Readable.from([bytes]), createGunzip(), response, () => undefined)
 }
 
 function drained(output: NodeJS.WritableStream, response: ServerResponse): Promise<void> {

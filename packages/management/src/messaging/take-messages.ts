@@ -59,12 +59,13 @@ export function getMessage(session: HttpSession, queue: string, noAck: boolean):
   )
 }
 
-/** Copies ready messages in the order of their arrival, without delivering them. Stops once `bytesMax` is exceeded. */
+/** Copies ready messages in the order of their arrival, without delivering them. Stops past `bytesMax` or when `hold` fails. */
 export async function browseMessages(
   session: HttpSession,
   queue: string,
   count: number,
   bytesMax: number,
+  hold: TakeOptions['hold'],
 ): Promise<readonly Received[]> {
   const messages: Received[] = []
   let [bytes, from] = [0, 0]
@@ -74,8 +75,10 @@ export async function browseMessages(
       channel.browse(queue, from, max, done),
     )
     for (const { redelivered, content } of page.messages) {
-      messages.push(read(0, redelivered, content, 0, content.length))
-      bytes += content.length
+      const received = read(0, redelivered, content, 0, content.length)
+      messages.push(received)
+      bytes += received.bytes
+      if (!hold(received.bytes)) return messages
     }
     if (page.isLast) break
     from = page.next

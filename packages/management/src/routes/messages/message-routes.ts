@@ -187,7 +187,7 @@ async function getMessages(call: Call, body: JsonObject): Promise<Reply> {
     call,
     (session) =>
       isBrowsing
-        ? browseMessages(session, queue, wanted, RESPONSE_BYTES_MAX)
+        ? browseMessages(session, queue, wanted, RESPONSE_BYTES_MAX, call.holdResponse)
         : take(session, call, wanted, String(mode)),
     ({ code, message: text }) => (code === NOT_FOUND ? missing(text) : badRequest(text)),
   )
