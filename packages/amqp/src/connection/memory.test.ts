@@ -171,3 +171,17 @@ test.each(['ack', 'close'])('a cancelled consumer stays charged until its delive
   await client.all()
   expect(subscription.bytes).toBe(end === 'ack' ? idleBytes : 0)
 })
+
+test('a client that gets messages and acknowledges none is refused by name, and they are requeued', async () => {
+  const { cluster, memory, open, ready } = await start()
+  memory.setLimit('unacknowledged', 32 * KIB)
+  const client = await open()
+  for (let count = 0; count < 300; count += 1) client.publish(1, 'q', 'm')
+  const get = { kind: 'basic.get', queue: 'q', noAck: false }
+  for (let count = 0; count < 256; count += 1) client.send(1, get)
+  expect(await closeText(client)).toBeUndefined()
+  client.send(1, get)
+  expect(await closeText(client)).toMatch(/RESOURCE_ERROR.*unacknowledged/)
+  await cluster.quiet()
+  expect([ready(), memory.shares.unacknowledged.bytes]).toEqual([300, 0])
+})

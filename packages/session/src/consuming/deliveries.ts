@@ -40,6 +40,8 @@ const ALREADY_HELD = sizeEstimateOf(0)
 const SLOT_BYTES = 40
 /** The map entry of a deduplication id, without its text. */
 const ID_BYTES = 128
+/** A source of basic.get keeps its queue's handle in memory, even after the queue is deleted. */
+const GET_SOURCE_BYTES = 8_192
 /** A channel can always have this many unacknowledged deliveries, whatever others have taken. */
 const UNACKED_ALLOWANCE = 256
 
@@ -158,7 +160,17 @@ export class Deliveries {
 
   retireSource(source: DeliverySource): void {
     source.isRetired = true
-    if (source.unacked === 0) this.#sources[source.slot] = undefined
+    if (source.unacked === 0) this.#free(source)
+  }
+
+  /** A get cannot wait for acknowledgements as a consumer does, so it is refused. */
+  checkGet(): void {
+    if (this.#unacked.count < UNACKED_ALLOWANCE || !this.#account.hasFairPart('unacknowledged')) return
+    throw new Refusal({
+      kind: 'memoryLimit',
+      use: 'unacknowledged',
+      max: this.#account.node.shares.unacknowledged.limitBytes,
+    })
   }
 
   /** Charges a consumer that has left its channel again, until its last delivery is settled. */
@@ -309,7 +321,10 @@ export class Deliveries {
     this.#chargeSlots()
     for (const tag of this.#ids.keys()) this.#forgetId(tag)
     for (const consumer of this.#cancelled?.keys() ?? []) this.#releaseCancelled(consumer)
-    for (const source of this.#sources) if (source !== undefined) source.unacked = 0
+    for (const source of this.unackedSources()) {
+      source.unacked = 0
+      if (source.isRetired) this.#free(source)
+    }
     for (const [queue, indexes] of returned) queue.takeBack(indexes)
   }
 
@@ -366,7 +381,12 @@ export class Deliveries {
       if (source.isRetired && consumer.unacked === 0) this.#releaseCancelled(consumer)
       if (!this.#isBlocked) consumer.creditReturned()
     }
-    if (source.isRetired && source.unacked === 0) this.#sources[slot] = undefined
+    if (source.isRetired && source.unacked === 0) this.#free(source)
+  }
+
+  #free(source: DeliverySource): void {
+    this.#sources[source.slot] = undefined
+    if (source.consumer === undefined) this.#account.release('unacknowledged', GET_SOURCE_BYTES)
   }
 
   /** Ends a run of settlements. */
@@ -420,6 +440,7 @@ export class Deliveries {
     }
     const source = this.addSource(queue, undefined)
     source.isRetired = true // The slot is freed when the last message is settled.
+    this.#account.charge('unacknowledged', GET_SOURCE_BYTES)
     return source
   }
 }

@@ -23,7 +23,10 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
     'amqp10-copies-each-body': ['source === this.#stable ? view : this.#copies.of(view)', 'Buffer.from(view)'],
   }),
   ...faultsIn('memory', 'packages/session/src/consuming/deliveries.ts', AMQP_1_0, {
-    'unacknowledged-deliveries-have-no-limit': ["this.#account.hasFairPart('unacknowledged')", 'false'],
+    'unacknowledged-deliveries-have-no-limit': [
+      "capacity && this.#account.hasFairPart('unacknowledged')",
+      'capacity && false',
+    ],
   }),
   ...faultsIn('memory', 'packages/session/src/consuming/consumers.ts', LIMITS, {
     'consumers-are-free': ['scope.host.takeSubscription(bytesOf(consumer))', 'undefined'],
