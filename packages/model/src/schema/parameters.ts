@@ -24,6 +24,12 @@ export const VHOST_PROTECTION = 'vhost-protection'
 /** Per vhost, under the component's own name: the type of queues that are declared without one. */
 export const DEFAULT_QUEUE_TYPE = 'default-queue-type'
 
+/** Global, under the backup's scope: the time of the last backup. It is neither listed nor exported. */
+export const LAST_BACKUP = 'last-backup'
+
+/** Global: the hash of the definitions that a start imported last. It is neither listed nor exported. */
+export const IMPORTED_DEFINITIONS = 'imported-definitions'
+
 /** Returns undefined if the limit is missing or unreadable, or negative as in RabbitMQ. */
 export function limitIn(value: string, name: string): number | undefined {
   const limits = parseJson(value)

@@ -1,20 +1,17 @@
 /** The time of the last backup. It is replicated metadata, so every node reports it, also after a restart. */
-import type { Metadata } from '@warren/model'
+import { LAST_BACKUP, type Metadata } from '@warren/model'
 import type { AppControl } from '../node/node-control.ts'
 
 /** `selection`: the operator selected vhosts or queues. */
 export const BACKUP_SCOPES = ['full', 'selection'] as const
 export type BackupScope = (typeof BACKUP_SCOPES)[number]
 
-/** No version lists or exports the parameters of this component, so a restore does not bring back an old time. */
-const COMPONENT = 'last-backup'
-
 /** Call this only for a backup that has everything it was asked for. Resolves to the warnings for the operator. */
 export async function recordBackup(app: AppControl, scope: BackupScope, takenAtMs: number): Promise<readonly string[]> {
   const value = JSON.stringify(Math.floor(takenAtMs))
   const { ok: isRecorded } = await app.propose({
     kind: 'setParameter',
-    component: COMPONENT,
+    component: LAST_BACKUP,
     vhost: '',
     name: scope,
     value,
@@ -25,7 +22,7 @@ export async function recordBackup(app: AppControl, scope: BackupScope, takenAtM
 /** In milliseconds since 1970; 0 if the cluster has had no such backup. */
 export function lastBackupMs(metadata: Metadata, scope: BackupScope): number {
   for (const { component, name, value } of metadata.parameters()) {
-    if (component === COMPONENT && name === scope) return Number(value) || 0
+    if (component === LAST_BACKUP && name === scope) return Number(value) || 0
   }
   return 0
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '@warren/config'
 import type { Log, VhostName } from '@warren/kernel'
+import { IMPORTED_DEFINITIONS } from '@warren/model'
 import {
   type AppControl,
   actionErrorText,
@@ -17,8 +18,7 @@ import {
   sectionOf,
 } from '@warren/operations'
 
-/** The internal parameter that holds the hash of the last import. It is neither listed nor exported. */
-const IMPORTED = { component: 'imported-definitions', vhost: '', name: 'sha256' } as const
+const IMPORTED = { component: IMPORTED_DEFINITIONS, vhost: '', name: 'sha256' } as const
 const RETRY_MS = 1000
 
 interface LoadOptions {

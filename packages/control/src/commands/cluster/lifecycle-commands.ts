@@ -2,7 +2,14 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { assertNever, type NodeName, parseNodeName, withoutPort } from '@warren/kernel'
-import { EVENT_EXCHANGE_PARAMETER, isReservedName, type MemberRole, type Metadata } from '@warren/model'
+import {
+  EVENT_EXCHANGE_PARAMETER,
+  IMPORTED_DEFINITIONS,
+  LAST_BACKUP,
+  isReservedName,
+  type MemberRole,
+  type Metadata,
+} from '@warren/model'
 import {
   type ChangeRoleRefusal,
   deletedQueueText,
@@ -62,6 +69,9 @@ const WAIT_ADVICE =
   "'stop_app' cancels the wait; if the missing nodes are permanently lost, 'force_boot' starts without them."
 
 const RESET_ADVICE = "run 'stop_app', 'reset', 'join_cluster' and 'start_app'."
+
+/** The parameters that the broker writes for itself. Bindings to the event exchange do count as data. */
+const NOT_DATA: ReadonlySet<string> = new Set([EVENT_EXCHANGE_PARAMETER, IMPORTED_DEFINITIONS, LAST_BACKUP])
 
 const ROLES: ReadonlyMap<string, MemberRole> = new Map([
   ['disc', 'disc'],
@@ -382,8 +392,7 @@ function describeLocalData(metadata: Metadata, node: NodeControl): readonly stri
   const inAllVhosts = <Item>(list: (vhost: (typeof vhosts)[number]) => Iterable<Item>): Item[] =>
     vhosts.flatMap((vhost) => [...list(vhost)])
   const exchanges = inAllVhosts((vhost) => metadata.exchanges(vhost))
-  // An enabled plugin is not data. Bindings to the event exchange are counted below.
-  const parameters = [...metadata.parameters()].filter(({ component }) => component !== EVENT_EXCHANGE_PARAMETER)
+  const parameters = [...metadata.parameters()].filter(({ component }) => !NOT_DATA.has(component))
   const counts: readonly (readonly [count: number, one: string, many: string])[] = [
     [metadata.queueCount, 'queue', 'queues'],
     [exchanges.filter(({ name }) => name !== '' && !isReservedName(name)).length, 'exchange', 'exchanges'],

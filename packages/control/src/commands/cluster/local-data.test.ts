@@ -1,3 +1,5 @@
+import { IMPORTED_DEFINITIONS } from '@warren/model'
+import { definitionSections, recordBackup } from '@warren/operations'
 import { expect, test } from 'vitest'
 import { FakeNode, run } from '../../../test-support/fake-node.ts'
 
@@ -11,4 +13,18 @@ test.each([
   await run(node, command, words)
   const { reply } = await run(node, 'join_cluster', ['rabbit@b'])
   expect(reply).toMatchObject({ kind: 'error', text: expect.stringContaining(`: ${text}. To discard it`) })
+})
+
+test('the time of a backup and the hash of an import are not data: they are not exported and do not prevent a join', async () => {
+  const node = new FakeNode()
+  const app = node.running
+  app.do({ kind: 'bootstrap', clusterName: 'c1', guestPasswordHash: 'hash of guest' })
+  const exported = () => definitionSections(app.metadata).map(({ items }) => [...items])
+  const before = exported()
+  await recordBackup(app, 'full', 5000)
+  app.do({ kind: 'setParameter', component: IMPORTED_DEFINITIONS, vhost: '', name: 'sha256', value: '"0"' })
+  expect([...app.metadata.parameters()]).toHaveLength(2)
+  expect(exported()).toEqual(before)
+  await run(node, 'join_cluster', ['rabbit@b'])
+  expect(node.calls).toContain('join rabbit@b disc')
 })
