@@ -136,7 +136,7 @@ groups:
           summary: 'A queue keeps growing because its consumers are too slow'
           runbook: packages/docs/alerts.md#brokerbackloggrowing
       - alert: BrokerMessagesWait
-        expr: rabbitmq_queue_oldest_message_age_seconds > 1 * 3600
+        expr: rabbitmq_node_backlog_age_seconds > 1 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -9,7 +9,9 @@ import { freePort, LocalNode, until } from '@warren/testkit/nodes'
 import mqtt from 'mqtt'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
-const [caCertFile, certFile, keyFile] = ['ca.pem', 'node.pem', 'node-key.pem'].map((name) => join(FIXED_CERTIFICATES, name))
+const [caCertFile, certFile, keyFile] = ['ca.pem', 'node.pem', 'node-key.pem'].map((name) =>
+  join(FIXED_CERTIFICATES, name),
+)
 const BACKUP = 'rabbitmq_cluster_last_backup_timestamp_seconds'
 const metricsPorts = new Map()
 let folder = ''
@@ -74,9 +76,42 @@ test('retained and delayed messages have no age', async () => {
   expect(ages.map(([, age]) => age)).toEqual([0, 0, 0])
 })
 
+test('dead-lettered messages and those of a sleeping session are no backlog, also in the metrics per object', async () => {
+  const url = `mqtt://127.0.0.1:${first.port('mqtt')}`
+  const connection = await open(first.uri)
+  const channel = await connection.createConfirmChannel()
+  const device = await mqtt.connectAsync(url, { clientId: 'meter', clean: false })
+  await device.subscribeAsync('tariff', { qos: 1 })
+  await device.endAsync()
+  await channel.assertQueue('dead')
+  await channel.assertQueue('work', { deadLetterExchange: '', deadLetterRoutingKey: 'dead' })
+  channel.publish('amq.topic', 'tariff', Buffer.from('new'))
+  channel.sendToQueue('work', Buffer.from('expired'), { expiration: 0 })
+  const ages = async () => {
+    const samples = Object.entries({
+      ...(await scrape(second, '/per-object')),
+      ...(await scrape(first, '/per-object')),
+    })
+    return samples
+      .filter(([series, age]) => /(oldest_message|backlog)_age/.test(series) && age > 0)
+      .map(([series]) => series)
+  }
+  await until('both messages have an age', async () => (await ages()).length >= 2)
+  expect((await ages()).sort()).toEqual([expect.stringContaining('"dead"'), expect.stringContaining('meter')])
+  channel.sendToQueue('work', Buffer.from('waiting'))
+  await until('the work queue has a backlog', async () => (await ages()).includes('rabbitmq_node_backlog_age_seconds'))
+  for (const queue of ['work', 'dead', 'mqtt-subscription-meterqos1']) await channel.deleteQueue(queue)
+  await connection.close()
+})
+
 test('a shovel and a federation link that cannot connect are counted and named', async () => {
   const uri = `${first.uri}/absent`
-  await first.mustCtl('set_parameter', 'shovel', 's', JSON.stringify({ 'src-uri': uri, 'src-queue': 'q', 'dest-uri': uri }))
+  await first.mustCtl(
+    'set_parameter',
+    'shovel',
+    's',
+    JSON.stringify({ 'src-uri': uri, 'src-queue': 'q', 'dest-uri': uri }),
+  )
   await first.mustCtl('set_parameter', 'federation-upstream', 'u', JSON.stringify({ uri }))
   await first.mustCtl('set_policy', 'f', '^amq.fanout$', '{"federation-upstream":"u"}')
   const expected = [
@@ -105,7 +140,10 @@ test('every node has the time of the last backup, also after a restart, and no e
   for (const node of [first, second]) node.start()
   await Promise.all([first.ready(), second.ready()])
   for (const node of [first, second])
-    expect(await scrape(node)).toMatchObject({ [`${BACKUP}{scope="full"}`]: taken, [`${BACKUP}{scope="selection"}`]: 0 })
+    expect(await scrape(node)).toMatchObject({
+      [`${BACKUP}{scope="full"}`]: taken,
+      [`${BACKUP}{scope="selection"}`]: 0,
+    })
   expect(await first.mustCtl('export_definitions', '-')).not.toContain('backup')
 })
 

@@ -207,11 +207,18 @@ export const ALERT_CASES: readonly AlertCase[] = [
   },
   {
     alert: 'BrokerMessagesWait',
-    fires: { rabbitmq_queue_oldest_message_age_seconds: '7200x10' },
+    fires: { rabbitmq_node_backlog_age_seconds: '7200x10' },
     afterMinutes: 7,
     labels: { ...WARNING, ...HARE },
     summary: 'A message on hare:15692 has waited for 2h 0m 0s',
-    silent: [{ rabbitmq_queue_oldest_message_age_seconds: '3000x10' }],
+    silent: [
+      { rabbitmq_node_backlog_age_seconds: '3000x10' },
+      // A dead-letter queue, with prometheus.return_per_object_metrics.
+      {
+        rabbitmq_node_backlog_age_seconds: '0x10',
+        'rabbitmq_queue_oldest_message_age_seconds{queue="dead"}': '7200x10',
+      },
+    ],
   },
   {
     alert: 'BrokerStreamLagGrowing',

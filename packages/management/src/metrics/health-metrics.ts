@@ -30,7 +30,7 @@ type Gauge = readonly [name: string, help: string, samples: Iterable<Sample>]
 export function* healthLines(
   prefix: string,
   { app, snapshot }: { readonly app: AppControl; readonly snapshot: NodeSnapshot },
-  { clusterFindings, nodeFindings, queues, domains }: HealthReport,
+  { clusterFindings, nodeFindings, queues, domains, oldestWaitMs }: HealthReport,
 ): Iterable<string> {
   const states = QUEUE_STATES.map((state) => sample({ state }, queues.states[state]))
   const backups = BACKUP_SCOPES.map((scope) => sample({ scope }, lastBackupMs(app.metadata, scope) / 1000))
@@ -53,6 +53,12 @@ export function* healthLines(
     ],
     ['cluster_last_backup_timestamp_seconds', 'Time of the last complete backup; 0 without one', backups],
     ['node_findings', 'Findings about this node and its queues, shovels and links', countSamples(nodeFindings)],
+    // Unlike `queue_oldest_message_age_seconds`, this has the same meaning when `/metrics` is per object.
+    [
+      'node_backlog_age_seconds',
+      'Age of the oldest message that a consumer should have taken',
+      only(oldestWaitMs / 1000),
+    ],
     ['certificate_expiry_timestamp_seconds', "Expiry of a listener's certificate", expiries],
     // These three have the names and labels of RabbitMQ's plugins.
     ['shovel_dynamic', 'Dynamic shovels on this node', shovelCounts(false)],
