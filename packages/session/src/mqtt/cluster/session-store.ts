@@ -6,13 +6,18 @@ import type { SessionChange, SessionNotes } from '@warren/broker'
 import type { QueueUid } from '@warren/kernel'
 import type { BrokerContext } from '../../node/broker-context.ts'
 import type { MqttEnd } from '../rules/contract.ts'
+import type { HostSession } from '../rules/host-session.ts'
 import { retry } from '../rules/retry.ts'
+
+/** The connection is not read while this many callers wait for the next write, because each PUBREL adds one. */
+const WAITING_MAX = 256
 
 /** Receives the indexes of `sent` changes whose messages are gone. */
 type Written = (missing: readonly number[]) => void
 
 interface StoreOwner {
   readonly ownerId: string
+  readonly session: Pick<HostSession, 'holdInput'>
   readonly isOpen: boolean
   end(reason: MqttEnd): void
 }
@@ -26,6 +31,7 @@ export class SessionStore {
   #waiting: Written[] = []
   #sequence = 0
   #isWriting = false
+  #resumeInput: (() => void) | undefined = undefined
 
   constructor(broker: BrokerContext, notes: SessionNotes, uid: QueueUid, owner: StoreOwner) {
     this.#broker = broker
@@ -37,7 +43,11 @@ export class SessionStore {
   /** `done` is called once the changes are safe, which also shows that the connection still owns the session. */
   write(changes: readonly SessionChange[], done: Written = () => {}): void {
     for (const change of changes) this.#changes.push(change)
-    this.#waiting.push(done)
+    if (this.#waiting.push(done) === WAITING_MAX && this.#owner.isOpen) {
+      this.#owner.session.holdInput((resume) => {
+        this.#resumeInput = resume
+      })
+    }
     if (this.#isWriting) return
     this.#isWriting = true
     this.#broker.timers.soon(() => this.#writeNext())
@@ -69,5 +79,8 @@ export class SessionStore {
         else again()
       })
     })
+    const resume = this.#resumeInput
+    this.#resumeInput = undefined
+    resume?.()
   }
 }
