@@ -118,6 +118,24 @@ test('a publish for a clean session on an unreachable node holds back no other p
   ])
 })
 
+test('a flood for a clean session on an unreachable node leaves the resend buffers to other publishers', async () => {
+  const world = await open()
+  const [, other] = [await world.subscriber('far', 0, { node: 'b' }), await world.subscriber('t', 0, { node: 'c' })]
+  const [flooder, publisher] = [await world.connect(), await world.connect()]
+  world.cluster.network.break('a', 'b')
+  await world.cluster.quiet()
+  for (let mebibytes = 0; mebibytes < 40 && !flooder.transport.isPaused; mebibytes += 1) {
+    flooder.publish('far', Buffer.alloc(1024 ** 2))
+    await world.cluster.quiet()
+  }
+  publisher.publish('t', 'x', { qos: 1 })
+  expect([await other.messages(), publisher.transport.isPaused]).toEqual([['t x'], false])
+  expect(flooder.transport.isPaused).toBe(true)
+  world.cluster.network.connect('a', 'b')
+  await world.cluster.pass(2_000)
+  expect(flooder.transport.isPaused).toBe(false)
+})
+
 describe('a will that is under way', () => {
   /** The will waits on node a for the watcher's node b, while its client connects to node c. */
   async function reconnect(prepare = (_world: MqttWorld) => {}) {

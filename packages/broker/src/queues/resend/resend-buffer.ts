@@ -16,7 +16,8 @@
  * K5 The queue of a node's clean MQTT sessions has a buffer too. Its subscribers stay connected when a lane breaks, so
  * they must get the publish. They end with their node, so the publish is confirmed once that node is declared down.
  * Without a metadata quorum no node is declared down, so the node counts as gone once it has exited, or after
- * `LEADERLESS_MS_MAX`. Publishers do not wait at the gate for the node, because its failure must not affect them.
+ * `LEADERLESS_MS_MAX`. Publishers wait at the gate for the node only once the buffers are filling, because its failure
+ * must affect neither their other messages nor, through full buffers, other publishers.
  *
  * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. The buffer is in
  * memory only: if this node crashes, none of its publishes was confirmed.
@@ -231,7 +232,8 @@ export class ResendBuffer {
   }
 
   get #mustWait(): boolean {
-    return this.#resendBuffers.isFull || (this.isUnsent && (this.#target !== undefined || !this.#isOfCleanSessions))
+    if (this.#resendBuffers.isFull) return true
+    return this.isUnsent && (this.#target !== undefined || !this.#isOfCleanSessions || this.#resendBuffers.isFilling)
   }
 
   /** K5. Valid while there is no target. */

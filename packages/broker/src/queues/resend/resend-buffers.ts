@@ -62,6 +62,10 @@ export class ResendBuffers {
   get isFull(): boolean {
     return this.#isFull
   }
+  /** Whether the publishes for the clean sessions of an unreachable node must leave the remaining capacity to others. */
+  get isFilling(): boolean {
+    return this.#bufferedBytes > BUFFERED_BYTES_MAX / 4
+  }
   get isOverLimit(): boolean {
     return this.#bufferedBytes > BUFFERED_BYTES_LIMIT
   }
