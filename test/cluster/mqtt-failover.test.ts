@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { open } from '@warren/testkit/clients'
 import { type LocalNode, localNodes, until } from '@warren/testkit/nodes'
 import mqtt, { type IClientOptions } from 'mqtt'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -76,4 +77,28 @@ test('sessions and retained messages survive the failure of all nodes', async ()
     async () => expected.every((each) => subscriber.received.includes(each)),
     60_000,
   )
+})
+
+test('drain moves a sleeping session that has no replicas, so that its node is safe to stop', async () => {
+  const [stopped, ...others] = nodes
+  const name = 'mqtt-subscription-importedqos1'
+  const connection = await open(stopped.uri)
+  const channel = await connection.createConfirmChannel()
+  await channel.assertQueue(name, { arguments: { 'x-queue-master-locator': 'client-local' } })
+  await channel.bindQueue(name, 'amq.topic', 'tariff')
+  channel.publish('amq.topic', 'tariff', Buffer.from('before'), { persistent: true })
+  await channel.waitForConfirms()
+  await connection.close()
+  const verdict = async () =>
+    (await others[0].mustCtl('cluster')).split('\n').find((line) => line.startsWith(`${stopped.name}:`))
+  const risk = '; 1 queue would become unavailable if it stopped (MQTT sessions that drain moves to other nodes: 1)'
+  await until('only the session depends on the node', async () => (await verdict()).endsWith(risk), 60_000)
+  expect(await stopped.ctl('drain')).toMatchObject({ stderr: '' })
+  await until('the node may be stopped', async () => (await verdict()).endsWith('may be stopped'), 60_000)
+  await stopped.kill()
+  const publisher = await connect('utility', others)
+  await publisher.client.publishAsync('tariff', 'during', { qos: 1 })
+  const device = await connect('imported', others, PERSISTENT)
+  await until('both messages have arrived', async () => device.received.length >= 2, 60_000)
+  expect(device.received).toEqual(['tariff before', 'tariff during'])
 })

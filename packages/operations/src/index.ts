@@ -33,6 +33,7 @@ export {
   TRIAL_PREFIX,
 } from './parameters/migration-shovel.ts'
 export { deadLetterSources } from './queues/dead-letter-sources.ts'
+export { moveSessionsAway } from './queues/move-sessions.ts'
 export { synchronise } from './queues/replica-progress.ts'
 export * from './registry/action.ts'
 export { isJsonObject, type JsonObject, NO_INPUT } from './registry/fields.ts'

@@ -183,7 +183,9 @@ function clusterText(value: Json): string {
       `queue leaders: ${member['queues_led']}`,
       `${member['mirrors_in_step']} of ${member['mirrors']} mirrors in sync`,
       ...(member['running'] === true ? [`can reach ${view.join(', ') || 'no other node'}`] : []),
-      member['may_be_stopped'] === true ? 'may be stopped' : stopRisk(member['queues_stopping']),
+      member['may_be_stopped'] === true
+        ? 'may be stopped'
+        : stopRisk(member['queues_stopping'], member['sessions_to_move']),
     ]
     return `${member['name']}: ${facts.join('; ')}\n`
   })
@@ -192,9 +194,10 @@ function clusterText(value: Json): string {
 }
 
 /** A node on which no queue depends is needed for the majority of the disc nodes. */
-function stopRisk(queues: Json | undefined): string {
+function stopRisk(queues: Json | undefined, sessions: Json = 0): string {
   if (queues === 0) return 'the cluster would lose its metadata quorum if it stopped'
-  return `${queues} ${queues === 1 ? 'queue' : 'queues'} would become unavailable if it stopped`
+  const advice = sessions === 0 ? '' : ` (MQTT sessions that drain moves to other nodes: ${sessions})`
+  return `${queues} ${queues === 1 ? 'queue' : 'queues'} would become unavailable if it stopped${advice}`
 }
 
 function routeText(value: Json): string {

@@ -9,7 +9,7 @@ export const MAINTENANCE_SPECS = inSection('Maintenance', [
   {
     name: 'drain',
     summary:
-      'Puts the node in maintenance mode: closes client connections and moves queue leaders to synchronised replicas',
+      'Puts the node in maintenance mode: closes client connections, and moves queue leaders and MQTT sessions to other nodes',
     banner: ({ node }) =>
       `Will put node ${node} into maintenance mode. The node will no longer serve any client traffic!`,
   },

@@ -5,6 +5,7 @@ import { type NodeId, ok, type VhostName } from '@warren/kernel'
 import { isBelowMinimum, type Json, type MemberRecord, replicasMin } from '@warren/model'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { NodeSnapshot, NodeView } from '../node/node-reports.ts'
+import { isUnreplicatedSession } from '../queues/queue-view.ts'
 import { defineAction } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
@@ -21,6 +22,8 @@ export type ClusterMember = {
   readonly mirrors_in_step: number
   /** The queues that would become unavailable, or stop confirming, if this node stopped. */
   readonly queues_stopping: number
+  /** Those of `queues_stopping` that are MQTT sessions without replicas, which `drain` moves to other nodes. */
+  readonly sessions_to_move: number
   /** True if no queue depends on this node and a majority of the disc nodes would remain. */
   readonly may_be_stopped: boolean
   /** Null if the node does not respond. */
@@ -46,6 +49,7 @@ interface QueueCounts {
   mirrors: number
   inSync: number
   stopping: number
+  sessions: number
 }
 
 /** `sees`: whether the caller may see the names of a vhost's queues. By default, it may. */
@@ -69,7 +73,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
     metadata_leader: views.get(place.node.id)?.leader ?? null,
     disc_nodes: { total: disc.length, running: discRunning, majority },
     members: members.map((member) => {
-      const { led = 0, mirrors = 0, inSync = 0, stopping = 0 } = counts.get(member.id) ?? {}
+      const { led = 0, mirrors = 0, inSync = 0, stopping = 0, sessions = 0 } = counts.get(member.id) ?? {}
       // Without a majority no node is declared down, so only those that respond count as running.
       const remaining = disc.filter(({ id }) => id !== member.id && views.has(id)).length
       const isNeeded = member.role === 'disc' && member.running && remaining < majority
@@ -82,6 +86,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
         mirrors,
         mirrors_in_step: inSync,
         queues_stopping: stopping,
+        sessions_to_move: sessions,
         may_be_stopped: !isNeeded && stopping === 0,
         view: views.get(member.id) ?? null,
         state: stateOf(byName.get(member.name)),
@@ -105,7 +110,7 @@ async function countQueues(
   { metadata }: AppControl,
   members: readonly MemberRecord[],
 ): Promise<ReadonlyMap<NodeId, QueueCounts>> {
-  const counts = new Map(members.map(({ id }) => [id, { led: 0, mirrors: 0, inSync: 0, stopping: 0 }]))
+  const counts = new Map(members.map(({ id }) => [id, { led: 0, mirrors: 0, inSync: 0, stopping: 0, sessions: 0 }]))
   const queues = [...metadata.queues()]
   for (const [at, queue] of queues.entries()) {
     if (at > 0 && at % QUEUES_AT_ONCE === 0) await nextTurn()
@@ -121,6 +126,7 @@ async function countQueues(
     // An exclusive queue ends with its connection, and the client declares it again on another node. The queue of a
     // node's clean MQTT sessions is one of them.
     if (state !== 'running' || isBelowMinimum(queue) || queue.exclusiveOwner !== undefined) continue
+    if (ofLeader !== undefined && isUnreplicatedSession(queue) && syncSet.length <= 1) ofLeader.sessions += 1
     // A queue depends on a node that is its only in-sync replica, or without which too few replicas remain to confirm.
     for (const node of syncSet.length === 0 ? [leader] : syncSet) {
       const left = syncSet.length - 1

@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { grouped, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import {
   isBelowMinimum,
+  MQTT_SESSION_PREFIX,
   type MemberRecord,
   needsMajority,
   type PolicyDefinition,
@@ -116,6 +117,11 @@ export function synchronisedMirrors({ mirrors, syncSet }: QueueRecord): readonly
 /** True only for a classic queue. The replicas of a quorum queue are called members. */
 export function isMirrored({ mirrors, settings }: QueueRecord): boolean {
   return !needsMajority({ settings }) && (settings.mirroring !== undefined || mirrors.length > 0)
+}
+
+/** True for the queue of a persistent MQTT session that is a classic queue without a mirroring policy. */
+export function isUnreplicatedSession({ name, settings, exclusiveOwner }: QueueRecord): boolean {
+  return settings.mirroring === undefined && exclusiveOwner === undefined && name.startsWith(MQTT_SESSION_PREFIX)
 }
 
 /** The replicas of a quorum queue or a stream, leader first; undefined for a classic queue. */

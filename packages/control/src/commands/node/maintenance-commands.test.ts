@@ -66,6 +66,19 @@ test('drain tells of queues that have nowhere to go yet', async () => {
   expect((await run(node, 'drain')).reply).toEqual({ kind: 'ok' })
 })
 
+test('drain warns about the MQTT sessions that it cannot move, except on a single node', async () => {
+  declareQueue(node, 'mqtt-subscription-meterqos1')
+  declareQueue(node, 'orders')
+  startMember(node, 'b')
+  node.running.do({ kind: 'setDraining', node: IDS.b, incarnation: 1, isDraining: true })
+  const warning = '1 of the MQTT sessions stay on this node and have no other replica: no other node is running'
+  expect((await run(node, 'drain')).reply).toMatchObject({ value: { warnings: [expect.stringContaining(warning)] } })
+  const single = new FakeNode('a')
+  foundCluster(single, { members: ['a'] })
+  declareQueue(single, 'mqtt-subscription-meterqos1')
+  expect((await run(single, 'drain')).reply).toEqual({ kind: 'ok' })
+})
+
 test('a node is critical while it leads a mirrored queue without a synchronised mirror', async () => {
   const check = async () => (await run(node, 'check_if_node_is_mirror_sync_critical')).reply
   mirrorLate('q')

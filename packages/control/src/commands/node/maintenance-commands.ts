@@ -1,9 +1,11 @@
 /** The commands for maintenance mode, and the checks before a node is stopped. */
 import {
+  actionErrorText,
   criticalDomains,
   criticalReasons,
   failureDomains,
   mirrorCriticalQueues,
+  moveSessionsAway,
   quorumCriticalQueues,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
@@ -34,9 +36,14 @@ async function drain(context: AppContext): Promise<ControlReply> {
   const connections = app.closeToClients()
   const left = mirrorCriticalQueues(context).length
   log.warn('node is under maintenance: its listeners are closed', { connections, queuesWithoutMirror: left })
-  if (left === 0) return DONE
-  const warning = `${left} of the mirrored queues have no synchronised mirror yet; their leaders stay on this node until they do (see await_online_synchronized_mirror)`
-  return done({ warnings: [warning] })
+  const moved = await moveSessionsAway(context)
+  const warnings = moved.ok ? [] : [actionErrorText(moved.error)]
+  if (left > 0) {
+    warnings.push(
+      `${left} of the mirrored queues have no synchronised mirror yet; their leaders stay on this node until they do (see await_online_synchronized_mirror)`,
+    )
+  }
+  return warnings.length === 0 ? DONE : done({ warnings })
 }
 
 /** Has no effect on a node that is not in maintenance. */
