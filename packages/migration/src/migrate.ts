@@ -107,7 +107,7 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     ...copying,
     ...(amqp10 && { amqp10 }),
   }
-  const warnings = [...plan.warnings, ...streamWarnings(record)]
+  const warnings = [...plan.warnings, ...(await streamWarnings(record, rabbitmq))]
   return ok({
     ...planned.value,
     plan: { ...plan, obstacles, warnings },

@@ -32,12 +32,13 @@ async function moveStream(pair: Pair): Promise<string> {
   await until('nothing is left', async () => /Nothing is left/.test(await migrate(pair, 'status')), MOVE_MS)
   const finished = await migrate(pair, 'finish')
 
-  assert.deepEqual(await here.request('queryOffset', 'billing', 'log'), { code: 1, offset: 2 })
+  // A release that cannot list offsets and publisher ids must be named in the plan.
+  const hasTracking = !said.includes('cannot list')
+  assert(hasTracking || !pair.isRelease4, said)
+  if (hasTracking) assert.deepEqual(await here.request('queryOffset', 'billing', 'log'), { code: 1, offset: 2 })
   await here.request('declarePublisher', u8(0), 'p', 'log')
-  await here.publish(0, [
-    [4, sized('e')],
-    [5, sized('f')],
-  ])
+  if (hasTracking) await here.publish(0, [[4, sized('e')]])
+  await here.publish(0, [[5, sized('f')]])
   await here.subscribe(0, 'log', 'first')
   assert.deepEqual(await here.messages(0, 6), ['0:a', '1:b', '2:c', '3:d', '4:e', '5:f'])
   here.destroy()

@@ -71,6 +71,7 @@ export interface RabbitmqOverview {
   readonly exchangeTypes: readonly string[] | undefined
 }
 
+const NOT_FOUND = 'HTTP API not found: enable the plugin rabbitmq_management'
 const ANSWER_MS = 30_000
 /** Enough for about 100,000 queues. */
 const ANSWER_BYTES_MAX = 256 * 1024 ** 2
@@ -180,8 +181,11 @@ export class RabbitmqApi {
     })
   }
 
-  async tracking({ vhost, name }: NamedQueue): Promise<Result<RabbitmqTracking, string>> {
+  /** Undefined if this release cannot list them: its plugin answers, but lacks the route. */
+  async tracking({ vhost, name }: NamedQueue): Promise<Result<RabbitmqTracking | undefined, string>> {
     const answer = await this.#ask(`/stream/${[vhost, name].map(encodeURIComponent).join('/')}/tracking`)
+    if (!answer.ok && answer.error.endsWith(NOT_FOUND) && (await this.#ask('/stream/publishers')).ok)
+      return ok(undefined)
     if (!answer.ok)
       return fail(`cannot read the stored offsets (is rabbitmq_stream_management enabled?): ${answer.error}`)
     const { offsets, writers } = isJsonObject(answer.value) ? answer.value : {}
@@ -258,7 +262,7 @@ export class RabbitmqApi {
     if (status === 401 || status === 403)
       return `access refused: user "${user}" needs the tag administrator on RabbitMQ`
     if (status === 400 && text.includes('Stats in management UI are disabled')) return NO_STATISTICS
-    if (status === 404) return 'HTTP API not found: enable the plugin rabbitmq_management'
+    if (status === 404) return NOT_FOUND
     return `request failed with status ${status}: ${text.slice(0, 500)}`
   }
 }

@@ -16,6 +16,12 @@ export function isStrictRelease(version: string): boolean {
   return major > 4 || (major === 4 && minor >= 3)
 }
 
+/** Older releases close a stream protocol connection that sends the command StreamStats. */
+export function hasStreamStats(version: string): boolean {
+  const [major = 0, minor = 0] = version.split('.').map((part) => Number.parseInt(part, 10))
+  return major > 3 || (major === 3 && minor >= 11)
+}
+
 /** Whether RabbitMQ refuses an argument that Warren accepts for this type of queue. */
 export function isRefusedArgument(version: string, queueType: string, [name, value]: readonly [string, Json]): boolean {
   const isStrict = isStrictRelease(version)

@@ -14,6 +14,8 @@ const TURN_MS = 3_000
 
 const COPIED =
   'is copied to Warren, but not back. Move its consumers first, and its publishers when status shows nothing left to copy. Offsets and times change; stored offsets are translated. Filter values that stream clients have set are lost.'
+const COPIED_WITHOUT_OFFSETS =
+  'is copied to Warren, but not back, and without its stored offsets and publisher ids, which this release of RabbitMQ cannot list. Its consumers start on Warren like new ones, unless you upgrade RabbitMQ first. Offsets and times change.'
 const NOT_RETURNED = 'is not copied back: the messages that were published on Warren stay there.'
 const NO_STREAM_LISTENER =
   'RabbitMQ has no stream listener for this kind of connection: run rabbitmq-plugins enable rabbitmq_stream rabbitmq_stream_management there, and then start again'
@@ -53,10 +55,13 @@ function failed({ vhost, name }: NamedQueue, problem: string): MigratedStream {
   return { vhost, name, copied: 0, remaining: 0, pending_offsets: [], problem }
 }
 
-export function streamWarnings(record: MigrationRecord) {
+export async function streamWarnings(record: MigrationRecord, rabbitmq: RabbitmqApi) {
+  const [first] = copiedStreams(record)
+  const tracking = first && (await rabbitmq.tracking(first))
+  const copied = tracking?.ok === true && tracking.value === undefined ? COPIED_WITHOUT_OFFSETS : COPIED
   const isReachable = streamAddresses(record, '/').length > 0
   const means =
-    record.goal === 'there' ? NOT_RETURNED : isReachable ? COPIED : `cannot be copied. ${NO_STREAM_LISTENER}.`
+    record.goal === 'there' ? NOT_RETURNED : isReachable ? copied : `cannot be copied. ${NO_STREAM_LISTENER}.`
   return (record.streams ?? []).map(({ vhost, name }) => ({ kind: 'stream', vhost, name, means }))
 }
 
@@ -126,7 +131,10 @@ async function visitStream(
   if (target?.kind !== 'stream') throw new Error('Warren has no such stream: run start again, or exclude it')
   // The tracking is read first, so that the end which is read next is not before it.
   const tracking = await rabbitmq.tracking(stream)
-  const { offsets, sequences } = tracking.ok ? tracking.value : { offsets: new Map(), sequences: new Map() }
+  const { offsets, sequences } = (tracking.ok ? tracking.value : undefined) ?? {
+    offsets: new Map(),
+    sequences: new Map(),
+  }
   const copy = await StreamCopy.open(source, target)
   if (mayCopy !== undefined) {
     await copy.copy(performance.now() + TURN_MS, app.streams.decompress)

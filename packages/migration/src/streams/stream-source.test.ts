@@ -4,7 +4,7 @@ import { streamFrame, u8, u16, u32 } from '@warren/testkit/streams'
 import { afterEach, expect, test, vi } from 'vitest'
 import { StreamSource } from './stream-source.ts'
 
-const [UNSUBSCRIBE, AUTHENTICATE, TUNE] = [12, 19, 20]
+const [SUBSCRIBE, UNSUBSCRIBE, AUTHENTICATE, TUNE, STATS] = [7, 12, 19, 20, 28]
 
 afterEach(() => void vi.useRealTimers())
 
@@ -35,4 +35,22 @@ test('a last chunk that arrives late is not taken for an empty stream', async ()
     return end
   }
   expect([await endAfter(delivery), await endAfter(Buffer.alloc(0))]).toEqual([42, 0])
+})
+
+test('a release that lacks StreamStats is not sent that command', async () => {
+  const builder = new ChunkBuilder()
+  builder.addMessage(Buffer.from('m'), 0, 1)
+  const chunk = builder.seal({ epoch: 1, firstIndex: 0, firstOffset: 41, timeMs: 0 }, crc32)
+  const dial = (_address, sink) => {
+    const send = (bytes: Buffer) => sink.received(bytes, bytes.length)
+    const write = (frame: Buffer) => {
+      const key = frame.readUInt16BE(4)
+      if (key === STATS) return sink.closed('connection closed by the broker')
+      if (key !== TUNE) send(streamFrame(key | 0x8000, [u32(0), u16(1), u32(1), 'version', '3.10.8']))
+      if (key === AUTHENTICATE) send(streamFrame('tune', [u32(0), u32(0)]))
+      if (key === SUBSCRIBE) send(streamFrame('deliver', [u8(0), chunk.subarray(0, chunkDeliveredBytes(chunk))]))
+    }
+    return { write, pause() {}, resume() {}, destroy() {} }
+  }
+  expect(await (await StreamSource.open({ dial }, { vhost: '/' })).bounds('s')).toEqual({ first: 41, lastChunk: 41 })
 })

@@ -9,11 +9,13 @@ import {
   CHUNK_HEADER_BYTES,
   chunkDeliveredBytes,
   chunkEndOffset,
+  chunkFirstOffset,
   readU16,
   readU32,
 } from '@warren/codec'
 import { MIGRATION_SHOVEL_PREFIX } from '@warren/operations'
 import type { BrokerAddress, ByteStream, Dialer } from '@warren/shovel'
+import { hasStreamStats } from '../rabbitmq/release.ts'
 
 const Key = { subscribe: 7, deliver: 8, credit: 9, unsubscribe: 12, metadata: 15, update: 16, peer: 17 } as const
 const Login = { mechanisms: 18, authenticate: 19, tune: 20, open: 21 } as const
@@ -45,6 +47,7 @@ export class StreamSource {
   #frames: Buffer[] = []
   #waitingBytes = 0
   #problem: string | undefined = undefined
+  #hasStats = false
   #wake = (): void => {}
 
   private constructor(dialer: Dialer, address: BrokerAddress) {
@@ -71,8 +74,13 @@ export class StreamSource {
     setTimeout(() => this.#socket.destroy(), 100).unref()
   }
 
-  /** The first offsets of the first and the last committed chunk; -1 for an empty stream. */
+  /** The first offset, and an offset that the last committed chunk has reached; -1 for an empty stream. */
   async bounds(stream: string): Promise<{ readonly first: number; readonly lastChunk: number }> {
+    if (!this.#hasStats) {
+      const chunk = await this.#peek(stream, 0)
+      const first = chunk === undefined ? -1 : chunkFirstOffset(chunk)
+      return { first, lastChunk: first }
+    }
     const reader = await this.#call(STATS, `reading stream "${stream}"`, (writer) => writeText(writer, stream))
     const stats = new Map<string, number>()
     for (let left = reader.u32(); left > 0 && reader.error === undefined; left -= 1)
@@ -96,7 +104,13 @@ export class StreamSource {
 
   /** The offset after the last message; 0 if there is none. */
   async end(stream: string): Promise<number> {
-    await this.#subscribe(stream, undefined, 1)
+    const chunk = await this.#peek(stream, undefined)
+    return chunk === undefined ? 0 : chunkEndOffset(chunk)
+  }
+
+  /** The first chunk from `offset` on, or the last chunk without an offset. Undefined if there is no message. */
+  async #peek(stream: string, offset: number | undefined): Promise<Buffer | undefined> {
+    await this.#subscribe(stream, offset, 1)
     let delivery = await this.#take([Key.deliver], LAST_CHUNK_MS)
     this.#sendRequest(Key.unsubscribe, (writer) => writer.u8(0))
     // A large chunk on a slow network may still be under way. It precedes the response.
@@ -105,7 +119,7 @@ export class StreamSource {
       if (readU16(frame, 0) !== Key.deliver) break
       delivery = frame
     }
-    return delivery === undefined ? 0 : chunkEndOffset(this.#chunkOf(delivery))
+    return delivery && this.#chunkOf(delivery)
   }
 
   /** The verified chunks that have messages from `from` up to `end`. A message must end at `end` or later. */
@@ -129,10 +143,14 @@ export class StreamSource {
   async #logIn(): Promise<void> {
     const { user = 'guest', password, mechanism, vhost } = this.#address
     const isExternal = mechanism === 'EXTERNAL'
-    await this.#call(Key.peer, 'the handshake', (writer) => {
+    const properties = await this.#call(Key.peer, 'the handshake', (writer) => {
       writer.u32(1)
       for (const text of ['connection_name', `Shovel ${MIGRATION_SHOVEL_PREFIX}streams`]) writeText(writer, text)
     })
+    for (let left = properties.u32(); left > 0 && properties.error === undefined; left -= 1) {
+      const [name, value] = [readText(properties), readText(properties)]
+      if (name === 'version') this.#hasStats = hasStreamStats(value)
+    }
     await this.#call(Login.mechanisms, 'the handshake', () => {})
     await this.#call(Login.authenticate, `the login of user "${user}"`, (writer) => {
       writeText(writer, isExternal ? mechanism : 'PLAIN')
