@@ -14,6 +14,7 @@ import {
   ownDefinitions,
   returnedDefinitions,
 } from './definitions/returned-definitions.ts'
+import { isMqtt5Subscription } from './definitions/mqtt-sessions.ts'
 import { amqp10Warnings, bothSidesWarnings, protocolWarnings } from './protocol-warnings.ts'
 import {
   parseApiAddress,
@@ -136,7 +137,7 @@ export async function planMigration(
       ? [`at most ${CARRIED_MAX} queues can be moved at a time, not ${carried.length}: use --exclude`]
       : []),
   ]
-  const amqp10 = await amqp10Of(metadata, rabbitmq, overview, request)
+  const amqp10 = await amqp10Of(metadata, rabbitmq, read.value, request)
   const uses = [usesOnRabbitmq(queues, consumers, amqp10?.inspects === true), await usesOnWarren(place)]
   const warnings = [
     ...all
@@ -158,13 +159,15 @@ export async function planMigration(
 async function amqp10Of(
   metadata: Metadata,
   rabbitmq: RabbitmqApi,
-  { hasNativeAmqp10 }: RabbitmqOverview,
+  { overview: { hasNativeAmqp10 }, definitions }: RabbitmqState,
   request: MigrationRequest,
 ): Promise<MigrationRecord['amqp10']> {
   if (!hasNativeAmqp10 || !metadata.featureFlags.has(PROTOCOL_EXTENSIONS.name)) return undefined
   const before = migrationOf(metadata)?.amqp10
   const choice = request.amqp10 ?? before?.choice ?? 'auto'
   if (choice !== 'auto') return { choice, inspects: choice === 'always' }
+  // Only AMQP 1.0 shows the order of the User Properties that an MQTT 5.0 session is to receive.
+  if (sectionOf(definitions, 'bindings').some(isMqtt5Subscription)) return { choice, inspects: true }
   // RabbitMQ forgets its logins when it restarts.
   const logins = before?.inspects === true ? ok(true) : await rabbitmq.hasAmqp10Logins()
   return { choice, inspects: !logins.ok || logins.value }

@@ -17,7 +17,7 @@ const PLUGINS: Readonly<Record<string, string>> = {
 const NOT_ENABLED =
   'is enabled on RabbitMQ but not on this Warren node. Enable it on each node before its clients move.'
 const MQTT_STATE =
-  'keeps retained messages in a form that is not moved: publish them again. Persistent sessions move with their subscriptions and messages, but RabbitMQ does not hand over the Payload Format Indicator of a waiting message, or the order and repeated names of its User Properties.'
+  'keeps retained messages in a form that is not moved: publish them again. Persistent sessions move with their subscriptions and messages, but RabbitMQ does not hand over the Payload Format Indicator of a waiting message, or repeated names among its User Properties.'
 
 /** Features whose clients must all use one broker. A feature with `protocol` is named only if RabbitMQ serves it. */
 const ONE_BROKER: readonly { readonly name: string; readonly protocol?: RegExp; readonly means: string }[] = [
@@ -47,7 +47,7 @@ const ONE_BROKER: readonly { readonly name: string; readonly protocol?: RegExp; 
 
 const AMQP10_TEXTS = {
   inspected:
-    'is in use on RabbitMQ. Its messages are moved unchanged. To find them, the shovels read all other messages twice, which is slower, counts once towards their delivery limit, and marks one as redelivered if a consumer on RabbitMQ takes it in between. --amqp10 never turns this off.',
+    'is used to inspect messages, so that its own are moved unchanged and those of MQTT keep the order of their User Properties. The shovels read the messages of other protocols twice, which is slower, counts once towards their delivery limit, and marks one as redelivered if a consumer on RabbitMQ takes it in between. --amqp10 never turns this off.',
   unseen:
     'has had no login since RabbitMQ started, so messages are read with AMQP 0-9-1. If the queues hold older AMQP 1.0 messages, add --amqp10 always, or they lose the fields that AMQP 0-9-1 lacks.',
   unused: 'is not used to move messages. Its messages lose the fields that AMQP 0-9-1 lacks, such as subject.',

@@ -172,7 +172,8 @@ const CONSUMERS: Readonly<Record<ProtocolName, Consumer>> = {
   async mqtt(ports, clientId, add) {
     const device = connectMqtt(`mqtt://${HOST}:${ports.mqtt}`, { ...SESSION, clientId })
     device.on('message', (topic, payload, { properties = {}, qos }) => {
-      const userProperties = without(properties.userProperties, 'x-delivery-count')
+      // As entries, so that their order is compared.
+      const userProperties = Object.entries(without(properties.userProperties, 'x-delivery-count'))
       add(payload, { topic, payload, qos, ...properties, userProperties })
     })
     return () => device.endAsync()

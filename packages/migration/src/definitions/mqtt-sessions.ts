@@ -14,6 +14,11 @@ export function isSubscription({ destination, destination_type: type }: JsonObje
   return type === 'queue' && isSessionQueue(destination)
 }
 
+/** RabbitMQ stores the options of a subscription only for MQTT 5.0. */
+export function isMqtt5Subscription(binding: JsonObject): boolean {
+  return isSubscription(binding) && argumentsOf(binding)[MQTT_OPTIONS_ARGUMENT] !== undefined
+}
+
 /** The queue as RabbitMQ declares it. */
 export function returnedSession(queue: JsonObject): JsonObject {
   const expires = argumentsOf(queue)['x-expires']

@@ -11,7 +11,7 @@ export const NO_QUORUM = 'the cluster cannot accept metadata changes right now'
 /** Queues whose names match the pattern are excluded from the migration, or included again. */
 export type QueueRule = { readonly pattern: string; readonly isExcluded: boolean }
 
-/** `auto` inspects RabbitMQ's messages if an AMQP 1.0 client has logged in to it. */
+/** `auto` inspects RabbitMQ's messages if it has AMQP 1.0 clients or persistent MQTT 5.0 sessions. */
 export const AMQP10_CHOICES = ['auto', 'always', 'never'] as const
 export type Amqp10Choice = (typeof AMQP10_CHOICES)[number]
 

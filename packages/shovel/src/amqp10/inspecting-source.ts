@@ -29,7 +29,7 @@ import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-conne
 import { type Consumers, PASSIVE } from '../client/channel-calls.ts'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 import { DeliveryReporter, deliveryCountOf, mayBeRedelivered, UnsettledIds } from './deliveries.ts'
-import { isCertainlyAmqp10, wasAmqp10 } from './message-origin.ts'
+import { inPublishedOrder, isCertainlyAmqp10, wasAmqp10 } from './message-origin.ts'
 import type { Rotation } from './rotation.ts'
 
 interface InspectionOptions extends Omit<LinkOptions, 'isReceiver'> {
@@ -59,6 +59,8 @@ const FLAGS_OFFSET = FRAME_HEAD_BYTES + 12
 export class InspectingSource implements Source, Consumers {
   isRedelivered = false
   original: Sections | undefined
+  /** The AMQP 1.0 form of the current delivery, if its AMQP 0-9-1 form is moved. */
+  #inspection: Sections | undefined
   readonly #amqp10: Amqp10Connection
   readonly #basic: ClientConnection
   readonly #options: InspectionOptions
@@ -102,6 +104,7 @@ export class InspectingSource implements Source, Consumers {
       delivered: (tag, buffer, addressStart, addressEnd, header, end) => {
         this.isRedelivered = this.#reporter.isRedelivered
         this.original = this.#reporter.original
+        this.#inspection = undefined
         owner.delivered(tag, buffer, addressStart, addressEnd, header, end)
       },
     }
@@ -133,6 +136,16 @@ export class InspectingSource implements Source, Consumers {
         this.#amqp10.wake()
       },
     })
+  }
+
+  /** Undoes what RabbitMQ does to the headers of the current delivery: it sorts them, and counts the inspection. */
+  readonly restore = (properties: BasicProperties): BasicProperties => {
+    const { headers } = properties
+    if (headers === undefined) return properties
+    const own = headers.filter(({ name }) => name !== 'x-delivery-count')
+    const restored = this.#inspection === undefined ? own : inPublishedOrder(own, this.#inspection)
+    const isSame = restored.length === headers.length && restored.every((field, at) => field === headers[at])
+    return isSame ? properties : { ...properties, headers: restored }
   }
 
   async consume(consumerTag: string, prefetch: number): Promise<void> {
@@ -278,6 +291,7 @@ export class InspectingSource implements Source, Consumers {
     const { rotation } = this.#options
     const found = rotation.isActive ? rotation.fetched(buffer, body, end, isReturned) : this.#find(buffer, body, end)
     const sections = found?.sections
+    this.#inspection = sections
     this.isRedelivered = sections === undefined ? isReturned : mayBeRedelivered(sections)
     if (found === undefined && this.#mayReturn(basicDeliveryCountOf(properties))) this.#strays.push(basicTag)
     else if (sections === undefined || !wasAmqp10(sections, properties)) return true

@@ -3,7 +3,7 @@
  * does not say so, but its conversions from the other protocols produce only some fields and types.
  */
 import { FormatCode, Property, Reader, type Sections, textOf, type Value, valueEnd } from '@warren/amqp10-codec'
-import { type BasicProperties, tableLookup } from '@warren/codec'
+import { type BasicProperties, type FieldTable, tableLookup } from '@warren/codec'
 
 const AMQP10_ONLY = [
   Property.to,
@@ -64,6 +64,13 @@ export function wasAmqp10(sections: Sections, { headers = [], correlationId, rep
       const header = tableLookup(headers, name)
       return header?.type === 'longstr' && header.bytes === undefined && !header.value.includes('\0')
     })
+}
+
+/** The AMQP 1.0 form keeps the order of the names that begin with `x-`, and the order of the others. */
+export function inPublishedOrder(headers: FieldTable, sections: Sections): FieldTable {
+  const entries = [sections.applicationProperties, sections.messageAnnotations].flatMap((at) => entriesOf(sections, at))
+  const ranks = new Map(entries.map(([name], rank) => [name, rank]))
+  return headers.toSorted((one, other) => (ranks.get(one.name) ?? ranks.size) - (ranks.get(other.name) ?? ranks.size))
 }
 
 function hasOneDataSection(sections: Sections): boolean {

@@ -72,12 +72,6 @@ export function amqp10Changes(
   }
 }
 
-/** A quorum queue adds this header to each message that `InspectingSource` has returned to it. */
-export function withoutDeliveryCount(properties: BasicProperties): BasicProperties {
-  const headers = properties.headers?.filter(({ name }) => name !== 'x-delivery-count')
-  return headers?.length === properties.headers?.length ? properties : { ...properties, headers }
-}
-
 /** Prepends `entry` to the array in the header `name`. */
 export function withFirst(headers: FieldTable, name: string, entry: FieldTable): FieldTable {
   const known = tableLookup(headers, name)

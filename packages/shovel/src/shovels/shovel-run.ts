@@ -12,7 +12,7 @@ import type { ClientConnection } from '../client/client-connection.ts'
 import { RunConnections } from '../client/run-connections.ts'
 import type { OnDemand, ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { DemandConsumer } from './demand-consumer.ts'
-import { amqp10Changes, propertiesRewriter, withoutDeliveryCount } from './forward-headers.ts'
+import { amqp10Changes, propertiesRewriter } from './forward-headers.ts'
 import type { LinkParts } from './recurring-run.ts'
 import { type OpenDestination, type OpenSource, openDestination, openSource } from './shovel-ends.ts'
 
@@ -186,8 +186,7 @@ export class ShovelRun {
     const hop = { ...this.#identity, clusterName, sourceAddress: shown, destinationAddress: to.shown }
     if (amqp10 !== undefined)
       return new Amqp10Publisher({ source, target: amqp10Changes(settings, amqp10, hop, wallMs) })
-    const rewrite =
-      source instanceof InspectingSource ? withoutDeliveryCount : propertiesRewriter(settings, hop, wallMs)
+    const rewrite = source instanceof InspectingSource ? source.restore : propertiesRewriter(settings, hop, wallMs)
     const basic = new Publisher({ exchange, routingKey, isMandatory: queue !== undefined, rewrite })
     if (settings.keepsProtocol === undefined) return basic
     return new Amqp10Publisher({ source, target: { basic, exchange, routingKey } })
