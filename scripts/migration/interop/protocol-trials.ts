@@ -25,6 +25,7 @@ import { streamTrials } from './stream-trials.ts'
 const ROUNDS = 20
 const BACKLOG = 1_000
 const AROUND_DECIMAL = 100
+const EQUAL_BODIES = 20
 const MOVE_MS = 120_000
 const QUEUES = PROTOCOLS.flatMap((protocol) =>
   (protocol === 'mqtt' ? ['session'] : ['classic', 'quorum']).map((type) => ({ protocol, type })),
@@ -113,6 +114,7 @@ async function moveHere(pair: Pair, expected: Expected): Promise<string> {
     }
   }
   await fillWithDecimal(pair)
+  await fillWithEqualBodies(pair)
   await publishAround(rabbitmqPorts, () => migrate(pair, 'start', rabbitmq.api(), '--exclude', 'twin-'))
   for (const { protocol, type } of QUEUES)
     expected.set(protocol, await receive(protocol, rabbitmqPorts, `twin-${protocol}-${type}`, count(protocol)))
@@ -123,7 +125,36 @@ async function moveHere(pair: Pair, expected: Expected): Promise<string> {
     for (const { id, seen } of received)
       assert.partialDeepStrictEqual(seen, { headers: decimalHeaders(Number(id)) }, `message ${id} in decimal-${type}`)
   }
+  await assertEqualBodiesDiffer(pair)
   return `${compared}\n${await migrate(pair, 'verify')}`
+}
+
+/** Requeued AMQP 1.0 messages that differ only in a binary correlation id. */
+async function fillWithEqualBodies({ rabbitmq, rabbitmqPorts }: Pair): Promise<void> {
+  await rabbitmq.declare('equal', ofType('quorum'))
+  for (let number = 0; number < EQUAL_BODIES; number += 1)
+    await sendAmqp10(rabbitmqPorts, 'equal', {
+      body: rhea.message.data_section(Buffer.from('ping')),
+      correlation_id: rhea.types.wrap_binary(Buffer.of(number)) as never, // rhea takes typed values, too.
+      ...{ message_id: 'm', reply_to: '/queues/r', content_type: 'text/plain', group_id: 'g' },
+      creation_time: new Date(1_700_000_000_000),
+      application_properties: { raw: Buffer.from('raw'), n: 1, half: 0.5, flag: true },
+    })
+  await rabbitmq.work(async (channel) => {
+    for (let left = EQUAL_BODIES; left > 0; left -= 1) await channel.get('equal')
+  })
+}
+
+async function assertEqualBodiesDiffer(pair: Pair): Promise<void> {
+  const client = connectAmqp10(warrenPorts(pair))
+  const seen: unknown[][] = []
+  client.open_receiver('/queues/equal').on('message', ({ message }: rhea.EventContext) => {
+    seen.push([message?.correlation_id, message?.application_properties?.['raw']])
+  })
+  await until('the equal messages have moved', () => seen.length >= EQUAL_BODIES, MOVE_MS)
+  client.close()
+  const sent = Array.from({ length: EQUAL_BODIES }, (_, number) => [Buffer.of(number), Buffer.from('raw')])
+  assert.deepEqual(new Set(seen), new Set(sent))
 }
 
 /** RabbitMQ ends the AMQP 1.0 connection that is to receive a header of type decimal. */

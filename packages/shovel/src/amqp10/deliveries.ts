@@ -12,7 +12,7 @@ import type { ConnectionOwner } from '../client/client-connection.ts'
 
 /** A larger buffer is not kept for the next message. */
 const CACHED_BYTES_MAX = 65_536
-const ANNOTATED_ADDRESS = { exchange: '', routingKey: '', usesAnnotatedAddress: true }
+export const ANNOTATED_ADDRESS = { exchange: '', routingKey: '', usesAnnotatedAddress: true }
 const DELIVERY_COUNT = Buffer.from('x-delivery-count')
 
 /** Returns the writer emptied, or a new one if it has grown large. */

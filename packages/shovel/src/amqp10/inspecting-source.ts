@@ -6,11 +6,13 @@
  * I1 A batch is read over AMQP 1.0. The messages that are certainly of that protocol stay unsettled. The others are
  *    returned to the head of the queue and fetched again with basic.get. The carrier receives all in the queue's order.
  * I2 Another consumer may take a returned message, so that basic.get fetches one that was not inspected. Such a message
- *    is requeued at the end of the batch.
+ *    is requeued at the end of the batch, unless `FRUITLESS_BATCHES_MAX` batches in a row have moved nothing else.
  * I3 A message is returned only if its delivery limit leaves room. Otherwise it is moved as it was read.
  * I4 A quorum queue puts a returned message behind those that it has taken back before, for example after a failure.
  *    While it has such messages, they are inspected one at a time until the first comes round again, and then fetched.
  *    A message that RabbitMQ cannot convert to AMQP 1.0 is fetched in the same way.
+ * I5 A fetched message is found by its body, which others may share. Its inspected form replaces it only if the address
+ *    and properties agree too, because the acknowledgement removes the fetched one.
  */
 import { Code } from '@warren/amqp10'
 import { bytesEnd, bytesStart, Sections } from '@warren/amqp10-codec'
@@ -29,7 +31,7 @@ import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-conne
 import { type Consumers, PASSIVE } from '../client/channel-calls.ts'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 import { DeliveryReporter, deliveryCountOf, mayBeRedelivered, UnsettledIds } from './deliveries.ts'
-import { inPublishedOrder, isCertainlyAmqp10, wasAmqp10 } from './message-origin.ts'
+import { convertsTo, inPublishedOrder, isCertainlyAmqp10, wasAmqp10 } from './message-origin.ts'
 import type { Rotation } from './rotation.ts'
 
 interface InspectionOptions extends Omit<LinkOptions, 'isReceiver'> {
@@ -52,6 +54,8 @@ const BATCH_MAX = 256
 const BATCH_BYTES = 1_048_576
 /** The rest of a batch that exceeds this is returned, and read again in the next. */
 const BATCH_BYTES_MAX = 32 * 1_048_576
+/** RabbitMQ decodes a body of the type `amqp-1.0`, so such a message never matches its inspection. */
+const FRUITLESS_BATCHES_MAX = 8
 /** A returned message must still survive a failure or two. */
 export const SPARE_DELIVERIES = 2
 const FLAGS_OFFSET = FRAME_HEAD_BYTES + 12
@@ -79,6 +83,8 @@ export class InspectingSource implements Source, Consumers {
   #excess: number[] = []
   /** The delivery tags to requeue (I2). */
   readonly #strays: number[] = []
+  /** Batches with strays since the last reported message. */
+  #fruitlessBatches = 0
   #pendingGets = 0
   /** What the source is waiting for. */
   #step: 'idle' | 'first' | 'batch' = 'idle'
@@ -123,7 +129,8 @@ export class InspectingSource implements Source, Consumers {
       ...owner,
       delivered: (basicTag, buffer, addressStart, addressEnd, header, end) => {
         this.#pendingGets -= 1
-        if (!this.#match(basicTag, buffer, header, end)) return
+        if (!this.#match(basicTag, buffer, buffer.subarray(addressStart, addressEnd), header, end)) return
+        this.#fruitlessBatches = 0
         this.original = undefined
         owner.delivered(this.#unsettled.add(-basicTag), buffer, addressStart, addressEnd, header, end)
       },
@@ -267,6 +274,7 @@ export class InspectingSource implements Source, Consumers {
     this.#excess = []
     this.#owner?.turnEnded()
     const strays = this.#strays.splice(0)
+    if (strays.length > 0) this.#fruitlessBatches += 1
     for (const tag of strays) this.#basic.settle(tag, false, false)
     this.flush()
     // The requeued messages must be back before the next batch is read.
@@ -280,11 +288,12 @@ export class InspectingSource implements Source, Consumers {
   }
 
   #report(id: number, bytes: Buffer): void {
+    this.#fruitlessBatches = 0
     if (this.#owner !== undefined) this.#reporter.message(this.#owner, this.#unsettled.add(id), bytes, 0, bytes.length)
   }
 
   /** Finds the inspection of a fetched message. Returns whether its AMQP 0-9-1 form is to be moved. */
-  #match(basicTag: number, buffer: Buffer, header: number, end: number): boolean {
+  #match(basicTag: number, buffer: Buffer, address: Buffer, header: number, end: number): boolean {
     const body = header + FRAME_OVERHEAD_BYTES + readU32(buffer, header + 3)
     const properties = new PropertyEditor(buffer, header + FLAGS_OFFSET, body - 1).original
     const isReturned = this.#basic.isRedelivered
@@ -293,8 +302,10 @@ export class InspectingSource implements Source, Consumers {
     const sections = found?.sections
     this.#inspection = sections
     this.isRedelivered = sections === undefined ? isReturned : mayBeRedelivered(sections)
-    if (found === undefined && this.#mayReturn(basicDeliveryCountOf(properties))) this.#strays.push(basicTag)
+    const isStray = found === undefined && this.#fruitlessBatches < FRUITLESS_BATCHES_MAX
+    if (isStray && this.#mayReturn(basicDeliveryCountOf(properties))) this.#strays.push(basicTag)
     else if (sections === undefined || !wasAmqp10(sections, properties)) return true
+    else if (!hasBody(sections, buffer, body, end) || !convertsTo(sections, address, properties)) return true
     else this.#report(-basicTag, sections.buffer)
     return false
   }

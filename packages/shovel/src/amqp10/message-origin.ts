@@ -2,8 +2,29 @@
  * Tells from a message that RabbitMQ 4 has delivered over AMQP 1.0 whether it was published with that protocol. RabbitMQ
  * does not say so, but its conversions from the other protocols produce only some fields and types.
  */
-import { FormatCode, Property, Reader, type Sections, textOf, type Value, valueEnd } from '@warren/amqp10-codec'
-import { type BasicProperties, type FieldTable, tableLookup } from '@warren/codec'
+import {
+  FormatCode,
+  MessageToContent,
+  Property,
+  Reader,
+  type Sections,
+  textOf,
+  type Value,
+  valueEnd,
+} from '@warren/amqp10-codec'
+import {
+  type BasicProperties,
+  ByteWriter,
+  contentBitsOffset,
+  contentHeaderOffset,
+  type FieldTable,
+  type FieldValue,
+  FRAME_HEAD_BYTES,
+  PropertyEditor,
+  readU32,
+  tableLookup,
+} from '@warren/codec'
+import { ANNOTATED_ADDRESS } from './deliveries.ts'
 
 const AMQP10_ONLY = [
   Property.to,
@@ -18,6 +39,19 @@ const CONVERTED_TYPES: ReadonlySet<Value['type']> = new Set([
 ])
 /** The annotations that a broker adds to a message of any protocol. */
 const BROKER_ANNOTATION = /^x-(?:opt-deaths|opt-rabbitmq-received-time|delivery-count|(?:first|last)-death-.*)$/
+/** The headers that a broker adds, or converts in a way of its own. */
+const BROKER_HEADER = /^(?:x-(?:death|delivery-count|(?:first|last)-death-.*)|timestamp_in_ms|CC)$/
+const COMPARED_TEXTS = [
+  'messageId',
+  'correlationId',
+  'replyTo',
+  'contentType',
+  'contentEncoding',
+  'appId',
+  'type',
+] as const
+/** Within a content header's payload, after the class, the weight and the body size. */
+const FLAGS_OFFSET = 12
 const SHORTSTR_BYTES_MAX = 255
 /** RabbitMQ turns a longer string header into a binary without checking whether it is text. */
 const CHECKED_TEXT_BYTES_MAX = 4_096
@@ -64,6 +98,34 @@ export function wasAmqp10(sections: Sections, { headers = [], correlationId, rep
       const header = tableLookup(headers, name)
       return header?.type === 'longstr' && header.bytes === undefined && !header.value.includes('\0')
     })
+}
+
+/** Whether AMQP 0-9-1 delivers the message with this address (exchange and routing key) and these properties. */
+export function convertsTo(sections: Sections, address: Buffer, properties: BasicProperties): boolean {
+  const content = new ByteWriter()
+  new MessageToContent().convert(sections, ANNOTATED_ADDRESS, content)
+  const { buffer } = content
+  const header = contentHeaderOffset(buffer, 0)
+  const payload = header + FRAME_HEAD_BYTES
+  const converted = new PropertyEditor(buffer, payload + FLAGS_OFFSET, payload + readU32(buffer, header + 3)).original
+  const headersOf = ({ headers = [] }: BasicProperties): string =>
+    comparable({ type: 'table', value: headers.filter(({ name }) => !BROKER_HEADER.test(name)) })
+  return (
+    address.equals(buffer.subarray(0, contentBitsOffset(buffer, 0))) &&
+    COMPARED_TEXTS.every((name) => converted[name] === properties[name]) &&
+    (converted.timestamp === undefined || converted.timestamp === properties.timestamp) &&
+    headersOf(converted) === headersOf(properties)
+  )
+}
+
+/** Ignores the order of a table, and the types in which the brokers' conversions may differ. */
+function comparable(field: FieldValue): string {
+  if (field.type === 'table')
+    return JSON.stringify(field.value.map(({ name, value }) => `${name}=${comparable(value)}`).sort())
+  if (field.type === 'array') return JSON.stringify(field.value.map(comparable))
+  if (field.type === 'binary') return Buffer.from(field.value).toString('latin1')
+  if (field.type === 'longstr') return Buffer.from(field.bytes ?? Buffer.from(field.value)).toString('latin1')
+  return field.type === 'void' ? '' : String(field.value)
 }
 
 /** The AMQP 1.0 form keeps the order of the names that begin with `x-`, and the order of the others. */

@@ -4,6 +4,7 @@
  */
 import { bytesEnd, bytesStart, type Sections } from '@warren/amqp10-codec'
 import { fingerprint, hashBytes } from '../carrying/tally.ts'
+import { deliveryCountOf } from './deliveries.ts'
 
 /** Beyond this, only the fingerprints of further messages are kept. */
 const KEPT_BYTES_MAX = 32 * 1_048_576
@@ -11,9 +12,21 @@ const MESSAGES_MAX = 100_000
 /** The same message has then failed twice, so every other one was read in between. */
 const FAILURES_MAX = 2
 
+/** Ends the inspection of equal messages if a broker does not count their returns. */
+const EQUAL_BODIES_MAX = 4_096
+
+interface Returned {
+  /** A hash of the properties and the body. */
+  readonly identity: number
+  readonly sections: Sections | undefined
+}
+
 export class Rotation {
-  /** The messages that were returned and are not fetched yet, by the fingerprint of the body. */
-  readonly #returned = new Map<string, Sections | undefined>()
+  /** The messages that were returned and are not fetched yet, by the fingerprint of the body, in the queue's order. */
+  readonly #returned = new Map<string, Returned[]>()
+  /** The identity and delivery count with which each of them comes round. */
+  readonly #expected = new Set<string>()
+  #count = 0
   #keptBytes = 0
   #hasRepeated = false
   /** Single reads that ended the connection because RabbitMQ could not convert the message. */
@@ -25,7 +38,7 @@ export class Rotation {
 
   /** Whether the inspection has come round, so that the messages can be fetched. */
   get isComplete(): boolean {
-    return this.#hasRepeated || this.#failures >= FAILURES_MAX || this.#returned.size >= MESSAGES_MAX
+    return this.#hasRepeated || this.#failures >= FAILURES_MAX || this.#count >= MESSAGES_MAX
   }
 
   failed(): void {
@@ -38,9 +51,21 @@ export class Rotation {
     const value = sections.sectionValue(sections.body)
     const [start, end] = [bytesStart(buffer, value), bytesEnd(buffer, value)]
     const key = `${end - start} ${hashBytes(buffer, start, end)}`
-    this.#hasRepeated ||= this.#returned.has(key)
-    this.#keptBytes += buffer.length
-    this.#returned.set(key, this.#keptBytes > KEPT_BYTES_MAX ? undefined : sections)
+    const bare = [sections.properties, sections.applicationProperties].find((at) => at >= 0) ?? start
+    const identity = hashBytes(buffer, bare, end)
+    const deliveryCount = deliveryCountOf(sections)
+    const equals = this.#returned.get(key) ?? []
+    // A classic queue counts no deliveries, and delivers the returned message next.
+    const mayRepeat = deliveryCount === 0 || this.#expected.has(`${identity} ${deliveryCount}`)
+    const at = mayRepeat ? equals.findIndex((one) => one.identity === identity) : -1
+    this.#hasRepeated ||= at >= 0 || equals.length >= EQUAL_BODIES_MAX
+    if (at >= 0) equals.splice(at, 1)
+    this.#expected.add(`${identity} ${deliveryCount + 1}`)
+    this.#count += 1
+    const isKept = this.#keptBytes + buffer.length <= KEPT_BYTES_MAX
+    if (isKept) this.#keptBytes += buffer.length
+    equals.push({ identity, sections: isKept ? sections : undefined })
+    this.#returned.set(key, equals)
   }
 
   /**
@@ -54,8 +79,10 @@ export class Rotation {
     isRedelivered: boolean,
   ): { sections?: Sections | undefined } | undefined {
     const { bytes, hash } = fingerprint(frames, start, end)
-    const sections = this.#returned.get(`${bytes} ${hash}`)
-    const isInspected = isRedelivered && this.#returned.delete(`${bytes} ${hash}`)
+    const equals = this.#returned.get(`${bytes} ${hash}`)
+    const isInspected = isRedelivered && equals !== undefined
+    const sections = isInspected ? equals.shift()?.sections : undefined
+    if (equals?.length === 0) this.#returned.delete(`${bytes} ${hash}`)
     const isExpected = isInspected || (isRedelivered && this.#failures > 0)
     this.#hasRepeated = true
     if (!isInspected) this.#failures = 0
@@ -65,6 +92,8 @@ export class Rotation {
 
   end(): void {
     this.#returned.clear()
+    this.#expected.clear()
+    this.#count = 0
     this.#keptBytes = 0
     this.#hasRepeated = false
     this.#failures = 0

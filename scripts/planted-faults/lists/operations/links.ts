@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const FAILING_SOURCE = 'test/conformance/links/failing-source.test.ts'
 const AMQP10 = 'test/conformance/links/amqp10-links.test.ts'
+const INSPECTION = 'packages/shovel/src/amqp10/inspecting-source.test.ts'
 
 export const LINK_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('links', 'packages/shovel/src/carrying/recovery.ts', FAILING_SOURCE, {
@@ -10,6 +11,9 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('links', 'packages/shovel/src/amqp10/amqp10-destination.ts', AMQP10, {
     'takes-any-outcome-for-a-confirm': ['outcome === Code.accepted', 'outcome !== Code.received'],
+  }),
+  ...faultsIn('links', 'packages/shovel/src/amqp10/inspecting-source.ts', INSPECTION, {
+    'replaces-a-message-by-its-body': [' || !convertsTo(sections, address, properties)', ''],
   }),
   ...faultsIn('links', 'packages/migration/src/verify-migration.ts', AMQP10, {
     'ignores-vanished-messages': ['sum.vanished - polled(sum)', '0 * sum.vanished'],
