@@ -15,8 +15,9 @@ afterAll(() => brokers.close())
 
 /** A relay to `there` that cuts the connection instead of passing on the marked message, until it is repaired. */
 async function failingSource() {
-  const state = { failures: 0, isRepaired: false }
+  const state = { connections: 0, failures: 0, isRepaired: false }
   const relay = createServer((client) => {
+    state.connections += 1
     const server = connect(brokers.there.port, '127.0.0.1')
     client.on('error', () => undefined).on('close', () => server.destroy())
     server.on('error', () => undefined).on('close', () => client.destroy())
@@ -90,4 +91,42 @@ test('a source that delivers nothing is tried ever less often, and at once after
   await withChannel(brokers.here, (channel) =>
     until('the message has arrived', async () => (await channel.checkQueue('first')).messageCount === 1),
   )
+})
+
+test('a shovel that has reconnected to a stream skips no later message', async () => {
+  const { uri, state } = await failingSource()
+  const status = async () => (await brokers.ask('GET', '/shovels/vhost/%2F/stream')).value as Facts
+  await withChannel(brokers.there, async (channel) => {
+    await channel.assertQueue('stream', { arguments: { 'x-queue-type': 'stream' } })
+    await setShovel('stream', { 'src-uri': uri, 'src-queue': 'stream' })
+    await until('the shovel runs', async () => (await status())?.['state'] === 'running')
+    const before = state.connections
+    channel.sendToQueue('stream', Buffer.from(MARK))
+    await until('it has reconnected', async () => state.connections > before && (await status())['state'] === 'running')
+    for (const body of HEALTHY) channel.sendToQueue('stream', Buffer.from(body))
+    await channel.waitForConfirms()
+  })
+  await withChannel(brokers.here, async (channel) => {
+    const received = new Set<string>()
+    await channel.consume('stream', (message) => received.add(String(message?.content)), { noAck: true })
+    await until('all messages have arrived', () => received.size === HEALTHY.length)
+    expect([...received]).toEqual(HEALTHY)
+  })
+})
+
+test('messages that have the offset of a stream leave another queue after a failure', async () => {
+  const { uri, state } = await failingSource()
+  await withChannel(brokers.there, async (channel) => {
+    await channel.assertQueue('copied')
+    await setShovel('copied', { 'src-uri': uri, 'src-queue': 'copied', 'src-prefetch-count': 2 })
+    for (const body of [MARK, ...HEALTHY])
+      channel.sendToQueue('copied', Buffer.from(body), { headers: { 'x-stream-offset': 7 } })
+    await until('the source has failed', () => state.failures > 0)
+  })
+  state.isRepaired = true
+  await withChannel(brokers.here, async (channel) => {
+    const received = new Set<string>()
+    await channel.consume('copied', (message) => received.add(String(message?.content)), { noAck: true })
+    await until('all messages have arrived', () => received.size === HEALTHY.length + 1)
+  })
 })

@@ -16,7 +16,9 @@
  * C6 A message whose properties exceed the destination's frame_max can never be published. It stays unacknowledged at
  *    the source, and the messages behind it move on.
  */
+import { FRAME_HEAD_BYTES, fieldInteger, PropertyEditor, readU32, tableLookup } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
+import { STREAM_OFFSET } from '../client/channel-calls.ts'
 import type { ConnectionOwner } from '../client/client-connection.ts'
 import type { AckMode } from '../parameters/shovel-parameter.ts'
 import type { Destination, Source } from './ends.ts'
@@ -31,8 +33,11 @@ export interface WaryOwner {
   readonly stalled: ((reason: string) => void) | undefined
   /** The carrier has lost its source, and waits for a confirm. */
   sourceLost(reason: string): void
-  /** Called once, when the requeued messages have been confirmed. The prefetch may then be raised. */
-  passed(): void
+  /**
+   * Called once, when the requeued messages have been confirmed. The prefetch may then be raised. `streamOffset` is the
+   * header x-stream-offset of the last message.
+   */
+  passed(streamOffset: number | undefined): void
 }
 
 export interface CarrierOptions {
@@ -69,10 +74,22 @@ const DRAIN_STEP_MS = 50
 
 export const SKIPPED_TEXT = "message not moved: its properties exceed the destination's frame_max"
 
+/** In a header frame, after the class, the weight and the body size. */
+const FLAGS_OFFSET = FRAME_HEAD_BYTES + 12
+
+function streamOffsetOf(buffer: Buffer, header: number): number | undefined {
+  const end = header + FRAME_HEAD_BYTES + readU32(buffer, header + 3)
+  const { headers = [] } = new PropertyEditor(buffer, header + FLAGS_OFFSET, end).original
+  const field = tableLookup(headers, STREAM_OFFSET)
+  const offset = Number(field && fieldInteger(field))
+  return Number.isSafeInteger(offset) && offset >= 0 ? offset : undefined
+}
+
 export class Carrier {
   readonly #options: CarrierOptions
   #destination: Destination
   #wary: WaryOwner | undefined
+  #streamOffset: number | undefined
   #isOver = false
   #isBlocked = false
   /** Why the source was lost, while a wary carrier waits for its last confirm. */
@@ -186,6 +203,7 @@ export class Carrier {
           this.#options.skipped()
         }
         this.#lastTag = tag
+        if (this.#wary !== undefined) this.#streamOffset = streamOffsetOf(buffer, header)
         this.#open.open()
         tally.open += 1
         if (source.isRedelivered) tally.again += 1
@@ -273,7 +291,7 @@ export class Carrier {
     // A skipped message uses up the prefetch count of 1, so no other one would follow.
     if (mayBeRequeued && this.#skipped.size === 0) return
     this.#wary = undefined
-    wary.passed()
+    wary.passed(this.#streamOffset)
   }
 
   /**

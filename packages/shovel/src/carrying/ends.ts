@@ -11,6 +11,8 @@ export interface Source {
   readonly original?: Sections | undefined
   /** Whether the connection broke or the broker reported an internal error, which a delivery may have caused. */
   readonly wasInterrupted: boolean
+  /** See `Destination`. */
+  readonly wasRefused?: boolean
   /** Whether the source has taken messages from its queue that it has not reported yet. */
   readonly isHolding?: boolean
   listen(owner: ConnectionOwner): void

@@ -7,6 +7,8 @@
  * R2 A wary carrier that has received that message publishes it before the link reconnects (C5 in carrier.ts).
  * R3 If the source fails before it delivers anything, the first message may be the cause, or may be healthy. The pauses
  *    between such attempts grow, and after `ATTEMPTS_MAX` the link waits for an operator.
+ * R4 The consumer that follows the wary one continues at the next offset of a stream, where it would otherwise skip or
+ *    repeat messages. A message in another queue may have an offset too, but the broker then refuses the argument.
  */
 import type { Clock } from '@warren/kernel'
 import type { Consumers } from '../client/channel-calls.ts'
@@ -28,6 +30,8 @@ export class Recovery {
   isWary = false
   /** Consecutive runs whose source failed before its first delivery (R3). */
   failedAttempts = 0
+  /** False once the source has refused an offset (R4). */
+  mayBeStream = true
 
   /** The delay before the next run, or 0 if there is none. */
   pauseMs(reconnectMs: number): number {
@@ -64,6 +68,9 @@ export class Subscription {
   /** Set from the request on, because the source may fail before its response arrives. */
   #consumerTag: string | undefined
   #sinceMs = 0
+  /** The offset at which the next consumer starts (R4). */
+  #nextOffset: number | undefined
+  #isTryingOffset = false
   #changes: Promise<void> = Promise.resolve()
 
   constructor(options: SubscriptionOptions) {
@@ -82,8 +89,10 @@ export class Subscription {
   }
 
   /** Called when the requeued messages have passed. */
-  widen(): Promise<void> {
-    this.#options.recovery.isWary = false
+  widen(streamOffset: number | undefined): Promise<void> {
+    const { recovery } = this.#options
+    recovery.isWary = false
+    if (streamOffset !== undefined && recovery.mayBeStream) this.#nextOffset = streamOffset + 1
     return this.set(this.#isWanted)
   }
 
@@ -91,6 +100,7 @@ export class Subscription {
   failed(deliveries: number): void {
     const { recovery, source, ackMode, mayHaveBacklog, clock } = this.#options
     if (ackMode === 'no-ack') return
+    if (this.#isTryingOffset && source.wasRefused === true) recovery.mayBeStream = false
     if (this.isActive || deliveries > 0) recovery.isWary = true
     const isEarly = clock.nowMs() - this.#sinceMs < FIRST_DELIVERY_MS
     if (deliveries > 0 || !mayHaveBacklog || (this.isActive && !isEarly)) recovery.failedAttempts = 0
@@ -106,7 +116,11 @@ export class Subscription {
     if (wanted !== undefined) {
       this.#consumerTag = wanted
       this.#sinceMs = clock.nowMs()
-      await consumers.consume(wanted, recovery.isWary ? 1 : prefetch)
+      const offset = this.#nextOffset
+      this.#nextOffset = undefined
+      this.#isTryingOffset = offset !== undefined
+      await consumers.consume(wanted, recovery.isWary ? 1 : prefetch, offset)
+      this.#isTryingOffset = false
     }
     if (previous !== undefined) await consumers.cancel(previous)
     this.#consumerTag = wanted

@@ -6,17 +6,27 @@ import { type ClientConnection, Refused } from './client-connection.ts'
 const QUEUE = { kind: 'queue.declare', exclusive: false, autoDelete: false, noWait: false } as const
 export const PASSIVE = { ...QUEUE, passive: true, durable: false, arguments: [] } as const
 
+export const STREAM_OFFSET = 'x-stream-offset'
+
 export function consumersOf(
   source: ClientConnection,
   { ackMode, ...consumer }: { readonly queue: string; readonly ackMode: AckMode; readonly arguments: FieldTable },
 ): Consumers {
   const noAck = ackMode === 'no-ack'
   return {
-    async consume(consumerTag, prefetch) {
+    async consume(consumerTag, prefetch, streamOffset) {
       const qos = { kind: 'basic.qos', prefetchSize: 0, prefetchCount: prefetch, global: false } as const
       if (!noAck) await source.call(qos, 'basic.qos-ok')
       const flags = { noLocal: false, noAck, exclusive: false, noWait: false }
-      await source.call({ kind: 'basic.consume', ...consumer, consumerTag, ...flags }, 'basic.consume-ok')
+      const table: FieldTable =
+        streamOffset === undefined
+          ? consumer.arguments
+          : [
+              ...consumer.arguments.filter(({ name }) => name !== STREAM_OFFSET),
+              { name: STREAM_OFFSET, value: { type: 'long', value: streamOffset } },
+            ]
+      const consume = { kind: 'basic.consume', queue: consumer.queue, arguments: table, consumerTag, ...flags } as const
+      await source.call(consume, 'basic.consume-ok')
     },
     async cancel(consumerTag) {
       await source.call({ kind: 'basic.cancel', consumerTag, noWait: false }, 'basic.cancel-ok')
@@ -26,8 +36,11 @@ export function consumersOf(
 
 /** Starts and cancels the consumers of a source. */
 export interface Consumers {
-  /** An empty tag lets the broker generate one. A prefetch count of 0 is unlimited. */
-  consume(consumerTag: string, prefetch: number): Promise<void>
+  /**
+   * An empty tag lets the broker generate one. A prefetch count of 0 is unlimited. A source whose consumers each have
+   * a position of their own starts at `streamOffset`.
+   */
+  consume(consumerTag: string, prefetch: number, streamOffset?: number): Promise<void>
   cancel(consumerTag: string): Promise<void>
 }
 

@@ -113,7 +113,11 @@ export class LinkRun {
       clock: this.#parts.clock,
     })
     this.#subscription = subscription
-    const wary = { stalled: undefined, sourceLost: waiting, passed: () => this.watch(subscription.widen()) }
+    const wary = {
+      stalled: undefined,
+      sourceLost: waiting,
+      passed: (streamOffset: number | undefined) => this.watch(subscription.widen(streamOffset)),
+    }
     const trusted = (properties: BasicProperties): BasicProperties =>
       trustsUserId ? properties : { ...properties, userId: undefined }
     this.#carrier = new Carrier({

@@ -135,7 +135,7 @@ export class ShovelRun {
         this.#owner.waiting(reason)
       },
       sourceLost: (reason) => this.#owner.waiting(reason),
-      passed: () => this.#watch(named('source', subscription.widen())),
+      passed: (streamOffset) => this.#watch(named('source', subscription.widen(streamOffset))),
     }
   }
 

@@ -8,6 +8,7 @@ const INSPECTION = 'packages/shovel/src/amqp10/inspecting-source.test.ts'
 export const LINK_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('links', 'packages/shovel/src/carrying/recovery.ts', FAILING_SOURCE, {
     'reconnects-with-full-prefetch': ['recovery.isWary ? 1 : prefetch', 'prefetch'],
+    'rejoins-a-stream-at-its-end': ['this.#nextOffset = streamOffset + 1', 'this.#nextOffset = undefined'],
   }),
   ...faultsIn('links', 'packages/shovel/src/amqp10/amqp10-destination.ts', AMQP10, {
     'takes-any-outcome-for-a-confirm': ['outcome === Code.accepted', 'outcome !== Code.received'],
