@@ -176,7 +176,8 @@ test("a policymaker can use neither another vhost nor another user's id", async 
   await ask('PUT', '/permissions/%2F/team', { configure: '.*', write: '.*', read: '.*' })
   const ends = { ...from10('amqp://', '/queues/a'), ...to10('amqp://', '/queues/b') }
   const refusal = async (more: object) => (await setShovel({ ...ends, ...more }, 'team:p')).value['reason']
-  expect(await refusal({ 'src-uri': 'amqp://?hostname=vhost:private' })).toContain('may not connect to vhost "private"')
+  expect(await refusal({ 'src-uri': 'amqp:///private' })).toContain('may not connect to vhost "private"')
+  expect(await refusal({ 'src-uri': 'amqp://?hostname=vhost:private' })).toContain('hostname_requires_host')
   expect(await refusal({ 'dest-properties': { user_id: 'guest' } })).toContain('impersonator')
   await ask('DELETE', '/vhosts/private')
 })

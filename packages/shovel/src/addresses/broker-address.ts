@@ -31,7 +31,6 @@ interface Amqp10Wishes {
   readonly idleMs: number | undefined
 }
 
-const VHOST = 'vhost:'
 const PORT = 5672
 const TLS_PORT = 5671
 const PORT_MAX = 65_535
@@ -71,7 +70,9 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
   const { given, ...options } = readOptions(query, scheme === 'amqps')
   const text10 = (name: string): string | undefined => (given.has(name) ? decoded(given.get(name) ?? '') : undefined)
   const hostname = text10('hostname')
-  const named = vhostOf(path) ?? (host === '' && hostname?.startsWith(VHOST) ? hostname.slice(VHOST.length) : undefined)
+  // Older versions ignore the option when they check the user's access to the virtual host.
+  if (host === '' && hostname !== undefined) throw new Refusal('hostname_requires_host')
+  const named = vhostOf(path)
   const vhost = named ?? vhostWithout
   const isExternal = given.get('sasl') === 'external' || options.mechanism === 'EXTERNAL'
   const isAnonymous = host !== '' && (user === undefined || given.get('sasl') === 'anon')
@@ -80,7 +81,7 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
     amqp10: {
       mechanism: isExternal ? 'EXTERNAL' : isAnonymous ? 'ANONYMOUS' : 'PLAIN',
       // On the local cluster it must be the virtual host whose permissions were checked.
-      hostname: host === '' || named !== undefined ? `${VHOST}${vhost}` : (hostname ?? decoded(host)),
+      hostname: host === '' || named !== undefined ? `vhost:${vhost}` : (hostname ?? decoded(host)),
       containerId: text10('container_id'),
       idleMs: /^\d{1,9}$/.test(given.get('idle_time_out') ?? '') ? Number(given.get('idle_time_out')) : undefined,
     },
