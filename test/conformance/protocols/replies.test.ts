@@ -44,8 +44,10 @@ test.each(['classic', 'stream'])(
     for (const correlationData of IDS) {
       device.publish('service/time', 'now?', { qos: 1, properties: { responseTopic: RESPONSE_TOPIC, correlationData } })
       const { reply_to, correlation_id } = await atService()
-      expect([reply_to, correlation_id]).toEqual(['/exchanges/amq.topic/device.10.0.0.7.re%20plies', correlationData])
-      sender.send({ to: reply_to, correlation_id: binary(correlation_id), body: 'noon' })
+      const isText = type === 'stream' && correlationData === IDS[0]
+      expect(reply_to).toBe('/exchanges/amq.topic/device.10.0.0.7.re%20plies')
+      expect(correlation_id).toEqual(isText ? 'c1' : correlationData)
+      sender.send({ to: reply_to, correlation_id: isText ? correlation_id : binary(correlation_id), body: 'noon' })
       expect((await atDevice()).correlationData).toEqual(correlationData)
     }
     const to = '/exchanges/amq.topic/device.requests'

@@ -82,8 +82,11 @@ export class ContentToMessage {
   readonly #original = new OriginalMessage()
   /** The flags of the properties that AMQP 1.0 cannot express exactly. */
   #inexact = 0
-  /** An MQTT message has a binary correlation id, and its Response Topic is the reply-to address, as in RabbitMQ. */
-  #isFromMqtt = false
+  /**
+   * An MQTT message is delivered with a binary correlation id, as in RabbitMQ. A stream stores a text id as a string,
+   * because some stream clients cannot decode a binary one.
+   */
+  #hasBinaryId = false
   /** For an MQTT message: the results of `textHeader`. */
   #replyKeyAt = NONE
   #correlationAt = NONE
@@ -151,12 +154,11 @@ export class ContentToMessage {
     writer: ByteWriter,
     delivery: DeliveryFields | undefined,
   ): void {
-    this.#isFromMqtt = extensionKind(source, end) === EXTENSION_MQTT
-    this.#replyKeyAt = this.#isFromMqtt ? this.textHeader(source, X_REPLY_TO_TOPIC) : NONE
-    this.#correlationAt = this.#isFromMqtt ? this.textHeader(source, X_CORRELATION_ID) : NONE
-    // A stream must be able to convert a binary id back to the property.
-    const carriesId = this.#isFromMqtt && delivery === undefined && this.#fields.has(Basic.correlationId)
-    this.#inexact = carriesId ? flagOf(Basic.correlationId) : 0
+    const isFromMqtt = extensionKind(source, end) === EXTENSION_MQTT
+    this.#hasBinaryId = isFromMqtt && delivery !== undefined
+    this.#replyKeyAt = isFromMqtt ? this.textHeader(source, X_REPLY_TO_TOPIC) : NONE
+    this.#correlationAt = isFromMqtt ? this.textHeader(source, X_CORRELATION_ID) : NONE
+    this.#inexact = 0
     for (let property = 0; property < BASIC_PROPERTIES; property += 1) {
       if (this.#fields.has(property) && !this.#isExact(source, property)) this.#inexact |= flagOf(property)
     }
@@ -332,7 +334,7 @@ export class ContentToMessage {
     switch (property) {
       case Basic.messageId:
       case Basic.correlationId:
-        if (this.#isFromMqtt) Write.writeRange(writer, BINARY8, source, start, end)
+        if (this.#hasBinaryId) Write.writeRange(writer, BINARY8, source, start, end)
         else if (!writeUuid(writer, source, start, end))
           Write.writeRange(writer, this.#hasExact(property) ? STRING8 : BINARY8, source, start, end)
         break
