@@ -66,6 +66,7 @@ import {
 import type { PeerLane } from '../../wire/peer-lane.ts'
 import { AnsweredRequest, GetRequest, PeerRequests, type PendingRequest, REQUEST_TIMEOUT_MS } from './peer-requests.ts'
 import { type ConsumeDone, type ConsumerPeer, type LocatesReplicated, RemoteConsumer } from './remote-consumer.ts'
+import { RemoteConsumers } from './remote-consumers.ts'
 import { RemotePublishes } from './remote-publishes.ts'
 
 /** Publishes fail beyond this backlog. It is reached only if publishers ignore the gate, or if there are very many. */
@@ -94,7 +95,7 @@ export class PeerClient implements ConsumerPeer {
   readonly #afterPublishes: PeerClientOptions['afterPublishes']
   readonly #requests: PeerRequests
   readonly #publishes = new RemotePublishes()
-  readonly #consumers = new Map<number, RemoteConsumer>()
+  readonly #consumers = new RemoteConsumers<RemoteConsumer>()
   readonly #settles = new PeerSettles()
   readonly #body = new ByteWriter()
   #lastConsumerId = 0
@@ -186,15 +187,14 @@ export class PeerClient implements ConsumerPeer {
    * alive.
    */
   abandonQueue(uid: QueueUid): void {
-    for (const consumer of [...this.#consumers.values()]) {
-      if (consumer.settles.uid !== uid) continue
+    for (const consumer of this.#consumers.of(uid)) {
       if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
       consumer.ended('leaderDown')
     }
   }
 
   setPaused(uid: QueueUid, isPaused: boolean): void {
-    for (const consumer of this.#consumers.values()) if (consumer.settles.uid === uid) consumer.setPaused(isPaused)
+    for (const consumer of this.#consumers.of(uid)) consumer.setPaused(isPaused)
   }
 
   /** Hot. */
@@ -210,7 +210,7 @@ export class PeerClient implements ConsumerPeer {
     }
     this.#lastConsumerId = (this.#lastConsumerId + 1) >>> 0
     const consumer = new RemoteConsumer(this.#lastConsumerId, options, this.settlesOf(uid), this, done)
-    this.#consumers.set(consumer.id, consumer)
+    this.#consumers.add(consumer)
     const request = new AnsweredRequest(
       () => consumer.answered(ok(consumer)),
       (error) => {
@@ -359,8 +359,7 @@ export class PeerClient implements ConsumerPeer {
     this.#sessionCount += 1
     this.#isStoppedByPeer = false
     this.#settles.clear()
-    const consumers = [...this.#consumers.values()]
-    this.#consumers.clear()
+    const consumers = this.#consumers.takeAll()
     onChange()
     this.#publishes.failAll()
     this.#requests.failAll(LEADER_DOWN)

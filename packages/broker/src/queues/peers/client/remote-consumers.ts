@@ -1,0 +1,56 @@
+/**
+ * This node's consumers of the queues that one peer leads, by id and by queue. One command can move tens of thousands
+ * of those queues, and each move must find the consumers of its queue without visiting the others.
+ */
+import type { QueueUid } from '@warren/kernel'
+
+interface Indexed {
+  readonly id: number
+  readonly settles: { readonly uid: QueueUid }
+}
+
+export class RemoteConsumers<Consumer extends Indexed> {
+  readonly #byId = new Map<number, Consumer>()
+  readonly #byQueue = new Map<QueueUid, Set<Consumer>>()
+
+  get size(): number {
+    return this.#byId.size
+  }
+
+  /** Hot. */
+  get(id: number): Consumer | undefined {
+    return this.#byId.get(id)
+  }
+
+  has(id: number): boolean {
+    return this.#byId.has(id)
+  }
+
+  /** Returns a copy, in the order of registration. */
+  of(uid: QueueUid): readonly Consumer[] {
+    return [...(this.#byQueue.get(uid) ?? [])]
+  }
+
+  add(consumer: Consumer): void {
+    const { uid } = consumer.settles
+    this.#byId.set(consumer.id, consumer)
+    this.#byQueue.set(uid, (this.#byQueue.get(uid) ?? new Set<Consumer>()).add(consumer))
+  }
+
+  delete(id: number): void {
+    const consumer = this.#byId.get(id)
+    if (consumer === undefined) return
+    const { uid } = consumer.settles
+    const ofQueue = this.#byQueue.get(uid)
+    this.#byId.delete(id)
+    ofQueue?.delete(consumer)
+    if (ofQueue?.size === 0) this.#byQueue.delete(uid)
+  }
+
+  takeAll(): readonly Consumer[] {
+    const consumers = [...this.#byId.values()]
+    this.#byId.clear()
+    this.#byQueue.clear()
+    return consumers
+  }
+}
