@@ -7,14 +7,25 @@ import { MessageRef } from '@warren/kernel'
 import type { BufferPool } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 
-const SLAB_BYTES_MIN = 4096
+/** A buffer keeps its latest slab, and a node may have a buffer for each of 100,000 MQTT sessions. */
+const SLAB_BYTES_MIN = 256
 const SLAB_BYTES_MAX = 262_144
 /** A larger record has a slab of its own, which a lane may pin. A shared slab is overwritten once it is empty. */
 const SHARED_RECORD_BYTES_MAX = SLAB_BYTES_MAX / 4
-const SLOTS_INITIAL = 16
+const SLOTS_INITIAL = 1
 const IDLE_SLOTS_MAX = 1024
 /** The memory that a message takes in addition to its record. */
 const SLOT_BYTES = 72
+
+/** The numbers of a slot. They share one typed array, because each array costs 200 bytes. */
+const SEQ_NO = 0
+const START = 1
+const LENGTH = 2
+const FLAGS = 3
+const FIRST_EPOCH = 4
+const ORIGIN = 5
+const ADDED_AT_MS = 6
+const FIELDS = 7
 
 /** The memory of one large record, or of several small ones. */
 export class Slab {
@@ -35,13 +46,7 @@ export class UnconfirmedPublishes {
   // The length stays a power of two, so that a mask replaces the modulo.
   #slabs: (Slab | undefined)[] = new Array<Slab | undefined>(SLOTS_INITIAL).fill(undefined)
   #trackers: (ConfirmParts | undefined)[] = new Array<ConfirmParts | undefined>(SLOTS_INITIAL).fill(undefined)
-  #seqNos = new Float64Array(SLOTS_INITIAL)
-  #starts = new Uint32Array(SLOTS_INITIAL)
-  #lengths = new Uint32Array(SLOTS_INITIAL)
-  #flags = new Uint8Array(SLOTS_INITIAL)
-  #firstEpochs = new Uint32Array(SLOTS_INITIAL)
-  #origins = new Float64Array(SLOTS_INITIAL)
-  #addedAtMs = new Float64Array(SLOTS_INITIAL)
+  #numbers = new Float64Array(SLOTS_INITIAL * FIELDS)
   readonly #pool: SlabPool
   /** The slab that is being filled. */
   #slab: Slab | undefined = undefined
@@ -82,7 +87,7 @@ export class UnconfirmedPublishes {
   addPagedOut(bytes: number, flags: number, tracker: ConfirmParts | undefined, seqNo: number, nowMs: number): number {
     const slot = this.#addSlot(flags, tracker, seqNo, nowMs)
     this.#slabs[slot] = PAGED_OUT
-    this.#lengths[slot] = bytes
+    this.#numbers[slot * FIELDS + LENGTH] = bytes
     PAGED_OUT.live += 1
     return bytes + SLOT_BYTES
   }
@@ -97,7 +102,7 @@ export class UnconfirmedPublishes {
     if (sequence < this.#oldest || !this.isPagedOut(sequence)) return 0
     const slot = sequence & (this.#slabs.length - 1)
     PAGED_OUT.live -= 1
-    return -(this.#lengths[slot] as number) + this.#write(slot, message)
+    return -this.#integer(slot, LENGTH) + this.#write(slot, message)
   }
 
   #write(slot: number, message: MessageRef): number {
@@ -108,8 +113,8 @@ export class UnconfirmedPublishes {
     slab.used = at + bytes
     slab.live += 1
     this.#slabs[slot] = slab
-    this.#starts[slot] = at
-    this.#lengths[slot] = bytes
+    this.#numbers[slot * FIELDS + START] = at
+    this.#numbers[slot * FIELDS + LENGTH] = bytes
     return bytes
   }
 
@@ -117,11 +122,11 @@ export class UnconfirmedPublishes {
     if (this.#next - this.#oldest === this.#slabs.length) this.#resize(this.#slabs.length * 2)
     const slot = this.#next & (this.#slabs.length - 1)
     this.#trackers[slot] = tracker
-    this.#seqNos[slot] = seqNo
-    this.#flags[slot] = flags
-    this.#firstEpochs[slot] = 0
-    this.#origins[slot] = 0
-    this.#addedAtMs[slot] = nowMs
+    this.#numbers[slot * FIELDS + SEQ_NO] = seqNo
+    this.#numbers[slot * FIELDS + FLAGS] = flags
+    this.#numbers[slot * FIELDS + FIRST_EPOCH] = 0
+    this.#numbers[slot * FIELDS + ORIGIN] = 0
+    this.#numbers[slot * FIELDS + ADDED_AT_MS] = nowMs
     this.#next += 1
     return slot
   }
@@ -129,8 +134,8 @@ export class UnconfirmedPublishes {
   /** Records that the last added message had the index `origin` while this node led the queue in `epoch`. */
   setOrigin(origin: number, epoch: number): void {
     const slot = (this.#next - 1) & (this.#slabs.length - 1)
-    this.#origins[slot] = origin
-    this.#firstEpochs[slot] = epoch
+    this.#numbers[slot * FIELDS + ORIGIN] = origin
+    this.#numbers[slot * FIELDS + FIRST_EPOCH] = epoch
   }
 
   /** Loads the publish into the `found` fields. Returns false if it has settled. */
@@ -138,20 +143,20 @@ export class UnconfirmedPublishes {
     const slot = sequence & (this.#slabs.length - 1)
     const slab = this.#slabs[slot]
     if (slab === undefined || sequence < this.#oldest || sequence >= this.#next) return false
-    const start = this.#starts[slot] as number // Within bounds by the mask.
-    this.found.read(slab.buffer, start, start + (this.#lengths[slot] as number))
-    this.found.waited(nowMs - (this.#addedAtMs[slot] as number))
-    this.foundFlags = this.#flags[slot] as number
-    this.foundOrigin = this.#origins[slot] as number
+    const start = this.#integer(slot, START)
+    this.found.read(slab.buffer, start, start + this.#integer(slot, LENGTH))
+    this.found.waited(nowMs - (this.#numbers[slot * FIELDS + ADDED_AT_MS] as number))
+    this.foundFlags = this.#integer(slot, FLAGS)
+    this.foundOrigin = this.#numbers[slot * FIELDS + ORIGIN] as number
     return true
   }
 
   /** Records a send to the leader of `epoch`. Returns the epoch of the first send. */
   sent(sequence: number, epoch: number): number {
     const slot = sequence & (this.#slabs.length - 1)
-    const first = this.#firstEpochs[slot] as number // Within bounds by the mask.
+    const first = this.#integer(slot, FIRST_EPOCH)
     if (first > 0) return first
-    this.#firstEpochs[slot] = epoch
+    this.#numbers[slot * FIELDS + FIRST_EPOCH] = epoch
     return epoch
   }
 
@@ -165,8 +170,8 @@ export class UnconfirmedPublishes {
     const slab = this.#slabs[slot]
     if (slab === undefined) return false
     this.takenTracker = this.#trackers[slot]
-    this.takenSeqNo = this.#seqNos[slot] as number // Within bounds by the mask.
-    this.takenBytes = (this.#lengths[slot] as number) + SLOT_BYTES
+    this.takenSeqNo = this.#numbers[slot * FIELDS + SEQ_NO] as number // Within bounds by the mask.
+    this.takenBytes = this.#integer(slot, LENGTH) + SLOT_BYTES
     this.#slabs[slot] = undefined
     slab.live -= 1
     if (slab.live === 0 && slab !== PAGED_OUT) this.#release(slab)
@@ -174,6 +179,11 @@ export class UnconfirmedPublishes {
     while (this.#oldest < this.#next && this.#slabs[this.#oldest & mask] === undefined) this.#oldest += 1
     if (this.isEmpty) this.#shrink()
     return true
+  }
+
+  /** The conversion keeps V8 from treating offsets and flags as doubles in the code that they are passed to. */
+  #integer(slot: number, field: number): number {
+    return (this.#numbers[slot * FIELDS + field] as number) >>> 0 // Within bounds by the mask.
   }
 
   /** Shrinks an empty ring, because each of thousands of queues may have been busy once. */
@@ -199,42 +209,16 @@ export class UnconfirmedPublishes {
   }
 
   #resize(length: number): void {
-    const oldMask = this.#slabs.length - 1
-    const { slabs, trackers, seqNos, starts, lengths, flags, firstEpochs, origins, addedAtMs } = this.#slots()
+    const [slabs, trackers, numbers] = [this.#slabs, this.#trackers, this.#numbers]
     this.#slabs = new Array<Slab | undefined>(length).fill(undefined)
     this.#trackers = new Array<ConfirmParts | undefined>(length).fill(undefined)
-    this.#seqNos = new Float64Array(length)
-    this.#starts = new Uint32Array(length)
-    this.#lengths = new Uint32Array(length)
-    this.#flags = new Uint8Array(length)
-    this.#firstEpochs = new Uint32Array(length)
-    this.#origins = new Float64Array(length)
-    this.#addedAtMs = new Float64Array(length)
+    this.#numbers = new Float64Array(length * FIELDS)
     for (let sequence = this.#oldest; sequence < this.#next; sequence += 1) {
-      const [from, to] = [sequence & oldMask, sequence & (length - 1)]
+      const [from, to] = [sequence & (slabs.length - 1), sequence & (length - 1)]
       this.#slabs[to] = slabs[from]
       this.#trackers[to] = trackers[from]
-      this.#seqNos[to] = seqNos[from] as number // Within bounds by the mask; so are the others.
-      this.#starts[to] = starts[from] as number
-      this.#lengths[to] = lengths[from] as number
-      this.#flags[to] = flags[from] as number
-      this.#firstEpochs[to] = firstEpochs[from] as number
-      this.#origins[to] = origins[from] as number
-      this.#addedAtMs[to] = addedAtMs[from] as number
-    }
-  }
-
-  #slots() {
-    return {
-      slabs: this.#slabs,
-      trackers: this.#trackers,
-      seqNos: this.#seqNos,
-      starts: this.#starts,
-      lengths: this.#lengths,
-      flags: this.#flags,
-      firstEpochs: this.#firstEpochs,
-      origins: this.#origins,
-      addedAtMs: this.#addedAtMs,
+      // Within bounds by the mask.
+      for (let i = 0; i < FIELDS; i += 1) this.#numbers[to * FIELDS + i] = numbers[from * FIELDS + i] as number
     }
   }
 }
