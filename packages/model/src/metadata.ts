@@ -302,9 +302,13 @@ export class Metadata {
   }
 
   hasBinding(binding: BindingRecord): boolean {
-    return (
-      this.#state.vhosts.get(binding.vhost)?.target(binding.destination)?.inbound.has(bindingIdentity(binding)) === true
-    )
+    return this.findBinding(binding) !== undefined
+  }
+
+  /** The metadata's own record of an equal binding. */
+  findBinding(binding: BindingRecord): BindingRecord | undefined {
+    const target = this.#state.vhosts.get(binding.vhost)?.target(binding.destination)
+    return target?.inbound.get(bindingIdentity(binding))?.record
   }
 
   /** An estimate of the memory that the bindings of MQTT subscriptions take. O(vhosts). */

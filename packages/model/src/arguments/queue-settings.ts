@@ -1,5 +1,5 @@
 /** Combines a queue's arguments and policy into the `QueueSettings` that the queue obeys. */
-import { type FieldTable, tableLookup } from '@warren/codec'
+import { EMPTY_TABLE, type FieldTable, tableLookup } from '@warren/codec'
 import type { ExchangeName, NodeName, RoutingKey } from '@warren/kernel'
 import { QUEUE_TYPES } from '../schema/queue-types.ts'
 import type {
@@ -28,8 +28,8 @@ const ALL_NODES = Number.MAX_SAFE_INTEGER
 const SYNC_BATCH_SIZE = 4096
 
 const NO_POLICY: PolicyDefinition = {}
-/** Most queues have no arguments, so thousands of them share the settings of their policy. */
-const sharedSettings = new WeakMap<PolicyDefinition, QueueSettings>()
+/** Thousands of queues have the same policy and the same table of arguments (`SharedTables`), and so share settings. */
+const sharedSettings = new WeakMap<PolicyDefinition, WeakMap<FieldTable, QueueSettings>>()
 
 /** `declared` has passed `checkQueueArguments`. An exclusive queue is never mirrored. */
 export function queueSettings(
@@ -38,9 +38,11 @@ export function queueSettings(
   isExclusive: boolean,
 ): QueueSettings {
   if (queueTypeOf(declared) === 'stream') return settingsOfStream(declared, definition)
-  if (declared.length > 0 || isExclusive) return mergedSettings(declared, definition, isExclusive)
-  const settings = sharedSettings.get(definition) ?? mergedSettings(declared, definition, isExclusive)
-  sharedSettings.set(definition, settings)
+  if (isExclusive) return mergedSettings(declared, definition, isExclusive)
+  const byTable = sharedSettings.get(definition) ?? new WeakMap<FieldTable, QueueSettings>()
+  const table = declared.length === 0 ? EMPTY_TABLE : declared
+  const settings = byTable.get(table) ?? mergedSettings(declared, definition, isExclusive)
+  sharedSettings.set(definition, byTable.set(table, settings))
   return settings
 }
 

@@ -2,6 +2,7 @@
 import { ByteWriter, decodeTable, EMPTY_TABLE, encodeTable, type FieldTable } from '@warren/codec'
 import protobuf from 'protobufjs/minimal.js'
 import type { warren } from '../generated/metadata.js'
+import { SharedTables } from './shared-tables.ts'
 
 /** The type in which protobufjs returns 64-bit fields. */
 export type WireNumber = number | { toNumber(): number }
@@ -58,6 +59,7 @@ export function wireReader(bytes: Uint8Array): protobuf.Reader {
 
 const NO_BYTES = new Uint8Array(0)
 const tableWriter = new ByteWriter(1024)
+const sharedTables = new SharedTables()
 
 /** Most tables are empty, and an empty table takes no bytes. */
 export function tableToBytes(table: FieldTable): Uint8Array {
@@ -69,7 +71,10 @@ export function tableToBytes(table: FieldTable): Uint8Array {
 
 export function bytesToTable(bytes: Uint8Array): FieldTable {
   if (bytes.length === 0) return EMPTY_TABLE
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  return sharedTables.get(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength), decodeWholeTable)
+}
+
+function decodeWholeTable(buffer: Buffer): FieldTable {
   const table = decodeTable(buffer, 0, buffer.length)
   if (!table.ok) throw new MalformedError(`a field table cannot be decoded: ${table.error.kind}`)
   return table.value

@@ -11,13 +11,14 @@ const REMEMBERED_IDS = 10_000
 
 /** With a target size, a queue that was created in a smaller cluster gets replicas on the nodes that join later. */
 const REPLICATION = { 'x-queue-type': 'quorum', 'x-quorum-target-group-size': 3 }
+const COMMON_ARGUMENTS: FieldTable = [...plainToTable(REPLICATION), ...deduplicationArguments(REMEMBERED_IDS)]
 
 export function declareQuorumQueue(
   broker: BrokerContext,
   { vhost, name, user }: { readonly vhost: VhostName; readonly name: QueueName; readonly user?: UserName },
   given: FieldTable,
 ): Command {
-  const table = [...plainToTable(REPLICATION), ...deduplicationArguments(REMEMBERED_IDS), ...given]
+  const table = COMMON_ARGUMENTS.concat(given)
   return {
     kind: 'declareQueue',
     vhost,

@@ -11,7 +11,7 @@ export class SessionBindings {
   /** Those that the session had when it was resumed, and those that were proposed since. Some may not exist. */
   readonly #byFilter = new Map<string, readonly BindingRecord[]>()
   /** The filters whose binding matches by its key, because RabbitMQ or another protocol created it. */
-  readonly #byKey = new Set<string>()
+  #byKey: Set<string> | undefined = undefined
 
   constructor(broker: Pick<BrokerContext, 'metadata'>, space: TopicSpace, queue: QueueRecord) {
     this.#broker = broker
@@ -22,13 +22,15 @@ export class SessionBindings {
   load(bindings: readonly BindingRecord[]): void {
     for (const binding of bindings) {
       const { filter } = subscriptionOf(binding, this.#space)
-      this.#byFilter.set(filter, [...(this.#byFilter.get(filter) ?? []), binding])
-      if (!isExactSubscription(binding, this.#queue)) this.#byKey.add(filter)
+      this.#byFilter.set(filter, (this.#byFilter.get(filter) ?? []).concat(binding))
+      if (isExactSubscription(binding, this.#queue)) continue
+      this.#byKey ??= new Set()
+      this.#byKey.add(filter)
     }
   }
 
   matchesByKey(filter: string): boolean {
-    return this.#byKey.has(filter)
+    return this.#byKey?.has(filter) === true
   }
 
   /**
@@ -56,10 +58,12 @@ export class SessionBindings {
       },
       applied: () => {
         for (const filter of filters) {
-          this.#byKey.delete(filter)
+          this.#byKey?.delete(filter)
           this.#byFilter.delete(filter)
         }
-        for (const [filter, binding] of wanted) this.#byFilter.set(filter, [binding])
+        // The session retains the metadata's record instead of a copy.
+        const { metadata } = this.#broker.metadata
+        for (const [filter, binding] of wanted) this.#byFilter.set(filter, [metadata.findBinding(binding) ?? binding])
       },
     }
   }
