@@ -5,13 +5,15 @@
 import { assert, NumberRing } from '@warren/kernel'
 import type { ConfirmParts } from './confirm-parts.ts'
 
-const SLOTS_INITIAL = 16
+const SLOTS_INITIAL = 4
+/** Shared by all instances until their first part. Every mirrored queue has two instances. */
+const UNALLOCATED: (ConfirmParts | undefined)[] = []
 
 export class PendingParts {
   readonly #sequences = new NumberRing()
   readonly #seqNos = new NumberRing()
   // The length stays a power of two, so that a mask replaces the modulo.
-  #trackers: (ConfirmParts | undefined)[] = new Array<ConfirmParts | undefined>(SLOTS_INITIAL).fill(undefined)
+  #trackers = UNALLOCATED
   #head = 0
 
   get size(): number {
@@ -61,7 +63,7 @@ export class PendingParts {
 
   #grow(): void {
     const old = this.#trackers
-    const grown = new Array<ConfirmParts | undefined>(old.length * 2).fill(undefined)
+    const grown = new Array<ConfirmParts | undefined>(Math.max(SLOTS_INITIAL, old.length * 2)).fill(undefined)
     for (let i = 0; i < old.length; i += 1) grown[i] = old[(this.#head + i) & (old.length - 1)]
     this.#trackers = grown
     this.#head = 0

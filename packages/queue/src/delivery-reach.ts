@@ -10,20 +10,25 @@
  */
 const EVERYTHING = Number.POSITIVE_INFINITY
 
+/** A plain array takes a quarter of a short typed array's memory. The first `fill` makes V8 store it as doubles. */
+function filled(length: number, value: number): number[] {
+  return new Array<number>(length).fill(EVERYTHING).fill(value)
+}
+
 export class DeliveryReach {
   /** No message above this index is delivered, whatever its watermark. Finite while deliveries wait for replication. */
   ceiling = EVERYTHING
   /** The highest delivered index of each priority. */
-  #reached: Float64Array
-  #limits: Float64Array
+  #reached: number[]
+  #limits: number[]
   #isLimited = false
   /** The watermarks from before a selector skipped a message. Undefined if none was skipped. */
-  #beforeGaps: Float64Array | undefined = undefined
+  #beforeGaps: number[] | undefined = undefined
 
   /** `levels` is the number of priorities, which start at 0. A plain queue has one. */
   constructor(levels: number) {
-    this.#reached = new Float64Array(levels)
-    this.#limits = new Float64Array(levels).fill(EVERYTHING)
+    this.#reached = filled(levels, 0)
+    this.#limits = filled(levels, EVERYTHING)
   }
 
   get isLimited(): boolean {
@@ -87,8 +92,8 @@ export class DeliveryReach {
   reshape(levels: number): void {
     const reached = Math.max(...this.#reached)
     this.#beforeGaps = undefined
-    this.#reached = new Float64Array(levels).fill(reached)
-    this.#limits = new Float64Array(levels).fill(this.#isLimited ? reached : EVERYTHING)
+    this.#reached = filled(levels, reached)
+    this.#limits = filled(levels, this.#isLimited ? reached : EVERYTHING)
   }
 
   /** Removes all limits. */
@@ -99,7 +104,7 @@ export class DeliveryReach {
 
   /** Withholds all first deliveries. */
   hold(): void {
-    this.#limits.set(this.#reached)
+    for (let level = 0; level < this.#limits.length; level += 1) this.#limits[level] = this.reached(level)
     this.#isLimited = true
   }
 

@@ -4,7 +4,8 @@
  */
 import { assert } from '../assert.ts'
 
-const SLOTS_INITIAL = 16
+/** V8 keeps typed arrays of up to 64 bytes in its heap, where they are much cheaper. */
+const SLOTS_INITIAL = 4
 /** One empty slot, shared by all maps until their first `set`. Every queue has several maps that stay empty. */
 const UNALLOCATED = new Float64Array(1)
 

@@ -1,7 +1,8 @@
 /** First-in-first-out numbers (positions, tags) in one typed array. `push` and `shift` are amortised O(1). */
 import { assert } from '../assert.ts'
 
-const SLOTS_INITIAL = 16
+/** V8 keeps typed arrays of up to 64 bytes in its heap, where they are much cheaper. */
+const SLOTS_INITIAL = 4
 /** Shared by all rings until their first `push`. Every queue has several rings that stay empty. */
 const UNALLOCATED = new Float64Array(0)
 

@@ -1,6 +1,7 @@
 /** Collects settled indexes into runs for one log or lane record, without an object per index. */
 
-const RUNS_INITIAL = 16
+/** V8 keeps typed arrays of up to 64 bytes in its heap, where they are much cheaper. */
+const RUNS_INITIAL = 2
 /** Shared by all instances until their first run. */
 const UNALLOCATED = new Float64Array(0)
 

@@ -6,7 +6,10 @@ import type { PositionBatch } from '@warren/kernel'
 import { metaBytes } from '../messages/message-meta.ts'
 
 /** V8 keeps typed arrays of up to 64 bytes in its heap, where they are much cheaper to create. */
-const SLOTS_INITIAL = 8
+const SLOTS_INITIAL = 4
+/** Shared by all rings until their first message. */
+const UNALLOCATED = new Float64Array(0)
+const UNALLOCATED_METAS = new Uint32Array(0)
 /** A queue that was busy once keeps 80 KB. Copying this many slots to a larger ring takes less than 0.1 ms. */
 const SLOTS_MAX = 4096
 /** The deadline of a message that does not expire. */
@@ -23,9 +26,9 @@ export interface CountedRing {
 
 export class MessageRing {
   // The length stays a power of two, so that a mask replaces the modulo.
-  #indexes: Float64Array
-  #positions: Float64Array
-  #metas: Uint32Array
+  #indexes = UNALLOCATED
+  #positions = UNALLOCATED
+  #metas = UNALLOCATED_METAS
   /** Undefined until a message has a deadline. */
   #deadlines: Float64Array | undefined = undefined
   #nextDeadlineMs = NO_DEADLINE
@@ -43,10 +46,7 @@ export class MessageRing {
 
   /** `isLarge` allocates the maximum size at once, for a ring that is expected to fill up. */
   constructor(isLarge = false) {
-    const length = isLarge ? SLOTS_MAX : SLOTS_INITIAL
-    this.#indexes = new Float64Array(length)
-    this.#positions = new Float64Array(length)
-    this.#metas = new Uint32Array(length)
+    if (isLarge) this.#resize(SLOTS_MAX)
   }
 
   get size(): number {
@@ -88,7 +88,7 @@ export class MessageRing {
   }
 
   push(index: number, position: number, meta: number, deadlineMs: number): void {
-    if (this.#span === this.#indexes.length) this.#resize(this.#indexes.length * 2)
+    if (this.#span === this.#indexes.length) this.#resize(Math.max(SLOTS_INITIAL, this.#span * 2))
     const slot = (this.#head + this.#span) & (this.#indexes.length - 1)
     this.#indexes[slot] = index
     this.#positions[slot] = position
