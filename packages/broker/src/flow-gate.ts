@@ -6,7 +6,7 @@ export interface GateWaiter {
 
 export class FlowGate {
   #isShut = false
-  #waiters = new Set<GateWaiter>()
+  #waiters: Set<GateWaiter> | undefined = undefined
 
   get isShut(): boolean {
     return this.#isShut
@@ -14,11 +14,12 @@ export class FlowGate {
 
   /** Calls `waiter` when the gate opens. The gate must be shut. A waiter that is added twice is called once. */
   wait(waiter: GateWaiter): void {
+    this.#waiters ??= new Set()
     this.#waiters.add(waiter)
   }
 
   forget(waiter: GateWaiter): void {
-    this.#waiters.delete(waiter)
+    this.#waiters?.delete(waiter)
   }
 
   shut(): void {
@@ -29,7 +30,7 @@ export class FlowGate {
     if (!this.#isShut) return
     this.#isShut = false
     const waiters = this.#waiters
-    this.#waiters = new Set()
-    for (const waiter of waiters) waiter.gateOpened()
+    this.#waiters = undefined
+    for (const waiter of waiters ?? []) waiter.gateOpened()
   }
 }

@@ -13,7 +13,7 @@ import type { Turn } from '../turn.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
 import { MirrorLeader } from './mirror/mirror-leader.ts'
-import type { MirrorLane } from './mirror/mirrored-queue.ts'
+import type { MirrorLane, MirrorLeaderHost } from './mirror/mirrored-queue.ts'
 import { isCountedOn, PartedReplicas } from './mirror/parted-replicas.ts'
 import { Replica, type ReplicaHost } from './mirror/replica.ts'
 import { proposeWith } from './mirror/sync-set-changes.ts'
@@ -79,6 +79,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** The replicas that must send an acknowledgement after a log sync. They are usually few among thousands. */
   readonly #awaitingSync = new Set<Replica>()
   readonly #sessionLog: SummaryLog
+  readonly #leaderHost: Omit<MirrorLeaderHost, 'mark'>
 
   constructor(options: MirrorRegistryOptions) {
     this.#options = options
@@ -86,6 +87,16 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.messageLog = options.messageLog
     this.turn = options.turn
     this.nodeId = options.nodeId
+    this.#leaderHost = {
+      nodeId: options.nodeId,
+      messageLog: options.messageLog,
+      clock: options.clock,
+      timers: options.timers,
+      lane: (node) => this.#lane(node),
+      isRunning: (node) => options.metadata.metadata.member(node)?.running === true,
+      incarnationOf: (node) => options.metadata.metadata.member(node)?.incarnation ?? 0,
+      propose: proposeWith(options.metadata),
+    }
     this.parted = new PartedReplicas({
       nodeId: options.nodeId,
       metadata: () => options.metadata.metadata,
@@ -102,17 +113,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** Starts replicating a queue that this node leads. */
   lead(queue: LocalQueue): MirrorLeader {
-    return new MirrorLeader(queue, {
-      nodeId: this.nodeId,
-      messageLog: this.messageLog,
-      clock: this.#options.clock,
-      timers: this.#options.timers,
-      lane: (node) => this.#lane(node),
-      isRunning: (node) => this.#options.metadata.metadata.member(node)?.running === true,
-      incarnationOf: (node) => this.#options.metadata.metadata.member(node)?.incarnation ?? 0,
-      mark: () => queue.pump.mark(),
-      propose: proposeWith(this.#options.metadata),
-    })
+    return new MirrorLeader(queue, { ...this.#leaderHost, mark: () => queue.pump.mark() })
   }
 
   replica(uid: QueueUid): Replica | undefined {

@@ -7,10 +7,14 @@ import type { IndexRuns } from '@warren/queue'
 import type { Note, QueueNotes } from '../notes/queue-notes.ts'
 import { idOfNote } from './remembered-ids.ts'
 
+/** Shared by all replicas that withhold nothing. */
+const NO_KEYS = new Map<number, readonly string[]>()
+const NO_TEXTS = new Map<string, string>()
+
 export class WithheldIds {
   /** By message index. A message can have one id note for its queue, and one for a deduplicating exchange. */
-  readonly #keysByIndex = new Map<number, readonly string[]>()
-  readonly #texts = new Map<string, string>()
+  #keysByIndex = NO_KEYS
+  #texts = NO_TEXTS
 
   get isEmpty(): boolean {
     return this.#keysByIndex.size === 0
@@ -18,8 +22,8 @@ export class WithheldIds {
 
   /** A replication session begins. Withholds the ids of the `missing` messages and returns the other notes. */
   withhold(notes: readonly Note[], missing: IndexRuns): readonly Note[] {
-    this.#keysByIndex.clear()
-    this.#texts.clear()
+    this.#keysByIndex = missing.size === 0 ? NO_KEYS : new Map()
+    this.#texts = missing.size === 0 ? NO_TEXTS : new Map()
     if (missing.size === 0) return notes
     for (const note of notes) {
       const index = idOfNote(note)?.index

@@ -55,7 +55,7 @@ export class MirrorLeader {
   /** The latest replication session of each mirror. Numbers are unique for this leader. */
   readonly #sessions = new Map<NodeId, number>()
   #lastSession = 0
-  readonly #parted = new Map<NodeId, { readonly index: number; readonly incarnation: number }>()
+  #parted: Map<NodeId, { readonly index: number; readonly incarnation: number }> | undefined = undefined
   /** The incarnation that each member of the sync set had when it joined. */
   readonly #incarnations = new Map<NodeId, number>()
   /** The committed sync set at the last `update`. */
@@ -92,6 +92,7 @@ export class MirrorLeader {
       // L4: the replica may have been dropped and recreated, or its node may have restarted.
       if (mirrors.includes(node) && (!isChanged || syncSet.includes(node))) continue
       const incarnation = this.#incarnations.get(node) ?? 0
+      this.#parted ??= new Map()
       if (this.#inSync.includes(node)) this.#parted.set(node, { index: this.reachedBy(node), incarnation })
       this.#mirrors.delete(node)
       this.#changes.end(node)
@@ -103,7 +104,7 @@ export class MirrorLeader {
     }
     for (const node of syncSet) {
       this.#changes.end(node)
-      this.#parted.delete(node)
+      this.#parted?.delete(node)
     }
     for (const node of this.#incarnations.keys()) if (!syncSet.includes(node)) this.#incarnations.delete(node)
     for (const node of syncSet) {
@@ -125,7 +126,7 @@ export class MirrorLeader {
 
   /** The mirrors that left this leader's sync set, each with its incarnation and the index that it had reached. */
   get parted(): readonly { readonly node: NodeId; readonly index: number; readonly incarnation: number }[] {
-    return Array.from(this.#parted, ([node, { index, incarnation }]) => ({ node, index, incarnation }))
+    return Array.from(this.#parted ?? [], ([node, { index, incarnation }]) => ({ node, index, incarnation }))
   }
 
   /** Starts a replication session with the node: first a comparison, then new messages. */
@@ -241,7 +242,7 @@ export class MirrorLeader {
 
   /** A mirror has reported which of the queue's messages it has. */
   compared(node: NodeId, have: IndexRuns): void {
-    this.#parted.delete(node) // The replica may have been recreated since it left the sync set.
+    this.#parted?.delete(node) // The replica may have been recreated since it left the sync set.
     const progress = this.#mirrors.get(node)
     // An unsolicited report: some of the mirror's messages are damaged.
     if (progress?.isInSync) progress.opened(this.#queue.lastIndex)

@@ -14,12 +14,15 @@ import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
  */
 type Growing = { readonly kind: 'joining'; readonly index: number } | { readonly kind: 'proposed' | 'unknown' }
 
+const NOT_GROWING = new Map<NodeId, Growing>()
+
 export class SyncSetChanges {
   readonly #queue: Pick<MirroredQueue, 'uid' | 'epoch' | 'record' | 'lastIndex'>
   readonly #propose: MirrorLeaderHost['propose']
   readonly #changed: () => void
-  readonly #growing = new Map<NodeId, Growing>()
-  readonly #shrinking = new Set<NodeId>()
+  /** Both are allocated by the first change, which most queues never have. */
+  #growing = NOT_GROWING
+  #shrinking: Set<NodeId> | undefined = undefined
   #isClosed = false
 
   /** `changed` is called when the set of awaited mirrors may have changed. */
@@ -64,6 +67,7 @@ export class SyncSetChanges {
     if (!progress.isInSync || this.#isClosed || this.#queue.record.syncSet.includes(node)) return
     const growing = this.#growing.get(node) ?? { kind: 'joining', index: this.#queue.lastIndex }
     if (growing.kind !== 'joining') return
+    if (this.#growing === NOT_GROWING) this.#growing = new Map()
     this.#growing.set(node, growing)
     this.#changed()
     if (progress.acknowledged < growing.index) return
@@ -86,11 +90,12 @@ export class SyncSetChanges {
   }
 
   shrink(node: NodeId): void {
+    this.#shrinking ??= new Set()
     if (this.#shrinking.has(node) || this.#isClosed) return
     this.#shrinking.add(node)
     const { uid, epoch } = this.#queue
     this.#propose({ kind: 'shrinkSyncSet', uid, epoch, node }, (outcome) => {
-      this.#shrinking.delete(node)
+      this.#shrinking?.delete(node)
       // Once this proposal has an outcome, an earlier one can no longer take effect.
       if (outcome !== 'unknown') this.#growing.delete(node)
       this.#changed()

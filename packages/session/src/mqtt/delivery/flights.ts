@@ -35,25 +35,28 @@ interface Flight {
 /** Shared by the QoS 1 deliveries that are in no queue, so that they allocate nothing. */
 const PLAIN: Flight = Object.freeze({ state: 'awaitsPuback', index: 0, origin: undefined })
 
+/** Shared by all connections until their first delivery. */
+const NO_FLIGHTS = new Map<number, Flight>()
+
 export class Flights {
   /** Counts against the client's Receive Maximum. */
   count = 0
   readonly #sink: MqttSink
   readonly #store: SessionStore | undefined
-  readonly #flights = new Map<number, Flight>()
+  #flights = NO_FLIGHTS
   /** Only a persistent session has a queue, and so indexes. */
-  readonly #idsByIndex: Map<number, number> | undefined
+  #idsByIndex: Map<number, number> | undefined = undefined
   #lastId = PACKET_ID_MAX
 
   constructor(sink: MqttSink, store: SessionStore | undefined) {
     this.#sink = sink
     this.#store = store
-    this.#idsByIndex = store && new Map()
   }
 
   /** Continues the QoS 2 exchanges of earlier connections (MQTT-4.4.0-1). */
   resume(outgoing: SessionState['outgoing']): void {
     for (const [packetId, index] of outgoing) {
+      this.#allocate()
       this.#flights.set(packetId, { state: index === 0 ? 'awaitsPubcomp' : 'expected', index, origin: undefined })
       if (index !== 0) this.#idsByIndex?.set(index, packetId)
       else {
@@ -85,6 +88,7 @@ export class Flights {
 
   /** Hot path. Returns the packet id. */
   begin(qos: Qos, origin: Origin | undefined): number {
+    this.#allocate()
     const index = origin?.isOwn === true ? origin.index : 0
     const packetId = index === 0 ? this.#freeId() : this.#idFor(index)
     const isPlain = qos === 1 && origin === undefined
@@ -158,6 +162,12 @@ export class Flights {
   close(): void {
     for (const flight of this.#flights.values()) this.#leaveQueue(flight, 'return')
     this.#flights.clear()
+  }
+
+  #allocate(): void {
+    if (this.#flights !== NO_FLIGHTS) return
+    this.#flights = new Map()
+    this.#idsByIndex = this.#store && new Map()
   }
 
   #end(packetId: number, flight: Flight, outcome: 'ack' | 'discard'): void {
