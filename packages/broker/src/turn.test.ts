@@ -1,6 +1,6 @@
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { Turn, type TurnMember } from './turn.ts'
+import { MARKED_OUTBOXES_MAX, Turn, type TurnMember } from './turn.ts'
 
 function open() {
   const time = new ManualTime()
@@ -33,6 +33,15 @@ test('a turn does each kind of work once, in the order in which one feeds the ne
   time.step()
   expect(done).toEqual(['queue', 'log', 'tracker', 'link', 'outbox'])
   expect(time.step()).toBe(false)
+})
+
+test('outboxes send between queues when many are marked', () => {
+  const { time, turn, done, member } = open()
+  for (let i = 0; i <= MARKED_OUTBOXES_MAX; i += 1)
+    turn.queueDirty(member('queue', () => turn.outboxDirty(member('outbox'))))
+  time.step()
+  const batchOf = (name: string): string[] => new Array<string>(MARKED_OUTBOXES_MAX).fill(name)
+  expect(done).toEqual([...batchOf('queue'), ...batchOf('outbox'), 'queue', 'outbox'])
 })
 
 test('what marks itself again waits for the next turn', () => {

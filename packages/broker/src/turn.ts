@@ -19,6 +19,12 @@ const CALM_BYTES = 4096
 /** With more inputs in the average turn, a run after the first of them would only split the turn's sync and batches. */
 const CALM_INPUTS = 3
 
+/**
+ * Each marked outbox holds a pooled buffer. When this many wait, they send before the next queue delivers, so that a
+ * publish to thousands of queues reuses a few buffers.
+ */
+export const MARKED_OUTBOXES_MAX = 256
+
 /** An object with work to do at the end of a turn. */
 export interface TurnMember {
   /** Must be false at creation. Only `Turn` changes it. */
@@ -147,7 +153,7 @@ export class Turn {
     if (this.#isRunning) return
     this.#isRunning = true
     try {
-      this.#queues.flush()
+      this.#queues.flush(this.#outboxes)
       if (this.#isLogDirty) {
         this.#isLogDirty = false
         this.#startLog()
@@ -201,7 +207,7 @@ class MarkedList {
     return true
   }
 
-  flush(): void {
+  flush(outboxes?: MarkedList): void {
     const members = this.#current
     if (members.length === 0) return
     this.#current = this.#spare
@@ -210,6 +216,7 @@ class MarkedList {
       const member = members[i] as TurnMember // i < length.
       member.marked = false
       member.flush()
+      if (outboxes !== undefined && outboxes.size >= MARKED_OUTBOXES_MAX) outboxes.flush()
     }
     members.length = 0
   }
