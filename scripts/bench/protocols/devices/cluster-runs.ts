@@ -1,4 +1,5 @@
 // Many devices on three nodes: a mass reconnect, and the failure of a node.
+import { loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type LocalNode, type ProcessCluster, processorMs, residentMib, startCluster } from '@warren/testkit/nodes'
 import { Fleet, publishRound, topicsOf } from './fleet.ts'
@@ -29,7 +30,8 @@ async function withCluster(count: number, connectedMax: number, use: (run: Run) 
     console.log(
       `  ${title}: ${seconds.toFixed(1)} s, ${(total(cpuMs, before.cpuMs) / 1000).toFixed(1)} s of broker CPU, ` +
         `${fleet.retries - before.retries} retries; the nodes hold ${nodes.join(', ')} MiB, ` +
-        `${((total(memoryMib, emptyMib) * 1024) / count).toFixed(1)} KiB per device`,
+        `${((total(memoryMib, emptyMib) * 1024) / count).toFixed(1)} KiB per device; ` +
+        `load average ${loadavg()[0]?.toFixed(1)}`,
     )
     return seconds
   }
@@ -63,7 +65,10 @@ export function runReconnect(count: number, isPersistent: boolean, idleSeconds: 
   })
 }
 
-/** At most `connectedMax` devices are connected at a time. The others are offline when the node fails. */
+/**
+ * At most `connectedMax` devices are connected at a time. The others are offline when the node fails. Only the devices
+ * of the failed node connect all at once.
+ */
 export function runFailover(count: number, connectedMax: number): Promise<void> {
   const groupCount = Math.ceil(count / connectedMax)
   const boundary = (i: number): number => Math.floor((count * i) / groupCount)
@@ -71,6 +76,7 @@ export function runFailover(count: number, connectedMax: number): Promise<void> 
     first: boundary(i),
     count: boundary(i + 1) - boundary(i),
     isPersistent: true,
+    isPaced: true,
   }))
   const online = groups.at(-1) ?? { first: 0, count: 0 }
   return withCluster(count, online.count, async ({ cluster, fleet, step }) => {

@@ -16,6 +16,8 @@ export interface ConnectOrder {
   readonly filter: 'own' | 'broadcast' | 'none'
   /** The devices have not connected before. Otherwise a persistent session must be present. */
   readonly isNew: boolean
+  /** Only a few hundred devices are connecting at a time. By default all connect at once. */
+  readonly isPaced?: boolean
 }
 
 export type FleetOrder =
@@ -43,6 +45,7 @@ interface Device {
 const CLIENTS_PER_ADDRESS = 250
 /** As many connections are started in one turn, so that the process also reads responses. */
 const STARTED_AT_ONCE = 100
+const PACED_CONNECTING_MAX = 300
 /** MQTT.js and Paho wait as long before their first retry. */
 const RETRY_MS = 1_000
 const DEADLINE_MS = 180_000
@@ -88,7 +91,10 @@ async function connectAll(order: ConnectOrder): Promise<void> {
     const device = { number, socket: undefined, received: order.isNew ? 0 : (receivedEarlier.get(number) ?? 0) }
     devices.push(device)
     void stayConnected(device, order)
-    if (number % STARTED_AT_ONCE === 0) await nextTurn()
+    if (number % STARTED_AT_ONCE !== 0) continue
+    await nextTurn()
+    if (order.isPaced === true)
+      await until('further devices connect', () => devices.length - connected < PACED_CONNECTING_MAX, DEADLINE_MS)
   }
   await receiveAll(0)
 }
