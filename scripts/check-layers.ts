@@ -31,7 +31,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   migration: ['kernel', 'codec', 'amqp10-codec', 'model', 'broker', 'shovel', 'operations', 'platform'],
   management: ['kernel', 'codec', 'model', 'broker', 'session', 'amqp', 'operations', 'migration', 'console'],
   rpc: ['node-files', 'kernel', 'cluster', 'broker'],
-  ctl: ['node-files', 'backup/contents', 'config/plugins', 'kernel', 'rpc/client'],
+  ctl: ['node-files', 'backup/contents', 'config/plugins', 'kernel', 'rpc/client', 'server/stored-queues'],
   perf: ['kernel', 'codec'],
   config: ['node-files', 'kernel', 'codec', 'model', 'cluster', 'broker', 'shovel', 'rpc'],
   control: [
@@ -123,6 +123,7 @@ const SECOND_ENTRY_POINTS = new Set([
   '@warren/config/plugins',
   '@warren/rpc/client',
   '@warren/operations/types',
+  '@warren/server/stored-queues',
 ])
 const IMPORT =
   /(?:^|\n)\s*(?:import|export)\s[^'"\n;]*?(?:\{[^}]*\}[^'"\n;]*?)?from\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)|(?:^|\n)\s*import\s*['"]([^'"]+)['"]/g

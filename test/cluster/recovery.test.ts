@@ -1,5 +1,6 @@
 // What an operator does when a cluster cannot start by itself any more, and when a machine gets another name. Real processes.
 
+import { open } from '@warren/testkit/clients'
 import { clusterStatus, LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { afterEach, expect, test } from 'vitest'
 
@@ -57,14 +58,27 @@ test('a node that has lost the others for good says what helps, and serves once 
 
 test('forget_cluster_node --offline on a node whose process is down, for one that is lost for good', async () => {
   const [first, second] = await openCluster(2)
+  for (const [node, queue] of [
+    [first, 'lost'],
+    [second, 'stays'],
+  ]) {
+    const connection = await open(node.uri)
+    await (await connection.createChannel()).assertQueue(queue)
+    await connection.close()
+  }
   const offline = ['forget_cluster_node', '--offline', ONE, ...dataOf(second)]
   expect((await second.ctl(...offline)).stderr).toContain('{:online_node_offline_flag')
   await second.kill()
   expect((await second.ctl(...offline)).stderr).toContain('{:removing_node_from_offline_node')
   await first.kill()
-  expect(await second.mustCtl(...offline)).toBe(`Removing node ${ONE} from the cluster\n`)
+  expect(await second.ctl(...offline)).toMatchObject({
+    exitCode: 0,
+    stdout: `Removing node ${ONE} from the cluster\n`,
+    stderr: `Warning: queue 'lost' in vhost '/' exists only on node ${ONE}, and is deleted when this node starts\n`,
+  })
   second.start()
   await second.ready()
+  expect(await second.mustCtl('list_queues', '-s', 'name')).toBe('stays\n')
   expect(await clusterStatus(second)).toEqual({ disc: [TWO], ram: [], running: [TWO] })
   first.start()
   expect(await first.exited()).toBe(69)

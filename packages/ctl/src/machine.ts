@@ -33,6 +33,8 @@ export function thisMachine(writeText: (text: string) => void): Machine {
       readNode: readStoppedNode,
       readIntent: readBootIntent,
       addIntent: addBootIntent,
+      // Imported late, because it loads the code of a node.
+      queuesOnlyOn: async (...given) => (await import('@warren/server/stored-queues')).storedQueuesOnlyOn(...given),
     },
     findNode,
     executeControl,

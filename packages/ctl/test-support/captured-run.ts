@@ -34,6 +34,7 @@ export async function captureRun(
     processes: { readFile: () => undefined, isAlive: () => false, sleep: async () => undefined },
     definitionFiles: { ...filesWith(() => undefined), write: () => 'read-only' },
     stoppedNodes: {
+      queuesOnlyOn: async () => [],
       workingDirectory: '/home/op',
       readNode: async () => fail({ kind: 'notThere' }),
       readIntent: async () => NO_INTENT,

@@ -12,6 +12,7 @@ let node: StoppedNode | undefined
 let intent: BootIntent
 let left: { directory: string; more: Partial<BootIntent> }[]
 let running: string[]
+let queues
 let failure: ControlFailure
 
 beforeAll(() => {
@@ -24,6 +25,7 @@ beforeEach(() => {
   intent = NO_INTENT
   left = []
   running = []
+  queues = []
   failure = { kind: 'unreachable', host: 'a', port: 25672, reason: 'refused', text: '' }
 })
 
@@ -36,6 +38,7 @@ function ctl(...argv: readonly string[]): Promise<CapturedRun> {
       workingDirectory: '/home/op',
       readNode: async () => (node === undefined ? fail({ kind: 'notThere' }) : ok(node)),
       readIntent: async () => intent,
+      queuesOnlyOn: async () => queues,
       addIntent: async (directory, more) => {
         left.push({ directory, more })
         return NO_INTENT
@@ -89,7 +92,7 @@ test('forget_cluster_node --offline takes a member out at the next start', async
   expect(await ctl('forget_cluster_node', '--offline', 'rabbit@b')).toEqual({
     exitCode: 0,
     out: 'Removing node rabbit@b from the cluster\n',
-    err: 'Warning: the next start deletes the queues that exist only on node rabbit@b, and logs their names\n',
+    err: '',
   })
   expect(left[0]?.more).toEqual({ isForced: true, forget: ['rabbit@b'] })
 })
@@ -155,4 +158,13 @@ test.each([
 test('a second rename has to wait for the first', async () => {
   intent = { ...NO_INTENT, rename: [['rabbit@a', 'hop@a']] }
   expect((await ctl('rename_cluster_node', 'rabbit@a', 'hip@a')).err).toContain(':rename_in_progress')
+})
+
+test.each([
+  [[{ vhost: '/', name: 'orders' }], "queue 'orders' in vhost '/' exists only on node rabbit@b, and is deleted"],
+  [undefined, 'the metadata could not be read; the next start deletes the queues'],
+])('forget_cluster_node --offline warns about the queues that the next start deletes: %j', async (found, text) => {
+  queues = found
+  const { exitCode, err } = await ctl('forget_cluster_node', '--offline', 'rabbit@b')
+  expect([exitCode, err, left.length]).toEqual([0, expect.stringContaining(`Warning: ${text}`), 1])
 })

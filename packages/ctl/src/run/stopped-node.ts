@@ -17,6 +17,11 @@ export interface StoppedNodes {
   readonly readNode: (directory: string) => Promise<Result<StoppedNode, StoppedNodeError>>
   readonly readIntent: (directory: string) => Promise<BootIntent>
   readonly addIntent: (directory: string, more: Partial<BootIntent>) => Promise<BootIntent>
+  /** The durable queues that exist only on that member. Undefined if the metadata is unreadable. */
+  readonly queuesOnlyOn: (
+    directory: string,
+    member: string,
+  ) => Promise<readonly { readonly vhost: string; readonly name: string }[] | undefined>
 }
 
 interface DownRun extends Pick<CtlRun, 'output' | 'environment' | 'stoppedNodes'> {
@@ -84,11 +89,15 @@ async function forget(
       "{:removing_node_from_offline_node, 'To remove a node remotely from an offline node, the node you are removing from must be a disc node and all the other nodes must be offline.'}",
     )
   }
+  const queues = await run.stoppedNodes.queuesOnlyOn(directory, member)
   await run.stoppedNodes.addIntent(directory, { isForced: true, forget: [member] })
-  // Only a node can read the metadata.
-  run.output.writeError(
-    `Warning: the next start deletes the queues that exist only on node ${member}, and logs their names\n`,
-  )
+  const warnings = queues?.map(
+    ({ vhost, name }) =>
+      `queue '${name}' in vhost '${vhost}' exists only on node ${member}, and is deleted when this node starts`,
+  ) ?? [
+    `the metadata could not be read; the next start deletes the queues that exist only on node ${member}, and logs their names`,
+  ]
+  for (const warning of warnings) run.output.writeError(`Warning: ${warning}\n`)
   return undefined
 }
 

@@ -1,0 +1,34 @@
+/** The entry point for `ctl forget_cluster_node --offline`, which reads the data directory of a stopped process. */
+import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { SILENT_LOG } from '@warren/kernel'
+import { type DeletedQueue, queuesOnlyOn } from '@warren/operations'
+import { NodeDisk } from '@warren/platform'
+import { IDENTITY_FILE, readAnyIdentity } from '../membership/identity.ts'
+import { readStoredMetadata } from './stored-metadata.ts'
+
+/**
+ * The durable queues that exist only on the named member. Undefined if the metadata is unreadable. It reads a copy,
+ * because opening a Raft log writes to it, and ctl neither locks the directory nor has to run as the node's user.
+ */
+export async function storedQueuesOnlyOn(
+  directory: string,
+  name: string,
+): Promise<readonly DeletedQueue[] | undefined> {
+  let copy: string | undefined
+  try {
+    copy = await mkdtemp(join(tmpdir(), 'warren-metadata-'))
+    for (const entry of [IDENTITY_FILE, 'raft'])
+      await cp(join(directory, entry), join(copy, entry), { recursive: true, dereference: true })
+    const disk = await NodeDisk.open(copy)
+    const identity = await readAnyIdentity(disk)
+    const metadata = identity && (await readStoredMetadata(disk, identity.id, SILENT_LOG))
+    const member = [...(metadata?.members() ?? [])].find((one) => one.name === name)
+    return metadata && member && queuesOnlyOn(metadata, member.id)
+  } catch {
+    return undefined // The caller reports that only the next start can name the queues.
+  } finally {
+    if (copy !== undefined) await rm(copy, { recursive: true, force: true })
+  }
+}
