@@ -38,6 +38,9 @@ test('the summary names the nodes that are safe to stop', () => {
   })
   expect(clusterSummary(cluster(3, [member('a'), member('b'), member('c')])).text).toContain('one of a, b and c can')
   expect(unsafeToStopReason(member('a', held))).toBe('4 queues would be unavailable')
+  expect(unsafeToStopReason(member('a', { ...held, sessions_to_move: 4 }))).toBe(
+    'drain it first, to move 4 MQTT sessions',
+  )
 })
 
 test('a lost or endangered quorum is reported first', () => {

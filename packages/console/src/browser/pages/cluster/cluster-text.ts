@@ -58,9 +58,11 @@ function oneOf(names: readonly string[]): string {
 /** Why a node cannot be stopped safely. Empty if it can. */
 export function unsafeToStopReason({
   queues_stopping: queues,
+  sessions_to_move: sessions,
   may_be_stopped: isFree,
   running,
 }: ClusterMember): string {
   if (!running || isFree) return ''
+  if (queues > 0 && sessions === queues) return `drain it first, to move ${counted(sessions, 'MQTT session')}`
   return queues > 0 ? `${counted(queues, 'queue')} would be unavailable` : 'required for quorum'
 }
