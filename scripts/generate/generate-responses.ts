@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { API, SymbolFlags, type Symbol as Member, type Type, TypeFlags } from 'typescript/unstable/sync'
+import { API, type Symbol as Member, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync'
 
 const ROOT = join(import.meta.dirname, '../..')
 const FOLDER = join(ROOT, 'packages/management/src/openapi')

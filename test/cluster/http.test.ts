@@ -118,7 +118,8 @@ test('every metric and label in the queries of deploy/ is there', async () => {
   const queries = deployedQueries()
   expect(queries.length).toBeGreaterThan(40)
   // This node has no certificate, and no stream with consumers. Other tests scrape these metrics.
-  const absent = /^rabbitmq_(?:certificate_expiry_timestamp_seconds|stream_group_lag_\w+|stream_consumer_max_offset_lag)$/
+  const absent =
+    /^rabbitmq_(?:certificate_expiry_timestamp_seconds|stream_group_lag_\w+|stream_consumer_max_offset_lag)$/
   expect(queries.flatMap(metricsIn).filter((name) => !names.has(name) && !absent.test(name))).toEqual([])
   const own = ['instance', 'job', 'pod', 'address', 'port'] // Those of Prometheus, and of a certificate.
   expect(queries.flatMap(labelsIn).filter((label) => !labels.has(label) && !own.includes(label))).toEqual([])

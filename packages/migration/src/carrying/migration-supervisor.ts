@@ -11,10 +11,10 @@ import type { NodeControl, Place } from '@warren/operations'
 import { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
 import { StreamCopier } from '../streams/stream-copier.ts'
-import { storeLosses } from './missing-messages.ts'
 import { BacklogTurns } from './backlog-turns.ts'
 import { bothSides, consumersOnRabbitmq, consumersOnWarren, type SideConsumers } from './carried-queue.ts'
 import { clearShovels, turnShovels } from './migration-shovels.ts'
+import { storeLosses } from './missing-messages.ts'
 
 const WARREN_POLL_MS = 250
 /** The pause after a poll is this many times its duration. */

@@ -4,8 +4,8 @@
  */
 import { type Json, type Metadata, MIGRATION_LOSSES } from '@warren/model'
 import type { AppControl, Place } from '@warren/operations'
-import { queueOfShovel } from './carried-queue.ts'
 import { COMPONENT, type MigrationRecord, type Side } from '../state/migration-record.ts'
+import { queueOfShovel } from './carried-queue.ts'
 
 export type Loss = { readonly vhost: string; readonly queue: string; readonly to: Side; readonly count: number }
 

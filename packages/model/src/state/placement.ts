@@ -27,8 +27,8 @@
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
-import { isReplacing } from '../schema/replica-count.ts'
 import type { MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
+import { isReplacing } from '../schema/replica-count.ts'
 import { bestMove, freeNodes, gain, pickSpread } from './spread.ts'
 import type { MetadataState } from './state.ts'
 

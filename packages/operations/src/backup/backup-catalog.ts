@@ -1,8 +1,9 @@
 /** The topology in the definitions of a backup, as far as a restore needs it to select and rename queues. */
+
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { BackupOutline, QueueAddress } from '@warren/backup'
 import { grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { type Json, PARTITION_ORDER_ARGUMENT, SUPER_STREAM_ARGUMENT } from '@warren/model'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { parseDefinitions, sectionOf } from '../definitions/definition-document.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import { type Catalog, keyOf } from './backup-selection.ts'

@@ -6,8 +6,8 @@ import type { BackupOutline } from '@warren/backup'
 import type { PolicyName, QueueName, UserName, VhostName } from '@warren/kernel'
 import {
   type Command,
-  MQTT_SESSION_PREFIX,
   type Metadata,
+  MQTT_SESSION_PREFIX,
   type PreviewedQueue,
   retainedFrom,
   type SetOperatorPolicy,

@@ -8,7 +8,7 @@ import { CLUSTER_FINDINGS, type Finding, type FindingCode, findingOf, NODE_FINDI
 import { domainFindings, eachLedQueue, eachQueue, memberFindings, serviceFindings } from './local-findings.ts'
 import { type MutedTest, mutedTest } from './mutes.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
-import { availabilityOf, isAtRisk, stateFindings, replicasInSync } from './state-findings.ts'
+import { availabilityOf, isAtRisk, replicasInSync, stateFindings } from './state-findings.ts'
 
 /** Per code and severity. It bounds the series that name an object. */
 const EXAMPLES_MAX = 100

@@ -1,6 +1,6 @@
 /** Adds, updates and deletes vhosts. The settings that can change are stored as parameters of the vhost. */
 
-import { fail, type VhostName, ok } from '@warren/kernel'
+import { fail, ok, type VhostName } from '@warren/kernel'
 import {
   type Command,
   type CommandOk,

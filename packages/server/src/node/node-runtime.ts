@@ -40,7 +40,6 @@ import {
 } from '@warren/platform'
 import type { Json } from '@warren/rpc/client'
 import { type ApplicationOptions, startApplication } from '../application/application.ts'
-import { readStoredMetadata } from './stored-metadata.ts'
 import type { PeerState } from '../formation/formation-rules.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { type Identity, type InterNode, isBlank, localMember } from '../membership/identity.ts'
@@ -52,6 +51,7 @@ import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
 import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
 import { EXIT_UNAVAILABLE } from './start-error.ts'
+import { readStoredMetadata } from './stored-metadata.ts'
 
 interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'certificates' | 'noteLogin'> {
   readonly config: Config

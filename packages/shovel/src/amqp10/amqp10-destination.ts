@@ -8,8 +8,8 @@ import { ByteWriter, FRAME_BYTES_DEFAULT, readU16, readU32 } from '@warren/codec
 import { errorMessage } from '@warren/kernel'
 import type { Destination } from '../carrying/ends.ts'
 import { OpenTags } from '../carrying/open-tags.ts'
-import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 import type { Amqp10Connection, Link } from '../client/amqp10-connection.ts'
+import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 
 interface Amqp10DestinationOptions {
   /** Called when the first AMQP 1.0 message is due, or by `attach`. */

@@ -2,9 +2,9 @@
 import { Code } from '@warren/amqp10'
 import type { Sections } from '@warren/amqp10-codec'
 import type { Source } from '../carrying/ends.ts'
+import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-connection.ts'
 import type { Consumers } from '../client/channel-calls.ts'
 import type { ConnectionOwner } from '../client/client-connection.ts'
-import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-connection.ts'
 import { DeliveryReporter, UnsettledIds } from './deliveries.ts'
 
 /** The credit that stands for an unlimited prefetch count. */

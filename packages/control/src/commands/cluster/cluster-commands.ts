@@ -5,6 +5,7 @@ import type { MemberRecord } from '@warren/model'
 import {
   actionErrorText,
   type CookieStep,
+  deletedQueueText,
   enableFeatureFlag,
   failureDomains,
   memberNamed,
@@ -14,7 +15,6 @@ import {
   snapshotsOf,
   takeCookieStep,
   watchRemoval,
-  deletedQueueText,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
 import { actionCommand } from '../../adapter/action-command.ts'
