@@ -48,7 +48,7 @@ const STARTED_AT_ONCE = 100
 const PACED_CONNECTING_MAX = 300
 /** MQTT.js and Paho wait as long before their first retry. */
 const RETRY_MS = 1_000
-const DEADLINE_MS = 180_000
+const DEADLINE_MS = 900_000
 
 let devices: Device[] = []
 /** The rounds of the devices that have disconnected. */

@@ -10,7 +10,7 @@ const DEVICES_PER_PROCESS = 17_000
 const PAYLOAD_BYTES = 100
 /** The publishes that wait for their PUBACK. */
 const WINDOW = 500
-const PUBLISH_MS_MAX = 240_000
+const PUBLISH_MS_MAX = 900_000
 
 export class Fleet {
   /** Connections that failed or were closed by the broker. */
