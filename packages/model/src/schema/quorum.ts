@@ -6,10 +6,11 @@
  * Q2 Nothing is confirmed while the sync set is smaller than a majority of the group.
  * Q3 `QueueRecord.quorum` is the last sync set that was a majority, so each of its members has every confirmed message.
  * Any running member of it or of the sync set may lead, so the disks of any majority of the group are enough.
- * Q4 A queue that was changed in place may have become a quorum queue with only its leader in sync. Its confirms wait
+ * Q4 A classic queue may have become a quorum queue with only its leader in sync. Its confirms wait
  * until a majority of its initial group is.
  */
 
+import { tableToPlain } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import { needsMajority } from './queue-types.ts'
 import type { QueueRecord } from './record.ts'
@@ -33,8 +34,17 @@ export function mayConfirm(queue: QueueRecord): boolean {
   const { mirroring } = queue.settings
   if (mirroring?.mode !== 'group') return true
   const initialSize = Math.min(mirroring.size, replicaCount(queue))
-  const isForming = queue.former !== undefined && queue.syncSet.length * 2 <= initialSize
+  const isForming = queue.syncSet.length * 2 <= initialSize && wasClassic(queue)
   return !isForming && !isBelowMinimum(queue)
+}
+
+function wasClassic({ former }: QueueRecord): boolean {
+  return (
+    former !== undefined &&
+    [former.original, ...former.declarations].some(
+      (table) => (tableToPlain(table)['x-queue-type'] ?? 'classic') === 'classic',
+    )
+  )
 }
 
 /** Returns `queue` with an updated `quorum` (Q3). `parted` must already be up to date. */

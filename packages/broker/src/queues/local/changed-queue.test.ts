@@ -1,7 +1,7 @@
 /** A queue that gets another order while it is used: nothing is lost or handed out anew, and what waits stands as the new order wants it. */
 import { type PlainTable, plainToTable } from '@warren/codec'
 import type { LogIndex, NodeId, PolicyName, QueueUid } from '@warren/kernel'
-import { GROUPS_BY_ROUTING_KEY } from '@warren/model'
+import { FEATURE_FLAG_NAMES, GROUPS_BY_ROUTING_KEY } from '@warren/model'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { consume, QueueCluster, TestSink, TestTracker } from '../../../test-support/queue-cluster.ts'
@@ -74,11 +74,59 @@ test.each([
   expect((await cluster.take(queue)).text).toBe('first')
   expect([tracker.state, cluster.record(a, uid).syncSet]).toEqual(['w', [a]])
   cluster.network.port(b).release(a)
+  await elapse(cluster)
+  expect([tracker.state, cluster.record(a, uid).syncSet]).toEqual(['a', [a, b]])
+})
+
+async function elapse(cluster: QueueCluster): Promise<void> {
   for (let step = 0; step < 50; step += 1) {
     cluster.time.advance(100)
     await cluster.quiet()
   }
-  expect([tracker.state, cluster.record(a, uid).syncSet]).toEqual(['a', [a, b]])
+}
+
+test.each([['was declared as a quorum queue and then changed', { 'x-queue-type': 'quorum' }]])(
+  'a new replica does not hold the confirms of a queue that %s',
+  async (_, declared) => {
+    const { cluster, uid, queue, publish } = await open(declared)
+    await publish({ first: {} })
+    await change(cluster, uid, { 'x-queue-type': 'quorum', 'x-max-length': 9 })
+    await elapse(cluster)
+    cluster.shared.commit({ kind: 'removeReplica', uid, node: b })
+    await cluster.quiet()
+    cluster.network.port(b).hold(a)
+    cluster.shared.commit({ kind: 'shrinkSyncSet', uid, epoch: cluster.record(a, uid).epoch, node: b })
+    cluster.shared.commit({ kind: 'addReplica', uid, node: b })
+    await cluster.quiet()
+    const tracker = new TestTracker()
+    cluster.publish(a, [queue], 'second', { tracker })
+    await cluster.quiet()
+    expect(tracker.state).toBe('a')
+    expect(cluster.record(a, uid)).toMatchObject({ mirrors: [b], syncSet: [a] })
+  },
+)
+
+test('a converted queue nacks while its new replica is down, and confirms once that has returned', async () => {
+  const { cluster, uid, queue, publish } = await open()
+  await publish({ first: {} })
+  cluster.network.port(b).hold(a)
+  await change(cluster, uid, { 'x-queue-type': 'quorum' })
+  const tracker = new TestTracker()
+  cluster.publish(a, [queue], 'waiting', { tracker })
+  cluster.shared.commit({ kind: 'nodeDown', node: b, incarnation: 1 })
+  await elapse(cluster)
+  expect(tracker.state).toBe('n')
+  cluster.publish(a, [queue], 'refused', { tracker })
+  await cluster.quiet()
+  expect(tracker.state).toBe('nn')
+  cluster.network.port(b).release(a)
+  const address = { host: b, clusterPort: 1, amqpPort: 2, version: '0', reachableNodes: [] }
+  cluster.shared.commit({ kind: 'nodeUp', node: b, incarnation: 2, ...address, featureFlags: FEATURE_FLAG_NAMES })
+  await elapse(cluster)
+  cluster.publish(a, [queue], 'last', { tracker })
+  await elapse(cluster)
+  expect(tracker.state).toBe('nna')
+  expect(await cluster.texts(queue, 4)).toEqual(['first', 'waiting', 'refused', 'last'])
 })
 
 test('without priorities it goes by arrival again', async () => {

@@ -17,6 +17,7 @@
  * L5 In a quorum queue nothing becomes safe while fewer than a majority of the replicas are in sync.
  * L6 A planned change of leader takes the former leader out of the sync set until it has compared its messages. If that
  * costs a quorum queue its majority, publishes wait by L5 instead of being refused.
+ * L7 While too few replicas of a converted queue are running to form its group (Q4), its publishes are failed.
  *
  * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
  * metadata promotes a member of the sync set, which has every confirmed message by L1.
@@ -62,6 +63,8 @@ export class MirrorLeader {
   #inSync: readonly NodeId[] = []
   /** The record's `mirrorsChangedAt` at the last `update`. */
   #mirrorsChangedAt = 0
+  /** L7 */
+  #cannotForm = false
   #isClosed = false
 
   constructor(queue: MirroredQueue, host: MirrorLeaderHost) {
@@ -113,6 +116,17 @@ export class MirrorLeader {
     this.#inSync = syncSet
     this.awaitsFormerLeader = this.#isAfterHandOver()
     this.#advance()
+    this.#checkForming()
+  }
+
+  /** L7. Also called periodically, because the record does not change when a mirror that is not in sync goes down. */
+  #checkForming(): void {
+    const { record } = this.#queue
+    this.#cannotForm = false
+    if (mayConfirm(record) || isBelowMinimum(record)) return
+    const running = [record.leader, ...record.mirrors.filter((node) => this.#host.isRunning(node))]
+    this.#cannotForm = !mayConfirm({ ...record, syncSet: running })
+    if (this.#cannotForm) this.#safe.close(false)
   }
 
   /** True if a quorum queue lacks its majority, its former leader runs, and no mirror has changed since the promotion. */
@@ -217,7 +231,7 @@ export class MirrorLeader {
 
   /** Reports to `tracker` once the message at `index`, and every earlier one, is safe. */
   await(index: LogIndex, tracker: ConfirmParts, seqNo: number): void {
-    if (this.#isClosed) tracker.partFailed(seqNo)
+    if (this.#isClosed || (this.#cannotForm && index > this.#safe.value)) tracker.partFailed(seqNo)
     else this.#safe.await(index, tracker, seqNo)
   }
 
@@ -303,6 +317,7 @@ export class MirrorLeader {
    */
   tick(nowMs: number): void {
     const { record } = this.#queue
+    this.#checkForming()
     for (const [node, progress] of this.#mirrors) {
       // Not done as soon as the lane is writable: comparing a long queue takes long enough for the lane to fill again.
       if (progress.phase === 'closed' && this.#host.lane(node)?.isCongested === false) this.opened(node)
