@@ -15,8 +15,8 @@ const [caCertFile, certFile, keyFile] = ['ca.pem', 'node.pem', 'node-key.pem'].m
 const BACKUP = 'rabbitmq_cluster_last_backup_timestamp_seconds'
 const metricsPorts = new Map()
 let folder = ''
-let first
-let second
+let first: LocalNode
+let second: LocalNode
 
 async function startNode(name) {
   const metricsPort = await freePort()

@@ -230,16 +230,23 @@ function operatorText(error: OperatorError): string {
       return `this change is refused during a network partition: wait until ${error.nodes.join(', ')} is reachable, or run forget_cluster_node`
     case 'diskFull':
       return `the disk of node '${error.node}' is full: only deletions are accepted until disk space is freed`
+    case 'staleIncarnation':
+      return `node '${error.node}' announced incarnation ${error.received}, but ${error.recorded} is known`
+    case 'outcomeUnknown':
+      return 'the operation was already applied, but its outcome is not known'
+    default:
+      return featureFlagText(error)
+  }
+}
+
+function featureFlagText(error: Extract<OperatorError, { kind: `featureFlag${string}` }>): string {
+  switch (error.kind) {
     case 'featureFlagUnsupported':
       return `feature flag '${error.flag}' is not supported by node '${error.node}'`
     case 'featureFlagsMissing':
       return `node '${error.node}' does not support feature flags that are enabled: ${error.flags.join(', ')}`
     case 'featureFlagDisabled':
       return `this needs feature flag '${error.flag}', which is not enabled; enable_feature_flag enables it once every node supports it`
-    case 'staleIncarnation':
-      return `node '${error.node}' announced incarnation ${error.received}, but ${error.recorded} is known`
-    case 'outcomeUnknown':
-      return 'the operation was already applied, but its outcome is not known'
     default:
       return assertNever(error)
   }

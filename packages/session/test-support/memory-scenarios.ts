@@ -91,7 +91,10 @@ export function memory(driver: ScenarioDriver): void {
       await end()
     })
   }
+}
 
+export function slowSubscribers(driver: ScenarioDriver): void {
+  if (driver.isDirect) return
   const queues = Array.from({ length: 100 }, (_, number) => `q${number}`)
 
   test.each([

@@ -7,7 +7,7 @@ import { HOLDS_MS, openWithBackend } from '../../amqp/test-support/async-backend
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { storeUnchecked } from '../../amqp/test-support/unchecked-message.ts'
 import type { SessionError } from '../src/index.ts'
-import { memory } from './memory-scenarios.ts'
+import { memory, slowSubscribers } from './memory-scenarios.ts'
 
 export interface ScenarioLogin {
   readonly user: string
@@ -56,7 +56,7 @@ export interface ScenarioDriver {
 const vhost = '/' as VhostName
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
-const SUBJECTS = [permissions, limits, alarms, confirms, storedMessages, consumers, restart, failover, memory]
+const SUBJECTS = [permissions, limits, alarms, confirms, storedMessages, consumers, restart, failover, memory, slowSubscribers]
 
 export function runScenarios(driver: ScenarioDriver): void {
   describe.each([

@@ -6,12 +6,12 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 
 let cluster: ApiCluster
 const clients: MqttClient[] = []
-const get = async (path: string, via = 2) => (await cluster.ask(via, path)).value as any
+const get = async (path: string, via = 2) => (await cluster.ask(via, path)).value
 const names = ({ items }: { items: { name: string }[] }) => items.map(({ name }) => name)
 
 async function connect(via: number, clientId: string, options = {}): Promise<MqttClient> {
   const { listeners, node } = await get('/overview', via)
-  const { port } = listeners.find((each: any) => each.protocol === 'mqtt' && each.node === node)
+  const { port } = listeners.find((each) => each.protocol === 'mqtt' && each.node === node)
   const client = await mqtt.connectAsync({ host: '127.0.0.1', port, clientId, reconnectPeriod: 0, ...options })
   clients.push(client)
   return client

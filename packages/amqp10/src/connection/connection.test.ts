@@ -1,5 +1,6 @@
 import { sized, u8 } from '@warren/testkit/streams'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { EntryChecker } from '../../../session/src/streams/entry-checker.ts'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { declareMirrored } from '../../../session/test-support/test-channel.ts'
 import { open } from '../../../stream-protocol/test-support/stream-cluster.ts'
@@ -372,7 +373,10 @@ describe('a malformed nested header', () => {
     const entry = damaged({ annotations: { 'x-n': 'damaged' } })
     const publisher = await open(cluster)
     await publisher.request('declarePublisher', u8(0), '', 's')
+    // Older versions stored entries without this check.
+    const check = vi.spyOn(EntryChecker.prototype, 'check').mockReturnValue(undefined)
     await publisher.publish(0, [[1, sized(entry)]])
+    check.mockRestore()
     await client.events()
     expect(client.messages.map(({ data }) => data)).toEqual([entry.toString('latin1')])
   })

@@ -89,7 +89,7 @@ async function restore(cluster: ClusterAccess, options: RestoreOptions): Promise
     const target = await cluster.askLeader(queue, 'inspect', { uid: queue.uid, restore: header.id })
     return target !== undefined && target.value.hasSessionOwner !== false
   }
-  const plan = valueOf(
+  const plan = unwrap(
     await options.plan({ queues: [...queues, ...(header.skipped ?? [])], documents, hasSessionOwner }),
   )
   const restoreId = options.restoreId === undefined ? header.id : `${header.id}.${options.restoreId}`
@@ -132,7 +132,7 @@ async function readOutline(reader: RecordReader) {
   throw reader.invalid('the backup has too many queues and definitions')
 }
 
-function valueOf<Value>(result: Result<Value, string>): Value {
+function unwrap<Value>(result: Result<Value, string>): Value {
   if (result.ok) return result.value
   throw new BackupError(result.error)
 }
@@ -209,7 +209,7 @@ class RestoreWriter {
     const { definitions, plan } = this.#options
     if (definitions === undefined) return
     const filtered: Buffer[] = []
-    for (const document of documents) filtered.push(valueOf(await plan.filter(document, (text) => this.#warn(text))))
+    for (const document of documents) filtered.push(unwrap(await plan.filter(document, (text) => this.#warn(text))))
     for (const document of filtered) await this.#load(definitions, document)
   }
 

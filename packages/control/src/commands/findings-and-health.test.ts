@@ -1,15 +1,15 @@
 // The list of findings and the counts behind the metrics, on real metadata.
 import { plainToTable } from '@warren/codec'
-import { clusterFacts, healthReport, lastBackupMs, recordBackup } from '@warren/operations'
+import { clusterFacts, healthReport, lastBackupMs, type Place, recordBackup } from '@warren/operations'
 import { beforeEach, expect, test } from 'vitest'
 import { IDLE, IDS } from '../../test-support/fake-app.ts'
 import { declared, declareQueue, foundCluster, mirrorAll } from '../../test-support/fake-cluster.ts'
 import { FakeNode, run } from '../../test-support/fake-node.ts'
 
-let node
-let place
+let node: FakeNode
+let place: Place
 /** The state of each queue in use, by name. */
-let led
+let led = new Map()
 
 beforeEach(() => {
   node = new FakeNode('a')

@@ -289,11 +289,7 @@ export class NodeRuntime implements NodeControl {
         state.service = service
         this.#identity.watch(service, (error) => this.#failed(error))
         service.onMembers(this.#options.onMembers)
-        service.onEvents((events) => {
-          // A start applies old changes again, or catches up with those that the other nodes have logged.
-          const isForcing = forced !== undefined && events.some((event) => isForgotten(event, forced.forget))
-          if (this.#state.kind === 'running' || isForcing) logDeletionEvents(log, events)
-        })
+        service.onEvents((events) => this.#logDeletions(events, forced?.forget ?? []))
         service.onDeclaredDown((reason) => this.#restart(reason))
         service.onPartition((event) => this.#onPartition(event, service))
         // The service starts after this callback returns, and can be stopped only then.
@@ -359,6 +355,12 @@ export class NodeRuntime implements NodeControl {
     if (stopAsked.aborted) log.info('application was stopped while it started', { node: this.name })
     else log.error('application did not start', { ...refusal })
     return fail(stopAsked.aborted ? { kind: 'stopped' } : refusal)
+  }
+
+  /** A start applies old changes again, or catches up with those that the other nodes have logged. */
+  #logDeletions(events: readonly MetadataEvent[], forgotten: readonly NodeId[]): void {
+    const isForcing = events.some((event) => event.kind === 'memberRemoved' && forgotten.includes(event.member.id))
+    if (this.#state.kind === 'running' || isForcing) logDeletionEvents(this.#options.log, events)
   }
 
   #forcedStartFiles(): ForcedStartFiles {
@@ -435,8 +437,4 @@ export class NodeRuntime implements NodeControl {
     this.#last = turn.catch(() => undefined) // The caller receives the error.
     return turn
   }
-}
-
-function isForgotten(event: MetadataEvent, forgotten: readonly NodeId[]): boolean {
-  return event.kind === 'memberRemoved' && forgotten.includes(event.member.id)
 }

@@ -27,9 +27,9 @@ const cleanups: (() => unknown)[] = []
 /** The operations that have responded with status 200 and something to validate. */
 const validated = new Set<string>()
 
-const get = async (path: string) => (await api('GET', path)).json as any
+const get = async (path: string) => (await api('GET', path)).json
 
-async function must(method: string, path: string, body?: unknown): Promise<any> {
+async function must(method: string, path: string, body?: unknown) {
   const { status, text, json } = await api(method, path, body)
   expect(status, `${method} ${path}: ${text}`).toBeLessThan(300)
   return json
@@ -42,7 +42,7 @@ function validate(route: string, status: number, json: unknown): void {
 }
 
 /** `given` has the path parameters that differ from the usual ones, and may have a `query`. */
-async function check(route: string, given: Record<string, string> = {}, body?: unknown): Promise<any> {
+async function check(route: string, given: Record<string, string> = {}, body?: unknown) {
   const [method, pattern] = route.split(' ')
   const path = pattern.replace(/\{(\w+)\}/g, (_, key) => encodeURIComponent(given[key] ?? names[key] ?? 'none'))
   const { status, json } = await api(method, `${path}?${given['query'] ?? ''}`, body)
@@ -156,7 +156,7 @@ afterAll(async () => {
 })
 
 test('no response has an empty schema, or an object or a list without a description of its contents', () => {
-  const visit = (schema: any, path: string): void => {
+  const visit = (schema, path: string): void => {
     const { properties = {}, items, additionalProperties, anyOf = [], prefixItems = [] } = schema
     const parts = [...Object.values(properties), ...anyOf, ...prefixItems, items, additionalProperties].filter(Boolean)
     const isLeaf = schema.$ref !== undefined || schema.maxItems === 0 || !/object|array|undefined/.test(schema.type)
@@ -239,7 +239,7 @@ test('every GET responds as documented for each kind of object, as a page, with 
 })
 
 test('signing in and out responds as documented', async () => {
-  const send = async (route: string, body?: string, cookie = ''): Promise<{ json: any; cookie: string }> => {
+  const send = async (route: string, body?: string, cookie = '') => {
     const [method, path] = route.split(' ')
     const response = await fetch(`${broker.httpUrl}/api${path}`, {
       method,
