@@ -56,7 +56,18 @@ export interface ScenarioDriver {
 const vhost = '/' as VhostName
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
-const SUBJECTS = [permissions, limits, alarms, confirms, storedMessages, consumers, restart, failover, memory, slowSubscribers]
+const SUBJECTS = [
+  permissions,
+  limits,
+  alarms,
+  confirms,
+  storedMessages,
+  consumers,
+  restart,
+  failover,
+  memory,
+  slowSubscribers,
+]
 
 export function runScenarios(driver: ScenarioDriver): void {
   describe.each([

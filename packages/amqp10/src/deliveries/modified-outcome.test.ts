@@ -235,3 +235,15 @@ test('the annotations of all queues share a part of the memory, until their mess
   await later.manage('DELETE', Q)
   expect(annotations.bytes).toBe(0)
 })
+
+test('annotations that wait for another node are bounded, and their outcomes still apply', async () => {
+  const started = await start('c')
+  const { cluster, client } = started
+  await deliverMore(started, 4_400)
+  const first = client.messages[0].id
+  for (let id = first; id < first + 4_400; id += 1_100)
+    client.dispose(id, modified({ 'x-a': 'x'.repeat(8_000) }, true), { last: id + 1_099 })
+  await cluster.quiet()
+  expect(cluster.node('c').logLines.filter((line) => line.includes('too many annotations are waiting'))).toHaveLength(1)
+  expect((await client.manage('GET', '/queues/dead'))[1].message_count).toBe(4_400)
+})

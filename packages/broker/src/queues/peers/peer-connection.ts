@@ -82,6 +82,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       lane: this.lane,
       clock,
       timers,
+      log,
       replicas: options.mirrors,
       afterPublishes,
       mark: this.#mark,

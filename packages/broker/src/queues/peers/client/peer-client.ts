@@ -29,6 +29,7 @@ import { ByteWriter, readU32, readU64, writeU16, writeU32, writeU64 } from '@war
 import {
   type Clock,
   fail,
+  type Log,
   type LogIndex,
   type MessageRef,
   type NodeId,
@@ -71,12 +72,15 @@ import { RemotePublishes } from './remote-publishes.ts'
 
 /** Publishes fail beyond this backlog. It is reached only if publishers ignore the gate, or if there are very many. */
 const WAITING_BYTES_MAX = 134_217_728
+/** A small disposition can annotate thousands of deliveries. A queue stores less than this. */
+const ANNOTATION_BYTES_MAX = 33_554_432
 const LEADER_DOWN: QueueError = { kind: 'leaderDown' }
 
 interface PeerClientOptions {
   readonly lane: PeerLane
   readonly clock: Clock
   readonly timers: Timers
+  readonly log: Log
   readonly replicas: LocatesReplicated
   /** Runs `action` once this node's earlier publishes to the queue have been sent (`ResendBuffer`). */
   readonly afterPublishes: (uid: QueueUid, action: () => void) => void
@@ -105,6 +109,10 @@ export class PeerClient implements ConsumerPeer {
   #targetCount = 0
   #isStoppedByPeer = false
   #sessionCount = 0
+  /** The size of the annotations that the peer has not answered. */
+  #annotationBytes = 0
+  #hasDroppedAnnotations = false
+  readonly #log: Log
 
   constructor(options: PeerClientOptions) {
     this.#lane = options.lane
@@ -113,6 +121,7 @@ export class PeerClient implements ConsumerPeer {
     this.clock = options.clock
     this.#afterPublishes = options.afterPublishes
     this.#requests = new PeerRequests(options.clock, options.timers)
+    this.#log = options.log
   }
 
   get peer(): NodeId {
@@ -242,8 +251,21 @@ export class PeerClient implements ConsumerPeer {
 
   /** The lane must be open. If the request fails, the settlement that follows it is lost too. */
   annotate(uid: QueueUid, index: LogIndex, annotations: Buffer): void {
-    const ignore = (): void => {}
-    const body = this.#begin(new AnsweredRequest(ignore, ignore), uid, REQUEST_TIMEOUT_MS)
+    const bytes = annotations.length
+    if (this.#annotationBytes + bytes > ANNOTATION_BYTES_MAX) {
+      if (!this.#hasDroppedAnnotations)
+        this.#log.warn('too many annotations are waiting for another node: further ones are dropped', {
+          peer: this.peer,
+        })
+      this.#hasDroppedAnnotations = true
+      return
+    }
+    this.#annotationBytes += bytes
+    const answered = (): void => {
+      this.#annotationBytes -= bytes
+      if (this.#annotationBytes === 0) this.#hasDroppedAnnotations = false
+    }
+    const body = this.#begin(new AnsweredRequest(answered, answered), uid, REQUEST_TIMEOUT_MS)
     body.u64(index)
     body.longBytes(annotations)
     this.#send(KIND_ANNOTATE)
