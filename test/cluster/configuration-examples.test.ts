@@ -120,3 +120,24 @@ test('static shovels, the event exchange, the credential validator and definitio
   })
   await client.close()
 })
+
+test('a static shovel moves messages between AMQP 1.0 addresses', async () => {
+  const node = await startNode(newFolder(), {
+    advanced: `[{rabbitmq_shovel, [{shovels, [{ten, [
+      {source, [{protocol, amqp10}, {uris, ["amqp://"]}, {source_address, <<"/queues/from">>}]},
+      {destination, [{protocol, amqp10}, {uris, ["amqp://"]}, {target_address, <<"/queues/to">>},
+        {properties, [{content_type, <<"text/plain">>}]}, {application_properties, [{<<"hops">>, 1}]}]},
+      {reconnect_delay, 0.1}]}]}]}].`,
+  })
+  const client = await connect(node.uri)
+  const channel = await client.createChannel()
+  for (const queue of ['from', 'to']) await channel.assertQueue(queue)
+  channel.sendToQueue('from', Buffer.from('hello'))
+  expect(await new Promise((resolve) => void channel.consume('to', resolve, { noAck: true }))).toMatchObject({
+    content: Buffer.from('hello'),
+    properties: { contentType: 'text/plain', headers: { hops: 1 } },
+  })
+  const status = { type: 'static', state: 'running', source_protocol: 'amqp10', destination_protocol: 'amqp10' }
+  expect((await node.control('shovel_status', []))?.rows).toMatchObject([status])
+  await client.close()
+})

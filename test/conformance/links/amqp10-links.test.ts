@@ -1,5 +1,8 @@
 // Shovels with the protocol amqp10, and migrations of AMQP 1.0 messages. A second Warren stands in for RabbitMQ.
 import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { type Broker, startBroker } from '@warren/server'
 import { type Facts, take, withChannel } from '@warren/testkit/embedded'
 import { until } from '@warren/testkit/nodes'
@@ -16,11 +19,14 @@ const NATIVE = {
 }
 const NESTED = { limits: [1, 2], by: { name: 'me' } }
 
+const directory = mkdtempSync(join(tmpdir(), 'warren-amqp10-links-'))
+const startWarren = () => startBroker({ http: true, protocols: ['mqtt'], directory })
+
 let old: Broker
 let warren: Broker
 beforeAll(async () => {
   old = await startBroker({ http: true })
-  warren = await startBroker({ http: true, protocols: ['mqtt'] })
+  warren = await startWarren()
 })
 afterEach(async () => {
   await ask('DELETE', '/migration?force=true')
@@ -32,6 +38,7 @@ afterEach(async () => {
 afterAll(async () => {
   await warren.stop()
   await old.stop()
+  rmSync(directory, { recursive: true })
 })
 
 async function ask(method: string, path: string, body?: unknown, broker = warren, login = 'guest:guest') {
@@ -214,7 +221,7 @@ test.each([
   expect((await ask('GET', '/migration/proof')).value).toMatchObject({ missing: [], unknown: [] })
 })
 
-test('verify and finish report messages that left the source without being moved', async () => {
+test('verify and finish report messages that left the source without being moved, also after a restart', async () => {
   await declare('q')
   await ask('PUT', '/policies/%2F/full', {
     pattern: '^q$',
@@ -233,6 +240,10 @@ test('verify and finish report messages that left the source without being moved
     String((await proof())['missing']).includes('10 messages left the queue'),
   )
   expect((await proof())['totals']).toMatchObject({ missing: 10, carried_here: 1_000 })
+  await warren.stop()
+  warren = await startWarren()
+  expect((await proof())['totals']).toMatchObject({ missing: 10 })
+  expect((await ask('DELETE', '/migration')).status).toBe(409)
 })
 
 test('the way back stays open after devices have resumed or created sessions on Warren', async () => {

@@ -130,3 +130,34 @@ test('messages that have the offset of a stream leave another queue after a fail
     await until('all messages have arrived', () => received.size === HEALTHY.length + 1)
   })
 })
+
+test('repeated failures of an exchange federation link requeue a healthy message once', async () => {
+  const { uri, state } = await failingSource()
+  const upstream = { uri, 'reconnect-delay': 0.01, 'queue-type': 'quorum' }
+  const isRunning = async () =>
+    ((await brokers.ask('GET', '/federation-links')).value as readonly Facts[]).some(
+      ({ exchange, status }) => exchange === 'events' && status === 'running',
+    )
+  await withChannel(brokers.here, async (channel) => {
+    const counts = new Map<string, number>()
+    await channel.assertExchange('events', 'fanout')
+    await channel.assertQueue('listener')
+    await channel.bindQueue('listener', 'events', '')
+    await channel.consume('listener', (message) => {
+      counts.set(String(message?.content), message?.properties.headers?.['x-delivery-count'] ?? 0)
+    })
+    await brokers.ask('PUT', '/parameters/federation-upstream/%2F/events', { value: upstream })
+    const definition = { 'federation-upstream': 'events' }
+    await brokers.ask('PUT', '/policies/%2F/events', { pattern: '^events$', definition })
+    await until('the link runs', isRunning)
+    await withChannel(brokers.there, async (remote) => {
+      for (const body of [MARK, ...HEALTHY]) remote.publish('events', '', Buffer.from(body))
+      await remote.waitForConfirms()
+    })
+    await until('the source has failed three times', () => state.failures >= 3)
+    state.isRepaired = true
+    await until('all messages have arrived', () => counts.size === HEALTHY.length + 1)
+    expect(counts.get(MARK)).toBeGreaterThanOrEqual(3)
+    expect(Math.max(...HEALTHY.map((body) => counts.get(body) ?? 0))).toBeLessThanOrEqual(1)
+  })
+})
