@@ -229,6 +229,7 @@ function byUse<Value>(create: () => Value): Record<MemoryUse, Value> {
     unacknowledged: create(),
     annotations: create(),
     backlog: create(),
+    shovel: create(),
     retained: create(),
     deduplication: create(),
     cache: create(),

@@ -30,6 +30,8 @@ export const MEMORY_USES = {
   /** Further annotations are dropped. */
   annotations: { share: 0.05, text: 'the annotations that consumers add to messages' },
   backlog: { share: 0.08, text: 'messages that wait for slow subscribers outside a queue' },
+  /** Each link buffers little more than one message. */
+  shovel: { share: 0.1, text: 'the buffers of shovels and federation links' },
   retained: { share: 0.1, text: 'retained topics' },
   /** A new id replaces the oldest. */
   deduplication: { share: 0.2, text: 'deduplication ids' },

@@ -50,8 +50,13 @@ export function startShovels({ metadata, broker, self, staticShovels, log }: Nod
     return connectInside(broker, address, owner, protocol && amqp10)
   }
   const dialer: Dialer = { dial: (address, owner, protocol) => dialed(owner, () => open(address, owner, protocol)) }
+  const account = broker.memory.open()
   const parts = {
     dialer,
+    memory: {
+      charge: (bytes: number) => account.charge('shovel', bytes),
+      isFull: () => account.isFull('shovel'),
+    },
     clock: NODE_CLOCK,
     timers: NODE_TIMERS,
     random: NODE_RANDOM,

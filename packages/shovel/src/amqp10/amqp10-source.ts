@@ -40,6 +40,10 @@ export class Amqp10Source implements Source, Consumers {
     return this.#connection.wasInterrupted
   }
 
+  get heldBytes(): number {
+    return this.#connection.heldBytes
+  }
+
   listen(owner: ConnectionOwner): void {
     this.#connection.listen({
       delivered: (id, isSettled, buffer, start, end) => {

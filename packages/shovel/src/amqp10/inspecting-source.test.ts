@@ -22,11 +22,13 @@ interface Message {
   readonly names?: readonly string[]
   /** The body over AMQP 0-9-1, if it is not the same. */
   readonly basicBody?: string
+  /** The size of the body over AMQP 1.0, if it is not the same. */
+  readonly bodyBytes?: number
 }
 
 const binary = (bytes: Buffer) => ({ type: 'binary', value: bytes }) as const
 
-function asAmqp10({ id, count, names = [] }: Message, isQuorum: boolean): Buffer {
+function asAmqp10({ id, count, names = [], bodyBytes = 0 }: Message, isQuorum: boolean): Buffer {
   const writer = new ByteWriter()
   const section = (descriptor: number, value: Value): void => {
     writeDescriptor(writer, descriptor)
@@ -37,7 +39,7 @@ function asAmqp10({ id, count, names = [] }: Message, isQuorum: boolean): Buffer
   section(Descriptor.PROPERTIES, { type: 'list', value: [...Array(5).fill(NULL_VALUE), binary(Buffer.of(id))] })
   const entries = names.map((name) => [stringValue(name), stringValue('v')] as const)
   section(Descriptor.APPLICATION_PROPERTIES, { type: 'map', value: entries })
-  section(Descriptor.DATA, binary(Buffer.from('ping')))
+  section(Descriptor.DATA, binary(Buffer.alloc(bodyBytes || 4, 'ping')))
   return writer.toBuffer()
 }
 
@@ -56,11 +58,11 @@ function asBasic({ id, count, names, basicBody = 'ping' }: Message): Buffer {
 }
 
 /** Reads a queue that behaves as those of RabbitMQ 4, and returns what the source has reported and acknowledged. */
-async function read(messages: readonly Message[], { isQuorum = true, isContested = false } = {}) {
+async function read(messages: readonly Message[], { isQuorum = true, isContested = false, deliveryLimit = 20 } = {}) {
   const returns = messages.filter(({ count }) => count > 0)
   const fresh = messages.filter(({ count }) => count === 0)
   const taken: Message[] = []
-  const moved: { readonly acknowledged: number; readonly id: number; readonly headers: readonly string[] }[] = []
+  const moved: { readonly acknowledged: number; readonly id: number; readonly heldBytes: number }[] = []
   let [owner10, owner091, reported, steals] = [undefined, undefined, undefined, isContested ? 1 : 0]
   const take = (): Message | undefined => {
     const message = returns.shift() ?? fresh.shift()
@@ -76,7 +78,7 @@ async function read(messages: readonly Message[], { isQuorum = true, isContested
   }
   let turns = 0
   const amqp10 = {
-    ...{ wake() {}, flush() {}, echo: turn, attach: async () => ({ credit: 0 }) },
+    ...{ heldBytes: 0, wake() {}, flush() {}, echo: turn, attach: async () => ({ credit: 0 }) },
     listen: (owner) => (owner10 = owner),
     settle: (first, _last, outcome) => settle(first, outcome === Code.accepted),
     async until(isDone) {
@@ -93,7 +95,7 @@ async function read(messages: readonly Message[], { isQuorum = true, isContested
     },
   }
   const basic = {
-    ...{ isRedelivered: false, flush() {}, call: () => turn() },
+    ...{ heldBytes: 0, isRedelivered: false, flush() {}, call: () => turn() },
     listen: (owner) => (owner091 = owner),
     settle: (tag, _multiple, positive) => settle(tag, positive),
     get(_queue, count) {
@@ -110,7 +112,12 @@ async function read(messages: readonly Message[], { isQuorum = true, isContested
       }
     },
   }
-  const options = { address: '', queue: 'q', deliveryLimit: isQuorum ? 20 : undefined, rotation: new Rotation() }
+  const options = {
+    address: '',
+    queue: 'q',
+    deliveryLimit: isQuorum ? deliveryLimit : undefined,
+    rotation: new Rotation(),
+  }
   const source = new InspectingSource(amqp10, basic, options)
   const reason = await new Promise((lost) => {
     source.listen({
@@ -121,6 +128,7 @@ async function read(messages: readonly Message[], { isQuorum = true, isContested
         const { headers = [] } = source.restore(editor.original)
         const id = headers.find(({ name }) => name === 'x-correlation-id')?.value.value[0]
         reported = { id, isAmqp10: source.original !== undefined, headers: headers.map(({ name }) => name) }
+        reported.heldBytes = source.heldBytes
         source.settle(tag, false, true)
       },
     })
@@ -154,4 +162,11 @@ test('a message whose two forms have different bodies does not block a classic q
 test('the user properties of an MQTT message keep their order, although RabbitMQ sorts headers', async () => {
   const names = ['unit', 'area', 'meter']
   expect(await read([{ id: 0, count: 0, names }])).toMatchObject([{ headers: names, isAmqp10: false }])
+})
+
+test('large messages that cannot be returned are moved in order before their batch is complete', async () => {
+  const messages = ids(31).map((id) => ({ id, count: 0, bodyBytes: id < 15 ? 0 : 8 * 1_048_576 }))
+  const moved = await read(messages, { deliveryLimit: 0 })
+  expect(moved.map(({ acknowledged }) => acknowledged)).toEqual(ids(31))
+  expect(Math.max(...moved.map(({ heldBytes }) => heldBytes))).toBeLessThan(48 * 1_048_576)
 })

@@ -52,7 +52,7 @@ interface Inspected {
 const BATCH_MAX = 256
 /** The size that batches aim at, going by the largest message of the previous one. */
 const BATCH_BYTES = 1_048_576
-/** The rest of a batch that exceeds this is returned, and read again in the next. */
+/** The rest of a batch that exceeds this is returned and read again in the next, or moved at once (I3). */
 const BATCH_BYTES_MAX = 32 * 1_048_576
 /** RabbitMQ decodes a body of the type `amqp-1.0`, so such a message never matches its inspection. */
 const FRUITLESS_BATCHES_MAX = 8
@@ -79,6 +79,7 @@ export class InspectingSource implements Source, Consumers {
   #reading: Promise<void> | undefined
   #batch: Inspected[] = []
   #batchBytes = 0
+  #largestBytes = 1
   /** The ids of the deliveries beyond `BATCH_BYTES_MAX`. */
   #excess: number[] = []
   /** The delivery tags to requeue (I2). */
@@ -103,6 +104,10 @@ export class InspectingSource implements Source, Consumers {
     return this.#step === 'batch' || this.#batch.length > 0
   }
 
+  get heldBytes(): number {
+    return this.#batchBytes + this.#options.rotation.heldBytes + this.#amqp10.heldBytes + this.#basic.heldBytes
+  }
+
   listen(owner: ConnectionOwner): void {
     const nothing = (): void => undefined
     this.#owner = {
@@ -117,7 +122,7 @@ export class InspectingSource implements Source, Consumers {
     this.#amqp10.listen({
       delivered: (id, _isSettled, buffer, start, end) => this.#inspect(id, buffer, start, end),
       settled: nothing,
-      turnEnded: nothing,
+      turnEnded: () => owner.turnEnded(),
       drained: nothing,
       lost: (reason) => {
         const { wasInterrupted, wasRefused } = this.#amqp10
@@ -216,8 +221,7 @@ export class InspectingSource implements Source, Consumers {
       if (more > 0) amqp10.grant(link, more, true)
       await amqp10.until(() => link.credit === 0)
       const isRotating = this.#isRotating()
-      const largest = Math.max(1, ...this.#batch.map(({ bytes }) => bytes.length))
-      size = isRotating ? 1 : Math.max(1, Math.min(2 * size, BATCH_MAX, Math.floor(BATCH_BYTES / largest)))
+      size = isRotating ? 1 : Math.max(1, Math.min(2 * size, BATCH_MAX, Math.floor(BATCH_BYTES / this.#largestBytes)))
       const returned = await this.#giveBack(link)
       if (isRotating) for (const sections of returned) rotation.returned(sections)
       await this.#finishBatch(isRotating ? 0 : returned.length)
@@ -238,8 +242,14 @@ export class InspectingSource implements Source, Consumers {
     const isMessage = sections.scan(bytes, 0, bytes.length)
     const deliveryCount = isMessage ? deliveryCountOf(sections) : 0
     const mayReturn = isMessage && this.#mayReturn(deliveryCount)
-    if (mayReturn && this.#batchBytes > BATCH_BYTES_MAX) {
-      this.#excess.push(id)
+    this.#largestBytes = Math.max(this.#largestBytes, bytes.length)
+    if (this.#batchBytes > BATCH_BYTES_MAX) {
+      if (mayReturn) this.#excess.push(id)
+      else {
+        const returned = this.#batch.findIndex((one) => one.returned !== undefined)
+        this.#reportUpTo(returned < 0 ? this.#batch.length : returned)
+        this.#report(id, bytes)
+      }
       return
     }
     this.#batchBytes += bytes.length
@@ -271,6 +281,7 @@ export class InspectingSource implements Source, Consumers {
     await this.#amqp10.until(() => this.#pendingGets <= 0)
     this.#reportUpTo(this.#batch.length)
     this.#batchBytes = 0
+    this.#largestBytes = 1
     this.#excess = []
     this.#owner?.turnEnded()
     const strays = this.#strays.splice(0)

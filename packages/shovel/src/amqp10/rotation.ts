@@ -9,6 +9,8 @@ import { deliveryCountOf } from './deliveries.ts'
 /** Beyond this, only the fingerprints of further messages are kept. */
 const KEPT_BYTES_MAX = 32 * 1_048_576
 const MESSAGES_MAX = 100_000
+/** An estimate of the heap that the entries of one message take. */
+const ENTRY_BYTES = 300
 /** The same message has then failed twice, so every other one was read in between. */
 const FAILURES_MAX = 2
 
@@ -39,6 +41,10 @@ export class Rotation {
   /** Whether the inspection has come round, so that the messages can be fetched. */
   get isComplete(): boolean {
     return this.#hasRepeated || this.#failures >= FAILURES_MAX || this.#count >= MESSAGES_MAX
+  }
+
+  get heldBytes(): number {
+    return this.#keptBytes + this.#count * ENTRY_BYTES
   }
 
   failed(): void {

@@ -33,6 +33,7 @@ function draining() {
     limit: undefined,
     prefetch: 1,
     wary: undefined,
+    memory: { charge: nothing, isFull: () => false },
     timers: time,
     clock: time,
     tally,

@@ -5,7 +5,8 @@
  *    settles. No state is needed per message.
  * C2 With `on-confirm`, a delivery is acknowledged only after its publish was confirmed. After any crash in between,
  *    the source redelivers it.
- * C3 Memory is bounded: the source is not read while the destination does not accept what was sent.
+ * C3 Memory is bounded: the source is not read while the destination does not accept what was sent. The buffers of
+ *    both ends are charged to the node's account. While that is full the limit is lower, but no link waits for another.
  * C4 A nacked message is requeued at most once, because its queue may have a delivery limit (20 by default for quorum
  *    queues in RabbitMQ 4). On redelivery a copy is kept and republished until it is confirmed. Republished copies are
  *    the exception to C1.
@@ -21,7 +22,7 @@ import type { Clock, Timer, Timers } from '@warren/kernel'
 import { STREAM_OFFSET } from '../client/channel-calls.ts'
 import type { ConnectionOwner } from '../client/client-connection.ts'
 import type { AckMode } from '../parameters/shovel-parameter.ts'
-import type { Destination, Source } from './ends.ts'
+import type { Destination, LinkMemory, Source } from './ends.ts'
 import { OpenTags } from './open-tags.ts'
 import type { Publisher } from './publisher.ts'
 import { Repeats } from './repeats.ts'
@@ -49,6 +50,7 @@ export interface CarrierOptions {
   readonly limit: number | undefined
   /** The source's prefetch count; 0 is unlimited. */
   readonly prefetch: number
+  readonly memory: LinkMemory
   readonly timers: Timers
   readonly clock: Clock
   /** Counts that continue across runs, or undefined if they are not needed. */
@@ -63,6 +65,8 @@ export interface CarrierOptions {
 
 /** Limits the bytes buffered for the destination, and separately those of retained copies (C3). */
 const UNSENT_BYTES_MAX = 1_048_576
+/** The limit while the account is full. A socket with less to send would not report that it has drained. */
+const SCARCE_BYTES_MAX = 131_072
 /** The pause after a nack. Without it, the requeued message would be redelivered and refused in a tight loop. */
 const REFUSED_MS = 100
 /**
@@ -90,6 +94,7 @@ export class Carrier {
   #destination: Destination
   #wary: WaryOwner | undefined
   #streamOffset: number | undefined
+  #chargedBytes = 0
   #isOver = false
   #isBlocked = false
   /** Why the source was lost, while a wary carrier waits for its last confirm. */
@@ -146,6 +151,7 @@ export class Carrier {
   stop(): void {
     if (this.#isOver) return
     this.#isOver = true
+    this.#charge(0)
     this.#rest?.cancel()
     this.#drainTimer?.cancel()
     this.#tally.uncertain += this.#open.size
@@ -407,10 +413,19 @@ export class Carrier {
   /** Pauses or resumes reading from the source (C3). */
   #applyBackPressure(): void {
     if (this.#isOver) return
-    const { source } = this.#options
-    const hasCapacity = Math.max(this.#destination.unsentBytes, this.#repeats.bytes) <= UNSENT_BYTES_MAX
+    const { source, memory } = this.#options
+    const { unsentBytes } = this.#destination
+    const copyBytes = this.#repeats.bytes
+    this.#charge(source.heldBytes + unsentBytes + copyBytes)
+    const hasCapacity = Math.max(unsentBytes, copyBytes) <= (memory.isFull() ? SCARCE_BYTES_MAX : UNSENT_BYTES_MAX)
     if (hasCapacity && !this.#isBlocked && this.#rest === undefined) source.resume()
     else source.pause()
+  }
+
+  /** Sets this carrier's part of the account. */
+  #charge(bytes: number): void {
+    this.#options.memory.charge(bytes - this.#chargedBytes)
+    this.#chargedBytes = bytes
   }
 
   #end(reason: string | undefined): void {

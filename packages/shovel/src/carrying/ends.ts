@@ -15,6 +15,8 @@ export interface Source {
   readonly wasRefused?: boolean
   /** Whether the source has taken messages from its queue that it has not reported yet. */
   readonly isHolding?: boolean
+  /** The memory of those messages, and of one that has arrived in part. */
+  readonly heldBytes: number
   listen(owner: ConnectionOwner): void
   /** Acknowledges or requeues. The settlement is sent by `flush`. */
   settle(tag: number, multiple: boolean, positive: boolean): void
@@ -33,4 +35,11 @@ export interface Destination {
   readonly wasRefused: boolean
   listen(owner: ConnectionOwner): void
   flush(): void
+}
+
+/** The node's memory account for the buffers of all its links (decision 0049). */
+export interface LinkMemory {
+  /** A negative number releases. */
+  charge(bytes: number): void
+  isFull(): boolean
 }

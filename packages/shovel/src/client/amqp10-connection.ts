@@ -179,6 +179,11 @@ export class Amqp10Connection {
     return failure instanceof Ended ? failure.condition === 'amqp:internal-error' : failure !== undefined
   }
 
+  /** The memory of a message that has arrived in part. */
+  get heldBytes(): number {
+    return this.#partialMessage?.bytes.buffer.length ?? 0
+  }
+
   get unsentBytes(): number {
     return this.#stream.unsentBytes + this.#out.length
   }

@@ -1,4 +1,11 @@
-import { type BasicProperties, ByteWriter, encodeContentHeader, encodeMethodFrame, type Method } from '@warren/codec'
+import {
+  type BasicProperties,
+  ByteWriter,
+  encodeBodyFrames,
+  encodeContentHeader,
+  encodeMethodFrame,
+  type Method,
+} from '@warren/codec'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { type BrokerAddress, parseBrokerAddress } from '../addresses/broker-address.ts'
@@ -16,13 +23,22 @@ function scriptedBroker(timers: ManualTime) {
   const written: Buffer[] = []
   const owners: StreamOwner[] = []
   const write = (bytes: Buffer): void => void written.push(Buffer.from(bytes))
+  const pausing = (isPaused: boolean) => () => void Object.assign(stream, { isPaused })
+  const stream = {
+    write,
+    unsentBytes: 0,
+    isPaused: false,
+    pause: pausing(true),
+    resume: pausing(false),
+    destroy: nothing,
+  }
   const dial = (_: BrokerAddress, owner: StreamOwner) => {
     owners.push(owner)
-    return { write, unsentBytes: 0, pause: nothing, resume: nothing, destroy: nothing }
+    return stream
   }
   const connection = new ClientConnection(address, 'test', { dialer: { dial }, timers })
   const send = (bytes: Buffer): void => owners[0]?.received(bytes, bytes.length)
-  return { connection, written, send }
+  return { connection, stream, written, send }
 }
 
 function frameOf(method: Method, channel = CARRYING): Buffer {
@@ -56,6 +72,7 @@ function shovel(options: Partial<CarrierOptions> = {}, rewrite: PublishRules['re
     limit: undefined,
     prefetch: 10,
     wary: undefined,
+    memory: { charge: () => undefined, isFull: () => false },
     timers: time,
     clock: time,
     tally,
@@ -115,4 +132,24 @@ test('a frame_max below the minimum of the protocol is refused', async () => {
   await new Promise(setImmediate)
   send(frameOf({ kind: 'connection.tune', channelMax: 0, frameMax: 8, heartbeat: 0 }, 0))
   await expect(opened).rejects.toThrow("the broker's frame_max of 8 is below the minimum")
+})
+
+test.each([false, true])('buffers are charged until the link ends, and are smaller if memory is full: %s', (isFull) => {
+  let charged = 0
+  const { source, destination } = shovel({ memory: { charge: (bytes) => (charged += bytes), isFull: () => isFull } })
+  const body = new ByteWriter()
+  encodeBodyFrames(Buffer.alloc(500_000), CARRYING, 100_000, body)
+  const message = (tag: number) => Buffer.concat([delivery(tag, {}, 500_000), body.view()])
+  source.send(message(1).subarray(0, 400_000))
+  expect(charged).toBeGreaterThanOrEqual(300_000)
+  expect(source.stream.isPaused).toBe(false)
+  destination.stream.unsentBytes = 500_000
+  source.send(message(1).subarray(400_000))
+  expect([charged, source.stream.isPaused]).toEqual([500_000, isFull])
+  destination.stream.unsentBytes = 0
+  destination.send(ack(1))
+  expect([charged, source.stream.isPaused]).toEqual([0, false])
+  source.send(message(2).subarray(0, 400_000))
+  destination.send(Buffer.from('03000100000000ce', 'hex'))
+  expect(charged).toBe(0)
 })

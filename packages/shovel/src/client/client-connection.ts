@@ -25,7 +25,7 @@ import {
 import type { Timer, Timers } from '@warren/kernel'
 import type { BrokerAddress } from '../addresses/broker-address.ts'
 import type { ByteStream, Dialer } from './byte-stream.ts'
-import { FrameReader } from './frame-reader.ts'
+import { CACHED_BYTES_MAX, FrameReader } from './frame-reader.ts'
 
 /** The channel for deliveries, publishes and their settlements. */
 export const CARRYING = 1
@@ -130,6 +130,10 @@ export class ClientConnection {
     return this.#failure instanceof Refused ? this.#failure.isInternal : this.#failure !== undefined
   }
 
+  get heldBytes(): number {
+    return this.#reader.heldBytes
+  }
+
   get unsentBytes(): number {
     return this.#stream.unsentBytes + this.#out.length
   }
@@ -158,7 +162,7 @@ export class ClientConnection {
     if (length === 0) return
     this.#hasSent = true
     if (this.#failure === undefined) this.#stream.write(this.#out.view())
-    this.#out = new ByteWriter(Math.max(WRITER_BYTES, length))
+    this.#out = new ByteWriter(Math.max(WRITER_BYTES, Math.min(length, 2 * CACHED_BYTES_MAX)))
   }
 
   /** Logs in and opens the message channel. */

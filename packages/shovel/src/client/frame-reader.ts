@@ -38,6 +38,8 @@ const COUNT_BYTES = 4
 const FRAME_BYTES_MAX = 16 * 1024 ** 2
 /** The largest `max_message_size` that RabbitMQ and Warren accept. */
 const BODY_BYTES_MAX = 512 * 1024 ** 2
+/** An idle link keeps no larger buffer for its next message. */
+export const CACHED_BYTES_MAX = 262_144
 
 export class FrameReader {
   owner: ConnectionOwner | undefined = undefined
@@ -53,6 +55,11 @@ export class FrameReader {
 
   constructor(onMethod: (channel: number, method: Method) => void) {
     this.#onMethod = onMethod
+  }
+
+  /** The memory of a message that has arrived in part. */
+  get heldBytes(): number {
+    return this.#assembler.awaits === 'method' ? 0 : this.#assembler.buffer.length
   }
 
   /** Returns a protocol error, or undefined. */
@@ -121,6 +128,7 @@ export class FrameReader {
     const { buffer: whole, length } = assembler
     repairHeaders(whole, contentHeaderOffset(whole, 0))
     this.owner?.delivered(this.#tag, whole, 0, contentBitsOffset(whole, 0), contentHeaderOffset(whole, 0), length)
+    if (whole.length > CACHED_BYTES_MAX) assembler.abandon()
     return undefined
   }
 }

@@ -127,6 +127,7 @@ export class LinkRun {
       limit: undefined,
       tally: undefined,
       wary: recovery.isWary ? wary : undefined,
+      memory: this.#parts.memory,
       timers: this.#parts.timers,
       clock: this.#parts.clock,
       publisher: new Publisher({

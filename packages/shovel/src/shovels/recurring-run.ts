@@ -1,11 +1,13 @@
 /** Runs a shovel or federation link, and restarts it after a delay whenever it fails. */
 import type { Clock, Log, Random, Timer, Timers } from '@warren/kernel'
+import type { LinkMemory } from '../carrying/ends.ts'
 import { Recovery } from '../carrying/recovery.ts'
 import type { Dialer } from '../client/byte-stream.ts'
 
 /** The dependencies that a node supplies to its shovels and federation links. */
 export interface LinkParts {
   readonly dialer: Dialer
+  readonly memory: LinkMemory
   readonly timers: Timers
   readonly clock: Clock
   readonly random: Random

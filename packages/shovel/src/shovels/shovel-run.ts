@@ -161,13 +161,14 @@ export class ShovelRun {
   }
 
   #carry(from: OpenSource, to: OpenDestination, wary: WaryOwner | undefined): void {
-    const { timers, clock } = this.#parts
+    const { memory, timers, clock } = this.#parts
     this.#carrier = new Carrier({
       source: from.source,
       destination: to.destination,
       ackMode: this.#settings.ackMode,
       limit: this.#limit,
       prefetch: this.#settings.source.prefetch,
+      memory,
       timers,
       clock,
       tally: this.#past.tally,

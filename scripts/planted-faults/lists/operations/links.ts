@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const FAILING_SOURCE = 'test/conformance/links/failing-source.test.ts'
 const AMQP10 = 'test/conformance/links/amqp10-links.test.ts'
+const CONNECTION = 'packages/shovel/src/client/client-connection.test.ts'
 const INSPECTION = 'packages/shovel/src/amqp10/inspecting-source.test.ts'
 
 export const LINK_FAULTS: readonly PlantedFault[] = [
@@ -15,6 +16,12 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('links', 'packages/shovel/src/amqp10/inspecting-source.ts', INSPECTION, {
     'replaces-a-message-by-its-body': [' || !convertsTo(sections, address, properties)', ''],
+  }),
+  ...faultsIn('links', 'packages/shovel/src/carrying/carrier.ts', CONNECTION, {
+    'keeps-its-memory-charge': ['    this.#charge(0)\n', ''],
+  }),
+  ...faultsIn('links', 'packages/migration/src/verifying/carried-sums.ts', AMQP10, {
+    'forgets-stored-losses': ['{ vanished: count }', '{ vanished: 0 * count }'],
   }),
   ...faultsIn('links', 'packages/migration/src/verify-migration.ts', AMQP10, {
     'ignores-vanished-messages': ['sum.vanished - polled(sum)', '0 * sum.vanished'],
