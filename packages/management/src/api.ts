@@ -50,8 +50,8 @@ export interface ApiOptions extends SessionOptions {
 const PREFIX = '/api'
 const REFERENCE_PATH = '/api/index.html'
 const DOCUMENT_PATH = '/api/openapi.json'
-/** A name of 255 bytes, each percent-encoded twice. */
-const PARAMETER_LENGTH_MAX = 255 * 5
+/** The longest parameter is an MQTT topic, which only the limit on the URL and headers of a request bounds. */
+const PARAMETER_LENGTH_MAX = 16 * 1024
 
 export class Api {
   readonly #node: NodeControl

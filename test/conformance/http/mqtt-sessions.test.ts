@@ -69,6 +69,14 @@ test('an administrator reads a retained payload, also one that is too large for 
   expect((await cluster.ask(2, '/mqtt/retained/%2F/b')).status).toBe(404)
 })
 
+test('a retained message with a topic of several kilobytes can be read and deleted', async () => {
+  const topic = `long/${'t'.repeat(8_000)}`
+  await (await connect(1, 'publisher')).publishAsync(topic, 'value', { qos: 1, retain: true })
+  const path = `/mqtt/retained/%2F/${encodeURIComponent(topic)}`
+  expect(await get(path)).toMatchObject({ payload: 'value' })
+  expect((await cluster.ask(2, path, 'DELETE')).value).toEqual({ messages: 1 })
+})
+
 test('an offline session shows its filters and backlog, and no older disconnect after its node has failed', async () => {
   await (await connect(1, 'publisher')).publishAsync('meters/reset', 'now', { qos: 1 })
   expect(await get('/mqtt/sessions/%2F/Meter-3')).toMatchObject({
