@@ -142,7 +142,7 @@ export class RestoreTargets {
     if (obstacle !== undefined) return obstacle
     if (record?.exclusiveOwner !== undefined) return 'is exclusive to a connection'
     if (record !== undefined && isStream(record) !== queue.isStream) {
-      return `is ${queue.isStream ? 'not ' : ''}a stream, unlike in the backup. Delete it first.`
+      return `is ${queue.isStream ? 'not ' : ''}a stream, unlike in the backup. Use --to-queue to restore it under another name.`
     }
     if (record !== undefined && queue.name === MQTT_RETAINED_QUEUE) {
       return target.messages === 0 || target.merges === true
