@@ -51,6 +51,8 @@ export function agreeTerms(shared: SharedState, level: ProtocolLevel, packet: Co
     backlogBytesMax: config.backlogBytesMax,
     qos0BacklogMax: config.qos0BacklogMax,
     sessionQueueType: config.sessionQueueType,
+    // Without Session Present, an MQTT 5 client must discard its unacknowledged messages (MQTT-3.2.2-5).
+    defersQueue: version !== 5,
     discardsRetained: config.discardsRetained,
     packetBytesMax: packetBytesMaxOf(packet),
     topicAliasMax: Math.min(config.topicAliasMax, properties.topicAliasMaximum ?? 0),

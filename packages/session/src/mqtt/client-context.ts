@@ -36,5 +36,10 @@ export interface ClientContext extends SourceClient {
   readonly permissions: MqttPermissions
   readonly expirySeconds: number
   readonly sessionQueueType: MqttOptions['sessionQueueType']
+  readonly defersQueue: boolean
   readonly mayStoreSession: boolean
+  /** The session is persistent, and its queue is still deferred (`defersQueue`). */
+  readonly lacksQueue: boolean
+  /** Declares the session's queue if it is deferred. The caller holds the input. A failure ends the connection. */
+  withQueue(done: () => void): void
 }

@@ -65,7 +65,7 @@ interface Exchange {
 
 export class Inbound implements ChannelSink, ConfirmSink {
   readonly #client: ClientContext
-  readonly #store: SessionStore | undefined
+  #store: SessionStore | undefined = undefined
   readonly #exchanges = new Map<number, Exchange>()
   /** The serials of this connection's ids that queues must still remember, in ascending order (P4). */
   readonly #repeatable = new Set<number>()
@@ -84,8 +84,12 @@ export class Inbound implements ChannelSink, ConfirmSink {
   #whenStored: (() => void) | undefined = undefined
   #isAdvancing = false
 
-  constructor(client: ClientContext, store: SessionStore | undefined, incoming: SessionState['incoming']) {
+  constructor(client: ClientContext) {
     this.#client = client
+  }
+
+  /** In a persistent session this precedes the first QoS 2 message. */
+  useStore(store: SessionStore, incoming: SessionState['incoming']): void {
     this.#store = store
     for (const [packetId, id] of incoming) this.#exchanges.set(packetId, { id, serial: 0, unanswered: 0 })
   }
@@ -104,6 +108,10 @@ export class Inbound implements ChannelSink, ConfirmSink {
       packetId,
       retain: content?.retain === true && !this.#client.space.discardsRetained,
       step: 'new',
+    }
+    if (content?.qos === 2 && this.#client.lacksQueue) {
+      this.#publishWithQueue(publish)
+      return
     }
     if (content?.qos === 2 && !this.#beginExchange(publish)) return
     this.#arrived.push(publish)
@@ -193,6 +201,15 @@ export class Inbound implements ChannelSink, ConfirmSink {
     this.#client.session.holdInput((resume) => {
       this.#resumeInput = resume
     })
+  }
+
+  #publishWithQueue({ content, packetId }: Publish): void {
+    this.#client.session.holdInput((resume) =>
+      this.#client.withQueue(() => {
+        this.publish(content, 0, content.length, packetId)
+        resume()
+      }),
+    )
   }
 
   #openChannel(): void {

@@ -1,6 +1,6 @@
 /** The node's side of one MQTT connection: it joins the session's parts, and takes them through opening and closing. */
 
-import { mqttClientKey, type SessionState } from '@warren/broker'
+import { mqttClientKey } from '@warren/broker'
 import { hasLongMqttTopic, withMqttOrigin } from '@warren/codec'
 import { present } from '@warren/kernel'
 import { MQTT_LONG_TOPICS, type QueueRecord } from '@warren/model'
@@ -40,8 +40,6 @@ import { sessionQueueName, type TopicSpace } from './rules/names.ts'
 import { MqttPermissions } from './rules/permissions.ts'
 import { Subscriptions } from './subscriptions.ts'
 
-const NO_STATE: SessionState = { incoming: [], outgoing: [] }
-
 export interface ClientRegistry extends MqttNode {
   readonly disconnects: DisconnectHistory
   /** Ends every other connection with the client's id in the cluster, and registers this one. */
@@ -69,10 +67,12 @@ export class MqttClient implements MqttSession, ClientContext {
   readonly backlogBytesMax: number
   readonly qos0BacklogMax: number | undefined
   readonly sessionQueueType: MqttOptions['sessionQueueType']
+  readonly defersQueue: boolean
   expirySeconds: number
   isOpen = true
   /** False if the user may not declare the session's queue. The client can then publish, but has no stored session. */
   mayStoreSession = true
+  lacksQueue = false
   /** As in `MqttOrigin`. The takeover sets it. */
   connectedMs = 0
   /** Until then the messages name their connection, because some node may not know of it (`WillFences`). 0 afterwards. */
@@ -81,7 +81,7 @@ export class MqttClient implements MqttSession, ClientContext {
   /** These two exist once the session is open. */
   #outbound: Outbound | undefined = undefined
   #subscriptions: Subscriptions | undefined = undefined
-  /** Created by the first publish, unless the session is persistent. */
+  /** Created by the first publish, unless the session has a queue. */
   #inbound: Inbound | undefined = undefined
   #queue: QueueRecord | undefined = undefined
   #source: QueueSource | undefined = undefined
@@ -105,6 +105,7 @@ export class MqttClient implements MqttSession, ClientContext {
     this.backlogBytesMax = options.backlogBytesMax
     this.qos0BacklogMax = options.qos0BacklogMax
     this.sessionQueueType = options.sessionQueueType
+    this.defersQueue = options.defersQueue
     this.expirySeconds = options.expirySeconds
   }
 
@@ -152,7 +153,7 @@ export class MqttClient implements MqttSession, ClientContext {
     this.session.holdInput((resume) => {
       const takeOver = (): void =>
         this.node.takeOver(this, cleanStart, () =>
-          openSession(this, cleanStart, (claimed) => this.#begin(claimed, will, resume)),
+          openSession(this, cleanStart ? 'discard' : 'resume', (claimed) => this.#begin(claimed, will, resume)),
         )
       const decided = ({ refusal, mayStore }: ReturnType<typeof check>): void => {
         const error = refusal ?? (will && this.node.subscriptionMemory.check(willBytes(will.content), 0))
@@ -170,7 +171,7 @@ export class MqttClient implements MqttSession, ClientContext {
   publish(source: Buffer, start: number, end: number, packetId: number): void {
     this.#checkTopic(source, end)
     if (!this.isOpen) return
-    this.#inbound ??= new Inbound(this, undefined, NO_STATE.incoming)
+    this.#inbound ??= new Inbound(this)
     const stamped = this.#stamp(source, start, end)
     if (stamped === undefined) this.#inbound.publish(source, start, end, packetId)
     else this.#inbound.publish(stamped, 0, stamped.length, packetId)
@@ -200,11 +201,28 @@ export class MqttClient implements MqttSession, ClientContext {
   }
 
   subscribe(subscriptions: readonly MqttSubscription[], done: (outcomes: readonly SubscribeOutcome[]) => void): void {
-    this.#request(done, (answer) => this.#subscriptions?.subscribe(subscriptions, answer))
+    this.#request(done, (answer) => this.withQueue(() => this.#subscriptions?.subscribe(subscriptions, answer)))
   }
 
   unsubscribe(filters: readonly string[], done: (outcomes: readonly UnsubscribeOutcome[]) => void): void {
     this.#request(done, (answer) => this.#subscriptions?.unsubscribe(filters, answer))
+  }
+
+  withQueue(done: () => void): void {
+    if (!this.lacksQueue) {
+      done()
+      return
+    }
+    this.lacksQueue = false
+    const created = (claimed: ClaimedSession | undefined): void =>
+      this.#createParts(claimed, () => {
+        this.#resume(claimed)
+        done()
+      })
+    this.permissions.decide(
+      () => this.permissions.toUseQueue(sessionQueueName(this.clientId)),
+      (decision) => (decision.ok ? openSession(this, 'create', created) : this.end(decision.error)),
+    )
   }
 
   outputDrained(): void {
@@ -285,13 +303,9 @@ export class MqttClient implements MqttSession, ClientContext {
   }
 
   #begin(claimed: ClaimedSession | undefined, will: MqttWill | undefined, resume: () => void): void {
-    const { broker, node, space } = this
-    const store = claimed && new SessionStore(broker, node.notes, claimed.queue.uid, this)
-    const subscriptions = new Subscriptions(this, claimed?.queue)
-    this.#outbound = new Outbound(this, store)
-    this.#subscriptions = subscriptions
-    this.#queue = claimed?.queue
-    const opened = (): void => {
+    const { node, space } = this
+    this.lacksQueue = claimed === undefined && this.expirySeconds > 0 && this.mayStoreSession
+    this.#createParts(claimed, () => {
       if (will !== undefined) {
         const delayMs = 1000 * Math.min(will.delaySeconds, this.expirySeconds)
         this.#will = {
@@ -305,22 +319,35 @@ export class MqttClient implements MqttSession, ClientContext {
       }
       this.#isAccepted = true
       this.sink.opened(claimed?.isPresent === true)
-      if (claimed !== undefined) this.#resume(claimed, subscriptions)
+      this.#resume(claimed)
       resume()
-    }
+    })
+  }
+
+  /** Replaces the parts of a session that lacked its queue, which are still unused. */
+  #createParts(claimed: ClaimedSession | undefined, done: () => void): void {
+    const store = claimed && new SessionStore(this.broker, this.node.notes, claimed.queue.uid, this)
+    const subscriptions = new Subscriptions(this, claimed?.queue)
+    this.#outbound = new Outbound(this, store)
+    this.#subscriptions = subscriptions
+    this.#queue = claimed?.queue
     if (claimed === undefined || store === undefined) {
-      opened()
+      done()
       return
     }
-    this.#inbound = new Inbound(this, store, claimed.state.incoming)
+    this.#inbound ??= new Inbound(this)
+    this.#inbound.useStore(store, claimed.state.incoming)
     this.#source = new QueueSource(this, claimed.queue.uid, {
       termsFor: (message) => subscriptions.termsFor(message),
       confirmOwner: (done) => store.write([], done),
     })
-    subscriptions.load(() => this.#source?.start(opened))
+    subscriptions.load(() => this.#source?.start(done))
   }
 
-  #resume({ queue, state }: ClaimedSession, subscriptions: Subscriptions): void {
+  #resume(claimed: ClaimedSession | undefined): void {
+    const subscriptions = this.#subscriptions
+    if (claimed === undefined || subscriptions === undefined) return
+    const { queue, state } = claimed
     this.outbound.flights.resume(state.outgoing)
     subscriptions.joinGroups()
     const imported = sessionQueues(this).find(({ uid }) => uid !== queue.uid)

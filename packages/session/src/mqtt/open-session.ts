@@ -78,10 +78,15 @@ export function sessionRefusal(client: ClientContext): SessionError | undefined 
   return decisions.find((decision) => !decision.ok)?.error
 }
 
-/** `done` receives undefined for a session that ends with its connection. A failure ends the connection. */
+/**
+ * `done` receives undefined for a session without a queue. A failure ends the connection.
+ *
+ * `resume` and `discard` follow a CONNECT. With `defersQueue` they declare no queue for a new session, and `create` does so
+ * later. If another connection has claimed that queue meanwhile, it may be the later connection, and so keeps the session.
+ */
 export function openSession(
   client: ClientContext,
-  cleanStart: boolean,
+  mode: 'resume' | 'discard' | 'create',
   done: (claimed: ClaimedSession | undefined) => void,
 ): void {
   const { broker, space, clientId, expirySeconds } = client
@@ -91,47 +96,53 @@ export function openSession(
   let created: QueueRecord | undefined
   /** A declaration whose outcome is unknown may have created the queue that the next attempt finds. */
   let wasAbsent = false
+  /** Whether this node has applied every declaration of an earlier connection. */
+  let isCurrent = false
   retry(broker, { subject: `MQTT session '${clientId}'`, isWanted: () => client.isOpen, failed }, (again) => {
+    const proceed = (isDone: boolean): void => {
+      if (!isDone) again()
+      else if (client.isOpen) step()
+    }
     const change = (command: Command): void =>
       propose(broker, command, { again, failed }, (isChanged) => {
         if (command.kind === 'declareQueue' && isChanged) created = broker.metadata.metadata.queue(space.vhost, name)
-        if (!isChanged) again()
-        else if (client.isOpen) step()
+        proceed(isChanged)
       })
+    const catchUp = (): void =>
+      broker.metadata.barrier((error) => {
+        isCurrent = error === undefined
+        proceed(isCurrent)
+      })
+    const claim = (queue: QueueRecord, generation: number): void =>
+      client.node.notes.askLeader(
+        { kind: 'claim', uid: queue.uid, owner: client.session.ownerId, generation },
+        (answer) => {
+          if (!client.isOpen) return
+          if (answer?.kind === 'claimed') done({ queue, state: answer.state, isPresent: !wasAbsent })
+          else if (answer?.kind !== 'otherOwner') again()
+          else if (mode === 'create') client.end({ kind: 'takenOver' })
+          else claim(queue, answer.generation)
+        },
+      )
     const step = (): void => {
       const queues = sessionQueues(client)
       const old = queues.find(({ uid }) => uid !== created?.uid)
       const queue = broker.metadata.metadata.queue(space.vhost, name) // It may have been renamed.
       const refusal = sessionRefusal(client) // The queue may have appeared since the first check.
       const expiry = queue !== undefined && expirySeconds > 0 ? changeExpiry(queue, expirySeconds) : undefined
-      wasAbsent ||= queues.length === 0
+      const isDeferred = client.defersQueue && queues.length === 0 && mode !== 'create'
+      wasAbsent ||= queues.length === 0 && !isDeferred
       if (refusal !== undefined) failed(refusal)
-      else if (cleanStart && old !== undefined) change(deletionOf(old))
+      else if (mode === 'discard' && old !== undefined) change(deletionOf(old))
       else if (queue === undefined && (expirySeconds === 0 || !client.mayStoreSession)) done(undefined)
+      else if (isDeferred && !isCurrent) catchUp()
+      else if (isDeferred) done(undefined)
       else if (queue === undefined) change(declarationOf(client))
       else if (expiry !== undefined) change(expiry)
-      else claim(client, queue, 0, again, (state) => done({ queue, state, isPresent: !wasAbsent }))
+      else claim(queue, 0)
     }
     step()
   })
-}
-
-function claim(
-  client: ClientContext,
-  queue: QueueRecord,
-  generation: number,
-  again: () => void,
-  done: (state: SessionState) => void,
-): void {
-  client.node.notes.askLeader(
-    { kind: 'claim', uid: queue.uid, owner: client.session.ownerId, generation },
-    (answer) => {
-      if (!client.isOpen) return
-      if (answer?.kind === 'claimed') done(answer.state)
-      else if (answer?.kind === 'otherOwner') claim(client, queue, answer.generation, again, done)
-      else again()
-    },
-  )
 }
 
 function declarationOf({ broker, space, session, clientId, expirySeconds, sessionQueueType }: ClientContext): Command {

@@ -122,15 +122,16 @@ export class Device {
     else if (body.subarray(2).includes(0x80)) this.reconnect()
     else {
       this.isSubscribed = true
+      this.#hasSession = !this.#options.isClean
       this.#options.subscribed?.()
     }
   }
 
   #accepted(isPresent: boolean, isAccepted: boolean): void {
-    const { clientId, isClean, filters } = this.#options
+    const { clientId, filters } = this.#options
     if (!isAccepted) return
     if (this.#hasSession && !isPresent) this.#world.fail(`Q4: the session of ${clientId} is gone`)
-    this.#hasSession = !isClean
+    this.#hasSession = isPresent
     this.#isConnected = true
     this.connections += 1
     for (const [packetId, { message, isReleased }] of this.#outgoing) {
@@ -170,6 +171,7 @@ export class Device {
       if (type !== PUBREC) this.#outgoing.delete(packetId)
       else {
         sent.isReleased = true
+        this.#hasSession = !this.#options.isClean
         this.#link?.acknowledge(PUBREL, packetId)
       }
     }

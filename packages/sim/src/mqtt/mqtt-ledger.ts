@@ -4,7 +4,7 @@
  * Q1 Each persistent subscriber receives every acknowledged message, and some member of the group every shared one.
  * Q2 A persistent subscriber receives a QoS 2 message at most once.
  * Q3 A retained message is the last one that was acknowledged before the SUBSCRIBE, or a later one.
- * Q4 A persistent session is present at every reconnect (device.ts).
+ * Q4 A persistent session is present at every reconnect after its first SUBACK or PUBREC (device.ts).
  * Q5 A message arrives with the topic and the QoS of its publish, but at QoS 1 in the group. A lower QoS would evade Q2.
  * Q6 A clean session receives every acknowledged message that was published while it was subscribed, unless it ends.
  * Q7 A message is routed, and delivered, exactly if a filter matches it.

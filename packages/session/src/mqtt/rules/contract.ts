@@ -24,6 +24,8 @@ export interface MqttOptions {
   readonly qos0BacklogMax: number | undefined
   /** For a persistent session that does not exist yet. */
   readonly sessionQueueType: 'classic' | 'quorum'
+  /** A new persistent session gets its queue only with its first subscription or QoS 2 message, and is not present before. */
+  readonly defersQueue: boolean
   /** Retained messages are routed like others, but neither stored nor looked up. */
   readonly discardsRetained: boolean
   readonly will: MqttWill | undefined
