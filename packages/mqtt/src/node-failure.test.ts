@@ -165,6 +165,22 @@ describe('a will that is under way', () => {
     expect(await watcher.messages()).toEqual(['status offline'])
   })
 
+  test('is discarded although its node has a fast clock, and could not report the connection', async () => {
+    const world = await open()
+    const { broker, metadata } = world.cluster.node('a')
+    broker.directory.willFences.advanceTo(world.cluster.time.wallMs() + 600_000)
+    const watcher = await world.subscriber('status', 0, { node: 'b' })
+    metadata.reachable = (node) => node === 'a'
+    world.cluster.network.break('a', 'b')
+    await (await world.connect({ clientId: 'device', will: { topic: 'status', payload: 'offline', qos: 1 } })).vanish()
+    await world.cluster.pass(100)
+    world.cluster.node('b').metadata.reachable = (node) => node !== 'a'
+    await world.connect({ clientId: 'device', node: 'b' })
+    world.cluster.network.connect('a', 'b')
+    await world.cluster.pass(2_000)
+    expect(await watcher.messages()).toEqual([])
+  })
+
   test('does not follow a message of the next connection on a node that missed the takeover', async () => {
     const { second, heal } = await reconnect((world) =>
       vi.spyOn(world.cluster.node('c').metadata, 'reachable').mockImplementation((node: NodeId) => node !== 'b'),

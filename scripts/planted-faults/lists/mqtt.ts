@@ -146,6 +146,13 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     test: 'packages/mqtt/src/node-failure.test.ts',
   },
   {
+    name: 'mqtt/connections-are-ordered-by-the-clocks-of-their-nodes',
+    file: 'packages/session/src/mqtt/mqtt-service.ts',
+    original: 'directory.willFences.advanceTo(answer.clusterMs)',
+    faulty: 'void answer',
+    test: 'packages/mqtt/src/node-failure.test.ts',
+  },
+  {
     name: 'mqtt/a-message-raises-no-fence',
     file: 'packages/broker/src/queues/deduplication/will-fences.ts',
     original: 'this.raise(key, origin.connectedMs)',

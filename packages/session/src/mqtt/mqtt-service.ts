@@ -55,6 +55,14 @@ interface Takeover {
   readonly connectedMs?: number
 }
 
+/** Older versions answer with a boolean. */
+interface Eviction {
+  /** False if a will of the client is still under way. */
+  readonly isSettled: boolean
+  /** As in `WillFences`. */
+  readonly clusterMs: number
+}
+
 export class MqttService implements ClientRegistry {
   readonly broker: BrokerContext
   readonly notes: SessionNotes
@@ -68,8 +76,7 @@ export class MqttService implements ClientRegistry {
   readonly disconnects: DisconnectHistory
   readonly operations: MqttOperations
   readonly #groups: SharedGroups
-  /** The answer is false if a will of the client is still under way. */
-  readonly #takeovers: BatchedRequest<Takeover, boolean>
+  readonly #takeovers: BatchedRequest<Takeover, Eviction | boolean>
   readonly #fences: BatchedRequest<{ readonly key: string; readonly connectedMs: number }, true>
   readonly #clients = new Map<string, MqttClient>()
   readonly #vhosts = new Map<string, VhostParts>()
@@ -90,7 +97,9 @@ export class MqttService implements ClientRegistry {
     this.publisher = new NodePublisher(broker, () => this.#timer !== undefined)
     this.wills = new Wills(broker, this.publisher, (key) => this.#clients.get(key)?.isConnected === true)
     this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
-      this.#evict(takeover, this.#clients.get(takeover.key), done),
+      this.#evict(takeover, this.#clients.get(takeover.key), (isSettled) =>
+        done({ isSettled, clusterMs: broker.directory.willFences.clusterMs() }),
+      ),
     )
     this.#fences = new BatchedRequest(broker, { name: 'mqtt.fence', batchMax: 256 }, ({ key, connectedMs }, done) => {
       broker.directory.willFences.raise(key, connectedMs)
@@ -149,10 +158,12 @@ export class MqttService implements ClientRegistry {
     const earlier = this.#clients.get(key)
     this.#clients.set(key, client)
     const { metadata, directory, clock } = this.broker
-    const connectedMs = Math.max(Math.floor(clock.wallMs()), directory.willFences.latestMs(key) + 1)
+    const startMs = clock.nowMs()
+    const connectedMs = Math.max(directory.willFences.clusterMs(startMs), directory.willFences.latestMs(key) + 1)
     const [, second] = metadata.metadata.members()
-    client.connectedMs = connectedMs
     this.#evictEverywhere({ key, endsSession, ...(second && { connectedMs }) }, earlier, (answered, isConfirmed) => {
+      // The answers may have advanced the cluster time, for example after this node has restarted.
+      client.connectedMs = Math.max(connectedMs, directory.willFences.clusterMs(startMs))
       if (isConfirmed || !metadata.metadata.featureFlags.has(MQTT_WILL_FENCING.name)) done()
       else this.#raiseFence(client, answered, done)
     })
@@ -179,15 +190,16 @@ export class MqttService implements ClientRegistry {
     earlier: MqttClient | undefined,
     done: (answered: readonly NodeId[], isConfirmed: boolean) => void,
   ): void {
-    const { metadata, nodeId } = this.broker
+    const { metadata, directory, nodeId } = this.broker
     const members = [...metadata.metadata.members()]
     const nodes = members.filter(({ id, running }) => running && id !== nodeId && metadata.reachable(id))
     const answered: NodeId[] = []
     let confirmed = 0
     const evict = (node: NodeId, ended: () => void): void => {
-      const evicted = (isSettled: boolean | undefined): void => {
-        if (isSettled !== undefined && node !== nodeId) answered.push(node)
-        if (isSettled === true) confirmed += 1
+      const evicted = (answer: Eviction | boolean | undefined): void => {
+        if (answer !== undefined && node !== nodeId) answered.push(node)
+        if (typeof answer === 'object') directory.willFences.advanceTo(answer.clusterMs)
+        if (typeof answer === 'object' ? answer.isSettled : answer === true) confirmed += 1
         ended()
       }
       if (node === nodeId) this.#evict(takeover, earlier, evicted)

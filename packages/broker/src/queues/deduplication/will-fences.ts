@@ -5,6 +5,9 @@
  * A takeover publishes the earlier will before the new connection is accepted, so a takeover alone raises no fence. The
  * new connection raises it if some node did not confirm the takeover: by a request before CONNACK, and by the origin in its
  * own messages if the request did not reach every node.
+ *
+ * Two connections on different sides of a partition can be ordered only by time, and the wall clocks of nodes may differ.
+ * So `connectedMs` is in cluster time: each takeover advances the nodes' time to that of the node that is furthest ahead.
  */
 import { readMqttOrigin } from '@warren/codec'
 import type { Clock, MessageRef } from '@warren/kernel'
@@ -34,10 +37,23 @@ export class WillFences {
   #current = { entries: new Map<string, Entry>(), bytes: 0 }
   #previous = { entries: new Map<string, Entry>(), bytes: 0 }
   #periodEndMs = 0
+  /** The cluster time minus this node's monotonic time. It never decreases. */
+  #offsetMs: number
 
   constructor(account: Account, clock: Clock) {
     this.#account = account
     this.#clock = clock
+    this.#offsetMs = clock.wallMs() - clock.nowMs()
+  }
+
+  /** The cluster time at the given monotonic time of this node. */
+  clusterMs(atMs: number = this.#clock.nowMs()): number {
+    return Math.floor(atMs + this.#offsetMs)
+  }
+
+  /** The cluster time of another node has reached this value. */
+  advanceTo(clusterMs: number): void {
+    this.#offsetMs = Math.max(this.#offsetMs, clusterMs - this.#clock.nowMs())
   }
 
   /** 0 if the client has not connected lately. */
@@ -46,11 +62,13 @@ export class WillFences {
   }
 
   connecting(key: string, connectedMs: number): void {
+    this.advanceTo(connectedMs)
     const entry = this.#renew(key)
     entry.latestMs = Math.max(entry.latestMs, connectedMs)
   }
 
   raise(key: string, connectedMs: number): void {
+    this.advanceTo(connectedMs)
     const entry = this.#renew(key)
     entry.latestMs = Math.max(entry.latestMs, connectedMs)
     entry.fenceMs = Math.max(entry.fenceMs, connectedMs)
