@@ -71,11 +71,19 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await form.locator('pre', { hasText: `in [${name}]` }).waitFor()
   })
 
-  test('a long queue name stays on one line at 1440 px', async () => {
+  test('a long queue name hides no column at 1440 px, and stays on one line at 1680 px', async () => {
     const name = 'billing.invoices.europe.retry.dead-letter'
     await tour.declare(name, { 'x-max-length': 9, 'x-message-ttl': 9, 'x-dead-letter-exchange': '' })
     await tour.open(['queues'])
-    expect((await tour.page.getByRole('link', { name }).boundingBox())?.height).toBeLessThan(25)
+    const { page } = tour
+    const link = page.getByRole('link', { name })
+    await link.waitFor()
+    expect(await page.locator('.scroll').evaluate((list) => list.scrollWidth - list.clientWidth)).toBe(0)
+    const usual = page.viewportSize()
+    await page.setViewportSize({ ...usual, width: 1680 })
+    const box = await link.boundingBox()
+    await page.setViewportSize(usual)
+    expect(box?.height).toBeLessThan(25)
   })
 
   test('restoring and renaming are only offered with the permissions that the API requires', async () => {
