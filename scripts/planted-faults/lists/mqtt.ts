@@ -136,6 +136,14 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/queues/deduplication/will-fences.ts',
     original: 'if (origin.isWill) return origin.connectedMs < (this.#find(key)?.fenceMs ?? 0)',
     faulty: 'if (origin.isWill) return false',
+    test: 'packages/mqtt/src/node-failure.test.ts',
+  },
+  {
+    name: 'mqtt/publishes-a-will-late-and-without-a-fence',
+    file: 'packages/session/src/mqtt/cluster/wills.ts',
+    original: 'this.#publisher.publish(own.will.space, decision.value.content, ended, { fence })',
+    faulty:
+      'this.#broker.timers.soon(ended), this.#broker.timers.after(200, () => this.#publisher.publish(space, decision.value.content, () => {}, {}))',
     test: SIMULATION,
   },
   {
