@@ -8,13 +8,13 @@ import { lastingQueues } from './carrying/carried-queue.ts'
 import { type ClientWarning, clientWarnings, usesOnRabbitmq, usesOnWarren } from './client-warnings.ts'
 import { type AdaptedDefinitions, adaptDefinitions, type Difference } from './definitions/adapted-definitions.ts'
 import { typeOf } from './definitions/definitions-file.ts'
+import { isMqtt5Subscription } from './definitions/mqtt-sessions.ts'
 import {
   lostFeatures,
   newDefinitions,
   ownDefinitions,
   returnedDefinitions,
 } from './definitions/returned-definitions.ts'
-import { isMqtt5Subscription } from './definitions/mqtt-sessions.ts'
 import { amqp10Warnings, bothSidesWarnings, protocolWarnings } from './protocol-warnings.ts'
 import {
   parseApiAddress,

@@ -1,7 +1,7 @@
 import { sized, u8 } from '@warren/testkit/streams'
 import { describe, expect, test, vi } from 'vitest'
-import { EntryChecker } from '../../../session/src/streams/entry-checker.ts'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { EntryChecker } from '../../../session/src/streams/entry-checker.ts'
 import { declareMirrored } from '../../../session/test-support/test-channel.ts'
 import { open } from '../../../stream-protocol/test-support/stream-cluster.ts'
 import { connect, connectRaw } from '../../test-support/connect.ts'

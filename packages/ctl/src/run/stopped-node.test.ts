@@ -12,7 +12,7 @@ let node: StoppedNode | undefined
 let intent: BootIntent
 let left: { directory: string; more: Partial<BootIntent> }[]
 let running: string[]
-let queues
+let queues: { vhost: string; name: string }[] | undefined
 let failure: ControlFailure
 
 beforeAll(() => {

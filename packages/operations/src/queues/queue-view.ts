@@ -6,8 +6,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { grouped, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import {
   isBelowMinimum,
-  MQTT_SESSION_PREFIX,
   type MemberRecord,
+  MQTT_SESSION_PREFIX,
   needsMajority,
   type PolicyDefinition,
   type QueueRecord,

@@ -39,7 +39,7 @@ import {
   retryWhileFull,
 } from '@warren/platform'
 import type { Json } from '@warren/rpc/client'
-import { type ApplicationOptions, startApplication } from '../application/application.ts'
+import { type Application, type ApplicationOptions, startApplication } from '../application/application.ts'
 import type { PeerState } from '../formation/formation-rules.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { type Identity, type InterNode, isBlank, localMember } from '../membership/identity.ts'
@@ -257,10 +257,9 @@ export class NodeRuntime implements NodeControl {
     const { signal } = state.stopAsked
     this.#state = state
     this.#ramMetadata = undefined
-    const onWait = (waitsFor: string) => {
+    const formed = await this.#membership.form((waitsFor) => {
       state.waitsFor = waitsFor
-    }
-    const formed = await this.#membership.form(onWait, signal)
+    }, signal)
     if (!formed.ok) return this.#notStarted(formed.error, signal)
     state.waitsFor = undefined
     const forced = await takeForcedStart(this.#identity.now, this.#forcedStartFiles())
@@ -302,8 +301,18 @@ export class NodeRuntime implements NodeControl {
       if (signal.aborted) return this.#notStarted({ kind: 'bootFailed', text: 'the start was stopped' }, signal)
       return this.#start()
     }
-    const application = started.value
-    const control = new RunningApp({ application, incarnation, self: this.id, answerPeer: this.#options.answerPeer })
+    return this.#run(started.value, incarnation, state)
+  }
+
+  /** The second half of a start: loads the definitions, and opens the application to clients. */
+  async #run(
+    application: Application,
+    incarnation: Identity['incarnation'],
+    state: Extract<AppLife, { kind: 'booting' }>,
+  ): Promise<Result<void, StartRefusal>> {
+    const { log, answerPeer } = this.#options
+    const { signal } = state.stopAsked
+    const control = new RunningApp({ application, incarnation, self: this.id, answerPeer })
     let pending: PendingDefinitions | undefined
     try {
       state.waitsFor = 'the definitions to load'

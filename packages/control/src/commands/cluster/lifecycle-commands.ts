@@ -5,8 +5,8 @@ import { assertNever, type NodeName, parseNodeName, withoutPort } from '@warren/
 import {
   EVENT_EXCHANGE_PARAMETER,
   IMPORTED_DEFINITIONS,
-  LAST_BACKUP,
   isReservedName,
+  LAST_BACKUP,
   type MemberRole,
   type Metadata,
 } from '@warren/model'
