@@ -98,6 +98,7 @@ export class HttpNode {
       query: new URLSearchParams(),
       caller: { user: { name: user, tags: [] }, peerHost: '127.0.0.1' },
       raw: Buffer.from(JSON.stringify(body)),
+      holdResponse: () => true,
     } as unknown as Call // All that these endpoints ask of it.
     const respond = async (): Promise<Response> => {
       this.serving += 1
