@@ -97,7 +97,7 @@ export class EntryChecker {
   /** The channel may be busy afterwards. */
   endBatch(): void {
     this.#sections?.forget()
-    this.#bytesSincePause += this.#batchBytes
+    this.#bytesSincePause += this.#batchBytes + this.#batchFreeValues // Such a value costs as much time as a byte.
     this.#batchBytes = 0
     this.#batchFreeValues = 0
     if (this.#bytesSincePause < TURN_PLAIN_BYTES_MAX) return
