@@ -18,9 +18,10 @@ import { join } from 'node:path'
 import { open } from '@warren/testkit/clients'
 import { freePort, LocalNode, until } from '@warren/testkit/nodes'
 import type { Channel, ChannelModel } from 'amqplib'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 
 const MESSAGES = 3000
+const LARGE = { arguments: { note: 'x'.repeat(30_000) } }
 const SEGMENT_BYTES = 64 * 1024 * 1024
 const mounted = mkdtempSync(join(tmpdir(), 'warren-full-'))
 const isMounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=200m', 'tmpfs', mounted]).status === 0
@@ -86,7 +87,7 @@ async function consume(channel: Channel, queue: string, count: number): Promise<
 }
 
 test.runIf(isMounted)(
-  'a node lives on a full disk: it restarts, delivers and deletes, refuses what is new, and says why',
+  'a node lives on a full disk: it restarts, delivers and deletes, declares until its reserve is in use, and says why',
   async () => {
     const broker = await startNode()
     const connection = await open(broker.uri)
@@ -99,10 +100,18 @@ test.runIf(isMounted)(
     // While it makes its next segment it would give that up, and so make room again.
     await until('the node has its next segment', async () => wholeSegments() === 2)
     fillDisk()
-    await until('the node has noticed', async () => {
-      const text = await refusal(connection, (channel) => channel.assertQueue(`new ${performance.now()}`))
-      return text.includes("the disk of node 'rabbit1@localhost' is full")
-    })
+    await until('the node has noticed', async () => (await broker.ctl('check_local_alarms')).exitCode !== 0)
+    let declared = 0
+    await until(
+      'the spare space of the Raft log is used up',
+      async () => {
+        const text = await refusal(connection, (channel) => channel.assertQueue(`new ${declared}`, LARGE))
+        if (text === 'none') declared += 1
+        return text.includes("the disk of node 'rabbit1@localhost' is full")
+      },
+      60_000,
+    )
+    expect(declared * LARGE.arguments.note.length).toBeGreaterThan(2.9 * 1024 * 1024)
     expect((await broker.ctl('add_user', 'new', 'secret')).stderr).toContain('is full')
     expect(await refusal(connection, (channel) => channel.assertQueue('kept'))).toBe('none')
     expect(await refusal(connection, (channel) => channel.deleteQueue('deleted'))).toBe('none')
@@ -130,6 +139,42 @@ test.runIf(isMounted)(
     expect((await channel.checkQueue('kept')).messageCount).toBe(MESSAGES)
     await channel.assertQueue('new')
     await again.close()
+  },
+  120_000,
+)
+
+test.runIf(isMounted)(
+  'declarations succeed on every node while the disk of the metadata leader is full',
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'warren-healthy-'))
+    const ports = { amqpPort: await freePort(), clusterPort: await freePort() }
+    const other = new LocalNode({ name: 'rabbit2@localhost', folder, cookieFile: join(mounted, 'cookie'), ...ports })
+    onTestFinished(async () => {
+      await other.kill()
+      rmSync(folder, { recursive: true, force: true })
+    })
+    await node?.kill()
+    for (const name of readdirSync(mounted)) rmSync(join(mounted, name), { recursive: true })
+    const full = await startNode()
+    other.start()
+    await other.ready()
+    await other.join(full)
+    await until('the other node has the disk alarm', async () => {
+      fillDisk()
+      return (await other.ctl('check_alarms')).exitCode !== 0
+    })
+    for (const each of [other, full]) {
+      await each.mustCtl('add_user', each.name, 'secret')
+      const connection = await open(each.uri)
+      const channel = await connection.createChannel()
+      for (let i = 0; i < 50; i += 1) await channel.assertQueue(`${each.name} ${i}`)
+      await connection.close()
+    }
+    await full.kill()
+    fillDisk()
+    full.start()
+    await full.ready()
+    expect((await full.mustCtl('list_queues', '-s', 'name')).trim().split('\n')).toHaveLength(100)
   },
   120_000,
 )

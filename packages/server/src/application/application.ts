@@ -325,6 +325,9 @@ function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSour
     get isDiskFull() {
       return messages.isDiskFull || store.isDiskFull || raft.isDiskFull()
     },
+    get isMetadataFull() {
+      return raft.isReserveInUse()
+    },
   }
 }
 

@@ -24,6 +24,8 @@ export interface RaftSource {
   readonly recovery: RaftRecovery
   /** True while a write is waiting for disk space. */
   isDiskFull(): boolean
+  /** Whether only the changes that the cluster needs to keep running still fit on the disk. */
+  isReserveInUse(): boolean
   close(): Promise<void>
 }
 
@@ -35,6 +37,9 @@ interface RaftSourceOptions {
   /** A node with contacts has joined a cluster, and so receives its state from the leader. */
   readonly contacts: readonly Peer[]
 }
+
+/** For the metadata changes while the disk is full: over 20,000 declarations. Each snapshot writes these bytes too. */
+const SPARE_BYTES = 3 * 1024 * 1024
 
 /** A salt for checksums, which keeps a client from forging a log block inside a message. */
 export function randomSalt(): number {
@@ -49,11 +54,17 @@ export async function openRaftSource(options: RaftSourceOptions): Promise<RaftSo
       store: new MemoryRaftStore(NODE_TIMERS),
       recovery: BLANK_RECOVERY,
       isDiskFull: () => false,
+      isReserveInUse: () => false,
       close: async () => undefined,
     }
   }
-  const recovered = await RaftLog.open(disk, crc32, { nodeId: self.id, salt: randomSalt(), pause: nextTurn })
-  const owned = { isDiskFull: () => recovered.log.isDiskFull, close: () => recovered.log.close() }
+  const settings = { nodeId: self.id, salt: randomSalt(), pause: nextTurn, spareBytes: SPARE_BYTES }
+  const recovered = await RaftLog.open(disk, crc32, settings)
+  const owned = {
+    isDiskFull: () => recovered.log.isDiskFull,
+    isReserveInUse: () => recovered.log.isReserveInUse,
+    close: () => recovered.log.close(),
+  }
   const isBlank = recovered.entries.length === 0 && recovered.snapshot === undefined
   if (!isBlank || contacts.length > 0) {
     const { log: store, hardState, entries, snapshot } = recovered

@@ -14,7 +14,7 @@ const PLENTY: ResourceLimits = {
 }
 
 const DEAF = { setWatermark: () => {}, setAlarm: () => {} }
-const NO_MESSAGES = { memoryBytes: 0, isDiskFull: false }
+const NO_MESSAGES = { memoryBytes: 0, isDiskFull: false, isMetadataFull: false }
 
 async function alarmsUnder(limits: Partial<ResourceLimits>): Promise<{
   raised: string[]
@@ -130,11 +130,14 @@ test('less free disk than the limit raises the alarm once', async () => {
 })
 
 test('who waits for room on a disk that is not full has a quota: publishers are blocked, and the other nodes know', async () => {
-  const stores = { memoryBytes: 0, isDiskFull: true }
+  const stores = { memoryBytes: 0, isDiskFull: true, isMetadataFull: false }
   const monitor = new ResourceMonitor({ limits: PLENTY, broker: DEAF, stores })
   await monitor.sample()
+  expect([monitor.alarms, monitor.reportedAlarms]).toEqual([['disk'], ['disk']])
+  stores.isMetadataFull = true
+  await monitor.sample()
   expect([monitor.alarms, monitor.reportedAlarms]).toEqual([['disk'], ['disk', 'diskFull']])
-  stores.isDiskFull = false
+  Object.assign(stores, NO_MESSAGES)
   await monitor.sample()
   monitor.stop()
   expect(monitor.reportedAlarms).toEqual([])

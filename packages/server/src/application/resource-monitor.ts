@@ -36,7 +36,7 @@ const FRAGMENTED_AFTER_MS = 3_000
 const FRAGMENTED_FACTOR_MAX = 1.4
 /** Below the size of an idle node. Such a watermark only serves to block publishers. */
 const WATERMARK_BYTES_MIN = 64 * 1024 * 1024
-/** Reserved for Raft's log and other ongoing writes. With less free space the disk counts as full. */
+/** With less free space the disk is logged as full. */
 const DISK_MARGIN_BYTES = 16 * 1024 * 1024
 
 export type ResourceLimits = Pick<Config, 'memoryRelative' | 'memoryAbsolute' | 'diskFreeBytesMin' | 'dataDirectory'>
@@ -47,6 +47,8 @@ export interface Stores {
   readonly memoryBytes: number
   /** Whether a write is waiting for disk space. A quota may be exhausted although the disk is not. */
   readonly isDiskFull: boolean
+  /** Whether the Raft log has no more space for declarations. */
+  readonly isMetadataFull: boolean
 }
 
 interface OtherNodes {
@@ -82,6 +84,7 @@ export class ResourceMonitor {
   readonly #raised = new Map<Alarm, number>()
   readonly #blocking = new Set<Alarm>()
   #diskFreeBytes: number | undefined = undefined
+  #isDiskFull = false
   #asking: Promise<void> | undefined = undefined
   /** The peak usage since the process exceeded the watermark. */
   #usedBytesMax = 0
@@ -215,11 +218,17 @@ export class ResourceMonitor {
     const free = await diskFreeBytes(this.#limits.dataDirectory)
     this.#asking = undefined
     this.#diskFreeBytes = free
-    const { isDiskFull } = this.#stores
+    const { isDiskFull, isMetadataFull } = this.#stores
     this.#set('disk', isDiskFull || (free !== undefined && free < diskFreeLimitBytes(this.#limits)))
     const isFull = isDiskFull || (free !== undefined && free < DISK_MARGIN_BYTES)
-    if (isFull !== this.#raised.has('diskFull')) this.#logDiskState(isFull, free)
-    this.#set('diskFull', isFull)
+    if (isFull !== this.#isDiskFull) this.#logDiskState(isFull, free)
+    this.#isDiskFull = isFull
+    if (isMetadataFull && !this.#raised.has('diskFull')) {
+      this.#log.error('the disk is full (ENOSPC): declarations are refused until disk space is freed', {
+        directory: this.#limits.dataDirectory,
+      })
+    }
+    this.#set('diskFull', isMetadataFull)
     this.#blockAll()
   }
 
@@ -227,7 +236,7 @@ export class ResourceMonitor {
     const { dataDirectory: directory } = this.#limits
     if (!isFull) this.#log.info('disk space is available again', { directory, freeBytes })
     else
-      this.#log.error('the disk is full (ENOSPC): declarations are refused until disk space is freed', {
+      this.#log.error('the disk is full (ENOSPC): declarations use the space that is reserved for them', {
         directory,
         freeBytes,
       })

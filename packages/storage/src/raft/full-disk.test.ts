@@ -13,8 +13,8 @@ const snapshot = (index: number): RaftSnapshot => ({
   state: new Uint8Array(1000).fill(index),
 })
 
-async function open(disk: MemoryDisk) {
-  const { log, ...found } = await RaftLog.open(disk, crc32, { reserveBytes: RESERVE_BYTES })
+async function open(disk: MemoryDisk, spareBytes = 0) {
+  const { log, ...found } = await RaftLog.open(disk, crc32, { reserveBytes: RESERVE_BYTES, spareBytes })
   const persist = (parts: RaftPersist) => new Promise<Error | undefined>((done) => log.persist(parts, done))
   const compact = (upTo: RaftSnapshot) => new Promise<Error | undefined>((done) => log.compact(upTo, done))
   return { log, persist, compact, ...found }
@@ -112,3 +112,22 @@ test('a log that waits for room can be closed', async () => {
   expect(await installed).toBeInstanceOf(Error)
   expect((await open(disk)).entries).toEqual([entry(1)])
 })
+
+test.each(['an append', 'a compaction'])(
+  'after %s, a full disk has the spare space before the reserve',
+  async (last) => {
+    const disk = new MemoryDisk()
+    const { log, persist, compact } = await open(disk, 3 * RESERVE_BYTES)
+    await persist({ entries: [entry(1)] })
+    if (last === 'a compaction') await compact(snapshot(1))
+    fill(disk)
+    const before = log.usedBytes
+    while (!log.isReserveInUse) expect(await persist({ entries: [entry(log.lastIndex + 1)] })).toBeUndefined()
+    expect(log.usedBytes - before).toBeGreaterThan(3 * RESERVE_BYTES)
+    for (let term = 2; term < 50; term += 1)
+      expect(await persist({ hardState: { term, votedFor: 'hare', commitIndex: 1 } })).toBeUndefined()
+    disk.bytesMax = 20 * RESERVE_BYTES
+    await vi.waitFor(() => expect([log.isDiskFull, log.isReserveInUse]).toEqual([false, false]), { timeout: 20_000 })
+    await log.close()
+  },
+)

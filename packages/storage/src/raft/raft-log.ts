@@ -10,6 +10,8 @@
  *     receives the error.
  * R4. The file has reserved space, so that votes, terms and node status can still be stored on a full disk. A
  *     compaction that does not fit is skipped, because the old file holds the same state. Other writes wait for space.
+ * R5. Before the reserve, the file has spare space, so that a full disk on one node does not stop the changes of the
+ *     whole cluster. The caller must refuse other than essential entries once `isReserveInUse`.
  */
 import { type Disk, type DiskDone, type DiskFile, DiskFullError } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, type BlockOwner, type Crc32, sealBlock } from '../block.ts'
@@ -41,6 +43,8 @@ interface RaftLogOptions {
   readonly pause?: Pause
   /** The space reserved in the file for a full disk. Default 1 MiB. */
   readonly reserveBytes?: number
+  /** See R5. Default 0. */
+  readonly spareBytes?: number
 }
 
 interface RecoveredRaft {
@@ -68,6 +72,7 @@ export class RaftLog {
   /** The salt for new files. A file from an earlier run keeps its own. */
   readonly #salt: number
   readonly #reserveBytes: number
+  readonly #spareBytes: number
   readonly #state: RaftState
   #file: DiskFile
   #fileBytes: number
@@ -83,6 +88,8 @@ export class RaftLog {
   /** Whether the next write replaces the file. A snapshot from the leader requires it. */
   #rewrites: 'no' | 'ifThereIsRoom' | 'always' = 'no'
   #isDiskFull = false
+  /** Whether a write waits for space. */
+  #isBlocked = false
   /** The state of the retry that restores the reserve after the disk was full. */
   #spaceCheck: 'none' | 'later' | 'due' = 'none'
   #waiting: DiskDone[] = []
@@ -109,8 +116,8 @@ export class RaftLog {
     if (recovered.blockSequence > 1) {
       await writeAndSync(file, [bytes.subarray(recovered.lastBlockAt, recovered.end)], recovered.lastBlockAt)
     }
-    const reserveBytes = options.reserveBytes ?? RESERVE_BYTES
-    const log = new RaftLog({ disk, crc32, salt, reserveBytes, file, fileBytes: bytes.length, recovered })
+    const { reserveBytes = RESERVE_BYTES, spareBytes = 0 } = options
+    const log = new RaftLog({ disk, crc32, salt, reserveBytes, spareBytes, file, fileBytes: bytes.length, recovered })
     const { hardState, entries, snapshot } = recovered.state
     return { log, hardState, entries: [...entries], snapshot }
   }
@@ -121,6 +128,7 @@ export class RaftLog {
     this.#crc32 = options.crc32
     this.#salt = options.salt
     this.#reserveBytes = options.reserveBytes
+    this.#spareBytes = options.spareBytes
     this.#file = options.file
     this.#fileBytes = options.fileBytes
     this.#state = recovered.state
@@ -145,9 +153,14 @@ export class RaftLog {
     return this.#end
   }
 
-  /** While the disk is full, the reserve should be used only for essential entries (R4). */
+  /** Whether the file cannot grow. */
   get isDiskFull(): boolean {
     return this.#isDiskFull
+  }
+
+  /** Whether the disk is full and the spare space is used up (R5). */
+  get isReserveInUse(): boolean {
+    return this.#isBlocked || (this.#isDiskFull && this.#end + this.#reserveBytes > this.#fileBytes)
   }
 
   /** Calls `done` asynchronously once all parts are durable. Calls may overlap. */
@@ -235,7 +248,7 @@ export class RaftLog {
     for (;;) {
       try {
         await writeAndSync(this.#file, block, offset)
-        this.#isDiskFull &&= this.#end + this.#reserveBytes > this.#fileBytes
+        this.#isDiskFull &&= this.#end + this.#spareBytes + this.#reserveBytes > this.#fileBytes
         return
       } catch (error) {
         if (!(error instanceof DiskFullError)) throw error
@@ -249,10 +262,10 @@ export class RaftLog {
   async #allocate(end: number): Promise<void> {
     const isCheckedLater = this.#spaceCheck === 'later'
     if (!isCheckedLater) this.#spaceCheck = 'none'
-    if (end + (isCheckedLater ? 0 : this.#reserveBytes) <= this.#fileBytes) return
+    if (end + (isCheckedLater ? 0 : this.#spareBytes + this.#reserveBytes) <= this.#fileBytes) return
     for (;;) {
       try {
-        const bytes = end + 2 * this.#reserveBytes
+        const bytes = end + this.#spareBytes + 2 * this.#reserveBytes
         await this.#file.preallocate(bytes)
         this.#fileBytes = bytes
         this.#isDiskFull = false
@@ -277,6 +290,7 @@ export class RaftLog {
 
   /** Rejects instead of waiting once the log is closing. */
   #waitForSpace(missing: DiskFullError): Promise<void> {
+    this.#isBlocked = true
     return this.#isClosing ? Promise.reject(missing) : this.#disk.waitForSpace(missing)
   }
 
@@ -311,7 +325,7 @@ export class RaftLog {
     const header = { id: this.#header.id + 1, nodeId: this.#header.nodeId, salt: this.#salt }
     const parts = encodeFile(header, this.#state, this.#crc32)
     const end = lengthOf(parts)
-    const buffer = Buffer.alloc(2 * this.#reserveBytes)
+    const buffer = Buffer.alloc(this.#spareBytes + 2 * this.#reserveBytes)
     const old = this.#file
     await this.#disk.replaceFile(FILE_NAME, ...parts, buffer)
     this.#file = await this.#disk.open(FILE_NAME, 'existing')
@@ -325,6 +339,7 @@ export class RaftLog {
   }
 
   #completed(waiting: readonly DiskDone[]): void {
+    this.#isBlocked = false
     this.#isBusy = false
     this.#start()
     if (!this.#isBusy) this.#wakeIdle()
@@ -352,6 +367,7 @@ interface OpenFile {
   readonly crc32: Crc32
   readonly salt: number
   readonly reserveBytes: number
+  readonly spareBytes: number
   readonly file: DiskFile
   readonly fileBytes: number
   readonly recovered: Recovered
