@@ -57,6 +57,13 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/queues/local/changed-queue.test.ts',
   },
   {
+    name: 'mirror/delivers-on-a-full-disk-without-the-marker',
+    file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
+    original: ' && messageLog.lag.mark(messageLog.appendedSequence)',
+    faulty: '',
+    test: 'packages/broker/src/queues/local/pump/delivery-notes.test.ts',
+  },
+  {
     name: 'mirror/acknowledges-before-the-sync',
     file: 'packages/broker/src/queues/mirror/replica.ts',
     original: 'this.#marks.mark(this.#messagesSequence, this.#streamed)',

@@ -352,6 +352,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   #maintainLater(): void {
     this.#maintenance = this.timers.after(MAINTENANCE_MS, () => {
       this.messageLog.maintain()
+      this.messageLog.lag.maintain(this.messageLog.durableSequence)
       this.#mirrors.tick()
       this.#local.idBudget.update()
       this.#streams.tick()

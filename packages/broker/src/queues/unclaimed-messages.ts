@@ -13,6 +13,7 @@ import { IndexRuns, readProducerNote } from '@warren/queue'
 import type { MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import type { Turn } from '../turn.ts'
 import { recoveredFeed, releaseInSlices } from './mirror/recover-messages.ts'
+import { DELIVERED_NOTE } from './notes/queue-notes.ts'
 
 export class UnclaimedMessages {
   readonly #messageLog: MessageLog
@@ -33,6 +34,18 @@ export class UnclaimedMessages {
     this.#turn = turn
     this.#metadata = metadata
     this.#isConnected = isConnected
+    if (messageLog.lag.wasSet) this.#dropWatermarks()
+  }
+
+  /** Deliveries have passed the stored watermarks while the disk was full (D5 in delivery-notes.ts). */
+  #dropWatermarks(): void {
+    for (const [uid, recovered] of this.#queues) {
+      const notes = new Map(recovered.notes)
+      if (!notes.delete(DELIVERED_NOTE)) continue
+      this.#forget(uid, DELIVERED_NOTE)
+      this.#queues.set(uid, { ...recovered, notes })
+    }
+    this.#messageLog.lag.mark(this.#messageLog.appendedSequence)
   }
 
   /** Returns a copy, so the caller may release queues while it iterates. */

@@ -301,7 +301,7 @@ class Subscription implements ConsumerSink {
     world.note('deliver', name, record.name, copy, index, redelivered)
     if (this.#isOver) world.fail(`${name} is given a message and is gone`)
     checkNotPaused(world, node, record.uid)
-    const entry = ledger.given(record.uid, index, copy, redelivered, dependencies.checker.mayForget())
+    const entry = ledger.given(record.uid, index, copy, redelivered)
     dependencies.handOuts.check(this.queue, entry, redelivered)
     dependencies.retryDelays.check(this.queue, index, node.process.nowMs())
     const group = groupIn(source, start)
@@ -381,7 +381,7 @@ export function getOne(options: GetOptions, dependencies: ClientDependencies): v
     world.note('got', node.id, record.name, copy, index, noAck)
     // Another node's answer may have been sent before that node applied the pause.
     if (queue.kind === 'local') checkNotPaused(world, node, record.uid)
-    const entry = ledger.given(record.uid, index, copy, redelivered, dependencies.checker.mayForget())
+    const entry = ledger.given(record.uid, index, copy, redelivered)
     dependencies.handOuts.check(queue, entry, redelivered)
     dependencies.retryDelays.check(queue, index, node.process.nowMs())
     entry.isAcknowledged ||= noAck

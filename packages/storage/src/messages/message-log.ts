@@ -51,6 +51,7 @@ import { SegmentRetirement } from './upkeep/segment-retirement.ts'
 import { Upkeep } from './upkeep/upkeep.ts'
 import { type Block, BlockQueue } from './writing/block-queue.ts'
 import { GroupCommit } from './writing/group-commit.ts'
+import { LagMarker } from './writing/lag-marker.ts'
 import { QueueEntries } from './writing/queue-entries.ts'
 
 export class MessageLog {
@@ -74,6 +75,7 @@ export class MessageLog {
   readonly paging: Paging
   /** A reader that waits for a message checks here whether the message is damaged and will never arrive. */
   readonly damage: DamagedMessages
+  readonly lag: LagMarker
   readonly #files: SegmentFiles
   readonly #memory: MessageMemory
   readonly #queues: QueueTable
@@ -123,6 +125,7 @@ export class MessageLog {
       onDurable: () => this.onDurable(this.#durableSequence),
       onFailure: (error) => options.onFailure(error),
     })
+    this.lag = new LagMarker(options.disk, opened.files.listed, (error) => this.#commit.fail(error))
     this.#retirement = new SegmentRetirement({
       files: opened.files,
       segments: opened.segments,
@@ -382,6 +385,7 @@ export class MessageLog {
     assert(!this.#isClosing, 'the log is closed twice')
     this.#isClosing = true
     await this.#commit.idle()
+    await this.lag.close()
     await this.#retirement.idle()
     await this.paging.close()
     for (const { summarizing } of this.#retirement.segments) await summarizing

@@ -157,9 +157,9 @@ export class Ledger {
 
   /**
    * Records a delivery. A repeated delivery must have `redelivered` set, except from a stale leader. A message that was
-   * dead-lettered twice counts as two. With `mayForget`, the delivery may not be recorded durably.
+   * dead-lettered twice counts as two.
    */
-  given(uid: QueueUid, index: number, copy: string, redelivered: boolean, mayForget: boolean): Entry {
+  given(uid: QueueUid, index: number, copy: string, redelivered: boolean): Entry {
     const entry = this.observed(uid, index, copy)
     this.delivered += 1
     const hasBeenGiven =
@@ -167,7 +167,6 @@ export class Ledger {
     if (!redelivered && hasBeenGiven) {
       this.#world.fail(`queue ${this.queue(uid).name}: ${copy} is given out again, as new`)
     }
-    if (mayForget) return entry
     entry.givenFrom = Math.min(entry.givenFrom, index)
     if (!redelivered) entry.givenAsNew = index
     return entry

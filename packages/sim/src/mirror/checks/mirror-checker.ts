@@ -122,12 +122,6 @@ export class MirrorChecker {
     if (copy !== undefined && !isDeadLetter(copy)) this.#checkOrder(node.id, queue, copy)
   }
 
-  /** A full disk cannot record deliveries, and deliveries do not wait for it (delivery-notes.ts, D5). */
-  mayForget(): boolean {
-    for (const { application } of this.#nodes.values()) if (application?.messageLog.isDiskFull === true) return true
-    return false
-  }
-
   /** Whether that leader was seen to have the message. */
   hasObserved(queue: LeadingQueue, index: number): boolean {
     const copy = this.#ledger.queue(queue.uid).byIndex.get(index)

@@ -54,6 +54,8 @@ export class SegmentFiles {
   readonly #spares: SegmentFile[] = []
   /** The names of the summary files found at startup. */
   #summaries: ReadonlySet<string> = new Set()
+  /** The names of all files found at startup. */
+  listed: readonly string[] = []
   #idleCalls = 0
   #removing: Promise<void> | undefined = undefined
   #nextFileNumber = 1
@@ -81,6 +83,7 @@ export class SegmentFiles {
   /** Lists the segment files. Also records the summary files and the next free file number. */
   async list(): Promise<readonly string[]> {
     const all = await this.#disk.list()
+    this.listed = all
     this.#summaries = new Set(all.filter((name) => SUMMARY_NAME.test(name)))
     const names = all.filter((name) => FILE_NAME.test(name))
     for (const name of names) {

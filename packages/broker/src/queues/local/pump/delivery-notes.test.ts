@@ -141,7 +141,8 @@ test('transient messages cost the log nothing, whether anybody reads them or not
   expect(cluster.node(a).messageLog.appendedSequence).toBe(0)
 })
 
-test('a queue can be emptied while the disk is full', async () => {
+/** Delivers two of three messages while the log cannot store the watermark. */
+async function deliverOnFullDisk() {
   const { cluster, uid, queue } = await open()
   await publish(cluster, uid, 3)
   const { disk, messageLog } = cluster.node(a)
@@ -149,7 +150,41 @@ test('a queue can be emptied while the disk is full', async () => {
   cluster.publish(a, [queue], 'x', { bytes: 2_000_000 })
   await cluster.quiet()
   expect(messageLog.isDiskFull).toBe(true)
-  expect(await cluster.texts(queue, 3, true)).toEqual(['m0', 'm1', 'm2'])
+  const sink = new TestSink(2)
+  consume(queue, sink, { prefetch: 2 })
+  await pass(cluster, 30)
+  expect(sink.seen).toEqual(['m0', 'm1'])
+  return { cluster, uid, disk }
+}
+
+async function maintain(cluster: QueueCluster): Promise<void> {
+  for (let second = 0; second < 3; second += 1) {
+    cluster.time.advance(1000)
+    await cluster.quiet()
+  }
+}
+
+describe.each(Object.entries(ENDS))('a node that delivers on a full disk and is %s', (_name, end) => {
+  test.each([0, 1, 2])('marks the delivered messages, also after %i more starts', async (starts) => {
+    const { cluster, uid, disk } = await deliverOnFullDisk()
+    await maintain(cluster)
+    const ended = end(cluster)
+    disk.bytesMax = 0 // Makes the log try again, as a real disk does periodically.
+    await restart(cluster, leftBehind(await ended))
+    for (let start = 0; start < starts; start += 1) {
+      if (start === 1) await maintain(cluster)
+      await restart(cluster, await end(cluster))
+    }
+    expect(await cluster.texts(cluster.handle(a, uid), 2)).toEqual(['m0*', 'm1*'])
+  })
+
+  test('marks only those if the log had caught up', async () => {
+    const { cluster, uid, disk } = await deliverOnFullDisk()
+    disk.bytesMax = Number.POSITIVE_INFINITY
+    await maintain(cluster)
+    await restart(cluster, await end(cluster))
+    expect(await cluster.texts(cluster.handle(a, uid), 3)).toEqual(['m0*', 'm1*', 'm2'])
+  })
 })
 
 test('whoever looks behind a consumer finds what that one was to get gone', async () => {

@@ -12,7 +12,8 @@
  * messages that selectors have skipped, and the notes of return-notes.ts mark the delivered messages above it.
  * D4 During deliveries the watermark runs ahead by the consumers' credit and, at high rates, by a few milliseconds'
  * worth of messages. A crash marks at most that many messages as redelivered that never were.
- * D5 A full disk cannot store the watermark, and only consuming frees it. So deliveries do not wait for a full disk.
+ * D5 A full disk cannot store the watermark, and only consuming frees it. So deliveries wait only for the log's
+ * lag marker. A start that finds the marker drops every watermark.
  * D6 A mirrored queue with message groups delivers a message only once the sync set has it. Otherwise the next leader
  * could not know which group a consumer holds. A safe watermark proves this for all messages that precede it.
  * D7 The same holds for any mirrored queue while a restore writes a batch to it (`restore-notes.ts`, P4).
@@ -293,12 +294,18 @@ export class DeliveryNotes implements ConfirmParts {
     const sequence = messageLog.appendedSequence
     this.#awaitsLog = true
     this.#awaitsMirrors = mirrors !== undefined
-    if (isDurable && !messageLog.isDiskFull && sequence > messageLog.durableSequence) {
+    if (isDurable && sequence > messageLog.durableSequence && !this.#maySkipLog()) {
       turn.logDirty()
       this.#dependencies.awaitDurable(sequence, this, part)
       this.#watch() // D5
     } else this.partDone(part)
     if (index !== undefined) mirrors?.known.await(index, this, part + 1)
+  }
+
+  /** D5 */
+  #maySkipLog(): boolean {
+    const { messageLog } = this.#dependencies
+    return messageLog.isDiskFull && messageLog.lag.mark(messageLog.appendedSequence)
   }
 
   /** Deletes the watermark (D2). Only checks that drain a queue at once call this while undelivered messages wait. */
@@ -343,8 +350,7 @@ export class DeliveryNotes implements ConfirmParts {
   #check(count: number): void {
     const machine = this.#machine
     if (this.isExtending) {
-      if (this.#awaitsLog && this.#dependencies.messageLog.isDiskFull)
-        this.partDone(this.#attempt * 2) // D5
+      if (this.#awaitsLog && this.#maySkipLog()) this.partDone(this.#attempt * 2)
       else this.#watch()
       return
     }
