@@ -1,5 +1,5 @@
 // MQTT sessions, retained messages and wills while real nodes are killed, drained and restarted.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { open } from '@warren/testkit/clients'
@@ -101,4 +101,29 @@ test('drain moves a sleeping session that has no replicas, so that its node is s
   const device = await connect('imported', others, PERSISTENT)
   await until('both messages have arrived', async () => device.received.length >= 2, 60_000)
   expect(device.received).toEqual(['tariff before', 'tariff during'])
+})
+
+test('a single node publishes each will once after it was killed or stopped', async () => {
+  const own = join(folder, 'single')
+  mkdirSync(own)
+  writeFileSync(join(own, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
+  await Promise.all(nodes.map((node) => node.kill()))
+  const [node] = await localNodes(1, own, [], ['mqtt'])
+  nodes.push(node)
+  node.start()
+  await node.ready()
+  const watcher = await connect('watcher', [node], PERSISTENT)
+  await watcher.client.subscribeAsync('status/#', { qos: 1 })
+  await watcher.client.endAsync()
+  for (const end of ['stop', 'kill']) {
+    const will = { topic: `status/${end}`, payload: 'offline', qos: 1, retain: true }
+    const { client } = await connect(end, [node], { will, reconnectPeriod: 0 })
+    await client.publishAsync('synced', 'x', { qos: 1, retain: true }) // Its acknowledgement follows a sync of the log.
+    await node[end]()
+    node.start()
+    await node.ready()
+  }
+  const { received } = await connect('watcher', [node], PERSISTENT)
+  await until('the last will has arrived', async () => received.includes('status/kill offline'), 60_000)
+  expect(received).toEqual(['status/stop offline', 'status/kill offline'])
 })

@@ -72,9 +72,14 @@ export class BrokerCluster {
     return node
   }
 
-  /** Stops the only node of a cluster, and starts it again on the same disk. Its clients must close by themselves. */
-  async restart(name = 'a'): Promise<void> {
-    const { id, broker, disk, messageLog } = this.node(name)
+  /**
+   * Stops the only node of a cluster, and starts it again on the same disk. Its clients must close by themselves.
+   * If `isKilled`, the message log is as it was before the stop.
+   */
+  async restart(name = 'a', isKilled = false): Promise<void> {
+    const { id, broker, disk: used, messageLog } = this.node(name)
+    const disk = isKilled ? new MemoryDisk() : used
+    if (isKilled) for (const [file, bytes] of used.files) disk.files.set(file, Buffer.from(bytes))
     let isStopped = false
     broker.stop(() => {
       isStopped = true

@@ -189,3 +189,61 @@ describe('a will that is under way', () => {
     expect(await heal()).toEqual(['status online'])
   })
 })
+
+describe('the will on a single node', () => {
+  const will = { topic: 'status', payload: 'offline', qos: 1 } as const
+  const SESSION = { clean: false, properties: { sessionExpiryInterval: 3_600 } }
+
+  async function openSingle() {
+    const world = await MqttWorld.open(5)
+    const watcher = { clientId: 'watcher', ...SESSION }
+    await (await world.subscriber('status', 1, watcher)).disconnect()
+    /** Also checks that no stored will remains. */
+    const published = async () => {
+      await world.cluster.pass(3_000)
+      expect(world.cluster.node('a').broker.directory.messageLog.nodeNotes().size).toBe(0)
+      return (await world.connect(watcher)).messages()
+    }
+    return { world, published }
+  }
+
+  test.each([1, 2])('is published once after the node was killed %i times', async (kills) => {
+    const { world, published } = await openSingle()
+    await world.connect({ will })
+    for (let kill = 0; kill < kills; kill += 1) await world.cluster.restart('a', true)
+    expect(await published()).toEqual(['status offline'])
+  })
+
+  test.each([false, true])('is published once if the node stops, with retain %s', async (retain) => {
+    const { world, published } = await openSingle()
+    await world.connect({ will: { ...will, retain } })
+    await world.cluster.restart()
+    expect(await published()).toEqual(['status offline'])
+  })
+
+  test('is published after a stop that interrupted its delay', async () => {
+    const { world, published } = await openSingle()
+    const device = await world.connect({ ...SESSION, will: { ...will, properties: { willDelayInterval: 60 } } })
+    await device.vanish()
+    await world.cluster.restart()
+    await world.cluster.pass(30_000)
+    expect(world.cluster.node('a').broker.directory.messageLog.nodeNotes().size).toBe(1)
+    await world.cluster.pass(31_000)
+    expect(await published()).toEqual(['status offline'])
+  })
+
+  test('is not published after a DISCONNECT', async () => {
+    const { world, published } = await openSingle()
+    await (await world.connect({ will })).disconnect()
+    await world.cluster.restart('a', true)
+    expect(await published()).toEqual([])
+  })
+
+  test('is not published once its client has connected again', async () => {
+    const { world, published } = await openSingle()
+    await world.connect({ clientId: 'device', will })
+    await world.cluster.restart('a', true)
+    await world.connect({ clientId: 'device' })
+    expect(await published()).toEqual([])
+  })
+})

@@ -366,7 +366,7 @@ export class Broker {
 
   #finishStopIfClosed(): void {
     if (this.#connections.size === 0 && this.#allClosed !== undefined)
-      this.streamGroups.afterLeaving(() => this.#allClosed?.())
+      this.streamGroups.afterLeaving(() => this.mqtt.wills.afterPublishing(() => this.#allClosed?.()))
   }
 
   *#channels(): Iterable<OpenChannel> {

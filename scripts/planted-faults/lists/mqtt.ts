@@ -125,6 +125,13 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     test: 'packages/mqtt/src/cluster.test.ts',
   },
   {
+    name: 'mqtt/a-single-node-forgets-its-wills',
+    file: 'packages/session/src/mqtt/cluster/wills.ts',
+    original: 'isAlone ? this.#permittedCopy(key) : undefined',
+    faulty: 'undefined',
+    test: 'packages/mqtt/src/node-failure.test.ts',
+  },
+  {
     name: 'mqtt/a-node-that-is-down-publishes-wills',
     file: 'packages/session/src/mqtt/cluster/wills.ts',
     original: "this.#hasEnded({ id, incarnation }) ? 'obsolete' : 'current'",

@@ -44,7 +44,7 @@ import type { HeadFacts } from './segments/evicted-messages.ts'
 import { type LocatedMessage, MessageMemory } from './segments/message-memory.ts'
 import { MESSAGE_BYTES_MIN, Page } from './segments/page.ts'
 import type { SegmentFiles } from './segments/segment-files.ts'
-import type { NoteTable } from './tables/note-table.ts'
+import type { Notes, NoteTable } from './tables/note-table.ts'
 import type { QueueTable } from './tables/queue-table.ts'
 import type { IsSettled } from './upkeep/compaction.ts'
 import { SegmentRetirement } from './upkeep/segment-retirement.ts'
@@ -163,9 +163,7 @@ export class MessageLog {
       durableSequence: () => this.#durableSequence,
       movable: () => this.#compactMore(),
     })
-    for (const [key, value] of opened.newNotes) {
-      this.#entries.note(LOG_UID, 0 as Epoch, 0 as LogIndex, key, value)
-    }
+    for (const [key, value] of opened.newNotes) this.appendNodeNote(key, value)
   }
 
   /** The sequence number of the newest entry appended for the disk. Numbering starts at 1 in each run. */
@@ -295,6 +293,16 @@ export class MessageLog {
   appendNote(uid: QueueUid, epoch: Epoch, operationIndex: LogIndex, key: string, value: string): number {
     assert(this.#openEnd === 0, 'the message before this note was not ended')
     return this.#entries.note(uid, epoch, operationIndex, key, value)
+  }
+
+  /** Like `appendNote`, for a note that belongs to no queue. It stays until it is deleted. */
+  appendNodeNote(key: string, value: string): void {
+    this.appendNote(LOG_UID, 0 as Epoch, 0 as LogIndex, key, value)
+  }
+
+  /** The current notes of `appendNodeNote`, including those of earlier runs. O(notes). */
+  nodeNotes(): Notes {
+    return this.#notes.of(LOG_UID)
   }
 
   /** Fills `head` for a live message, even if it is paged out. */

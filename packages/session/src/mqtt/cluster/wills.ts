@@ -4,7 +4,8 @@
  *
  * W1 A client that connects again anywhere discards the copy, so a late will does not follow its new messages.
  * W2 The copy is discarded after the will has been published. A failure in between publishes the will twice.
- * W3 A will is lost if its node and the backup fail together, or if the cluster has only one node.
+ * W3 A will is lost if its node and the backup fail together. A cluster of one node stores the copies in its message
+ * log instead, and publishes them after its next start.
  * W4 A will is checked when it is published. The backup cannot ask an authentication backend on the user's behalf, and
  * older versions check nothing, so the backup has a copy only while the user has the permission.
  * W5 A will must not follow a later connection of its client, which may be on a node that could not reach this one. So
@@ -22,6 +23,7 @@ import { Grants } from '../../requests/grants.ts'
 import type { TopicSpace } from '../rules/names.ts'
 import { MqttPermissions, type PublishDecision } from '../rules/permissions.ts'
 import type { Fence, NodePublisher } from './node-publisher.ts'
+import { StoredWills } from './stored-wills.ts'
 
 /** The longest delay of a timer: about 24 days. */
 const DELAY_MS_MAX = 2 ** 31 - 1
@@ -80,6 +82,7 @@ export class Wills {
   /** By client. */
   readonly #own = new Map<string, OwnWill>()
   readonly #copies = new Map<string, Copy>()
+  readonly #stored: StoredWills<Copy>
   /** The clients whose will the backup may not know correctly. */
   readonly #changed = new Set<string>()
   /** By client, in the order of `atMs`: the next check of each will that lacks its permission. */
@@ -89,10 +92,13 @@ export class Wills {
   #backup: Incarnation | undefined = undefined
   #version = 0
   #unanswered = 0
+  #isStopped = false
 
   constructor(broker: BrokerContext, publisher: NodePublisher, isConnected: (key: string) => boolean) {
     this.#broker = broker
     this.#publisher = publisher
+    this.#stored = new StoredWills(broker)
+    for (const copy of this.#stored.recover()) this.#setCopy(copy.key, copy)
     this.#isConnected = new BatchedRequest(broker, { name: 'mqtt.connected', batchMax: 256 }, (key, done) =>
       done(isConnected(key)),
     )
@@ -197,8 +203,17 @@ export class Wills {
     this.#copy()
   }
 
+  /** Waits for the stored wills that are being published. The next start would otherwise publish them again. */
+  afterPublishing(done: () => void): void {
+    const underWay = [...this.#underWay.keys()].filter((key) => this.#stored.has(key))
+    const waiters = underWay.map((key) => this.#own.get(key)?.whenPublished).filter((each) => each !== undefined)
+    whenAll(waiters, (callers, published) => void callers.push(published), done)
+  }
+
   stop(): void {
     for (const { timer } of this.#own.values()) timer?.cancel()
+    this.#store()
+    this.#isStopped = true
   }
 
   #publish(key: string, done: () => void): void {
@@ -268,6 +283,7 @@ export class Wills {
     const { account } = this.#broker
     const before = this.#copies.get(key)?.will
     if (before !== undefined) account.release('subscription', willBytes(before.content))
+    if (before !== undefined && this.#stored.has(key)) this.#copyLater(key)
     if (copy?.will === undefined) this.#copies.delete(key)
     else {
       this.#copies.set(key, copy)
@@ -301,11 +317,14 @@ export class Wills {
     // A node that was declared down publishes no will (W5), so the backup must keep its copies.
     if (this.#unanswered > 0 || this.#hasEnded(from)) return
     const backup = this.#currentBackup()
-    if (backup === undefined) this.#changed.clear()
+    if (backup === undefined) {
+      this.#store()
+      this.#changed.clear()
+    }
     for (const key of this.#changed) {
       if (backup === undefined || this.#unanswered === COPIED_AT_ONCE) break
-      const own = this.#own.get(key)
-      const will = own?.isPermitted === true ? copyOf(own.will) : undefined
+      const will = this.#permittedCopy(key)
+      if (!this.#isStopped) this.#stored.set(key, undefined) // The cluster has grown.
       this.#changed.delete(key)
       this.#unanswered += 1
       this.#version += 1
@@ -316,6 +335,22 @@ export class Wills {
         else this.#copy()
       })
     }
+  }
+
+  /** W3. In a larger cluster the client may connect elsewhere before this node returns, so nothing is stored. */
+  #store(): void {
+    if (this.#isStopped || this.#changed.size === 0) return
+    const { metadata, nodeId: id, incarnation } = this.#broker
+    const isAlone = [...metadata.metadata.members()].length === 1
+    for (const key of this.#changed) {
+      const will = isAlone ? this.#permittedCopy(key) : undefined
+      this.#stored.set(key, will && { from: { id, incarnation }, version: 0, key, will })
+    }
+  }
+
+  #permittedCopy(key: string): CopiedWill | undefined {
+    const own = this.#own.get(key)
+    return own?.isPermitted === true ? copyOf(own.will) : undefined
   }
 
   /** The backup stays the same for as long as it runs. A new one is the next running node in the order of their ids. */

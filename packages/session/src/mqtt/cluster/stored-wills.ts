@@ -1,0 +1,52 @@
+/** The copies of wills in a cluster of one node, which has no backup. Each is a note of the node in the message log. */
+import type { BrokerContext } from '../../node/broker-context.ts'
+
+const NOTE_PREFIX = 'will '
+/** The heap memory of a note and of its entry here, besides its text. */
+const NOTE_BYTES = 256
+
+export class StoredWills<Copy extends { readonly key: string }> {
+  readonly #broker: BrokerContext
+  /** By client. A note has a name of its own, because a client's key can exceed the limit of a name. */
+  readonly #notes = new Map<string, { readonly name: string; readonly bytes: number }>()
+  #serial = 0
+
+  constructor(broker: BrokerContext) {
+    this.#broker = broker
+  }
+
+  /** Returns the copies that earlier runs have left. Call once. */
+  recover(): readonly Copy[] {
+    const notes = [...this.#broker.directory.messageLog.nodeNotes()].filter(([name]) => name.startsWith(NOTE_PREFIX))
+    return notes.map(([name, text]) => {
+      const copy = JSON.parse(text) as Copy // Written by `set`, and protected by the log's checksums.
+      this.#remember(copy.key, name, text)
+      return copy
+    })
+  }
+
+  has(key: string): boolean {
+    return this.#notes.has(key)
+  }
+
+  /** Replaces or deletes the client's copy. The log syncs it at the end of the turn. */
+  set(key: string, copy: Copy | undefined): void {
+    const { account, directory, incarnation } = this.#broker
+    const known = this.#notes.get(key)
+    if (known === undefined && copy === undefined) return
+    this.#serial += 1
+    const name = known?.name ?? `${NOTE_PREFIX}${incarnation} ${this.#serial}`
+    const text = copy === undefined ? '' : JSON.stringify(copy)
+    directory.messageLog.appendNodeNote(name, text)
+    directory.turn.logDirty()
+    if (known !== undefined) account.release('subscription', known.bytes)
+    if (copy === undefined) this.#notes.delete(key)
+    else this.#remember(key, name, text)
+  }
+
+  #remember(key: string, name: string, text: string): void {
+    const bytes = NOTE_BYTES + text.length
+    this.#notes.set(key, { name, bytes })
+    this.#broker.account.charge('subscription', bytes)
+  }
+}
