@@ -102,15 +102,11 @@ test.runIf(isMounted)(
     fillDisk()
     await until('the node has noticed', async () => (await broker.ctl('check_local_alarms')).exitCode !== 0)
     let declared = 0
-    await until(
-      'the spare space of the Raft log is used up',
-      async () => {
-        const text = await refusal(connection, (channel) => channel.assertQueue(`new ${declared}`, LARGE))
-        if (text === 'none') declared += 1
-        return text.includes("the disk of node 'rabbit1@localhost' is full")
-      },
-      60_000,
-    )
+    // Without a pause, so that a late refusal would let the declarations fill the reserve too.
+    const text = await refusal(connection, async (channel) => {
+      for (; declared < 1_000; declared += 1) await channel.assertQueue(`new ${declared}`, LARGE)
+    })
+    expect(text).toContain("the disk of node 'rabbit1@localhost' is full")
     expect(declared * LARGE.arguments.note.length).toBeGreaterThan(2.9 * 1024 * 1024)
     expect((await broker.ctl('add_user', 'new', 'secret')).stderr).toContain('is full')
     expect(await refusal(connection, (channel) => channel.assertQueue('kept'))).toBe('none')

@@ -177,6 +177,7 @@ async function startSteps(
     log,
   })
   undo.push({ name: 'resource monitor', run: async () => resources.stop() })
+  metadata.onEvents(() => resources.checkMetadataSpace())
   vitals = () => ({ connections: broker.connectionCount, alarms: resources.reportedAlarms })
   isHeapFull = () => resources.isHeapFull
   broker.hasOwnMemoryAlarm = () => resources.alarms.includes('memory')

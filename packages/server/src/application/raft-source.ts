@@ -38,7 +38,7 @@ interface RaftSourceOptions {
   readonly contacts: readonly Peer[]
 }
 
-/** For the metadata changes while the disk is full: over 20,000 declarations. Each snapshot writes these bytes too. */
+/** For the metadata changes while the disk is full. Each snapshot writes these bytes too. */
 const SPARE_BYTES = 3 * 1024 * 1024
 
 /** A salt for checksums, which keeps a client from forging a log block inside a message. */

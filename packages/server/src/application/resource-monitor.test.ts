@@ -135,7 +135,7 @@ test('who waits for room on a disk that is not full has a quota: publishers are 
   await monitor.sample()
   expect([monitor.alarms, monitor.reportedAlarms]).toEqual([['disk'], ['disk']])
   stores.isMetadataFull = true
-  await monitor.sample()
+  monitor.checkMetadataSpace()
   expect([monitor.alarms, monitor.reportedAlarms]).toEqual([['disk'], ['disk', 'diskFull']])
   Object.assign(stores, NO_MESSAGES)
   await monitor.sample()

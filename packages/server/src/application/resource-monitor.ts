@@ -1,7 +1,7 @@
 /**
  * Samples memory and disk, and blocks publishers while either is short on this node or on a reachable member
- * (RabbitMQ's memory and disk alarms). When the disk is full, no node adds to the metadata either, so the remaining
- * space is left for essential writes.
+ * (RabbitMQ's memory and disk alarms). Once a full disk has used up the Raft log's spare space, no node adds to the
+ * metadata either, so the remaining space is left for essential writes.
  */
 
 import { totalmem } from 'node:os'
@@ -153,6 +153,17 @@ export class ResourceMonitor {
     return this.#asking
   }
 
+  /** Call after each metadata change too, because a burst of changes can fill the Raft log's reserve between two samples. */
+  checkMetadataSpace(): void {
+    const { isMetadataFull } = this.#stores
+    if (isMetadataFull && !this.#raised.has('diskFull')) {
+      this.#log.error('the disk is full (ENOSPC): declarations are refused until disk space is freed', {
+        directory: this.#limits.dataDirectory,
+      })
+    }
+    this.#set('diskFull', isMetadataFull)
+  }
+
   stop(): void {
     this.#isStopped = true
     clearInterval(this.#timer)
@@ -218,17 +229,12 @@ export class ResourceMonitor {
     const free = await diskFreeBytes(this.#limits.dataDirectory)
     this.#asking = undefined
     this.#diskFreeBytes = free
-    const { isDiskFull, isMetadataFull } = this.#stores
+    const { isDiskFull } = this.#stores
     this.#set('disk', isDiskFull || (free !== undefined && free < diskFreeLimitBytes(this.#limits)))
     const isFull = isDiskFull || (free !== undefined && free < DISK_MARGIN_BYTES)
     if (isFull !== this.#isDiskFull) this.#logDiskState(isFull, free)
     this.#isDiskFull = isFull
-    if (isMetadataFull && !this.#raised.has('diskFull')) {
-      this.#log.error('the disk is full (ENOSPC): declarations are refused until disk space is freed', {
-        directory: this.#limits.dataDirectory,
-      })
-    }
-    this.#set('diskFull', isMetadataFull)
+    this.checkMetadataSpace()
     this.#blockAll()
   }
 
