@@ -232,6 +232,71 @@ describe('the will on a single node', () => {
     expect(await published()).toEqual(['status offline'])
   })
 
+  test('is stored whole if it is large', async () => {
+    const { world, published } = await openSingle()
+    const payload = 'x'.repeat(60_000)
+    await world.connect({ will: { ...will, payload } })
+    await world.cluster.restart('a', true)
+    expect(await published()).toEqual([`status ${payload}`])
+  })
+
+  test('is stored only once a full disk has space, so that connections cannot fill the memory', async () => {
+    const { world, published } = await openSingle()
+    const { disk, messageLog } = world.cluster.node('a')
+    const comeAndGo = async () => (await world.connect({ will: { ...will, payload: 'x'.repeat(60_000) } })).disconnect()
+    const publisher = await world.connect()
+    publisher.publish('status', 'online', { qos: 1 }) // Keeps the segments from being reused.
+    await world.cluster.quiet()
+    disk.bytesMax = 0
+    for (let i = 0; i < 60; i += 1) await comeAndGo()
+    expect(messageLog.isDiskFull).toBe(true)
+    expect(messageLog.unsyncedBytes).toBeLessThan(200_000)
+    await world.connect({ will })
+    disk.bytesMax = Number.POSITIVE_INFINITY
+    await world.cluster.pass(2_000)
+    await world.cluster.restart('a', true)
+    expect(await published()).toEqual(['status online', 'status offline'])
+  })
+
+  test('is stored once the other nodes have left the cluster', async () => {
+    const world = await MqttWorld.open(5, {}, ['a', 'b'])
+    const { messageLog } = world.cluster.node('a')
+    await world.connect({ will })
+    await world.cluster.commit({ kind: 'nodeDown', node: 'b', incarnation: 1 })
+    await world.cluster.pass(2_000)
+    expect(messageLog.nodeNotes().size).toBe(0)
+    await world.cluster.commit({ kind: 'removeMember', id: 'b' })
+    await world.cluster.pass(2_000)
+    expect(messageLog.nodeNotes().size).toBe(1)
+  })
+
+  test('is no longer stored once another node has joined, even if that node is not running', async () => {
+    const { world } = await openSingle()
+    await world.connect({ will })
+    await world.cluster.commit({
+      kind: 'addMember',
+      id: 'b',
+      name: 'rabbit@b',
+      role: 'disc',
+      host: 'b',
+      clusterPort: 1,
+    })
+    await world.cluster.pass(2_000)
+    expect(world.cluster.node('a').messageLog.nodeNotes().size).toBe(0)
+  })
+
+  test('is not published for a user who was deleted and created again', async () => {
+    const { world, published } = await openSingle()
+    const permissions = { configure: '.*', write: '.*', read: '.*' }
+    await world.cluster.addUser('device', permissions)
+    await world.connect({ username: 'device', password: 'device', will })
+    expect(world.cluster.node('a').messageLog.nodeNotes().size).toBe(1)
+    await world.cluster.commit({ kind: 'deleteUser', name: 'device' })
+    await world.cluster.addUser('device', permissions)
+    await world.cluster.restart('a', true)
+    expect(await published()).toEqual([])
+  })
+
   test('is not published after a DISCONNECT', async () => {
     const { world, published } = await openSingle()
     await (await world.connect({ will })).disconnect()

@@ -127,7 +127,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mqtt/a-single-node-forgets-its-wills',
     file: 'packages/session/src/mqtt/cluster/wills.ts',
-    original: 'isAlone ? this.#permittedCopy(key) : undefined',
+    original: 'mayStore ? this.#permittedCopy(key) : undefined',
     faulty: 'undefined',
     test: 'packages/mqtt/src/node-failure.test.ts',
   },

@@ -25,6 +25,17 @@ export class StoredWills<Copy extends { readonly key: string }> {
     })
   }
 
+  /** An alarm does not stop connections, so their notes would pile up in memory while the log cannot write them. */
+  get hasCapacity(): boolean {
+    const { messageLog } = this.#broker.directory
+    return !messageLog.isDiskFull && messageLog.unsyncedBytes <= this.#broker.config.unsyncedBytesMax
+  }
+
+  /** The clients that have a stored copy. */
+  keys(): Iterable<string> {
+    return this.#notes.keys()
+  }
+
   has(key: string): boolean {
     return this.#notes.has(key)
   }

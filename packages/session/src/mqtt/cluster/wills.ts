@@ -92,6 +92,8 @@ export class Wills {
   #backup: Incarnation | undefined = undefined
   #version = 0
   #unanswered = 0
+  /** Whether some wills were not stored, because the cluster had other nodes or the log had no capacity. */
+  #hasUnstored = false
   #isStopped = false
 
   constructor(broker: BrokerContext, publisher: NodePublisher, isConnected: (key: string) => boolean) {
@@ -320,7 +322,7 @@ export class Wills {
     if (backup === undefined) {
       this.#store()
       this.#changed.clear()
-    }
+    } else this.#hasUnstored = true
     for (const key of this.#changed) {
       if (backup === undefined || this.#unanswered === COPIED_AT_ONCE) break
       const will = this.#permittedCopy(key)
@@ -339,11 +341,18 @@ export class Wills {
 
   /** W3. In a larger cluster the client may connect elsewhere before this node returns, so nothing is stored. */
   #store(): void {
-    if (this.#isStopped || this.#changed.size === 0) return
+    if (this.#isStopped) return
     const { metadata, nodeId: id, incarnation } = this.#broker
     const isAlone = [...metadata.metadata.members()].length === 1
+    if (!isAlone) for (const key of this.#stored.keys()) this.#changed.add(key)
+    else if (this.#hasUnstored && this.#stored.hasCapacity) {
+      this.#hasUnstored = false
+      for (const key of this.#own.keys()) if (!this.#stored.has(key)) this.#changed.add(key)
+    }
     for (const key of this.#changed) {
-      const will = isAlone ? this.#permittedCopy(key) : undefined
+      const mayStore = isAlone && this.#stored.hasCapacity
+      this.#hasUnstored ||= !mayStore
+      const will = mayStore ? this.#permittedCopy(key) : undefined
       this.#stored.set(key, will && { from: { id, incarnation }, version: 0, key, will })
     }
   }
