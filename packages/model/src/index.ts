@@ -10,8 +10,16 @@ export * from './domain-error-text.ts'
 export * from './encoding/proposal-encoding.ts'
 export type { SnapshotParts } from './encoding/snapshot.ts'
 export { commonEpoch } from './history/common-epoch.ts'
-export { drawLineage, FOUNDING_LINEAGE, type PlaceInHistory, placeOfQueue } from './history/lineage.ts'
+export {
+  drawLineage,
+  FOUNDING_LINEAGE,
+  forkIndex,
+  type LineageStart,
+  type PlaceInHistory,
+  placeOfQueue,
+} from './history/lineage.ts'
 export { livesAlone } from './history/node-life.ts'
+export type { MergeOrigin } from './merge/prepare-merge.ts'
 export * from './metadata.ts'
 export * from './patterns/pattern.ts'
 export { isForQueueType, parsePolicyDefinition, policyDefinitionText } from './policies/policy-definition.ts'

@@ -60,7 +60,8 @@ function part(whole: Replica): void {
 }
 /** As a node of the losing side does before it is up. */
 function merge(definitions: Iterable<MergeDefinition> = lost.metadata.recentDefinitions()): void {
-  for (const command of won.metadata.prepareMerge([...definitions])) won.apply(command)
+  for (const command of won.metadata.prepareMerge([...definitions], lost.metadata.mergeOrigin()).proposed)
+    won.apply(command)
 }
 const remove = (name: string): Command => ({ kind: 'deleteQueue', vhost, name: queueName(name), force: false })
 const user = 'al' as UserName
@@ -467,4 +468,67 @@ test('replica changes of a majority that loses are merged', () => {
   lost.do({ kind: 'removeReplica', uid: present(lost.queue('shrunk')).uid, node: vole })
   merge()
   expect([won.queue('grown')?.mirrors, won.queue('shrunk')?.mirrors]).toEqual([[hare, vole], [hare]])
+})
+
+describe('a merge restores no access (MERGE-2)', () => {
+  const setPassword = (passwordHash: string): Command => ({ kind: 'changePassword', name: user, passwordHash })
+  const setTags: Command = { kind: 'setUserTags', name: user, tags: ['monitoring'] }
+  const deleteUser: Command = { kind: 'deleteUser', name: user }
+  const addUser = (passwordHash: string): Command => ({ kind: 'addUser', name: user, passwordHash, tags: [] })
+
+  test.each([
+    ['a deletion beats new tags', [deleteUser], [setTags], undefined],
+    ['a deletion beats a new password', [deleteUser], [setPassword('won')], undefined],
+    ["the winning side's deletion stays", [setPassword('lost')], [deleteUser], undefined],
+    ['a replaced password is replaced', [setPassword('lost'), setTags], [setTags], 'lost'],
+    ["the winning side's new password stays", [setTags], [setPassword('won')], 'won'],
+    ['of two new passwords the winning one stays', [setPassword('lost')], [setPassword('won')], 'won'],
+    ['a recreated user replaces the deleted one', [deleteUser, addUser('lost')], [setPassword('won')], 'lost'],
+    ['a user that the winning side recreated stays', [deleteUser], [deleteUser, addUser('won')], 'won'],
+  ])('%s', (_, onLost, onWon, passwordHash) => {
+    for (const command of onLost) lost.do(command)
+    for (const command of onWon) won.do(command)
+    lost.metadata = Metadata.restore(lost.metadata.snapshot())
+    for (let node = 0; node < 2; node += 1) {
+      merge()
+      expect(won.metadata.user(user)?.passwordHash).toBe(passwordHash)
+    }
+  })
+
+  /** The winning side forgets all its changes, as it does when all of its members are back. */
+  function settle(): void {
+    won.do({ kind: 'settleDefinitions', upTo: 0, sharedUpTo: won.index })
+    won.do({ kind: 'settleDefinitions', upTo: won.index })
+  }
+
+  test('a late node restores no user or exchange that the winning side has removed and forgotten (MERGE-1)', () => {
+    lost.do(setTags)
+    won.do(deleteUser)
+    won.do({ kind: 'deleteExchange', vhost, name: exchangeName('x'), ifUnused: false })
+    settle()
+    const { skipped } = won.metadata.prepareMerge(lost.metadata.recentDefinitions(), lost.metadata.mergeOrigin())
+    expect(skipped.map(({ command }) => command.kind)).toContain('addUser')
+    merge()
+    expect([won.metadata.user(user), won.metadata.exchange(vhost, exchangeName('x'))]).toEqual([undefined, undefined])
+  })
+
+  test.each([
+    [deleteUser, [], undefined],
+    [setPassword('lost'), [], 'lost'],
+    [setPassword('lost'), [setPassword('won')], 'won'],
+  ])('a late node still revokes access: %j, %j', (onLost, onWon, passwordHash) => {
+    lost.do(onLost)
+    for (const command of onWon) won.do(command)
+    settle()
+    merge()
+    expect(won.metadata.user(user)?.passwordHash).toBe(passwordHash)
+  })
+
+  test('a node that was only behind restores nothing', () => {
+    lost.metadata = Metadata.restore(won.metadata.snapshot())
+    won.do(deleteUser)
+    settle()
+    merge()
+    expect(won.metadata.user(user)).toBeUndefined()
+  })
 })

@@ -132,10 +132,10 @@ export function decideSettleDefinitions(state: MetadataState, { upTo, sharedUpTo
 
 /**
  * Records a command for a later merge, before it is performed. A cluster with one disc node cannot split into two
- * histories.
+ * histories, so it records only that it has forgotten the change: it may be one side of an earlier split.
  */
 export function noteDefinition(state: MetadataState, { command, proposer, sequence }: Proposal, index: number): void {
-  if (!state.featureFlags.has(MERGED_DEFINITIONS.name) || !hasSeveralDiscs(state)) return
+  if (!state.featureFlags.has(MERGED_DEFINITIONS.name)) return
   if (command.kind === 'changeBindings') {
     for (const one of command.changes) noteDefinition(state, { command: one, proposer, sequence, floor: 0 }, index)
     return
@@ -143,8 +143,20 @@ export function noteDefinition(state: MetadataState, { command, proposer, sequen
   const isMerged = command.kind === 'mergeDefinition'
   const definition = isMerged ? command.command : command
   if (!isDurableChange(state, definition)) return
+  if (!hasSeveralDiscs(state)) {
+    const isMembership = definition.kind === 'addMember' || definition.kind === 'removeMember'
+    if (!isMembership && definitionKey(definition) !== undefined) state.recent.sharedUpTo = index
+    return
+  }
   const isFleeting = isRemoval(definition) && !exists(state, definition)
-  state.recent.note(definition, index, isMerged ? command.seen : [`${proposer} ${sequence}`], isFleeting)
+  const seen = isMerged ? command.seen : [`${proposer} ${sequence}`]
+  state.recent.note(definition, index, seen, isFleeting, replacedPassword(state, definition))
+}
+
+function replacedPassword({ users }: MetadataState, command: Command): string | undefined {
+  if (command.kind !== 'addUser' && command.kind !== 'changePassword' && command.kind !== 'deleteUser') return undefined
+  const hash = users.get(command.name)?.passwordHash
+  return command.kind !== 'deleteUser' && command.passwordHash === hash ? undefined : hash
 }
 
 function hasSeveralDiscs({ members }: MetadataState): boolean {

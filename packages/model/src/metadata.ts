@@ -32,7 +32,8 @@ import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
 import { includes, mayComeYet, type PlaceInHistory, placeOf } from './history/lineage.ts'
-import { withoutKnownDeletions, withoutUndoneDeletions } from './history/recreated-users.ts'
+import { withoutKnownDeletions } from './history/recreated-users.ts'
+import { type MergeOrigin, mergeOriginOf, type PreparedMerge, prepareMerge } from './merge/prepare-merge.ts'
 import { changesReplacement, currentDefinition, noteDefinition } from './merge-definition.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
 import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
@@ -446,12 +447,19 @@ export class Metadata {
     return withoutKnownDeletions(definitions, shared)
   }
 
+  /** Accompanies `recentDefinitions` to the winning side. */
+  mergeOrigin(): MergeOrigin {
+    return mergeOriginOf(this.#state, this.appliedIndex)
+  }
+
   /** On the winning side: returns the losing side's `recentDefinitions` as they must be proposed. */
-  prepareMerge(definitions: readonly MergeDefinition[]): readonly MergeDefinition[] {
-    const { recent } = this.#state
-    const known = definitions.filter((definition) => recent.hasLastChangeOf(definition))
-    const proposed = withoutKnownDeletions(withoutUndoneDeletions(definitions), known)
-    return proposed.map((definition) => recent.withSharedChanges(definition))
+  prepareMerge(definitions: readonly MergeDefinition[], origin?: MergeOrigin): PreparedMerge {
+    return prepareMerge(this.#state, definitions, origin)
+  }
+
+  /** `recentDefinitions` lacks the changes up to this Raft index. */
+  get forgottenUpTo(): number {
+    return this.#state.recent.sharedUpTo
   }
 
   /** True for a proposer whose incarnation has ended. Its session is gone, and no caller waits for the outcome. */

@@ -167,9 +167,10 @@ export class MembershipCoordinator {
       if (node.commitIndex < node.configurationIndex || metadata.lineage !== this.#host.lineage) return 'again'
       const kind = this.#kindOf(id)
       if (kind === 'unknown') return unavailable(answer, PARTITIONED_TEXT)
-      if (kind === 'stranger') return this.#reply<RejoinAnswer>(answer, { kind })
+      const lineages = metadata.lineages.map(({ lineage, since }) => ({ lineage, since }))
+      if (kind === 'stranger') return this.#reply<RejoinAnswer>(answer, { kind, lineages })
       if (!node.configuration.voters.includes(id)) {
-        return this.#reply<RejoinAnswer>(answer, { kind: 'come', ...this.#whereTo() })
+        return this.#reply<RejoinAnswer>(answer, { kind: 'come', ...this.#whereTo(), lineages })
       }
       if (this.#host.changeVoters({ kind: 'demoteVoter', peer: id })) log.info('rejoining voter demoted', { id })
       return 'again'

@@ -90,6 +90,34 @@ test('what cannot be read is passed over, and what cannot be proposed is for lat
   expect(encodeLostDefinitions(cluster.add('blank').service.metadata)).toHaveLength(0)
 })
 
+test('a node that merges after the winning side has forgotten a deletion does not undo it (MERGE-1)', () => {
+  const { cluster, nodes } = parted()
+  const [a, b] = nodes
+  expect(a.commit({ kind: 'setUserTags', name: 'guest', tags: [] }).ok).toBe(true)
+  expect(b.commit({ kind: 'deleteUser', name: 'guest' }).ok).toBe(true)
+  const bytes = encodeLostDefinitions(a.service.metadata)
+  cluster.network.heal()
+  cluster.until(() => isWhole(nodes), 'one cluster again')
+  cluster.run(80_000)
+  const errors: string[] = []
+  const log = { ...SILENT_LOG, error: (text) => errors.push(text) }
+  mergeLostDefinitions({ access: a.service, bytes, timers: cluster.time, log, isOver: () => false }, () => undefined)
+  cluster.run(1000)
+  expect([b.service.metadata.user('guest'), errors]).toEqual([undefined, [expect.stringContaining('not merged')]])
+})
+
+test('a deletion is proposed again if a change on the winning side overtakes it (MERGE-2)', () => {
+  const { cluster, nodes } = parted()
+  const [a, b] = nodes
+  expect(a.commit({ kind: 'deleteUser', name: 'guest' }).ok).toBe(true)
+  const bytes = encodeLostDefinitions(a.service.metadata)
+  b.service.propose({ kind: 'setUserTags', name: 'guest', tags: [] }, () => undefined)
+  const options = { access: b.service, bytes, timers: cluster.time, log: SILENT_LOG, isOver: () => false }
+  mergeLostDefinitions(options, () => undefined)
+  cluster.run(1000)
+  expect(b.service.metadata.user('guest')).toBeUndefined()
+})
+
 test('a node continues alone although the changes of clients have reached their limit', () => {
   const cluster = new TestCluster({ settings: { proposalsMax: 4, deadlineMs: 60_000 } })
   const [a, b] = cluster.running('a', 'b') as Pair

@@ -2,6 +2,9 @@
  * Carries a node's recent definition changes from the losing side of a partition into the winning lineage. They are
  * proposed before the node announces itself, so that merged queues wait for their nodes and deleted objects are not
  * used in between.
+ *
+ * The saved form is a list of proposals, each after its length. The first has the `MergeOrigin` as JSON in place of a
+ * proposer, which older versions leave empty and do not read.
  */
 import { type Log, ok, type Result, type Timers } from '@warren/kernel'
 import {
@@ -10,19 +13,27 @@ import {
   encodeProposal,
   MERGED_DEFINITIONS,
   type MergeDefinition,
+  type MergeOrigin,
   type Metadata,
+  parseJson,
 } from '@warren/model'
 import type { MetadataAccess, ProposeOutcome } from '../interfaces/metadata-access.ts'
+import { areLineages } from '../protocol/partition-messages.ts'
 
 /** The maximum number of concurrent proposals. */
 const PENDING_MAX = 256
 const LENGTH_BYTES = 4
+/** The most skipped changes that one log line names. */
+const LOGGED_MAX = 100
+/** Each further attempt to revoke a user's access needs another change to that user within one round trip. */
+const RECHECKS_MAX = 10
 
 /** Returns no bytes if there are no recent changes. */
 export function encodeLostDefinitions(metadata: Metadata): Uint8Array {
   const parts: Uint8Array[] = []
   for (const command of metadata.recentDefinitions()) {
-    const bytes = encodeProposal({ proposer: '', sequence: 0, floor: 0, command })
+    const proposer = parts.length === 0 ? JSON.stringify(metadata.mergeOrigin()) : ''
+    const bytes = encodeProposal({ proposer, sequence: 0, floor: 0, command })
     const length = Buffer.alloc(LENGTH_BYTES)
     length.writeUInt32BE(bytes.length)
     parts.push(length, bytes)
@@ -30,19 +41,36 @@ export function encodeLostDefinitions(metadata: Metadata): Uint8Array {
   return Buffer.concat(parts)
 }
 
-function decodeLostDefinitions(bytes: Uint8Array): Result<readonly MergeDefinition[], string> {
+interface LostDefinitions {
+  readonly definitions: readonly MergeDefinition[]
+  readonly origin: MergeOrigin | undefined
+}
+
+function decodeLostDefinitions(bytes: Uint8Array): Result<LostDefinitions, string> {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const definitions: MergeDefinition[] = []
+  let origin: MergeOrigin | undefined
   for (let at = 0; at < buffer.length; ) {
     const end = at + LENGTH_BYTES + (at + LENGTH_BYTES <= buffer.length ? buffer.readUInt32BE(at) : buffer.length)
     const proposal = end > buffer.length ? undefined : decodeProposal(buffer.subarray(at + LENGTH_BYTES, end))
     if (proposal?.ok !== true || proposal.value.command.kind !== 'mergeDefinition') {
       return { ok: false, error: `invalid definition at offset ${at}` }
     }
+    if (at === 0 && proposal.value.proposer !== '') {
+      const json = parseJson(proposal.value.proposer)
+      if (!isMergeOrigin(json)) return { ok: false, error: 'invalid description of the losing side' }
+      origin = json
+    }
     definitions.push(proposal.value.command)
     at = end
   }
-  return ok(definitions)
+  return ok({ definitions, origin })
+}
+
+function isMergeOrigin(json: unknown): json is MergeOrigin {
+  const { lineages, appliedIndex, formerPasswords } = (json ?? {}) as Partial<MergeOrigin>
+  const arePasswords = Array.isArray(formerPasswords) && formerPasswords.every((user) => Array.isArray(user?.[1]))
+  return areLineages(lineages) && Number.isInteger(appliedIndex) && arePasswords
 }
 
 interface MergeOptions {
@@ -65,13 +93,28 @@ export function mergeLostDefinitions(options: MergeOptions, done: (result: Merge
     log.error('changes from the losing side of a partition not merged: their file cannot be read', {
       reason: decoded.error,
     })
-  const definitions = decoded.ok ? access.metadata.prepareMerge(decoded.value) : []
-  const waves = WAVES.map((wave) => definitions.filter(({ command }) => waveOf(command) === wave))
+  const { definitions = [], origin } = decoded.ok ? decoded.value : {}
+  const { proposed, skipped } = access.metadata.prepareMerge(definitions, origin)
+  if (skipped.length > 0) {
+    log.error('changes from the losing side of a partition not merged: the cluster may have newer definitions', {
+      count: skipped.length,
+      changes: skipped.slice(0, LOGGED_MAX).map(({ command }) => describe(command)),
+      help: 'check these definitions, and repeat the changes that are missing',
+    })
+  }
+  const waves = WAVES.map((wave) => proposed.filter(({ command }) => waveOf(command) === wave))
   let changed = 0
+  let rechecks = 0
   const finish = (result: MergeResult): void => {
     timers.soon(() => done(result))
   }
   const next = (): void => {
+    if (waves.length === 0 && rechecks < RECHECKS_MAX) {
+      // A change to a user on the winning side can overtake a proposal, which then has no effect (MERGE-2).
+      rechecks += 1
+      const { revocations } = access.metadata.prepareMerge(definitions, origin)
+      if (revocations.length > 0) waves.push([...revocations])
+    }
     const wave = waves.shift()
     if (wave === undefined) {
       finish({ kind: 'merged', changed })
@@ -105,9 +148,7 @@ function proposeAll(
     else if (outcome.error.kind === 'featureFlagDisabled' && outcome.error.flag === MERGED_DEFINITIONS.name) {
       isDisabled = true
     } else {
-      // The command itself is not logged: it may contain a password hash or the credentials of a shovel.
-      const { command } = definition
-      const object = { kind: command.kind, name: 'name' in command ? command.name : '' }
+      const object = describe(definition.command)
       log.warn('change from the losing side of a partition not merged', { ...object, reason: outcome.error })
     }
     more()
@@ -124,6 +165,11 @@ function proposeAll(
     done(isUnavailable || isOver() ? undefined : changed)
   }
   more()
+}
+
+/** The command itself is not logged: it may contain a password hash or the credentials of a shovel. */
+function describe(command: Command): { readonly kind: string; readonly name: string } {
+  return { kind: command.kind, name: 'name' in command ? command.name : '' }
 }
 
 /** The waves of a merge. Renames come twice, because one may need the name that a later one frees. */

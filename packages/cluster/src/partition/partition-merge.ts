@@ -10,9 +10,12 @@
  *
  * Removing a node is final, so a side never joins a side that it has removed. A removed side stops if it loses, and
  * continues as a separate cluster if it wins (decision 0018).
+ *
+ * A node never joins a lineage that lacks changes which the node has forgotten, because they could not be merged
+ * (MERGE-1 in the model's prepare-merge.ts). Every way into another lineage passes that check in `#askToJoin`.
  */
 import type { Lineage, NodeId } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, forkIndex } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { ControlResponse, Peer } from '../interfaces/control.ts'
 import {
@@ -30,6 +33,7 @@ import {
   decodeYieldAnswer,
   decodeYieldQuestion,
   REJOIN,
+  type RejoinAnswer,
   type RejoinQuestion,
   SIDE,
   type SideAnswer,
@@ -72,6 +76,8 @@ export class PartitionMerge {
   #removedBy: Lineage | undefined = undefined
   /** The lineages that this node has refused to join, so that each is logged once. */
   readonly #refused = new Set<Lineage>()
+  /** The lineages that lack changes which this node has forgotten. That never changes, so they are not asked again. */
+  readonly #apartFrom = new Set<Lineage>()
   #isAsking = false
   #isOver = false
 
@@ -88,7 +94,8 @@ export class PartitionMerge {
         answer({ ok: true, value: encodeJson({ isRefused } satisfies YieldAnswer) })
       }
       // A node of this side forwards the request only after its own check.
-      if (host.canReach(from)) respond(false)
+      if (this.#apartFrom.has(question.value.to)) respond(true)
+      else if (host.canReach(from)) respond(false)
       else if (host.isApplyingMembers()) answer({ ok: false, error: 'a membership change is being applied' })
       else this.#checkRemoved(from, respond)
     })
@@ -159,20 +166,24 @@ export class PartitionMerge {
       this.#askToJoin(winners)
       return
     }
-    const others = this.others()
+    const others = this.#joinable(this.others())
     if (others.length === 0) this.#awaitsComparisonSinceMs = undefined
     if (!isRunning && this.#isLeftBehind(others)) {
       this.#askToJoin(others.filter(({ id }) => isAhead(host, id)))
     } else if (!host.hasLeader()) {
       // Non-members are asked too, because all running nodes of the other side may have joined since the partition.
       if (this.#minoritySinceMs !== undefined && nowMs - this.#minoritySinceMs >= MINORITY_MS)
-        this.#joinUnlessRemoved(peersInOtherLineages(host))
+        this.#joinUnlessRemoved(this.#joinable(peersInOtherLineages(host)))
     } else if (others.length > 0 && host.node.role === 'leader') {
       // Only one of two leaders compares, so that they cannot reach opposite decisions.
       const lower = others.filter(({ id }) => (host.vitals(id)?.lineage ?? 0) < host.lineage)
       if (lower.length > 0) this.#compare(lower)
       else this.#doubt(others, nowMs)
     }
+  }
+
+  #joinable(peers: readonly Peer[]): readonly Peer[] {
+    return peers.filter(({ id }) => !this.#apartFrom.has(this.#host.vitals(id)?.lineage ?? this.#host.lineage))
   }
 
   /**
@@ -219,6 +230,11 @@ export class PartitionMerge {
     const ours = this.#ownSide()
     // There is nothing to decide within one lineage, and the members of a leaderless side join by themselves.
     if (theirs.lineage === ours.lineage || theirs.leader === null) return
+    // Sides that cannot be merged stay as they are, whichever has more clients later.
+    if (theirs.apartFrom?.includes(ours.lineage) === true) {
+      this.#continueSeparately(theirs.lineage)
+      return
+    }
     // After a refused win, this side does not stop when its clients disconnect, unless the sides can merge again.
     const sharesNode = theirs.members?.some(({ id }) => isOnThisSide(host, id)) === true
     const isSeparate = theirs.lineage === this.#removedBy && !sharesNode
@@ -241,20 +257,24 @@ export class PartitionMerge {
     // The asked node forwards the decision, because its leader may have joined after the partition and be unknown here.
     for (const id of new Set([asked, theirs.leader])) {
       host.query(id, query, (answer) => {
-        if (answer?.isRefused !== true || this.#removedBy === theirs.lineage) return
-        this.#removedBy = theirs.lineage
-        host.log.error('the other side of a partition has removed this side: continuing as a separate cluster', {
-          otherSide: this.others().map(({ name }) => name),
-          help: 'before you restart a node of this side, run forget_cluster_node on this node for each node of the other side',
-        })
+        if (answer?.isRefused === true) this.#continueSeparately(theirs.lineage)
       })
     }
+  }
+
+  #continueSeparately(removedBy: Lineage): void {
+    if (this.#removedBy === removedBy) return
+    this.#removedBy = removedBy
+    this.#host.log.error('the other side of a partition has removed this side: continuing as a separate cluster', {
+      otherSide: this.others().map(({ name }) => name),
+      help: 'before you restart a node of this side, run forget_cluster_node on this node for each node of the other side',
+    })
   }
 
   /** Makes this node yield and spreads the decision to the rest of its side through the leader. */
   #mustYield(to: Lineage): void {
     const host = this.#host
-    if (this.#isOver || this.#yield !== undefined || to === host.lineage) return
+    if (this.#isOver || this.#yield !== undefined || to === host.lineage || this.#apartFrom.has(to)) return
     this.#yield = { to, untilMs: host.clock.nowMs() + YIELD_MS }
     this.#roundAtMs = Number.NEGATIVE_INFINITY
     const question: YieldQuestion = { to }
@@ -297,9 +317,25 @@ export class PartitionMerge {
       if (answer.kind === 'come' && answer.lineage === host.lineage) return
       // A node that does not belong to this cluster would also answer 'stranger'.
       if (answer.kind === 'stranger' && this.#yield === undefined && !isMember(host, other.id)) return
-      if (answer.kind === 'stranger') this.#handleNotListed(other.id)
+      // A node that the other side has removed does not join it, but stops.
+      const isRemoved = answer.kind === 'stranger' && host.metadata.recentJoinOf(host.self.id) === undefined
+      if (!isRemoved && wouldLoseChanges(host, answer)) this.#stayApart(answer)
+      else if (answer.kind === 'stranger') this.#handleNotListed(other.id, answer)
       else this.#follow(answer)
     })
+  }
+
+  #stayApart(answer: RejoinAnswer): void {
+    const lineage = answer.kind === 'come' ? answer.lineage : (answer.lineages?.at(-1)?.lineage ?? FOUNDING_LINEAGE)
+    this.#apartFrom.add(lineage)
+    this.#yield = undefined
+    this.#host.log.error(
+      'the sides of a partition cannot be merged without losing changes: staying a separate cluster',
+      {
+        otherSide: this.others().map(({ name }) => name),
+        help: 'choose the cluster to keep, move the definitions and messages to it, and reset the nodes of the other',
+      },
+    )
   }
 
   #follow({ lineage, members }: Superseded): void {
@@ -313,7 +349,7 @@ export class PartitionMerge {
    * Handles a side that does not list this node. If the node joined recently, that side may never have known it, so it
    * asks to join. Otherwise it has been removed.
    */
-  #handleNotListed(asked: NodeId): void {
+  #handleNotListed(asked: NodeId, rejoinAnswer: RejoinAnswer): void {
     const host = this.#host
     const joined = host.metadata.recentJoinOf(host.self.id)
     if (joined === undefined) {
@@ -331,7 +367,9 @@ export class PartitionMerge {
       this.#isAsking = false
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind !== 'refused') {
-        this.#follow(answer)
+        // This side may have forgotten a change while the request was pending.
+        if (wouldLoseChanges(host, rejoinAnswer)) this.#stayApart(rejoinAnswer)
+        else this.#follow(answer)
         return
       }
       this.#isOver = true
@@ -359,11 +397,11 @@ export class PartitionMerge {
       running,
       joined: host.metadata.recentJoinOf(id),
     }))
-    return { lineage, leader, connections, nodes, firstName, members }
+    return { lineage, leader, connections, nodes, firstName, members, apartFrom: [...this.#apartFrom] }
   }
 }
 
-function figuresOf({ members: _members, ...figures }: SideAnswer): SideAnswer {
+function figuresOf({ members: _members, apartFrom: _apartFrom, ...figures }: SideAnswer): SideAnswer {
   return figures
 }
 
@@ -381,6 +419,17 @@ function isRemovedSide(host: ClusterHost, { members }: SideAnswer): boolean {
   })
   const listsMissingMember = members.some(({ id }) => metadata.member(id) !== undefined && !isOnThisSide(host, id))
   return listsMissingMember ? removed.some(({ running }) => running !== false) : removed.length > 0
+}
+
+/**
+ * Whether this node has forgotten changes that the responder's history lacks. An older version does not describe its
+ * history. A side forgets such changes once it misses no disc node of the other side, so that is checked instead.
+ */
+function wouldLoseChanges(host: ClusterHost, answer: RejoinAnswer): boolean {
+  const { metadata } = host
+  if (answer.lineages !== undefined) return metadata.forgottenUpTo >= forkIndex(metadata.lineages, answer.lineages)
+  if (answer.kind !== 'come' || metadata.forgottenUpTo < (metadata.lineages.at(-1)?.since ?? 1)) return false
+  return !answer.members.some(({ id }) => metadata.member(id)?.role === 'disc' && !isOnThisSide(host, id))
 }
 
 function isOnThisSide(host: ClusterHost, id: NodeId): boolean {

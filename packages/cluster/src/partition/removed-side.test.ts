@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 import { encodeJson } from '../protocol/membership-messages.ts'
-import { SIDE } from '../protocol/partition-messages.ts'
+import { REJOIN, SIDE } from '../protocol/partition-messages.ts'
 
 const MEETING_MS = 25_000 // A leader with the lower lineage compares the sides twice in this time.
 
@@ -156,6 +156,40 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     meet(cluster)
     expectUndisturbed(idle)
     expect(lineageOf(stopped)).toBe(lineageOf(idle))
+  })
+
+  /** Both sides list the ram node, which follows `busy`. `idle` has one disc node left, so it records no change. */
+  function sharedNodeAndForgottenChange() {
+    const { cluster, busy, idle, stopped } = twoSidesAndStoppedNode()
+    cut(cluster, stopped, idle)
+    stopped.startOver()
+    cluster.until(() => lineageOf(stopped) === lineageOf(busy), 'the node follows the removed side')
+    forget(cluster, idle, busy)
+    expect(idle.commit({ kind: 'deleteUser', name: 'guest' }).ok).toBe(true)
+    return { cluster, busy, idle, shared: stopped }
+  }
+
+  test('a side that has forgotten a change stays separate although the sides share a node (MERGE-1)', () => {
+    const { cluster, busy, idle } = sharedNodeAndForgottenChange()
+    meet(cluster)
+    idle.connections = 20
+    meet(cluster)
+    expect(idle.loggedErrors).toEqual([expect.stringContaining('cannot be merged without losing changes')])
+    idle.connections = 0
+    idle.crash()
+    idle.startOver()
+    meet(cluster)
+    expectUndisturbed(busy, idle)
+    expect(idle.service.metadata.user('guest')).toBeUndefined()
+  })
+
+  test('a side that has forgotten a change does not join an older version, which sends no lineages', () => {
+    const { cluster, busy, idle, shared } = sharedNodeAndForgottenChange()
+    const value = encodeJson({ kind: 'come', lineage: lineageOf(busy), members: [busy.peer, idle.peer, shared.peer] })
+    for (const { service } of [busy, shared])
+      service.handle(REJOIN, (_from, _body, answer) => answer({ ok: true, value }))
+    meet(cluster)
+    expectUndisturbed(busy, idle)
   })
 
   test('removing a stopped node does not prevent joining a side on which only an unknown node runs', () => {

@@ -29,7 +29,8 @@ function apply(side, command) {
 }
 
 function merge(loser, winner) {
-  for (const command of winner.prepareMerge(loser.recentDefinitions())) apply(winner, command)
+  for (const command of winner.prepareMerge(loser.recentDefinitions(), loser.mergeOrigin()).proposed)
+    apply(winner, command)
 }
 
 test('a queue that was deleted with its node stays deleted if only the winning side has discarded its declaration', () => {
@@ -57,7 +58,7 @@ test("the winning side's later change stays if only the losing side has discarde
   apply(loser, { kind: 'changePassword', name: 'u', passwordHash: 'new' })
   apply(winner, { kind: 'setUserTags', name: 'u', tags: ['monitoring'] })
   merge(loser, winner)
-  expect(winner.user('u')).toMatchObject({ passwordHash: 'old', tags: ['monitoring'] })
+  expect(winner.user('u')).toMatchObject({ passwordHash: 'new', tags: ['monitoring'] })
 })
 
 test('an idle cluster proposes nothing once the changes are discarded', () => {

@@ -3,7 +3,7 @@
  */
 
 import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
-import type { PlaceInHistory } from '@warren/model'
+import type { LineageStart, PlaceInHistory } from '@warren/model'
 import type { Peer } from '../interfaces/control.ts'
 import { decodeJson, hasMembersAndLineage, hasValidJoin, isUnavailable } from './membership-messages.ts'
 
@@ -38,6 +38,8 @@ export interface SideAnswer {
     readonly running?: boolean
     readonly joined: PlaceInHistory | undefined
   }[]
+  /** The lineages that this side can never join, because it has forgotten changes that they lack. */
+  readonly apartFrom?: readonly Lineage[]
 }
 
 export interface YieldQuestion {
@@ -52,10 +54,14 @@ export interface RejoinQuestion {
   readonly id: NodeId
 }
 /** `come` means that the requester is not a voter in this lineage and may start in it with a blank log. */
-export type RejoinAnswer =
+export type RejoinAnswer = (
   | { readonly kind: 'come'; readonly lineage: Lineage; readonly members: readonly Peer[] }
   | { readonly kind: 'stranger' }
   | { readonly kind: 'unavailable'; readonly text: string }
+) & {
+  /** The lineages of the responder's history after the founding one. Older versions omit them. */
+  readonly lineages?: readonly LineageStart[]
+}
 
 export function decodePositionAnswer(payload: Uint8Array): Result<PositionAnswer, string> {
   return decodeJson<PositionAnswer>(payload, ({ lineage, isCutOff, term, index }) => {
@@ -64,7 +70,8 @@ export function decodePositionAnswer(payload: Uint8Array): Result<PositionAnswer
 }
 
 export function decodeSideAnswer(payload: Uint8Array): Result<SideAnswer, string> {
-  return decodeJson<SideAnswer>(payload, ({ lineage, connections, nodes, firstName, members = [] }) => {
+  return decodeJson<SideAnswer>(payload, ({ lineage, connections, nodes, firstName, members = [], apartFrom = [] }) => {
+    if (!Array.isArray(apartFrom)) return false
     if (!Array.isArray(members) || !members.every((one) => typeof one?.id === 'string' && hasValidJoin(one)))
       return false
     return [lineage, connections, nodes].every(Number.isInteger) && typeof firstName === 'string'
@@ -84,9 +91,14 @@ export function decodeRejoinQuestion(payload: Uint8Array): Result<RejoinQuestion
 }
 
 export function decodeRejoinAnswer(payload: Uint8Array): Result<RejoinAnswer, string> {
-  return decodeJson<RejoinAnswer>(payload, (answer) =>
-    answer.kind === 'come' ? hasMembersAndLineage(answer) : answer.kind === 'stranger' || isUnavailable(answer),
-  )
+  return decodeJson<RejoinAnswer>(payload, (answer) => {
+    if (answer.lineages !== undefined && !areLineages(answer.lineages)) return false
+    return answer.kind === 'come' ? hasMembersAndLineage(answer) : answer.kind === 'stranger' || isUnavailable(answer)
+  })
+}
+
+export function areLineages(value: unknown): value is readonly LineageStart[] {
+  return Array.isArray(value) && value.every((one) => Number.isInteger(one?.lineage) && Number.isInteger(one?.since))
 }
 
 /** Whether `a` wins, by RabbitMQ's autoheal rule: most client connections, then most nodes, then a fixed order. */

@@ -178,12 +178,20 @@ function enterTopicPermission(state: MetadataState, bytes: Uint8Array): void {
 }
 
 function enterRecent(state: MetadataState, bytes: Uint8Array): void {
-  const { command, changedAt, seen, isNew, isRecreated, deletionId, deletedAt } = RecentDefinition.decode(
-    wireReader(bytes),
-  )
+  const {
+    command,
+    changedAt,
+    seen,
+    isNew,
+    isRecreated,
+    deletionId,
+    deletedAt,
+    formerPasswords: hashes,
+  } = RecentDefinition.decode(wireReader(bytes))
   const known = { command: readCommand(embedded<'Command'>(command)), changedAt: wireInteger(changedAt) }
   const deletion = deletionId ? { id: deletionId, changedAt: wireInteger(deletedAt ?? 0) } : undefined
-  state.recent.restore({ ...known, seen, isNew, isRecreated, deletion })
+  const formerPasswords = hashes.length === 0 ? undefined : hashes
+  state.recent.restore({ ...known, seen, isNew, isRecreated, deletion, formerPasswords })
 }
 
 /** Returns the definition of the policy that a record names, if any. Throws if that policy does not exist. */

@@ -96,10 +96,10 @@ export function writeRecent({
   return { command: writeCommand(command), changedAt, seen: [...seen], isNew, isRecreated }
 }
 
-/** The state hash omits the deletion, because older nodes do not record it. */
+/** The state hash omits the deletion and the former passwords, because older nodes do not record them. */
 function writeRecentWithDeletion(definition: RecentDefinition): Written<'RecentDefinition'> {
-  const { deletion } = definition
-  const written = writeRecent(definition)
+  const { deletion, formerPasswords = [] } = definition
+  const written = { ...writeRecent(definition), formerPasswords: [...formerPasswords] }
   return deletion === undefined ? written : { ...written, deletionId: deletion.id, deletedAt: deletion.changedAt }
 }
 

@@ -4254,6 +4254,9 @@ export namespace warren {
             /** RecentDefinition deletedAt. */
             deletedAt?: (number|Long|null);
 
+            /** RecentDefinition formerPasswords. */
+            formerPasswords: string[];
+
             /**
              * Creates a new RecentDefinition instance using the specified properties.
              * @param [properties] Properties to set
@@ -4307,6 +4310,9 @@ export namespace warren {
                 /** RecentDefinition deletedAt */
                 deletedAt?: (number|Long|null);
 
+                /** RecentDefinition formerPasswords */
+                formerPasswords?: (string[]|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -4320,6 +4326,7 @@ export namespace warren {
               seen?: string[]|null;
               deletionId?: string|null;
               deletedAt?: number|Long|null;
+              formerPasswords?: string[]|null;
               $unknowns?: Uint8Array[];
             };
         }

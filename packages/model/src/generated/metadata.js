@@ -10809,6 +10809,7 @@ export const warren = $root.warren = (() => {
              * @property {Array.<string>|null} [seen] RecentDefinition seen
              * @property {string|null} [deletionId] RecentDefinition deletionId
              * @property {number|Long|null} [deletedAt] RecentDefinition deletedAt
+             * @property {Array.<string>|null} [formerPasswords] RecentDefinition formerPasswords
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -10830,6 +10831,7 @@ export const warren = $root.warren = (() => {
              *   seen?: Array.<string>|null;
              *   deletionId?: string|null;
              *   deletedAt?: number|Long|null;
+             *   formerPasswords?: Array.<string>|null;
              *   $unknowns?: Array.<Uint8Array>;
              * }} warren.metadata.RecentDefinition.$Shape
              */
@@ -10844,6 +10846,7 @@ export const warren = $root.warren = (() => {
              */
             const RecentDefinition = function (properties) {
                 this.seen = [];
+                this.formerPasswords = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -10905,6 +10908,14 @@ export const warren = $root.warren = (() => {
              * @instance
              */
             RecentDefinition.prototype.deletedAt = null;
+
+            /**
+             * RecentDefinition formerPasswords.
+             * @member {Array.<string>} formerPasswords
+             * @memberof warren.metadata.RecentDefinition
+             * @instance
+             */
+            RecentDefinition.prototype.formerPasswords = $util.emptyArray;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
@@ -10968,6 +10979,9 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 6, wireType 2 =*/50).string(message.deletionId);
                 if (message.deletedAt != null && $Object.hasOwnProperty.call(message, "deletedAt"))
                     writer.uint32(/* id 7, wireType 0 =*/56).uint64(message.deletedAt);
+                if (message.formerPasswords != null && message.formerPasswords.length)
+                    for (let i = 0; i < message.formerPasswords.length; ++i)
+                        writer.uint32(/* id 8, wireType 2 =*/66).string(message.formerPasswords[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -11065,6 +11079,14 @@ export const warren = $root.warren = (() => {
                                 break;
                             message.deletedAt = reader.uint64();
                             message._deletedAt = "deletedAt";
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.formerPasswords && message.formerPasswords.length))
+                                message.formerPasswords = [];
+                            message.formerPasswords.push(reader.stringVerify());
                             continue;
                         }
                     }

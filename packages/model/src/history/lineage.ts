@@ -47,6 +47,15 @@ export function includes(lineages: readonly LineageRecord[], { lineage, index }:
   return index < (lineages[at + 1]?.since ?? Number.POSITIVE_INFINITY)
 }
 
+export type LineageStart = Pick<LineageRecord, 'lineage' | 'since'>
+
+/** The first Raft index at which two histories may differ, or Infinity if they passed through the same lineages. */
+export function forkIndex(one: readonly LineageStart[], other: readonly LineageStart[]): number {
+  let at = 0
+  while (at < one.length && one[at]?.lineage === other[at]?.lineage) at += 1
+  return Math.min(one[at]?.since ?? Number.POSITIVE_INFINITY, other[at]?.since ?? Number.POSITIVE_INFINITY)
+}
+
 /**
  * True if an entry that `state` has not applied yet may declare this queue. That is impossible for an earlier lineage
  * of this history, but an unknown lineage may be the one that the state is about to enter.

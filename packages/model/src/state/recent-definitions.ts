@@ -28,17 +28,22 @@ export interface RecentDefinition {
    * what a node proposes.
    */
   readonly deletion?: { readonly id: string; readonly changedAt: number } | undefined
+  /** The password hashes that a user's recorded changes have replaced. They too only affect what a node proposes. */
+  readonly formerPasswords?: readonly string[] | undefined
 }
 
 /** The most definitions to remember that were created and deleted again. */
 const FLEETING_MAX = 10_000
-const SEEN_MAX = 256
+export const SEEN_MAX = 256
 
 export class RecentDefinitions {
   /**
    * Every member has the changes up to this Raft index. Members learn that before any of them discards the changes, so
    * a merge is correct even if only one side has discarded them (decision 0018). Older nodes do not store the index, so
    * it only affects what a node proposes: never the outcome of a command, or the state hash.
+   *
+   * The index also covers the changes that a cluster with one disc node does not record. A history that has forked at or
+   * before the index may therefore lack changes that are no longer known (MERGE-1 in prepare-merge.ts).
    */
   sharedUpTo = 0
   /** By `definitionKey`, in the order of their last changes. */
@@ -90,8 +95,9 @@ export class RecentDefinitions {
   /**
    * Records a change. `seen` ends with its identifier, after those of the changes that were merged with it.
    * `isFleeting` marks a definition that another side created and deleted, and that never existed on this one.
+   * `formerPassword` is the hash that the change replaces or deletes, if any.
    */
-  note(command: Command, changedAt: number, seen: readonly string[], isFleeting = false): void {
+  note(command: Command, changedAt: number, seen: readonly string[], isFleeting = false, formerPassword = ''): void {
     const key = definitionKey(command)
     if (key === undefined) return
     const known = this.#definitions.get(key)
@@ -105,7 +111,10 @@ export class RecentDefinitions {
     const before = [...gone, ...(known?.seen ?? [])].filter((name) => !seen.includes(name))
     const names = [...before, ...seen].slice(-SEEN_MAX)
     const deletion = known === undefined ? undefined : userDeletion(known, command)
-    this.#enter(key, { command, changedAt, seen: names, isNew, isRecreated: wasDeleted && !deletes(command), deletion })
+    const isRecreated = wasDeleted && !deletes(command)
+    const earlier = known?.formerPasswords
+    const formerPasswords = formerPassword === '' ? earlier : [...(earlier ?? []), formerPassword].slice(-SEEN_MAX)
+    this.#enter(key, { command, changedAt, seen: names, isNew, isRecreated, deletion, formerPasswords })
     const [oldest] = this.#fleeting.size > FLEETING_MAX ? this.#fleeting : []
     if (oldest !== undefined) this.#forget(oldest)
   }

@@ -15,6 +15,7 @@ type Confirmed = { readonly lineage: Lineage; readonly index: number }
 
 /** The prefix of names that are used once. */
 const ONCE = 'once-'
+const FIRST_PASSWORD = 'first'
 const ROOT = '/' as VhostName
 
 export class MetadataWorkload {
@@ -25,6 +26,10 @@ export class MetadataWorkload {
   readonly #liveUsers = new Map<string, Confirmed>()
   /** Users whose addition and deletion were both confirmed. A late retry must not bring them back. */
   readonly #dead = new Map<string, Confirmed>()
+  /** Users whose first password was replaced by a confirmed change. */
+  readonly #replaced = new Map<string, Confirmed>()
+  /** Users that were added once, and whose access has not been revoked yet. */
+  readonly #toRevoke: UserName[] = []
   /** Queues whose one rename was confirmed, by their first name. */
   readonly #renamed = new Map<QueueName, Confirmed>()
   /** Queues that were declared once and have had no rename attempt. */
@@ -63,6 +68,7 @@ export class MetadataWorkload {
   expectations(isWhole = false): (node: MetadataNode, metadata: Metadata) => void {
     const liveUsers = [...this.#liveUsers]
     const dead = [...this.#dead]
+    const replaced = [...this.#replaced]
     const renamed = [...this.#renamed]
     return (node, metadata) => {
       const { name } = node
@@ -75,6 +81,10 @@ export class MetadataWorkload {
       for (const [user, deleted] of dead) {
         if (metadata.user(user as UserName) === undefined || !isOf(deleted)) continue
         this.#world.fail(`the deleted ${user} is back on ${name}`)
+      }
+      for (const [user, change] of replaced) {
+        if (metadata.user(user as UserName)?.passwordHash !== FIRST_PASSWORD || !isOf(change)) continue
+        this.#world.fail(`the former password of ${user} is valid on ${name}`)
       }
       for (const [first, change] of renamed) {
         // The queue may be gone: it is deleted with the only member that holds it.
@@ -89,6 +99,7 @@ export class MetadataWorkload {
     if (roll < 0.25) this.#addOnce(node)
     else if (roll < 0.4) this.#barrier(node)
     else if (roll < 0.5) this.#declareOrRename(node)
+    else if (roll < 0.6) this.#revoke(node)
     else this.#propose(node, this.#commands.next(node), () => {})
   }
 
@@ -123,8 +134,12 @@ export class MetadataWorkload {
   #addOnce(node: MetadataNode): void {
     this.#serial += 1
     const name = `${ONCE}${this.#serial}` as UserName
-    this.#propose(node, { kind: 'addUser', name, passwordHash: '', tags: [] }, (added) => {
+    this.#propose(node, { kind: 'addUser', name, passwordHash: FIRST_PASSWORD, tags: [] }, (added) => {
       if (!added.ok) return
+      if (this.#world.chance(0.3)) {
+        this.#toRevoke.push(name)
+        return
+      }
       if (this.#world.chance(0.5)) {
         this.#liveUsers.set(name, this.#whereConfirmed(node))
         return
@@ -133,6 +148,21 @@ export class MetadataWorkload {
       this.#propose(other, { kind: 'deleteUser', name }, (deleted) => {
         if (deleted.ok) this.#dead.set(name, this.#whereConfirmed(other))
       })
+    })
+  }
+
+  /** Revokes the oldest user's access while a node of another side changes that user's tags (MERGE-2). */
+  #revoke(node: MetadataNode): void {
+    const other = this.#world.pick(this.#nodes().filter(({ lineage }) => lineage !== node.lineage))
+    const name = other && this.#toRevoke.shift()
+    if (other === undefined || name === undefined) return
+    this.#propose(other, { kind: 'setUserTags', name, tags: ['monitoring'] }, () => {})
+    const deletes = this.#world.chance(0.5)
+    const command: Command = deletes ? { kind: 'deleteUser', name } : { kind: 'changePassword', name, passwordHash: '' }
+    // A side that lacks the user has nothing to revoke.
+    if (node.service?.metadata.user(name) === undefined) return
+    this.#propose(node, command, (outcome) => {
+      if (outcome.ok) (deletes ? this.#dead : this.#replaced).set(name, this.#whereConfirmed(node))
     })
   }
 

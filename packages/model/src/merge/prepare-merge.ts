@@ -1,0 +1,70 @@
+/**
+ * Selects the definitions that a node from the losing side of a partition proposes on the winning side.
+ *
+ * MERGE-1 Definitions are merged only if both sides remember all their changes since the fork. A losing side that does
+ * not stays a separate cluster (`PartitionMerge`). If the winning side does not, an outdated definition cannot be told
+ * from a new one, so only revocations of access are proposed.
+ * MERGE-2 No merge leaves a user that either side deleted, or a password that either side replaced (revoked-access.ts).
+ */
+
+import { forkIndex, type LineageStart } from '../history/lineage.ts'
+import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recreated-users.ts'
+import type { MergeDefinition } from '../schema/command.ts'
+import { definitionKey } from '../state/partition-rules.ts'
+import type { MetadataState } from '../state/state.ts'
+import { asRevocation } from './revoked-access.ts'
+
+/** The history in which the losing side's definitions were changed. */
+export interface MergeOrigin {
+  readonly lineages: readonly LineageStart[]
+  readonly appliedIndex: number
+  /** For each recently changed user, the password hashes that were replaced. */
+  readonly formerPasswords: readonly (readonly [user: string, hashes: readonly string[]])[]
+}
+
+export interface PreparedMerge {
+  readonly proposed: readonly MergeDefinition[]
+  /** The part of `proposed` that overrides the winning side (MERGE-2). */
+  readonly revocations: readonly MergeDefinition[]
+  /** The definitions that may be new to the winning side, but cannot be merged safely (MERGE-1). */
+  readonly skipped: readonly MergeDefinition[]
+}
+
+export function mergeOriginOf({ lineages, recent }: MetadataState, appliedIndex: number): MergeOrigin {
+  const formerPasswords = [...recent.values()].flatMap(({ command, formerPasswords: hashes }) =>
+    hashes !== undefined && 'name' in command ? [[command.name, hashes] as const] : [],
+  )
+  return { lineages: lineages.map(({ lineage, since }) => ({ lineage, since })), appliedIndex, formerPasswords }
+}
+
+/** `origin` is undefined if an older version saved the definitions. */
+export function prepareMerge(
+  state: MetadataState,
+  definitions: readonly MergeDefinition[],
+  origin: MergeOrigin | undefined,
+): PreparedMerge {
+  const { recent } = state
+  const fork = origin === undefined ? Number.POSITIVE_INFINITY : forkIndex(state.lineages, origin.lineages)
+  // A node that was only behind has no changes of its own, but its records may be older than the discarded ones.
+  const isBehind = origin !== undefined && origin.appliedIndex < fork
+  if (isBehind && recent.sharedUpTo > origin.appliedIndex) return { proposed: [], revocations: [], skipped: [] }
+  const isOutdated = recent.sharedUpTo >= fork
+  const formerPasswords = new Map(origin?.formerPasswords)
+  const known = definitions.filter((definition) => recent.hasLastChangeOf(definition))
+  const proposed: MergeDefinition[] = []
+  const revocations: MergeDefinition[] = []
+  const skipped: MergeDefinition[] = []
+  for (const lost of withoutKnownDeletions(withoutUndoneDeletions(definitions), known)) {
+    const merged = recent.withSharedChanges(lost)
+    const { command, seen, isRecreated } = merged
+    const isConflict = [...recent.lastChanges(definitionKey(command) ?? '')].some((change) => !seen.includes(change))
+    const hashes = (command.kind === 'addUser' && formerPasswords.get(command.name)) || []
+    const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated }
+    const revocation = isConflict || isOutdated ? asRevocation(state, merged, user) : undefined
+    const clearsPermissions = command.kind === 'clearPermissions' || command.kind === 'clearTopicPermissions'
+    if (revocation !== undefined) revocations.push(revocation)
+    if (revocation !== undefined || !isOutdated || clearsPermissions) proposed.push(revocation ?? merged)
+    else if (!recent.hasLastChangeOf(merged)) skipped.push(merged)
+  }
+  return { proposed, revocations, skipped }
+}
