@@ -24,7 +24,7 @@ test('a lost history is remembered until it is forgotten', async () => {
 
 test('of the queues of a lost history those count that the node led, mirrored, or may have the last copy of', async () => {
   const [self, other, third] = ['self' as NodeId, 'other' as NodeId, 'third' as NodeId]
-  const none = { leader: other, mirrors: [], parted: [], syncSet: [other], epoch: 1, epochs: [] }
+  const none = { leader: other, mirrors: [], parted: [], syncSet: [other], epoch: 1, epochs: [], settings: {} }
   const queues = [
     { uid: 1, ...none, leader: self, parted: [other, third] },
     { uid: 2, ...none, mirrors: [self] },

@@ -5,6 +5,7 @@
  */
 import type { Disk, Lineage, NodeId, QueueUid } from '@warren/kernel'
 import { type Metadata, type QueueRecord, REPLICA_SUCCESSION } from '@warren/model'
+import { type DropLimits, dropLimitsOf } from './drop-limits.ts'
 import { parseObject } from './salvage-file-facts.ts'
 
 const FILE = 'lost-history.json'
@@ -14,6 +15,8 @@ export interface LostHistory {
   readonly lineage: Lineage
   /** The node's last incarnation in that history. With the lineage, it names the saved files. */
   readonly incarnation: number
+  /** The last Raft index that the node applied in that history. Older versions omit it. */
+  readonly appliedIndex?: number
   /** False if the history may have had changes that `queues` does not show. */
   readonly isComplete: boolean
   /** The members that were running on the losing side at its end. */
@@ -40,6 +43,8 @@ export interface LostQueue
    * The parted replicas whose progress this node does not know. They may have messages that a later leader never had.
    */
   readonly mayHaveMore?: readonly NodeId[]
+  /** Older versions omit them. */
+  readonly limits?: DropLimits
 }
 
 export interface PartedMirror {
@@ -74,12 +79,36 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     if (![leader, ...record.mirrors, ...record.parted].includes(self)) continue
     const parted = leaving.partedOf(uid).filter((mirror) => metadata && stillHasMessages(metadata, record, mirror))
     const mayHaveMore = record.parted.filter((node) => node !== self && !parted.some((mirror) => mirror.node === node))
-    queues.push({ uid, vhost, name, leader, epoch, epochs, syncSet, parted, mayHaveMore })
+    queues.push({
+      uid,
+      vhost,
+      name,
+      leader,
+      epoch,
+      epochs,
+      syncSet,
+      parted,
+      mayHaveMore,
+      limits: dropLimitsOf(record.settings),
+    })
   }
   // A ram node that was not running has no metadata left.
   const isComplete = metadata?.member(self) !== undefined
   const running = [...(metadata?.members() ?? [])].filter((member) => member.running).map(({ id }) => id)
-  await writeHistory(disk, { lineage, incarnation, isComplete, running, queues, part: 0 })
+  const appliedIndex = metadata?.appliedIndex ?? 0
+  await writeHistory(disk, { lineage, incarnation, appliedIndex, isComplete, running, queues, part: 0 })
+}
+
+/**
+ * The limits that protect the messages of a lost queue. A node that was only down has none: the limits that were set
+ * meanwhile are the newer ones, and apply as after any restart.
+ */
+export function protectingLimits(
+  { lineage, appliedIndex = 0 }: LostHistory,
+  lost: LostQueue | undefined,
+  winner: Pick<Metadata, 'includes'>,
+): DropLimits | undefined {
+  return winner.includes({ lineage, index: appliedIndex }) ? undefined : lost?.limits
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { parseJson } from '@warren/model'
+import type { DropLimits } from './drop-limits.ts'
 import type { SalvageFileFormat } from './salvage-file.ts'
 
 /** Pairs of a first index and a count, ascending, neither touching nor overlapping. */
@@ -30,6 +31,8 @@ export interface SalvageFileFacts {
   readonly held: Runs | undefined
   /** All messages before this offset in the file have been republished. */
   readonly offset: number
+  /** The messages wait while their queue has stricter limits than these. */
+  readonly limits?: DropLimits | undefined
 }
 
 export function salvageFileFactsText(facts: SalvageFileFacts): string {
@@ -48,8 +51,10 @@ export function parseSalvageFileFacts(bytes: Uint8Array): SalvageFileFacts | und
   )
   const areNumbers = [json['messages'], json['lineage'], json['uid'], json['offset'], json['comparedIn']].every(isCount)
   const areRuns = isRuns(json['compared']) && (json['held'] === undefined || isRuns(json['held']))
+  const { limits = {} } = json
+  const areLimits = typeof limits === 'object' && limits !== null && Object.values(limits).every(isCount)
   // Every field has been checked. The names were parsed when they were declared.
-  return areTexts && areNumbers && areRuns ? (json as unknown as SalvageFileFacts) : undefined
+  return areTexts && areNumbers && areRuns && areLimits ? (json as unknown as SalvageFileFacts) : undefined
 }
 
 /** Undefined unless the bytes are a JSON object or array. */

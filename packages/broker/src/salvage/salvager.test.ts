@@ -422,3 +422,22 @@ test('after a crash it goes on behind what was confirmed and noted', async () =>
   await dependencies.pass(300)
   expect(dependencies.taken).toEqual(['a', 'b', 'c'])
 })
+
+test.each([
+  [{ messagesMax: 5 }, 'max-length is 5, but was 10'],
+  [{ messageBytesMax: 5 }, 'max-length-bytes is 5, but was not set'],
+  [{ messageTtlMs: 5 }, 'message-ttl is 5, but was not set'],
+  [{ expiresMs: 5 }, 'expires is 5, but was not set'],
+  [{ deliveryLimit: 5 }, 'delivery-limit is 5, but was not set'],
+])('messages wait while their queue has a stricter limit than on the losing side: %j', async (limit, reason) => {
+  const node = new Dependencies()
+  node.declare('q', { settings: { overflow: 'drop-head', messagesMax: 10, ...limit } })
+  await node.keep('1', ['a', 'b'], { limits: { 'max-length': 10 } })
+  const salvager = await node.start()
+  await node.pass(100)
+  expect([node.taken, salvager.facts()]).toMatchObject([[], [{ reason: expect.stringContaining(reason) }]])
+  node.declare('q', { settings: { overflow: 'drop-head', messagesMax: 10 } })
+  await node.pass(1600)
+  expect(node.taken).toEqual(['a', 'b'])
+  await salvager.stop()
+})

@@ -14,6 +14,7 @@ import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluste
 import { type Clock, fail, type Log, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
+import { stricterLimit } from './drop-limits.ts'
 import { type PublishOutcome, republishFile } from './republish-file.ts'
 import { DamagedSalvageFileError } from './salvage-file.ts'
 import type { SalvageFileFacts } from './salvage-file-facts.ts'
@@ -303,14 +304,14 @@ export class Salvager implements SalvagePeers {
   }
 
   /** The target queue, or the reason why there is none. */
-  #target({ vhost, queue: name, uid }: SalvageFileFacts): QueueRecord | string {
+  #target({ vhost, queue: name, uid, limits }: SalvageFileFacts): QueueRecord | string {
     if (vhost === '' || name === '') return 'the name of the queue is unknown'
     const { metadata } = this.#options.metadata
     // The winning side may have renamed the queue.
     const queue = metadata.queueByUid(uid) ?? metadata.queue(vhost, name)
     if (queue === undefined) return 'there is no such queue'
     if (!queue.durable || queue.exclusiveOwner !== undefined) return 'the queue is not durable'
-    return queue.state === 'down' ? 'the queue is down' : queue
+    return queue.state === 'down' ? 'the queue is down' : (stricterLimit(limits, queue.settings) ?? queue)
   }
 
   /**

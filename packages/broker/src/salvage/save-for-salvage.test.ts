@@ -24,7 +24,7 @@ function lost(isComplete: boolean): Metadata {
   const replicas = { leader: SELF, syncSet: [SELF], mirrors: [], parted: [], epoch: 1, epochs: [] }
   const member = { id: SELF, running: true, incarnation: 1 }
   return {
-    queues: () => [{ uid: MADE, vhost: '/', name: 'made', ...replicas }],
+    queues: () => [{ uid: MADE, vhost: '/', name: 'made', settings: { overflow: 'drop-head' }, ...replicas }],
     members: () => [member],
     member: () => (isComplete ? member : undefined),
   } as unknown as Metadata // As far as it is looked at.
@@ -43,7 +43,12 @@ test.each([
   const of = { self: SELF, lineage: 4 as Lineage, incarnation: 1, partedOf: () => [] }
   await rememberHistory(disk, { ...of, metadata: lost(isComplete) })
   const { log, recovered } = await openLog(disk)
-  const metadata = { lineage: 5, queueByUid: () => undefined, mayComeYet: () => true } as unknown as Metadata
+  const metadata = {
+    lineage: 5,
+    queueByUid: () => undefined,
+    mayComeYet: () => true,
+    includes: () => false,
+  } as unknown as Metadata
   const options = {
     disk,
     crc32,
@@ -57,5 +62,25 @@ test.each([
   expect((await saveForSalvage(options)).size).toBe(0)
   const { entries } = await (await SalvageStore.open(disk)).entries()
   expect(entries.map(({ facts }) => facts.queue)).toEqual(names)
+  await log.close()
+})
+
+test.each([
+  ['saved with the limits of the losing side', false, [{ messages: 1, compared: [[2 ** 32, 1]], limits: {} }]],
+  ['not saved by a node that was only down', true, []],
+])('messages that stay in a queue with a stricter limit are %s', async (_, isPrefix, files) => {
+  const disk = new MemoryDisk()
+  const { log: before } = await openLog(disk)
+  writeMessage(before, Buffer.alloc(40, 1), [[MADE, 2 ** 32]])
+  await before.close()
+  const history = lost(true)
+  await rememberHistory(disk, { self: SELF, lineage: 4, incarnation: 1, partedOf: () => [], metadata: history })
+  const { log, recovered } = await openLog(disk)
+  const found = { ...history.queues()[0], quorum: [], settings: { overflow: 'drop-head', messagesMax: 0 } }
+  const metadata = { lineage: 5, queueByUid: () => found, includes: () => isPrefix }
+  const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
+  expect((await saveForSalvage({ ...options, log: SILENT_LOG })).get(MADE).indexes).toHaveLength(1)
+  const { entries } = await (await SalvageStore.open(disk)).entries()
+  expect(entries.map(({ facts }) => facts)).toMatchObject(files)
   await log.close()
 })

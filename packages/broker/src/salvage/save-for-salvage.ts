@@ -13,7 +13,15 @@ import type { Disk, Epoch, Log, LogIndex, NodeId, Position, QueueUid } from '@wa
 import type { Metadata } from '@warren/model'
 import { IndexRuns, readProducerNote, SettleRanges } from '@warren/queue'
 import type { Crc32, MessageLog, Notes, RecoveredQueue, RecoveredQueues } from '@warren/storage'
-import { forgetHistory, type LostHistory, type LostQueue, readLostHistory, writeHistory } from './lost-history.ts'
+import { stricterLimit } from './drop-limits.ts'
+import {
+  forgetHistory,
+  type LostHistory,
+  type LostQueue,
+  protectingLimits,
+  readLostHistory,
+  writeHistory,
+} from './lost-history.ts'
 import { SalvageFileWriter } from './salvage-file.ts'
 import { type Runs, SALVAGE_FORMAT, type SalvageFileFacts } from './salvage-file-facts.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './salvage-plan.ts'
@@ -73,7 +81,11 @@ async function saveQueues(
       if (history.isComplete) dropped.push({ uid, from: 0 })
       if (history.isComplete || !metadata.mayComeYet(uid)) continue
     }
-    const plan = planSalvage({ ...history, isThere }, lost, found, self)
+    let plan = planSalvage({ ...history, isThere }, lost, found, self)
+    if (found !== undefined && stricterLimit(protectingLimits(history, lost, metadata), found.settings) !== undefined) {
+      // The queue may drop the messages that stay in the log as soon as it opens, so they are saved too.
+      plan = { keepFrom: 0, dropFrom: plan.dropFrom, comparedBelow: plan.dropFrom }
+    }
     const first = placeOf(plan.keepFrom, queue.indexes)
     if (first < queue.indexes.length) await saveQueue(options, store, { history, uid, lost, found, queue, plan, first })
     if (Number.isFinite(plan.dropFrom)) dropped.push({ uid, from: plan.dropFrom })
@@ -136,6 +148,7 @@ async function saveQueue(
     comparedIn: metadata.lineage,
     held: undefined,
     offset: 0,
+    limits: protectingLimits(history, lost, metadata),
   }
   await store.write({ title, facts })
   log.warn('salvage: saved messages from the losing side of a partition for republishing', {
