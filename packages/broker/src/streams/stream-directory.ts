@@ -67,7 +67,15 @@ export class StreamDirectory implements StreamPlugin {
       const record = this.#recordOf(uid) ?? host.metadata.metadata.queue(vhost, name)
       return record !== undefined && isStream(record) ? this.get(record) : undefined
     }
-    this.#republisher = salvage === 'keep' ? undefined : new StreamRepublisher({ diverged, crc32, log: host.log, find })
+    const options = {
+      diverged,
+      crc32,
+      find,
+      log: host.log,
+      timers: host.timers,
+      metadata: () => host.metadata.metadata,
+    }
+    this.#republisher = salvage === 'keep' ? undefined : new StreamRepublisher(options)
   }
 
   get(record: QueueRecord): StreamHandle {

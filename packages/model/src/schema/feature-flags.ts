@@ -228,6 +228,12 @@ export const QUEUE_MAINTENANCE = stableFlag('queue_maintenance', 'Pausing queues
   'moveQueue',
 ])
 
+/** An older leader would treat `INTERNAL_PUBLISHERS.salvageAs` as any other name, and record no publishing ids. */
+export const SALVAGE_DEDUPLICATION = stableFlag(
+  'stream_salvage_deduplication',
+  'Messages of named stream publishers are deduplicated when they are republished after a partition',
+)
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -278,6 +284,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   MESSAGE_SELECTORS,
   SUPER_STREAM_BINDINGS,
   QUEUE_MAINTENANCE,
+  SALVAGE_DEDUPLICATION,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

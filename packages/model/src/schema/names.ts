@@ -78,6 +78,8 @@ export const INTERNAL_PUBLISHERS = {
   transactions: `${RESERVED_PREFIX}transactions.`,
   /** Republishes messages after a partition. */
   salvage: `${RESERVED_PREFIX}salvage.`,
+  /** Followed by a publisher's name: republishes messages under the ids that this publisher gave them. */
+  salvageAs: `${RESERVED_PREFIX}salvage.as.`,
   /** Copies a stream from RabbitMQ. */
   migration: 'warren-migration',
 } as const

@@ -6,6 +6,7 @@ import {
   openStreamStorage,
   QueueDirectory,
   rememberHistory,
+  StreamDirectory,
   type StreamOptions,
   Turn,
   type WatchEndings,
@@ -290,7 +291,7 @@ export class MirrorNode {
       unsyncedBytesMax: UNSYNCED_BYTES_MAX,
       watchEndings: (...gone) => this.#hooks.onGone?.(this, opened.log, ...gone),
     }
-    const { turn, directory } = this.#hooks.open?.(this, parts) ?? openQueues(parts)
+    const { turn, directory } = this.#hooks.open?.(this, parts) ?? openQueues(parts, this.streams)
     this.application = { metadata: replica, turn, messageLog: opened.log, directory }
     this.#announce(replica)
   }
@@ -412,10 +413,14 @@ export class MirrorNode {
   }
 }
 
-function openQueues(parts: QueueParts): Pick<Application, 'turn' | 'directory'> {
+function openQueues(parts: QueueParts, streams: StreamOptions | undefined): Pick<Application, 'turn' | 'directory'> {
   const turn = new Turn(parts.timers)
   lowerSlices(turn, parts.random)
-  const directory = new QueueDirectory({ ...parts, turn })
+  const directory = new QueueDirectory({
+    ...parts,
+    turn,
+    createStreams: streams && ((host) => new StreamDirectory(host, streams)),
+  })
   directory.open()
   return { turn, directory }
 }

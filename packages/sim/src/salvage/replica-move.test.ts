@@ -1,5 +1,5 @@
 /** A partition begins while a replica moves, both sides continue, and the losing nodes return in a given order. */
-import { QueueDirectory, Salvager, SalvageStore, StreamDirectory, saveForSalvage, Turn } from '@warren/broker'
+import { Salvager, SalvageStore, saveForSalvage } from '@warren/broker'
 import { plainToTable } from '@warren/codec'
 import { type NodeId, SILENT_LOG } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, isStream } from '@warren/model'
@@ -44,7 +44,7 @@ class Scenario {
     const requests = new RequestFabric(world, network, nodes)
     const hooks = {
       featureFlags,
-      ...(type === 'stream' ? { onStreamStore: () => {}, open: openWithStreams } : {}),
+      ...(type === 'stream' ? { onStreamStore: () => {} } : {}),
       isAttached: ({ id }) => !this.detached.has(id),
       requests: (node) => requests.port(node),
       recovered: (node, found) => this.#save(node, found),
@@ -172,13 +172,6 @@ class Scenario {
 
 const queueOf = ({ truth }) => truth.queue('/', 'q')
 const hasNoFiles = (salvager) => salvager.facts().length === 0
-
-function openWithStreams({ streams }, parts) {
-  const turn = new Turn(parts.timers)
-  const directory = new QueueDirectory({ ...parts, turn, createStreams: (host) => new StreamDirectory(host, streams) })
-  directory.open()
-  return { turn, directory }
-}
 
 function declareDown(side, ids) {
   for (const node of ids) side.decide({ kind: 'nodeDown', node, incarnation: side.truth.member(node).incarnation })

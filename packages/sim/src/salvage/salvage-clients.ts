@@ -11,6 +11,7 @@ import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
 import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 import type { SalvageLedger, SideName } from './salvage-ledger.ts'
+import { STREAM_NAME } from './salvage-stream.ts'
 
 const PUBLISH_MS_MAX = 25
 const TAKE_MS_MAX = 200
@@ -125,7 +126,7 @@ export class SalvageClients implements ConfirmParts {
 
   #anyQueue(): QueueRecord | undefined {
     const { world, node } = this.#options
-    return world.pick([...(node.metadata?.queues() ?? [])])
+    return world.pick([...(node.metadata?.queues() ?? [])].filter(({ name }) => name !== STREAM_NAME))
   }
 
   #act(everyMsMax: number, run: () => void): void {

@@ -2,8 +2,10 @@
  * One seed of partitions that heal, with real queue layers and salvage over a modelled consensus that forks. Both sides
  * serve clients, and one wins. The losing nodes follow it one by one and republish the messages that only they hold,
  * under crashes, refusals and alarms. At the end no salvaged message may be left, and the queues are drained.
+ * The queues are classic, mirrored or quorum queues, and a stream has named publishers (`SalvageStream`).
  */
 import { Salvager, SalvageStore, saveForSalvage } from '@warren/broker'
+import { plainToTable } from '@warren/codec'
 import {
   type Log,
   type NodeId,
@@ -13,7 +15,7 @@ import {
   SILENT_LOG,
   type VhostName,
 } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
+import { FEATURE_FLAG_NAMES, isStream, type Metadata } from '@warren/model'
 import { checksum } from '../cluster/checksum.ts'
 import { LaneFabric } from '../cluster/lane-fabric.ts'
 import { MirrorNode } from '../cluster/mirror-node.ts'
@@ -23,6 +25,7 @@ import { World } from '../world/world.ts'
 import { RequestFabric } from './request-fabric.ts'
 import { SalvageClients } from './salvage-clients.ts'
 import { SalvageLedger } from './salvage-ledger.ts'
+import { SalvageStream } from './salvage-stream.ts'
 import { type Side, Sides } from './sides.ts'
 import { takeAll } from './take-all.ts'
 import { WatchedPort } from './watched-port.ts'
@@ -52,6 +55,8 @@ export class SalvageRun {
   readonly #sides: Sides
   readonly #names = new Set<QueueName>()
   readonly #flags: readonly string[]
+  /** Undefined with the feature flags of an old version, which has neither streams nor quorum queues. */
+  readonly #stream: SalvageStream | undefined
   readonly #takeChance: number
   /** No faults but the cut. */
   readonly #isOrderly: boolean
@@ -70,6 +75,7 @@ export class SalvageRun {
     this.#ledger = new SalvageLedger(world)
     this.#sides = new Sides(world, this.#nodes, new ModelledConsensus(world))
     this.#flags = world.chance(0.8) ? FEATURE_FLAG_NAMES : OLD_FLAGS
+    this.#stream = this.#flags === OLD_FLAGS ? undefined : new SalvageStream(world, this.#nodes)
     this.#takeChance = world.pick([0, 0.2, 0.8]) ?? 0
     this.#isOrderly = world.chance(0.3)
   }
@@ -80,6 +86,8 @@ export class SalvageRun {
     await this.#until('the nodes serve', SERVE_MS_MAX, () => this.#areServing())
     const queues = 1 + world.random.below(4)
     for (let i = 0; i < queues; i += 1) this.#declare(this.#sides.whole, `q${i}` as QueueName)
+    this.#stream?.declare(this.#sides.whole)
+    this.#stream?.startPublishers(() => this.#isOver)
     this.#sides.detect()
     await world.runSettled(world.nowMs + world.between(300, 1_500))
     const rounds = world.chance(0.3) ? 2 : 1
@@ -94,9 +102,17 @@ export class SalvageRun {
     this.#isOver = true
     await world.runSettled(world.nowMs + 2_000)
     await this.#drain()
+    await this.#stream?.check()
     const { published, confirmed, failed, given, again } = this.#ledger
     const counts = { published, confirmed, failed, given, again, kept: this.#salvaged, crashes: this.#crashes }
-    return { seed: world.seed, events: world.ran, rounds, ...counts, recoveryMs: salvageMs }
+    return {
+      seed: world.seed,
+      events: world.ran,
+      rounds,
+      ...counts,
+      named: this.#stream?.confirmed ?? 0,
+      recoveryMs: salvageMs,
+    }
   }
 
   #found(): void {
@@ -122,6 +138,7 @@ export class SalvageRun {
         featureFlags: this.#flags,
         isAttached: (which) => this.#sides.isAttached(which),
         requests: (which) => this.#requests.port(which),
+        onStreamStore: () => {},
         recovered: (which, found) =>
           saveForSalvage({
             ...found,
@@ -198,7 +215,8 @@ export class SalvageRun {
     this.#names.add(name)
     const sync = { 'ha-sync-mode': world.chance(0.8) ? 'automatic' : 'manual' }
     const mirroring = world.pick([{ 'ha-mode': 'all' }, { 'ha-mode': 'all' }, { 'ha-mode': 'exactly', 'ha-params': 2 }])
-    if (world.chance(0.8)) {
+    const isQuorum = this.#flags !== OLD_FLAGS && world.chance(0.35)
+    if (!isQuorum && world.chance(0.8)) {
       consensus.decide({
         kind: 'setPolicy',
         vhost: VHOST,
@@ -213,7 +231,10 @@ export class SalvageRun {
     const up = [...nodes].filter((id) => truth.member(id)?.running === true)
     const leader = world.pick(up)
     if (leader === undefined) return
-    consensus.declareQueue({ vhost: VHOST, name, durable: true, arguments: [], leader })
+    const table = isQuorum
+      ? { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': world.pick([1, 3, 3, 5]) ?? 3 }
+      : {}
+    consensus.declareQueue({ vhost: VHOST, name, durable: true, arguments: plainToTable(table), leader })
   }
 
   /** Cuts the cluster, lets both sides continue, heals it, and starts salvage under faults. */
@@ -254,7 +275,7 @@ export class SalvageRun {
 
   #deleteSome(sides: readonly Side[]): void {
     const side = this.#world.pick(sides.filter(({ isGoing }) => isGoing))
-    const queue = this.#world.pick([...(side?.consensus.truth.queues() ?? [])])
+    const queue = this.#world.pick([...(side?.consensus.truth.queues() ?? [])].filter((each) => !isStream(each)))
     if (side === undefined || queue === undefined) return
     side.consensus.decide({ kind: 'deleteQueue', vhost: VHOST, name: queue.name, force: true })
     const excuse = (): void => {
@@ -302,6 +323,7 @@ export class SalvageRun {
     for (const name of this.#names) {
       if (whole.consensus.truth.queue(VHOST, name) === undefined) this.#declare(whole, name)
     }
+    this.#stream?.declare(whole)
     await this.#until('all queues run', SERVE_MS_MAX, () =>
       [...whole.consensus.truth.queues()].every(({ state }) => state !== 'down'),
     )
@@ -317,11 +339,12 @@ export class SalvageRun {
       const salvager = this.#salvagers.get(id)
       if (salvager === undefined || salvager.facts().length > 0) return false
     }
-    return true
+    return this.#stream?.isRepublished ?? true
   }
 
   async #drain(): Promise<void> {
     for (const record of this.#sides.whole.consensus.truth.queues()) {
+      if (isStream(record)) continue
       const local = this.#nodes.get(record.leader)?.application?.directory.localQueue(record.uid)
       if (local === undefined) throw this.#world.fail(`${record.leader} does not lead queue ${record.name}`)
       const given = await takeAll(local, this.#world)

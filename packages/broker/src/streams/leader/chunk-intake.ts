@@ -19,12 +19,15 @@ import {
   type TrackingEntry,
 } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
+import { INTERNAL_PUBLISHERS } from '@warren/model'
 import type { StreamTracking } from '@warren/storage'
 import type { Account } from '../../memory/account.ts'
 import { memoryRefusalText } from '../../memory/memory-uses.ts'
 import type { Batch, BatchId } from '../protocol/stream-messages.ts'
 import type { StreamNetwork } from '../protocol/stream-network.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
+import { ID_BYTES, type IdRun, idRun, idRunsEntry, lastId } from '../salvage/publisher-ids.ts'
+import { SalvagedIds } from '../salvage/salvaged-ids.ts'
 import type { StreamLeader } from './stream-leader.ts'
 
 /** With its frame header, a chunk of small messages stays below the stream protocol's default frame size of 1 MiB. */
@@ -50,6 +53,7 @@ export class ChunkIntake {
   readonly #network: StreamNetwork
   readonly #account: Account
   readonly #builder = new ChunkBuilder()
+  readonly #salvaged: SalvagedIds
   readonly #cursor = new EntryCursor()
   /** The last batch of each node, the last id of each publisher and the new names, in the open chunk. */
   readonly #batches = new Map<NodeId, BatchId>()
@@ -60,16 +64,24 @@ export class ChunkIntake {
   readonly #states = new Map<string, string | undefined>()
   /** The batches of the open chunk. They are copied when it is sealed, because its size is known only then. */
   #parts: { readonly chunk: Buffer; readonly duplicates: number }[] = []
+  #idRuns: IdRun[] = []
+  #records = 0
   #entries = 0
   #bytes = 0
   #waiting: (() => void)[] = []
   #isFlushDue = false
   #isClosed = false
 
-  constructor(leader: StreamLeader, { network, account }: Pick<StreamNode, 'network' | 'account'>) {
+  constructor(leader: StreamLeader, { network, account, crc32 }: Pick<StreamNode, 'network' | 'account' | 'crc32'>) {
     this.#leader = leader
     this.#network = network
     this.#account = account
+    this.#salvaged = new SalvagedIds({
+      crc32,
+      count: () => leader.log.tracking.states.size + this.#newNames.size,
+      get: (name) => this.state(name),
+      track: (entry) => this.#addTracking([entry]),
+    })
   }
 
   /** Includes everything that was taken so far. It seals the open chunk, so use `offset` or `state` for one name. */
@@ -103,7 +115,7 @@ export class ChunkIntake {
     if (this.#isNew(from, batch)) {
       const isFull = this.#entries + chunkEntries(chunk) > CHUNK_ENTRIES_MAX || this.#bytes + chunk.length > CHUNK_BYTES
       if (isFull || isAlone) this.seal()
-      this.#parts.push({ chunk, duplicates: this.#countDuplicates(batch) })
+      this.#addPart(batch, chunk)
       this.#entries += chunkEntries(chunk)
       this.#bytes += chunk.length
       this.#addTracking(tracked)
@@ -154,11 +166,14 @@ export class ChunkIntake {
       builder.track({ kind: 'state', name: PRODUCER_PREFIX + node, value: `${incarnation} ${sequence}` })
     }
     this.#trackIds()
+    if (this.#idRuns.length > 0) builder.track(idRunsEntry(this.#idRuns))
     const buffer = this.#leader.log.bufferFor(builder.bytes + this.#bytes)
     if (buffer === undefined) builder.expect(this.#bytes)
     else builder.useBuffer(buffer)
     for (const { chunk, duplicates } of this.#parts) this.#addEntries(chunk, duplicates)
     this.#parts = []
+    this.#idRuns.length = 0
+    this.#records = 0
     this.#entries = 0
     this.#bytes = 0
     this.#batches.clear()
@@ -198,15 +213,23 @@ export class ChunkIntake {
     return incarnation !== last.incarnation || sequence > last.sequence
   }
 
-  /** The ids of a batch ascend, so its duplicates are at its start. */
-  #countDuplicates({ publisher, ids }: Batch): number {
-    if (publisher === '') return 0
-    const bytes = Buffer.from(ids, 'base64')
-    const last = this.#ids.get(publisher) ?? this.#leader.log.tracking.sequences.get(publisher) ?? -1n
-    let at = 0
-    while (at < bytes.length && bytes.readBigUInt64BE(at) <= last) at += 8
-    if (at < bytes.length) this.#ids.set(publisher, bytes.readBigUInt64BE(bytes.length - 8))
-    return at / 8
+  /** Adds a batch to the open chunk, without the entries that its publisher has sent before. */
+  #addPart({ publisher: sender, ids: text }: Batch, chunk: Buffer): void {
+    let duplicates = 0
+    if (sender !== '') {
+      const isSalvaged = sender.startsWith(INTERNAL_PUBLISHERS.salvageAs)
+      const publisher = isSalvaged ? sender.slice(INTERNAL_PUBLISHERS.salvageAs.length) : sender
+      const ids = Buffer.from(text, 'base64')
+      const sequence = this.#ids.get(publisher) ?? this.#leader.log.tracking.sequences.get(publisher) ?? -1n
+      const batch = { publisher, sequence, ids, chunk }
+      duplicates = isSalvaged ? this.#salvaged.takeSalvaged(batch) : this.#salvaged.takeOwn(batch)
+      if (duplicates === chunkEntries(chunk)) return
+      if (lastId(ids) > sequence) this.#ids.set(publisher, lastId(ids))
+      const firstOffset = this.#leader.log.endOffset + this.#records
+      this.#idRuns.push(idRun(publisher, firstOffset, ids.subarray(duplicates * ID_BYTES)))
+    }
+    this.#parts.push({ chunk, duplicates })
+    this.#records += chunkRecords(chunk) - duplicates // A sub-batch is the only entry of its batch.
   }
 
   #addEntries(chunk: Buffer, skipped: number): void {

@@ -7,7 +7,7 @@ import type { QueueRecord } from '@warren/model'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { CommitPoint, ReplicaLogFacts } from '../../stream-operations.ts'
 import type { LogSummary, Open } from '../protocol/stream-messages.ts'
-import type { StreamName } from '../salvage/diverged-streams.ts'
+import { forkOf, type SavedStream, type StreamName } from '../salvage/diverged-streams.ts'
 import { DamageRepair, type IntactChunks } from './damage-repair.ts'
 import { logSettings } from './log-settings.ts'
 import { readRange } from './read-range.ts'
@@ -156,7 +156,11 @@ export class LocalReplica {
   async save(stream: StreamName, index: number): Promise<void> {
     const log = await this.open()
     if (index >= log.endIndex) return
-    const isIntact = await readRange(log, index, log.endIndex, (chunks) => this.#node.diverged.save(stream, chunks))
+    let fork: SavedStream['fork']
+    const isIntact = await readRange(log, index, log.endIndex, (chunks) => {
+      fork ??= forkOf(chunks, this.#node.crc32)
+      return this.#node.diverged.save(stream, fork, chunks)
+    })
     const fields = { vhost: stream.vhost, stream: stream.name, isIntact }
     this.#node.log.warn('salvage: saved stream messages that the surviving history lacks, for republishing', fields)
   }

@@ -7,9 +7,10 @@
  * D2 The chunks that a marked log loses are saved to files first.
  * D3 A file is removed only once its messages are committed again, at new offsets.
  */
-import { chunkEpoch, chunkFirstIndex } from '@warren/codec'
+import { type ChunkCrc32, chunkEpoch, chunkFirstIndex, chunkFirstOffset, envelopeChecksum } from '@warren/codec'
 import type { Disk, QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import type { PlaceInHistory, QueueRecord } from '@warren/model'
+import type { DropLimits } from '../../salvage/drop-limits.ts'
 import { readLostHistory } from '../../salvage/lost-history.ts'
 import { parseObject } from '../../salvage/salvage-file-facts.ts'
 
@@ -21,8 +22,20 @@ const LINE_FEED = 0x0a
 
 export type StreamName = Pick<QueueRecord, 'uid' | 'vhost' | 'name'>
 
-/** The name is absent if the lost history did not have the stream. */
-type Mark = Pick<StreamName, 'uid'> & Partial<StreamName>
+/** The header of a saved file. Older versions write only the name. */
+export interface SavedStream extends StreamName {
+  /** The first chunk that the surviving log lacks. It is the same for all replicas of the lost history. */
+  readonly fork?: { readonly offset: number; readonly checksum: number }
+  /** The last entry of the lost history's metadata, and the stream's retention there. */
+  readonly lost?: { readonly end: PlaceInHistory; readonly limits: DropLimits | undefined } | undefined
+}
+
+/** Only the uid is present if the lost history did not have the stream. */
+type Mark = Pick<StreamName, 'uid'> & Partial<Omit<SavedStream, 'fork'>>
+
+export function forkOf(chunks: Buffer, crc32: ChunkCrc32): NonNullable<SavedStream['fork']> {
+  return { offset: chunkFirstOffset(chunks), checksum: envelopeChecksum(chunks, 0, crc32) }
+}
 
 export class DivergedStreams {
   readonly #disk: Disk
@@ -40,7 +53,10 @@ export class DivergedStreams {
     await diverged.#load()
     const history = await readLostHistory(data)
     if (history === undefined || uids.length === 0) return diverged
-    const lost = new Map(history.queues.map(({ uid, vhost, name }) => [uid, { uid, vhost, name }]))
+    const end = { lineage: history.lineage, index: history.appliedIndex ?? 0 }
+    const lost = new Map(
+      history.queues.map(({ uid, vhost, name, limits }) => [uid, { uid, vhost, name, lost: { end, limits } }]),
+    )
     for (const uid of uids) diverged.#marks.set(uid, lost.get(uid) ?? diverged.#marks.get(uid) ?? { uid })
     await diverged.#writeMarks() // D1
     return diverged
@@ -66,19 +82,20 @@ export class DivergedStreams {
   }
 
   /** D2. A file is one line of JSON that names the stream, followed by chunks. */
-  async save({ uid, vhost, name }: StreamName, chunks: Buffer): Promise<void> {
+  async save({ uid, vhost, name }: StreamName, fork: SavedStream['fork'], chunks: Buffer): Promise<void> {
     const index = String(chunkFirstIndex(chunks)).padStart(16, '0')
     const file = `${uid}-${index}-${chunkEpoch(chunks)}${SUFFIX}`
-    const header = Buffer.from(`${JSON.stringify({ formatVersion: FORMAT_VERSION, uid, vhost, name })}\n`)
+    const lost = this.#marks.get(uid)?.lost
+    const header = Buffer.from(`${JSON.stringify({ formatVersion: FORMAT_VERSION, uid, vhost, name, fork, lost })}\n`)
     await this.#disk.replaceFile(file, header, chunks)
     this.#files.add(file)
   }
 
-  async read(file: string): Promise<{ readonly stream: StreamName; readonly chunks: Buffer }> {
+  async read(file: string): Promise<{ readonly stream: SavedStream; readonly chunks: Buffer }> {
     const read = (await this.#disk.readFile(file)) ?? new Uint8Array()
     const bytes = Buffer.from(read.buffer, read.byteOffset, read.length)
     const lineEnd = bytes.indexOf(LINE_FEED)
-    const stream = versioned(file, bytes.subarray(0, Math.max(0, lineEnd))) as unknown as StreamName // Written by `save`.
+    const stream = versioned(file, bytes.subarray(0, Math.max(0, lineEnd))) as unknown as SavedStream // Written by `save`.
     return { stream, chunks: bytes.subarray(lineEnd + 1) }
   }
 

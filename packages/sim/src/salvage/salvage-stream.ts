@@ -1,0 +1,174 @@
+/**
+ * A stream whose named publishers move between the nodes of all sides of a partition.
+ *
+ * 1. The stream has every message that was confirmed on any side.
+ * 2. A message that a publisher always sends with the same id is stored once.
+ * 3. The messages of a publisher that continues after the stream's last id are stored in order.
+ */
+import type { Stream } from '@warren/broker'
+import { ByteWriter, chunkBytes, EntryCursor, plainToTable } from '@warren/codec'
+import type { NodeId, QueueName, VhostName } from '@warren/kernel'
+import type { MirrorNode } from '../cluster/mirror-node.ts'
+import type { World } from '../world/world.ts'
+import type { Side } from './sides.ts'
+
+const VHOST = '/' as VhostName
+/** Only the named publishers use this stream. */
+export const STREAM_NAME = 'stream' as QueueName
+const PUBLISH_MS_MAX = 120
+const UNCONFIRMED_MAX = 12
+const MOVE_CHANCE = 0.06
+const READ_MS_MAX = 60_000
+
+/**
+ * What a publisher does on a new connection. `resend`: it starts at its first unconfirmed message. `replay`: it asks for
+ * the stream's last id, and sends its messages from there. `renumber`: it asks too, but gives the next ids to new messages.
+ */
+const HABITS = ['resend', 'replay', 'renumber'] as const
+
+interface Connection {
+  readonly stream: Stream
+  readonly number: number
+  /** Undefined until the stream has reported the last id. */
+  sentId: number | undefined
+  confirmedId: number
+}
+
+export class SalvageStream {
+  readonly #world: World
+  readonly #nodes: ReadonlyMap<NodeId, MirrorNode>
+  readonly #confirmed = new Set<string>()
+
+  constructor(world: World, nodes: ReadonlyMap<NodeId, MirrorNode>) {
+    this.#world = world
+    this.#nodes = nodes
+  }
+
+  get confirmed(): number {
+    return this.#confirmed.size
+  }
+
+  /** Whether all replicas have been compared with the winning side's, and no saved chunk is left. */
+  get isRepublished(): boolean {
+    return [...this.#nodes.values()].every(({ streams }) => {
+      if (streams === undefined || streams.diverged.files().length > 0) return false
+      return [...streams.store.names].every((name) => !streams.diverged.isMarked(Number(name) as never))
+    })
+  }
+
+  /** Does nothing if the side has the stream. */
+  declare({ consensus, nodes }: Side): void {
+    const leader = this.#world.pick([...nodes].filter((id) => consensus.truth.member(id)?.running === true))
+    if (leader === undefined || consensus.truth.queue(VHOST, STREAM_NAME) !== undefined) return
+    const table = { 'x-queue-type': 'stream', 'x-initial-cluster-size': this.#world.pick([1, 2, 3, 5, 5]) ?? 3 }
+    consensus.declareQueue({ vhost: VHOST, name: STREAM_NAME, durable: true, arguments: plainToTable(table), leader })
+  }
+
+  startPublishers(isOver: () => boolean): void {
+    for (const habit of HABITS) this.#publishAs(habit, isOver)
+  }
+
+  async check(): Promise<void> {
+    const world = this.#world
+    const stored = new Set<string>()
+    let lastReplayed = 0
+    for (const text of await this.#readAll()) {
+      const [habit, id] = text.split(':')
+      if (stored.has(text) && habit !== 'renumber') world.fail(`the stream has ${text} twice`)
+      stored.add(text)
+      if (habit !== 'replay') continue
+      if (Number(id) < lastReplayed) world.fail(`the stream has ${text} behind ${habit}:${lastReplayed}`)
+      lastReplayed = Number(id)
+    }
+    for (const text of this.#confirmed) if (!stored.has(text)) world.fail(`the stream has lost ${text}`)
+  }
+
+  #publishAs(habit: (typeof HABITS)[number], isOver: () => boolean): void {
+    const world = this.#world
+    let connection: Connection | undefined
+    let [connections, confirmedId] = [0, 0]
+    const textOf = ({ number }: Connection, id: number): string =>
+      `${habit}:${id}:${habit === 'renumber' ? number : ''}`
+    const connect = (): void => {
+      const stream = this.#anyHandle()
+      if (stream === undefined) return
+      connections += 1
+      const opened: Connection = { stream, number: connections, sentId: undefined, confirmedId }
+      connection = opened
+      if (habit === 'resend') opened.sentId = confirmedId
+      else {
+        stream.tracked('sequence', habit, (last) => {
+          if (last.ok) opened.sentId = opened.confirmedId = Number(last.value ?? 0)
+        })
+      }
+    }
+    const publish = (open: Connection, sentId: number): void => {
+      open.sentId = sentId + 1 + world.random.below(3)
+      world.note('publish named', habit, sentId + 1, open.sentId)
+      for (let id = sentId + 1; id <= open.sentId; id += 1) append(open.stream, habit, id, textOf(open, id))
+      const partFailed = (): void => {
+        if (connection === open) connection = undefined
+      }
+      const partDone = (id: number): void => {
+        if (connection !== open) return
+        for (; open.confirmedId < id; open.confirmedId += 1) this.#confirmed.add(textOf(open, open.confirmedId + 1))
+        confirmedId = id
+      }
+      open.stream.confirm({ expect() {}, partDone, partFailed }, open.sentId)
+    }
+    const act = (): void => {
+      if (isOver()) return
+      const open = connection
+      // A publisher that moves while its messages are on their way would give their ids to other messages.
+      const mayMove = habit !== 'renumber' || (open?.sentId ?? open?.confirmedId) === open?.confirmedId
+      if (open === undefined || !this.#isLive(open.stream) || (mayMove && world.chance(MOVE_CHANCE))) connect()
+      else if (open.sentId !== undefined && open.sentId - open.confirmedId < UNCONFIRMED_MAX) publish(open, open.sentId)
+      world.schedule(world.between(0, PUBLISH_MS_MAX), act)
+    }
+    act()
+  }
+
+  #isLive(stream: Stream): boolean {
+    return stream.takesPublishes && [...this.#nodes.values()].some((node) => handleOn(node) === stream)
+  }
+
+  #anyHandle(): Stream | undefined {
+    return this.#world.pick([...this.#nodes.values()].flatMap((node) => handleOn(node) ?? []))
+  }
+
+  async #readAll(): Promise<readonly string[]> {
+    const world = this.#world
+    const stream = this.#anyHandle() ?? world.fail('no node has the stream')
+    const texts: string[] = []
+    let end = Number.POSITIVE_INFINITY
+    stream.resolve({ kind: 'next' }, (offset) => {
+      end = offset.ok ? offset.value : world.fail(`the stream is unavailable: ${offset.error.kind}`)
+    })
+    const readable = (): void => {
+      for (let batch = reader.read(); batch !== undefined; batch = reader.read()) {
+        const { bytes } = batch
+        for (let at = 0; at < bytes.length; at += chunkBytes(bytes, at)) {
+          const entry = new EntryCursor().open(bytes, at)
+          while (entry.next()) texts.push(bytes.toString('latin1', entry.start, entry.end))
+        }
+        batch.release()
+      }
+    }
+    const reader = stream.openReader(0, { readable, deleted() {} })
+    readable()
+    const isRead = await world.runSettled(world.nowMs + READ_MS_MAX, () => reader.nextOffset >= end)
+    return isRead ? texts : world.fail('the stream cannot be read to its end')
+  }
+}
+
+function handleOn({ isServing, application, metadata }: MirrorNode): Stream | undefined {
+  const record = isServing ? metadata?.queue(VHOST, STREAM_NAME) : undefined
+  return record && application?.directory.streams.get(record)
+}
+
+function append(stream: Stream, publisher: string, id: number, text: string): void {
+  const writer = new ByteWriter(64)
+  writer.u64(id)
+  writer.longBytes(Buffer.from(text))
+  stream.append(publisher, writer.buffer, 8, writer.length, 0, -1, -1)
+}
