@@ -9,6 +9,7 @@ import { MQTT_FAULTS } from './mqtt.ts'
 import { BACKUP_FAULTS } from './operations/backup.ts'
 import { LINK_FAULTS } from './operations/links.ts'
 import { MAINTENANCE_FAULTS } from './operations/maintenance.ts'
+import { MERGE_FAULTS } from './operations/merge.ts'
 import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { MEMORY_FAULTS } from './queues/memory.ts'
@@ -22,6 +23,7 @@ import { TRANSACTIONAL_FAULTS } from './transactional.ts'
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...RAFT_FAULTS,
   ...CLUSTER_FAULTS,
+  ...MERGE_FAULTS,
   ...MIRROR_FAULTS,
   ...STORAGE_FAULTS,
   ...STREAM_FAULTS,

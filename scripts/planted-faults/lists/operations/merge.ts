@@ -1,0 +1,56 @@
+/** Faults in the merge after a partition: access, limits that drop messages, and the deduplication of streams. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const MODEL_TEST = 'packages/model/src/merge-definition.test.ts'
+const STREAM_TEST = 'packages/broker/src/streams/stream-salvage.test.ts'
+const REPUBLISHER = 'packages/broker/src/streams/salvage/stream-republisher.ts'
+
+export const MERGE_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn(
+    'merge',
+    'packages/cluster/src/partition/partition-merge.ts',
+    'packages/cluster/src/partition/removed-side.test.ts',
+    { 'side-joins-after-forgetting-a-change': ['!isRemoved && wouldLoseChanges(host, answer)', 'false'] },
+  ),
+  ...faultsIn(
+    'merge',
+    'packages/cluster/src/partition/lost-definitions.ts',
+    'packages/cluster/src/partition/lost-definitions.test.ts',
+    { 'overtaken-deletion-is-not-repeated': ['rechecks < RECHECKS_MAX', 'false'] },
+  ),
+  ...faultsIn('merge', 'packages/model/src/merge/prepare-merge.ts', MODEL_TEST, {
+    'late-node-restores-definitions': ['recent.sharedUpTo >= fork', 'false'],
+  }),
+  ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', 'test/sim/merge.test.ts', {
+    'conflict-restores-a-deleted-user': ['isAnotherUser ? undefined : overriding', 'undefined'],
+    'conflict-restores-a-former-password': ['formerPasswords.includes(user.passwordHash)', 'false'],
+  }),
+  ...faultsIn('merge', 'packages/broker/src/salvage/salvager.ts', 'packages/broker/src/salvage/salvager.test.ts', {
+    'republishes-under-a-stricter-limit': ['stricterLimit(limits, queue.settings) ?? queue', 'queue'],
+  }),
+  ...faultsIn(
+    'merge',
+    'packages/broker/src/salvage/save-for-salvage.ts',
+    'packages/broker/src/salvage/save-for-salvage.test.ts',
+    { 'queue-opens-under-a-stricter-limit': ['plan = { keepFrom: 0,', 'plan = { keepFrom: plan.keepFrom,'] },
+  ),
+  ...faultsIn('merge', REPUBLISHER, 'test/sim/salvage.test.ts', {
+    'stream-message-is-republished-twice': ['named?.isStored === true', 'false'],
+  }),
+  ...faultsIn('merge', REPUBLISHER, STREAM_TEST, {
+    'stream-message-is-lost-to-a-faster-publisher': [
+      'await send(stream, source, undecided,',
+      'await send(stream, source, [],',
+    ],
+    'republishes-under-stricter-retention': ['hasDiverged ? lost.limits : undefined', 'undefined'],
+  }),
+  ...faultsIn('merge', 'packages/broker/src/streams/salvage/stored-copies.ts', STREAM_TEST, {
+    'id-alone-identifies-a-saved-message': ['copy.checksum === entryChecksum(entry, this.#crc32)', 'true'],
+  }),
+  ...faultsIn('merge', 'packages/broker/src/streams/salvage/salvaged-ids.ts', STREAM_TEST, {
+    'raised-sequence-discards-new-messages': [
+      'checksums.get(id) !== entryChecksum(entry, this.#states.crc32)',
+      'id > sequence',
+    ],
+  }),
+]
