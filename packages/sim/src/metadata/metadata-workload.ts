@@ -29,7 +29,7 @@ export class MetadataWorkload {
   /** Users whose first password was replaced by a confirmed change. */
   readonly #replaced = new Map<string, Confirmed>()
   /** Users that were added once, and whose access has not been revoked yet. */
-  readonly #toRevoke: UserName[] = []
+  readonly #toRevoke = new Set<UserName>()
   /** Queues whose one rename was confirmed, by their first name. */
   readonly #renamed = new Map<QueueName, Confirmed>()
   /** Queues that were declared once and have had no rename attempt. */
@@ -137,7 +137,7 @@ export class MetadataWorkload {
     this.#propose(node, { kind: 'addUser', name, passwordHash: FIRST_PASSWORD, tags: [] }, (added) => {
       if (!added.ok) return
       if (this.#world.chance(0.3)) {
-        this.#toRevoke.push(name)
+        this.#toRevoke.add(name)
         return
       }
       if (this.#world.chance(0.5)) {
@@ -154,13 +154,12 @@ export class MetadataWorkload {
   /** Revokes the oldest user's access while a node of another side changes that user's tags (MERGE-2). */
   #revoke(node: MetadataNode): void {
     const other = this.#world.pick(this.#nodes().filter(({ lineage }) => lineage !== node.lineage))
-    const name = other && this.#toRevoke.shift()
+    const name = [...this.#toRevoke].find((user) => [node, other].every((each) => each?.service?.metadata.user(user)))
     if (other === undefined || name === undefined) return
+    this.#toRevoke.delete(name)
     this.#propose(other, { kind: 'setUserTags', name, tags: ['monitoring'] }, () => {})
     const deletes = this.#world.chance(0.5)
     const command: Command = deletes ? { kind: 'deleteUser', name } : { kind: 'changePassword', name, passwordHash: '' }
-    // A side that lacks the user has nothing to revoke.
-    if (node.service?.metadata.user(name) === undefined) return
     this.#propose(node, command, (outcome) => {
       if (outcome.ok) (deletes ? this.#dead : this.#replaced).set(name, this.#whereConfirmed(node))
     })
