@@ -3,8 +3,11 @@ import { expect, test } from 'vitest'
 import { seedsFrom } from './seeds.ts'
 
 test('a merge after a partition keeps the changes of both sides, and restores no access (MERGE-2)', async () => {
-  const runs = Array.from(seedsFrom(30_000, 200), (seed) => new MetadataRun(seed))
-  const merging = runs.filter(({ plan }) => plan.isSteady && plan.mode === 'autoheal' && plan.size > 1)
-  expect(merging.length).toBeGreaterThanOrEqual(8)
-  for (const run of merging.slice(0, 8)) await run.run()
+  const runs = Array.from(seedsFrom(30_000, 700), (seed) => new MetadataRun(seed))
+  // Busy clients and long partitions make the two sides change the same users.
+  const merging = runs.filter(({ plan: { isSteady, mode, size, workPauseMs, faultPauseMs } }) => {
+    return isSteady && mode === 'autoheal' && size === 3 && workPauseMs <= 100 && faultPauseMs >= 1000
+  })
+  expect(merging.length).toBeGreaterThanOrEqual(6)
+  for (const run of merging.slice(0, 6)) await run.run()
 })
