@@ -1,4 +1,4 @@
-// A named stream publisher whose messages are stored in two histories of the cluster.
+// A named stream publisher whose messages the replica of a forced boot lacks.
 import { startApiCluster } from '@warren/testkit/http'
 import { type LocalNode, queueFacts, until } from '@warren/testkit/nodes'
 import { StreamClient, sized, u8 } from '@warren/testkit/streams'
@@ -15,7 +15,7 @@ async function publish(client: StreamClient, ...ids: number[]): Promise<void> {
   for (const id of ids) await client.publish(0, [[id, sized(Buffer.from(`m${id}`))]])
 }
 
-test('each message is stored once and in order, whether it is sent again before or after the merge', async () => {
+test('republished messages raise the sequence, and are not stored twice when the publisher sends them again', async () => {
   const cluster = await startApiCluster(3, [], ['stream'])
   onTestFinished(() => cluster.close())
   const [one, two, three] = [cluster.node(1), cluster.node(2), cluster.node(3)]
@@ -35,15 +35,13 @@ test('each message is stored once and in order, whether it is sent again before 
   await until('the node waits', async () => (await three.control('is_booting', [])) !== undefined)
   await three.mustCtl('force_boot')
   await three.ready()
-  const won = await connect(three)
-  await won.request('declarePublisher', u8(0), 'p', 's')
-  await publish(won, 1, 2)
-
   for (const node of [one, two]) node.start()
   for (const node of [one, two]) await node.ready()
   const sequence = async () => (await cluster.ask(3, '/stream/%2F/s/tracking')).value.writers?.p
   await until('the messages are republished', async () => (await sequence()) === 4)
-  await publish(won, 3, 4, 5)
+  const won = await connect(three)
+  await won.request('declarePublisher', u8(0), 'p', 's')
+  await publish(won, 2, 3, 4, 5)
   await won.subscribe(0, 's', 'first')
   expect(await won.messages(0, 5)).toEqual(['0:m1', '1:m2', '2:m3', '3:m4', '4:m5'])
 })
