@@ -22,7 +22,7 @@ function metadataWith(found: readonly Found[]): Metadata {
   const alone = ({ leader = SELF }: Found) => ({ leader, syncSet: [leader], quorum: [], mirrors: [], parted: [] })
   const queues = found.map((queue) => ({ epoch: 1, epochs: [], settings: {}, ...alone(queue), ...queue }))
   const of = { lineage: 5, mayComeYet: () => false, queueByUid: (uid: QueueUid) => queues.find((q) => q.uid === uid) }
-  return of as unknown as Metadata
+  return { ...of, includes: () => false } as unknown as Metadata
 }
 
 const LOST = {
@@ -31,6 +31,7 @@ const LOST = {
       uid,
       vhost: '/',
       name: `q${uid}`,
+      settings: {},
       leader: SELF,
       syncSet: [SELF],
       quorum: [],
