@@ -52,7 +52,8 @@ export function parseSalvageFileFacts(bytes: Uint8Array): SalvageFileFacts | und
   const areNumbers = [json['messages'], json['lineage'], json['uid'], json['offset'], json['comparedIn']].every(isCount)
   const areRuns = isRuns(json['compared']) && (json['held'] === undefined || isRuns(json['held']))
   const { limits = {} } = json
-  const areLimits = typeof limits === 'object' && limits !== null && Object.values(limits).every(isCount)
+  // A limit can exceed the safe integers: clients send the largest 64-bit value for an unlimited queue.
+  const areLimits = typeof limits === 'object' && limits !== null && Object.values(limits).every(Number.isFinite)
   // Every field has been checked. The names were parsed when they were declared.
   return areTexts && areNumbers && areRuns && areLimits ? (json as unknown as SalvageFileFacts) : undefined
 }

@@ -441,3 +441,14 @@ test.each([
   expect(node.taken).toEqual(['a', 'b'])
   await salvager.stop()
 })
+
+test('messages are republished into a queue whose limit is the largest 64-bit integer', async () => {
+  const node = new Dependencies()
+  const limit = Number(2n ** 63n - 1n)
+  node.declare('q', { settings: { overflow: 'drop-head', messageBytesMax: limit } })
+  await node.keep('1', ['a', 'b'], { limits: { 'max-length-bytes': limit } })
+  const salvager = await node.start()
+  await node.pass(100)
+  expect(node.taken).toEqual(['a', 'b'])
+  await salvager.stop()
+})
