@@ -1,5 +1,6 @@
 // The messages of a named publisher that only the losing side of a partition has stored.
-import { expect, test } from 'vitest'
+import { SILENT_LOG } from '@warren/kernel'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { StreamCluster } from '../../test-support/stream-cluster.ts'
 import { rememberHistory } from '../salvage/lost-history.ts'
 
@@ -106,4 +107,17 @@ test('messages wait while the stream has stricter retention than on the losing s
   await cluster.commit({ kind: 'clearPolicy', ...policy })
   await cluster.seconds(2)
   expect(await stored()).toBe('m1 m2 m3 m4')
+})
+
+test('each new reason for which messages wait is logged once', async () => {
+  const warn = vi.spyOn(SILENT_LOG, 'warn')
+  onTestFinished(() => warn.mockRestore())
+  const { cluster, merge } = await partitioned()
+  await cluster.commit({ kind: 'deleteQueue', vhost: '/', name: 's', force: true })
+  await merge()
+  await cluster.queues.declare('s', 'b', { arguments: { 'x-queue-type': 'stream', 'x-max-length-bytes': 1_000_000 } })
+  await cluster.seconds(3)
+  const reasons = warn.mock.calls.filter(([text]) => text.includes('wait for their stream')).map(([, of]) => of.reason)
+  const [absent, stricter] = [expect.stringContaining('does not exist'), expect.stringContaining('max-length-bytes is')]
+  expect(reasons).toEqual([absent, absent, stricter, stricter]) // Both replicas have saved the messages.
 })

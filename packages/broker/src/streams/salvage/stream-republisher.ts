@@ -38,7 +38,7 @@ interface SavedEntry
 export class StreamRepublisher {
   readonly #options: RepublisherOptions
   /** The streams whose files wait for their stream, by the uid that starts the file names. */
-  readonly #waiting = new Map<string, SavedStream>()
+  readonly #waiting = new Map<string, { readonly saved: SavedStream; readonly reason: string }>()
   readonly #unreadable = new Set<string>()
   /** The search that served the previous file, and the lost history and stream that it is valid for. */
   #search: { readonly key: string; readonly copies: StoredCopies } | undefined = undefined
@@ -65,8 +65,8 @@ export class StreamRepublisher {
       const waiting = this.#waiting.get(uid)
       if (skipped.has(uid) || this.#unreadable.has(file)) continue
       try {
-        const isAbsent = waiting !== undefined && typeof this.#target(waiting) === 'string'
-        if (isAbsent || !(await this.#republish(file, uid))) skipped.add(uid)
+        const isUnchanged = waiting !== undefined && this.#target(waiting.saved) === waiting.reason
+        if (isUnchanged || !(await this.#republish(file, uid))) skipped.add(uid)
       } catch (error) {
         this.#unreadable.add(file)
         log.error('salvage: cannot republish saved stream messages', { file, reason: errorMessage(error) })
@@ -89,9 +89,8 @@ export class StreamRepublisher {
     const fields = { vhost: saved.vhost, stream: saved.name, file }
     const stream = this.#target(saved)
     if (typeof stream === 'string') {
-      if (!this.#waiting.has(uid))
-        log.warn('salvage: saved messages wait for their stream to be available', { ...fields, reason: stream })
-      this.#waiting.set(uid, saved)
+      log.warn('salvage: saved messages wait for their stream to be available', { ...fields, reason: stream })
+      this.#waiting.set(uid, { saved, reason: stream })
       return false
     }
     this.#waiting.delete(uid)
