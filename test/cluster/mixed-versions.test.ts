@@ -9,6 +9,8 @@ import { expect, onTestFinished, test } from 'vitest'
 
 const WAIT_MS = 90_000
 const TEST_MS = 300_000
+const TX_SELECT = (90 << 16) | 10
+const TX_COMMIT = (90 << 16) | 20
 
 test('each version runs the actions that the other forwards', { timeout: TEST_MS }, async (context) => {
   context.skip(
@@ -59,6 +61,19 @@ test('each version runs the actions that the other forwards', { timeout: TEST_MS
       await ctl('move_messages', queue, '--delete', '--contains', 'second')
       await expect.poll(async () => (await channel.checkQueue(queue)).messageCount, { timeout: WAIT_MS }).toBe(1)
       expect(await ctl('list_jobs')).toContain(queue)
+    })
+  }
+
+  // Until `atomic_commits` is enabled, a transaction across nodes sends nothing that the released version lacks.
+  for (const { uri } of [current, released]) {
+    await withChannel({ url: uri }, async (channel) => {
+      const call = (method: number) => Reflect.get(channel, 'rpc').call(channel, method, {}, method + 1)
+      const queues = ['on-current', 'on-released']
+      for (const queue of queues) await channel.purgeQueue(queue)
+      await call(TX_SELECT)
+      for (const queue of queues) channel.sendToQueue(queue, Buffer.from('committed'), { persistent: true })
+      await call(TX_COMMIT)
+      for (const queue of queues) expect((await channel.checkQueue(queue)).messageCount).toBe(1)
     })
   }
 

@@ -227,9 +227,9 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#roster.setSingleActive(options.singleActiveConsumer, options.isQuorum === true)
   }
 
-  /** True if a publish of this size must be rejected. Call `pump` first if it can deliver anything (M7). */
-  isFullFor(bodyBytes: number): boolean {
-    return this.#drops.isFullFor(bodyBytes, this.readyCount, this.readyBytes)
+  /** True if `count` publishes of this total size do not all fit. Call `pump` first if it can deliver anything (M7). */
+  isFullFor(bodyBytes: number, count = 1): boolean {
+    return this.#drops.isFullFor(bodyBytes, this.readyCount + count - 1, this.readyBytes)
   }
 
   /**

@@ -4,6 +4,8 @@ import {
   AuthChain,
   Authenticator,
   type BackendStep,
+  CommitServer,
+  Committer,
   ConnectionLimiter,
   FailedLogins,
   LimitTable,
@@ -72,6 +74,7 @@ export interface BrokerOptions {
 interface BrokerParts {
   readonly context: BrokerContext
   readonly transactions: NodeTransactions
+  readonly commits: CommitServer
 }
 
 /** Leaves the queue directory unopened, because opening it calls back into the other parts. */
@@ -80,7 +83,12 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
   const turn = new Turn(timers)
   const limits = new LimitTable(metadata)
   const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
-  const { directory, streamGroups, streamConsumers, transactions } = createQueues(options, turn, limits, tracer)
+  const { directory, streamGroups, streamConsumers, transactions, commits } = createQueues(
+    options,
+    turn,
+    limits,
+    tracer,
+  )
   const authenticator = new Authenticator({ hash: options.hash, loopbackUsers: config.loopbackUsers })
   const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
   const channelLog = options.log.scope('channel')
@@ -98,6 +106,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     metadata,
     directory,
     dispatcher: directory.dispatcher,
+    committer: new Committer({ directory, metadata, timers }, commits.ask, `${nodeId}.${options.incarnation}`),
     turn,
     account: directory.account,
     authenticator,
@@ -122,7 +131,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
         : new RouteCache(context, vhost, user),
     releaseOwner,
   }
-  return { context, transactions }
+  return { context, transactions, commits }
 }
 
 /** The queue directory and the services that it calls, which in turn publish through it. */
@@ -131,7 +140,7 @@ function createQueues(
   turn: Turn,
   limits: LimitTable,
   tracer: Tracer | undefined,
-): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers'> & Pick<BrokerParts, 'transactions'> {
+): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers'> & Omit<BrokerParts, 'context'> {
   const { nodeId, incarnation, metadata, lanes, messageLog, recovered, clock, timers, random, log } = options
   const streamGroups = new StreamGroups(options)
   const streams: StreamOptions | undefined = options.streams && {
@@ -155,8 +164,14 @@ function createQueues(
     log,
     unsyncedBytesMax: options.config.unsyncedBytesMax,
     transactions: { judgeOf: (uid) => transactions.of(uid), tick: () => transactions.tick() },
+    commits: {
+      answer: (queue, request, done) => commits.answer(queue, request, done),
+      opened: (queue) => commits.opened(queue),
+      tick: () => commits.tick(),
+    },
     createStreams: streams && ((host) => new StreamDirectory(host, streams)),
   })
+  const commits = new CommitServer({ directory, metadata, timers })
   const transactions = new NodeTransactions({ ...publishing(options, directory), directory })
   const streamConsumers = new StreamConsumers({
     ...publishing(options, directory),
@@ -167,7 +182,7 @@ function createQueues(
     frameBytesMax: options.config.frameMax,
     streamOf: (record) => directory.streams.get(record),
   })
-  return { directory, streamGroups, streamConsumers, transactions }
+  return { directory, streamGroups, streamConsumers, transactions, commits }
 }
 
 function sharedRoutes(

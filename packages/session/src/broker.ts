@@ -3,6 +3,7 @@
 import {
   type ChannelConsumerFacts,
   type ChannelFacts,
+  type CommitServer,
   type ConnectionFacts,
   type Credentials,
   type ExchangeCount,
@@ -70,6 +71,7 @@ export class Broker {
   readonly decompress: Decompress | undefined
   readonly mqtt: MqttService
   readonly transactions: NodeTransactions
+  readonly commits: CommitServer
   /** The node's services that a protocol needs besides its sessions. */
   readonly services: Pick<BrokerContext, 'config' | 'clock' | 'timers' | 'log' | 'channelLog' | 'writer' | 'secrets'>
   /** Whether the memory alarm is raised on this node, and not only on another. The node replaces it. */
@@ -88,7 +90,9 @@ export class Broker {
   /** Queues are open when this returns; the metadata must be caught up by then. */
   constructor(options: BrokerOptions) {
     const { metadata, messageLog, clock, timers, nodeId } = options
-    const { context, transactions } = assembleBroker(options, (ownerId, done) => this.#releaseOwner(ownerId, done))
+    const { context, transactions, commits } = assembleBroker(options, (ownerId, done) =>
+      this.#releaseOwner(ownerId, done),
+    )
     this.#context = context
     this.#messageLog = messageLog
     this.#outboxPool = new OutboxPool(messageLog.buffers, context.account)
@@ -107,6 +111,7 @@ export class Broker {
     this.streamGroups = context.streamGroups
     this.decompress = context.decompress
     this.transactions = transactions
+    this.commits = commits
     this.services = context
     this.directory.open()
     this.mqtt = new MqttService(this.#context)
@@ -351,6 +356,7 @@ export class Broker {
       this.#connectionTimer.end()
       this.mqtt.stop()
       this.transactions.close()
+      this.commits.stop()
       this.turn.run()
       this.#unsubscribe()
       this.#context.streamConsumers.close()

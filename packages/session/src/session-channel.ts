@@ -272,13 +272,13 @@ export class OpenChannel {
 
   /**
    * For a protocol that mixes transactions with confirms. It sets `Publisher.transaction` for each publish, settlement and
-   * `endTransaction` that belongs to one. A commit settles only if all its publishes are safe.
+   * `endTransaction` that belongs to one.
    */
   createTransaction(): Transaction {
     return new Transaction(this.#scope, this.#deliveries, true)
   }
 
-  /** After a commit, `done` means the same as a confirm for every message. */
+  /** After a commit, `done` means that all its messages and acknowledgements are safe. */
   endTransaction(end: 'commit' | 'rollback', done: () => void): void {
     this.#scope.request(() => {
       const { transaction } = this.#publisher

@@ -43,8 +43,10 @@ export const AMQP10_FAULTS: readonly PlantedFault[] = [
   {
     name: 'amqp10/commit-settles-before-its-messages-are-safe',
     file: 'packages/session/src/publishing/transaction.ts',
-    original: 'if (!this.#settlesLast) settle()',
-    faulty: 'settle()',
+    original: '    scope.begin()\n',
+    faulty:
+      '    for (const { tag, outcome } of this.#settlements.splice(0)) this.#deliveries.settle(tag, false, outcome)\n' +
+      '    scope.begin()\n',
     test: JMS_TEST,
   },
 ]

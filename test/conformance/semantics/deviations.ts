@@ -292,6 +292,14 @@ const QUORUM_PRIORITY: Deviation = {
   ],
 }
 
+// A commit is atomic, so the queue does not keep the message that fitted.
+const REFUSED_COMMIT: Deviation = {
+  group: 'limits',
+  name: 'a transaction with what is refused',
+  from: 'a/1 < basic.get-ok',
+  warren: ['a/1 < basic.get-empty'],
+}
+
 export const DEVIATIONS: readonly Deviation[] = [
   ...OLD_VERSION,
   ...TUNING,
@@ -302,6 +310,7 @@ export const DEVIATIONS: readonly Deviation[] = [
   ...ARGUMENTS,
   ...DELIVERY_LIMIT,
   QUORUM_PRIORITY,
+  REFUSED_COMMIT,
   ...EXPIRING,
   ...CHANNELS,
   ...DIRECT_REPLIES,

@@ -4,7 +4,7 @@
 /** Warren answers as 4.2 does, so these cases are not compared with 3.10. */
 const FOLLOWS_4: readonly RegExp[] = [
   /^negotiation: header of (1\.0|TLS)/,
-  /^direct-replies: a (mandatory reply comes|reply after the cancel)/,
+  /^direct-replies: a (mandatory reply comes|reply after the cancel|reply in a transaction)/,
   /^permissions: publish with a copy to a topic/,
   /^quorum-queues: a consumer that is to be cancelled on a failover/,
   /^exchanges: declare of (an unknown type|an empty type|a type in upper case)/,
@@ -25,7 +25,6 @@ const DIFFERENCES: readonly (readonly [reason: string, cases: RegExp])[] = [
     /^negotiation: (header AMQP|header octet by octet|everything in one write)/,
   ],
   ['the order of publishes on different channels is not defined', /^framing: contents of two channels in turns/],
-  ['4.2 holds a direct reply until its transaction commits', /^direct-replies: a reply in a transaction/],
   ['4.2 closes the connection with 506', /^channels: a mandatory message whose queue has gone by the commit/],
   [
     'only the error text differs',

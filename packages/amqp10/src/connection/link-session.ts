@@ -174,6 +174,11 @@ export class LinkSession implements LinkHost, ChannelSink {
       this.connection.raise(error.cause)
       return
     }
+    if (error.kind === 'commitUnknown') {
+      // A rejected discharge means a rollback (AMQP 1.0 §4.3), so the discharge stays unanswered.
+      this.connection.raise(new ConnectionError('internal-error', failureOf(error).description))
+      return
+    }
     try {
       this.onRefusal(error)
     } catch (thrown) {

@@ -1,7 +1,4 @@
-/**
- * The local transactions of one session (AMQP 1.0 §4). A commit publishes, waits until every message is safe, and only
- * then applies the outcomes of the consumed messages. A failure in between can duplicate messages, but loses none.
- */
+/** The local transactions of one session (AMQP 1.0 §4). */
 import type { Value } from '@warren/amqp10-codec'
 import type { SessionChannel, Transaction } from '@warren/session'
 import { type Failure, failureOf, LinkError } from '../frames/errors.ts'

@@ -90,6 +90,7 @@ const BY_CODE = new Map<number, Condition>([
 export function failureOf(error: SessionError): Failure {
   // The session reports whatever a request's callback throws as an internal error.
   if (error.kind === 'internal' && error.cause instanceof LinkError) return error.cause
+  if (error.kind === 'commitRolledBack') return { condition: 'transaction:rollback', description: error.reason }
   const { code, explanation } = toAmqpError(error)
   if (error.kind === 'clientIdInUse')
     return { condition: 'invalid-field', description: explanation ?? '', field: 'container-id' }

@@ -1,16 +1,11 @@
 /** The target of a link that declares and discharges transactions (AMQP 1.0 §4.2, §4.3). */
 import { transactionIdValue } from '../deliveries/transactions.ts'
-import { type Failure, failureOf, LinkError } from '../frames/errors.ts'
+import { failureOf, LinkError } from '../frames/errors.ts'
 import { Code, described, fieldsOf, symbols } from '../frames/performatives.ts'
 import type { Link } from '../links/link.ts'
 import { bodyValue, type MessageTarget, ReceivingLink } from '../links/receiving-link.ts'
 
 const CAPABILITIES = ['amqp:local-transactions', 'amqp:multi-txns-per-ssn']
-const NOT_COMMITTED: Failure = {
-  condition: 'transaction:rollback',
-  description:
-    'a queue is missing or has refused a message: consumed messages are requeued, but other queues may have kept theirs',
-}
 
 export function attachCoordinator(link: Link): void {
   new ReceivingLink(link, described(Code.coordinator, [symbols(CAPABILITIES)]), new Coordinator(link))
@@ -57,7 +52,7 @@ class Coordinator implements MessageTarget {
     }
     host.onRefusal = (error) => {
       host.transactions.rollBack(id)
-      receiver.reject(error.kind === 'partialCommit' ? NOT_COMMITTED : failureOf(error))
+      receiver.reject(failureOf(error))
     }
     host.transactions.commit(id, accept)
   }

@@ -260,14 +260,15 @@ describe('a transacted session', () => {
   test.each([
     ['is full', { 'x-max-length': 0, 'x-overflow': 'reject-publish' }, false],
     ['was deleted', {}, true],
-  ])('does not acknowledge its input if a queue %s', async (_name, declared, isDeleted) => {
-    const { cluster, client, act, send, accept, discharge } = await transacted()
+  ])('has no effect if a queue %s', async (_name, declared, isDeleted) => {
+    const { cluster, client, act, ready, send, accept, discharge } = await transacted()
     await declareMirrored(cluster, 'other', declared)
     await act(() => send(client.sender(null), text('m', 'other')))
     if (isDeleted) await client.manage('DELETE', '/queues/other')
     accept()
     const id = discharge(false)
     expect(await client.events()).toEqual([`rejected amqp:transaction:rollback ${id}`, 'message in'])
+    expect(await ready('out')).toBe(0)
   })
 
   test('is rolled back if one of its messages was refused', async () => {

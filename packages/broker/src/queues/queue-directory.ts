@@ -11,7 +11,7 @@ import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, MessageRef, NodeId, QueueUid, Random, Timer, Timers } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
-import { SinglePublish } from '../confirm-parts.ts'
+import { type ConfirmParts, SinglePublish } from '../confirm-parts.ts'
 import { LimitTable } from '../limits/limit-table.ts'
 import { type Account, NodeMemory } from '../memory/account.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
@@ -34,7 +34,7 @@ import { MirrorRegistry } from './mirror-registry.ts'
 import type { Note } from './notes/queue-notes.ts'
 import { OwnLeadership } from './own-leadership.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
-import type { ServedQueues } from './peers/server/peer-server.ts'
+import type { CommitService, ServedQueues } from './peers/server/peer-server.ts'
 import type { LedQueues } from './peers/server/produced-queues.ts'
 import { QueueRoles } from './queue-roles.ts'
 import { RemoteQueues } from './remote-queue.ts'
@@ -68,6 +68,8 @@ interface QueueDirectoryOptions {
   readonly tracer?: Tracer | undefined
   /** If absent, the queues of transactional exchanges refuse every publish. */
   readonly transactions?: { judgeOf(uid: QueueUid): TransactionJudge | undefined; tick(): void }
+  /** It may be absent only where no client commits a transaction. */
+  readonly commits?: CommitService
   /** Creates the node's streams. It may be absent only where no stream is ever used. */
   readonly createStreams?: ((host: StreamPluginHost) => StreamPlugin) | undefined
 }
@@ -77,6 +79,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   readonly account: Account
   readonly dispatcher: MessageDispatcher
   readonly claims: DeliveryClaims
+  readonly commits: CommitService | undefined
   readonly groupHolders: GroupHolders
   readonly willFences: WillFences
   readonly messageLog: MessageLog
@@ -111,6 +114,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#nodeId = nodeId
     this.#metadata = metadata
     this.#transactions = options.transactions
+    this.commits = options.commits
     this.#leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
     this.#publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax)
     this.dispatcher = new MessageDispatcher(this.#publisher)
@@ -262,6 +266,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     tracker.partDone()
   }
 
+  /** Reports one part to `tracker` once the log has synced its present entries. It must have an unsynced one. */
+  awaitLog(tracker: ConfirmParts, seqNo: number): void {
+    this.turn.logDirty()
+    this.#publisher.awaitDurable(this.messageLog.appendedSequence, tracker, seqNo)
+  }
+
   /** Sets a note. As `whenSafe`, which then includes the note and all earlier notes and settlements. */
   noteSafely(queue: LocalQueue, [key, text]: Note, done: (isSafe: boolean) => void): void {
     queue.pump.flush()
@@ -269,7 +279,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.whenSafe(queue, done)
   }
 
-  /** Enqueues a message of a backup without asking for its admission. `flags` are those of message-meta.ts. */
+  /** Enqueues a message of a backup or a commit without asking for its admission. `flags` are those of message-meta.ts. */
   enqueueRestored(queue: LocalQueue, message: MessageRef, flags: number): void {
     this.#publisher.publish([queue], 1, message, undefined, 0, flags)
   }
@@ -359,6 +369,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       this.willFences.tick()
       this.groupHolders.tick(this.#generation)
       this.#transactions?.tick()
+      this.commits?.tick()
       if (this.#leadership.isAnnounced) this.#unclaimed.releaseStrays(this.#metadata.metadata, this.#nodeId)
       this.#maintainLater()
     })

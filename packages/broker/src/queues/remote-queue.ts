@@ -135,6 +135,15 @@ export class RemoteQueue implements QueueOperations {
     })
   }
 
+  /** Sends a request of a two-phase commit. */
+  commit(request: string, done: (result: Result<string, QueueError>) => void): void {
+    const pending = answered((reader) => reader.longstr(), done)
+    this.#afterPublishes(() => {
+      if (this.isDown) pending.failed({ kind: 'leaderDown' })
+      else this.client.commit(this.uid, request, pending)
+    })
+  }
+
   purge(done: (result: Result<number, QueueError>) => void): void {
     this.#ask(
       KIND_PURGE,

@@ -80,6 +80,18 @@ export class ExchangeTransactions implements TransactionJudge {
     return this.table.decisions.has(read.value.id) ? 'taken' : 'refused'
   }
 
+  acceptsAll(entries: readonly TransactionHeaders[]): boolean {
+    const earlier = new Map<string, TransactionOutcome | undefined>()
+    const accepts = (entry: TransactionHeaders): boolean => {
+      const { id, outcome } = entry
+      const first = earlier.get(id) ?? this.table.decisions.get(id)?.outcome
+      const isOpen = earlier.has(id) || this.table.judge(entry) !== 'refused'
+      earlier.set(id, first ?? outcome)
+      return first === undefined ? isOpen : first === (outcome ?? 'commit')
+    }
+    return this.isLoaded && entries.every(accepts)
+  }
+
   get isDecision(): boolean {
     return this.#admitted?.outcome !== undefined
   }

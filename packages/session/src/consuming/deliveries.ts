@@ -238,6 +238,13 @@ export class Deliveries {
     return place < 0 ? undefined : this.#sources[this.#unacked.sourceAt(place)]?.consumer
   }
 
+  /** The queue of an unacknowledged delivery, and the message's index there. */
+  originOf(tag: number): { readonly uid: QueueUid; readonly index: LogIndex } | undefined {
+    const place = this.#unacked.find(tag)
+    const queue = place < 0 ? undefined : this.#sources[this.#unacked.sourceAt(place)]?.queue
+    return queue && { uid: queue.record.uid, index: this.#unacked.indexAt(place) as LogIndex } // As `nextTag` got it.
+  }
+
   idOf(tag: number): DeliveredId | undefined {
     return this.#ids.get(tag)
   }

@@ -4,6 +4,7 @@ import type {
   Account,
   AuthChain,
   Authenticator,
+  Committer,
   ConnectionLimiter,
   FailedLogins,
   MessageDispatcher,
@@ -58,6 +59,7 @@ export interface BrokerContext {
   /** Undefined if tracing is not configured. */
   readonly tracer: Tracer | undefined
   readonly decompress: Decompress | undefined
+  readonly committer: Committer
   readonly streamGroups: StreamGroups
   readonly streamConsumers: StreamConsumers
   readonly alarms: Alarms

@@ -48,8 +48,10 @@ type PublishError =
   | { readonly kind: 'invalidKeyHeader'; readonly header: 'CC' | 'BCC'; readonly type: FieldValue['type'] }
   | { readonly kind: 'tooManyRoutingKeys'; readonly max: number }
   | { readonly kind: 'noReplyConsumer' | 'notTransactional' | 'alreadyTransactional' | 'alreadyConfirming' }
-  /** A queue did not accept one of the transaction's messages. */
-  | { readonly kind: 'partialCommit' }
+  /** The transaction has had no effect. */
+  | { readonly kind: 'commitRolledBack'; readonly reason: string }
+  /** The transaction may have been committed. Clients take any refusal for a rollback, so the connection must close. */
+  | { readonly kind: 'commitUnknown'; readonly reason: string }
 
 type ConsumeError =
   | { readonly kind: 'consumerTagInUse'; readonly tag: string }

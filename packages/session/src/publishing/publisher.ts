@@ -191,7 +191,7 @@ export class ChannelPublisher implements Publisher {
         this.#publishSpecial(route, source, start, bits, end)
         return
       }
-      if (route.isReply) this.#scope.broker.replies.deliver(route.routingKey, message)
+      if (route.isReply) this.#reply(route.routingKey, message)
       else if (route.outcome === 'unroutable' && !this.#isUnroutable(source, start, bits, end)) {
         message.dropSource()
         return
@@ -237,9 +237,8 @@ export class ChannelPublisher implements Publisher {
     const { trace, delayMs } = deferred ?? message
     const confirms = trace === undefined ? this.#confirms : trace.before(this.#confirms)
     const checked = examinedMessage(this.#message, message, scan, source)
-    const { replies } = this.#scope.broker
-    if (route.isReply) replies.deliver(route.routingKey, checked)
-    for (const name of message.replyNames) replies.deliver(name, checked)
+    if (route.isReply) this.#reply(route.routingKey, checked)
+    for (const name of message.replyNames) this.#reply(name, checked)
     this.#send(
       checked,
       deferred?.targets ?? targets,
@@ -249,6 +248,11 @@ export class ChannelPublisher implements Publisher {
       isReply,
     )
     trace?.handedOn()
+  }
+
+  #reply(name: string, message: CheckedMessage): void {
+    if (this.transaction === undefined) this.#scope.broker.replies.deliver(name, message)
+    else this.transaction.reply(name)
   }
 
   /** The publish bits of `message` are at `bits`. */

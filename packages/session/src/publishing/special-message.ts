@@ -5,6 +5,7 @@
 
 import { PUBLISHER_HEADER } from '@warren/amqp10-codec'
 import {
+  type CommitPublish,
   expirationAt,
   isAnyDelaying,
   isAnyTraced,
@@ -12,6 +13,7 @@ import {
   type QueueHandle,
   REPLY_QUEUE,
   type Route,
+  readPublish,
   routingPart,
   type TracedPublish,
   tracePublish,
@@ -32,7 +34,7 @@ import {
   readU32,
   rewriteContent,
 } from '@warren/codec'
-import { type MessageRef, NO_TTL } from '@warren/kernel'
+import { MessageRef, NO_TTL } from '@warren/kernel'
 import {
   deliverAtProblem,
   type HeadersSource,
@@ -82,6 +84,13 @@ export function plainMessage(
 ): CheckedMessage | undefined {
   if ((scan.flags & SPECIAL_FLAGS) !== 0 || route.isSpecial) return undefined
   message.begin(source, start, end, scan.isPersistent, scan.bodyBytes, scan.priority, NO_TTL)
+  return message as CheckedMessage
+}
+
+/** The message of a transaction's publish. `Transaction.publish` buffers only checked messages. */
+export function bufferedMessage(publish: CommitPublish): CheckedMessage {
+  const message = new MessageRef()
+  readPublish(publish, message)
   return message as CheckedMessage
 }
 

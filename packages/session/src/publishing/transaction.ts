@@ -3,37 +3,37 @@
  * until the commit. A publish is routed and checked on arrival, but a mandatory one is returned if none of its queues
  * is left at the commit.
  *
- * A commit publishes, then settles, and succeeds when every queue has accepted its messages as for a confirm. It is
- * atomic only if a single queue is involved.
+ * `Committer` makes the publishes, acknowledgements and rejections take effect together. Requeues, direct replies and the
+ * settlements of streams are not stored, and follow a successful commit.
  */
 
 import {
-  type ConfirmParts,
+  type CommitOutcome,
+  type CommitPublish,
   contentMessageId,
   isNoneUp,
-  publishDelayed,
   type QueueHandle,
+  type Removals,
+  readPublish,
   type SettleOutcome,
 } from '@warren/broker'
-import { MessageRef, NO_TTL } from '@warren/kernel'
+import { MessageRef, NO_TTL, type QueueUid } from '@warren/kernel'
+import { isStream } from '@warren/model'
 import type { Deliveries } from '../consuming/deliveries.ts'
+import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
+import { bufferedMessage } from './special-message.ts'
 
 /** The heap memory of a buffered publish or annotation, besides its bytes. */
 const ENTRY_BYTES = 400
 const SETTLEMENT_BYTES = 100
 const OUTCOME_BYTES = 128
 
-interface BufferedPublish {
-  readonly targets: readonly QueueHandle[]
+interface BufferedPublish extends CommitPublish {
   readonly isMandatory: boolean
-  /** A copy of the record, or a large message that is pinned in the memory that received it. */
-  readonly buffered: Buffer | MessageRef
-  /** Counted from the commit; `NO_TTL` if no exchange delays the message. */
-  readonly delayMs: number
-  /** The transaction also settles the message with the same deduplication id in each of `targets`. */
-  readonly isReplacement?: true
+  /** The direct reply-to addresses that receive the message. */
+  readonly replyNames: readonly string[] | undefined
 }
 
 interface BufferedSettlement {
@@ -48,15 +48,17 @@ export class Transaction {
   readonly #deliveries: Deliveries
   #publishes: BufferedPublish[] = []
   #settlements: BufferedSettlement[] = []
-  #annotations: [tag: number, annotations: Buffer][] = []
+  #annotations: Map<number, Buffer> | undefined = undefined
+  /** The direct reply-to addresses of the next publish. */
+  #replyNames: string[] | undefined = undefined
   readonly #settledTags = new Set<number>()
   #bufferedBytes = 0
   #isRefused = false
-  readonly #settlesLast: boolean
+  readonly #failsOnReturn: boolean
 
-  /** With `settlesLast`, a commit settles only after its publishes are safe, and fails rather than return one. */
-  constructor(scope: ChannelScope, deliveries: Deliveries, settlesLast = false) {
-    this.#settlesLast = settlesLast
+  /** With `failsOnReturn`, a commit fails rather than return a mandatory message. */
+  constructor(scope: ChannelScope, deliveries: Deliveries, failsOnReturn = false) {
+    this.#failsOnReturn = failsOnReturn
     this.#deliveries = deliveries
     this.#scope = scope
   }
@@ -69,9 +71,17 @@ export class Transaction {
     return this.#settlements.length
   }
 
-  publish(targets: readonly QueueHandle[], isMandatory: boolean, message: MessageRef, delayMs: number): void {
-    this.#publishes.push({ targets, isMandatory, buffered: this.#hold(message), delayMs })
-    const bytes = message.recordBytes + ENTRY_BYTES
+  /** The message of the next `publish` is also a direct reply to this address. */
+  reply(name: string): void {
+    this.#replyNames ??= []
+    this.#replyNames.push(name)
+  }
+
+  publish(targets: readonly QueueHandle[], isMandatory: boolean, message: CheckedMessage, delayMs: number): void {
+    const replyNames = this.#replyNames
+    this.#replyNames = undefined
+    this.#publishes.push({ targets, isMandatory, buffered: this.#hold(message), delayMs, replyNames })
+    const bytes = message.recordBytes + ENTRY_BYTES * (1 + (replyNames?.length ?? 0))
     this.#bufferedBytes += bytes
     const error = this.#scope.host.holdBytes('transaction', bytes)
     if (error === undefined || this.isAdmitted) return
@@ -139,53 +149,75 @@ export class Transaction {
 
   /** The annotations are added when the commit settles the delivery. */
   annotate(tag: number, annotations: Buffer): void {
-    this.#annotations.push([tag, annotations])
+    this.#annotations ??= new Map()
+    this.#annotations.set(tag, annotations)
     this.#charge(ENTRY_BYTES + annotations.length)
   }
 
-  /** `done` is called when all parts have settled. A refused publish is an error. */
+  /** `done` is called when the commit is safe. Any other outcome is an error. */
   commit(done: () => void): void {
-    const isLost = ({ isMandatory, targets }: BufferedPublish): boolean =>
-      isMandatory && isNoneUp(this.#current(targets))
-    if (this.#isRefused || (this.#settlesLast && this.#publishes.some(isLost))) {
+    const scope = this.#scope
+    const publishes = this.#withReplacements().map((publish) => ({
+      ...publish,
+      targets: this.#current(publish.targets),
+    }))
+    const returned = publishes.filter(({ isMandatory, targets }) => isMandatory && isNoneUp(targets))
+    if (this.#isRefused || (this.#failsOnReturn && returned.length > 0)) {
+      const reason = this.#isRefused ? 'a message was refused' : 'a message has no available queue'
       this.rollback()
-      throw new Refusal({ kind: 'partialCommit' })
+      throw new Refusal({ kind: 'commitRolledBack', reason })
     }
-    const publishes = this.#withReplacements()
-    const settlements = this.#settlements
-    const annotated = this.#annotations
-    const pinned = this.#reset()
-    const { host, broker, sink } = this.#scope
-    this.#scope.begin()
-    const parts = new CommitParts(publishes.length)
-    const message = new MessageRef()
-    publishes.forEach((publish, index) => {
-      readBuffered(publish, message)
-      if (publish.isReplacement) message.markAsReplacement()
-      const targets = this.#current(publish.targets)
-      if (publish.isMandatory && isNoneUp(targets)) {
-        sink.returned(0, message.source, message.contentStart, message.contentEnd)
-      }
-      if (targets.length === 0) {
-        parts.expect(index, 0)
-        return
-      }
-      const gate = publishDelayed(broker.dispatcher, targets, message, publish.delayMs, parts, index)
-      if (gate !== undefined) host.waitAtGate(gate)
-    })
-    this.#unpin(pinned)
-    const settle = (): void => {
-      for (const [tag, annotations] of annotated) this.#deliveries.annotate(tag, annotations)
-      for (const { tag, outcome } of settlements) this.#deliveries.settle(tag, false, outcome)
+    for (const publish of returned) {
+      const { source, contentStart, contentEnd } = bufferedMessage(publish)
+      scope.sink.returned(0, source, contentStart, contentEnd)
     }
-    if (!this.#settlesLast) settle()
-    parts.whenSettled((hasFailed) => {
-      this.#scope.finish(() => {
-        if (hasFailed) throw new Refusal({ kind: 'partialCommit' })
-        if (this.#settlesLast) settle()
+    const removals = this.#removals()
+    const pinned = this.#publishes
+    this.#publishes = [] // A channel that closes meanwhile must not unpin them.
+    scope.begin()
+    scope.broker.committer.commit({ publishes, removals, client: scope }, (outcome) => {
+      if (outcome.kind === 'committed') this.#sendReplies(pinned)
+      this.#unpin(pinned)
+      scope.finish(() => {
+        this.#end(outcome)
         done()
       })
     })
+  }
+
+  #removals(): ReadonlyMap<QueueUid, Removals> {
+    const { metadata } = this.#scope.broker.metadata
+    const removals = new Map<QueueUid, Removals>()
+    for (const { tag, outcome } of this.#settlements) {
+      const origin = outcome === 'ack' || outcome === 'discard' ? this.#deliveries.originOf(tag) : undefined
+      const record = origin && metadata.queueByUid(origin.uid)
+      if (origin === undefined || record === undefined || isStream(record)) continue
+      const removed = removals.get(origin.uid) ?? { acks: [], discards: [] }
+      removals.set(origin.uid, removed)
+      if (outcome === 'ack') removed.acks.push(origin.index)
+      else removed.discards.push([origin.index, this.#annotations?.get(tag)?.toString('base64') ?? ''])
+    }
+    return removals
+  }
+
+  #sendReplies(publishes: readonly BufferedPublish[]): void {
+    for (const publish of publishes) {
+      if (publish.replyNames === undefined) continue
+      for (const name of publish.replyNames) this.#scope.broker.replies.deliver(name, bufferedMessage(publish))
+    }
+  }
+
+  /** A queue ignores the settlement of a message that the commit has removed. The channel still needs it. */
+  #end(outcome: CommitOutcome): void {
+    const [settlements, annotated] = [this.#settlements, this.#annotations]
+    this.rollback()
+    if (outcome.kind !== 'committed')
+      throw new Refusal({
+        kind: outcome.kind === 'unknown' ? 'commitUnknown' : 'commitRolledBack',
+        reason: outcome.reason,
+      })
+    for (const [tag, annotations] of annotated ?? []) this.#deliveries.annotate(tag, annotations)
+    for (const settlement of settlements) this.#deliveries.settle(settlement.tag, false, settlement.outcome)
   }
 
   /** Requeues the unacknowledged messages that this transaction does not settle. */
@@ -209,7 +241,7 @@ export class Transaction {
     if (removed.size === 0) return this.#publishes
     const message = new MessageRef()
     return this.#publishes.flatMap((publish): readonly BufferedPublish[] => {
-      readBuffered(publish, message)
+      readPublish(publish, message)
       const id = contentMessageId(message.source, message.contentStart)
       const replaced = publish.targets.filter(({ record }) => id !== undefined && removed.delete(`${record.uid} ${id}`))
       if (replaced.length === 0) return [publish]
@@ -232,64 +264,12 @@ export class Transaction {
 
   /** Discards the buffered work. Deliveries that were settled in it remain unacknowledged and are not requeued. */
   rollback(): void {
-    this.#unpin(this.#reset())
-  }
-
-  /** Starts the next transaction. Returns the publishes of this one, which the caller must unpin. */
-  #reset(): readonly BufferedPublish[] {
-    const publishes = this.#publishes
+    this.#unpin(this.#publishes)
     this.#publishes = []
     this.#settlements = []
-    this.#annotations = []
+    this.#annotations = undefined
     this.#settledTags.clear()
     this.#isRefused = false
     this.#charge(-this.#bufferedBytes)
-    return publishes
-  }
-}
-
-function readBuffered({ buffered }: BufferedPublish, message: MessageRef): void {
-  if (buffered instanceof MessageRef) message.copyFrom(buffered)
-  else message.read(buffered, 0, buffered.length)
-}
-
-/** Counts the parts of all publishes of one commit. */
-class CommitParts implements ConfirmParts {
-  #publishesExpected: number
-  #parts = 0
-  #hasFailed = false
-  #done: ((hasFailed: boolean) => void) | undefined = undefined
-
-  constructor(publishes: number) {
-    this.#publishesExpected = publishes
-  }
-
-  expect(_index: number, parts: number): void {
-    this.#publishesExpected -= 1
-    this.#parts += parts
-  }
-
-  partDone(_index: number): void {
-    this.#parts -= 1
-    this.#finishIfSettled()
-  }
-
-  partFailed(_index: number): void {
-    this.#hasFailed = true
-    this.#parts -= 1
-    this.#finishIfSettled()
-  }
-
-  /** Calls `done` once, immediately if all parts have already settled. */
-  whenSettled(done: (hasFailed: boolean) => void): void {
-    this.#done = done
-    this.#finishIfSettled()
-  }
-
-  #finishIfSettled(): void {
-    const done = this.#done
-    if (done === undefined || this.#publishesExpected > 0 || this.#parts > 0) return
-    this.#done = undefined
-    done(this.#hasFailed)
   }
 }

@@ -94,7 +94,11 @@ const REPLIES: { readonly [Kind in OwnError['kind']]: Reply<OwnError & { kind: K
   notTransactional: [preconditionFailed, () => 'channel is not transactional'],
   alreadyTransactional: [preconditionFailed, () => 'cannot switch from tx to confirm mode'],
   alreadyConfirming: [preconditionFailed, () => 'cannot switch from confirm to tx mode'],
-  partialCommit: [preconditionFailed, () => 'partial tx completion'],
+  commitRolledBack: [preconditionFailed, () => 'partial tx completion'], // RabbitMQ's text for a refused commit.
+  commitUnknown: [
+    ReplyCode.internalError,
+    ({ reason }) => `the transaction may or may not have been committed: ${reason}`,
+  ],
 
   consumerTagInUse: [notAllowed, ({ tag }) => `attempt to reuse consumer tag '${tag}'`],
   consumerLimit: [notAllowed, ({ max }) => `reached maximum (${max}) of consumers per channel`],

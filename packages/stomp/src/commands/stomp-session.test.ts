@@ -343,6 +343,15 @@ describe('transactions', () => {
     expect([await client.summary(), await contents('in'), await contents('out')]).toEqual([answers, ['MESSAGE m'], []])
   })
 
+  test('a COMMIT that a full queue refuses leaves no message in the others', async () => {
+    const { client, declare, contents } = await start()
+    await Promise.all([declare('out'), declare('full', FULL)])
+    client.send('BEGIN', { transaction: 't' })
+    for (const queue of ['out', 'full']) client.send('SEND', { destination: `/amq/queue/${queue}`, transaction: 't' })
+    client.send('COMMIT', { transaction: 't', receipt: 1 })
+    expect([await client.summary(), await contents('out')]).toEqual([['ERROR Message rejected 1'], []])
+  })
+
   test('a COMMIT publishes nothing if it acknowledges a message twice', async () => {
     const { client, contents } = await start()
     client.send('SUBSCRIBE', { id: 1, destination: 'in', ack: 'client' }).send('SEND', { destination: 'in' }, 'm')

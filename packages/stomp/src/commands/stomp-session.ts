@@ -1,8 +1,8 @@
 /**
  * Executes the frames of a client that has logged in, in order, on one session channel.
  *
- * S3 A COMMIT has no effect unless all its frames pass their checks. It then publishes its messages together, and
- * applies its acknowledgements once all are safe. So no refusal or crash loses a message that the transaction consumed.
+ * S3 A COMMIT has no effect unless all its frames pass their checks. Its messages and acknowledgements then take
+ * effect together or not at all.
  */
 import { type ByteWriter, contentBitsOffset, encodeContent } from '@warren/codec'
 import {
@@ -50,6 +50,8 @@ interface Transaction {
 }
 
 export function stompErrorOf(error: SessionError): StompError {
+  if (error.kind === 'commitRolledBack')
+    return new StompError('Message rejected', `the transaction was rolled back: ${error.reason}`, true)
   const { text } = toAmqpError(error)
   return new StompError(text.split(' ', 1).join().toLowerCase(), text, true)
 }
@@ -149,8 +151,7 @@ export class StompSession implements ChannelSink {
 
   refused(error: SessionError): void {
     if (this.#steps.tolerates(error)) return
-    const isRejected = error.kind === 'partialCommit'
-    this.#host.fail(isRejected ? rejection('a message of the transaction') : stompErrorOf(error), this.receiptId)
+    this.#host.fail(stompErrorOf(error), this.receiptId)
   }
 
   aborted(error: SessionError): void {

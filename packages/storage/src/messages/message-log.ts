@@ -263,6 +263,18 @@ export class MessageLog {
     return this.#blocks.append(page, start, end)
   }
 
+  /**
+   * Puts all entries until `endGroup` into one block, so that a crash preserves all of them or none. Both calls belong to
+   * one turn, and the messages between them must not exceed `GROUP_BYTES_MAX`.
+   */
+  beginGroup(): void {
+    this.#blocks.group = 'empty'
+  }
+
+  endGroup(): void {
+    this.#blocks.group = 'none'
+  }
+
   /** A message starts with one reference, so a message in n queues needs n - 1 extra references. */
   retain(position: Position, extraReferences: number): void {
     this.#memory.retain(position, extraReferences)

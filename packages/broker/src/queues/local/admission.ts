@@ -1,7 +1,7 @@
 /** Decides whether a queue accepts a message. Every publish comes through here before anything is written. */
 
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
-import { isBelowMinimum, isTransactionQueue, type QueueRecord } from '@warren/model'
+import { isBelowMinimum, isTransactionQueue, type QueueRecord, type TransactionHeaders } from '@warren/model'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
 import { CommittedSequences } from '../deduplication/committed-sequences.ts'
 import {
@@ -32,9 +32,19 @@ export interface LengthLimiter {
   takes(vhost: string, declaredBy: string | undefined, bodyBytes: number): boolean
 }
 
+/** The messages that one commit publishes to a queue. */
+export interface Demand {
+  count: number
+  bodyBytes: number
+  /** For the queue of a transactional exchange: its messages and decisions in order. Decisions are not in `count`. */
+  entries?: TransactionHeaders[]
+}
+
 /** Decides which publishes the queue of a transactional exchange accepts. */
 export interface TransactionJudge {
   judge(message: MessageRef): Admittance
+  /** Whether `judge` would accept all these publishes, in this order. */
+  acceptsAll(entries: readonly TransactionHeaders[]): boolean
   /** Whether the message that was judged last is a commit or a rollback. */
   readonly isDecision: boolean
   /** The message that was judged last is about to be written. */
@@ -55,7 +65,7 @@ export interface DeduplicationFacts {
 }
 
 interface AdmittingQueue extends DeduplicatingQueue {
-  readonly machine: { isFullFor(bodyBytes: number): boolean }
+  readonly machine: { isFullFor(bodyBytes: number, count: number): boolean }
   /** Makes pending deliveries, after which the queue may no longer be full. */
   deliverNow(): void
 }
@@ -65,6 +75,8 @@ export class Admission {
   readonly isTransactional: boolean
   /** A further condition of a deduplicating queue. The queue of retained MQTT messages has one. */
   guard: ((message: MessageRef) => boolean) | undefined = undefined
+  /** Set while a commit writes messages that `askAll` has admitted. The length limits do not apply again. */
+  isAdmitted = false
   readonly #queue: AdmittingQueue
   readonly #dependencies: AdmissionDependencies
   readonly #lengthLimits: LengthLimiter
@@ -78,6 +90,9 @@ export class Admission {
   #isBelowMinimum = false
   #isLimited = false
   #deadLettersRefused = false
+  /** The messages of prepared commits, which count against the length limits before they are written. */
+  #reservedCount = 0
+  #reservedBytes = 0
 
   constructor(queue: AdmittingQueue, dependencies: AdmissionDependencies) {
     this.#queue = queue
@@ -148,6 +163,25 @@ export class Admission {
     return message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
   }
 
+  /** Whether the queue accepts all messages of a commit. Duplicates and filtered messages count like any other. */
+  askAll({ count, bodyBytes, entries }: Demand, needsReplicas: boolean): 'taken' | 'refused' | 'unsafe' {
+    if (this.#isBelowMinimum && needsReplicas) return 'unsafe'
+    if (entries !== undefined && this.#dependencies.judgeOf(this.#queue.record.uid)?.acceptsAll(entries) !== true)
+      return 'refused'
+    return count === 0 || this.#checkLengths(bodyBytes, count) === 'taken' ? 'taken' : 'refused'
+  }
+
+  /** Reserves the space for an admitted demand, or releases it with `sign` -1. */
+  reserve({ count, bodyBytes }: Demand, sign: 1 | -1): void {
+    this.#reservedCount += sign * count
+    this.#reservedBytes += sign * bodyBytes
+  }
+
+  /** False while the queue of a transactional exchange loads its transactions. */
+  get isReady(): boolean {
+    return !this.isTransactional || this.#dependencies.judgeOf(this.#queue.record.uid)?.acceptsAll([]) === true
+  }
+
   #askInOrder(message: MessageRef, isConfirmed: boolean): Admittance {
     const { nowMs } = this.#dependencies.time
     if (this.#refusedSources?.isOvertaking(message, nowMs) === true) return 'refused'
@@ -201,11 +235,16 @@ export class Admission {
     this.#dependencies.judgeOf(record.uid)?.written(nextIndex, this.#dependencies.time.wallMs)
   }
 
-  #checkLengths(bodyBytes: number): Admittance {
+  #checkLengths(bodyBytes: number, count = 1): Admittance {
+    if (this.isAdmitted) return 'taken'
     if (this.#lengthLimits.isOn && !this.#lengthLimits.takes(this.#vhost, this.#declaredBy, bodyBytes)) return 'refused'
-    if (!this.#isLimited || !this.#queue.machine.isFullFor(bodyBytes)) return 'taken'
+    if (!this.#isLimited || !this.#isFullFor(bodyBytes, count)) return 'taken'
     this.#queue.deliverNow()
-    if (!this.#queue.machine.isFullFor(bodyBytes)) return 'taken'
+    if (!this.#isFullFor(bodyBytes, count)) return 'taken'
     return this.#deadLettersRefused ? 'refusedAndDeadLettered' : 'refused'
+  }
+
+  #isFullFor(bodyBytes: number, count: number): boolean {
+    return this.#queue.machine.isFullFor(bodyBytes + this.#reservedBytes, count + this.#reservedCount)
   }
 }

@@ -48,6 +48,11 @@ export class ConsumerRegistry {
   readonly #dependencies: ConsumerDependencies
   /** The holders of claimed messages (`DeliveryClaims`) that have not subscribed again yet. Undefined if there are none. */
   #claimed: Map<LogIndex, string> | undefined = undefined
+  /**
+   * The messages that prepared commits are about to remove, each with the settlement that follows an abort. `pulled`: no
+   * client holds the message. Undefined if there are none.
+   */
+  #locked: Map<LogIndex, MachineOutcome | 'pulled' | undefined> | undefined = undefined
   #selectors: ConsumerSelectors | undefined = undefined
 
   constructor(queue: ConsumedQueue, host: MachineHost, deletion: QueueDeletion, dependencies: ConsumerDependencies) {
@@ -121,11 +126,36 @@ export class ConsumerRegistry {
   /** Hot. Returns false, and does nothing, for a message that is not unacknowledged. The caller marks the pump. */
   settle(index: LogIndex, outcome: MachineOutcome): boolean {
     this.#claimed?.delete(index)
+    if (this.#locked?.has(index) === true) {
+      this.#locked.set(index, outcome)
+      return false
+    }
     if (outcome === 'ack') return this.#machine.settle(index, outcome, 0)
     this.#host.traces?.settled(index, outcome)
     if (!this.#machine.settle(index, outcome, this.#dependencies.clock.nowMs())) return false
     if (outcome === 'return' && this.#machine.stored.has(index)) this.#machine.returns.undelivered(index)
     return true
+  }
+
+  /** Keeps a ready or unacknowledged message from being delivered or settled until `unlock`. */
+  lock(index: LogIndex): void {
+    this.#locked ??= new Map()
+    this.#locked.set(index, this.#machine.pull(index) ? 'pulled' : undefined)
+  }
+
+  isLocked(index: LogIndex): boolean {
+    return this.#locked?.has(index) === true
+  }
+
+  /** Without `committed`, the message continues as if it had never been locked. */
+  unlock(index: LogIndex, committed?: 'ack' | 'discard'): void {
+    const outcome = committed ?? this.#locked?.get(index)
+    this.#locked?.delete(index)
+    if (this.#locked?.size === 0) this.#locked = undefined
+    if (outcome === undefined || this.#host.end !== undefined) return
+    if (outcome === 'pulled') this.#machine.settle(index, 'return', 0)
+    else this.settle(index, outcome)
+    this.#pump.markIfBusy()
   }
 
   /** As `QueueOperations.takeBack`. `outcome` is a requeue or one of its variants. */

@@ -52,7 +52,7 @@ import { AnnotationNotes } from '../notes/annotation-notes.ts'
 import { noteOf, QueueNotes } from '../notes/queue-notes.ts'
 import { returnsNote } from '../notes/return-notes.ts'
 import type { TtlEras } from '../notes/ttl-eras.ts'
-import { Admission, type AdmissionDependencies, type Admittance } from './admission.ts'
+import { Admission, type AdmissionDependencies, type Admittance, type Demand } from './admission.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
 import { hasLedSince, Inheritance } from './inheritance.ts'
 import { MessageMover } from './message-mover.ts'
@@ -257,6 +257,16 @@ export class LocalQueue implements QueueOperations {
     const admittance = this.admission.ask(message, isConfirmed && this.mirrors?.awaitsFormerLeader !== true)
     this.#refusesNext = admittance === 'refusedAndDeadLettered'
     return this.#refusesNext && (message.isDeadLetter || message.isCommitted) ? 'taken' : admittance // This queue dead-letters it in turn, so its source must not retry.
+  }
+
+  /** As `admit`, for all messages of a commit. */
+  admitAll(demand: Demand): ReturnType<Admission['askAll']> {
+    return this.admission.askAll(demand, this.mirrors?.awaitsFormerLeader !== true)
+  }
+
+  /** Whether a commit can acknowledge or reject the message: nothing else has removed it, or is about to. */
+  isRemovable(index: LogIndex): boolean {
+    return this.holds(index) && !this.machine.endings.table.has(index)
   }
 
   note(key: string, text: string, index?: LogIndex): void {

@@ -52,6 +52,7 @@ interface LocalQueuesOptions {
   /** Opens the queue, if this node leads it. */
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly transactions?: { judgeOf(uid: QueueUid): TransactionJudge | undefined }
+  readonly commits?: { opened(queue: LocalQueue): void } | undefined
   readonly watchEndings?: WatchEndings
   readonly tracer?: Tracer | undefined
 }
@@ -130,7 +131,9 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   open(record: QueueRecord, recovered: RecoveredQueue | undefined, replica: Replica | undefined): LocalQueue {
     const queue = new LocalQueue(record, this, recovered, replica)
     this.#queues.set(record.uid, queue)
-    if (recovered !== undefined || replica !== undefined) this.#options.collectClaims(queue)
+    if (recovered === undefined && replica === undefined) return queue
+    this.#options.commits?.opened(queue)
+    this.#options.collectClaims(queue)
     return queue
   }
 

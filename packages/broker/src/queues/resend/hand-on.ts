@@ -5,7 +5,8 @@
  *
  * H1 The next leader decides by the index whether it has the message (`ProducerTable.fateOfIndex`). It can do so only
  * if it took over directly from the epoch in which the index was assigned, so nothing is forwarded otherwise.
- * H2 A numbered message is not forwarded, because its producer's `ResendBuffer` resends it. Nor is a restored one.
+ * H2 A numbered message is not forwarded, because its producer's `ResendBuffer` resends it. Nor is a restored one,
+ * or one of a two-phase commit.
  * H3 A message that another node published without an epoch (`PeerServer`, I6) may be older than messages that the same
  * node has since sent to the next leader. So the next leader only reports whether it has the message, and the publish
  * is nacked if not. A publisher without confirms would not notice, so its messages are forwarded like the others: late
@@ -19,6 +20,7 @@ import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { RepeatedPublish } from '../../confirm-parts.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
+import { unsafelyCommitted } from '../notes/commit-notes.ts'
 import { unsafelyRestored } from '../notes/restore-notes.ts'
 import { PeerServer } from '../peers/server/peer-server.ts'
 import { ProducerIntake } from '../peers/server/producer-intake.ts'
@@ -45,8 +47,9 @@ export function handOn(
   const resendBuffer = resendBuffers.of(record)
   const message = new MessageRef()
   const isRestored = unsafelyRestored(queue.notes)
+  const committed = unsafelyCommitted(queue.notes)
   queue.forEachStored(mirrors.safe, (index, position, meta) => {
-    if (messageLog.isNumbered(position) || isRestored(index)) return
+    if (messageLog.isNumbered(position) || isRestored(index) || committed.has(index)) return
     const { tracker, seqNo = 0 } = waiting.get(index) ?? {}
     waiting.delete(index)
     if (messageLog.damage.has(position)) {

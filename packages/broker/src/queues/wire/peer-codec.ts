@@ -16,6 +16,7 @@
  *   annotate    request | u64 index | u32 bytes | an AMQP 1.0 map. It precedes the message's settlement.
  *   browse      request | u64 first index | u32 count. The reply has u64 next index | u8 1 for the last page | u32 count
  *               | count x (u8 redelivered | u32 bytes | content).
+ *   commit      request | u32 bytes | JSON, and likewise its reply (commits/commit-protocol.ts). Needs `atomic_commits`.
  *   delete      request | u8 flags (bit 0 if-unused, bit 1 if-empty)
  *   get, purge, statistics, consumers, declared   request
  * From the leader:
@@ -70,6 +71,7 @@ export const KIND_STATISTICS = 21
 export const KIND_CONSUMERS = 22
 export const KIND_DECLARED = 23
 export const KIND_CLAIMS = 24
+export const KIND_COMMIT = 27
 export const KIND_ANNOTATE = 28
 export const KIND_WITHDRAW = 29
 export const KIND_BROWSE = 30

@@ -2,7 +2,8 @@
  * Collects appended entries into blocks and assigns each block to a segment. Performs no I/O.
  *
  * Entries are not copied: a block is a list of page extents in append order. A new block begins when the previous one
- * has been taken for writing, has reached its size limit, or has filled its segment. No entry spans two blocks.
+ * has been taken for writing, has reached its size limit, or has filled its segment. No entry spans two blocks,
+ * and neither does a group of entries.
  */
 import { assert } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../../block.ts'
@@ -16,6 +17,9 @@ import type { SegmentFiles } from '../segments/segment-files.ts'
 
 /** Limits the size of one write. A larger entry gets a block of its own. */
 const BLOCK_BYTES_MAX = HUGE_ENTRY_BYTES
+
+/** The most bytes of messages in a group. No entry of a group is then large enough to need a block of its own. */
+export const GROUP_BYTES_MAX = HUGE_ENTRY_BYTES / 2
 
 class Extent {
   readonly page: Page
@@ -47,6 +51,8 @@ export class Block {
 }
 
 export class BlockQueue {
+  /** `open`: the gathering block has the group's first entry, and takes the others whatever its size. */
+  group: 'none' | 'empty' | 'open' = 'none'
   readonly #files: SegmentFiles
   readonly #full: Block[] = []
   #gathering: Block | undefined = undefined
@@ -83,6 +89,11 @@ export class BlockQueue {
   /** Returns the segment for an entry of this size. `append` must follow immediately. */
   reserve(entryBytes: number): Segment {
     const block = this.#gathering
+    if (this.group === 'empty') this.group = 'open'
+    else if (this.group === 'open' && block !== undefined) {
+      block.segment.capacity = Math.max(block.segment.capacity, block.offset + block.bytes + entryBytes)
+      return block.segment
+    }
     if (block !== undefined) {
       const bytes = block.bytes + entryBytes
       if (bytes <= BLOCK_BYTES_MAX && block.offset + bytes <= block.segment.capacity) return block.segment

@@ -17,6 +17,7 @@
  * D6 A mirrored queue with message groups delivers a message only once the sync set has it. Otherwise the next leader
  * could not know which group a consumer holds. A safe watermark proves this for all messages that precede it.
  * D7 The same holds for any mirrored queue while a restore writes a batch to it (`restore-notes.ts`, P4).
+ * D8 The messages of a commit are delivered only once they are safe, because a crash would undo or repeat the commit.
  *
  * Exclusive queues, and transient messages in queues without mirrors, need no watermark, because they are never
  * recovered. Transient mirrored queues have none either: after a leader change all their messages count as delivered.
@@ -25,7 +26,7 @@ import type { Clock, LogIndex, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { ConfirmParts } from '../../../confirm-parts.ts'
+import { type ConfirmParts, RepeatedPublish } from '../../../confirm-parts.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import type { Turn } from '../../../turn.ts'
 import { DELIVERED_NOTE } from '../../notes/queue-notes.ts'
@@ -86,6 +87,8 @@ export class DeliveryNotes implements ConfirmParts {
   #isDoubtful = false
   /** The batches of restores that are not safe yet (D7). */
   #restoredBatches = 0
+  /** The commits whose messages are not safe yet (D8). */
+  #commits = 0
   #isClosed = false
 
   constructor(queue: PumpedQueue, pump: NotedPump, dependencies: NotedDependencies) {
@@ -150,7 +153,7 @@ export class DeliveryNotes implements ConfirmParts {
     const { reach } = this.#machine
     const { mirrors, settings } = this.#queue.record
     const awaitsMirrors = mirrors.length > 0 && (settings.groupKey !== undefined || this.#restoredBatches > 0)
-    if (!awaitsMirrors) reach.ceiling = Number.POSITIVE_INFINITY
+    if (!awaitsMirrors && this.#commits === 0) reach.ceiling = Number.POSITIVE_INFINITY
     else if (reach.ceiling === Number.POSITIVE_INFINITY) reach.ceiling = 0
   }
 
@@ -166,6 +169,25 @@ export class DeliveryNotes implements ConfirmParts {
     if (this.#isClosed) return
     this.update()
     this.#pump.mark()
+  }
+
+  /** D8. Call before `withholdFrom`, and call `endCommit` whatever the commit's outcome. */
+  beginCommit(): void {
+    this.#commits += 1
+  }
+
+  /** D8. The messages from `index` on wait for `endCommit`, or for a watermark that is written after this call. */
+  withholdFrom(index: number): void {
+    const { reach } = this.#machine
+    reach.ceiling = Math.min(reach.ceiling, index - 1)
+    this.#awaitedIndex = Math.min(this.#awaitedIndex, index - 1)
+  }
+
+  endCommit(): void {
+    this.#commits -= 1
+    if (this.#isClosed) return
+    this.update()
+    if (this.#machine.canPump) this.#pump.mark()
   }
 
   /** Called after the queue has delivered what it may. Returns true if more may be delivered now. */
@@ -289,17 +311,19 @@ export class DeliveryNotes implements ConfirmParts {
     this.#attempt += 1
     const part = this.#attempt * 2
     const index = mirrors === undefined ? undefined : this.#machine.skipIndex()
-    this.#awaitedIndex = index ?? 0
+    this.#awaitedIndex = index ?? this.#machine.lastIndex
     this.#write(index)
     const sequence = messageLog.appendedSequence
     this.#awaitsLog = true
     this.#awaitsMirrors = mirrors !== undefined
-    if (isDurable && sequence > messageLog.durableSequence && !this.#maySkipLog()) {
+    if (sequence > messageLog.durableSequence && (this.#commits > 0 || (isDurable && !this.#maySkipLog()))) {
       turn.logDirty()
       this.#dependencies.awaitDurable(sequence, this, part)
       this.#watch() // D5
     } else this.partDone(part)
-    if (index !== undefined) mirrors?.known.await(index, this, part + 1)
+    if (index === undefined) return
+    if (this.#commits === 0) mirrors?.known.await(index, this, part + 1)
+    else mirrors?.await(index, new RepeatedPublish(this), part + 1) // D8
   }
 
   /** D5 */
@@ -350,8 +374,10 @@ export class DeliveryNotes implements ConfirmParts {
   #check(count: number): void {
     const machine = this.#machine
     if (this.isExtending) {
-      if (this.#awaitsLog && this.#maySkipLog()) this.partDone(this.#attempt * 2)
-      else this.#watch()
+      if (this.#awaitsLog && this.#maySkipLog()) {
+        if (this.#commits > 0) this.#awaitedIndex = 0 // D8: only the earlier messages go ahead.
+        this.partDone(this.#attempt * 2)
+      } else this.#watch()
       return
     }
     if (!machine.mayLeaveUndelivered(this.#isForMirrors)) return

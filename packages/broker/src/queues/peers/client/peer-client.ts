@@ -49,6 +49,7 @@ import {
   KIND_CANCEL,
   KIND_CANCELLED,
   KIND_CLAIMS,
+  KIND_COMMIT,
   KIND_CONSUME,
   KIND_CREDIT,
   KIND_DELIVER,
@@ -277,6 +278,19 @@ export class PeerClient implements ConsumerPeer {
     body.u64(from)
     body.u32(max)
     this.#send(KIND_BROWSE)
+  }
+
+  /** The lane must be open. The text can have megabytes, so it bypasses `#body`, which never shrinks. */
+  commit(uid: QueueUid, text: string, request: PendingRequest): void {
+    const front = this.#begin(request, uid, REQUEST_TIMEOUT_MS)
+    const bytes = Buffer.byteLength(text)
+    front.u32(bytes)
+    const { writer } = this.#lane
+    writer.begin(KIND_COMMIT, front.length + bytes)
+    front.buffer.copy(writer.buffer, writer.offset, 0, front.length)
+    writer.buffer.write(text, writer.offset + front.length)
+    writer.end()
+    this.#mark()
   }
 
   wakeLater(consumer: RemoteConsumer): void {

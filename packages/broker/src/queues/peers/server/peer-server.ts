@@ -42,6 +42,7 @@ import {
   KIND_BROWSE,
   KIND_CANCEL,
   KIND_CLAIMS,
+  KIND_COMMIT,
   KIND_CONSUME,
   KIND_CONSUMERS,
   KIND_CREDIT,
@@ -68,8 +69,18 @@ import { PeerReplies } from './peer-replies.ts'
 import { PublishParts } from './publish-parts.ts'
 import { takeSettles, UnackedMessages } from './unacked-messages.ts'
 
+/** The part of this node in two-phase commits. */
+export interface CommitService {
+  answer(queue: LocalQueue, request: string, done: (answer: string) => void): void
+  /** The queue has opened with the notes of an earlier leader or run, and has delivered nothing yet. */
+  opened(queue: LocalQueue): void
+  /** Called every second. */
+  tick(): void
+}
+
 /** The queues that this node leads. */
 export interface ServedQueues {
+  readonly commits: CommitService | undefined
   readonly claims: {
     answer(uid: QueueUid, epoch: number): readonly Claim[] | undefined
     sessionEnded(queue: LocalQueue, node: NodeId, indexes: Float64Array): void
@@ -289,6 +300,11 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       case KIND_ANNOTATE:
         queue.annotate(reader.u64() as LogIndex, Buffer.from(reader.longBytes())) // The queue ignores an unknown index.
         this.#answers.status(id, undefined)
+        break
+      case KIND_COMMIT:
+        this.#served.commits?.answer(queue, reader.longstr(), (answer) =>
+          this.#answers.status(id, undefined, (body) => body.longstr(answer)),
+        )
         break
       case KIND_BROWSE:
         queue.browse(reader.u64(), reader.u32(), (result) => this.#answers.result(id, result, writePage))

@@ -1,0 +1,259 @@
+import { type Method, plainToTable } from '@warren/codec'
+import type { NodeId, QueueName, VhostName } from '@warren/kernel'
+import { describe, expect, test } from 'vitest'
+import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
+import { closeText, type TestClient } from '../../../test-support/test-client.ts'
+
+const vhost = '/' as VhostName
+const COMMIT: Method = { kind: 'tx.commit' }
+const ACK: Method = { kind: 'basic.ack', deliveryTag: 1, multiple: false }
+const PERSISTENT = { properties: { deliveryMode: 2 } }
+const ROLLED_BACK = 'channel 90/20: 406 PRECONDITION_FAILED - partial tx completion'
+const ONE_MESSAGE = { 'x-max-length': 1, 'x-overflow': 'reject-publish' }
+
+type Arguments = Parameters<typeof plainToTable>[0]
+
+/** Each place is a leader, followed by its mirrors. Clients connect to node a unless they name another. */
+async function open(places: Record<string, string>, declared: Record<string, Arguments> = {}) {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'])
+  for (const [name, place] of Object.entries(places)) {
+    const [leader, ...mirrors] = [...place] as [NodeId, ...NodeId[]]
+    const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+    const queue = { name: name as QueueName, arguments: plainToTable(declared[name] ?? {}), leader, mirrors }
+    await cluster.commit({ kind: 'declareQueue', vhost, ...flags, ...queue })
+  }
+  await cluster.pass(1_000)
+  const connect = async (node = 'a'): Promise<TestClient> => {
+    const client = await cluster.open(node)
+    await client.channel(1)
+    return client
+  }
+  const other = await connect()
+  return {
+    cluster,
+    connect,
+    async put(queue: string, body: string): Promise<void> {
+      other.publish(1, queue, body, PERSISTENT)
+      await other.all()
+    },
+    /** A transaction that acknowledges the first message of `source`, if given, and publishes to `targets`. */
+    async begin(source: string | undefined, targets: readonly string[], node = 'a'): Promise<TestClient> {
+      const client = await connect(node)
+      client.send(1, { kind: 'tx.select' })
+      if (source !== undefined) client.send(1, { kind: 'basic.get', queue: source, noAck: false }, ACK)
+      for (const queue of targets) client.publish(1, queue, 'result', PERSISTENT)
+      await client.all()
+      return client
+    },
+    async drain(...queues: string[]): Promise<string[]> {
+      const found: string[] = []
+      for (const queue of queues) {
+        for (;;) {
+          const { method, body } = await other.call(1, { kind: 'basic.get', queue, noAck: true })
+          if (method.kind !== 'basic.get-ok') break
+          found.push(`${queue}: ${body}`)
+        }
+      }
+      return found
+    },
+    uidOf: (name: string) => cluster.node().metadata.metadata.queue(vhost, name as QueueName)?.uid as never,
+  }
+}
+
+describe.each([
+  ['one node', { in: 'a', first: 'a', second: 'a' }],
+  ['another node', { in: 'b', first: 'b', second: 'b' }],
+  ['three nodes', { in: 'a', first: 'b', second: 'c' }],
+  ['mirrors', { in: 'bc', first: 'ab', second: 'ca' }],
+])('with the queues on %s', (_, places) => {
+  test('a commit that a full queue refuses has no effect, and can be repeated', async () => {
+    const { put, begin, drain } = await open(places, { second: ONE_MESSAGE })
+    await put('in', 'order')
+    await put('second', 'filler')
+    expect(await (await begin('in', ['first', 'second'])).refusal(1, COMMIT)).toBe(ROLLED_BACK)
+    expect(await drain('first', 'second')).toEqual(['second: filler'])
+    const client = await begin('in', ['first', 'second'])
+    expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+    client.vanish()
+    expect(await drain('in', 'first', 'second')).toEqual(['first: result', 'second: result'])
+  })
+
+  test('a queue takes all messages of a commit or none', async () => {
+    const { begin, drain } = await open(places, { second: ONE_MESSAGE })
+    expect(await (await begin(undefined, ['second', 'second'])).refusal(1, COMMIT)).toBe(ROLLED_BACK)
+    expect(await drain('second')).toEqual([])
+  })
+
+  test('a single message that its queue refuses is reported as rolled back', async () => {
+    const { put, begin } = await open(places, { second: ONE_MESSAGE })
+    await put('second', 'filler')
+    expect(await (await begin(undefined, ['second'])).refusal(1, COMMIT)).toBe(ROLLED_BACK)
+  })
+
+  test('a refused commit leaves no deduplication id, and a repeated one is discarded', async () => {
+    const first = { 'x-message-deduplication': true }
+    const { put, begin, drain } = await open(places, { first, second: ONE_MESSAGE })
+    const commit = async (): Promise<string> => {
+      const client = await begin(undefined, ['second'])
+      const headers = plainToTable({ 'x-deduplication-header': 'id' })
+      client.publish(1, 'first', 'once', { properties: { headers } })
+      return (await client.call(1, COMMIT)).method.kind
+    }
+    await put('second', 'filler')
+    for (const answer of ['channel.close', 'tx.commit-ok', 'tx.commit-ok']) {
+      expect(await commit()).toBe(answer)
+      await drain('second')
+    }
+    expect(await drain('first')).toEqual(['first: once'])
+  })
+
+  test('a rejection is dead-lettered only if the commit succeeds', async () => {
+    const deadLetters = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'first' }
+    const { put, begin, drain } = await open(places, { in: deadLetters, second: ONE_MESSAGE })
+    const reject = async (): Promise<void> => {
+      const client = await begin(undefined, ['second'])
+      client.send(1, { kind: 'basic.get', queue: 'in', noAck: false })
+      client.send(1, { kind: 'basic.reject', deliveryTag: 1, requeue: false }, COMMIT)
+      await client.all()
+      client.vanish()
+    }
+    await put('in', 'order')
+    await put('second', 'filler')
+    await reject()
+    expect(await drain('first', 'second')).toEqual(['second: filler'])
+    await reject()
+    expect(await drain('in', 'first', 'second')).toEqual(['first: order', 'second: result'])
+  })
+
+  test('a waiting consumer receives a committed message whose TTL is 0', async () => {
+    const { connect, begin } = await open(places, { first: { 'x-message-ttl': 0 } })
+    const consumer = await connect(places.first[0])
+    const flags = { noLocal: false, noAck: true, exclusive: false, noWait: false }
+    await consumer.call(1, { kind: 'basic.consume', queue: 'first', consumerTag: 'c', ...flags, arguments: [] })
+    await (await begin(undefined, ['first', 'second'])).call(1, COMMIT)
+    expect(await consumer.kinds()).toEqual(['basic.deliver'])
+  })
+
+  test('a commit of several megabytes arrives whole, and leaves nothing behind', async () => {
+    const { cluster, begin, drain } = await open(places)
+    const client = await begin(undefined, [])
+    const body = 'x'.repeat(3 * 1024 ** 2)
+    for (const queue of ['first', 'second']) client.publish(1, queue, body, PERSISTENT)
+    expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+    expect((await drain('first', 'second')).map((text) => text.length - body.length)).toEqual([7, 8])
+    for (const name of ['a', 'b', 'c']) {
+      const { commits, memory, directory } = cluster.node(name).broker
+      const notes = [...directory.localQueues()].flatMap((queue) => queue.notes.startingWith('transaction c'))
+      expect([commits.size, memory.shares.transaction.bytes, notes.length]).toEqual([0, 0, 0])
+    }
+  })
+})
+
+test('a commit on one node is delivered only once it is synced', async () => {
+  const { cluster, connect, begin } = await open({ first: 'a', second: 'a' })
+  const consumer = await connect()
+  const flags = { noLocal: false, noAck: true, exclusive: false, noWait: false }
+  await consumer.call(1, { kind: 'basic.consume', queue: 'first', consumerTag: 'c', ...flags, arguments: [] })
+  const client = await begin(undefined, ['first', 'second'])
+  cluster.node().disk.hold()
+  client.send(1, COMMIT)
+  expect([await client.kinds(), await consumer.kinds()]).toEqual([[], []])
+  expect(cluster.node().broker.commits.size).toBe(0) // It needs no second phase.
+  cluster.node().disk.proceed()
+  expect([await client.kinds(), await consumer.kinds()]).toEqual([['tx.commit-ok'], ['basic.deliver']])
+})
+
+test('a commit that finds the disk full is not delivered, and does not hold up earlier messages', async () => {
+  const { cluster, put, begin, drain, connect } = await open({ in: 'a', first: 'a', second: 'a' })
+  await put('first', 'earlier')
+  await put('in', 'order')
+  const client = await begin(undefined, ['first'])
+  client.publish(1, 'second', 'x'.repeat(2 * 1024 ** 2), PERSISTENT)
+  cluster.node().disk.bytesMax = 0
+  client.send(1, COMMIT)
+  await cluster.pass(500)
+  const consumer = await connect()
+  const flags = { noLocal: false, noAck: true, exclusive: false, noWait: false }
+  await consumer.call(1, { kind: 'basic.consume', queue: 'first', consumerTag: 'c', ...flags, arguments: [] })
+  await cluster.pass(1_000)
+  expect((await consumer.all()).map(({ body }) => String(body))).toEqual(['earlier'])
+  expect(await (await begin(undefined, ['in', 'in'])).refusal(1, COMMIT)).toBe(ROLLED_BACK)
+  expect((await (await begin('in', [])).call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+  cluster.node().disk.bytesMax = Number.POSITIVE_INFINITY
+  await cluster.pass(1_000)
+  expect([await client.kinds(), await consumer.kinds()]).toEqual([['tx.commit-ok'], ['basic.deliver']])
+  expect(await drain('in')).toEqual([])
+})
+
+test('a prepared commit keeps its space, and its acknowledged message, after its client has gone', async () => {
+  const { cluster, put, begin, drain } = await open({ in: 'a', slow: 'b', limited: 'c' }, { limited: ONE_MESSAGE })
+  await put('in', 'order')
+  const client = await begin('in', ['slow', 'limited'])
+  cluster.node('b').disk.hold()
+  client.send(1, COMMIT)
+  await client.all()
+  client.vanish()
+  await put('limited', 'too late')
+  expect(await drain('in', 'limited')).toEqual([])
+  cluster.node('b').disk.proceed()
+  await cluster.quiet()
+  expect(await drain('in', 'slow', 'limited')).toEqual(['slow: result', 'limited: result'])
+})
+
+test('of two consumers that received the same message, only one publishes its result', async () => {
+  const { cluster, put, begin, drain } = await open({ in: 'b', out: 'c' })
+  await put('in', 'order')
+  const first = await begin('in', ['out'])
+  cluster.network.break('a' as NodeId, 'b' as NodeId)
+  await cluster.pass(1_000)
+  cluster.network.connect('a' as NodeId, 'b' as NodeId)
+  await cluster.pass(1_000)
+  expect((await (await begin('in', ['out'], 'c')).call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+  expect(await first.refusal(1, COMMIT)).toBe(ROLLED_BACK)
+  expect(await drain('in', 'out')).toEqual(['out: result'])
+})
+
+test('a commit succeeds once, at whichever step the leaders change', async () => {
+  for (let steps = 0, isAnswered = false; !isAnswered; steps += 1) {
+    const { cluster, put, begin, drain, uidOf } = await open({ in: 'bc', out: 'cb' })
+    await put('in', 'order')
+    const client = await begin('in', ['out', 'in'])
+    client.send(1, COMMIT)
+    for (let step = 0; step < steps; step += 1) await cluster.step()
+    isAnswered = cluster.node().broker.memory.shares.transaction.bytes === 0
+    cluster.shared.commit({ kind: 'transferLeader', uid: uidOf('in'), to: 'c' as NodeId })
+    await cluster.commit({ kind: 'transferLeader', uid: uidOf('out'), to: 'b' as NodeId })
+    await cluster.pass(3_000)
+    expect(await client.kinds(), `after ${steps} steps`).toEqual(['tx.commit-ok'])
+    client.vanish()
+    expect(await drain('in', 'out'), `after ${steps} steps`).toEqual(['in: result', 'out: result'])
+  }
+})
+
+test('a commit whose coordinator does not respond closes the connection, and still takes effect as a whole', async () => {
+  const { cluster, begin, drain } = await open({ first: 'b', second: 'c' })
+  const client = await begin(undefined, ['first', 'second'])
+  cluster.node('b').disk.hold()
+  client.send(1, COMMIT)
+  await cluster.pass(31_000)
+  expect(closeText(await client.next())).toContain('541 INTERNAL_ERROR - the transaction may or may not have been')
+  expect(await drain('second')).toEqual([])
+  cluster.node('b').disk.proceed()
+  await cluster.quiet()
+  expect(await drain('first', 'second')).toEqual(['first: result', 'second: result'])
+})
+
+test('a queue that is deleted during a commit does not stop the others', async () => {
+  for (const name of ['first', 'second'] as QueueName[]) {
+    const { cluster, begin, drain, uidOf } = await open({ first: 'a', second: 'b', third: 'c' })
+    const client = await begin(undefined, ['first', 'second', 'third'])
+    cluster.node('c').disk.hold()
+    client.send(1, COMMIT)
+    await client.all()
+    await cluster.commit({ kind: 'deleteQueue', vhost, name, uid: uidOf(name), force: false })
+    cluster.node('c').disk.proceed()
+    await cluster.pass(1_000)
+    expect(await client.kinds()).toEqual(['tx.commit-ok'])
+    expect(await drain('third')).toEqual(['third: result'])
+  }
+})

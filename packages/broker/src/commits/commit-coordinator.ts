@@ -1,0 +1,166 @@
+/**
+ * Decides one attempt of a two-phase commit, on the leader of the queue that stores the decision.
+ *
+ *   commit -> prepare the other queues -> store the own part, which is the decision -> apply everywhere -> answer
+ *
+ * DECIDE-1 The decision is written only after every other queue has stored its part safely.
+ * DECIDE-2 No queue applies its part before the decision is safe. A new leader therefore makes it safe again first.
+ * DECIDE-3 The decision is kept until every queue has applied its part, and the client's node cannot repeat the commit.
+ */
+import type { QueueUid } from '@warren/kernel'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import {
+  type Answer,
+  type Answered,
+  type Ask,
+  askAll,
+  type CommitRequest,
+  DONE,
+  type Refused,
+  UNKNOWN,
+} from './commit-protocol.ts'
+import { type PreparedPart, whenStored } from './prepared-part.ts'
+
+/** DECIDE-3. A tick is a second, so this is four times as long as the client's node repeats a commit. */
+const REMEMBERED_TICKS = 120
+
+export interface CoordinatorHost {
+  readonly directory: QueueDirectory
+  readonly ask: Ask
+  /** Runs `action` outside the current call, in which a queue may be reporting its safe messages. */
+  later(action: () => void): void
+  /** Removes the part from the node's table. */
+  ended(part: PreparedPart): void
+}
+
+export class CommitCoordinator {
+  readonly part: PreparedPart
+  readonly #host: CoordinatorHost
+  /** `written`: the decision is not known to be safe. `applied`: every queue has applied its part. */
+  #state: 'preparing' | 'written' | 'decided' | 'applied' | 'ended' = 'written'
+  #isBusy = false
+  #waiting: Answered[] = []
+
+  constructor(host: CoordinatorHost, part: PreparedPart) {
+    this.#host = host
+    this.part = part
+  }
+
+  /** The part was admitted just now. Otherwise it was recovered, and `proceed` continues it. */
+  begin({ id, attempt, own, others, isRepeated }: CommitRequest): void {
+    const { queue } = this.part
+    this.#state = 'preparing'
+    const prepare = { kind: 'prepare', id, attempt, coordinator: queue.uid } as const
+    const requests = others.map(([uid, text]) => [uid, { ...prepare, text }] as const)
+    askAll(this.#host.ask, requests, (answers) => {
+      const refusals = others.flatMap(([uid], place) => refusalIn(answers[place], uid) ?? [])
+      const prepared = others.flatMap(([uid], place) => (answers[place]?.kind === 'done' ? [uid] : []))
+      if (queue.isClosed) refusals.push({ kind: 'refused', uid: queue.uid, obstacle: 'unavailable' })
+      const refusal = refusals.find(({ obstacle }) => obstacle !== 'unavailable') ?? refusals[0]
+      if (refusal === undefined)
+        this.#decide(own) // DECIDE-1
+      else this.#abort(prepared, refusal, isRepeated)
+    })
+  }
+
+  /** `done` receives the outcome of this attempt. */
+  await(done: Answered): void {
+    if (this.#state === 'applied') done(DONE)
+    else this.#waiting.push(done)
+  }
+
+  /** Takes the next step, unless one is under way. */
+  proceed(): void {
+    const { part } = this
+    if (this.#isBusy || this.#state === 'preparing' || this.#state === 'ended') return
+    // The deletion of this queue must not keep a decided commit from the other queues.
+    if (part.queue.isClosed && !(this.#state === 'decided' && this.#isDeleted)) this.#end(UNKNOWN)
+    else if (this.#state === 'decided') this.#apply()
+    else if (this.#state === 'written') {
+      this.#isBusy = true
+      whenStored(this.#host.directory, part.queue, (isSafe) => this.#stored(isSafe))
+    } else if (part.ticks > REMEMBERED_TICKS) this.forget()
+  }
+
+  forget(): void {
+    if (this.#state !== 'applied') return
+    this.part.delete()
+    this.#end(DONE)
+  }
+
+  get #isDeleted(): boolean {
+    return this.part.queue.closedWith?.kind === 'notFound'
+  }
+
+  #decide(text: string): void {
+    this.#state = 'written'
+    this.#isBusy = true
+    this.part.store(text, (isSafe) => this.#stored(isSafe))
+  }
+
+  #stored(isSafe: boolean): void {
+    if (isSafe) this.#state = 'decided' // DECIDE-2
+    this.#host.later(() => {
+      this.#isBusy = false
+      if (isSafe || this.part.queue.isClosed) this.proceed()
+    })
+  }
+
+  #apply(): void {
+    const { part } = this
+    const { attempt, others = [] } = part.head
+    let [left, isApplied] = [2, true]
+    const answered = (isDone: boolean): void => {
+      left -= 1
+      isApplied &&= isDone
+      if (left > 0) return
+      this.#isBusy = false
+      if (isApplied) this.#finish()
+      else if (part.queue.isClosed && !this.#isDeleted) this.#end(UNKNOWN)
+    }
+    this.#isBusy = true
+    const requests = others.map((uid) => [uid, { kind: 'apply', id: part.id, attempt }] as const)
+    askAll(this.#host.ask, requests, (answers) => answered(answers.every(isTaken)))
+    part.apply((isDone) => this.#host.later(() => answered(isDone || this.#isDeleted)))
+  }
+
+  #finish(): void {
+    this.#state = 'applied'
+    this.part.ticks = 0
+    if (this.part.head.others?.length !== 0) this.part.update({ others: [] })
+    this.#answer(DONE)
+  }
+
+  /** The answer waits for the aborts, so that the client's next commit does not meet this one's locks. */
+  #abort(prepared: readonly QueueUid[], refusal: Refused, isRepeated: boolean): void {
+    const { part } = this
+    const { directory, ask } = this.#host
+    const requests = prepared.map((uid) => [uid, { kind: 'abort', id: part.id, attempt: part.head.attempt }] as const)
+    part.release()
+    askAll(ask, requests, () => {
+      if (!isRepeated) this.#end(refusal)
+      else whenStored(directory, part.queue, (isSafe) => this.#end(isSafe ? refusal : UNKNOWN)) // SERVE-2
+    })
+  }
+
+  #end(answer: Answer): void {
+    this.#state = 'ended'
+    this.part.release()
+    this.#host.ended(this.part)
+    this.#answer(answer)
+  }
+
+  #answer(answer: Answer): void {
+    for (const done of this.#waiting.splice(0)) done(answer)
+  }
+}
+
+/** A deleted queue takes any part, as if the deletion had come a moment later. */
+function isTaken({ kind }: Answer): boolean {
+  return kind === 'done' || kind === 'deleted'
+}
+
+function refusalIn(answer: Answer | undefined, uid: QueueUid): Refused | undefined {
+  if (answer !== undefined && isTaken(answer)) return undefined
+  return answer?.kind === 'refused' ? answer : { kind: 'refused', uid, obstacle: 'unavailable' }
+}

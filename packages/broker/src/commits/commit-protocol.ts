@@ -1,0 +1,93 @@
+/** The requests of a two-phase commit. Each goes to the leader of one queue, as JSON if that is another node. */
+import type { MetadataAccess } from '@warren/cluster'
+import type { QueueUid, Timers } from '@warren/kernel'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import type { Obstacle, Removals } from './commit.ts'
+
+const BUFFER_STEP_BYTES = 65_536
+
+export interface CommitDependencies {
+  readonly directory: QueueDirectory
+  readonly metadata: MetadataAccess
+  readonly timers: Timers
+}
+
+/** The work of a commit in one queue. */
+export interface Part extends Removals {
+  /** The messages with their heads, in base64. */
+  readonly records: string[]
+  /** The commit publishes, so the messages that it removes must still exist (COMMIT-4). */
+  readonly isStrict: boolean
+}
+
+/** Lends a buffer of at least `bytes` for encoding or decoding one record. Few sizes occur, so the pool reuses them. */
+export function withBuffer({ messageLog }: QueueDirectory, bytes: number, use: (buffer: Buffer) => void): void {
+  const buffer = messageLog.buffers.take(Math.ceil(bytes / BUFFER_STEP_BYTES) * BUFFER_STEP_BYTES)
+  use(buffer)
+  messageLog.buffers.unpin(buffer)
+}
+
+/** A `Part` as JSON, which only its own queue parses. */
+export type QueuePart = readonly [uid: QueueUid, text: string]
+
+/** All attempts of a commit have the same `id`. At most one of them is decided. */
+export interface Attempt {
+  readonly id: string
+  readonly attempt: number
+}
+
+/** From the client's node to the coordinator. `isRepeated`: the outcome of an earlier attempt is unknown. */
+export interface CommitRequest extends Attempt {
+  readonly kind: 'commit'
+  readonly epoch: number
+  readonly isRepeated: boolean
+  readonly own: string
+  readonly others: readonly QueuePart[]
+}
+
+export type Request =
+  | CommitRequest
+  /** From the client's node to the coordinator: the outcome has arrived. */
+  | ({ readonly kind: 'forget' } & Attempt)
+  /** From the coordinator to the other queues. */
+  | ({ readonly kind: 'prepare'; readonly coordinator: QueueUid; readonly text: string } & Attempt)
+  | ({ readonly kind: 'apply' | 'abort' } & Attempt)
+  /** From a prepared queue to the coordinator. `refused` means that the attempt will never be decided. */
+  | ({ readonly kind: 'inquire' } & Attempt)
+
+export interface Refused {
+  readonly kind: 'refused'
+  readonly uid: QueueUid
+  readonly obstacle: Obstacle
+}
+
+/** `unsent`: the request has had no effect. `unknown`: it may have had one. `deleted`: the queue no longer exists. */
+export type Answer = { readonly kind: 'done' | 'unsent' | 'unknown' | 'deleted' } | Refused
+
+export type Answered = (answer: Answer) => void
+
+export const DONE: Answer = { kind: 'done' }
+export const UNSENT: Answer = { kind: 'unsent' }
+export const UNKNOWN: Answer = { kind: 'unknown' }
+export const DELETED: Answer = { kind: 'deleted' }
+
+/** Calls `done` once, unless the application stops first, and never during this call. */
+export type Ask = (uid: QueueUid, request: Request, done: Answered) => void
+
+/** Sends one request to each queue, and passes the answers to `done` in the same order. */
+export function askAll(
+  ask: Ask,
+  requests: readonly (readonly [QueueUid, Request])[],
+  done: (answers: readonly Answer[]) => void,
+): void {
+  const answers: Answer[] = []
+  let left = requests.length
+  if (left === 0) done(answers)
+  for (const [place, [uid, request]] of requests.entries()) {
+    ask(uid, request, (answer) => {
+      answers[place] = answer
+      left -= 1
+      if (left === 0) done(answers)
+    })
+  }
+}

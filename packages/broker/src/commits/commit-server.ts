@@ -1,0 +1,233 @@
+/**
+ * Answers the requests of two-phase commits for the queues that this node leads, and finishes the commits of their
+ * earlier leaders (decision 0053).
+ *
+ * SERVE-1 A prepared queue ends its part only on the coordinator's word. It asks until it has an answer.
+ * SERVE-2 The absence of a decision or a part is reported only once that absence is safe. Otherwise this node may have
+ * been replaced, or a mirror that has the note may still be promoted.
+ * SERVE-3 An attempt names the coordinator's epoch, so a delayed one cannot begin after a later one was refused.
+ */
+import { assertNever, type QueueUid } from '@warren/kernel'
+import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { CommitService } from '../queues/peers/server/peer-server.ts'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import type { Obstacle } from './commit.ts'
+import { CommitCoordinator, type CoordinatorHost } from './commit-coordinator.ts'
+import {
+  type Answer,
+  type Answered,
+  type Ask,
+  type CommitDependencies,
+  type CommitRequest,
+  DELETED,
+  DONE,
+  type Request,
+  UNKNOWN,
+  UNSENT,
+} from './commit-protocol.ts'
+import { PreparedPart, whenStored } from './prepared-part.ts'
+
+export class CommitServer implements CommitService, CoordinatorHost {
+  readonly directory: QueueDirectory
+  readonly #dependencies: CommitDependencies
+  /** Both by `keyOf`. An entry of a closed queue stays until it is replaced, or until the next tick. */
+  readonly #coordinators = new Map<string, CommitCoordinator>()
+  readonly #parts = new Map<string, PreparedPart>()
+  readonly #inquiring = new Set<PreparedPart>()
+  #isStopped = false
+
+  constructor(dependencies: CommitDependencies) {
+    this.#dependencies = dependencies
+    this.directory = dependencies.directory
+  }
+
+  /** The commits of which this node has a part or a decision. */
+  get size(): number {
+    return this.#coordinators.size + this.#parts.size
+  }
+
+  readonly ask: Ask = (uid, request, done) => {
+    if (this.#isStopped) return
+    const { metadata } = this.#dependencies.metadata
+    const answered: Answered = (answer) => this.later(() => done(answer))
+    const record = metadata.queueByUid(uid)
+    const queue = record && this.directory.get(record)
+    if (queue === undefined) answered(metadata.mayComeYet(uid) ? UNSENT : DELETED)
+    else if (queue.kind === 'local') this.#handle(queue, request, answered)
+    else if (queue.kind === 'stream' || queue.isDown) answered(UNSENT)
+    else {
+      queue.commit(JSON.stringify(request), (result) => {
+        if (result.ok)
+          answered(JSON.parse(result.value) as Answer) // As `answer` wrote it.
+        else answered(result.error.kind === 'notFound' ? DELETED : UNKNOWN)
+      })
+    }
+  }
+
+  answer(queue: LocalQueue, text: string, done: (answer: string) => void): void {
+    this.#handle(queue, JSON.parse(text) as Request, (answer) => done(JSON.stringify(answer))) // As `ask` wrote it.
+  }
+
+  opened(queue: LocalQueue): void {
+    for (const part of PreparedPart.recall(this.directory, queue)) {
+      if (part.head.others === undefined) {
+        this.#addPart(part)
+        this.later(() => this.#resolve(part))
+        continue
+      }
+      const coordinator = this.#addCoordinator(part)
+      // The messages that the queue already has are withheld, so they must not wait for another round.
+      this.later(() =>
+        part.isApplying ? part.apply(() => this.later(() => coordinator.proceed())) : coordinator.proceed(),
+      )
+    }
+  }
+
+  tick(): void {
+    for (const coordinator of [...this.#coordinators.values()]) {
+      coordinator.part.ticks += 1
+      coordinator.proceed()
+    }
+    for (const part of [...this.#parts.values()]) {
+      part.ticks += 1
+      if (part.ticks > 1) this.#resolve(part)
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  later(action: () => void): void {
+    this.#dependencies.timers.soon(() => this.#isStopped || action())
+  }
+
+  ended(part: PreparedPart): void {
+    const key = keyOf(part.queue, part.id)
+    if (this.#coordinators.get(key)?.part === part) this.#coordinators.delete(key)
+    if (this.#parts.get(key) === part) this.#parts.delete(key)
+  }
+
+  #handle(queue: LocalQueue, request: Request, done: Answered): void {
+    const key = keyOf(queue, request.id)
+    const [decider, stored] = [this.#coordinators.get(key), this.#parts.get(key)]
+    const coordinator = decider?.part.queue === queue ? decider : undefined
+    const known = stored?.queue === queue ? stored : undefined
+    const part = known?.head.attempt === request.attempt ? known : undefined
+    if (this.#isStopped || queue.isClosed) {
+      done(UNSENT)
+      return
+    }
+    switch (request.kind) {
+      case 'commit':
+        if (request.epoch !== queue.epoch)
+          done(UNSENT) // SERVE-3
+        else if (coordinator === undefined) this.#commit(queue, request, done)
+        else coordinator.await(done)
+        break
+      case 'forget':
+        coordinator?.forget()
+        done(DONE)
+        break
+      case 'prepare':
+        if (known !== undefined) this.#resolve(known)
+        this.#prepare(queue, request, known === undefined, done)
+        break
+      case 'apply':
+        if (part === undefined) this.#answerSafely(queue, DONE, done)
+        else this.#apply(part, done)
+        break
+      case 'abort':
+        if (part !== undefined) this.#abort(part)
+        done(DONE)
+        break
+      case 'inquire':
+        if (coordinator?.part.head.attempt === request.attempt) done(UNKNOWN)
+        else this.#answerSafely(queue, refusal(queue.uid, 'unavailable'), done)
+        break
+      default:
+        assertNever(request)
+    }
+  }
+
+  /** SERVE-2 */
+  #answerSafely(queue: LocalQueue, answer: Answer, done: Answered): void {
+    whenStored(this.directory, queue, (isSafe) => done(isSafe ? answer : UNKNOWN))
+  }
+
+  #commit(queue: LocalQueue, request: CommitRequest, done: Answered): void {
+    const head = { attempt: request.attempt, coordinator: queue.uid, others: request.others.map(([uid]) => uid) }
+    const part = PreparedPart.admit(this.directory, queue, request.id, head, request.own)
+    if (typeof part !== 'string') {
+      const coordinator = this.#addCoordinator(part)
+      coordinator.await(done)
+      coordinator.begin(request)
+    } else if (request.isRepeated) this.#answerSafely(queue, refusal(queue.uid, part), done)
+    else done(refusal(queue.uid, part))
+  }
+
+  /** `isFirst`: the queue has no part of an earlier attempt. */
+  #prepare(queue: LocalQueue, request: Request & { kind: 'prepare' }, isFirst: boolean, done: Answered): void {
+    const { id, attempt, coordinator, text } = request
+    const part = isFirst ? PreparedPart.admit(this.directory, queue, id, { attempt, coordinator }, text) : 'busy'
+    if (typeof part === 'string') {
+      done(refusal(queue.uid, part))
+      return
+    }
+    this.#addPart(part)
+    part.store(text, (isSafe) => done(isSafe ? DONE : UNKNOWN))
+  }
+
+  #addPart(part: PreparedPart): void {
+    const key = keyOf(part.queue, part.id)
+    this.#parts.get(key)?.release()
+    this.#parts.set(key, part)
+  }
+
+  #addCoordinator(part: PreparedPart): CommitCoordinator {
+    const key = keyOf(part.queue, part.id)
+    const coordinator = new CommitCoordinator(this, part)
+    this.#coordinators.get(key)?.proceed() // Its queue is closed, so it ends.
+    this.#coordinators.set(key, coordinator)
+    return coordinator
+  }
+
+  #apply(part: PreparedPart, done: Answered): void {
+    part.apply((isApplied) => {
+      if (isApplied) this.#drop(part)
+      done(isApplied ? DONE : UNKNOWN)
+    })
+  }
+
+  #abort(part: PreparedPart): void {
+    if (!part.isApplying) this.#drop(part)
+  }
+
+  #drop(part: PreparedPart): void {
+    if (this.#parts.get(keyOf(part.queue, part.id)) !== part) return
+    part.delete()
+    this.ended(part)
+  }
+
+  /** SERVE-1 */
+  #resolve(part: PreparedPart): void {
+    const { attempt, coordinator } = part.head
+    if (part.queue.isClosed) this.#drop(part)
+    else if (part.isApplying) this.#apply(part, () => {})
+    else if (!this.#inquiring.has(part)) {
+      this.#inquiring.add(part)
+      this.ask(coordinator, { kind: 'inquire', id: part.id, attempt }, ({ kind }) => {
+        this.#inquiring.delete(part)
+        if (kind === 'refused' || kind === 'deleted') this.#abort(part)
+      })
+    }
+  }
+}
+
+function keyOf({ uid }: LocalQueue, id: string): string {
+  return `${uid} ${id}`
+}
+
+function refusal(uid: QueueUid, obstacle: Obstacle): Answer {
+  return { kind: 'refused', uid, obstacle }
+}

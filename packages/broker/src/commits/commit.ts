@@ -1,0 +1,76 @@
+/** The work of one transaction of a client, in any protocol, and the possible outcomes of its commit. */
+import { type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
+import { isTransactionQueue, type QueueRecord, readTransactionHeaders } from '@warren/model'
+import type { FlowGate } from '../flow-gate.ts'
+import type { Demand } from '../queues/local/admission.ts'
+import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import { headerLookup } from '../transactions/transaction-messages.ts'
+
+export interface CommitPublish {
+  readonly targets: readonly QueueHandle[]
+  /** A copy of the record, or a large message that is pinned in the memory that received it. */
+  readonly buffered: Buffer | MessageRef
+  /** Counted from the commit; `NO_TTL` if no exchange delays the message. */
+  readonly delayMs: number
+  /** The transaction also removes the message with the same deduplication id from each of `targets`. */
+  readonly isReplacement?: true
+}
+
+/** The messages that a commit removes from one queue. */
+export interface Removals {
+  readonly acks: LogIndex[]
+  /** The rejected messages, each with its new AMQP 1.0 annotations in base64, or with an empty text. */
+  readonly discards: [index: LogIndex, annotations: string][]
+}
+
+export interface Commit {
+  /** The handles must be current, and the messages must stay valid until the commit has an outcome. */
+  readonly publishes: readonly CommitPublish[]
+  /** Only for queues that exist, and not for streams. */
+  readonly removals: ReadonlyMap<QueueUid, Removals>
+  readonly client: { readonly isOpen: boolean; readonly host: { waitAtGate(gate: FlowGate): void } }
+}
+
+/** `rolledBack`: nothing has taken effect, and nothing will. `unknown`: the commit may have taken effect, or may still. */
+export type CommitOutcome =
+  | { readonly kind: 'committed' }
+  | { readonly kind: 'rolledBack' | 'unknown'; readonly reason: string }
+
+export type CommitDone = (outcome: CommitOutcome) => void
+
+export const COMMITTED: CommitOutcome = { kind: 'committed' }
+
+const OBSTACLES = {
+  refused: 'is full, or refuses a message',
+  unsafe: 'has too few replicas in sync',
+  unavailable: 'is unavailable',
+  diskFull: 'is on a node whose disk is full',
+  removed: 'no longer has a message that the transaction acknowledges',
+  busy: 'has a message of this transaction locked for another one',
+} as const
+
+/** Why a queue cannot take part in a commit. */
+export type Obstacle = keyof typeof OBSTACLES
+
+export function rolledBack({ name }: Pick<QueueRecord, 'name'>, obstacle: Obstacle): CommitOutcome {
+  return { kind: 'rolledBack', reason: `queue '${name}' ${OBSTACLES[obstacle]}` }
+}
+
+export function readPublish({ buffered, isReplacement }: CommitPublish, message: MessageRef): void {
+  if (buffered instanceof MessageRef) message.copyFrom(buffered)
+  else message.read(buffered, 0, buffered.length)
+  if (isReplacement) message.markAsReplacement()
+}
+
+/** Adds a message to the demand on `target`. */
+export function addDemand(demand: Demand, target: QueueHandle, message: MessageRef): void {
+  if (isTransactionQueue(target.record.name)) {
+    // The publisher has validated the headers.
+    const read = readTransactionHeaders(headerLookup(message), message.bodyBytes, 'stored')
+    demand.entries ??= []
+    if (read.ok) demand.entries.push(read.value)
+    if (read.ok && read.value.outcome !== undefined) return
+  }
+  demand.count += 1
+  demand.bodyBytes += message.bodyBytes
+}

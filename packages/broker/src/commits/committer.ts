@@ -1,0 +1,205 @@
+/**
+ * Commits the transactions of this node's clients, in every protocol (decision 0053).
+ *
+ * COMMIT-1 Every queue admits all its messages before any is written. The length limits do not apply a second time.
+ * COMMIT-2 A commit is reported as rolled back only if nothing of it can take effect.
+ * COMMIT-3 A commit whose queues are all on this node alone is one block of the message log, which a crash preserves
+ * whole or not at all. Its messages are delivered once that block is synced.
+ * COMMIT-4 A commit that publishes fails if a message that it acknowledges is gone. So of two consumers that received
+ * the same message, only one publishes its result.
+ * COMMIT-5 Any other commit is a `TwoPhaseCommit`, if `#isTwoPhase` allows it. The rest are published like confirmed
+ * messages, and settled afterwards: a failure can then leave a part of their messages, but loses none.
+ */
+import { MessageRef } from '@warren/kernel'
+import { ATOMIC_COMMITS, isTransactionQueue, QUEUE_TYPES } from '@warren/model'
+import { GROUP_BYTES_MAX } from '@warren/storage'
+import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
+import type { Demand } from '../queues/local/admission.ts'
+import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { publishDelayed } from '../routing/delayed-publish.ts'
+import {
+  addDemand,
+  COMMITTED,
+  type Commit,
+  type CommitDone,
+  type CommitOutcome,
+  type Removals,
+  readPublish,
+  rolledBack,
+} from './commit.ts'
+import type { Ask, CommitDependencies } from './commit-protocol.ts'
+import { TwoPhaseCommit } from './two-phase-commit.ts'
+
+/** Each queue's messages are encoded and stored as text in one turn. This many bytes take about 100 ms. */
+const TWO_PHASE_BYTES_MAX = 16 * 1024 ** 2
+/** An upper bound for the bytes that each queue adds to a message's entry in the log. */
+const TARGET_BYTES = 32
+
+const UNCONFIRMED: CommitOutcome = { kind: 'unknown', reason: 'a queue did not confirm a message' }
+
+type Demands = ReadonlyMap<QueueHandle, Demand>
+type LocalSource = readonly [queue: LocalQueue, removals: Removals]
+
+export class Committer {
+  readonly #dependencies: CommitDependencies
+  readonly #directory: QueueDirectory
+  readonly #ask: Ask
+  readonly #idPrefix: string
+  readonly #message = new MessageRef()
+  #twoPhaseCount = 0
+
+  /** `idPrefix` is unique to this node and its incarnation. */
+  constructor(dependencies: CommitDependencies, ask: Ask, idPrefix: string) {
+    this.#dependencies = dependencies
+    this.#directory = dependencies.directory
+    this.#ask = ask
+    this.#idPrefix = idPrefix
+  }
+
+  /** Calls `done` once, possibly during this call. After a commit, the caller still settles all its deliveries. */
+  commit(commit: Commit, done: CommitDone): void {
+    const { demands, loggedBytes, copiedBytes } = this.#measure(commit)
+    const obstacle = this.#obstacleTo([...demands.keys()], loggedBytes > 0)
+    if (obstacle !== undefined) {
+      done(obstacle)
+      return
+    }
+    const sources = loggedBytes <= GROUP_BYTES_MAX ? this.#localSources(commit, demands) : undefined
+    if (sources === undefined && copiedBytes <= TWO_PHASE_BYTES_MAX && this.#isTwoPhase(commit, demands)) {
+      this.#twoPhaseCount += 1
+      new TwoPhaseCommit(this.#dependencies, this.#ask, `${this.#idPrefix}.${this.#twoPhaseCount}`, commit, done).send()
+      return
+    }
+    const refusal = this.#admit(demands)
+    if (refusal !== undefined) done(refusal)
+    else if (sources !== undefined) this.#commitLocally(commit, demands, sources, done)
+    else this.#publish(commit, demands, new SinglePublish((isSafe) => done(isSafe ? COMMITTED : UNCONFIRMED)))
+  }
+
+  /** `copiedBytes` counts a message once for each of its queues. */
+  #measure({ publishes }: Commit): { demands: Demands; loggedBytes: number; copiedBytes: number } {
+    const demands = new Map<QueueHandle, Demand>()
+    const message = this.#message
+    let [loggedBytes, copiedBytes] = [0, 0]
+    for (const publish of publishes) {
+      const { targets } = publish
+      readPublish(publish, message)
+      for (const target of targets) {
+        const demand = demands.get(target) ?? { count: 0, bodyBytes: 0 }
+        demands.set(target, demand)
+        addDemand(demand, target, message)
+      }
+      copiedBytes += message.recordBytes * targets.length
+      if (targets.some((target) => isLogged(target, message)))
+        loggedBytes += message.recordBytes + TARGET_BYTES * targets.length
+    }
+    message.dropSource()
+    return { demands, loggedBytes, copiedBytes }
+  }
+
+  #obstacleTo(targets: readonly QueueHandle[], isAnyLogged: boolean): CommitOutcome | undefined {
+    const { dispatcher, messageLog } = this.#directory
+    if (isAnyLogged && dispatcher.refusesConfirms) return { kind: 'rolledBack', reason: 'no disc node is reachable' }
+    for (const { kind, record, takesPublishes } of targets) {
+      if (!takesPublishes) return rolledBack(record, 'unavailable')
+      if (isAnyLogged && kind === 'local' && messageLog.isDiskFull) return rolledBack(record, 'diskFull')
+    }
+    return undefined
+  }
+
+  /** COMMIT-5. A stream has no notes. A single publish needs no second phase, unless its leader may have to refuse it. */
+  #isTwoPhase(commit: Commit, demands: Demands): boolean {
+    const targets = [...demands.keys()]
+    if (!this.#dependencies.metadata.metadata.featureFlags.has(ATOMIC_COMMITS.name)) return false
+    if (targets.some(({ kind }) => kind === 'stream')) return false
+    return !isSinglePublish(commit) || targets.some(mayRefuseElsewhere)
+  }
+
+  /** COMMIT-1, as far as this node can decide it. */
+  #admit(demands: Demands): CommitOutcome | undefined {
+    for (const [target, demand] of demands) {
+      const admittance = target.kind === 'local' ? target.admitAll(demand) : 'taken'
+      if (admittance !== 'taken') return rolledBack(target.record, admittance)
+    }
+    return undefined
+  }
+
+  /** Undefined unless COMMIT-3 applies. It does not to a rejection, which goes on to a dead-letter target. */
+  #localSources({ removals }: Commit, demands: Demands): readonly LocalSource[] | undefined {
+    for (const target of demands.keys()) if (!isOnlyLocal(target)) return undefined
+    const sources: LocalSource[] = []
+    for (const [uid, removed] of removals) {
+      const queue = this.#directory.localQueue(uid)
+      if (queue === undefined || !isOnlyLocal(queue) || removed.discards.length > 0) return undefined
+      if (removed.acks.some((index) => queue.consumerRegistry.isLocked(index))) return undefined
+      sources.push([queue, removed])
+    }
+    return sources
+  }
+
+  #commitLocally(commit: Commit, demands: Demands, sources: readonly LocalSource[], done: CommitDone): void {
+    const directory = this.#directory
+    const { messageLog } = directory
+    for (const [queue, { acks }] of demands.size > 0 ? sources : []) {
+      if (acks.every((index) => queue.isRemovable(index))) continue
+      done(rolledBack(queue.record, 'removed')) // COMMIT-4
+      return
+    }
+    const withheld = isSinglePublish(commit) ? [] : [...demands.keys()].filter(isOnlyLocal)
+    for (const { pump, nextIndex } of withheld) {
+      pump.notes.beginCommit()
+      pump.notes.withholdFrom(nextIndex)
+    }
+    const tracker = new SinglePublish((isSafe) => {
+      for (const { pump } of withheld) pump.notes.endCommit()
+      done(isSafe ? COMMITTED : UNCONFIRMED)
+    })
+    const halves = new SplitPublish(tracker, 0, 2)
+    messageLog.beginGroup()
+    this.#publish(commit, demands, halves)
+    const published = messageLog.appendedSequence
+    for (const [queue, { acks }] of sources) {
+      for (const index of acks) queue.remove(index)
+      queue.pump.writeSettlements()
+    }
+    messageLog.endGroup()
+    // A full disk is freed only by consuming, so acknowledgements do not wait for it.
+    const awaitsLog = messageLog.appendedSequence > published && !messageLog.isDiskFull
+    halves.expect(1, awaitsLog ? 1 : 0)
+    if (awaitsLog) directory.awaitLog(halves, 1)
+  }
+
+  /** Passes the admitted messages to their queues. They are publish 0 of `tracker`. */
+  #publish({ publishes, client }: Commit, demands: Demands, tracker: ConfirmParts): void {
+    const message = this.#message
+    const parts = new SplitPublish(tracker, 0, publishes.length + 1) // The extra part delays the outcome until the end.
+    for (const target of demands.keys()) if (target.kind === 'local') target.admission.isAdmitted = true
+    for (const [place, publish] of publishes.entries()) {
+      readPublish(publish, message)
+      const gate = publishDelayed(this.#directory.dispatcher, publish.targets, message, publish.delayMs, parts, place)
+      if (gate !== undefined && client.isOpen) client.host.waitAtGate(gate)
+    }
+    for (const target of demands.keys()) if (target.kind === 'local') target.admission.isAdmitted = false
+    message.dropSource()
+    parts.expect(publishes.length, 0)
+  }
+}
+
+function isOnlyLocal(queue: QueueHandle): queue is LocalQueue {
+  return queue.kind === 'local' && queue.record.mirrors.length === 0
+}
+
+function mayRefuseElsewhere({ kind, record }: QueueHandle): boolean {
+  return kind === 'remote' && (record.settings.overflow !== 'drop-head' || isTransactionQueue(record.name))
+}
+
+function isLogged({ record }: QueueHandle, message: MessageRef): boolean {
+  return record.durable && (message.isPersistent || QUEUE_TYPES[record.settings.type].isAlwaysDurable)
+}
+
+/** One message to one queue is atomic by itself. */
+function isSinglePublish({ publishes, removals }: Commit): boolean {
+  return removals.size === 0 && publishes.length === 1 && publishes[0]?.targets.length === 1
+}

@@ -1,0 +1,252 @@
+/**
+ * One queue's part of a two-phase commit, on that queue's leader. The notes hold all of it, so every later leader continues.
+ *
+ * PART-1 Until it is applied or aborted, a part has its space reserved, and the messages that it removes are locked.
+ * PART-2 The indexes of its messages are noted before the messages are written. A later leader writes the missing ones.
+ * PART-3 The part is deleted once its messages are safe, and they are delivered only after that (`DeliveryNotes`, D8). So
+ * a message that is missing was never consumed.
+ */
+import { type LogIndex, MessageRef } from '@warren/kernel'
+import { MESSAGE_REDELIVERED } from '@warren/queue'
+import { type Demand, isWritten } from '../queues/local/admission.ts'
+import type { LocalQueue } from '../queues/local/local-queue.ts'
+import { CHUNK_NOTE, COMMIT_NOTE, type CommitHead, commitHeads } from '../queues/notes/commit-notes.ts'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { addDemand, type Obstacle } from './commit.ts'
+import { type Part, withBuffer } from './commit-protocol.ts'
+
+/** Far below the size at which a log entry needs a block of its own. */
+const CHUNK_CHARACTERS = 512 * 1024
+/** Mirrors sync everything that precedes it. It stays, so that they also sync the notes of each new replication session. */
+const BARRIER_NOTE = 'transaction barrier'
+
+/** Calls `done` once the queue's notes, settlements and messages are safe, which proves that this node still leads it. */
+export function whenStored(directory: QueueDirectory, queue: LocalQueue, done: (isSafe: boolean) => void): void {
+  if (queue.isClosed) {
+    done(false)
+    return
+  }
+  if (queue.mirrors !== undefined) queue.note(BARRIER_NOTE, '1', queue.machine.skipIndex())
+  directory.whenSafe(queue, done)
+}
+
+interface Work {
+  readonly part: Part
+  readonly demand: Demand
+  /** The text in the notes, and its parsed copy. */
+  readonly heapBytes: number
+}
+
+export class PreparedPart {
+  readonly queue: LocalQueue
+  readonly id: string
+  /** The maintenance ticks since the part was stored or recovered. */
+  ticks = 0
+  #head: CommitHead
+  readonly #directory: QueueDirectory
+  /** Undefined once the part is applied or aborted. */
+  #work: Work | undefined
+  #locked: LogIndex[] = []
+  #isReserved = false
+  #isWithholding = false
+  /** Defined while the applied messages are not safe yet. */
+  #waiting: ((isApplied: boolean) => void)[] | undefined = undefined
+
+  private constructor(directory: QueueDirectory, queue: LocalQueue, id: string, head: CommitHead, work?: Work) {
+    this.#directory = directory
+    this.queue = queue
+    this.id = id
+    this.#head = head
+    this.#work = work
+    if (work === undefined) return
+    directory.account.charge('transaction', work.heapBytes)
+    this.#locked = removedBy(work.part).filter((index) => queue.isRemovable(index)) // PART-1
+    for (const index of this.#locked) queue.consumerRegistry.lock(index)
+    this.#isReserved = true
+    queue.admission.reserve(work.demand, 1)
+    if (head.indexes !== undefined) this.#withhold(head.indexes)
+  }
+
+  /** Admits a part, or returns why the queue cannot take it. Nothing is stored until `store`. */
+  static admit(
+    directory: QueueDirectory,
+    queue: LocalQueue,
+    id: string,
+    head: Omit<CommitHead, 'chunks'>,
+    text: string,
+  ): PreparedPart | Obstacle {
+    if (directory.messageLog.isDiskFull) return 'diskFull'
+    const work = workOf(directory, queue, text)
+    const admittance = work.part.records.length === 0 ? 'taken' : queue.admitAll(work.demand)
+    if (admittance !== 'taken') return admittance
+    const removed = removedBy(work.part)
+    if (removed.some((index) => queue.consumerRegistry.isLocked(index))) return 'busy'
+    if (work.part.isStrict && !removed.every((index) => queue.isRemovable(index))) return 'removed' // COMMIT-4
+    return new PreparedPart(directory, queue, id, { ...head, chunks: Math.ceil(text.length / CHUNK_CHARACTERS) }, work)
+  }
+
+  /** The parts that earlier leaders have left. Call it before the queue delivers anything. */
+  static recall(directory: QueueDirectory, queue: LocalQueue): readonly PreparedPart[] {
+    const orphans = new Set(queue.notes.startingWith(CHUNK_NOTE).map(([key]) => key))
+    const parts = commitHeads(queue.notes).map(([id, head]) => {
+      const keys = chunkKeys(id, head)
+      // A replica can crash between the deletion of a chunk and that of its head. The part had ended then.
+      if (keys.length === 0 || !keys.every((key) => orphans.has(key)))
+        return new PreparedPart(directory, queue, id, { ...head, chunks: 0, indexes: undefined })
+      for (const key of keys) orphans.delete(key)
+      const text = keys.map((key) => queue.notes.get(key)).join('')
+      return new PreparedPart(directory, queue, id, head, workOf(directory, queue, text))
+    })
+    for (const key of orphans) queue.note(key, '')
+    return parts
+  }
+
+  get head(): CommitHead {
+    return this.#head
+  }
+
+  /** The commit is known to be decided, because this leader or an earlier one has begun to apply the part. */
+  get isApplying(): boolean {
+    return this.#head.indexes !== undefined
+  }
+
+  /** `text` is the one that was admitted. `done` is as in `whenStored`. */
+  store(text: string, done: (isSafe: boolean) => void): void {
+    for (const [place, key] of chunkKeys(this.id, this.#head).entries())
+      this.queue.note(key, text.slice(place * CHUNK_CHARACTERS, (place + 1) * CHUNK_CHARACTERS))
+    this.update({})
+    whenStored(this.#directory, this.queue, done)
+  }
+
+  update(change: Partial<CommitHead>): void {
+    this.#head = { ...this.#head, ...change }
+    if (!this.queue.isClosed) this.queue.note(COMMIT_NOTE + this.id, JSON.stringify(this.#head))
+  }
+
+  /** Call only once the decision is safe. `done` receives false if the caller must try again. */
+  apply(done: (isApplied: boolean) => void): void {
+    const { queue } = this
+    const work = this.#work
+    if (this.#waiting !== undefined) this.#waiting.push(done)
+    else if (work === undefined) whenStored(this.#directory, queue, done)
+    else if (queue.isClosed || !queue.admission.isReady) done(false)
+    else {
+      this.#waiting = [done]
+      this.#remove(work.part)
+      this.#write(work.part)
+      whenStored(this.#directory, queue, (isSafe) => this.#applied(isSafe))
+    }
+  }
+
+  /** Deletes the notes. A part that was not applied is aborted. */
+  delete(): void {
+    if (!this.queue.isClosed) {
+      this.queue.note(COMMIT_NOTE + this.id, '')
+      for (const key of chunkKeys(this.id, this.#head)) this.queue.note(key, '')
+    }
+    this.release()
+  }
+
+  /** Releases the memory, the reservation and the locks. The notes stay. */
+  release(): void {
+    this.#unlock()
+    if (this.#isWithholding) this.queue.pump.notes.endCommit()
+    this.#isWithholding = false
+    this.#directory.account.release('transaction', this.#work?.heapBytes ?? 0)
+    this.#work = undefined
+  }
+
+  #unlock(): void {
+    for (const index of this.#locked.splice(0)) this.queue.consumerRegistry.unlock(index)
+    if (this.#isReserved && this.#work !== undefined) this.queue.admission.reserve(this.#work.demand, -1)
+    this.#isReserved = false
+  }
+
+  #remove({ acks, discards }: Part): void {
+    const { queue } = this
+    const locked = new Set(this.#locked)
+    for (const [index, annotations] of discards) {
+      if (!locked.delete(index)) continue
+      if (annotations !== '') {
+        withBuffer(this.#directory, annotations.length, (buffer) =>
+          queue.annotate(index, buffer.subarray(0, buffer.write(annotations, 'base64'))),
+        )
+      }
+      queue.consumerRegistry.unlock(index, 'discard')
+    }
+    for (const index of acks) if (locked.delete(index)) queue.consumerRegistry.unlock(index, 'ack')
+    this.#locked = []
+    queue.pump.flush() // Writes the settlements, and the notes of the dead letters.
+    this.#unlock()
+  }
+
+  #write(part: Part): void {
+    const { queue } = this
+    const before = this.#head.indexes
+    const first = queue.nextIndex
+    const indexes = part.records.map((_, place) => {
+      const earlier = before?.[place]
+      return earlier !== undefined && queue.holds(earlier) ? earlier : ((first + place) as LogIndex) // PART-2
+    })
+    this.update({ indexes })
+    this.#withhold(indexes)
+    queue.admission.isAdmitted = true
+    readMessages(this.#directory, part, (message, place) => {
+      if (indexes[place] === queue.nextIndex && isWritten(queue.admit(message, false))) {
+        // A restart loses a transient message, and may lose the deletion of the part that preceded its delivery.
+        const isRedelivered = before !== undefined && !message.isPersistent
+        if (isRedelivered) queue.markNextRedelivered()
+        this.#directory.enqueueRestored(queue, message, isRedelivered ? MESSAGE_REDELIVERED : 0)
+      } else queue.machine.skipIndex()
+    })
+    queue.admission.isAdmitted = false
+  }
+
+  /** PART-3 */
+  #withhold(indexes: readonly LogIndex[]): void {
+    if (indexes.length === 0) return
+    const { notes } = this.queue.pump
+    if (!this.#isWithholding) notes.beginCommit()
+    this.#isWithholding = true
+    notes.withholdFrom(indexes.reduce((lowest, index) => Math.min(lowest, index), Number.POSITIVE_INFINITY))
+  }
+
+  #applied(isSafe: boolean): void {
+    const waiting = this.#waiting ?? []
+    this.#waiting = undefined
+    if (isSafe && this.#head.others === undefined) this.delete()
+    else if (isSafe) {
+      const keys = chunkKeys(this.id, this.#head)
+      this.update({ chunks: 0, indexes: undefined })
+      for (const key of keys) this.queue.note(key, '')
+      this.release()
+    }
+    for (const done of waiting) done(isSafe)
+  }
+}
+
+function chunkKeys(id: string, { chunks }: CommitHead): readonly string[] {
+  return Array.from({ length: chunks }, (_, place) => `${CHUNK_NOTE}${id} ${place}`)
+}
+
+/** A client can receive a message twice, and settle both deliveries. */
+function removedBy({ acks, discards }: Part): readonly LogIndex[] {
+  return [...new Set([...acks, ...discards.map(([index]) => index)])]
+}
+
+function workOf(directory: QueueDirectory, queue: LocalQueue, text: string): Work {
+  const part = JSON.parse(text) as Part // As `TwoPhaseCommit` wrote it.
+  const demand: Demand = { count: 0, bodyBytes: 0 }
+  readMessages(directory, part, (message) => addDemand(demand, queue, message))
+  return { part, demand, heapBytes: 2 * text.length }
+}
+
+function readMessages(directory: QueueDirectory, part: Part, take: (message: MessageRef, place: number) => void): void {
+  const message = new MessageRef()
+  for (const [place, record] of part.records.entries()) {
+    withBuffer(directory, record.length, (buffer) => {
+      message.read(buffer, 0, buffer.write(record, 'base64'))
+      take(message, place)
+    })
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * One two-phase commit on the client's node. It passes the whole commit to the coordinator, and repeats it while a
+ * leader changes. Once the coordinator has the commit, the outcome does not depend on this node.
+ */
+import { MessageRef, NO_TTL, type QueueUid, type Timer } from '@warren/kernel'
+import { isDelayQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { COMMITTED, type Commit, type CommitDone, type CommitOutcome, readPublish, rolledBack } from './commit.ts'
+import {
+  type Answer,
+  type Ask,
+  type CommitDependencies,
+  type Part,
+  type QueuePart,
+  type Refused,
+  withBuffer,
+} from './commit-protocol.ts'
+
+/** Long enough for the failure detection and a failover. */
+const DEADLINE_MS = 30_000
+const RETRY_MS = 100
+/** A leader change, or the end of another commit, removes these obstacles. */
+const TEMPORARY: ReadonlySet<Refused['obstacle']> = new Set(['unavailable', 'busy'])
+
+export class TwoPhaseCommit {
+  readonly #dependencies: CommitDependencies
+  readonly #ask: Ask
+  readonly #id: string
+  readonly #hasPublishes: boolean
+  readonly #bytes: number
+  readonly #deadline: Timer
+  /** The first queue is the coordinator. */
+  #parts: readonly QueuePart[]
+  #done: CommitDone | undefined
+  #attempt = 0
+  /** An attempt may have been decided. */
+  #isInDoubt = false
+  /** Why the last attempt has not succeeded. */
+  #refusal: Omit<Refused, 'kind'> | undefined = undefined
+
+  constructor(dependencies: CommitDependencies, ask: Ask, id: string, commit: Commit, done: CommitDone) {
+    const { metadata } = dependencies.metadata
+    this.#dependencies = dependencies
+    this.#ask = ask
+    this.#id = id
+    this.#done = done
+    this.#hasPublishes = commit.publishes.some(({ targets }) => targets.length > 0)
+    const rank = ([uid]: QueuePart): number => rankOf(metadata.queueByUid(uid))
+    this.#parts = partsOf(dependencies.directory, commit, this.#hasPublishes).sort(
+      (one, other) => rank(other) - rank(one),
+    )
+    this.#bytes = this.#parts.reduce((sum, [, text]) => sum + text.length, 0)
+    dependencies.directory.account.charge('transaction', this.#bytes)
+    this.#deadline = dependencies.timers.after(DEADLINE_MS, () => this.#giveUp())
+  }
+
+  send(): void {
+    if (this.#done === undefined) return
+    const { metadata } = this.#dependencies.metadata
+    const isRepeated = this.#isInDoubt
+    if (!isRepeated) this.#parts = this.#parts.filter(([uid]) => metadata.queueByUid(uid) !== undefined)
+    const [first, ...others] = this.#parts
+    if (first === undefined) {
+      this.#end(COMMITTED)
+      return
+    }
+    const [uid, own] = first
+    const epoch = metadata.queueByUid(uid)?.epoch ?? 0
+    this.#attempt += 1
+    this.#isInDoubt = true
+    const request = { kind: 'commit', id: this.#id, attempt: this.#attempt, epoch, isRepeated, own, others } as const
+    this.#ask(uid, request, (answer) => this.#answered(uid, answer, isRepeated))
+  }
+
+  #answered(coordinator: QueueUid, answer: Answer, wasInDoubt: boolean): void {
+    const { metadata, timers } = this.#dependencies
+    if (answer.kind === 'done') {
+      this.#ask(coordinator, { kind: 'forget', id: this.#id, attempt: this.#attempt }, () => {})
+      this.#end(COMMITTED)
+      return
+    }
+    this.#isInDoubt = answer.kind === 'unknown' || (wasInDoubt && answer.kind !== 'refused')
+    this.#refusal = answer.kind === 'refused' ? answer : { uid: coordinator, obstacle: 'unavailable' }
+    const { uid, obstacle } = this.#refusal
+    const isDown = metadata.metadata.queueByUid(uid)?.state === 'down'
+    // Only consuming frees a full disk, so acknowledgements are then settled without being stored first.
+    if (obstacle === 'diskFull' && !this.#hasPublishes) this.#end(COMMITTED)
+    else if (!TEMPORARY.has(obstacle) || isDown || (answer.kind === 'deleted' && wasInDoubt)) this.#giveUp()
+    else timers.after(RETRY_MS, () => this.send())
+  }
+
+  #giveUp(): void {
+    const { uid = this.#parts[0]?.[0], obstacle = 'unavailable' } = this.#refusal ?? {}
+    const record = uid === undefined ? undefined : this.#dependencies.metadata.metadata.queueByUid(uid)
+    if (this.#isInDoubt) this.#end({ kind: 'unknown', reason: 'the leader of a queue did not respond' })
+    else
+      this.#end(
+        record === undefined ? { kind: 'rolledBack', reason: 'a queue is unavailable' } : rolledBack(record, obstacle),
+      )
+  }
+
+  #end(outcome: CommitOutcome): void {
+    const done = this.#done
+    if (done === undefined) return
+    this.#done = undefined
+    this.#deadline.cancel()
+    this.#dependencies.directory.account.release('transaction', this.#bytes)
+    done(outcome)
+  }
+}
+
+/** The coordinator should outlive the other queues, and be available when they are. */
+function rankOf(record: QueueRecord | undefined): number {
+  if (record === undefined) return 0
+  const isTemporary = record.autoDelete || record.exclusiveOwner !== undefined
+  return (isTemporary ? 0 : 4) + (record.durable ? 2 : 0) + (record.mirrors.length > 0 ? 1 : 0)
+}
+
+function partsOf(directory: QueueDirectory, { publishes, removals }: Commit, isStrict: boolean): QueuePart[] {
+  const parts = new Map<QueueUid, Part>()
+  for (const [uid, removed] of removals) parts.set(uid, { ...removed, records: [], isStrict })
+  const message = new MessageRef()
+  for (const publish of publishes) {
+    const isPersistent = publish.targets.some(({ record }) => QUEUE_TYPES[record.settings.type].isAlwaysDurable)
+    for (const { record } of publish.targets) {
+      readPublish(publish, message)
+      if (isPersistent) message.persist()
+      if (publish.delayMs !== NO_TTL && isDelayQueue(record.name)) message.limitTo(publish.delayMs)
+      const part = parts.get(record.uid) ?? { acks: [], discards: [], records: [], isStrict }
+      parts.set(record.uid, part)
+      withBuffer(directory, message.recordBytes, (buffer) => {
+        message.write(buffer, 0)
+        part.records.push(buffer.toString('base64', 0, message.recordBytes))
+      })
+    }
+  }
+  return Array.from(parts, ([uid, part]) => [uid, JSON.stringify(part)])
+}
