@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util'
 import { BackupRun } from './backup/backup-run.ts'
 import { CarriedRun } from './carried/carried-run.ts'
 import { CombinedRun } from './combined/combined-run.ts'
+import { CommitRun } from './commits/commit-run.ts'
 import { MembersRun } from './members/members-run.ts'
 import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
@@ -35,11 +36,12 @@ KIND is one of these, or all (the default):
   stream     streams with publishers, readers and a consumer group
   mqtt       MQTT devices with persistent sessions, QoS 2 and retained messages
   transactional  a transactional exchange whose producers crash
+  commits    AMQP transactions that consume from and publish to several queues
   backup     a backup under traffic, and its restore
   salvage    both sides of a partition continue, and one wins
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata, stored) or those
-faults (mqtt, combined, stream, transactional, backup: none, crashes, all-faults). --trace: the last N events of a failure,
+faults (mqtt, combined, stream, transactional, commits, backup: none, crashes, all-faults). --trace: the last N events of a failure,
 default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
 type Report = { readonly [name: string]: number | string }
@@ -97,6 +99,10 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
   },
   transactional: (seed, traceEvents) => {
     const run = new TransactionalRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  commits: (seed, traceEvents) => {
+    const run = new CommitRun(seed, traceEvents)
     return { mode: run.faultMode, run: () => run.run() }
   },
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),

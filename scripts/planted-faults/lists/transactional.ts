@@ -1,7 +1,10 @@
-/** Faults in transactional messages. */
-import type { PlantedFault } from '../planted-fault.ts'
+/** Faults in transactional messages, and in the commits of clients' transactions. */
+import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 
 const SIMULATION = 'test/sim/transactional.test.ts'
+const COMMIT_SIMULATION = 'test/sim/commits.test.ts'
+const COMMIT_TEST = 'packages/amqp/src/channel/publishing/atomic-commit.test.ts'
+const COMMITS = 'packages/broker/src/commits'
 const FOLDER = 'packages/broker/src/transactions'
 
 export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
@@ -55,4 +58,28 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
       'this.#planned += plan.left\n      this.#endRound(true, [], [])\n      this.#isBusy = true\n    }\n    const',
     test: SIMULATION,
   },
+  ...faultsIn('commits', `${COMMITS}/commit-coordinator.ts`, COMMIT_SIMULATION, {
+    'decides-despite-a-refusal': ['if (refusal === undefined)', 'if (refusal === undefined || prepared.length > 0)'],
+    'applies-before-the-decision-is-safe': [
+      'this.part.store(text, (isSafe) => this.#stored(isSafe))',
+      'this.part.store(text, () => {})\n    this.#stored(true)',
+    ],
+    'forgets-the-decision-at-once': ['this.#answer(DONE)', 'this.forget()'],
+  }),
+  ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_SIMULATION, {
+    'writes-a-part-twice': ['earlier !== undefined && queue.holds(earlier)', 'false'],
+    'acknowledges-a-message-that-is-gone': ['work.part.isStrict &&', 'false &&'],
+  }),
+  ...faultsIn('commits', `${COMMITS}/commit-server.ts`, COMMIT_SIMULATION, {
+    'aborts-without-the-coordinator': ["if (kind === 'refused' || kind === 'deleted') this", 'this'],
+  }),
+  ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_TEST, {
+    'reserves-no-space': ['this.#isReserved = true\n    queue.admission.reserve(work.demand, 1)', ''],
+  }),
+  ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_TEST, {
+    'delivers-before-the-sync': ['pump.notes.withholdFrom(nextIndex)', ''],
+  }),
+  ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_SIMULATION, {
+    'splits-the-block': ['messageLog.beginGroup()', ''],
+  }),
 ]

@@ -1,0 +1,182 @@
+/**
+ * One seed of the commit workload: whole brokers on the cluster of `mirror`, whose clients consume and publish in AMQP
+ * transactions. One queue is often full. Clients and nodes crash, leaders move and links break. At the end all queues
+ * are read. The rules are in `commit-ledger.ts`.
+ */
+import { plainToTable } from '@warren/codec'
+import type { NodeId, PolicyName, QueueName } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import { MirrorFaults } from '../cluster/mirror-faults.ts'
+import { AmqpClient } from '../combined/amqp-client.ts'
+import type { FaultMode } from '../combined/disturbances.ts'
+import { VHOST } from '../combined/queue-plan.ts'
+import { SimBroker } from '../combined/sim-broker.ts'
+import { consumeMethod } from '../transactional/service-client.ts'
+import { World } from '../world/world.ts'
+import { CommitClient, QUEUES } from './commit-client.ts'
+import { CommitLedger } from './commit-ledger.ts'
+
+const FAULT_MS = 2_000
+/** Includes the two minutes for which a coordinator remembers a commit whose client's node has crashed. */
+const RECOVERY_MS_MAX = 240_000
+const COMMIT_GAP_MS_MAX = 40
+const TRANSFER_GAP_MS_MAX = 400
+const CLIENTS_PER_NODE = 2
+const LINGER_MS = 1_000
+
+export class CommitRun {
+  readonly faultMode: FaultMode
+  readonly #world: World
+  readonly #cluster: MirrorCluster
+  readonly #faults: MirrorFaults
+  readonly #ledger: CommitLedger
+  /** All queues are classic ones on the first node, where most commits are then one block of the log. */
+  readonly #isSingle: boolean
+  readonly #hosts = new Map<NodeId, SimBroker>()
+  #phase: 'founding' | 'running' | 'draining' = 'founding'
+
+  constructor(seed: number, traceEvents?: number) {
+    const world = new World(seed, traceEvents)
+    this.#world = world
+    this.#cluster = new MirrorCluster(world)
+    const { network, fabric, nodes } = this.#cluster
+    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'crashes', 'all-faults', 'all-faults']) ?? 'none'
+    this.#isSingle = world.chance(0.2)
+    this.#ledger = new CommitLedger(world)
+  }
+
+  async run(): Promise<Readonly<Record<string, number>>> {
+    const [world, cluster] = [this.#world, this.#cluster]
+    this.#found()
+    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    this.#declare()
+    await cluster.until('all nodes know the queues', RECOVERY_MS_MAX, () => this.#isSettled())
+    this.#phase = 'running'
+    for (const host of this.#hosts.values()) this.#serve(host)
+    this.#beginFaults()
+    await cluster.pass(FAULT_MS)
+    this.#phase = 'draining'
+    cluster.isHealed = true
+    this.#faults.heal()
+    do {
+      await cluster.until('all commits have ended', RECOVERY_MS_MAX, () => this.#isQuiet())
+      await cluster.pass(LINGER_MS)
+    } while (!this.#isQuiet())
+    await this.#readQueues()
+    this.#ledger.checkAll(this.faultMode === 'all-faults')
+    const { crashes, stops, cuts } = this.#faults
+    return { seed: world.seed, events: world.ran, ...this.#ledger.counts, crashes, stops, cuts }
+  }
+
+  #found(): void {
+    this.#cluster.found({
+      featureFlags: FEATURE_FLAG_NAMES,
+      onStreamStore: () => {},
+      open: (node, parts) => {
+        const host = new SimBroker(node, parts)
+        this.#hosts.set(node.id, host)
+        return host.broker
+      },
+      onServing: ({ id }) => {
+        const host = this.#hosts.get(id)
+        if (host !== undefined && this.#phase === 'running') this.#serve(host)
+      },
+      onEnded: ({ id }) => {
+        this.#hosts.get(id)?.end()
+        this.#hosts.delete(id)
+      },
+    })
+  }
+
+  #declare(): void {
+    const { consensus, nodes } = this.#cluster
+    const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' })
+    const policy = { name: 'mirrored' as PolicyName, pattern: '^mirrored$', applyTo: 'queues', priority: 0 } as const
+    if (!this.#isSingle) consensus.decide({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
+    for (const name of QUEUES) {
+      const limit = name === 'limited' ? { 'x-max-length': 5, 'x-overflow': 'reject-publish' } : {}
+      // Without a delivery limit, no message is dropped however often its consumers crash.
+      const type = name === 'quorum' && !this.#isSingle ? { 'x-queue-type': 'quorum', 'x-delivery-limit': -1 } : {}
+      const leader = this.#world.pick([...nodes.keys()].slice(0, this.#isSingle ? 1 : undefined)) as NodeId // Not empty.
+      const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+      const queue = { name: name as QueueName, arguments: plainToTable({ ...limit, ...type }), leader, mirrors: [] }
+      consensus.decide({ kind: 'declareQueue', vhost: VHOST, ...flags, ...queue })
+    }
+  }
+
+  #serve(host: SimBroker): void {
+    const world = this.#world
+    for (let count = 0; count < CLIENTS_PER_NODE; count += 1) {
+      let client: CommitClient | undefined
+      const step = (): void => {
+        if (this.#phase !== 'running') {
+          client?.crash()
+          return
+        }
+        if (client?.isClosed !== false) client = new CommitClient(host, world, this.#ledger)
+        else if (world.chance(0.03)) client.crash()
+        else client.commit()
+        host.timers.after(world.between(1, COMMIT_GAP_MS_MAX), step)
+      }
+      step()
+    }
+  }
+
+  #beginFaults(): void {
+    this.#moveLeaders()
+    if (this.faultMode === 'none') return
+    this.#faults.begin(this.faultMode === 'crashes' ? 'crashes' : 'all')
+    if (this.faultMode === 'crashes')
+      this.#cluster.isHealed = true // No false failure detection.
+    else this.#faults.crashOnReconnect()
+    this.#cluster.detect(this.#world.between(200, 1_000))
+  }
+
+  #moveLeaders(): void {
+    const [world, { consensus }] = [this.#world, this.#cluster]
+    world.schedule(world.between(1, TRANSFER_GAP_MS_MAX), () => {
+      if (this.#phase !== 'running') return
+      const queue = consensus.truth.queue(VHOST, world.pick(['mirrored', 'quorum']) as QueueName)
+      const to = world.pick(queue?.syncSet ?? [])
+      if (queue !== undefined && to !== undefined) consensus.decide({ kind: 'transferLeader', uid: queue.uid, to })
+      this.#moveLeaders()
+    })
+  }
+
+  #isSettled(): boolean {
+    const cluster = this.#cluster
+    const isApplied = [...cluster.nodes.values()].every(
+      (node) => node.metadata?.appliedIndex === cluster.consensus.length,
+    )
+    return isApplied && cluster.areServing() && cluster.areInSync()
+  }
+
+  /** No node has a client, a part or a decision of a commit, or memory that is charged to one. */
+  #isQuiet(): boolean {
+    const isIdle = ({ broker }: SimBroker): boolean =>
+      broker.connectionCount + broker.commits.size + broker.memory.shares.transaction.bytes === 0
+    return [...this.#hosts.values()].every(isIdle) && this.#isSettled()
+  }
+
+  async #readQueues(): Promise<void> {
+    const host = this.#world.pick([...this.#hosts.values()]) as SimBroker // All nodes serve.
+    const client: AmqpClient = new AmqpClient(host.broker, host.timers, {
+      opened: () => {
+        client.send(1, { kind: 'channel.open' })
+        client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 10_000, global: false })
+        for (const name of QUEUES) client.send(1, consumeMethod(name))
+      },
+      received: (_channel, method, content) => {
+        if (method.kind === 'basic.deliver') this.#ledger.left(String(content?.body))
+      },
+      closed: (reason) => this.#world.fail(`the queues cannot be read: ${reason}`),
+    })
+    const { counts } = this.#ledger
+    for (let before = -1; before < counts.left; ) {
+      before = counts.left
+      await this.#cluster.pass(3 * LINGER_MS)
+    }
+  }
+}
