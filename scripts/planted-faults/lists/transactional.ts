@@ -60,6 +60,8 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   },
   ...faultsIn('commits', `${COMMITS}/commit-coordinator.ts`, COMMIT_SIMULATION, {
     'decides-despite-a-refusal': ['if (refusal === undefined)', 'if (refusal === undefined || prepared.length > 0)'],
+  }),
+  ...faultsIn('commits', `${COMMITS}/commit-coordinator.ts`, COMMIT_TEST, {
     'applies-before-the-decision-is-safe': [
       'this.part.store(text, (isSafe) => this.#stored(isSafe))',
       'this.part.store(text, () => {})\n    this.#stored(true)',
@@ -70,7 +72,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     'writes-a-part-twice': ['earlier !== undefined && queue.holds(earlier)', 'false'],
     'acknowledges-a-message-that-is-gone': ['work.part.isStrict &&', 'false &&'],
   }),
-  ...faultsIn('commits', `${COMMITS}/commit-server.ts`, COMMIT_SIMULATION, {
+  ...faultsIn('commits', `${COMMITS}/commit-server.ts`, COMMIT_TEST, {
     'aborts-without-the-coordinator': ["if (kind === 'refused' || kind === 'deleted') this", 'this'],
   }),
   ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_TEST, {
@@ -78,8 +80,6 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_TEST, {
     'delivers-before-the-sync': ['pump.notes.withholdFrom(nextIndex)', ''],
-  }),
-  ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_SIMULATION, {
     'splits-the-block': ['messageLog.beginGroup()', ''],
   }),
 ]

@@ -230,6 +230,40 @@ test('a commit succeeds once, at whichever step the leaders change', async () =>
   }
 })
 
+test('a commit succeeds once, at whichever step the connection to its coordinator breaks', async () => {
+  for (let steps = 1, isAnswered = false; !isAnswered; steps += 1) {
+    const { cluster, begin, drain } = await open({ out: 'b' })
+    const client = await begin(undefined, ['out', 'out'])
+    client.send(1, COMMIT)
+    for (let step = 0; step < steps; step += 1) await cluster.step()
+    isAnswered = cluster.node().broker.memory.shares.transaction.bytes === 0
+    cluster.network.break('a' as NodeId, 'b' as NodeId)
+    await cluster.quiet()
+    cluster.network.connect('a' as NodeId, 'b' as NodeId)
+    await cluster.pass(2_000)
+    expect(await client.kinds(), `after ${steps} steps`).toEqual(['tx.commit-ok'])
+    expect(await drain('out'), `after ${steps} steps`).toEqual(['out: result', 'out: result'])
+  }
+})
+
+test('a commit on one node stays in one segment of the log, even beyond its end, and is recovered', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await cluster.open()
+  await client.channel(1)
+  await client.declareQueue(1, 'q', { durable: true })
+  client.send(1, { kind: 'tx.select' })
+  for (const mark of ['first mark', 'second mark']) client.publish(1, 'q', mark.padEnd(700_000), PERSISTENT)
+  await client.call(1, COMMIT)
+  const files = [...cluster.node().disk.files.values()].filter((file) => file.includes('first mark'))
+  expect(files.map((file) => file.includes('second mark'))).toEqual([true])
+  client.vanish()
+  await cluster.restart()
+  const reader = await cluster.open()
+  await reader.channel(1)
+  const { method } = await reader.call(1, { kind: 'queue.purge', queue: 'q', noWait: false })
+  expect(method).toMatchObject({ messageCount: 2 })
+})
+
 test('a commit whose coordinator does not respond closes the connection, and still takes effect as a whole', async () => {
   const { cluster, begin, drain } = await open({ first: 'b', second: 'c' })
   const client = await begin(undefined, ['first', 'second'])
