@@ -2,6 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { open } from '@warren/testkit/clients'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
 import { extractRelease, hasReleasedCommit, RELEASED_COMMIT } from '@warren/testkit/stored-data'
@@ -66,15 +67,16 @@ test('each version runs the actions that the other forwards', { timeout: TEST_MS
 
   // Until `atomic_commits` is enabled, a transaction across nodes sends nothing that the released version lacks.
   for (const { uri } of [current, released]) {
-    await withChannel({ url: uri }, async (channel) => {
-      const call = (method: number) => Reflect.get(channel, 'rpc').call(channel, method, {}, method + 1)
-      const queues = ['on-current', 'on-released']
-      for (const queue of queues) await channel.purgeQueue(queue)
-      await call(TX_SELECT)
-      for (const queue of queues) channel.sendToQueue(queue, Buffer.from('committed'), { persistent: true })
-      await call(TX_COMMIT)
-      for (const queue of queues) expect((await channel.checkQueue(queue)).messageCount).toBe(1)
-    })
+    const connection = await open(uri)
+    const channel = await connection.createChannel()
+    const call = (method: number) => Reflect.get(channel, 'rpc').call(channel, method, {}, method + 1)
+    const queues = ['on-current', 'on-released']
+    for (const queue of queues) await channel.purgeQueue(queue)
+    await call(TX_SELECT)
+    for (const queue of queues) channel.sendToQueue(queue, Buffer.from('committed'), { persistent: true })
+    await call(TX_COMMIT)
+    for (const queue of queues) expect((await channel.checkQueue(queue)).messageCount).toBe(1)
+    await connection.close()
   }
 
   for (const words of [
