@@ -222,6 +222,9 @@ export const SUPER_STREAM_BINDINGS = stableFlag(
   'Keys are hashed over all bindings of a super stream, also if it lacks the argument x-super-stream',
 )
 
+/** Older members would not answer the requests of a two-phase commit, or continue one from a queue's notes. */
+export const ATOMIC_COMMITS = stableFlag('atomic_commits', 'Transactions are atomic across nodes and replicated queues')
+
 /** Older members would deliver from a paused queue, and would not finish the move of a queue without replicas. */
 export const QUEUE_MAINTENANCE = stableFlag('queue_maintenance', 'Pausing queues, and moving them to another node', [
   'setQueuePaused',
@@ -282,6 +285,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   ONLINE_BACKUP,
   FAILURE_DOMAINS,
   MESSAGE_SELECTORS,
+  ATOMIC_COMMITS,
   SUPER_STREAM_BINDINGS,
   QUEUE_MAINTENANCE,
   SALVAGE_DEDUPLICATION,
