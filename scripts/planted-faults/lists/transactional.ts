@@ -66,14 +66,14 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
       'this.part.store(text, (isSafe) => this.#stored(isSafe))',
       'this.part.store(text, () => {})\n    this.#stored(true)',
     ],
-    'forgets-the-decision-at-once': ['this.#answer(DONE)', 'this.forget()'],
+    'forgets-the-decision-at-once': ['this.#answer(this.#outcome)', 'this.forget()'],
   }),
   ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_SIMULATION, {
     'writes-a-part-twice': ['earlier !== undefined && queue.holds(earlier)', 'false'],
     'acknowledges-a-message-that-is-gone': ['work.part.isStrict &&', 'false &&'],
   }),
   ...faultsIn('commits', `${COMMITS}/commit-server.ts`, COMMIT_TEST, {
-    'aborts-without-the-coordinator': ["if (kind === 'refused' || kind === 'deleted') this", 'this'],
+    'aborts-without-the-coordinator': ["if (kind === 'refused' || this.#isDeleted(coordinator)) this", 'this'],
   }),
   ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_TEST, {
     'reserves-no-space': ['this.#isReserved = true\n    queue.admission.reserve(work.demand, 1)', ''],

@@ -40,6 +40,8 @@ export class CommitCoordinator {
   #state: 'preparing' | 'written' | 'decided' | 'applied' | 'ended' = 'written'
   #isBusy = false
   #waiting: Answered[] = []
+  /** The answer in the state `applied`. It is unknown if a queue may have aborted its part. */
+  #outcome = DONE
 
   constructor(host: CoordinatorHost, part: PreparedPart) {
     this.#host = host
@@ -65,7 +67,7 @@ export class CommitCoordinator {
 
   /** `done` receives the outcome of this attempt. */
   await(done: Answered): void {
-    if (this.#state === 'applied') done(DONE)
+    if (this.#state === 'applied') done(this.#outcome)
     else this.#waiting.push(done)
   }
 
@@ -108,7 +110,7 @@ export class CommitCoordinator {
 
   #apply(): void {
     const { part } = this
-    const { attempt, others = [] } = part.head
+    const { attempt, coordinator, others = [] } = part.head
     let [left, isApplied] = [2, true]
     const answered = (isDone: boolean): void => {
       left -= 1
@@ -119,8 +121,11 @@ export class CommitCoordinator {
       else if (part.queue.isClosed && !this.#isDeleted) this.#end(UNKNOWN)
     }
     this.#isBusy = true
-    const requests = others.map((uid) => [uid, { kind: 'apply', id: part.id, attempt }] as const)
-    askAll(this.#host.ask, requests, (answers) => answered(answers.every(isTaken)))
+    const requests = others.map((uid) => [uid, { kind: 'apply', id: part.id, attempt, coordinator }] as const)
+    askAll(this.#host.ask, requests, (answers) => {
+      if (answers.some(({ kind }) => kind === 'refused')) this.#outcome = UNKNOWN
+      answered(answers.every((answer) => isTaken(answer) || answer.kind === 'refused'))
+    })
     part.apply((isDone) => this.#host.later(() => answered(isDone || this.#isDeleted)))
   }
 
@@ -128,7 +133,7 @@ export class CommitCoordinator {
     this.#state = 'applied'
     this.part.ticks = 0
     if (this.part.head.others?.length !== 0) this.part.update({ others: [] })
-    this.#answer(DONE)
+    this.#answer(this.#outcome)
   }
 
   /** The answer waits for the aborts, so that the client's next commit does not meet this one's locks. */

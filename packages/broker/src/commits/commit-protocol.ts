@@ -51,7 +51,9 @@ export type Request =
   | ({ readonly kind: 'forget' } & Attempt)
   /** From the coordinator to the other queues. */
   | ({ readonly kind: 'prepare'; readonly coordinator: QueueUid; readonly text: string } & Attempt)
-  | ({ readonly kind: 'apply' | 'abort' } & Attempt)
+  /** `refused` means that the queue may have aborted its part, because the coordinator's queue was deleted. */
+  | ({ readonly kind: 'apply'; readonly coordinator: QueueUid } & Attempt)
+  | ({ readonly kind: 'abort' } & Attempt)
   /** From a prepared queue to the coordinator. `refused` means that the attempt will never be decided. */
   | ({ readonly kind: 'inquire' } & Attempt)
 

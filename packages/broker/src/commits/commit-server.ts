@@ -134,8 +134,9 @@ export class CommitServer implements CommitService, CoordinatorHost {
         this.#prepare(queue, request, known === undefined, done)
         break
       case 'apply':
-        if (part === undefined) this.#answerSafely(queue, DONE, done)
-        else this.#apply(part, done)
+        if (part !== undefined) this.#apply(part, done)
+        else if (this.#isDeleted(request.coordinator)) done(refusal(queue.uid, 'unavailable'))
+        else this.#answerSafely(queue, DONE, done)
         break
       case 'abort':
         if (part !== undefined) this.#abort(part)
@@ -148,6 +149,11 @@ export class CommitServer implements CommitService, CoordinatorHost {
       default:
         assertNever(request)
     }
+  }
+
+  #isDeleted(uid: QueueUid): boolean {
+    const { metadata } = this.#dependencies.metadata
+    return metadata.queueByUid(uid) === undefined && !metadata.mayComeYet(uid)
   }
 
   /** SERVE-2 */
@@ -218,7 +224,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
       this.#inquiring.add(part)
       this.ask(coordinator, { kind: 'inquire', id: part.id, attempt }, ({ kind }) => {
         this.#inquiring.delete(part)
-        if (kind === 'refused' || kind === 'deleted') this.#abort(part)
+        if (kind === 'refused' || this.#isDeleted(coordinator)) this.#abort(part)
       })
     }
   }

@@ -291,3 +291,20 @@ test('a queue that is deleted during a commit does not stop the others', async (
     expect(await drain('third')).toEqual(['third: result'])
   }
 })
+
+test('a commit is not reported as successful if a queue rolled back because the decision was deleted', async () => {
+  const { cluster, begin, drain, uidOf } = await open({ first: 'a', second: 'b', third: 'c' })
+  const client = await begin(undefined, ['first', 'second', 'third'])
+  cluster.node().disk.hold()
+  client.send(1, COMMIT)
+  await client.all()
+  cluster.network.break('a' as NodeId, 'c' as NodeId)
+  cluster.node().disk.proceed()
+  await cluster.quiet()
+  await cluster.commit({ kind: 'deleteQueue', vhost, name: 'first' as QueueName, uid: uidOf('first'), force: false })
+  await cluster.pass(3_000)
+  cluster.network.connect('a' as NodeId, 'c' as NodeId)
+  await cluster.pass(3_000)
+  expect([await drain('second', 'third'), await client.kinds()]).toEqual([['second: result'], ['connection.close']])
+  expect(['a', 'b', 'c'].map((name) => cluster.node(name).broker.commits.size)).toEqual([0, 0, 0])
+})
