@@ -10,7 +10,7 @@
  * COMMIT-5 Any other commit is a `TwoPhaseCommit`, if `#isTwoPhase` allows it. The rest are published like confirmed
  * messages, and settled afterwards: a failure can then leave a part of their messages, but loses none.
  */
-import { MessageRef } from '@warren/kernel'
+import { MessageRef, type Timer } from '@warren/kernel'
 import { ATOMIC_COMMITS, isTransactionQueue, QUEUE_TYPES } from '@warren/model'
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
@@ -36,6 +36,7 @@ import { TwoPhaseCommit } from './two-phase-commit.ts'
 const TWO_PHASE_BYTES_MAX = 16 * 1024 ** 2
 /** An upper bound for the bytes that each queue adds to a message's entry in the log. */
 const TARGET_BYTES = 32
+const FULL_DISK_CHECK_MS = 500
 
 const UNCONFIRMED: CommitOutcome = { kind: 'unknown', reason: 'a queue did not confirm a message' }
 
@@ -140,8 +141,7 @@ export class Committer {
   }
 
   #commitLocally(commit: Commit, demands: Demands, sources: readonly LocalSource[], done: CommitDone): void {
-    const directory = this.#directory
-    const { messageLog } = directory
+    const { messageLog } = this.#directory
     for (const [queue, { acks }] of demands.size > 0 ? sources : []) {
       if (acks.every((index) => queue.isRemovable(index))) continue
       done(rolledBack(queue.record, 'removed')) // COMMIT-4
@@ -165,10 +165,28 @@ export class Committer {
       queue.pump.writeSettlements()
     }
     messageLog.endGroup()
-    // A full disk is freed only by consuming, so acknowledgements do not wait for it.
     const awaitsLog = messageLog.appendedSequence > published && !messageLog.isDiskFull
     halves.expect(1, awaitsLog ? 1 : 0)
-    if (awaitsLog) directory.awaitLog(halves, 1)
+    if (awaitsLog) this.#awaitSettlements(() => halves.partDone(1))
+  }
+
+  /** A full disk is freed only by consuming, so acknowledgements wait for the log only until the disk is full. */
+  #awaitSettlements(done: () => void): void {
+    const { timers } = this.#dependencies
+    let timer: Timer | undefined
+    const end = (): void => {
+      if (timer === undefined) return
+      timer.cancel()
+      timer = undefined
+      done()
+    }
+    const checkLater = (): void => {
+      timer = timers.after(FULL_DISK_CHECK_MS, () => (this.#directory.messageLog.isDiskFull ? end() : checkLater()))
+    }
+    checkLater()
+    const tracker = new SinglePublish(end)
+    tracker.expect(0, 1)
+    this.#directory.awaitLog(tracker, 0)
   }
 
   /** Passes the admitted messages to their queues. They are publish 0 of `tracker`. */

@@ -308,3 +308,19 @@ test('a commit is not reported as successful if a queue rolled back because the 
   expect([await drain('second', 'third'), await client.kinds()]).toEqual([['second: result'], ['connection.close']])
   expect(['a', 'b', 'c'].map((name) => cluster.node(name).broker.commits.size)).toEqual([0, 0, 0])
 })
+
+test('a commit that only acknowledges succeeds if the disk becomes full while it waits', async () => {
+  const { cluster, put, begin } = await open({ in: 'a', other: 'a' })
+  await put('in', 'order')
+  const [client, publisher] = [await begin('in', []), await begin(undefined, [])]
+  publisher.publish(1, 'other', 'x'.repeat(4_000_000), PERSISTENT)
+  cluster.node().disk.hold()
+  publisher.send(1, COMMIT)
+  await publisher.all()
+  client.send(1, COMMIT)
+  await client.all()
+  cluster.node().disk.bytesMax = 0
+  cluster.node().disk.proceed()
+  await cluster.pass(2_000)
+  expect([cluster.node().messageLog.isDiskFull, await client.kinds()]).toEqual([true, ['tx.commit-ok']])
+})
