@@ -97,6 +97,22 @@ describe('without a metadata quorum', () => {
       ])
     },
   )
+
+  test('an AMQP transaction is committed without the clean sessions of a node that has exited', async () => {
+    const world = await open()
+    const [, near] = [await world.subscriber('t', 0, { node: 'b' }), await world.subscriber('t')]
+    const client = await world.cluster.open('a')
+    await client.channel(1)
+    await client.call(1, { kind: 'tx.select' })
+    client.publish(1, 't', 'x', { exchange: 'amq.topic' })
+    await client.all()
+    world.cluster.network.break('a', 'b')
+    setQuorum(world, false)
+    world.cluster.node('a').metadata.exited.add('b')
+    client.send(1, { kind: 'tx.commit' })
+    await world.cluster.pass(1_000)
+    expect([await client.kinds(), await near.messages()]).toEqual([['tx.commit-ok'], ['t x']])
+  })
 })
 
 test('a publish for a clean session on an unreachable node holds back no other publish', async () => {

@@ -58,7 +58,7 @@ export class TwoPhaseCommit {
     if (this.#done === undefined) return
     const { metadata } = this.#dependencies.metadata
     const isRepeated = this.#isInDoubt
-    if (!isRepeated) this.#parts = this.#parts.filter(([uid]) => metadata.queueByUid(uid) !== undefined)
+    if (!isRepeated) this.#parts = this.#parts.filter(([uid]) => !this.#isGone(uid))
     const [first, ...others] = this.#parts
     if (first === undefined) {
       this.#end(COMMITTED)
@@ -70,6 +70,14 @@ export class TwoPhaseCommit {
     this.#isInDoubt = true
     const request = { kind: 'commit', id: this.#id, attempt: this.#attempt, epoch, isRepeated, own, others } as const
     this.#ask(uid, request, (answer) => this.#answered(uid, answer, isRepeated))
+  }
+
+  /** The queue was deleted, or serves the clean MQTT sessions of a node that has ended (`ResendBuffer`, K5). */
+  #isGone(uid: QueueUid): boolean {
+    const { metadata, directory } = this.#dependencies
+    const record = metadata.metadata.queueByUid(uid)
+    const queue = record && directory.get(record)
+    return queue === undefined || (queue.kind === 'remote' && queue.resendBuffer?.discardsPublishes === true)
   }
 
   #answered(coordinator: QueueUid, answer: Answer, wasInDoubt: boolean): void {

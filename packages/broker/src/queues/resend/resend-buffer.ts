@@ -84,6 +84,10 @@ export class ResendBuffer {
   get takesPublishes(): boolean {
     return this.#target !== undefined || (this.#mayFindLeader && !this.#hasGivenUp) || this.#areSessionsGone
   }
+  /** K5. Whether a publish is confirmed without being sent. */
+  get discardsPublishes(): boolean {
+    return this.#target === undefined && this.#areSessionsGone
+  }
   /** The gate at which a publisher must wait now, if any. */
   get shutGate(): FlowGate | undefined {
     if (this.gate.isShut) return this.gate
@@ -93,7 +97,7 @@ export class ResendBuffer {
 
   /** Hot. Buffers and sends one part of a publish. `tracker` is called once for it. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
-    if (this.#target === undefined && this.#areSessionsGone) {
+    if (this.discardsPublishes) {
       tracker?.partDone(seqNo)
       return
     }
