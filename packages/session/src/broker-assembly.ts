@@ -106,7 +106,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     metadata,
     directory,
     dispatcher: directory.dispatcher,
-    committer: new Committer({ directory, metadata, timers }, commits.ask, `${nodeId}.${options.incarnation}`),
+    committer: new Committer({ directory, metadata, timers }, limits, commits.ask, `${nodeId}.${options.incarnation}`),
     turn,
     account: directory.account,
     authenticator,

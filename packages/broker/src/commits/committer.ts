@@ -11,9 +11,10 @@
  * messages, and settled afterwards: a failure can then leave a part of their messages, but loses none.
  */
 import { MessageRef, type Timer } from '@warren/kernel'
-import { ATOMIC_COMMITS, isTransactionQueue, QUEUE_TYPES } from '@warren/model'
+import { ATOMIC_COMMITS, isBelowMinimum, isTransactionQueue, QUEUE_TYPES } from '@warren/model'
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
+import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
 import type { Demand } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
@@ -46,15 +47,17 @@ type LocalSource = readonly [queue: LocalQueue, removals: Removals]
 export class Committer {
   readonly #dependencies: CommitDependencies
   readonly #directory: QueueDirectory
+  readonly #limits: LimitTable
   readonly #ask: Ask
   readonly #idPrefix: string
   readonly #message = new MessageRef()
   #twoPhaseCount = 0
 
   /** `idPrefix` is unique to this node and its incarnation. */
-  constructor(dependencies: CommitDependencies, ask: Ask, idPrefix: string) {
+  constructor(dependencies: CommitDependencies, limits: LimitTable, ask: Ask, idPrefix: string) {
     this.#dependencies = dependencies
     this.#directory = dependencies.directory
+    this.#limits = limits
     this.#ask = ask
     this.#idPrefix = idPrefix
   }
@@ -115,7 +118,16 @@ export class Committer {
     const targets = [...demands.keys()]
     if (!this.#dependencies.metadata.metadata.featureFlags.has(ATOMIC_COMMITS.name)) return false
     if (targets.some(({ kind }) => kind === 'stream')) return false
-    return !isSinglePublish(commit) || targets.some(mayRefuseElsewhere)
+    return !isSinglePublish(commit) || targets.some((target) => this.#mayRefuseElsewhere(target))
+  }
+
+  #mayRefuseElsewhere({ kind, record }: QueueHandle): boolean {
+    if (kind !== 'remote') return false
+    const { vhost, declaredBy, name, settings } = record
+    const isLimited = (owner: LimitOwner): boolean => Number.isFinite(this.#limits.of(owner)?.lengthBytes)
+    if (isLimited({ kind: 'vhost', name: vhost })) return true
+    if (declaredBy !== undefined && isLimited({ kind: 'user', name: declaredBy })) return true
+    return settings.overflow !== 'drop-head' || isTransactionQueue(name) || isBelowMinimum(record)
   }
 
   /** COMMIT-1, as far as this node can decide it. */
@@ -207,10 +219,6 @@ export class Committer {
 
 function isOnlyLocal(queue: QueueHandle): queue is LocalQueue {
   return queue.kind === 'local' && queue.record.mirrors.length === 0
-}
-
-function mayRefuseElsewhere({ kind, record }: QueueHandle): boolean {
-  return kind === 'remote' && (record.settings.overflow !== 'drop-head' || isTransactionQueue(record.name))
 }
 
 function isLogged({ record }: QueueHandle, message: MessageRef): boolean {

@@ -324,3 +324,12 @@ test('a commit that only acknowledges succeeds if the disk becomes full while it
   await cluster.pass(2_000)
   expect([cluster.node().messageLog.isDiskFull, await client.kinds()]).toEqual([true, ['tx.commit-ok']])
 })
+
+test('a single message above the limit of its vhost is reported as rolled back by another node', async () => {
+  const { cluster, put, begin } = await open({ out: 'b' })
+  const limit = { vhost, component: 'vhost-limits', name: 'limits', value: '{"max-length-bytes":10}' }
+  await cluster.commit({ kind: 'setParameter', ...limit })
+  await put('out', 'filler')
+  await cluster.pass(2_000)
+  expect(await (await begin(undefined, ['out'])).refusal(1, COMMIT)).toBe(ROLLED_BACK)
+})
