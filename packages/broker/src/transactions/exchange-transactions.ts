@@ -68,12 +68,12 @@ export class ExchangeTransactions implements TransactionJudge {
     return { pending: pending.size, oldestSinceMs, backlog, isOverdue, isBlocked }
   }
 
-  judge(message: MessageRef): Admittance {
+  judge(message: MessageRef, isAdmitted: boolean): Admittance {
     if (!this.isLoaded) return 'unsafe'
     const read = readTransactionHeaders(headerLookup(message), message.bodyBytes, this.#originOf(message))
     this.#admitted = read.ok ? read.value : undefined
     if (!read.ok) return 'refused'
-    const admittance = this.table.judge(read.value)
+    const admittance = this.table.judge(read.value, isAdmitted)
     if (admittance !== 'refused' || !message.isDeadLetter) return admittance
     // Its source would retry a refusal indefinitely, so a void decision is discarded and a message follows its decision.
     if (read.value.outcome !== undefined) return 'duplicate'

@@ -43,11 +43,12 @@ export class TransactionTable {
     this.#settings = settings
   }
 
-  judge({ id, outcome }: TransactionHeaders): 'taken' | 'duplicate' | 'refused' {
+  judge({ id, outcome }: TransactionHeaders, isAdmitted = false): 'taken' | 'duplicate' | 'refused' {
     const first = this.decisions.get(id)?.outcome
     if (first !== undefined && outcome !== undefined) return first === outcome ? 'duplicate' : 'refused' // X1
     if (first !== undefined) return first === 'commit' ? 'taken' : 'refused' // X2
-    return this.pending.has(id) || (outcome === undefined && this.pending.size < PENDING_MAX) ? 'taken' : 'refused'
+    const hasCapacity = isAdmitted || this.pending.size < PENDING_MAX
+    return this.pending.has(id) || (outcome === undefined && hasCapacity) ? 'taken' : 'refused'
   }
 
   /** Applies an entry of the queue. Returns false for a second decision, which has no effect. */

@@ -429,3 +429,21 @@ test('an AMQP transaction prepares and commits only when it is committed', async
   await cluster.pass(1_000)
   expect(await bodies('q')).toEqual(['b'])
 })
+
+test('an AMQP transaction that crosses the limit of pending transactions keeps all its messages', async () => {
+  const { cluster, decide, bodies } = await open()
+  const { broker, metadata } = cluster.node()
+  const { pending } = broker.transactions.of(metadata.metadata.queue('/', PENDING).uid).table
+  const full = vi.spyOn(pending, 'size', 'get').mockImplementation(() => (pending.has('a') ? 4_000_000 : 0))
+  const client = await cluster.open()
+  await client.channel(1)
+  await client.call(1, { kind: 'tx.select' })
+  for (const id of ['a', 'b']) {
+    const properties = { headers: plainToTable({ 'x-transaction-id': id }) }
+    client.publish(1, 'orders.new', id, { exchange: 'tx', properties })
+  }
+  expect((await client.call(1, { kind: 'tx.commit' })).method.kind).toBe('tx.commit-ok')
+  full.mockRestore()
+  for (const id of ['a', 'b']) await decide(id, 'commit')
+  expect(await bodies('q')).toEqual(['a', 'b'])
+})

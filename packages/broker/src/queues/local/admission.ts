@@ -42,7 +42,8 @@ export interface Demand {
 
 /** Decides which publishes the queue of a transactional exchange accepts. */
 export interface TransactionJudge {
-  judge(message: MessageRef): Admittance
+  /** `isAdmitted`: `acceptsAll` has accepted the message, so the limit of pending transactions does not apply. */
+  judge(message: MessageRef, isAdmitted: boolean): Admittance
   /** Whether `judge` would accept all these publishes, in this order. */
   acceptsAll(entries: readonly TransactionHeaders[]): boolean
   /** Whether the message that was judged last is a commit or a rollback. */
@@ -204,7 +205,7 @@ export class Admission {
   /** A decision is exempt from the length limits, because it makes room. */
   #askJudge(message: MessageRef): Admittance {
     const judge = this.#dependencies.judgeOf(this.#queue.record.uid)
-    const admittance = judge?.judge(message) ?? 'unsafe'
+    const admittance = judge?.judge(message, this.isAdmitted) ?? 'unsafe'
     if (admittance !== 'taken') return admittance
     this.#dependencies.awaitId()
     return judge?.isDecision === true ? 'taken' : this.#checkLengths(message.bodyBytes)
