@@ -62,7 +62,14 @@ export * from './schema/metadata-event.ts'
 export * from './schema/names.ts'
 export * from './schema/parameters.ts'
 export * from './schema/queue-types.ts'
-export { completeReplicas, isBelowMinimum, mayConfirm, replicasMin } from './schema/quorum.ts'
+export {
+  cannotForm,
+  completeReplicas,
+  initialMajority,
+  isBelowMinimum,
+  mayConfirm,
+  replicasMin,
+} from './schema/quorum.ts'
 export * from './schema/record.ts'
 export { replicaCount, replicasWanted } from './schema/replica-count.ts'
 export { proposerName } from './state/proposer-sessions.ts'

@@ -52,7 +52,21 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/converted-queue-confirms-on-its-leader-alone',
     file: 'packages/model/src/schema/quorum.ts',
-    original: '!isForming && ',
+    original: '!queue.isForming && ',
+    faulty: '',
+    test: 'packages/broker/src/queues/local/changed-queue.test.ts',
+  },
+  {
+    name: 'mirror/converted-queue-never-stops-forming',
+    file: 'packages/model/src/schema/quorum.ts',
+    original: 'isFormed ? { ...given, isForming: false } : given',
+    faulty: 'given',
+    test: 'packages/broker/src/queues/local/changed-queue.test.ts',
+  },
+  {
+    name: 'mirror/converted-queue-waits-for-stopped-replicas',
+    file: 'packages/broker/src/queues/mirror/mirror-leader.ts',
+    original: 'if (this.cannotForm) this.#safe.close(false)',
     faulty: '',
     test: 'packages/broker/src/queues/local/changed-queue.test.ts',
   },

@@ -149,7 +149,8 @@ export function changedQueue(
   const settings = queueSettings(command.arguments, state.definitionFor({ vhost, policy, operatorPolicy }), false)
   const named = { ...before, name: command.name, arguments: command.arguments, policy, operatorPolicy, settings }
   const queue = { ...named, former: formerOf(before, named, index, command.forgets) }
-  if (needsMajority(queue)) return needsMajority(before) ? place(state, queue, index) : placeGroup(state, queue, index)
+  if (needsMajority(queue) && needsMajority(before)) return place(state, queue, index)
+  if (needsMajority(queue)) return placeGroup(state, { ...queue, isForming: true }, index) // Q4
   const free = before.quorum.length === 0 ? queue : { ...queue, quorum: [] }
   return settings.mirroring === undefined ? withoutMirrors(state, free, index) : place(state, free, index)
 }

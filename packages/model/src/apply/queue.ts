@@ -203,6 +203,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
     move: undefined,
     pausedAtMs: undefined,
     formerGroupSize: undefined,
+    isForming: false,
   }
 }
 

@@ -118,6 +118,7 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
     move: queue.move ?? null,
     pausedAtMs: queue.pausedAtMs ?? null,
     formerGroupSize: queue.formerGroupSize ?? null,
+    isForming: queue.isForming ? true : null,
   }
 }
 
@@ -167,6 +168,7 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     move: message.move == null ? undefined : readMove(embedded<'ReplicaMove'>(message.move), state),
     pausedAtMs: message.pausedAtMs == null ? undefined : wireInteger(message.pausedAtMs),
     formerGroupSize: message.formerGroupSize ?? undefined,
+    isForming: message.isForming === true,
   }
 }
 

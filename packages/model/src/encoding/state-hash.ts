@@ -3,6 +3,7 @@
  * hashed only once, and later calls only walk the records.
  */
 import { warren } from '../generated/metadata.js'
+import type { QueueRecord } from '../schema/record.ts'
 import type { MetadataState } from '../state/state.ts'
 import {
   writeBinding,
@@ -62,7 +63,7 @@ export class StateHash {
     for (const topology of state.vhosts.values()) {
       this.#add(topology.record, writeVhost, AddVhost)
       for (const exchange of topology.exchanges.values()) this.#add(exchange.record, writeExchange, Exchange)
-      for (const queue of topology.queues.values()) this.#add(queue.record, writeQueue, Queue)
+      for (const queue of topology.queues.values()) this.#add(queue.record, writeHashedQueue, Queue)
       for (const binding of topology.bindings()) this.#add(binding.record, writeBinding, Binding)
     }
     for (const table of state.policies.values()) {
@@ -108,6 +109,11 @@ function hashBytes(bytes: Uint8Array): RecordHash {
     high = Math.imul(high ^ byte, PRIME) ^ (low >>> 15)
   }
   return { low, high }
+}
+
+/** Older nodes do not record `isForming`. */
+function writeHashedQueue(queue: QueueRecord): ReturnType<typeof writeQueue> {
+  return writeQueue(queue.isForming ? { ...queue, isForming: false } : queue)
 }
 
 function identity<Value>(value: Value): Value {

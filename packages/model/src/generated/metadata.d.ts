@@ -4752,6 +4752,9 @@ export namespace warren {
             /** Queue formerGroupSize. */
             formerGroupSize?: (number|null);
 
+            /** Queue isForming. */
+            isForming?: (boolean|null);
+
             /**
              * Creates a new Queue instance using the specified properties.
              * @param [properties] Properties to set
@@ -4852,6 +4855,9 @@ export namespace warren {
 
                 /** Queue formerGroupSize */
                 formerGroupSize?: (number|null);
+
+                /** Queue isForming */
+                isForming?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -12078,6 +12078,7 @@ export const warren = $root.warren = (() => {
              * @property {warren.metadata.ReplicaMove.$Properties|null} [move] Queue move
              * @property {number|Long|null} [pausedAtMs] Queue pausedAtMs
              * @property {number|null} [formerGroupSize] Queue formerGroupSize
+             * @property {boolean|null} [isForming] Queue isForming
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -12298,6 +12299,14 @@ export const warren = $root.warren = (() => {
              */
             Queue.prototype.formerGroupSize = null;
 
+            /**
+             * Queue isForming.
+             * @member {boolean|null|undefined} isForming
+             * @memberof warren.metadata.Queue
+             * @instance
+             */
+            Queue.prototype.isForming = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
@@ -12346,6 +12355,12 @@ export const warren = $root.warren = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Queue.prototype, "_formerGroupSize", {
                 get: $util.oneOfGetter($oneOfFields = ["formerGroupSize"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Queue.prototype, "_isForming", {
+                get: $util.oneOfGetter($oneOfFields = ["isForming"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -12432,6 +12447,8 @@ export const warren = $root.warren = (() => {
                     writer.uint32(/* id 22, wireType 0 =*/176).uint64(message.pausedAtMs);
                 if (message.formerGroupSize != null && $Object.hasOwnProperty.call(message, "formerGroupSize"))
                     writer.uint32(/* id 23, wireType 0 =*/184).uint32(message.formerGroupSize);
+                if (message.isForming != null && $Object.hasOwnProperty.call(message, "isForming"))
+                    writer.uint32(/* id 24, wireType 0 =*/192).bool(message.isForming);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -12660,6 +12677,13 @@ export const warren = $root.warren = (() => {
                                 break;
                             message.formerGroupSize = reader.uint32();
                             message._formerGroupSize = "formerGroupSize";
+                            continue;
+                        }
+                    case 24: {
+                            if (wireType !== 0)
+                                break;
+                            message.isForming = reader.bool();
+                            message._isForming = "isForming";
                             continue;
                         }
                     }

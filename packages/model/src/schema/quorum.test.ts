@@ -15,6 +15,7 @@ import {
   table,
   vole,
 } from '../metadata.arbitrary.ts'
+import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
 import { isBelowMinimum, replicasMin } from './quorum.ts'
 import type { QueueRecord } from './record.ts'
@@ -188,4 +189,17 @@ test('whoever leads a quorum queue has all that was confirmed, and any majority 
     }),
     { numRuns: 500 },
   )
+})
+
+test('a converted queue is forming until a majority is in sync; a snapshot records that, and the hash does not', () => {
+  const replica = mirroredCluster(...NODES)
+  replica.declareQueue('q')
+  replica.apply({ kind: 'changeQueue', uid: queue(replica).uid, name: 'q', arguments: QUORUM, forgets: true })
+  const restored = Metadata.restore(replica.metadata.snapshot())
+  expect(restored.queue('/', 'q')).toMatchObject({ isForming: true, syncSet: [hare] })
+  const asOlderNode = Metadata.restore(replica.metadata.snapshot())
+  Object.assign(asOlderNode.queue('/', 'q'), { isForming: false })
+  expect(asOlderNode.hash()).toBe(restored.hash())
+  grow(replica, mole)
+  expect(queue(replica).isForming).toBe(false)
 })

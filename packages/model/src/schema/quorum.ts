@@ -6,11 +6,10 @@
  * Q2 Nothing is confirmed while the sync set is smaller than a majority of the group.
  * Q3 `QueueRecord.quorum` is the last sync set that was a majority, so each of its members has every confirmed message.
  * Any running member of it or of the sync set may lead, so the disks of any majority of the group are enough.
- * Q4 A classic queue may have become a quorum queue with only its leader in sync. Its confirms wait
- * until a majority of its initial group is.
+ * Q4 A classic queue may become a quorum queue with only its leader in sync. It is then forming: its confirms wait until
+ * a majority of its initial group is in sync, and its publishes are rejected while no such majority is running.
  */
 
-import { tableToPlain } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import { needsMajority } from './queue-types.ts'
 import type { QueueRecord } from './record.ts'
@@ -31,24 +30,24 @@ export function isBelowMinimum(queue: QueueRecord): boolean {
 
 /** False while the confirms of a quorum queue must wait (Q2, Q4). */
 export function mayConfirm(queue: QueueRecord): boolean {
+  return !queue.isForming && !isBelowMinimum(queue)
+}
+
+/** True if the queue is forming, and too few of its replicas are running for that to end (Q4). */
+export function cannotForm(queue: QueueRecord, isRunning: (node: NodeId) => boolean): boolean {
+  return queue.isForming && 1 + queue.mirrors.filter(isRunning).length < initialMajority(queue)
+}
+
+/** Returns the size of the sync set at which a queue stops forming (Q4). */
+export function initialMajority(queue: QueueRecord): number {
   const { mirroring } = queue.settings
-  if (mirroring?.mode !== 'group') return true
-  const initialSize = Math.min(mirroring.size, replicaCount(queue))
-  const isForming = queue.syncSet.length * 2 <= initialSize && wasClassic(queue)
-  return !isForming && !isBelowMinimum(queue)
+  return mirroring?.mode === 'group' ? Math.floor(Math.min(mirroring.size, replicaCount(queue)) / 2) + 1 : 0
 }
 
-function wasClassic({ former }: QueueRecord): boolean {
-  return (
-    former !== undefined &&
-    [former.original, ...former.declarations].some(
-      (table) => (tableToPlain(table)['x-queue-type'] ?? 'classic') === 'classic',
-    )
-  )
-}
-
-/** Returns `queue` with an updated `quorum` (Q3). `parted` must already be up to date. */
-export function withQuorum(queue: QueueRecord): QueueRecord {
+/** Returns `given` with an updated `quorum` (Q3) and `isForming` (Q4). `parted` must already be up to date. */
+export function withQuorum(given: QueueRecord): QueueRecord {
+  const isFormed = given.isForming && given.syncSet.length >= initialMajority(given)
+  const queue = isFormed ? { ...given, isForming: false } : given
   if (!needsMajority(queue)) return queue
   const quorum = isBelowMinimum(queue) ? queue.quorum.filter((node) => isReplica(queue, node)) : queue.syncSet
   const isSame = quorum.length === queue.quorum.length && quorum.every((node, i) => node === queue.quorum[i])

@@ -198,6 +198,11 @@ export interface QueueRecord {
   readonly pausedAtMs: number | undefined
   /** The size of the group before a replica's node was removed from the cluster, if any was. See `replicasWanted`. */
   readonly formerGroupSize: number | undefined
+  /**
+   * See Q4 in schema/quorum.ts. Older nodes do not record it, so it only affects what a node does: never the outcome of
+   * a command, or the state hash.
+   */
+  readonly isForming: boolean
 }
 
 /** Both nodes have a replica. The one on `from` is removed when the one on `to` is in sync. */

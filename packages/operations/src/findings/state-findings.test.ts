@@ -56,3 +56,12 @@ test('a paused queue is reported with the time of the pause', () => {
   const [record, members] = queueIn('a', { type: 'classic' }, 'a')
   expect(stateFindings({ ...record, pausedAtMs: 7 }, members)).toMatchObject([{ code: 'paused', since: 7 }])
 })
+
+test('a converted queue is not served while too few of its new replicas are running', () => {
+  const findingIn = (nodes) => {
+    const [record, members] = queueIn(nodes, QUORUM, 'abc', 'a')
+    return stateFindings({ ...record, parted: [], isForming: true }, members)[0]
+  }
+  expect(findingIn('abC').code).toBe('lacks_replicas')
+  expect(findingIn('aBC')).toMatchObject({ code: 'not_served', facts: { state: 'minority', in_step: 1, needed: 2 } })
+})

@@ -1,6 +1,13 @@
 /** Derives from the metadata whether a queue is available or paused, and whether it has the replicas that it should have. */
-import { isBelowMinimum, type QueueRecord, replicaCount, replicasMin, replicasWanted } from '@warren/model'
-import { isQueueDown, type Members, synchronisedMirrors } from '../queues/queue-view.ts'
+import {
+  initialMajority,
+  isBelowMinimum,
+  type QueueRecord,
+  replicaCount,
+  replicasMin,
+  replicasWanted,
+} from '@warren/model'
+import { isInMinority, isQueueDown, type Members, synchronisedMirrors } from '../queues/queue-view.ts'
 import { type Finding, findingOf, worstFirst } from './finding.ts'
 
 /** Adds the missing replicas of all queues, and synchronises them. */
@@ -13,7 +20,7 @@ export const QUEUE_STATES = ['running', 'minority', 'down'] as const
 
 export function availabilityOf(record: QueueRecord, members: Members): (typeof QUEUE_STATES)[number] {
   if (isQueueDown(record, members)) return 'down'
-  return isBelowMinimum(record) ? 'minority' : 'running'
+  return isInMinority(record, members) ? 'minority' : 'running'
 }
 
 /** Includes the leader. The sync set of a queue that is down lists nodes that are not running. */
@@ -51,8 +58,9 @@ function shortfalls(record: QueueRecord, members: Members, wanted: number): read
       findingOf('not_served', object, { state: 'down', leader: nameOf(leader), missing, durable: record.durable }),
     ]
   }
-  if (isBelowMinimum(record)) {
-    const facts = { state: 'minority', in_step: record.syncSet.length, needed: replicasMin(record), missing }
+  if (isInMinority(record, members)) {
+    const needed = record.isForming ? initialMajority(record) : replicasMin(record)
+    const facts = { state: 'minority', in_step: record.syncSet.length, needed, missing }
     return [findingOf('not_served', object, facts)]
   }
   const found: Finding[] = []

@@ -5,6 +5,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { grouped, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import {
+  cannotForm,
   isBelowMinimum,
   type MemberRecord,
   MQTT_SESSION_PREFIX,
@@ -45,11 +46,17 @@ export function isQueueDown(record: QueueRecord, members: Members): boolean {
   return record.state === 'down' || members.get(record.leader)?.running !== true
 }
 
+/** True if the queue rejects publishes because it has too few replicas. */
+export function isInMinority(record: QueueRecord, members: Members): boolean {
+  if (isBelowMinimum(record)) return true
+  return record.isForming && cannotForm(record, (node) => members.get(node)?.running === true)
+}
+
 export function queueState({ isDown, members, record, statistics }: QueueView): QueueState {
   if (isDown) return 'down'
   const syncing = mayBeSyncing(record, members) ? statistics?.syncing : undefined
   if (syncing !== undefined) return { syncing }
-  return isBelowMinimum(record) ? 'minority' : 'running'
+  return isInMinority(record, members) ? 'minority' : 'running'
 }
 
 /** True if a running mirror is not in sync. Only the leader knows whether it is being synchronised. */

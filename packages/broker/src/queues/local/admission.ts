@@ -66,6 +66,7 @@ export interface DeduplicationFacts {
 }
 
 interface AdmittingQueue extends DeduplicatingQueue {
+  readonly mirrors: { readonly cannotForm: boolean } | undefined
   readonly machine: { isFullFor(bodyBytes: number, count: number): boolean }
   /** Makes pending deliveries, after which the queue may no longer be full. */
   deliverNow(): void
@@ -195,7 +196,7 @@ export class Admission {
   }
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
-    if (this.#isBelowMinimum && isConfirmed) return 'unsafe'
+    if (isConfirmed && (this.#isBelowMinimum || this.#queue.mirrors?.cannotForm === true)) return 'unsafe'
     if (this.isTransactional) return this.#askJudge(message)
     if (message.isCommitted) return this.#askOnce(message)
     if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn) return this.#checkLengths(message.bodyBytes)

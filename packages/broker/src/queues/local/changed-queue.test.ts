@@ -85,26 +85,26 @@ async function elapse(cluster: QueueCluster): Promise<void> {
   }
 }
 
-test.each([['was declared as a quorum queue and then changed', { 'x-queue-type': 'quorum' }]])(
-  'a new replica does not hold the confirms of a queue that %s',
-  async (_, declared) => {
-    const { cluster, uid, queue, publish } = await open(declared)
-    await publish({ first: {} })
-    await change(cluster, uid, { 'x-queue-type': 'quorum', 'x-max-length': 9 })
-    await elapse(cluster)
-    cluster.shared.commit({ kind: 'removeReplica', uid, node: b })
-    await cluster.quiet()
-    cluster.network.port(b).hold(a)
-    cluster.shared.commit({ kind: 'shrinkSyncSet', uid, epoch: cluster.record(a, uid).epoch, node: b })
-    cluster.shared.commit({ kind: 'addReplica', uid, node: b })
-    await cluster.quiet()
-    const tracker = new TestTracker()
-    cluster.publish(a, [queue], 'second', { tracker })
-    await cluster.quiet()
-    expect(tracker.state).toBe('a')
-    expect(cluster.record(a, uid)).toMatchObject({ mirrors: [b], syncSet: [a] })
-  },
-)
+test.each([
+  ['was declared as a quorum queue and then changed', { 'x-queue-type': 'quorum' }],
+  ['was converted earlier', {}],
+])('a new replica does not hold the confirms of a queue that %s', async (_, declared) => {
+  const { cluster, uid, queue, publish } = await open(declared)
+  await publish({ first: {} })
+  await change(cluster, uid, { 'x-queue-type': 'quorum', 'x-max-length': 9 })
+  await elapse(cluster)
+  cluster.shared.commit({ kind: 'removeReplica', uid, node: b })
+  await cluster.quiet()
+  cluster.network.port(b).hold(a)
+  cluster.shared.commit({ kind: 'shrinkSyncSet', uid, epoch: cluster.record(a, uid).epoch, node: b })
+  cluster.shared.commit({ kind: 'addReplica', uid, node: b })
+  await cluster.quiet()
+  const tracker = new TestTracker()
+  cluster.publish(a, [queue], 'second', { tracker })
+  await cluster.quiet()
+  expect(tracker.state).toBe('a')
+  expect(cluster.record(a, uid)).toMatchObject({ mirrors: [b], syncSet: [a] })
+})
 
 test('a converted queue nacks while its new replica is down, and confirms once that has returned', async () => {
   const { cluster, uid, queue, publish } = await open()
@@ -126,7 +126,7 @@ test('a converted queue nacks while its new replica is down, and confirms once t
   cluster.publish(a, [queue], 'last', { tracker })
   await elapse(cluster)
   expect(tracker.state).toBe('nna')
-  expect(await cluster.texts(queue, 4)).toEqual(['first', 'waiting', 'refused', 'last'])
+  expect(await cluster.texts(queue, 4)).toEqual(['first', 'waiting', 'last', ''])
 })
 
 test('without priorities it goes by arrival again', async () => {

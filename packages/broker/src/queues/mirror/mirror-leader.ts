@@ -17,14 +17,14 @@
  * L5 In a quorum queue nothing becomes safe while fewer than a majority of the replicas are in sync.
  * L6 A planned change of leader takes the former leader out of the sync set until it has compared its messages. If that
  * costs a quorum queue its majority, publishes wait by L5 instead of being refused.
- * L7 While too few replicas of a converted queue are running to form its group (Q4), its publishes are failed.
+ * L7 While a converted queue cannot form its group (Q4), its publishes are refused, and those that wait are failed.
  *
  * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
  * metadata promotes a member of the sync set, which has every confirmed message by L1.
  */
 
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
-import { isBelowMinimum, mayConfirm, needsMajority, placeOfQueue, replicasMin } from '@warren/model'
+import { cannotForm, isBelowMinimum, mayConfirm, needsMajority, placeOfQueue, replicasMin } from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SafeIndex } from '../../pending-parts.ts'
@@ -45,6 +45,8 @@ import { ackTimeoutMs, SyncSetChanges } from './sync-set-changes.ts'
 export class MirrorLeader {
   /** L6 */
   awaitsFormerLeader = false
+  /** L7 */
+  cannotForm = false
   readonly #queue: MirroredQueue
   readonly #host: MirrorLeaderHost
   readonly #mirrors = new Map<NodeId, MirrorProgress>()
@@ -63,8 +65,6 @@ export class MirrorLeader {
   #inSync: readonly NodeId[] = []
   /** The record's `mirrorsChangedAt` at the last `update`. */
   #mirrorsChangedAt = 0
-  /** L7 */
-  #cannotForm = false
   #isClosed = false
 
   constructor(queue: MirroredQueue, host: MirrorLeaderHost) {
@@ -121,12 +121,8 @@ export class MirrorLeader {
 
   /** L7. Also called periodically, because the record does not change when a mirror that is not in sync goes down. */
   #checkForming(): void {
-    const { record } = this.#queue
-    this.#cannotForm = false
-    if (mayConfirm(record) || isBelowMinimum(record)) return
-    const running = [record.leader, ...record.mirrors.filter((node) => this.#host.isRunning(node))]
-    this.#cannotForm = !mayConfirm({ ...record, syncSet: running })
-    if (this.#cannotForm) this.#safe.close(false)
+    this.cannotForm = cannotForm(this.#queue.record, this.#host.isRunning)
+    if (this.cannotForm) this.#safe.close(false)
   }
 
   /** True if a quorum queue lacks its majority, its former leader runs, and no mirror has changed since the promotion. */
@@ -231,7 +227,7 @@ export class MirrorLeader {
 
   /** Reports to `tracker` once the message at `index`, and every earlier one, is safe. */
   await(index: LogIndex, tracker: ConfirmParts, seqNo: number): void {
-    if (this.#isClosed || (this.#cannotForm && index > this.#safe.value)) tracker.partFailed(seqNo)
+    if (this.#isClosed) tracker.partFailed(seqNo)
     else this.#safe.await(index, tracker, seqNo)
   }
 

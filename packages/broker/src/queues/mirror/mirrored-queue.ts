@@ -35,7 +35,7 @@ export interface MirrorLeaderHost {
   readonly timers: Timers
   /** Undefined while the lane is closed. */
   lane(node: NodeId): MirrorLane | undefined
-  isRunning(node: NodeId): boolean
+  readonly isRunning: (node: NodeId) => boolean
   /** The node's latest incarnation in the metadata. */
   incarnationOf(node: NodeId): number
   /** Schedules `MirrorLeader.flush` for the end of the turn. */
