@@ -167,7 +167,7 @@ export class Admission {
 
   /** Whether the queue accepts all messages of a commit. Duplicates and filtered messages count like any other. */
   askAll({ count, bodyBytes, entries }: Demand, needsReplicas: boolean): 'taken' | 'refused' | 'unsafe' {
-    if (this.#isBelowMinimum && needsReplicas) return 'unsafe'
+    if (needsReplicas && this.#lacksReplicas) return 'unsafe'
     if (entries !== undefined && this.#dependencies.judgeOf(this.#queue.record.uid)?.acceptsAll(entries) !== true)
       return 'refused'
     return count === 0 || this.#checkLengths(bodyBytes, count) === 'taken' ? 'taken' : 'refused'
@@ -195,8 +195,12 @@ export class Admission {
     return admittance
   }
 
+  get #lacksReplicas(): boolean {
+    return this.#isBelowMinimum || this.#queue.mirrors?.cannotForm === true
+  }
+
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
-    if (isConfirmed && (this.#isBelowMinimum || this.#queue.mirrors?.cannotForm === true)) return 'unsafe'
+    if (isConfirmed && this.#lacksReplicas) return 'unsafe'
     if (this.isTransactional) return this.#askJudge(message)
     if (message.isCommitted) return this.#askOnce(message)
     if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn) return this.#checkLengths(message.bodyBytes)
