@@ -34,7 +34,8 @@ async function cluster(seed: number) {
     node.start()
   }
   const [a, b] = [nodes.get(A), nodes.get(B)] as [MirrorNode, MirrorNode] // Both were set.
-  expect(await world.runSettled(WAIT_MS, () => a.isServing && b.isServing)).toBe(true)
+  // The modelled consensus loses and delays proposals, so an announcement can take several attempts.
+  expect(await world.runSettled(6 * WAIT_MS, () => a.isServing && b.isServing)).toBe(true)
   return { world, sides, a, b }
 }
 
