@@ -98,6 +98,8 @@ export function runFailover(count: number, connectedMax: number): Promise<void> 
       await published
       await fleet.order({ action: 'receive', rounds: 2 })
     })
+    // The devices may have used all connections of the publisher's node.
+    await fleet.order({ action: 'disconnect' })
     await step('publish to each offline session', () => publishRound(publisherPort, 1, topicsOf(0, online.first)))
     await step('resume the offline sessions, and receive both messages', async () => {
       for (const group of groups.slice(0, -1)) {
