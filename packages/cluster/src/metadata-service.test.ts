@@ -34,7 +34,7 @@ test('three nodes elect one leader, and a proposal on any of them shows on all',
   expect(nodes.filter((node) => node.service.isLeader)).toHaveLength(1)
   for (const node of nodes) {
     expect(node.commit(addVhost(node.name)).ok).toBe(true)
-    expect(vhosts(node)).toContain(node.name) // M3: the proposer's own replica shows it before it is told.
+    expect(vhosts(node)).toContain(node.name) // METADATA-3: the proposer's own replica shows it before it is told.
   }
   cluster.run(1000)
   const hashes = nodes.map((node) => node.service.metadata.hash())
@@ -67,7 +67,7 @@ test('events reach listeners in apply order and before the proposer is told', ()
   const unsubscribe = a.service.onEvents(() => seen.push('never'))
   unsubscribe()
   a.service.propose(addVhost('x'), () => seen.push('done'))
-  expect(seen).toEqual([]) // M1: not inside the call.
+  expect(seen).toEqual([]) // METADATA-1: not inside the call.
   cluster.until(() => seen.includes('done'), 'an outcome')
   expect(seen[0]).toMatch(/^vhostAdded \d+$/)
   expect(seen.at(-1)).toBe('done')

@@ -3,14 +3,14 @@
  * to the leader and monitors the peers. It is synchronous, so the simulator runs it unchanged: inputs are lane
  * messages, store completions, timers and calls; outputs are calls to the ports and callbacks.
  *
- * M1 `propose` calls `done` once, never inside the call. A success or a domain error from the log has been applied to
- *    the local replica by then. After 'unavailable', the command may or may not take effect.
- * M2 A command is applied at most once, however often it was sent: the state records (proposer, sequence).
- * M3 Outcomes come from the local apply, never from the leader's response. A client gets its response only when the
- *    change is visible on this node and on all others that serve clients (V1 in consensus/visibility).
- * M4 Listeners receive events in apply order, which is the same on every node, before the proposer's `done`.
- * M5 When `barrier` succeeds, the local replica has everything that was committed before the call.
- * M6 Only the Raft leader changes the voters or proposes nodeDown for another node.
+ * METADATA-1 `propose` calls `done` once, never inside the call. A success or a domain error from the log has been
+ * applied to the local replica by then. After 'unavailable', the command may or may not take effect.
+ * METADATA-2 A command is applied at most once, however often it was sent: the state records (proposer, sequence).
+ * METADATA-3 Outcomes come from the local apply, never from the leader's response. A client gets its response only when
+ * the change is visible on this node and on all others that serve clients (VISIBLE-1 in consensus/visibility).
+ * METADATA-4 Listeners receive events in apply order, which is the same on every node, before the proposer's `done`.
+ * METADATA-5 When `barrier` succeeds, the local replica has everything that was committed before the call.
+ * METADATA-6 Only the Raft leader changes the voters or proposes nodeDown for another node.
  *
  * Failures:
  * - The leader crashes: its uncommitted proposals may be lost, so each proposer resends them to the new leader.

@@ -2,10 +2,11 @@
  * Verifies that a migration has lost no message while clients keep running. Queue lengths change all the time, so they
  * are not compared between the brokers. These invariants hold at any moment instead:
  *
- * V1 A broker's own publish count, read later and once it has caught up, covers all that it confirmed to the shovels.
- * V2 A queue from which nothing has been consumed contains every message that the shovels sampled.
- * V3 A message that was in a source queue is still there, was moved, or left it in a way that the queue explains: through
- *    a client or a TTL. Each shovel checks this against exact queue lengths whenever it is idle.
+ * VERIFY-1 A broker's own publish count, read later and once it has caught up, covers all that it confirmed to the
+ * shovels.
+ * VERIFY-2 A queue from which nothing has been consumed contains every message that the shovels sampled.
+ * VERIFY-3 A message that was in a source queue is still there, was moved, or left it in a way that the queue explains:
+ * through a client or a TTL. Each shovel checks this against exact queue lengths whenever it is idle.
  */
 
 import { ok, type QueueName, type Result, type VhostName } from '@warren/kernel'

@@ -3,11 +3,11 @@
  * events on every node. It uses no clock, randomness or I/O; the proposer puts every non-deterministic value into the
  * command.
  *
- * I1 Equal states have equal hashes, whether they were built by commands or restored from a snapshot.
- * I2 Iteration is in order of creation, which a snapshot preserves.
- * I3 A refused or repeated proposal changes nothing but the proposer sessions.
- * I4 Records are immutable.
- * I5 The routing tables are the state itself, so they cannot disagree with it.
+ * MODEL-1 Equal states have equal hashes, whether they were built by commands or restored from a snapshot.
+ * MODEL-2 Iteration is in order of creation, which a snapshot preserves.
+ * MODEL-3 A refused or repeated proposal changes nothing but the proposer sessions.
+ * MODEL-4 Records are immutable.
+ * MODEL-5 The routing tables are the state itself, so they cannot disagree with it.
  */
 
 import {

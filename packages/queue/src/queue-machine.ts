@@ -3,24 +3,26 @@
  * message ends. It knows messages as numbers (index, position, meta) and consumers by their credit. The host owns the
  * contents, the log, the lanes and the time (`nowMs`, which never decreases).
  *
- * M1 Each index is in exactly one state: ready, unacked, delayed, leaving or gone. The host's `gone` is called exactly
- * once for it.
- * M2 Ready messages are delivered in the queue's order (order/). A requeued message regains its original position.
- * M3 Indexes only grow and are never reused.
- * M4 A removed or inactive consumer never receives a message.
- * M5 A consumer that reported no credit is not asked again before `creditAvailable`.
- * M6 An expired message is delivered only to a consumer that could take it on arrival.
- * M7 Length limits count the ready and delayed messages that remain after all possible deliveries.
- * M8 No message is delivered unless `reach` allows it, so the next leader knows that it may have been delivered.
- * M9 A message to be dead-lettered is leaving until its dead letter is safe: not ready, but still in the log and on the
- * mirrors.
- * M10 A paged-out message (`MessageContents`) is not delivered and blocks the messages after it. It can still end.
- * M11 A single active consumer that takes over from a live one receives nothing until all unacked messages are settled.
- * M12 While inherited messages are unloaded (`UnloadedMessages`), the host calls neither `pump`, `get` nor `purge`.
- * M13 A paused queue delivers nothing. Its messages expire and overflow as if no consumer had credit.
+ * QUEUE-1 Each index is in exactly one state: ready, unacked, delayed, leaving or gone. The host's `gone` is called
+ * exactly once for it.
+ * QUEUE-2 Ready messages are delivered in the queue's order (order/). A requeued message regains its original position.
+ * QUEUE-3 Indexes only grow and are never reused.
+ * QUEUE-4 A removed or inactive consumer never receives a message.
+ * QUEUE-5 A consumer that reported no credit is not asked again before `creditAvailable`.
+ * QUEUE-6 An expired message is delivered only to a consumer that could take it on arrival.
+ * QUEUE-7 Length limits count the ready and delayed messages that remain after all possible deliveries.
+ * QUEUE-8 No message is delivered unless `reach` allows it, so the next leader knows that it may have been delivered.
+ * QUEUE-9 A message to be dead-lettered is leaving until its dead letter is safe: not ready, but still in the log and
+ * on the mirrors.
+ * QUEUE-10 A paged-out message (`MessageContents`) is not delivered and blocks the messages after it. It can still end.
+ * QUEUE-11 A single active consumer that takes over from a live one receives nothing until all unacked messages are
+ * settled.
+ * QUEUE-12 While inherited messages are unloaded (`UnloadedMessages`), the host calls neither `pump`, `get` nor
+ * `purge`.
+ * QUEUE-13 A paused queue delivers nothing. Its messages expire and overflow as if no consumer had credit.
  *
- * While a consumer has a selector, M2 and M10 hold for each consumer by itself (`SelectiveDispatch`). Otherwise no
- * object, closure or promise is allocated per message.
+ * While a consumer has a selector, QUEUE-2 and QUEUE-10 hold for each consumer by itself (`SelectiveDispatch`).
+ * Otherwise no object, closure or promise is allocated per message.
  */
 import { assert, type LogIndex, NO_TTL, type Position, type PositionBatch, type Result } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueConsumer } from './consumers/consumer-groups.ts'
@@ -89,8 +91,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   #lastLoggedIndex = 0
   #adoptedIndex = 0
   /**
-   * M6: every message up to `#offered` has been offered to all consumers. Those up to `#offeredNext` count as offered after
-   *     the next `pump`.
+   * QUEUE-6: every message up to `#offered` has been offered to all consumers. Those up to `#offeredNext` count as
+   *     offered after the next `pump`.
    */
   #offered = 0
   #offeredNext = 0
@@ -109,7 +111,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   #absent: Set<number> | undefined = undefined
   /** The single active consumer that has resumed, and its own messages, for which it does not wait. */
   #resumed: { readonly consumer: QueueConsumer<Request>; readonly indexes: readonly LogIndex[] } | undefined = undefined
-  /** M13. The host pumps after it resumes deliveries. */
+  /** QUEUE-13. The host pumps after it resumes deliveries. */
   isPaused = false
   /** The message that `get` took. */
   gotIndex = 0 as LogIndex
@@ -227,14 +229,17 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#roster.setSingleActive(options.singleActiveConsumer, options.isQuorum === true)
   }
 
-  /** True if `count` publishes of this total size do not all fit. Call `pump` first if it can deliver anything (M7). */
+  /**
+   * True if `count` publishes of this total size do not all fit. Call `pump` first if it can deliver anything
+   * (QUEUE-7).
+   */
   isFullFor(bodyBytes: number, count = 1): boolean {
     return this.#drops.isFullFor(bodyBytes, this.readyCount + count - 1, this.readyBytes)
   }
 
   /**
-   * Takes over the messages of the log or a replica, unloaded (M12). `stored.load` passes them to `adoptAll`, which
-   * must call `adopt` for each. Call before any `enqueue`.
+   * Takes over the messages of the log or a replica, unloaded (QUEUE-12). `stored.load` passes them to `adoptAll`,
+   * which must call `adopt` for each. Call before any `enqueue`.
    */
   inherit(messages: MessageFeed, lastIndex: LogIndex, adoptAll: (batch: PositionBatch) => void): void {
     if (messages.size > 0) this.stored.unloaded = new UnloadedMessages(messages, adoptAll)
@@ -315,7 +320,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     this.#roster.handOver(consumer)
   }
 
-  /** Makes a single active consumer wait for messages that unregistered clients still hold (M11). */
+  /** Makes a single active consumer wait for messages that unregistered clients still hold (QUEUE-11). */
   awaitHolders(): void {
     this.#isSettling ||= this.#roster.isSingleActive
   }
@@ -323,7 +328,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /**
    * The consumer holds these unacknowledged messages from an earlier registration. It continues with their groups, or as
    * the single active consumer, without settling them first: it may acknowledge in batches. A single active consumer
-   * still waits for the messages of other holders (M11).
+   * still waits for the messages of other holders (QUEUE-11).
    */
   resume(consumer: QueueConsumer<Request>, indexes: readonly LogIndex[]): void {
     if (this.#isSettling && this.#roster.isSingleActive && this.#roster.reinstate(consumer)) {
@@ -354,7 +359,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const isDone = this.#handOut(budget)
     this.#offered = isDone && this.#withheldCount === 0 ? this.#lastIndex : this.#offeredNext
     this.#offeredNext = this.#lastIndex
-    // M6, M7: messages that consumers are waiting for neither expire nor overflow.
+    // QUEUE-6, QUEUE-7: messages that consumers are waiting for neither expire nor overflow.
     if (this.#withheldCount > 0) return false
     if (!isDone || (ready.nextDeadlineMs <= nowMs && this.#drops.expire(nowMs, this.#lastIndex))) return true
     if (this.isOverfull) this.#drops.dropFirst()
@@ -403,7 +408,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
 
   /**
    * A client holds this message from an earlier leader. Returns true if the client's settlement is expected. A single
-   * active consumer's successor waits for it even if this replica never received the message (M11).
+   * active consumer's successor waits for it even if this replica never received the message (QUEUE-11).
    */
   claim(index: LogIndex): boolean {
     if (this.pull(index)) return true
@@ -528,7 +533,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const selective = this.selective?.consumerCount === 0 ? undefined : this.selective
     const { hasPagedOut } = this.#contents // Nothing is paged out during this call.
     if (this.#isSettling || this.#roster.displaced !== undefined) {
-      if (this.#hasOtherHolders()) return true // M11
+      if (this.#hasOtherHolders()) return true // QUEUE-11
       this.#isSettling = false
       this.#resumed = undefined
       this.#roster.displaced = undefined

@@ -33,7 +33,7 @@ export class Member {
   /** Ticks since the last message from the leader, or since this election began. */
   #electionElapsedTicks = 0
   #electionTimeout = 0
-  /** The last pre-vote that was ignored because the leader seemed alive (I8). `leaderGone` answers it. */
+  /** The last pre-vote that was ignored because the leader seemed alive (RAFT-8). `leaderGone` answers it. */
   #ignored: { readonly request: RequestVote; ticksLeft: number } | undefined = undefined
   /** After `leaderGone`: this server is the only other voter, so it campaigns at once if the first one cannot win. */
   #isSecondOfTwo = false
@@ -147,7 +147,7 @@ export class Member {
     return this.#isVoter && this.#state.log.configuration.voters.length === 1
   }
 
-  /** Whether a leader is known to be alive. Vote requests are then ignored (I8). */
+  /** Whether a leader is known to be alive. Vote requests are then ignored (RAFT-8). */
   get #hasLease(): boolean {
     if (this.#role.kind === 'leader') return true // The quorum check makes an isolated leader step down in time.
     return this.#leader !== undefined && this.#electionElapsedTicks < this.#state.limits.electionTicks
@@ -278,7 +278,9 @@ export class Member {
     else this.#leadIfElected(side)
   }
 
-  /** A candidate's own vote counts only once persisted. After a crash it could otherwise vote twice in a term (I1). */
+  /**
+   * A candidate's own vote counts only once persisted. After a crash it could otherwise vote twice in a term (RAFT-1).
+   */
   #leadIfElected(granted: ReadonlySet<PeerId>): void {
     if (!this.#state.isTermSaved || granted.size < quorumOf(this.#state.log.configuration)) return
     this.#lead(undefined)

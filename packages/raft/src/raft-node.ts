@@ -4,21 +4,21 @@
  * pieces, single-server membership changes, ReadIndex and leadership transfer. "Raft §n" cites "In Search of an
  * Understandable Consensus Algorithm", and "dissertation" cites Ongaro's. Code and tests cite these invariants:
  *
- * I1. There is at most one leader per term. A server votes once per term and persists the vote before it counts, even a
- *     vote for itself.
- * I2. A vote or an acceptance of entries is sent only after it is persisted. A leader may send entries before it has
- *     persisted them, but only once its term is persisted, or it could lead the same term again after a restart.
- * I3. Two logs that have an entry with the same index and term are identical up to that entry.
- * I4. A leader counts replicas only for entries of its own term (figure 8), and counts itself only up to its stable
- *     index. A follower that forms a majority with the leader applies the same rule to infer commits from the leader's
- *     stable index and its own.
- * I5. Only persisted and committed entries are applied, in order and once.
- * I6. A configuration takes effect when it is appended. There is one change at a time, and none before an entry of the
- *     leader's term is committed. The majorities of any two configurations in effect therefore overlap.
- * I7. A learner's acknowledgements do not count after its promotion, because learners may keep their log in memory.
- * I8. A server with a live leader grants no votes, except in a leadership transfer.
- * I9. A persisted commit index covers only entries persisted by earlier writes, because a crash may preserve any part
- *     of one write.
+ * RAFT-1 There is at most one leader per term. A server votes once per term and persists the vote before it counts,
+ * even a vote for itself.
+ * RAFT-2 A vote or an acceptance of entries is sent only after it is persisted. A leader may send entries before it has
+ * persisted them, but only once its term is persisted, or it could lead the same term again after a restart.
+ * RAFT-3 Two logs that have an entry with the same index and term are identical up to that entry.
+ * RAFT-4 A leader counts replicas only for entries of its own term (figure 8), and counts itself only up to its stable
+ * index. A follower that forms a majority with the leader applies the same rule to infer commits from the leader's
+ * stable index and its own.
+ * RAFT-5 Only persisted and committed entries are applied, in order and once.
+ * RAFT-6 A configuration takes effect when it is appended. There is one change at a time, and none before an entry of
+ * the leader's term is committed. The majorities of any two configurations in effect therefore overlap.
+ * RAFT-7 A learner's acknowledgements do not count after its promotion, because learners may keep their log in memory.
+ * RAFT-8 A server with a live leader grants no votes, except in a leadership transfer.
+ * RAFT-9 A persisted commit index covers only entries persisted by earlier writes, because a crash may preserve any
+ * part of one write.
  *
  * Flow: a proposal is appended to the log, then sent and persisted in parallel. Replies commit it, it appears in
  * `Ready.committed`, and empty appends notify the followers. With `setDiskFirst` the leader persists before it sends,

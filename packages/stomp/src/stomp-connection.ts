@@ -2,8 +2,9 @@
  * One STOMP client: login, the loop that executes its frames, heartbeats and the close. `receive` never throws because of
  * a client's input.
  *
- * S4 Frames are executed one at a time. While one waits, later input is buffered; above a limit the socket is not read.
- * S5 Frames that arrived before the transport closed are still executed, within the close timeout, unless an alarm
+ * STOMP-4 Frames are executed one at a time. While one waits, later input is buffered; above a limit the socket is not
+ * read.
+ * STOMP-5 Frames that arrived before the transport closed are still executed, within the close timeout, unless an alarm
  * blocks them.
  */
 import { ByteWriter } from '@warren/codec'

@@ -1,12 +1,14 @@
 /**
  * What programs are owed that publish and take messages over HTTP.
  *
- * H1 What was confirmed comes until somebody has acknowledged or rejected it, in time and with its token. Nothing comes that was not published,
- *    or was called unroutable.
- * H2 A token answers for the deliveries that it was given for: not for a later one of the same message, whoever leads its queue by then.
- * H3 A token is unknown once its time has passed or its node has started anew, and to another user.
- * H4 What comes again is marked so.
- * H5 Where nothing fails, each answer in time is carried out, and a message comes again only when it was given back or its time has passed.
+ * SIM-HTTP-1 What was confirmed comes until somebody has acknowledged or rejected it, in time and with its token.
+ * Nothing comes that was not published, or was called unroutable.
+ * SIM-HTTP-2 A token answers for the deliveries that it was given for: not for a later one of the same message, whoever
+ * leads its queue by then.
+ * SIM-HTTP-3 A token is unknown once its time has passed or its node has started anew, and to another user.
+ * SIM-HTTP-4 What comes again is marked so.
+ * SIM-HTTP-5 Where nothing fails, each answer in time is carried out, and a message comes again only when it was given
+ * back or its time has passed.
  */
 import type { World } from '@warren/sim'
 import { Ledger } from '@warren/testkit/ledger'
@@ -63,19 +65,19 @@ export class HttpLedger {
     const entry = this.#messages.get(id)
     const { deliveries, isUnroutable, isGone } = entry
     this.counts[deliveries.length === 0 ? 'came' : 'cameAgain'] += 1
-    if (isUnroutable) this.#world.fail(`${id} comes, and was unroutable`) // H1
+    if (isUnroutable) this.#world.fail(`${id} comes, and was unroutable`) // SIM-HTTP-1
     if (!isRedelivered && deliveries.some((earlier) => isBefore(earlier, delivery)))
-      this.#world.fail(`${id} comes again, and is not marked`) // H4
-    if (this.#isFaultless && isGone) this.#world.fail(`${id} comes again, and was answered for`) // H5
+      this.#world.fail(`${id} comes again, and is not marked`) // SIM-HTTP-4
+    if (this.#isFaultless && isGone) this.#world.fail(`${id} comes again, and was answered for`) // SIM-HTTP-5
     if (this.#isFaultless && deliveries.some(({ heldUntilMs }) => came.atMs < heldUntilMs))
-      this.#world.fail(`${id} comes again, and somebody has it`) // H5
+      this.#world.fail(`${id} comes again, and somebody has it`) // SIM-HTTP-5
     deliveries.push(delivery)
   }
 
   /** An answer that ends the message is about to be sent with a token that may still be known. */
   ending(delivery: Delivery): void {
     const entry = this.#messages.get(delivery.id)
-    // H2: if this ended it, it would be missing in the end.
+    // SIM-HTTP-2: if this ended it, it would be missing in the end.
     if (entry.deliveries.some((later) => isBefore(delivery, later))) this.counts.outdated += 1
     else entry.isSettled = true
   }
@@ -85,7 +87,7 @@ export class HttpLedger {
     this.#messages.get(id).isGone = true
   }
 
-  /** H1 */
+  /** SIM-HTTP-1 */
   owed(): readonly string[] {
     return [...this.#messages.owed().keys()]
   }

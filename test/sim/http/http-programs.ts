@@ -126,7 +126,10 @@ export class HttpPrograms {
     if (world.chance(0.1)) this.#after(pause(), () => this.#answerAsOtherUser(batch))
   }
 
-  /** H2: earlier deliveries of these are acknowledged now that somebody else has them. Whether a token of one may still be known. */
+  /**
+   * SIM-HTTP-2: earlier deliveries of these are acknowledged now that somebody else has them. Whether a token of one
+   * may still be known.
+   */
   #answerForgotten(tagged: Tagged): boolean {
     const { world } = this.#dependencies
     const earlier = tagged.flatMap(([, { id }]) => this.#forgotten.get(id) ?? [])
@@ -158,10 +161,10 @@ export class HttpPrograms {
     const status = (await this.#ask(request, way))?.status
     const ids = part.map(([, { id }]) => id).join()
     world.note('answered', kind, ids, isLate ? 'late' : '', status)
-    if (isLate && status === 200) world.fail(`the token of ${ids} is known beyond its time, or its node's`) // H3
+    if (isLate && status === 200) world.fail(`the token of ${ids} is known beyond its time, or its node's`) // SIM-HTTP-3
     // Questions between nodes get lost in every run.
     const isLost = status === undefined && httpOf(way.node) !== batch.holder
-    if (isFaultless && isInTime && status !== 200 && !isLost) world.fail(`the answer for ${ids} gets ${status}`) // H5
+    if (isFaultless && isInTime && status !== 200 && !isLost) world.fail(`the answer for ${ids} gets ${status}`) // SIM-HTTP-5
     if (status !== 200) return
     if (kind !== 'requeue') for (const [, delivery] of part) ledger.ended(delivery)
     if (world.chance(0.2) && (await this.#ask(request))?.status === 200) world.fail(`${ids} are answered for twice`)
@@ -169,7 +172,7 @@ export class HttpPrograms {
 
   async #answerAsOtherUser({ token }: Batch): Promise<void> {
     const response = await this.#ask({ path: '/taken/:token', parameters: { token }, body: {}, user: 'stranger' })
-    if (response?.status === 200) this.#dependencies.world.fail('a token is known to another user') // H3
+    if (response?.status === 200) this.#dependencies.world.fail('a token is known to another user') // SIM-HTTP-3
   }
 
   #way(): Way {

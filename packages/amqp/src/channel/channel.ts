@@ -1,9 +1,10 @@
 /**
  * One channel of a connection. Its methods are executed in order, one at a time.
  *
- * C1 While the session channel is busy, or the client does not read its responses, later frames are copied to the
- * backlog. Above its limit the connection stops reading; nothing is dropped.
- * C2 After channel.close was sent, only channel.open, close and close-ok are processed, including those in the backlog.
+ * CHANNEL-1 While the session channel is busy, or the client does not read its responses, later frames are copied to
+ * the backlog. Above its limit the connection stops reading; nothing is dropped.
+ * CHANNEL-2 After channel.close was sent, only channel.open, close and close-ok are processed, including those in the
+ * backlog.
  */
 
 import {

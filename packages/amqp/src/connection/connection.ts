@@ -2,13 +2,13 @@
  * One client's connection: protocol header, handshake, session and close. `receive` never throws because of a client's
  * input. Output is collected in the outbox.
  *
- * N1 A channel error closes that channel, and any other protocol error this connection. Other connections are
+ * AMQP-1 A channel error closes that channel, and any other protocol error this connection. Other connections are
  * unaffected.
- * N2 After connection.close was sent, only close and close-ok are processed, and the wait for them is bounded.
- * N3 Frames that preceded connection.close or the end of the transport are processed within the close timeout, unless
- * an alarm blocks them.
- * N4 While the broker does not read, missed heartbeats do not close the connection.
- * N5 After close-ok the client closes the socket, so that its data in flight causes no reset. That wait is bounded.
+ * AMQP-2 After connection.close was sent, only close and close-ok are processed, and the wait for them is bounded.
+ * AMQP-3 Frames that preceded connection.close or the end of the transport are processed within the close timeout,
+ * unless an alarm blocks them.
+ * AMQP-4 While the broker does not read, missed heartbeats do not close the connection.
+ * AMQP-5 After close-ok the client closes the socket, so that its data in flight causes no reset. That wait is bounded.
  */
 import {
   AmqpError,
@@ -298,7 +298,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#finish()
   }
 
-  /** Sends close-ok and waits for the client to close the socket (N5). */
+  /** Sends close-ok and waits for the client to close the socket (AMQP-5). */
   #confirmClose(): void {
     this.write(0, { kind: 'connection.close-ok' })
     this.#state = 'closed'

@@ -2,10 +2,11 @@
  * One client's connection: handshake, sessions, idle time-outs and close. `receive` never throws because of a client's
  * input.
  *
- * N1 Frames that preceded a close or the end of the transport are processed, within the close timeout, unless an alarm
- * blocks them. The answer to a close follows the requeue of the client's messages.
- * N2 During a resource alarm the sessions close their windows, and the connection keeps reading, so that its consumers can
- * settle. Transfers that still arrive wait for the end of the alarm, and a client that sends too many is not read.
+ * AMQPCONN-1 Frames that preceded a close or the end of the transport are processed, within the close timeout, unless
+ * an alarm blocks them. The answer to a close follows the requeue of the client's messages.
+ * AMQPCONN-2 During a resource alarm the sessions close their windows, and the connection keeps reading, so that its
+ * consumers can settle. Transfers that still arrive wait for the end of the alarm, and a client that sends too many is
+ * not read.
  */
 
 import { InvariantError } from '@warren/kernel'
@@ -281,7 +282,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#end()
   }
 
-  /** N1 */
+  /** AMQPCONN-1 */
   #finish(): void {
     this.#wait('finishing', this.broker.services.config.closeTimeoutMs)
     this.#sessions?.finish(() => {

@@ -37,7 +37,7 @@ export class ClusterSnapshot {
     const cluster = this.#cluster
     // A node that does not answer matters only if it leads a queue, and then it refuses the seal.
     const answers = await Promise.all(this.#nodes.map((node) => cluster.service.ask(node, 'open', { backup: this.id })))
-    const setback = await cluster.barrier() // B1: the leaders are those of a moment at which all nodes are open.
+    const setback = await cluster.barrier() // SNAPSHOT-1: these are the leaders while all nodes are open.
     if (setback !== undefined) return setback
     const reachable: QueueRecord[] = []
     for (const queue of [...cluster.metadata.queues()].filter(isSelected)) {

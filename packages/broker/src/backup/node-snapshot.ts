@@ -1,10 +1,11 @@
 /**
  * One node's part of a backup (decision 0040). It is opened on all nodes, and then sealed queue by queue.
  *
- * B1 From the opening on, a message that may have moved to another queue is retained. No queue is sealed before all nodes
- * are open. So a message that is in any queue at that moment is in that queue's snapshot, wherever it moves afterwards.
- * B2 From its seal on, a queue's snapshot retains every message that leaves before it is read. So it survives consumers,
- * a purge, the deletion of the queue and a leader change. It does not survive this node.
+ * SNAPSHOT-1 From the opening on, a message that may have moved to another queue is retained. No queue is sealed before
+ * all nodes are open. So a message that is in any queue at that moment is in that queue's snapshot, wherever it moves
+ * afterwards.
+ * SNAPSHOT-2 From its seal on, a queue's snapshot retains every message that leaves before it is read. So it survives
+ * consumers, a purge, the deletion of the queue and a leader change. It does not survive this node.
  */
 import type { Clock, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'

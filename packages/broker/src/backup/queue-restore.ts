@@ -94,7 +94,7 @@ export class QueueRestore {
   async write(first: number, entries: readonly MessageEntry[]): Promise<QueueWrite | undefined> {
     const queue = this.#queue
     if (this.#merge !== undefined && !(await this.#merge.catchUp())) return undefined
-    while (parseProgress(this.#text).count > 0) if (!(await this.#finishBatch())) return undefined // P2
+    while (parseProgress(this.#text).count > 0) if (!(await this.#finishBatch())) return undefined // RESTORE-2
     if (queue.isClosed || isBelowMinimum(queue.record) || this.#dependencies.transactions?.isLoaded === false) {
       return undefined
     }
@@ -108,7 +108,7 @@ export class QueueRestore {
     if (isOutdated === undefined) return undefined
     const batch = missing.map((entry) => (entry.record !== undefined && isOutdated(entry.record) ? NO_ENTRY : entry))
     const outdated = batch.filter((entry) => entry === NO_ENTRY).length
-    queue.pump.notes.beginRestoredBatch() // P4
+    queue.pump.notes.beginRestoredBatch() // RESTORE-4
     try {
       this.#addBatch(done, batch)
       return (await this.#finishBatch()) ? { skipped, outdated } : undefined
@@ -124,7 +124,7 @@ export class QueueRestore {
   #addBatch(done: number, entries: readonly MessageEntry[]): void {
     const queue = this.#queue
     const first = queue.nextIndex
-    queue.note(this.#key, progressText({ done, first, count: entries.length })) // P1
+    queue.note(this.#key, progressText({ done, first, count: entries.length })) // RESTORE-1
     try {
       for (const entry of entries) this.#add(entry)
     } catch (error) {

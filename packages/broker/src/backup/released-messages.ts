@@ -36,7 +36,10 @@ export class ReleasedMessages {
   readonly #releases = new Map<number, Release>()
   readonly #plans = new Set<string>()
 
-  /** Remembers the queue's present plans for the messages up to `last`. A plan outlasts its messages (`Releaser`, R3). */
+  /**
+   * Remembers the queue's present plans for the messages up to `last`. A plan outlasts its messages (`Releaser`,
+   * RELEASE-3).
+   */
   readPlans({ uid, notes }: Pick<LocalQueue, 'uid' | 'notes'>, last: number): void {
     for (const note of notes.startingWith(PLAN_NOTE)) {
       if (this.#plans.has(note[0])) continue

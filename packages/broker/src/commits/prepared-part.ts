@@ -3,8 +3,8 @@
  *
  * PART-1 Until it is applied or aborted, a part has its space reserved, and the messages that it removes are locked.
  * PART-2 The indexes of its messages are noted before the messages are written. A later leader writes the missing ones.
- * PART-3 The part is deleted once its messages are safe, and they are delivered only after that (`DeliveryNotes`, D8). So
- * a message that is missing was never consumed.
+ * PART-3 The part is deleted once its messages are safe, and they are delivered only after that (`DeliveryNotes`,
+ * DELIVERY-8). So a message that is missing was never consumed.
  */
 import { type LogIndex, MessageRef } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '@warren/queue'

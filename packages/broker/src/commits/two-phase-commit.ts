@@ -72,7 +72,7 @@ export class TwoPhaseCommit {
     this.#ask(uid, request, (answer) => this.#answered(uid, answer, isRepeated))
   }
 
-  /** The queue was deleted, or serves the clean MQTT sessions of a node that has ended (`ResendBuffer`, K5). */
+  /** The queue was deleted, or serves the clean MQTT sessions of a node that has ended (`ResendBuffer`, RESEND-5). */
   #isGone(uid: QueueUid): boolean {
     const { metadata, directory } = this.#dependencies
     const record = metadata.metadata.queueByUid(uid)

@@ -1,12 +1,15 @@
 /**
  * Dead-letters the messages of one queue, on its leader.
  *
- * W1 A message stays in its queue until every target queue has confirmed it. It is published again, to the targets that
- *    lack it, for as long as that takes. So a target may get it twice, but not one that dead-letters it on overflow.
- * W2 A target gets the messages in the order in which they died. After a refusal nothing more is published until every
- *    refused message is back in its place; the target refuses those that were already under way (`RefusedSources`).
- * W3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it is dropped.
- * W4 While dead-lettering is blocked, and only then, the waiting messages are recorded for the next leader.
+ * DEADLETTER-1 A message stays in its queue until every target queue has confirmed it. It is published again, to the
+ * targets that lack it, for as long as that takes. So a target may get it twice, but not one that dead-letters it on
+ * overflow.
+ * DEADLETTER-2 A target gets the messages in the order in which they died. After a refusal nothing more is published
+ * until every refused message is back in its place; the target refuses those that were already under way
+ * (`RefusedSources`).
+ * DEADLETTER-3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it is
+ * dropped.
+ * DEADLETTER-4 While dead-lettering is blocked, and only then, the waiting messages are recorded for the next leader.
  */
 import {
   ByteWriter,
@@ -63,7 +66,7 @@ interface OutgoingDeadLetter extends OutgoingMessage {
   readonly dead: DeadMessage
 }
 
-/** Stores the waiting messages for the next leader (W4). See `DeadLetterNotes`. */
+/** Stores the waiting messages for the next leader (DEADLETTER-4). See `DeadLetterNotes`. */
 interface WaitingNotes {
   readonly lastTurn: number
   readonly capacity: number
@@ -86,7 +89,7 @@ export class DeadLetterWriter {
   readonly #refused = new Set<number>()
   /** The messages that one target has refused, while another has yet to answer. */
   readonly #failing = new Set<LogIndex>()
-  /** The messages that reached no queue, and go to the retention queue next (W3). */
+  /** The messages that reached no queue, and go to the retention queue next (DEADLETTER-3). */
   readonly #unroutable = new Set<number>()
   /** When a message last left, or the first one died. Infinity while there is none. */
   #progressAtMs = Number.POSITIVE_INFINITY
@@ -133,7 +136,7 @@ export class DeadLetterWriter {
     this.#publisher.close()
   }
 
-  /** W4 */
+  /** DEADLETTER-4 */
   #recordIfBlocked(): void {
     if (this.#isClosed || this.#endings.table.size === 0) return
     if (this.blockedCount === 0) {
@@ -152,7 +155,10 @@ export class DeadLetterWriter {
     if (messages.length === RECORDED_AT_ONCE) this.#source.mark()
   }
 
-  /** False if no message waits, during a retry pause (W2), and while the content or the retention queue is awaited. */
+  /**
+   * False if no message waits, during a retry pause (DEADLETTER-2), and while the content or the retention queue is
+   * awaited.
+   */
   #isNextHere(): boolean {
     const index = this.#endings.waitingAt(0)
     if (index === undefined || this.#isPausing || this.#failing.size > 0) return false
@@ -241,7 +247,7 @@ export class DeadLetterWriter {
     this.#source.mark()
   }
 
-  /** W3 */
+  /** DEADLETTER-3 */
   #retain({ index, ending, turn }: DeadMessage): void {
     this.#unroutable.add(index)
     if (!this.#endings.again(index, ending, turn)) this.#notes.forget(turn)
@@ -254,7 +260,7 @@ export class DeadLetterWriter {
     if (this.#endings.again(index, ending, turn)) this.#refused.add(index)
     else this.#notes.forget(turn)
     if (this.#isPausing) return
-    this.#source.mark() // W4
+    this.#source.mark() // DEADLETTER-4
     this.#isPausing = true
     this.#dependencies.timers.after(RETRY_MS, () => {
       this.#isPausing = this.#isClosed

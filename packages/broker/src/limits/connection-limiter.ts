@@ -3,10 +3,10 @@
  * limits). Each node counts its own. Where a limit applies, a new connection or channel waits while the other nodes are
  * asked for their counts. A unique client id is a limit of one connection.
  *
- * L1 A limit is never exceeded, except by the counts of nodes that do not answer. Concurrent requests on one node are
- * served in arrival order. Between nodes, the lower node id goes first: the other node counts its pending requests, and
- * asks again if that node has asked meanwhile, because the earlier answer may be too low.
- * L2 A request is not refused because of another that may be refused too. It waits for that outcome.
+ * LIMITER-1 A limit is never exceeded, except by the counts of nodes that do not answer. Concurrent requests on one
+ * node are served in arrival order. Between nodes, the lower node id goes first: the other node counts its pending
+ * requests, and asks again if that node has asked meanwhile, because the earlier answer may be too low.
+ * LIMITER-2 A request is not refused because of another that may be refused too. It waits for that outcome.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId, Timers } from '@warren/kernel'
@@ -147,7 +147,7 @@ export class ConnectionLimiter {
     slot.isGranted = true
   }
 
-  /** L1 */
+  /** LIMITER-1 */
   #answer(key: string, isBefore: boolean): Counts {
     const taken = this.#taken.get(key)
     if (taken === undefined) return [0, 0]

@@ -2,9 +2,9 @@
  * The retained MQTT messages of one vhost, by topic. They are the messages of an internal quorum queue, and this index is
  * the leader's view of them, which each new leader builds again.
  *
- * T1 The last message of a topic counts. One with an empty body clears the topic.
- * T2 A message is indexed, and its predecessor removed, only once it is safe. So no failover loses both.
- * T3 A lookup follows `catchUp`, and so includes every message that was confirmed before.
+ * RETAINED-1 The last message of a topic counts. One with an empty body clears the topic.
+ * RETAINED-2 A message is indexed, and its predecessor removed, only once it is safe. So no failover loses both.
+ * RETAINED-3 A lookup follows `catchUp`, and so includes every message that was confirmed before.
  */
 import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
 import type { LogIndex, MessageRef, Timers } from '@warren/kernel'
@@ -14,7 +14,7 @@ import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 
-/** The wall time at which a retained message expires. The queue must not expire it itself, because of T1. */
+/** The wall time at which a retained message expires. The queue must not expire it itself, because of RETAINED-1. */
 export const EXPIRES_AT_HEADER = 'x-mqtt-expires-at'
 /** About a millisecond of work. */
 const INDEXED_PER_TURN = 256
@@ -141,7 +141,7 @@ export class RetainedIndex {
       // Deferred, because the queue must not change in the middle of reporting its safe messages.
       this.#directory.whenSafe(this.queue, (isSafe) =>
         this.#timers.soon(() => (isSafe ? this.#indexSlice(upTo, end) : end(false))),
-      ) // T2
+      ) // RETAINED-2
     }
   }
 

@@ -2,11 +2,12 @@
  * The state of a persistent MQTT session besides its messages and subscriptions: its owner and its open QoS 2 exchanges.
  * The leader of the session's queue keeps it in the queue's notes, so it is stored and replicated with the messages.
  *
- * N1 Only the owner changes the state. A claim names the generation that it replaces, so a delayed claim has no effect.
- * N2 The owner numbers its writes. A delayed write has no effect, and a repeated one the same effect.
- * N3 An answer is sent only when the state that it reflects, and every message in the queue, is safe.
- * N4 An outgoing packet id is recorded only for a message that the queue holds. The message is removed before PUBREL is
- * sent, so a recorded id needs a PUBLISH while its message is held, and a PUBREL afterwards.
+ * SESSION-1 Only the owner changes the state. A claim names the generation that it replaces, so a delayed claim has no
+ * effect.
+ * SESSION-2 The owner numbers its writes. A delayed write has no effect, and a repeated one the same effect.
+ * SESSION-3 An answer is sent only when the state that it reflects, and every message in the queue, is safe.
+ * SESSION-4 An outgoing packet id is recorded only for a message that the queue holds. The message is removed before
+ * PUBREL is sent, so a recorded id needs a PUBLISH while its message is held, and a PUBREL afterwards.
  */
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
@@ -42,7 +43,7 @@ export interface SessionState {
 type SessionAnswer =
   | { readonly kind: 'otherOwner'; readonly generation: number }
   | { readonly kind: 'claimed'; readonly state: SessionState }
-  /** `missing` has the indexes of the `sent` changes that were not recorded (N4). */
+  /** `missing` has the indexes of the `sent` changes that were not recorded (SESSION-4). */
   | { readonly kind: 'written'; readonly missing: readonly number[] }
 
 export type SessionNotes = BatchedRequest<SessionQuestion, SessionAnswer>
@@ -74,14 +75,14 @@ function answer(
   const [generationText = 0, sequenceText = 0, owner] = queue.notes.get(OWNER)?.split(' ') ?? []
   const [generation, sequence] = [Number(generationText), Number(sequenceText)]
   const record = (text: string, result: SessionAnswer): void =>
-    directory.noteSafely(queue, [OWNER, `${text} ${question.owner}`], (isSafe) => done(isSafe ? result : undefined)) // N3
+    directory.noteSafely(queue, [OWNER, `${text} ${question.owner}`], (isSafe) => done(isSafe ? result : undefined)) // SESSION-3
   const isOwner = owner === question.owner
   if (!isOwner && (question.kind === 'write' || question.generation !== generation)) {
-    done({ kind: 'otherOwner', generation }) // N1
+    done({ kind: 'otherOwner', generation }) // SESSION-1
   } else if (question.kind === 'claim') {
     record(isOwner ? `${generation} ${sequence}` : `${generation + 1} 0`, { kind: 'claimed', state: stateOf(queue) })
   } else if (question.sequence < sequence) {
-    done(undefined) // N2
+    done(undefined) // SESSION-2
   } else {
     const missing = question.changes.flatMap((change) => apply(queue, change) ?? [])
     record(`${generation} ${question.sequence}`, { kind: 'written', missing })

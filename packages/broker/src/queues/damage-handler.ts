@@ -1,13 +1,13 @@
 /**
  * Handles the messages that this node's log finds damaged.
  *
- * D1 If an in-sync mirror has the message, it becomes the leader, and sends the message to this node like any missing
- * one. A mirror on a draining node is chosen only if no other has the message.
- * D2 If no mirror has the message, it is dropped and the queue continues. A note records the loss until an operator
- * dismisses it.
- * D3 An unacknowledged message is left alone, because its content may never be needed again. It is checked again if it
- * is requeued.
- * D4 A replica asks its leader for the damaged messages, and keeps their indexes until the copies arrive.
+ * REPAIR-1 If an in-sync mirror has the message, it becomes the leader, and sends the message to this node like any
+ * missing one. A mirror on a draining node is chosen only if no other has the message.
+ * REPAIR-2 If no mirror has the message, it is dropped and the queue continues. A note records the loss until an
+ * operator dismisses it.
+ * REPAIR-3 An unacknowledged message is left alone, because its content may never be needed again. It is checked again
+ * if it is requeued.
+ * REPAIR-4 A replica asks its leader for the damaged messages, and keeps their indexes until the copies arrive.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid } from '@warren/kernel'

@@ -3,16 +3,18 @@
  * the node of a client knows what it holds, so the leader asks. This applies where a second delivery would break a
  * promise: message groups, a single active consumer, and (after a leader change) delayed retry.
  *
- * C1 A new leader delivers nothing until every running node has answered. Claimed messages are unacknowledged again.
- * C2 When a session ends, the peer's messages stay unacknowledged until it has answered. The unclaimed ones are requeued.
- * C3 A node answers once it knows the leader's epoch, and from then on settles the claimed messages with that leader.
- *    The answer and those settlements share a lane, so the leader knows every claim before its settlement.
- * C4 The leader stops waiting for a node that is down, and for any node after `CLAIM_WAIT_MS`. A node that was not
- *    asked closes the clients that hold messages of a group before that, and a node that is cut off closes them before
- *    it is declared down (`GroupHolders`).
- * C5 A holder that subscribes again continues with its groups, or as the single active consumer, at once.
- * C6 A new leader can read the group of every claimed message, because a queue with groups delivers only what its sync
- *    set has (D6 in `DeliveryNotes`).
+ * CLAIM-1 A new leader delivers nothing until every running node has answered. Claimed messages are unacknowledged
+ * again.
+ * CLAIM-2 When a session ends, the peer's messages stay unacknowledged until it has answered. The unclaimed ones are
+ * requeued.
+ * CLAIM-3 A node answers once it knows the leader's epoch, and from then on settles the claimed messages with that
+ * leader. The answer and those settlements share a lane, so the leader knows every claim before its settlement.
+ * CLAIM-4 The leader stops waiting for a node that is down, and for any node after `CLAIM_WAIT_MS`. A node that was not
+ * asked closes the clients that hold messages of a group before that, and a node that is cut off closes them before
+ * it is declared down (`GroupHolders`).
+ * CLAIM-5 A holder that subscribes again continues with its groups, or as the single active consumer, at once.
+ * CLAIM-6 A new leader can read the group of every claimed message, because a queue with groups delivers only what its
+ * sync set has (DELIVERY-6 in `DeliveryNotes`).
  *
  * Claims live in memory only. An older node answers with an error, which counts as no claims.
  */
@@ -44,7 +46,7 @@ export interface DeliveryHolder {
   /** Adds its unacknowledged deliveries from that queue to `claims`, and settles them through `queue` from now on. */
   claim(queue: QueueHandle, claims: Claim[]): void
   unackedSources(): readonly UnackedSource[]
-  /** Closes the holder, because the leader of `queue` is about to reassign its message groups (C4). */
+  /** Closes the holder, because the leader of `queue` is about to reassign its message groups (CLAIM-4). */
   groupsLost(queue: QueueRecord): void
 }
 
@@ -68,7 +70,7 @@ export class DeliveryClaims {
     this.#options = options
   }
 
-  /** C1. The queue was opened here with the messages of an earlier leader. */
+  /** CLAIM-1. The queue was opened here with the messages of an earlier leader. */
   collect(queue: LocalQueue): void {
     const { settings } = queue.record
     if (!hasExclusiveHolders(settings) && settings.retry === undefined) return
@@ -96,7 +98,7 @@ export class DeliveryClaims {
     })
   }
 
-  /** C2. The session with `node` has ended while it held these messages. */
+  /** CLAIM-2. The session with `node` has ended while it held these messages. */
   sessionEnded(queue: LocalQueue, node: NodeId, indexes: Float64Array): void {
     if (this.#isStopped || indexes.length === 0 || !hasExclusiveHolders(queue.record.settings)) {
       queue.takeBack(indexes)
@@ -115,7 +117,7 @@ export class DeliveryClaims {
     )
   }
 
-  /** C3. Undefined until this node has applied the epoch. */
+  /** CLAIM-3. Undefined until this node has applied the epoch. */
   answer(uid: QueueUid, epoch: number): readonly Claim[] | undefined {
     const { metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)

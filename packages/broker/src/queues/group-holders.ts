@@ -1,5 +1,5 @@
 /**
- * Closes this node's clients that hold messages of a group before a leader can reassign the group (C4 in
+ * Closes this node's clients that hold messages of a group before a leader can reassign the group (CLAIM-4 in
  * `DeliveryClaims`). The decision depends only on the unacknowledged deliveries, so it also covers those of a get and of
  * a cancelled consumer, which no queue notifies of a lost leader. Deliveries and settlements do no work for it.
  */

@@ -331,7 +331,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   #toLeader(queue: LocalQueue, from: NodeId, kind: number, buffer: Buffer, body: number): void {
     const { mirrors } = queue
-    // L4: ignore answers from an earlier replication session, because the replica may have been recreated since.
+    // MIRROR-4: ignore answers from an earlier replication session, because the replica may have been recreated since.
     if (mirrors?.sessionOf(from) !== readU64(buffer, body)) return
     if (kind === KIND_MIRROR_HAVE) mirrors?.compared(from, readMirrorRuns(buffer, body + 8))
     else if (kind === KIND_MIRROR_ACK) mirrors?.acknowledged(from, readU64(buffer, body + 8))

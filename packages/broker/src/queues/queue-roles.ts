@@ -189,7 +189,7 @@ export class QueueRoles {
     const replica = mirrors.release(record.uid)
     const queue = local.open(record, recovered, replica)
     if (replica !== undefined) this.#gainedLog.add({ vhost: record.vhost, queue: record.name, epoch: record.epoch })
-    resendBuffers.update(record) // Buffered publishes are enqueued before any other (K4).
+    resendBuffers.update(record) // Buffered publishes are enqueued before any other (RESEND-4).
     changed()
     return queue
   }

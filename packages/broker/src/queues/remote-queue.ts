@@ -1,7 +1,7 @@
 /**
  * The handle of a queue that another node leads. Each peer session gets a new handle. The leader requeues the
- * deliveries of an ended session, so an outdated handle drops its settlements (`PeerClient`, I3). It also refuses to
- * consume or get, because those messages could not be settled through it. All other operations still work.
+ * deliveries of an ended session, so an outdated handle drops its settlements (`PeerClient`, PEERCLIENT-3). It also
+ * refuses to consume or get, because those messages could not be settled through it. All other operations still work.
  */
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, ok, type QueueUid, type Result } from '@warren/kernel'
@@ -47,7 +47,7 @@ import {
 /** Shared by all handles of one queue. */
 interface RemoteQueueFacts {
   record: QueueRecord
-  /** Publishes use this buffer if `isResent` holds or has held (`ResendBuffer`, K4). */
+  /** Publishes use this buffer if `isResent` holds or has held (`ResendBuffer`, RESEND-4). */
   resendBuffer: ResendBuffer | undefined
 }
 

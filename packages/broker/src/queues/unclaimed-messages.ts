@@ -37,7 +37,7 @@ export class UnclaimedMessages {
     if (messageLog.lag.wasSet) this.#dropWatermarks()
   }
 
-  /** Deliveries have passed the stored watermarks while the disk was full (D5 in delivery-notes.ts). */
+  /** Deliveries have passed the stored watermarks while the disk was full (DELIVERY-5 in delivery-notes.ts). */
   #dropWatermarks(): void {
     for (const [uid, recovered] of this.#queues) {
       const notes = new Map(recovered.notes)

@@ -156,7 +156,7 @@ class Attempt implements GateWaiter {
     return undefined
   }
 
-  /** Saves the progress in the facts file (`Salvager`, V2). */
+  /** Saves the progress in the facts file (`Salvager`, SALVAGE-2). */
   async #save(): Promise<void> {
     const { store, advanced, clock } = this.#options
     this.#savedAtMs = clock.nowMs()

@@ -3,15 +3,15 @@
  * side's history. Up to the last epoch that both histories share, an index names the same message in both (decision
  * 0011).
  *
- * S1 A later leader on the winning side has every message that was confirmed while it was in the sync set. So nothing
- * is saved if the lost history still has it in the sync set; otherwise the messages after its removal are saved. The
- * winning side may or may not have those.
- * S2 The winning side declares the other nodes down one by one, and may promote one of them that never really leads. So
- * all later leaders are considered. A node that left the sync set and then followed the lost history has only what that
- * history left it. If the winning side's leader is on the losing side or has crashed, it returns without its unsynced
- * messages, and any other member of its sync set, or of a quorum queue's last majority, may be promoted first.
- * S3 Messages of later epochs exist only on the losing side, and their indexes may name other messages on the winning
- * side. They must leave the log.
+ * PLAN-1 A later leader on the winning side has every message that was confirmed while it was in the sync set. So
+ * nothing is saved if the lost history still has it in the sync set; otherwise the messages after its removal are
+ * saved. The winning side may or may not have those.
+ * PLAN-2 The winning side declares the other nodes down one by one, and may promote one of them that never really
+ * leads. So all later leaders are considered. A node that left the sync set and then followed the lost history has only
+ * what that history left it. If the winning side's leader is on the losing side or has crashed, it returns without its
+ * unsynced messages, and any other member of its sync set, or of a quorum queue's last majority, may be promoted first.
+ * PLAN-3 Messages of later epochs exist only on the losing side, and their indexes may name other messages on the
+ * winning side. They must leave the log.
  */
 import { EPOCH_INDEXES, type NodeId } from '@warren/kernel'
 import { commonEpoch, completeReplicas, type QueueRecord } from '@warren/model'
@@ -63,7 +63,7 @@ export function planSalvage(
   const { epoch, successor } = commonEpoch(lost, found)
   const end = (epoch + 1) * EPOCH_INDEXES
   const later = epochs.filter((begun) => begun.epoch > epoch).map((begun) => begun.leader)
-  // The current leader keeps its messages only if it is really running on the winning side (S2).
+  // The current leader keeps its messages only if it is really running on the winning side (PLAN-2).
   if (leader === self || running.includes(leader) || !isThere(leader)) later.push(leader, ...eligible)
   const mayLack = successor === 'unknown' || isAnyPromoted
   const salvageFrom = mayLack ? 0 : Math.min(end, ...later.map((node) => firstLackedBy(node, lost)))

@@ -2,13 +2,13 @@
  * Republishes the messages that `saveForSalvage` has saved into their queues: one file at a time, in order, and with few
  * unconfirmed messages, alongside the clients' traffic.
  *
- * V1 A message leaves its file only once the queue has confirmed it, or was found to have it.
- * V2 Progress is saved periodically. After a crash some messages are republished twice, and none is lost.
- * V3 The queue's leader in the lost history republishes its messages. A former mirror retains its own copy until that
- * leader reports that it is done. The mirror republishes the copy if the leader knows nothing of the queue, cannot read
- * its file, or has left the cluster. Several mirrors then each do so: a duplicate is better than a loss.
- * V4 A file that cannot be republished stays. It is retried with a backoff of up to five minutes, and when its queue is
- * declared or changed.
+ * SALVAGE-1 A message leaves its file only once the queue has confirmed it, or was found to have it.
+ * SALVAGE-2 Progress is saved periodically. After a crash some messages are republished twice, and none is lost.
+ * SALVAGE-3 The queue's leader in the lost history republishes its messages. A former mirror retains its own copy until
+ * that leader reports that it is done. The mirror republishes the copy if the leader knows nothing of the queue, cannot
+ * read its file, or has left the cluster. Several mirrors then each do so: a duplicate is better than a loss.
+ * SALVAGE-4 A file that cannot be republished stays. It is retried with a backoff of up to five minutes, and when its
+ * queue is declared or changed.
  */
 import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluster'
 import { type Clock, fail, type Log, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
@@ -288,7 +288,7 @@ export class Salvager implements SalvagePeers {
     return outcome
   }
 
-  /** Decides whether this node must republish the file (V3). */
+  /** Decides whether this node must republish the file (SALVAGE-3). */
   async #isMine({
     leader,
     lineage,

@@ -3,11 +3,11 @@
  * winning side's metadata, and before its queues open. Messages that only the losing side may have confirmed move from
  * the log to files, from which `Salvager` republishes them.
  *
- * K1 No message leaves the log until all files, and the record that they are complete, are on disk. After an earlier
- * crash the step starts again.
- * K2 The lost history is remembered until the messages have durably left the log.
- * K3 The files of an incomplete attempt are deleted before the next attempt, because the cluster may have changed and
- * need fewer messages. Complete files always stay. If the node then loses another partition, it adds more files.
+ * SAVE-1 No message leaves the log until all files, and the record that they are complete, are on disk. After an
+ * earlier crash the step starts again.
+ * SAVE-2 The lost history is remembered until the messages have durably left the log.
+ * SAVE-3 The files of an incomplete attempt are deleted before the next attempt, because the cluster may have changed
+ * and need fewer messages. Complete files always stay. If the node then loses another partition, it adds more files.
  */
 import type { Disk, Epoch, Log, LogIndex, NodeId, Position, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'

@@ -222,7 +222,9 @@ export class StreamDirectory implements StreamPlugin {
     )
   }
 
-  /** The conditions are those of `UnclaimedMessages`. A marked log is saved first (D2 in diverged-streams.ts). */
+  /**
+   * The conditions are those of `UnclaimedMessages`. A marked log is saved first (DIVERGED-2 in diverged-streams.ts).
+   */
   #releaseIfUnneeded(hosted: HostedStream): void {
     const { metadata, leadership, network, diverged } = this.#node
     const { replica } = hosted

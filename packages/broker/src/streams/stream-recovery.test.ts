@@ -1,4 +1,4 @@
-/** Invariant 8 of `StreamLeader`: a replica that has lost a part of its log never makes the others lose it. */
+/** STREAM-8: a replica that has lost a part of its log never makes the others lose it. */
 import { expect, test } from 'vitest'
 import { StreamCluster } from '../../test-support/stream-cluster.ts'
 
@@ -204,7 +204,7 @@ test('the first publishes keep their order, and wait for an unreachable minority
 })
 
 test.each(['ab', 'ba'])(
-  'a missing directory and damage on the other replica cost only the damaged chunk, starting %s (C4)',
+  'a missing directory and damage on the other replica cost only the damaged chunk, starting %s (LEAD-4)',
   async (order) => {
     const cluster = await StreamCluster.open('ab')
     for (const text of ['x-first', 'y-second', 'z-third']) await cluster.publish('a', text)

@@ -2,12 +2,12 @@
  * Carries out the decisions of one exchange, in rounds: route the messages, store the plan, wait until it is safe, and pass
  * the messages to the feeds of their targets. A message is removed when all its targets have confirmed it.
  *
- * R1 Nothing is sent or removed before its decision and its plan are safe, so every later leader has both.
- * R2 A later leader repeats the plan and does not route again. A message therefore has one set of targets and one
- * sequence, by which each target recognises a repetition, even if the bindings change or choose at random.
- * R3 A plan is deleted only after the removal of its messages is safe. Otherwise they would be planned again.
- * R4 Sequences ascend across leaders. The two sides of a partition count independently, so a target compares only the
- * sequences of one lineage.
+ * RELEASE-1 Nothing is sent or removed before its decision and its plan are safe, so every later leader has both.
+ * RELEASE-2 A later leader repeats the plan and does not route again. A message therefore has one set of targets and
+ * one sequence, by which each target recognises a repetition, even if the bindings change or choose at random.
+ * RELEASE-3 A plan is deleted only after the removal of its messages is safe. Otherwise they would be planned again.
+ * RELEASE-4 Sequences ascend across leaders. The two sides of a partition count independently, so a target compares
+ * only the sequences of one lineage.
  */
 import { EPOCH_INDEXES, type QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
@@ -38,9 +38,9 @@ export class Releaser {
   readonly #counts: TransactionCounts
   readonly #writer: ReleaseWriter
   readonly #feeds = new Map<QueueUid, TargetFeed>()
-  /** The plans that wait until they are safe (R1). */
+  /** The plans that wait until they are safe (RELEASE-1). */
   #unsent: ReleasePlan[] = []
-  /** The plans without messages, and the decisions of removed messages, until those removals are safe (R3). */
+  /** The plans without messages, and the decisions of removed messages, until those removals are safe (RELEASE-3). */
   #finished: ReleasePlan[] = []
   #removed: Decision[] = []
   /** The dead-lettered messages without a target. They are routed again at the next tick. */
@@ -65,7 +65,7 @@ export class Releaser {
     return this.#postponed.length > 0 || [...this.#feeds.values()].some(({ hasFailed }) => hasFailed)
   }
 
-  /** Continues the plans of earlier leaders (R2). The table must be complete. */
+  /** Continues the plans of earlier leaders (RELEASE-2). The table must be complete. */
   resume(): void {
     const { queue } = this.#stored
     const decided = new Map(this.#table.decided.map((message) => [message.index, message]))
@@ -130,7 +130,7 @@ export class Releaser {
   /** `routes` has the targets of the first messages; undefined for one that is to be discarded. */
   #plan(messages: readonly DecidedMessage[], routes: readonly (readonly QueueUid[] | undefined)[]): void {
     const { queue, dependencies } = this.#stored
-    const first = Math.max(Number(queue.notes.get(SEQUENCE_NOTE) ?? 1), queue.epoch * EPOCH_INDEXES) // R4
+    const first = Math.max(Number(queue.notes.get(SEQUENCE_NOTE) ?? 1), queue.epoch * EPOCH_INDEXES) // RELEASE-4
     const plan = new ReleasePlan(first, dependencies.metadata.metadata.lineage)
     this.#table.decided.splice(0, routes.length)
     for (const [at, targets] of routes.entries()) {
@@ -157,7 +157,7 @@ export class Releaser {
       this.#removed = removed.concat(this.#removed)
       return
     }
-    for (const { key } of finished) this.#stored.queue.note(key, '') // R3
+    for (const { key } of finished) this.#stored.queue.note(key, '') // RELEASE-3
     for (const decision of removed) decision.open -= 1
     for (const { messages } of this.#unsent.splice(0)) for (const message of messages) this.#dispatch(message)
     for (const feed of this.#feeds.values()) feed.send()

@@ -2,8 +2,8 @@
  * Sends the released messages of one exchange to one queue or stream, until it has confirmed them. Each target has a feed
  * of its own, so that a full or unavailable one delays no other.
  *
- * F1 One batch is in flight, and it begins with the oldest unconfirmed message, whose sequence is the floor.
- * F2 A batch ends at its first failure. A stream remembers only its highest sequence, so it must see no gap.
+ * TARGET-1 One batch is in flight, and it begins with the oldest unconfirmed message, whose sequence is the floor.
+ * TARGET-2 A batch ends at its first failure. A stream remembers only its highest sequence, so it must see no gap.
  */
 import { ByteWriter, type FieldEntry, type FieldTable, readContentHeader, rewriteContent } from '@warren/codec'
 import { MessageRef, type QueueUid } from '@warren/kernel'
@@ -37,7 +37,7 @@ export class ReleaseWriter {
     const content = this.#contentOf(planned, read)
     const { source, start, end, hiddenKeys } = content
     const message = this.#message
-    const sender = `${queue.uid}.${planned.plan.lineage}` // Releaser, R4
+    const sender = `${queue.uid}.${planned.plan.lineage}` // Releaser, RELEASE-4
     if (target.kind === 'stream') {
       takeContent(message, source, start, end)
       tracker.expect(0, 1)
@@ -140,7 +140,7 @@ export class TargetFeed {
   #sendBatch(record: QueueRecord): void {
     const stored = this.#stored
     const batch = this.#waiting.slice(0, BATCH_MAX)
-    const floor = batch[0]?.sequence ?? 0 // F1
+    const floor = batch[0]?.sequence ?? 0 // TARGET-1
     const confirmed = new Set<PlannedMessage>()
     let [unanswered, bytes, hasFailed] = [1, 0, false]
     const answered = (): void => {
@@ -148,7 +148,7 @@ export class TargetFeed {
       if (unanswered === 0) stored.later(() => this.#endBatch(batch, confirmed, hasFailed))
     }
     const sendOne = (planned: PlannedMessage, read: PeekedMessage | undefined): boolean => {
-      if (hasFailed) return false // F2
+      if (hasFailed) return false // TARGET-2
       if (read === undefined) {
         confirmed.add(planned) // The queue reports it as damaged.
         return true

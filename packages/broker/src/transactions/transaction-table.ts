@@ -2,9 +2,11 @@
  * The transactions of one exchange. Messages and decisions are both entries of the exchange's internal queue, and this
  * table is a function of those entries in their order, so each new leader builds it again.
  *
- * X1 The first decision of an id stands. Only a pending transaction can be decided.
- * X2 A message that arrives after the decision follows it: it is released after a commit, and refused otherwise.
- * X3 A decision is forgotten only after the removal of all its messages is safe. Otherwise they would be pending again.
+ * TRANSACTION-1 The first decision of an id stands. Only a pending transaction can be decided.
+ * TRANSACTION-2 A message that arrives after the decision follows it: it is released after a commit, and refused
+ * otherwise.
+ * TRANSACTION-3 A decision is forgotten only after the removal of all its messages is safe. Otherwise they would be
+ * pending again.
  */
 import type { LogIndex } from '@warren/kernel'
 import type { TransactionHeaders, TransactionOutcome, TransactionSettings } from '@warren/model'
@@ -19,7 +21,7 @@ export interface Decision {
   readonly outcome: TransactionOutcome
   readonly index: LogIndex
   readonly atMs: number
-  /** The messages whose removal is not safe yet (X3). */
+  /** The messages whose removal is not safe yet (TRANSACTION-3). */
   open: number
 }
 
@@ -45,8 +47,8 @@ export class TransactionTable {
 
   judge({ id, outcome }: TransactionHeaders, isAdmitted = false): 'taken' | 'duplicate' | 'refused' {
     const first = this.decisions.get(id)?.outcome
-    if (first !== undefined && outcome !== undefined) return first === outcome ? 'duplicate' : 'refused' // X1
-    if (first !== undefined) return first === 'commit' ? 'taken' : 'refused' // X2
+    if (first !== undefined && outcome !== undefined) return first === outcome ? 'duplicate' : 'refused' // TRANSACTION-1
+    if (first !== undefined) return first === 'commit' ? 'taken' : 'refused' // TRANSACTION-2
     const hasCapacity = isAdmitted || this.pending.size < PENDING_MAX
     return this.pending.has(id) || (outcome === undefined && hasCapacity) ? 'taken' : 'refused'
   }
@@ -79,7 +81,7 @@ export class TransactionTable {
       if (decision.open > 0) this.#order.push(id)
       else {
         this.decisions.delete(id)
-        remove(decision.index) // X3
+        remove(decision.index) // TRANSACTION-3
       }
     }
     if (this.#oldest * 4 <= this.#order.length) return

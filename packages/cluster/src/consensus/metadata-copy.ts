@@ -1,5 +1,6 @@
 /**
- * The applied metadata and its lineage. Notifies listeners of each change in apply order (M4 in metadata-service.ts).
+ * The applied metadata and its lineage. Notifies listeners of each change in apply order (METADATA-4 in
+ * metadata-service.ts).
  */
 import { assert, type Lineage, type Log } from '@warren/kernel'
 import { type Applied, decodeProposal, FOUNDING_LINEAGE, Metadata, type Proposal } from '@warren/model'

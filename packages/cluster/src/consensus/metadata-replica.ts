@@ -1,6 +1,7 @@
 /**
  * The local replica of the metadata: takes proposals, passes them through Raft and applies the committed entries.
- * Upholds M1 to M5 of metadata-service.ts. It only sends messages to peers and does not track their state.
+ * Upholds METADATA-1 to METADATA-5 of metadata-service.ts. It only sends messages to peers and does not track their
+ * state.
  */
 import { assert, type Clock, fail, type Lineage, type Log, type NodeId, type Random, type Timers } from '@warren/kernel'
 import {

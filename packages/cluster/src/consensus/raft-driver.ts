@@ -1,15 +1,15 @@
 /**
  * Performs the effects that a RaftNode requests: persist, then send, then apply. It makes no decisions.
  *
- * D1 One Ready is persisted at a time. Meanwhile inputs accumulate in the node, so that they share the next sync.
- * D2 `messages` are sent only after everything in their Ready is durable; `messagesNow` never waits.
- * D3 Entries are applied in order, once each, and only after they are durable locally. The committed entries of a
- *    Ready were persisted by an earlier one, so they are applied while its new entries are being written.
- * D4 A failed store is not retried: the host is notified once and nothing more is sent.
- * D5 A snapshot is restored one step per turn, so that a large one does not stall the node. Its Ready stays in flight
- *    until then: nothing is applied, and only `messagesNow` (heartbeats, refused votes) are sent.
- * D6 An entry with many changes, such as nodeDown for the leader of thousands of queues, ends the turn. Inputs that
- *    arrived meanwhile are handled before the next entry.
+ * DRIVER-1 One Ready is persisted at a time. Meanwhile inputs accumulate in the node, so that they share the next sync.
+ * DRIVER-2 `messages` are sent only after everything in their Ready is durable; `messagesNow` never waits.
+ * DRIVER-3 Entries are applied in order, once each, and only after they are durable locally. The committed entries of a
+ * Ready were persisted by an earlier one, so they are applied while its new entries are being written.
+ * DRIVER-4 A failed store is not retried: the host is notified once and nothing more is sent.
+ * DRIVER-5 A snapshot is restored one step per turn, so that a large one does not stall the node. Its Ready stays in
+ * flight until then: nothing is applied, and only `messagesNow` (heartbeats, refused votes) are sent.
+ * DRIVER-6 An entry with many changes, such as nodeDown for the leader of thousands of queues, ends the turn. Inputs
+ * that arrived meanwhile are handled before the next entry.
  */
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
@@ -181,7 +181,7 @@ export class RaftDriver {
     if (!this.#isStopped) this.#applied(ready)
   }
 
-  /** Pauses applying (D6). One `soon` would run before the next I/O input; the nested one runs after it. */
+  /** Pauses applying (DRIVER-6). One `soon` would run before the next I/O input; the nested one runs after it. */
   #fillRound(): void {
     this.#isRoundFull = true
     this.#timers.soon(() =>

@@ -2,11 +2,11 @@
  * The port for bulk data: one ordered stream of batches in each direction between this node and each peer. `rpc`
  * implements the port over gRPC, and `sim` over a simulated network.
  *
- * L1 The batches of one session arrive in order, complete, and at most once.
- * L2 `onUp` and `onDown` of a peer alternate, starting with `onUp`. `onBatch` is called only between them.
- * L3 A broken session discards its unsent and unacknowledged batches: nothing sent before `onDown` arrives after the
- *    next `onUp`, on either side.
- * L4 The listener is never called inside `send`.
+ * LANE-1 The batches of one session arrive in order, complete, and at most once.
+ * LANE-2 `onUp` and `onDown` of a peer alternate, starting with `onUp`. `onBatch` is called only between them.
+ * LANE-3 A broken session discards its unsent and unacknowledged batches: nothing sent before `onDown` arrives after
+ * the next `onUp`, on either side.
+ * LANE-4 The listener is never called inside `send`.
  */
 import type { NodeId } from '@warren/kernel'
 

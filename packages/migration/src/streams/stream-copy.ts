@@ -2,12 +2,12 @@
  * Copies one stream from RabbitMQ, and translates its stored offsets. All progress is stored in Warren's stream, so any
  * node can continue after any failure. The methods throw an Error for the operator.
  *
- * S1 Each entry is copied once: its publishing id is its offset on RabbitMQ, and the stream deduplicates by that id.
- * Nothing is appended after a chunk that has failed, because that chunk would then pass for a duplicate.
- * S2 RabbitMQ's offsets have gaps and Warren's have none, so an offset is translated by counting messages.
- * S3 A translated offset never lies beyond a message that was published on Warren directly. A consumer that has not
+ * COPY-1 Each entry is copied once: its publishing id is its offset on RabbitMQ, and the stream deduplicates by that
+ * id. Nothing is appended after a chunk that has failed, because that chunk would then pass for a duplicate.
+ * COPY-2 RabbitMQ's offsets have gaps and Warren's have none, so an offset is translated by counting messages.
+ * COPY-3 A translated offset never lies beyond a message that was published on Warren directly. A consumer that has not
  * moved yet has not seen that message, so it receives some messages twice instead of skipping one.
- * S4 An offset that a consumer has stored on Warren is never replaced.
+ * COPY-4 An offset that a consumer has stored on Warren is never replaced.
  */
 
 import { entryHeader, Sections } from '@warren/amqp10-codec'
@@ -41,7 +41,7 @@ interface Progress {
   /** The first offset on RabbitMQ that has not been copied. */
   readonly next: number
   readonly copied: number
-  /** Warren's stream is known to begin with this many copied messages and nothing else (S3). */
+  /** Warren's stream is known to begin with this many copied messages and nothing else (COPY-3). */
   readonly unmixed: number
 }
 
@@ -111,7 +111,9 @@ export class StreamCopy {
     }
   }
 
-  /** The names whose offset on RabbitMQ has changed since its translation, and which have not moved to Warren (S4). */
+  /**
+   * The names whose offset on RabbitMQ has changed since its translation, and which have not moved to Warren (COPY-4).
+   */
   pendingOffsets(offsets: ReadonlyMap<string, number>): readonly string[] {
     return [...offsets].flatMap(([name, offset]) => {
       const known = stateOf<Translation>(this.#tracking, `${NAME}:${name}`)

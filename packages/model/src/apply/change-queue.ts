@@ -150,7 +150,7 @@ export function changedQueue(
   const named = { ...before, name: command.name, arguments: command.arguments, policy, operatorPolicy, settings }
   const queue = { ...named, former: formerOf(before, named, index, command.forgets) }
   if (needsMajority(queue) && needsMajority(before)) return place(state, queue, index)
-  if (needsMajority(queue)) return placeGroup(state, { ...queue, isForming: true }, index) // Q4
+  if (needsMajority(queue)) return placeGroup(state, { ...queue, isForming: true }, index) // QUORUM-4
   const free = before.quorum.length === 0 ? queue : { ...queue, quorum: [] }
   return settings.mirroring === undefined ? withoutMirrors(state, free, index) : place(state, free, index)
 }

@@ -95,7 +95,7 @@ export function decideTransferLeader(state: MetadataState, command: TransferLead
   })
 }
 
-/** Replaces an earlier requested move. The placement rules finish or cancel the move (P12). */
+/** Replaces an earlier requested move. The placement rules finish or cancel the move (PLACE-12). */
 export function decideMoveQueue(state: MetadataState, { uid, node }: MoveQueue): Decision {
   const queue = state.queueByUid(uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
@@ -117,7 +117,7 @@ function findMoveRefusal(state: MetadataState, queue: QueueRecord, node: MoveQue
   const { mirroring } = settings
   if (mirroring !== undefined && !isWanted(state, node, mirroring)) return { ...facts, reason: 'notListed' }
   if (move !== undefined && move.isRequested !== true) return { ...facts, reason: 'moving' }
-  // A former replica that has not discarded its copy yet counts towards the majority before it is in sync (Q1).
+  // A former replica that has not discarded its copy yet counts towards the majority before it is in sync (QUORUM-1).
   const grown = parted.includes(node) && !mirrors.includes(node) ? { ...queue, mirrors: [...mirrors, node] } : queue
   return needsMajority(queue) && isBelowMinimum(grown) ? { ...facts, reason: 'minority' } : undefined
 }
@@ -179,7 +179,7 @@ function quorumQueue(state: MetadataState, uid: AddReplica['uid']): QueueRecord 
 
 // The next three commands repair the placement of a queue. Each chooses its nodes when it is applied, and has no effect if
 // nothing needs repair by then, so a late or repeated proposal is harmless. The placement rules finish or cancel a move
-// (P10), whatever happens to its proposer.
+// (PLACE-10), whatever happens to its proposer.
 
 export function decideSpreadReplicas(state: MetadataState, { uid }: SpreadReplicas): Decision {
   const queue = repairable(state, uid)

@@ -1,13 +1,14 @@
 /**
  * A quorum queue is a mirrored queue that confirms a message once a majority of its group has it (decision 0021).
  *
- * Q1 The group is the leader and every mirror that has ever been in sync. A new mirror does not count, and blocks
+ * QUORUM-1 The group is the leader and every mirror that has ever been in sync. A new mirror does not count, and blocks
  * nothing, while it synchronises.
- * Q2 Nothing is confirmed while the sync set is smaller than a majority of the group.
- * Q3 `QueueRecord.quorum` is the last sync set that was a majority, so each of its members has every confirmed message.
- * Any running member of it or of the sync set may lead, so the disks of any majority of the group are enough.
- * Q4 A classic queue may become a quorum queue with only its leader in sync. It is then forming: its confirms wait until
- * a majority of its initial group is in sync, and its publishes are rejected while no such majority is running.
+ * QUORUM-2 Nothing is confirmed while the sync set is smaller than a majority of the group.
+ * QUORUM-3 `QueueRecord.quorum` is the last sync set that was a majority, so each of its members has every confirmed
+ * message. Any running member of it or of the sync set may lead, so the disks of any majority of the group are enough.
+ * QUORUM-4 A classic queue may become a quorum queue with only its leader in sync. It is then forming: its confirms
+ * wait until a majority of its initial group is in sync, and its publishes are rejected while no such majority is
+ * running.
  */
 
 import type { NodeId } from '@warren/kernel'
@@ -20,7 +21,7 @@ export function replicasMin(queue: QueueRecord): number {
   if (!needsMajority(queue)) return queue.settings.mirroring?.minInSync ?? 0
   let known = 0
   for (const node of queue.mirrors) if (queue.syncSet.includes(node) || queue.parted.includes(node)) known += 1
-  return Math.floor((1 + known) / 2) + 1 // Q1
+  return Math.floor((1 + known) / 2) + 1 // QUORUM-1
 }
 
 /** True if too few replicas are in sync to confirm a message. */
@@ -28,23 +29,25 @@ export function isBelowMinimum(queue: QueueRecord): boolean {
   return queue.syncSet.length < replicasMin(queue)
 }
 
-/** False while the confirms of a quorum queue must wait (Q2, Q4). */
+/** False while the confirms of a quorum queue must wait (QUORUM-2, QUORUM-4). */
 export function mayConfirm(queue: QueueRecord): boolean {
   return !queue.isForming && !isBelowMinimum(queue)
 }
 
-/** True if the queue is forming, and too few of its replicas are running for that to end (Q4). */
+/** True if the queue is forming, and too few of its replicas are running for that to end (QUORUM-4). */
 export function cannotForm(queue: QueueRecord, isRunning: (node: NodeId) => boolean): boolean {
   return queue.isForming && 1 + queue.mirrors.filter(isRunning).length < initialMajority(queue)
 }
 
-/** Returns the size of the sync set at which a queue stops forming (Q4). */
+/** Returns the size of the sync set at which a queue stops forming (QUORUM-4). */
 export function initialMajority(queue: QueueRecord): number {
   const { mirroring } = queue.settings
   return mirroring?.mode === 'group' ? Math.floor(Math.min(mirroring.size, replicaCount(queue)) / 2) + 1 : 0
 }
 
-/** Returns `given` with an updated `quorum` (Q3) and `isForming` (Q4). `parted` must already be up to date. */
+/**
+ * Returns `given` with an updated `quorum` (QUORUM-3) and `isForming` (QUORUM-4). `parted` must already be up to date.
+ */
 export function withQuorum(given: QueueRecord): QueueRecord {
   const isFormed = given.isForming && given.syncSet.length >= initialMajority(given)
   const queue = isFormed ? { ...given, isForming: false } : given

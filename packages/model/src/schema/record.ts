@@ -192,15 +192,15 @@ export interface QueueRecord {
   readonly state: 'running' | 'down'
   /** Undefined if the queue was never changed in place. */
   readonly former: FormerQueue | undefined
-  /** Undefined unless a replica is moving to another node. See P10 in state/placement.ts. */
+  /** Undefined unless a replica is moving to another node. See PLACE-10 in state/placement.ts. */
   readonly move: ReplicaMove | undefined
   /** The wall time at which an operator paused the queue's deliveries. Undefined while the queue delivers. */
   readonly pausedAtMs: number | undefined
   /** The size of the group before a replica's node was removed from the cluster, if any was. See `replicasWanted`. */
   readonly formerGroupSize: number | undefined
   /**
-   * See Q4 in schema/quorum.ts. Older nodes do not record it, so it only affects what a node does: never the outcome of
-   * a command, or the state hash.
+   * See QUORUM-4 in schema/quorum.ts. Older nodes do not record it, so it only affects what a node does: never the
+   * outcome of a command, or the state hash.
    */
   readonly isForming: boolean
 }
@@ -210,7 +210,7 @@ export interface ReplicaMove {
   /** Equal to `to` if a requested move only transfers the leadership to a replica that the queue already had. */
   readonly from: NodeId
   readonly to: NodeId
-  /** An operator has chosen `to` as the queue's next leader. See P12 in state/placement.ts. */
+  /** An operator has chosen `to` as the queue's next leader. See PLACE-12 in state/placement.ts. */
   readonly isRequested?: true
 }
 

@@ -2,27 +2,29 @@
  * Places the mirrors of a queue. The result depends only on the settings, the members and the current replicas, so
  * every node computes the same. It is recomputed whenever one of them changes.
  *
- * P1 A queue that is down keeps its replicas. The first member of its sync set to return may lead it.
- * P2 `all` uses every running member. `exactly` N keeps the running mirrors, preferring synchronised and then older
- * ones, and adds the running members with the fewest replicas. `nodes` uses the listed members and ignores unknown
- * names.
- * P3 A mirror whose node is down stays listed, because it may return with most of the queue. With `exactly`, a running
- * member replaces it if one is available.
- * P4 A new mirror is empty, so it is in the sync set only if the queue is new too.
- * P5 A leader that `nodes` does not list stays until a listed mirror is in sync, and then hands over to it.
- * P6 The leader is always in the sync set, and every member of a running queue's sync set is running.
- * P7 A drained member gets no new mirrors but keeps those it has. It hands over each queue that it leads as soon as a
- * mirror is in sync.
- * P8 A quorum queue's group is chosen on declare, preferring running members, and does not change when a node is down.
- * P9 Wherever P2 and P8 leave a choice, the replicas are spread over zones and then over machines (spread.ts).
- * P10 A replica moves by adding one first. The command that puts the new replica in the sync set also removes the old
- * one, so a move never shrinks the sync set. The move is cancelled if the new replica's node goes down, or if the old
- * replica is in sync and at least as well placed.
- * P11 When a node starts, an `exactly` queue moves a mirror if that improves its spread. This undoes the replacements
- * that P3 had to make while a zone was down.
- * P12 An operator can request the move of any queue's leader. The chosen node leads as soon as it is in sync. If it had
- * no replica, it replaces the leader's as in P10; a queue without a mirroring policy has that one mirror meanwhile. The
- * move is cancelled if the chosen node goes down or is drained, and waits while the queue is down.
+ * PLACE-1 A queue that is down keeps its replicas. The first member of its sync set to return may lead it.
+ * PLACE-2 `all` uses every running member. `exactly` N keeps the running mirrors, preferring synchronised and then
+ * older ones, and adds the running members with the fewest replicas. `nodes` uses the listed members and ignores
+ * unknown names.
+ * PLACE-3 A mirror whose node is down stays listed, because it may return with most of the queue. With `exactly`, a
+ * running member replaces it if one is available.
+ * PLACE-4 A new mirror is empty, so it is in the sync set only if the queue is new too.
+ * PLACE-5 A leader that `nodes` does not list stays until a listed mirror is in sync, and then hands over to it.
+ * PLACE-6 The leader is always in the sync set, and every member of a running queue's sync set is running.
+ * PLACE-7 A drained member gets no new mirrors but keeps those it has. It hands over each queue that it leads as soon
+ * as a mirror is in sync.
+ * PLACE-8 A quorum queue's group is chosen on declare, preferring running members, and does not change when a node is
+ * down.
+ * PLACE-9 Wherever PLACE-2 and PLACE-8 leave a choice, the replicas are spread over zones and then over machines
+ * (spread.ts).
+ * PLACE-10 A replica moves by adding one first. The command that puts the new replica in the sync set also removes the
+ * old one, so a move never shrinks the sync set. The move is cancelled if the new replica's node goes down, or if the
+ * old replica is in sync and at least as well placed.
+ * PLACE-11 When a node starts, an `exactly` queue moves a mirror if that improves its spread. This undoes the
+ * replacements that PLACE-3 had to make while a zone was down.
+ * PLACE-12 An operator can request the move of any queue's leader. The chosen node leads as soon as it is in sync. If
+ * it had no replica, it replaces the leader's as in PLACE-10; a queue without a mirroring policy has that one mirror
+ * meanwhile. The move is cancelled if the chosen node goes down or is drained, and waits while the queue is down.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
@@ -43,7 +45,7 @@ const EPOCHS_MAX = 8
  */
 export function place(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const { mirroring } = queue.settings
-  if (queue.state === 'down') return queue // P1
+  if (queue.state === 'down') return queue // PLACE-1
   if (mirroring === undefined) return queue.move === undefined ? queue : withoutMirrors(state, queue, index)
   const led = handOver(state, advanceMove(state, queue, index), { places: mirroring, index })
   const placed = withMirrors(led, mirrorsOf(state, led, mirroring), index)
@@ -51,7 +53,7 @@ export function place(state: MetadataState, queue: QueueRecord, index: number): 
   return placed.move === undefined || hasBothEnds(placed, placed.move) ? placed : place(state, placed, index)
 }
 
-/** `place`, followed by P11. */
+/** `place`, followed by PLACE-11. */
 export function respread(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const placed = place(state, queue, index)
   if (placed.settings.mirroring?.mode !== 'exactly' || placed.move !== undefined) return placed
@@ -59,12 +61,12 @@ export function respread(state: MetadataState, queue: QueueRecord, index: number
   return move === undefined ? placed : startMove(placed, move, index)
 }
 
-/** P10 */
+/** PLACE-10 */
 export function startMove(queue: QueueRecord, move: ReplicaMove, index: number): QueueRecord {
   return withMirrors({ ...queue, move }, [...queue.mirrors, move.to], index)
 }
 
-/** P12. Cancels an earlier move. */
+/** PLACE-12. Cancels an earlier move. */
 export function requestMove(state: MetadataState, queue: QueueRecord, to: NodeId, index: number): QueueRecord {
   const settled = cancelMove(queue, index)
   const moving = settled.mirrors.includes(to)
@@ -79,7 +81,7 @@ export function cancelMove(queue: QueueRecord, index: number): QueueRecord {
   return withMirrors(withoutMove(queue), isReplacing(move) ? without(mirrors, move.to) : mirrors, index)
 }
 
-/** Finishes or cancels the queue's move, or lets it continue (P10). */
+/** Finishes or cancels the queue's move, or lets it continue (PLACE-10). */
 function advanceMove(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const { move, syncSet } = queue
   if (move === undefined) return queue
@@ -95,10 +97,10 @@ function advanceMove(state: MetadataState, queue: QueueRecord, index: number): Q
   }
   const isNeedless = syncSet.includes(from) && gain(state, queue, move) <= 0
   if (isNeedless || !state.isRunning(to)) return cancelMove(queue, index)
-  return mode === 'exactly' && !state.isRunning(from) ? ended : queue // P3 replaces a mirror that is down.
+  return mode === 'exactly' && !state.isRunning(from) ? ended : queue // PLACE-3 replaces a mirror that is down.
 }
 
-/** P12 */
+/** PLACE-12 */
 function advanceRequestedMove(
   state: MetadataState,
   queue: QueueRecord,
@@ -122,12 +124,12 @@ function replacedBy(state: MetadataState, queue: QueueRecord, { from, to }: Repl
   const mode = settings.mirroring?.mode
   if (mode === undefined) return leader
   const isReplica = from === leader || mirrors.includes(from)
-  // P3 replaces a mirror that is down, and the modes `all` and `nodes` decide by themselves which replicas remain.
+  // PLACE-3 replaces a mirror that is down, and the modes `all` and `nodes` decide by themselves which replicas remain.
   return isReplica && (mode === 'group' || (mode === 'exactly' && state.isRunning(from))) ? from : to
 }
 
 function withoutReplaced(queue: QueueRecord, { from, to }: ReplicaMove, index: number): QueueRecord {
-  // Below a majority, `quorum` is not renewed from the sync set, and must remain a majority of the group (Q3).
+  // Below a majority, `quorum` is not renewed from the sync set, and must remain a majority of the group (QUORUM-3).
   const quorum = queue.quorum.includes(from) ? [...without(queue.quorum, from), to] : queue.quorum
   return withMirrors({ ...queue, quorum }, without(queue.mirrors, from), index)
 }
@@ -148,23 +150,23 @@ export function placeNew(state: MetadataState, queue: QueueRecord): QueueRecord 
     mirroring.mode === 'nodes' ? listedLeader(state, queue.leader, mirroring.nodes) : openLeader(state, queue)
   const alone = { ...queue, leader, mirrors: [], syncSet: [leader] }
   const mirrors = mirroring.mode === 'group' ? newGroup(state, alone, mirroring) : mirrorsOf(state, alone, mirroring)
-  return { ...alone, mirrors, syncSet: [leader, ...mirrors.filter((node) => state.isRunning(node))] } // P4
+  return { ...alone, mirrors, syncSet: [leader, ...mirrors.filter((node) => state.isRunning(node))] } // PLACE-4
 }
 
-/** Chooses the group of a queue that becomes a quorum queue, preferring its current mirrors (P8). */
+/** Chooses the group of a queue that becomes a quorum queue, preferring its current mirrors (PLACE-8). */
 export function placeGroup(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const { mirroring } = queue.settings
   if (mirroring?.mode !== 'group') return queue
   // Only a merge after a partition makes a quorum queue of one that is down. Before this flag it got no group.
   const isDown = queue.state === 'down'
   if (isDown && !state.featureFlags.has(PORTABLE_QUEUE_CHANGES.name)) return queue
-  const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // P1
+  const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // PLACE-1
   const settled = withoutMove(queue)
   const remaining = isDown ? grownGroup(state, settled, count + 1) : exactly(state, settled, count)
   return withMirrors(settled, fillWithAnyMember(state, settled, remaining, count), index)
 }
 
-/** Removes all mirrors except the target of a requested move (P12), unless the queue is down (P1). */
+/** Removes all mirrors except the target of a requested move (PLACE-12), unless the queue is down (PLACE-1). */
 export function withoutMirrors(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   if (queue.state === 'down') return queue
   const advanced = queue.move?.isRequested === true ? advanceMove(state, queue, index) : withoutMove(queue)
@@ -187,7 +189,7 @@ export function promote(state: MetadataState, queue: QueueRecord, succession: Su
     epochs,
     mirrors: [...without(queue.mirrors, successor), queue.leader],
     mirrorsChangedAt: index,
-    syncSet: [successor, ...others.filter((node) => state.isRunning(node))], // P6
+    syncSet: [successor, ...others.filter((node) => state.isRunning(node))], // PLACE-6
     state: 'running',
   }
 }
@@ -220,7 +222,7 @@ function withMirrors(queue: QueueRecord, mirrors: readonly NodeId[], index: numb
   return { ...queue, mirrors, mirrorsChangedAt: index, syncSet }
 }
 
-/** P5, P7 */
+/** PLACE-5, PLACE-7 */
 function handOver(
   state: MetadataState,
   queue: QueueRecord,
@@ -244,7 +246,7 @@ function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlace
   return remaining
 }
 
-/** P2, P3, P9 */
+/** PLACE-2, PLACE-3, PLACE-9 */
 function exactly(state: MetadataState, queue: QueueRecord, count: number): readonly NodeId[] {
   const up = queue.mirrors.filter((node) => state.isRunning(node))
   const inSync = up.filter((node) => queue.syncSet.includes(node))
@@ -256,7 +258,7 @@ function exactly(state: MetadataState, queue: QueueRecord, count: number): reado
   return [...queue.mirrors.filter((node) => chosen.includes(node)), ...running.slice(remaining.length)]
 }
 
-/** P8 */
+/** PLACE-8 */
 function newGroup(state: MetadataState, queue: QueueRecord, { size, target }: QueueGroup): readonly NodeId[] {
   const count = Math.max(size, target) - 1
   return fillWithAnyMember(state, queue, fill(state, queue, [], freeNodes(state, queue), count), count)
@@ -268,7 +270,9 @@ export function grownGroup(state: MetadataState, queue: QueueRecord, target: num
   return remaining.length + 1 >= target ? remaining : fill(state, queue, remaining, freeNodes(state, queue), target - 1)
 }
 
-/** Extends `mirrors` to `count` with the best spread candidates (P9). A replica that is moving away does not count. */
+/**
+ * Extends `mirrors` to `count` with the best spread candidates (PLACE-9). A replica that is moving away does not count.
+ */
 function fill(
   state: MetadataState,
   { leader, move }: QueueRecord,
@@ -292,7 +296,7 @@ function fillWithAnyMember(
   return fill(state, queue, mirrors, others, count)
 }
 
-/** P7 */
+/** PLACE-7 */
 function openLeader(state: MetadataState, queue: QueueRecord): NodeId {
   if (state.members.get(queue.leader)?.isDraining !== true) return queue.leader
   return freeNodes(state, queue)[0] ?? queue.leader

@@ -48,7 +48,7 @@ export function freeNodes(state: MetadataState, queue: QueueRecord): readonly No
 /** Returns the move of the replica on `from` to the best free node, if there is one. */
 export function moveFrom(state: MetadataState, queue: QueueRecord, from: NodeId): ReplicaMove | undefined {
   const staying = [queue.leader, ...queue.mirrors].filter((node) => node !== from)
-  // A former replica would count towards a group's majority before it is in sync again (Q1).
+  // A former replica would count towards a group's majority before it is in sync again (QUORUM-1).
   const isGroup = queue.settings.mirroring?.mode === 'group'
   const free = freeNodes(state, queue).filter((node) => !isGroup || !queue.parted.includes(node))
   const [to] = pickSpread(state, staying, free, 1)

@@ -1,9 +1,9 @@
 /**
  * The one check that every command passes before it is proposed, whichever entry point built it.
  *
- * V1 A command that passes is encoded without loss, and every node can decode it.
- * V2 The result depends on the command alone. Checks that need the metadata belong to `apply/`.
- * V3 Committed commands are never validated again, so a stricter limit does not change how an old log replays.
+ * VALIDATE-1 A command that passes is encoded without loss, and every node can decode it.
+ * VALIDATE-2 The result depends on the command alone. Checks that need the metadata belong to `apply/`.
+ * VALIDATE-3 Committed commands are never validated again, so a stricter limit does not change how an old log replays.
  */
 import type { FieldTable } from '@warren/codec'
 import { fail, ok, type Result } from '@warren/kernel'

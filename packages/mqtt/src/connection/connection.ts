@@ -1,12 +1,13 @@
 /**
  * One client's connection, from accept to close. `receive` never throws because of a client's input.
  *
- * M1 Any error closes this connection and no other. An MQTT 5.0 client first gets the reason code, in CONNACK before it
- * is accepted and in DISCONNECT afterwards. An MQTT 3 client gets a CONNACK if a return code fits.
- * M2 No packet is processed after an error or a DISCONNECT, and none is sent after the server's last.
- * M3 Packets that preceded the end of the transport are processed within the close timeout, unless an alarm blocks them.
- * M4 The will is published unless the client has sent DISCONNECT with the reason code 0.
- * M5 While the broker does not read, the keep-alive does not close the connection.
+ * MQTTCONN-1 Any error closes this connection and no other. An MQTT 5.0 client first gets the reason code, in CONNACK
+ * before it is accepted and in DISCONNECT afterwards. An MQTT 3 client gets a CONNACK if a return code fits.
+ * MQTTCONN-2 No packet is processed after an error or a DISCONNECT, and none is sent after the server's last.
+ * MQTTCONN-3 Packets that preceded the end of the transport are processed within the close timeout, unless an alarm
+ * blocks them.
+ * MQTTCONN-4 The will is published unless the client has sent DISCONNECT with the reason code 0.
+ * MQTTCONN-5 While the broker does not read, the keep-alive does not close the connection.
  */
 import { EMPTY_TABLE } from '@warren/codec'
 import { InvariantError, type LogFields } from '@warren/kernel'
@@ -303,7 +304,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     this.#client?.session.outputDrained()
   }
 
-  /** Sends the packet that tells the client of the error, if its version has one (M1). */
+  /** Sends the packet that tells the client of the error, if its version has one (MQTTCONN-1). */
   #report({ reason, message }: MqttError): void {
     const isAccepted = this.#state === 'running'
     if (isAccepted && this.#version !== 5) return
@@ -328,7 +329,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     else this.#transport.end()
   }
 
-  /** Ends all input, output and session activity (M2, M4). */
+  /** Ends all input, output and session activity (MQTTCONN-2, MQTTCONN-4). */
   #stop(): void {
     this.#state = 'closing'
     this.#endWithin(LINGER_MS)

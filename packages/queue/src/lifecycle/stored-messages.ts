@@ -68,7 +68,7 @@ export class StoredMessages {
     return count
   }
 
-  /** Ensures that the message is not unloaded (U2). */
+  /** Ensures that the message is not unloaded (UNLOADED-2). */
   loadMessage(index: number): void {
     if (this.unloaded?.find(index)) this.#loadUpTo(index)
   }

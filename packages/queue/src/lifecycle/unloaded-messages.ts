@@ -2,8 +2,8 @@
  * The ready messages that have yet to enter the order of a queue that has just been opened: those that it inherited,
  * followed by those that were published since. The host loads them in slices, and does not pump until all are loaded.
  *
- * U1 Messages are loaded in index order, so a new message never overtakes an inherited one.
- * U2 An unloaded message counts as held and as ready. An operation on single messages first loads up to them.
+ * UNLOADED-1 Messages are loaded in index order, so a new message never overtakes an inherited one.
+ * UNLOADED-2 An unloaded message counts as held and as ready. An operation on single messages first loads up to them.
  */
 import { NumberRing, type PositionBatch } from '@warren/kernel'
 import type { MessageFeed } from '../messages/message-feed.ts'

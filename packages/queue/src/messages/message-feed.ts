@@ -3,8 +3,8 @@
  * or from a queue to a replica. The receiver owns all of them from the start, and looks up here those that it has not
  * taken yet.
  *
- * F1 Each message leaves the feed once: in a batch, or through `remove`. Until then `find` and `runs` report it.
- * F2 Batches ascend by index.
+ * FEED-1 Each message leaves the feed once: in a batch, or through `remove`. Until then `find` and `runs` report it.
+ * FEED-2 Batches ascend by index.
  */
 import { type PositionBatch, PositionTable, present } from '@warren/kernel'
 import { IndexRuns } from '../mirror/index-runs.ts'

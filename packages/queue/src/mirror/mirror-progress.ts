@@ -3,9 +3,9 @@
  * live messages, and the mirror reports which of them it has. The leader then sends the missing messages (the fill)
  * while it already streams new ones.
  *
- * P1 `acknowledged` never decreases while the mirror is in the sync set.
- * P2 The mirror's acknowledgements count only after the fill is complete, because older messages may be missing until
- * then.
+ * PROGRESS-1 `acknowledged` never decreases while the mirror is in the sync set.
+ * PROGRESS-2 The mirror's acknowledgements count only after the fill is complete, because older messages may be missing
+ * until then.
  */
 import type { IndexRuns } from './index-runs.ts'
 import { SlicePace } from './slice-pace.ts'
@@ -221,7 +221,7 @@ export class MirrorProgress {
   /** Records that the mirror has all streamed messages up to `index`. */
   acknowledge(index: number): void {
     this.#streamed = Math.max(this.#streamed, index)
-    if (this.#phase === 'streaming') this.#advance(this.#streamed) // P2
+    if (this.#phase === 'streaming') this.#advance(this.#streamed) // PROGRESS-2
   }
 
   /**

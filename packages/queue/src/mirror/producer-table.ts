@@ -3,16 +3,16 @@
  * publishing node, and it numbers its publishes to each queue without gaps. The leader owns the table, and each mirror
  * has a copy.
  *
- * T1 A sequence is *taken* only if this replica has the message, or a leader that had it has settled it.
- * T2 A sequence is *new* only if it was not accepted by any leader since epoch `since` whose messages this replica
- * inherited.
- * T3 Every other sequence is *unknown*: rejected, or no longer tracked. The publisher gets a nack and may publish
- * again.
+ * SEQUENCE-1 A sequence is *taken* only if this replica has the message, or a leader that had it has settled it.
+ * SEQUENCE-2 A sequence is *new* only if it was not accepted by any leader since epoch `since` whose messages this
+ * replica inherited.
+ * SEQUENCE-3 Every other sequence is *unknown*: rejected, or no longer tracked. The publisher gets a nack and may
+ * publish again.
  *
  * A producer's sequences arrive in ascending order, so a sequence that a leader skipped is never accepted later.
  *
- * After recovery from disk, logged publishes are taken (T1: their note follows the messages in the log). All other
- * earlier publishes are unknown, because their leader's epoch is before `since`.
+ * After recovery from disk, logged publishes are taken (SEQUENCE-1: their note follows the messages in the log). All
+ * other earlier publishes are unknown, because their leader's epoch is before `since`.
  */
 import type { ProducerNote } from './producer-note.ts'
 
@@ -26,7 +26,8 @@ export interface Inheritance {
 }
 
 /**
- * Only rejected publishes cause gaps. Sequences before the oldest run become unknown (T3); they were answered long ago.
+ * Only rejected publishes cause gaps. Sequences before the oldest run become unknown (SEQUENCE-3); they were answered
+ * long ago.
  */
 const RUNS_MAX = 16
 /** The accepted sequences, as ascending runs. */
@@ -136,7 +137,7 @@ export class Producer {
 }
 
 export class ProducerTable {
-  /** See T2. Infinity while nothing is known. */
+  /** See SEQUENCE-2. Infinity while nothing is known. */
   since: number
   /** Set on a leader that knows exactly how much of the previous epoch it has. */
   inherited: Inheritance | undefined = undefined
@@ -216,7 +217,7 @@ export class ProducerTable {
 
   /**
    * Derives a mirror's table from this table of the leader while the mirror still lacks messages. A sequence is taken
-   * if both tables have it (T1), and unknown if only the leader has it (T2).
+   * if both tables have it (SEQUENCE-1), and unknown if only the leader has it (SEQUENCE-2).
    */
   sharedWith(own: ProducerTable): ProducerTable {
     const shared = new ProducerTable(this.since)

@@ -2,10 +2,10 @@
  * The messages of each message group. A group's ready messages form a linked list (its line) in index order. Messages
  * that are *out* (unacked or delayed) lock the group to the consumer that holds it.
  *
- * G1 The first message of a line may be delivered if no message of its group is out, or else only to the group's
+ * ORDER-1 The first message of a line may be delivered if no message of its group is out, or else only to the group's
  * holder.
- * G2 A requeued message returns to its position in the line, so it precedes all later messages of its group.
- * G3 No message of a group is delivered while one of them is delayed, or is out without a consumer.
+ * ORDER-2 A requeued message returns to its position in the line, so it precedes all later messages of its group.
+ * ORDER-3 No message of a group is delivered while one of them is delayed, or is out without a consumer.
  *
  * Messages are stored as numbers. The only objects are the groups, which are pooled.
  */
@@ -46,7 +46,7 @@ export class Group {
     this.place = place
   }
 
-  /** G1, G3 */
+  /** ORDER-1, ORDER-3 */
   get isOpen(): boolean {
     return this.out === 0 || (this.apart === 0 && this.holder !== undefined)
   }
@@ -124,7 +124,7 @@ export class GroupLines {
     this.open(group)
   }
 
-  /** Marks a ready message as out without a consumer (G3). */
+  /** Marks a ready message as out without a consumer (ORDER-3). */
   pull(index: number): void {
     const group = this.#groupOf(index)
     if (group === undefined) return
@@ -134,7 +134,7 @@ export class GroupLines {
     group.apart += 1
   }
 
-  /** Adds a message that is already out (G3). */
+  /** Adds a message that is already out (ORDER-3). */
   addOut(index: number, key: number): void {
     const group = this.#groupFor(key)
     this.#links.set(index, 0, metaOf(group, OUT | APART))
@@ -157,7 +157,7 @@ export class GroupLines {
     this.open(group)
   }
 
-  /** Marks a message that is out as delayed (G3). */
+  /** Marks a message that is out as delayed (ORDER-3). */
   markDelayed(index: number): void {
     const group = this.#groupOf(index)
     if (group === undefined || (this.#links.takenMeta & APART) !== 0) return
@@ -203,7 +203,7 @@ export class GroupLines {
     this.open(group)
   }
 
-  /** G2. O(1) for consecutive requeues in ascending or descending index order. */
+  /** ORDER-2. O(1) for consecutive requeues in ascending or descending index order. */
   #insert(group: Group, index: number): void {
     const isLast = group.last !== 0 && group.last < index
     let before = isLast ? group.last : this.#isLined(group.back) && group.back < index ? group.back : 0

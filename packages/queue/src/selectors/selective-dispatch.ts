@@ -7,7 +7,7 @@
  * of high priority is in two levels.)
  * SELECT-3 The work between two calls of `renewBudget` is bounded, whatever the length of the queue.
  * SELECT-4 A consumer that cannot take a message blocks no other consumer. It is parked until the next `begin`.
- * SELECT-5 M8 and M10 apply to the message that each consumer would take, wherever it is in the queue.
+ * SELECT-5 QUEUE-8 and QUEUE-10 apply to the message that each consumer would take, wherever it is in the queue.
  */
 import type { Position } from '@warren/kernel'
 import type {

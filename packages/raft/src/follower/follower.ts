@@ -43,7 +43,7 @@ export class Follower {
     log.merge(entries)
     const matchIndex = previousIndex + entries.length
     log.commitTo(Math.min(message.commitIndex, matchIndex))
-    // The appended entries may have changed the configuration (I6).
+    // The appended entries may have changed the configuration (RAFT-6).
     if (wasDecider && this.#formsMajorityWith(message.from)) this.#matched = Math.max(this.#matched, matchIndex)
     this.persisted()
     this.#sendDeferred(message.from, this.#leaderStable)
@@ -54,7 +54,7 @@ export class Follower {
     else this.#deferredIndex = matchIndex
   }
 
-  /** If this server and the leader form a majority, the entries that both have persisted are committed (I4). */
+  /** If this server and the leader form a majority, the entries that both have persisted are committed (RAFT-4). */
   persisted(): void {
     const { log, term } = this.#state
     const index = Math.min(this.#leaderStable, this.#matched, log.stableIndex)
@@ -119,7 +119,7 @@ export class Follower {
     this.#receiver.reset()
   }
 
-  /** Whether this server and the leader form a majority. A learner (I7) or a passive server does not count. */
+  /** Whether this server and the leader form a majority. A learner (RAFT-7) or a passive server does not count. */
   #formsMajorityWith(leader: PeerId): boolean {
     const { id, isPassive, log } = this.#state
     const { configuration } = log

@@ -50,7 +50,7 @@ export class Leadership {
     return ok(this.#append({ kind: 'command', data: command }))
   }
 
-  /** Allows one change at a time, and none before an entry of this term is committed (I6). */
+  /** Allows one change at a time, and none before an entry of this term is committed (RAFT-6). */
   proposeConfiguration(change: ConfigurationChange, context: Uint8Array): Result<Proposed, ConfigurationError> {
     const { log } = this.#state
     const refusal = this.#refusal()
@@ -125,7 +125,7 @@ export class Leadership {
     this.advanceCommit()
   }
 
-  /** Commits the highest index that a majority has persisted, if its entry is from this term (I4). */
+  /** Commits the highest index that a majority has persisted, if its entry is from this term (RAFT-4). */
   advanceCommit(): void {
     const { log, term } = this.#state
     const index = this.replication.quorumIndex(log.configuration, log.stableIndex)

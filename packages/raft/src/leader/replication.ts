@@ -23,7 +23,7 @@ export class Replication {
   readonly #due = new Set<PeerId>()
   /** Peers that have not been sent the latest commit index or stable index. */
   readonly #unnotified = new Set<PeerId>()
-  /** The highest stable index ever sent to a peer. That peer may have committed up to it (I4). */
+  /** The highest stable index ever sent to a peer. That peer may have committed up to it (RAFT-4). */
   #sentStableMax = 0
   #snapshot: Snapshot | undefined = undefined
 
@@ -31,7 +31,7 @@ export class Replication {
     this.#state = state
   }
 
-  /** Adopts a configuration as soon as it is appended (I6). `previous` is the one that it replaces. */
+  /** Adopts a configuration as soon as it is appended (RAFT-6). `previous` is the one that it replaces. */
   reconfigure(configuration: Configuration, previous: Configuration | undefined): void {
     const { log, limits, id } = this.#state
     for (const peer of [...configuration.voters, ...configuration.learners]) {
@@ -41,7 +41,8 @@ export class Replication {
         this.peers.set(peer, new Progress(log.lastIndex + 1, limits.appendsInFlightMax))
         this.#due.add(peer)
       } else if (previous !== undefined && isVoter(configuration, peer) && !isVoter(previous, peer)) {
-        // A learner may keep its log in memory, so its earlier acknowledgements must not count towards commits (I7).
+        // A learner may keep its log in memory, so its earlier acknowledgements must not count towards commits
+        // (RAFT-7).
         progress.forget(progress.nextIndex)
         this.#due.add(peer)
       }
@@ -206,7 +207,8 @@ export class Replication {
   }
 
   /**
-   * Whether the peer and this server form a majority, so that the peer can infer commits from the stable index (I4).
+   * Whether the peer and this server form a majority, so that the peer can infer commits from the stable index
+   * (RAFT-4).
    */
   #formsMajorityWith(peer: PeerId): boolean {
     const { id, log } = this.#state

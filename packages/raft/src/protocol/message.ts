@@ -59,9 +59,9 @@ export type AppendEntries = Header<'appendEntries'> & {
   readonly entries: readonly Entry[]
   readonly commitIndex: number
   /**
-   * The highest index that the leader has persisted, from which the receiver may infer commits (I4). The receiver may
-   * defer accepting later entries until this index covers them. It is 0 if the two servers do not form a majority, or
-   * if the leader needs the reply at once.
+   * The highest index that the leader has persisted, from which the receiver may infer commits (RAFT-4). The receiver
+   * may defer accepting later entries until this index covers them. It is 0 if the two servers do not form a majority,
+   * or if the leader needs the reply at once.
    */
   readonly stableIndex: number
   /** The append only updates the commit index and stable index, so the receiver does not send an acceptance. */

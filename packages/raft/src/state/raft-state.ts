@@ -1,6 +1,6 @@
 /**
- * The state shared by all roles: identity, term, vote, log, and two outboxes that enforce "persist, then send" (I2). A
- * message may be sent before the persist only if it promises nothing about an unsaved term, vote or entry.
+ * The state shared by all roles: identity, term, vote, log, and two outboxes that enforce "persist, then send"
+ * (RAFT-2). A message may be sent before the persist only if it promises nothing about an unsaved term, vote or entry.
  */
 import { assert, type Random } from '@warren/kernel'
 import type { PeerId } from '../protocol/configuration.ts'
@@ -69,7 +69,7 @@ export class RaftState {
     this.#votedFor = candidate
   }
 
-  /** Queues a message in the outbox that I2 requires. */
+  /** Queues a message in the outbox that RAFT-2 requires. */
   send(message: Message): void {
     if (this.isTermSaved && !promises(message)) this.#now.push(message)
     else this.#afterPersist.push(message)
@@ -95,7 +95,7 @@ export class RaftState {
 
   /** Returns the hard state to persist, or undefined if it is unchanged. */
   changedHardState(): HardState | undefined {
-    // A crash may preserve this record and lose the rest of the write, so commit only entries already on disk (I9).
+    // A crash may preserve this record and lose the rest of the write, so commit only entries already on disk (RAFT-9).
     const durableIndex = this.pendingSnapshot === undefined ? this.log.stableIndex : this.#saved.commitIndex
     const commitIndex = Math.max(Math.min(this.log.commitIndex, durableIndex), this.#saved.commitIndex)
     if (this.isTermSaved && this.#saved.commitIndex === commitIndex) return undefined

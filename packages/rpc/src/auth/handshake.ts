@@ -3,9 +3,9 @@
  * dialer proves first, so an unauthenticated client gets nothing to guess cookies against. Each side is a state machine
  * without I/O. Everything after the handshake is trusted as far as the cookie is.
  *
- * H1 Neither side acts on anything from the other before it has verified the other's proof.
- * H2 Both proofs cover the names, ids, incarnations, purpose, versions and both nonces, so that none can be altered in
- *    transit and no proof can be replayed on another stream.
+ * HANDSHAKE-1 Neither side acts on anything from the other before it has verified the other's proof.
+ * HANDSHAKE-2 Both proofs cover the names, ids, incarnations, purpose, versions and both nonces, so that none can be
+ * altered in transit and no proof can be replayed on another stream.
  */
 
 import type { PeerIdentity } from '@warren/cluster'

@@ -3,11 +3,11 @@
  * streams. This node dials `inward`, which carries the peer's batches and this node's acknowledgements. The peer dials
  * `outward`, which carries this node's batches. A session is a pair of streams that both sides have agreed on.
  *
- * K1 Each side names, on its inward stream, the outward stream that it pairs with it. The lane is up when the peer has
- *    named the same two streams. A batch also proves that, because the peer sends none earlier.
- * K2 When one stream breaks, both are closed, and a stream never belongs to two sessions. Bytes of an old session
- *    therefore cannot reach a new one (L3 in cluster's lane.ts).
- * K3 A new outward stream means that the peer has abandoned the old session, even if this node has not noticed.
+ * DATALINK-1 Each side names, on its inward stream, the outward stream that it pairs with it. The lane is up when the
+ * peer has named the same two streams. A batch also proves that, because the peer sends none earlier.
+ * DATALINK-2 When one stream breaks, both are closed, and a stream never belongs to two sessions. Bytes of an old
+ * session therefore cannot reach a new one (LANE-3 in cluster's lane.ts).
+ * DATALINK-3 A new outward stream means that the peer has abandoned the old session, even if this node has not noticed.
  *
  * On the inward stream this node sends `BatchAnswer`s (proto/peer.proto): first the pairing, then the bytes consumed. A
  * malformed message from either side ends the session.

@@ -1,8 +1,8 @@
 /**
  * A bidirectional gRPC stream of opaque messages, with the same interface at both ends.
  *
- * B1 `onEnd` is called once, after the last `onMessage`, even if this side ended the stream. It is never called inside
- *    a method of the stream.
+ * BYTES-1 `onEnd` is called once, after the last `onMessage`, even if this side ended the stream. It is never called
+ * inside a method of the stream.
  */
 
 /** How a stream ended: a gRPC status code and its text. */

@@ -1,11 +1,11 @@
 /**
  * Decides the next step of a blank node from the states of its configured peers. Pure.
  *
- * F1 Only the first name in sorted order forms a cluster, so nodes with the same list form at most one.
- * F2 That node does not form a cluster while a peer is a member of one, or responds but is incompatible (another cookie
- * or protocol).
- * F3 Unreachable peers delay it for the configured number of attempts, which may be unlimited.
- * F4 Any node that finds a cluster joins it, including the first name.
+ * FORMATION-1 Only the first name in sorted order forms a cluster, so nodes with the same list form at most one.
+ * FORMATION-2 That node does not form a cluster while a peer is a member of one, or responds but is incompatible
+ * (another cookie or protocol).
+ * FORMATION-3 Unreachable peers delay it for the configured number of attempts, which may be unlimited.
+ * FORMATION-4 Any node that finds a cluster joins it, including the first name.
  */
 import type { PeerAddress } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'

@@ -2,11 +2,12 @@
  * The messages that one MQTT client publishes. Most go straight to the channel's publisher. The others pass through two
  * lines, which keep their order while many are in progress: the first until they may be stored, the second until they are.
  *
- * P1 A retained message is safe in the retained store before it is routed.
- * P2 In a persistent session, a QoS 2 message gets a deduplication id, which is recorded under its packet id before the
- * message goes anywhere. A repeated PUBLISH gets the same id on any node, so MQTT's queues discard it.
- * P3 That record is deleted before PUBCOMP is sent, so the next message with that packet id gets a new id.
- * P4 Queues may forget an id once its record says that the message was routed, because no connection repeats it then.
+ * INBOUND-1 A retained message is safe in the retained store before it is routed.
+ * INBOUND-2 In a persistent session, a QoS 2 message gets a deduplication id, which is recorded under its packet id
+ * before the message goes anywhere. A repeated PUBLISH gets the same id on any node, so MQTT's queues discard it.
+ * INBOUND-3 That record is deleted before PUBCOMP is sent, so the next message with that packet id gets a new id.
+ * INBOUND-4 Queues may forget an id once its record says that the message was routed, because no connection repeats it
+ * then.
  */
 import type { SessionState } from '@warren/broker'
 import {
@@ -67,7 +68,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
   readonly #client: ClientContext
   #store: SessionStore | undefined = undefined
   readonly #exchanges = new Map<number, Exchange>()
-  /** The serials of this connection's ids that queues must still remember, in ascending order (P4). */
+  /** The serials of this connection's ids that queues must still remember, in ascending order (INBOUND-4). */
   readonly #repeatable = new Set<number>()
   /** Packet ids by sequence number; negative for a message that reached no queue. */
   readonly #unconfirmed = new Map<number, number>()
@@ -129,7 +130,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     const isKnown = this.#exchanges.get(packetId)?.unanswered === 0
     if (isKnown) this.#exchanges.delete(packetId)
     if (this.#store === undefined) done(isKnown)
-    else this.#store.write(isKnown ? [{ kind: 'incoming', packetId, text: '' }] : [], () => done(true)) // P3
+    else this.#store.write(isKnown ? [{ kind: 'incoming', packetId, text: '' }] : [], () => done(true)) // INBOUND-3
   }
 
   /** Calls `done` once the earlier publishes have been routed. The caller holds the input. */
@@ -240,7 +241,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     if (serial > 0) this.#repeatable.add(serial)
     publish.content = this.#withId(publish.content, exchange)
     publish.step = 'recording'
-    this.#store.write([{ kind: 'incoming', packetId, text: exchange.id }], () => this.#step(publish, 'new')) // P2
+    this.#store.write([{ kind: 'incoming', packetId, text: exchange.id }], () => this.#step(publish, 'new')) // INBOUND-2
     return true
   }
 
@@ -273,7 +274,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     if (!isRouted) this.#exchanges.delete(packetId)
     const changes = [{ kind: 'incoming', packetId, text: isRouted ? ROUTED : '' } as const]
     this.#store?.write(changes, () => {
-      this.#repeatable.delete(exchange.serial) // P4
+      this.#repeatable.delete(exchange.serial) // INBOUND-4
       if (!isRouted) this.#report(packetId, outcome, unanswered)
     })
     if (isRouted || this.#store === undefined) this.#report(packetId, outcome, unanswered)
@@ -325,7 +326,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
       // The store's queue must not be published to while it reports.
       this.#client.broker.timers.soon(() => {
         if (!isSafe) this.#answer(publish.packetId, 'rejected')
-        this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // P1
+        this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // INBOUND-1
         this.#whenStored?.()
       })
     })

@@ -1,9 +1,10 @@
 /**
  * Tracks the publisher confirms of one channel. A publish has one part for each of its queues.
  *
- * I1 A publish is acked only when all its parts are done, and nacked when all have settled and at least one failed.
- * I2 Each publish is announced (acked or nacked) exactly once.
- * I3 `ack(n, multiple)` is sent only when every publish up to `n` has settled, and after the nacks among them.
+ * CONFIRM-1 A publish is acked only when all its parts are done, and nacked when all have settled and at least one
+ * failed.
+ * CONFIRM-2 Each publish is announced (acked or nacked) exactly once.
+ * CONFIRM-3 `ack(n, multiple)` is sent only when every publish up to `n` has settled, and after the nacks among them.
  *
  * Once per turn, the publishes that settled in order become one `ack(multiple)`. A publish that settled before an older
  * one is acked individually, so that one slow queue does not delay the confirms of the others. The state is in memory

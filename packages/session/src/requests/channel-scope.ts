@@ -2,11 +2,12 @@
  * Runs the requests of one channel, one at a time. A request either completes at once, or calls `begin`, starts an
  * asynchronous operation, and continues in `finish`. Publishes and settlements use the scope only to wait or to fail.
  *
- * R1 "Not found" and "access refused" are never reported from the local metadata alone, and no message is dropped or
- * returned for lack of a queue: the request runs once more after a read barrier. So an object declared on one node
- * exists on all others. If the cluster cannot confirm an absence, a request that depends on it is refused.
- * R2 A queue leader that the cluster considers running but that does not respond is retried for a few seconds.
- * R3 A permission that an authentication backend has not been asked about is requested, and the request runs again.
+ * REQUEST-1 "Not found" and "access refused" are never reported from the local metadata alone, and no message is
+ * dropped or returned for lack of a queue: the request runs once more after a read barrier. So an object declared on
+ * one node exists on all others. If the cluster cannot confirm an absence, a request that depends on it is refused.
+ * REQUEST-2 A queue leader that the cluster considers running but that does not respond is retried for a few seconds.
+ * REQUEST-3 A permission that an authentication backend has not been asked about is requested, and the request runs
+ * again.
  */
 import { type Account, type FlowGate, type Principal, type RouteCache, SETTLE_ROUNDS_MAX } from '@warren/broker'
 import type { ProposeOutcome } from '@warren/cluster'
@@ -120,7 +121,10 @@ export class ChannelScope {
     this.#attempt(run)
   }
 
-  /** The name of a server-named queue. It is the same in every run of the request, so a backend is asked once (R3). */
+  /**
+   * The name of a server-named queue. It is the same in every run of the request, so a backend is asked once
+   * (REQUEST-3).
+   */
   generatedQueueName(): string {
     this.#generatedName ??= randomName('amq.gen-', this.broker.secrets)
     return this.#generatedName
@@ -152,9 +156,9 @@ export class ChannelScope {
     } else if (run !== undefined && DENIALS.has(error.kind) && maySettle) {
       this.#settleRounds += 1
       this.begin()
-      permissions.settle(() => this.finish(run)) // R3
+      permissions.settle(() => this.finish(run)) // REQUEST-3
     } else if (run !== undefined && this.#mayBeStale && (ABSENCES.has(error.kind) || DENIALS.has(error.kind))) {
-      this.refresh(run) // R1
+      this.refresh(run) // REQUEST-1
     } else if (this.doubt !== undefined && ABSENCES.has(error.kind)) {
       this.#refuse({ kind: 'unverified', error, reason: this.doubt })
     } else this.#refuse(error)
@@ -229,7 +233,7 @@ export class ChannelScope {
     this.sink.refused(error)
   }
 
-  /** Retries the request while the leader is unreachable (R2). */
+  /** Retries the request while the leader is unreachable (REQUEST-2). */
   #awaitLeader(error: SessionError): void {
     const { clock, timers } = this.broker
     const run = this.#run

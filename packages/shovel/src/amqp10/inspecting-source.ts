@@ -3,16 +3,17 @@
  * message: AMQP 0-9-1 loses fields of AMQP 1.0, AMQP 1.0 loses headers that are tables or arrays, and only the AMQP 1.0
  * form shows which of the two a message needs.
  *
- * I1 A batch is read over AMQP 1.0. The messages that are certainly of that protocol stay unsettled. The others are
- *    returned to the head of the queue and fetched again with basic.get. The carrier receives all in the queue's order.
- * I2 Another consumer may take a returned message, so that basic.get fetches one that was not inspected. Such a message
- *    is requeued at the end of the batch, unless `FRUITLESS_BATCHES_MAX` batches in a row have moved nothing else.
- * I3 A message is returned only if its delivery limit leaves room. Otherwise it is moved as it was read.
- * I4 A quorum queue puts a returned message behind those that it has taken back before, for example after a failure.
- *    While it has such messages, they are inspected one at a time until the first comes round again, and then fetched.
- *    A message that RabbitMQ cannot convert to AMQP 1.0 is fetched in the same way.
- * I5 A fetched message is found by its body, which others may share. Its inspected form replaces it only if the address
- *    and properties agree too, because the acknowledgement removes the fetched one.
+ * INSPECT-1 A batch is read over AMQP 1.0. The messages that are certainly of that protocol stay unsettled. The others
+ * are returned to the head of the queue and fetched again with basic.get. The carrier receives all in the queue's
+ * order.
+ * INSPECT-2 Another consumer may take a returned message, so that basic.get fetches one that was not inspected. Such a
+ * message is requeued at the end of the batch, unless `FRUITLESS_BATCHES_MAX` batches in a row have moved nothing else.
+ * INSPECT-3 A message is returned only if its delivery limit leaves room. Otherwise it is moved as it was read.
+ * INSPECT-4 A quorum queue puts a returned message behind those that it has taken back before, for example after a
+ * failure. While it has such messages, they are inspected one at a time until the first comes round again, and then
+ * fetched. A message that RabbitMQ cannot convert to AMQP 1.0 is fetched in the same way.
+ * INSPECT-5 A fetched message is found by its body, which others may share. Its inspected form replaces it only if the
+ * address and properties agree too, because the acknowledgement removes the fetched one.
  */
 import { Code } from '@warren/amqp10'
 import { bytesEnd, bytesStart, Sections } from '@warren/amqp10-codec'
@@ -52,7 +53,7 @@ interface Inspected {
 const BATCH_MAX = 256
 /** The size that batches aim at, going by the largest message of the previous one. */
 const BATCH_BYTES = 1_048_576
-/** The rest of a batch that exceeds this is returned and read again in the next, or moved at once (I3). */
+/** The rest of a batch that exceeds this is returned and read again in the next, or moved at once (INSPECT-3). */
 const BATCH_BYTES_MAX = 32 * 1_048_576
 /** RabbitMQ decodes a body of the type `amqp-1.0`, so such a message never matches its inspection. */
 const FRUITLESS_BATCHES_MAX = 8
@@ -82,7 +83,7 @@ export class InspectingSource implements Source, Consumers {
   #largestBytes = 1
   /** The ids of the deliveries beyond `BATCH_BYTES_MAX`. */
   #excess: number[] = []
-  /** The delivery tags to requeue (I2). */
+  /** The delivery tags to requeue (INSPECT-2). */
   readonly #strays: number[] = []
   /** Batches with strays since the last reported message. */
   #fruitlessBatches = 0
@@ -230,7 +231,7 @@ export class InspectingSource implements Source, Consumers {
     await amqp10.detach(link)
   }
 
-  /** I4. A first delivery at the head of a quorum queue shows that the queue has no returned messages. */
+  /** INSPECT-4. A first delivery at the head of a quorum queue shows that the queue has no returned messages. */
   #isRotating(): boolean {
     const { rotation, deliveryLimit } = this.#options
     return rotation.isActive || (deliveryLimit !== undefined && (this.#batch[0]?.deliveryCount ?? 0) > 0)

@@ -1,6 +1,6 @@
 /**
- * The state of the inspection of messages that a quorum queue has taken back (I4 in inspecting-source.ts). It outlives a
- * run, because a message that RabbitMQ cannot convert ends the connection.
+ * The state of the inspection of messages that a quorum queue has taken back (INSPECT-4 in inspecting-source.ts). It
+ * outlives a run, because a message that RabbitMQ cannot convert ends the connection.
  */
 import { bytesEnd, bytesStart, type Sections } from '@warren/amqp10-codec'
 import { fingerprint, hashBytes } from '../carrying/tally.ts'

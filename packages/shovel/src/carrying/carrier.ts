@@ -1,21 +1,21 @@
 /**
  * Moves messages from a source connection to a destination, and turns the destination's confirms into acknowledgements.
  *
- * C1 Each delivery is published once and in order, so the sequence number of a confirm equals the delivery tag that it
- *    settles. No state is needed per message.
- * C2 With `on-confirm`, a delivery is acknowledged only after its publish was confirmed. After any crash in between,
- *    the source redelivers it.
- * C3 Memory is bounded: the source is not read while the destination does not accept what was sent. The buffers of
- *    both ends are charged to the node's account. While that is full the limit is lower, but no link waits for another.
- * C4 A nacked message is requeued at most once, because its queue may have a delivery limit (20 by default for quorum
- *    queues in RabbitMQ 4). On redelivery a copy is kept and republished until it is confirmed. Republished copies are
- *    the exception to C1.
- * C5 A message that makes the destination close the channel is not requeued repeatedly either. After the first time,
- *    the next carrier is wary: it takes one message at a time, which identifies that message and spares the others.
- *    It holds the message unacknowledged and republishes its copy on new connections until one accepts it.
- *    A wary carrier that loses its source ends only when the destination has confirmed the message in flight.
- * C6 A message whose properties exceed the destination's frame_max can never be published. It stays unacknowledged at
- *    the source, and the messages behind it move on.
+ * SHOVEL-1 Each delivery is published once and in order, so the sequence number of a confirm equals the delivery tag
+ * that it settles. No state is needed per message.
+ * SHOVEL-2 With `on-confirm`, a delivery is acknowledged only after its publish was confirmed. After any crash in
+ * between, the source redelivers it.
+ * SHOVEL-3 Memory is bounded: the source is not read while the destination does not accept what was sent. The buffers
+ * of both ends are charged to the node's account. While that is full the limit is lower, but no link waits for another.
+ * SHOVEL-4 A nacked message is requeued at most once, because its queue may have a delivery limit (20 by default for
+ * quorum queues in RabbitMQ 4). On redelivery a copy is kept and republished until it is confirmed. Republished copies
+ * are the exception to SHOVEL-1.
+ * SHOVEL-5 A message that makes the destination close the channel is not requeued repeatedly either. After the first
+ * time, the next carrier is wary: it takes one message at a time, which identifies that message and spares the others.
+ * It holds the message unacknowledged and republishes its copy on new connections until one accepts it.
+ * A wary carrier that loses its source ends only when the destination has confirmed the message in flight.
+ * SHOVEL-6 A message whose properties exceed the destination's frame_max can never be published. It stays
+ * unacknowledged at the source, and the messages behind it move on.
  */
 import { FRAME_HEAD_BYTES, fieldInteger, PropertyEditor, readU32, tableLookup } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
@@ -28,7 +28,7 @@ import type { Publisher } from './publisher.ts'
 import { Repeats } from './repeats.ts'
 import { type BodySample, Tally } from './tally.ts'
 
-/** The owner of a wary carrier (C5). The source must have a prefetch count of 1. */
+/** The owner of a wary carrier (SHOVEL-5). The source must have a prefetch count of 1. */
 export interface WaryOwner {
   /** The destination closed the channel because of a message, which is held until `goOn`. */
   readonly stalled: ((reason: string) => void) | undefined
@@ -57,13 +57,13 @@ export interface CarrierOptions {
   readonly tally: Tally | undefined
   /** If undefined, losing the destination ends the carrier. */
   readonly wary: WaryOwner | undefined
-  /** A message stays at the source (C6). */
+  /** A message stays at the source (SHOVEL-6). */
   skipped(): void
   /** Called once, with the failure, or with undefined if the limit was reached. The callee closes both connections. */
   ended(reason: string | undefined): void
 }
 
-/** Limits the bytes buffered for the destination, and separately those of retained copies (C3). */
+/** Limits the bytes buffered for the destination, and separately those of retained copies (SHOVEL-3). */
 const UNSENT_BYTES_MAX = 1_048_576
 /** The limit while the account is full. A socket with less to send would not report that it has drained. */
 const SCARCE_BYTES_MAX = 131_072
@@ -105,7 +105,7 @@ export class Carrier {
   #open = new OpenTags()
   readonly #repeats = new Repeats()
   #wasRefused = false
-  /** Delivery tags that must never be acknowledged (C6). */
+  /** Delivery tags that must never be acknowledged (SHOVEL-6). */
   readonly #skipped = new Set<number>()
   readonly #tally: Tally
   /** A sample counts only once its message is confirmed: until then the message is not moved yet, rather than lost. */
@@ -132,7 +132,7 @@ export class Carrier {
     return this.#lastTag
   }
 
-  /** The number of messages that stay at the source (C6). */
+  /** The number of messages that stay at the source (SHOVEL-6). */
   get skipped(): number {
     return this.#skipped.size
   }
@@ -270,7 +270,7 @@ export class Carrier {
     }
   }
 
-  /** Holds the message if the carrier is wary (C5), and otherwise ends. */
+  /** Holds the message if the carrier is wary (SHOVEL-5), and otherwise ends. */
   #destinationLost(reason: string): void {
     const isHolding = !this.#isOver && this.#drained === undefined && this.#options.ackMode === 'on-confirm'
     const stalled = isHolding ? this.#wary?.stalled : undefined
@@ -301,7 +301,8 @@ export class Carrier {
   }
 
   /**
-   * Whether to keep a copy of the current delivery (C4). With a limit nothing is requeued, because deliveries count.
+   * Whether to keep a copy of the current delivery (SHOVEL-4). With a limit nothing is requeued, because deliveries
+   * count.
    */
   #needsCopy(): boolean {
     const { source, limit, ackMode } = this.#options
@@ -410,7 +411,7 @@ export class Carrier {
     destination.flush()
   }
 
-  /** Pauses or resumes reading from the source (C3). */
+  /** Pauses or resumes reading from the source (SHOVEL-3). */
   #applyBackPressure(): void {
     if (this.#isOver) return
     const { source, memory } = this.#options

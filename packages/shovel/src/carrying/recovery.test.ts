@@ -17,7 +17,7 @@ async function failedRun(recovery: Recovery, { deliveries = 0, mayHaveBacklog = 
   return prefetches[0]
 }
 
-test('a source that never delivers is given up after half of the default delivery limit (R1, R3)', async () => {
+test('a source that never delivers is given up after half of the default delivery limit (RECONNECT-1, RECONNECT-3)', async () => {
   const recovery = new Recovery()
   const [prefetches, pauses] = [[] as unknown[], [] as number[]]
   while (pauses.at(-1) !== 0 && pauses.length < 20) {

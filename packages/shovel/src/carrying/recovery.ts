@@ -2,13 +2,14 @@
  * Keeps failures from using up the delivery limit of the messages at a source. Each failure requeues every message in
  * flight, including those that the link has not read yet, and a quorum queue drops a message after 20 attempts.
  *
- * R1 After a failure the link is wary: it takes one message at a time until it has passed all requeued ones. A further
- *    failure therefore costs only one message an attempt.
- * R2 A wary carrier that has received that message publishes it before the link reconnects (C5 in carrier.ts).
- * R3 If the source fails before it delivers anything, the first message may be the cause, or may be healthy. The pauses
- *    between such attempts grow, and after `ATTEMPTS_MAX` the link waits for an operator.
- * R4 The consumer that follows the wary one continues at the next offset of a stream, where it would otherwise skip or
- *    repeat messages. A message in another queue may have an offset too, but the broker then refuses the argument.
+ * RECONNECT-1 After a failure the link is wary: it takes one message at a time until it has passed all requeued ones. A
+ * further failure therefore costs only one message an attempt.
+ * RECONNECT-2 A wary carrier that has received that message publishes it before the link reconnects (SHOVEL-5 in
+ * carrier.ts).
+ * RECONNECT-3 If the source fails before it delivers anything, the first message may be the cause, or may be healthy.
+ * The pauses between such attempts grow, and after `ATTEMPTS_MAX` the link waits for an operator.
+ * RECONNECT-4 The consumer that follows the wary one continues at the next offset of a stream, where it would otherwise
+ * skip or repeat messages. A message in another queue may have an offset too, but the broker then refuses the argument.
  */
 import type { Clock } from '@warren/kernel'
 import type { Consumers } from '../client/channel-calls.ts'
@@ -28,9 +29,9 @@ const WARY_TAG = 'one-at-a-time'
 /** The state that one run of a link passes to the next. */
 export class Recovery {
   isWary = false
-  /** Consecutive runs whose source failed before its first delivery (R3). */
+  /** Consecutive runs whose source failed before its first delivery (RECONNECT-3). */
   failedAttempts = 0
-  /** False once the source has refused an offset (R4). */
+  /** False once the source has refused an offset (RECONNECT-4). */
   mayBeStream = true
 
   /** The delay before the next run, or 0 if there is none. */
@@ -68,7 +69,7 @@ export class Subscription {
   /** Set from the request on, because the source may fail before its response arrives. */
   #consumerTag: string | undefined
   #sinceMs = 0
-  /** The offset at which the next consumer starts (R4). */
+  /** The offset at which the next consumer starts (RECONNECT-4). */
   #nextOffset: number | undefined
   #isTryingOffset = false
   #changes: Promise<void> = Promise.resolve()

@@ -1,6 +1,6 @@
 /**
- * Copies of publishes, to be republished if they are nacked (C4 in carrier.ts). A republished message takes a sequence
- * number but no delivery tag, so the two drift apart by one each time.
+ * Copies of publishes, to be republished if they are nacked (SHOVEL-4 in carrier.ts). A republished message takes a
+ * sequence number but no delivery tag, so the two drift apart by one each time.
  */
 import { assert } from '@warren/kernel'
 

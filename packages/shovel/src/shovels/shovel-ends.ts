@@ -116,7 +116,10 @@ export async function openDestination(
   }
 }
 
-/** Checks the exchange first, because each failed publish to a missing one would requeue all unacked messages (C4). */
+/**
+ * Checks the exchange first, because each failed publish to a missing one would requeue all unacked messages
+ * (SHOVEL-4).
+ */
 async function prepareTarget(destination: ClientConnection, settings: ShovelSettings): Promise<void> {
   const { destination: to, reconnectMs, ackMode } = settings
   await declareAll(destination, settings.static?.destinationDeclarations)

@@ -23,7 +23,7 @@ export interface ShovelIdentity {
 
 interface RunOwner {
   running(sourceAddress: string, destinationAddress: string): void
-  /** The run holds a message until the destination has confirmed it (C5 in carrier.ts). */
+  /** The run holds a message until the destination has confirmed it (SHOVEL-5 in carrier.ts). */
   waiting(reason: string): void
   /** Called once, unless the run is stopped. */
   ended(end: Pick<Past, 'left' | 'rotation'> & { readonly reason: string | undefined }): void

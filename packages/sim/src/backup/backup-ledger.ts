@@ -2,13 +2,13 @@
  * The rules of the backup workload. A message is due if it, or the commit of its transaction, was confirmed before the
  * backup began.
  *
- * K1 Every due message is restored to the queues in which it belongs, even if it moved during the backup.
- * K2 No queue or stream has a restored message twice. Only a dead-lettered message may be duplicated.
- * K3 A queue that is published to directly has its restored messages in their original order, and a stream at their
- * original offsets.
- * K4 The backup removes nothing: the original queues end up with every confirmed message.
- * K5 A selective restore adds nothing to the other queues. Each queue that it renames arrives whole, once and in order,
- * even if several are restored into the same target.
+ * SIM-BACKUP-1 Every due message is restored to the queues in which it belongs, even if it moved during the backup.
+ * SIM-BACKUP-2 No queue or stream has a restored message twice. Only a dead-lettered message may be duplicated.
+ * SIM-BACKUP-3 A queue that is published to directly has its restored messages in their original order, and a stream at
+ * their original offsets.
+ * SIM-BACKUP-4 The backup removes nothing: the original queues end up with every confirmed message.
+ * SIM-BACKUP-5 A selective restore adds nothing to the other queues. Each queue that it renames arrives whole, once and
+ * in order, even if several are restored into the same target.
  */
 import type { World } from '../world/world.ts'
 
@@ -54,13 +54,13 @@ export class BackupLedger {
   }
 
   check(original: Contents, restored: Contents): void {
-    this.#checkPresent('K4', this.#confirmed, original)
-    this.#checkPresent('K1', this.#due, restored)
+    this.#checkPresent('SIM-BACKUP-4', this.#confirmed, original)
+    this.#checkPresent('SIM-BACKUP-1', this.#due, restored)
     for (const [queue, found] of restored) {
       this.counts.restored += found.length
       const names = found.map(nameOf)
       const twice = names.find((name, at) => names.indexOf(name) !== at)
-      if (twice !== undefined && queue !== DEAD_QUEUE) this.#world.fail(`K2: ${queue} has ${twice} twice`)
+      if (twice !== undefined && queue !== DEAD_QUEUE) this.#world.fail(`SIM-BACKUP-2: ${queue} has ${twice} twice`)
     }
     for (const queue of DIRECT_QUEUES) {
       const [before = [], after = []] = [original.get(queue), restored.get(queue)]
@@ -70,7 +70,7 @@ export class BackupLedger {
         return one.filter((each) => names.has(nameOf(each)) && this.#confirmed.has(nameOf(each))).join()
       }
       if (common(before, after) !== common(after, before))
-        this.#world.fail(`K3: ${queue} had ${before}, and has ${after}`)
+        this.#world.fail(`SIM-BACKUP-3: ${queue} had ${before}, and has ${after}`)
     }
   }
 
@@ -84,7 +84,8 @@ export class BackupLedger {
     expected.set(COPY_STREAM, restored.get('stream') ?? [])
     for (const [queue, found] of copied) {
       const wanted = expected.get(queue) ?? []
-      if (found.join() !== wanted.join()) this.#world.fail(`K5: ${queue} has ${found}, and should have ${wanted}`)
+      if (found.join() !== wanted.join())
+        this.#world.fail(`SIM-BACKUP-5: ${queue} has ${found}, and should have ${wanted}`)
     }
     this.counts.copied = copied.get(COPY_QUEUE)?.length ?? 0
   }

@@ -1,10 +1,11 @@
 /**
  * Checks messages that the broker itself forwards: those that an exchange delays, and those that an operator moves.
  *
- * K1 A delayed message does not arrive early by more than the clocks have jumped, unless an operator released it.
- * K2 Every confirmed message arrives unless an operator deleted it, and only published messages arrive.
- * K3 Without faults a message arrives once, on time and without the `redelivered` flag, however often it was inspected.
- *    A deleted message does not arrive.
+ * SIM-SHOVEL-1 A delayed message does not arrive early by more than the clocks have jumped, unless an operator released
+ * it.
+ * SIM-SHOVEL-2 Every confirmed message arrives unless an operator deleted it, and only published messages arrive.
+ * SIM-SHOVEL-3 Without faults a message arrives once, on time and without the `redelivered` flag, however often it was
+ * inspected. A deleted message does not arrive.
  */
 import { Ledger } from '@warren/testkit/ledger'
 import type { World } from '../world/world.ts'
@@ -72,13 +73,14 @@ export class CarriedLedger {
     entry.isSettled = true
     this.counts[hasArrived ? 'repeated' : 'arrived'] += 1
     if (movers === 0 && lateMs < -(this.#jumpedMs() + HANDOVER_MS * this.leaders))
-      this.#world.fail(`K1: ${id} arrived ${-lateMs} ms early`)
+      this.#world.fail(`SIM-SHOVEL-1: ${id} arrived ${-lateMs} ms early`)
     if (!this.#isFaultless) return
-    if (isSettled || isRedelivered) this.#world.fail(`K3: ${id} arrived again or after its deletion, without a fault`)
-    if (movers === 0 && lateMs > LATE_MS_MAX) this.#world.fail(`K3: ${id} arrived ${lateMs} ms late`)
+    if (isSettled || isRedelivered)
+      this.#world.fail(`SIM-SHOVEL-3: ${id} arrived again or after its deletion, without a fault`)
+    if (movers === 0 && lateMs > LATE_MS_MAX) this.#world.fail(`SIM-SHOVEL-3: ${id} arrived ${lateMs} ms late`)
   }
 
-  /** The ids of confirmed messages that have yet to arrive (K2). */
+  /** The ids of confirmed messages that have yet to arrive (SIM-SHOVEL-2). */
   owed(): readonly string[] {
     return [...this.#messages.owed().keys()]
   }

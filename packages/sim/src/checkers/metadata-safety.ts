@@ -1,6 +1,7 @@
 /**
  * Checks the metadata's guarantees on every apply. States at the same index of one history are equal. A confirmed
- * change is visible on the node that reported it and is never lost (M1, M3). A barrier shows all earlier changes (M5).
+ * change is visible on the node that reported it and is never lost (METADATA-1, METADATA-3). A barrier shows all
+ * earlier changes (METADATA-5).
  */
 import type { Lineage } from '@warren/kernel'
 import type { Metadata } from '@warren/model'

@@ -1,6 +1,6 @@
 /**
- * Simulates cluster's `DataLanes` (L1 to L4). Batches arrive in order and late. Cuts and stopped processes stall a lane
- * and fill its window. A lane breaks at one or both ends, at once or later, and reconnects.
+ * Simulates cluster's `DataLanes` (LANE-1 to LANE-4). Batches arrive in order and late. Cuts and stopped processes
+ * stall a lane and fill its window. A lane breaks at one or both ends, at once or later, and reconnects.
  */
 import { type DataLaneListener, type DataLanes, LANE_PREFIX_BYTES } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'

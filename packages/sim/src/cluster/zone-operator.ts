@@ -2,8 +2,9 @@
  * Labels nodes with zones and machines, changes the labels, spreads queues, and runs the real `ReplicaRebuilder`, whose
  * proposals are committed late. The workload's own checks show that no confirmed message is lost. In addition:
  *
- * Z1 When a move removes the old replica, the new one is in sync.
- * Z2 Only an operator's command changes the number of replicas of a group. A replica that is moving counts once.
+ * SIM-ZONE-1 When a move removes the old replica, the new one is in sync.
+ * SIM-ZONE-2 Only an operator's command changes the number of replicas of a group. A replica that is moving counts
+ * once.
  */
 import { type ProposeDone, ReplicaRebuilder } from '@warren/cluster'
 import { ok, SILENT_LOG } from '@warren/kernel'
@@ -82,12 +83,14 @@ export class ZoneOperator {
     if (RESIZING.has(kind)) return
     // The move of a queue that is down may outlive a removed member.
     if (isGroup && before.state === 'running' && sizeOf(before) !== sizeOf(queue)) {
-      this.#world.fail(`Z2: ${kind} changed queue ${queue.name} from ${sizeOf(before)} to ${sizeOf(queue)} replicas`)
+      this.#world.fail(
+        `SIM-ZONE-2: ${kind} changed queue ${queue.name} from ${sizeOf(before)} to ${sizeOf(queue)} replicas`,
+      )
     }
     if (before.move === undefined || [queue.leader, ...queue.mirrors].includes(before.move.from)) return
     if (queue.syncSet.includes(before.move.to)) this.counts.movesFinished += 1
     else if (isGroup)
-      this.#world.fail(`Z1: queue ${queue.name} lost ${before.move.from} before ${before.move.to} was in sync`)
+      this.#world.fail(`SIM-ZONE-1: queue ${queue.name} lost ${before.move.from} before ${before.move.to} was in sync`)
   }
 }
 

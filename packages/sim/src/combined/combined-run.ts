@@ -123,7 +123,7 @@ export class CombinedRun {
     return isApplied && this.#cluster.areInSync()
   }
 
-  /** Waits until every publish is answered and every queue is empty, then checks M1. */
+  /** Waits until every publish is answered and every queue is empty, then checks SIM-MESSAGE-1. */
   async #drain(): Promise<void> {
     const [world, { ledger }] = [this.#world, this.#context]
     this.#context.isDraining = true
@@ -135,7 +135,8 @@ export class CombinedRun {
       if (waitedMs > DRAIN_MS_MAX) world.fail(`the queues do not drain: ${left.join(', ')}`)
     }
     const lost = ledger.owed.map(({ name, message }) => `${name} (${message.queue.name})`)
-    if (lost.length > 0) world.fail(`M1: ${lost.length} confirmed messages are lost: ${lost.slice(0, 10).join(', ')}`)
+    if (lost.length > 0)
+      world.fail(`SIM-MESSAGE-1: ${lost.length} confirmed messages are lost: ${lost.slice(0, 10).join(', ')}`)
   }
 
   #leftOver(): readonly string[] {

@@ -1,13 +1,15 @@
 /**
  * What clients published and what became of it, as far as clients can see.
  *
- * M1 Every confirmed message is acknowledged by a consumer in the end, in its queue or further down the dead-letter chain.
- *    A transient message is exempt in a run with faults.
- * M2 A message appears only in its queue or down that queue's dead-letter chain, unless an operator moved it.
- * M3 A queue that caches deduplication ids never delivers a publish whose id had been confirmed before. A message with
- *    an `x-death` header is exempt: the broker takes it for a dead-lettered message, which is never a duplicate.
- * M4 A message is delayed each time that it passes the delayed exchange, and does not expire before its TTL.
- * M5 A message is dead-lettered only for a reason that applies to it.
+ * SIM-MESSAGE-1 Every confirmed message is acknowledged by a consumer in the end, in its queue or further down the
+ * dead-letter chain. A transient message is exempt in a run with faults.
+ * SIM-MESSAGE-2 A message appears only in its queue or down that queue's dead-letter chain, unless an operator moved
+ * it.
+ * SIM-MESSAGE-3 A queue that caches deduplication ids never delivers a publish whose id had been confirmed before. A
+ * message with an `x-death` header is exempt: the broker takes it for a dead-lettered message, which is never a
+ * duplicate.
+ * SIM-MESSAGE-4 A message is delayed each time that it passes the delayed exchange, and does not expire before its TTL.
+ * SIM-MESSAGE-5 A message is dead-lettered only for a reason that applies to it.
  */
 import { type FieldTable, fieldToPlain, tableLookup } from '@warren/codec'
 import { droppedQueueName } from '@warren/model'
@@ -63,7 +65,7 @@ export class MessageLedger {
     this.#disturbances = disturbances
   }
 
-  /** Confirmed publishes that no consumer has acknowledged yet (M1). */
+  /** Confirmed publishes that no consumer has acknowledged yet (SIM-MESSAGE-1). */
   get owed(): readonly Publish[] {
     return [...this.#owed.values()]
   }
@@ -120,19 +122,23 @@ export class MessageLedger {
     const isDeduplicated =
       message.queue.deduplication === 'cached' && !message.isDelayed && message.inheritedHeaders.length === 0
     if (publish.isDuplicate && isDeduplicated) {
-      this.#world.fail(`M3: ${queue} delivered ${name}, although its id ${message.id} had been confirmed before`)
+      this.#world.fail(
+        `SIM-MESSAGE-3: ${queue} delivered ${name}, although its id ${message.id} had been confirmed before`,
+      )
     }
     let earliestMs = publish.atMs + this.#delayCount(publish, queue) * (message.delayMs ?? 0)
     if (isDeadLettered) this.counts.deadLettered += 1
     // Inherited headers also describe deaths from before this publish.
     if (isDeadLettered && message.inheritedHeaders.length === 0) {
       if (!isPossibleDeath(publish, reason)) {
-        this.#world.fail(`M5: ${message.queue.name} dead-lettered ${name} as ${reason}, which does not apply to it`)
+        this.#world.fail(
+          `SIM-MESSAGE-5: ${message.queue.name} dead-lettered ${name} as ${reason}, which does not apply to it`,
+        )
       }
       if (reason === 'expired') earliestMs += ttlMsOf(message)
     }
     if (this.#world.nowMs + this.#disturbances.clockErrorMs < earliestMs) {
-      this.#world.fail(`M4: ${queue} delivered ${name}, which is not due before ${earliestMs.toFixed(1)} ms`)
+      this.#world.fail(`SIM-MESSAGE-4: ${queue} delivered ${name}, which is not due before ${earliestMs.toFixed(1)} ms`)
     }
   }
 
@@ -141,7 +147,8 @@ export class MessageLedger {
     let count = message.isDelayed ? 1 : 0
     let plan = message.queue
     while (plan.name !== queue && droppedQueueName(plan.name) !== queue) {
-      const route = plan.deadLetter ?? this.#world.fail(`M2: ${queue} delivered ${name} of ${message.queue.name}`)
+      const route =
+        plan.deadLetter ?? this.#world.fail(`SIM-MESSAGE-2: ${queue} delivered ${name} of ${message.queue.name}`)
       if (route.isDelayed) count += 1
       plan = route.target
     }

@@ -2,17 +2,19 @@
  * Checks each delivery against the ordering guarantees. A stream is the messages of one publisher to one queue with the same
  * priority, and with the same group where the queue has groups.
  *
- * O1 A consumer receives the messages of a stream in publish order, unless they are marked as redelivered.
- * O2 With a single active consumer or groups, O1 also covers redelivered messages that the consumer has not had before:
- *    what a departed consumer held comes before the rest.
- * O3 A group is at one consumer at a time. A consumer whose node is cut off from the leader is exempt.
- * O4 A consumer never holds more messages than its prefetch limit.
- * O5 A requeued message is not delivered before its retry delay ends.
- * O6 A message that was waiting when the consumer subscribed is not overtaken by one of lower priority.
- * O7 Messages that a wait queue dead-letters for one reason keep their order, also when the target queue is full.
- * O8 A message that was delivered before is marked as redelivered.
- * O9 A message is not delivered once its requeues exceed the delivery limit, as long as its queue keeps its leader.
- * O10 A consumer receives only messages that match its selector.
+ * SIM-ORDER-1 A consumer receives the messages of a stream in publish order, unless they are marked as redelivered.
+ * SIM-ORDER-2 With a single active consumer or groups, SIM-ORDER-1 also covers redelivered messages that the consumer
+ * has not had before: what a departed consumer held comes before the rest.
+ * SIM-ORDER-3 A group is at one consumer at a time. A consumer whose node is cut off from the leader is exempt.
+ * SIM-ORDER-4 A consumer never holds more messages than its prefetch limit.
+ * SIM-ORDER-5 A requeued message is not delivered before its retry delay ends.
+ * SIM-ORDER-6 A message that was waiting when the consumer subscribed is not overtaken by one of lower priority.
+ * SIM-ORDER-7 Messages that a wait queue dead-letters for one reason keep their order, also when the target queue is
+ * full.
+ * SIM-ORDER-8 A message that was delivered before is marked as redelivered.
+ * SIM-ORDER-9 A message is not delivered once its requeues exceed the delivery limit, as long as its queue keeps its
+ * leader.
+ * SIM-ORDER-10 A consumer receives only messages that match its selector.
  */
 import type { FieldTable } from '@warren/codec'
 import type { World } from '../world/world.ts'
@@ -94,11 +96,13 @@ export class OrderChecker {
     const { tag, plan, unacked, prefetch } = subscription
     this.#subscriptions.add(subscription)
     if (prefetch > 0 && unacked.size >= prefetch) {
-      this.#world.fail(`O4: ${tag} received ${publish.name} beyond its prefetch limit of ${prefetch}`)
+      this.#world.fail(`SIM-ORDER-4: ${tag} received ${publish.name} beyond its prefetch limit of ${prefetch}`)
     }
     if (subscription.selector !== undefined) this.counts.selected += 1
     if (subscription.selector?.matches(publish.message) === false) {
-      this.#world.fail(`O10: ${tag} received ${publish.name}, which does not match ${subscription.selector.text}`)
+      this.#world.fail(
+        `SIM-ORDER-10: ${tag} received ${publish.name}, which does not match ${subscription.selector.text}`,
+      )
     }
     if (plan !== undefined) this.#checkGroup(delivery, plan)
     if (plan !== undefined && !publish.isMoved && !publish.message.isDelayed) {
@@ -152,7 +156,9 @@ export class OrderChecker {
       this.#checkRequeue(delivery, plan, history)
       history.deliveries += 1
       if (!isRedelivered && !this.#disturbances.mayBePartitioned) {
-        this.#world.fail(`O8: ${subscription.tag} received ${publish.name} unmarked, but it was delivered before`)
+        this.#world.fail(
+          `SIM-ORDER-8: ${subscription.tag} received ${publish.name} unmarked, but it was delivered before`,
+        )
       }
     }
     if (subscription.received.has(publish)) return
@@ -161,7 +167,7 @@ export class OrderChecker {
     const isStrict = plan.ordering === 'groups' || (plan.ordering !== 'none' && plan.retryDelayMs === undefined)
     if (isRedelivered && (!isStrict || history?.isSettled === true || history?.isAbandoned === true)) return
     if (isRedelivered) this.counts.inherited += 1
-    this.#checkStream(isRedelivered ? 'O2' : 'O1', delivery, [plan], '')
+    this.#checkStream(isRedelivered ? 'SIM-ORDER-2' : 'SIM-ORDER-1', delivery, [plan], '')
   }
 
   /** `path` lists the queues that the message has been in. Each of them may order by priority or by group. */
@@ -190,7 +196,9 @@ export class OrderChecker {
       for (const unacked of other.unacked) {
         if (unacked.publish.message.group !== group) continue
         const conflict = `${other.tag} holds ${unacked.publish.name} of the same group`
-        this.#world.fail(`O3: ${subscription.tag} received ${publish.name} from ${plan.name} while ${conflict}`)
+        this.#world.fail(
+          `SIM-ORDER-3: ${subscription.tag} received ${publish.name} from ${plan.name} while ${conflict}`,
+        )
       }
     }
   }
@@ -209,13 +217,15 @@ export class OrderChecker {
     // is deleted just before its removal is recorded, and a leader change between the two makes it ready again.
     if (history.deliveries > limit && !disturbances.isStable(plan.name, requeue.atMs, atMs)) return
     if (history.countedRequeues > limit && disturbances.isStable(plan.name, publish.atMs, atMs)) {
-      this.#world.fail(`O9: ${subscription.tag} received ${publish.name} beyond its delivery limit of ${limit}`)
+      this.#world.fail(
+        `SIM-ORDER-9: ${subscription.tag} received ${publish.name} beyond its delivery limit of ${limit}`,
+      )
     }
     if (plan.retryDelayMs === undefined) return
     this.counts.retryChecks += 1
     if (atMs + disturbances.clockErrorMs >= requeue.atMs + plan.retryDelayMs) return
     const delay = `${(atMs - requeue.atMs).toFixed(0)} ms into its retry delay of ${plan.retryDelayMs} ms`
-    this.#world.fail(`O5: ${subscription.tag} received ${publish.name} ${delay}`)
+    this.#world.fail(`SIM-ORDER-5: ${subscription.tag} received ${publish.name} ${delay}`)
   }
 
   #checkPriority({ subscription, publish, isRedelivered }: Delivery, plan: QueuePlan): void {
@@ -223,7 +233,7 @@ export class OrderChecker {
     const wasWaiting = !isRedelivered && (publish.confirmedMs ?? Number.POSITIVE_INFINITY) < subscription.sinceMs
     if (wasWaiting && priority > subscription.lowestPriority) {
       const order = `of priority ${priority} after a message of priority ${subscription.lowestPriority}`
-      this.#world.fail(`O6: ${subscription.tag} received ${publish.name} ${order}`)
+      this.#world.fail(`SIM-ORDER-6: ${subscription.tag} received ${publish.name} ${order}`)
     }
     subscription.lowestPriority = Math.min(subscription.lowestPriority, priority)
   }
@@ -239,7 +249,7 @@ export class OrderChecker {
     // A queue that refuses a publish dead-letters it at once, ahead of older messages.
     if (publish.confirmedMs === undefined) return
     this.counts.deadLetterOrder += 1
-    this.#checkStream('O7', delivery, [source, plan], deathReason(headers, source.name) ?? '')
+    this.#checkStream('SIM-ORDER-7', delivery, [source, plan], deathReason(headers, source.name) ?? '')
   }
 }
 

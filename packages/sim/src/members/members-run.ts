@@ -2,9 +2,9 @@
  * One seed of membership changes: real metadata services, queues and salvage on durable disks, under confirmed
  * publishes and all operator commands for nodes and queues. At the end all members run, and these rules must hold:
  *
- * M1 A confirmed message is in its queue or was delivered, if any disk that had it came back. It may be lost only if
- *    the operator discarded all those disks with a reset or a forget, or deleted its queue.
- * M2 A node reports the salvaged messages of a queue that no longer exists.
+ * SIM-MEMBER-1 A confirmed message is in its queue or was delivered, if any disk that had it came back. It may be lost
+ * only if the operator discarded all those disks with a reset or a forget, or deleted its queue.
+ * SIM-MEMBER-2 A node reports the salvaged messages of a queue that no longer exists.
  */
 import type { Lineage, QueueName, VhostName } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, type MemberRole, type QueueRecord } from '@warren/model'

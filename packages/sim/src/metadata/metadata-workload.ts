@@ -123,7 +123,8 @@ export class MetadataWorkload {
   }
 
   /**
-   * M3: the replica shows a change when it reports success. A name that others also use may have been deleted since.
+   * METADATA-3: the replica shows a change when it reports success. A name that others also use may have been deleted
+   * since.
    */
   #mustShow(node: MetadataNode, command: Command): void {
     if (command.kind !== 'addUser' || !command.name.startsWith(ONCE)) return

@@ -130,7 +130,7 @@ export class Device {
   #accepted(isPresent: boolean, isAccepted: boolean): void {
     const { clientId, filters } = this.#options
     if (!isAccepted) return
-    if (this.#hasSession && !isPresent) this.#world.fail(`Q4: the session of ${clientId} is gone`)
+    if (this.#hasSession && !isPresent) this.#world.fail(`SIM-MQTT-4: the session of ${clientId} is gone`)
     this.#hasSession = isPresent
     this.#isConnected = true
     this.connections += 1

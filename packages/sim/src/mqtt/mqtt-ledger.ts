@@ -1,15 +1,18 @@
 /**
  * Checks what MQTT devices see. A payload is a number that increases over the whole run.
  *
- * Q1 Each persistent subscriber receives every acknowledged message, and some member of the group every shared one.
- * Q2 A persistent subscriber receives a QoS 2 message at most once.
- * Q3 A retained message is the last one that was acknowledged before the SUBSCRIBE, or a later one.
- * Q4 A persistent session is present at every reconnect after its first SUBACK or PUBREC (device.ts).
- * Q5 A message arrives with the topic and the QoS of its publish, but at QoS 1 in the group. A lower QoS would evade Q2.
- * Q6 A clean session receives every acknowledged message that was published while it was subscribed, unless it ends.
- * Q7 A message is routed, and delivered, exactly if a filter matches it.
- * Q8 The will of a connection does not arrive after a message of the same client's next connection. A leader may
- * deliver that message before it is safe, and then fail. The message must then be delivered again, after the will.
+ * SIM-MQTT-1 Each persistent subscriber receives every acknowledged message, and some member of the group every shared
+ * one.
+ * SIM-MQTT-2 A persistent subscriber receives a QoS 2 message at most once.
+ * SIM-MQTT-3 A retained message is the last one that was acknowledged before the SUBSCRIBE, or a later one.
+ * SIM-MQTT-4 A persistent session is present at every reconnect after its first SUBACK or PUBREC (device.ts).
+ * SIM-MQTT-5 A message arrives with the topic and the QoS of its publish, but at QoS 1 in the group. A lower QoS would
+ * evade SIM-MQTT-2.
+ * SIM-MQTT-6 A clean session receives every acknowledged message that was published while it was subscribed, unless it
+ * ends.
+ * SIM-MQTT-7 A message is routed, and delivered, exactly if a filter matches it.
+ * SIM-MQTT-8 The will of a connection does not arrive after a message of the same client's next connection. A leader
+ * may deliver that message before it is safe, and then fail. The message must then be delivered again, after the will.
  */
 import type { World } from '../world/world.ts'
 import type { Message } from './mqtt-link.ts'
@@ -43,7 +46,7 @@ export class MqttLedger {
     this.#subscribers = subscribers
   }
 
-  /** Q1 and Q6 hold if this is empty at the end. */
+  /** SIM-MQTT-1 and SIM-MQTT-6 hold if this is empty at the end. */
   get owed(): readonly string[] {
     return [...this.#owed]
   }
@@ -63,7 +66,7 @@ export class MqttLedger {
     this.#listeners.delete(listener)
   }
 
-  /** Q8 holds if this is empty at the end. */
+  /** SIM-MQTT-8 holds if this is empty at the end. */
   get lateWills(): readonly string[] {
     return [...this.#lateWills.values()]
   }
@@ -82,7 +85,7 @@ export class MqttLedger {
     this.counts.wills += 1
     if (Number(number) >= online) return
     const problem = `${subscriber} received ${payload} after online ${online}`
-    if (!mayLoseLeaders) this.#world.fail(`Q8: ${problem}`)
+    if (!mayLoseLeaders) this.#world.fail(`SIM-MQTT-8: ${problem}`)
     this.#lateWills.set(`${subscriber} online ${online}`, problem)
   }
 
@@ -100,12 +103,13 @@ export class MqttLedger {
   delivered(subscriber: string, { topic, payload, qos, retain }: Message): void {
     const key = `${isShared(topic) ? GROUP : subscriber} ${payload}`
     const sent = this.#published.get(payload)
-    if (topic === UNMATCHED_TOPIC) this.#world.fail(`Q7: ${subscriber} received ${payload}, which no filter matches`)
+    if (topic === UNMATCHED_TOPIC)
+      this.#world.fail(`SIM-MQTT-7: ${subscriber} received ${payload}, which no filter matches`)
     if (topic !== sent?.topic || qos !== (isShared(topic) ? 1 : sent.qos))
-      this.#world.fail(`Q5: ${subscriber} received ${payload} on ${topic} at QoS ${qos}, unlike its publish`)
+      this.#world.fail(`SIM-MQTT-5: ${subscriber} received ${payload} on ${topic} at QoS ${qos}, unlike its publish`)
     if (retain) return
     const isOnce = qos === 2 && this.#subscribers.includes(subscriber)
-    if (this.#received.has(key) && isOnce) this.#world.fail(`Q2: ${subscriber} received ${payload} twice`)
+    if (this.#received.has(key) && isOnce) this.#world.fail(`SIM-MQTT-2: ${subscriber} received ${payload} twice`)
     this.counts[this.#received.has(key) ? 'duplicates' : 'delivered'] += 1
     this.#received.add(key)
     this.#owed.delete(key)
@@ -115,7 +119,7 @@ export class MqttLedger {
   retainedDelivered({ topic, payload }: Message, before: ReadonlyMap<string, number>): void {
     this.counts.retainedChecked += 1
     if (Number(payload) < (before.get(topic) ?? 0))
-      this.#world.fail(`Q3: ${topic} has retained ${payload}, although ${before.get(topic)} was acknowledged`)
+      this.#world.fail(`SIM-MQTT-3: ${topic} has retained ${payload}, although ${before.get(topic)} was acknowledged`)
   }
 }
 

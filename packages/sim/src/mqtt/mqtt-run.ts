@@ -84,7 +84,7 @@ export class MqttRun {
     this.#watched.clear()
     watcher.reconnect()
     await cluster.until(
-      'Q3: all retained messages arrive',
+      'SIM-MQTT-3: all retained messages arrive',
       RECOVERY_MS_MAX,
       () => this.#watched.size === ledger.retained.size,
     )
@@ -216,7 +216,7 @@ export class MqttRun {
         const key = world.pick(['data.foreign.value', 'hosts.10.0.set', 'data.foreign.other']) ?? ''
         const message = this.#message(key.replaceAll('.', '/'), 1, false)
         const isRouted = publishByKey(site, key, message.payload, () => this.#ledger.acknowledged(message))
-        if (isRouted === key.endsWith('other')) world.fail(`Q7: ${key} was ${isRouted ? '' : 'not '}routed`)
+        if (isRouted === key.endsWith('other')) world.fail(`SIM-MQTT-7: ${key} was ${isRouted ? '' : 'not '}routed`)
       }
     })
   }
@@ -303,8 +303,8 @@ export class MqttRun {
     const ledger = this.#ledger
     for (let waitedMs = 0; ledger.owed.length + ledger.lateWills.length > 0; waitedMs += LINGER_MS) {
       if (waitedMs > RECOVERY_MS_MAX / 4) {
-        const lost = `Q1, Q6: acknowledged messages are lost: ${ledger.owed.join(', ')}`
-        this.#world.fail(ledger.owed.length > 0 ? lost : `Q8: ${ledger.lateWills.join(', ')}`)
+        const lost = `SIM-MQTT-1, SIM-MQTT-6: acknowledged messages are lost: ${ledger.owed.join(', ')}`
+        this.#world.fail(ledger.owed.length > 0 ? lost : `SIM-MQTT-8: ${ledger.lateWills.join(', ')}`)
       }
       await this.#cluster.pass(LINGER_MS)
     }

@@ -1,11 +1,11 @@
 /**
  * The rules of a consumer group, checked on the deliveries and acknowledgements of its members.
  *
- * G1. The group skips nothing: a member gets a message only when each earlier one of the partition has been acknowledged,
- *     has gone to this member, or may have been removed.
- * G2. A partition is never at two members at once. A member on a node that was declared down does not count, but
- *     gets nothing beyond the deliveries that were already on their way.
- * G3. The messages that one connection published with one key arrive in order, also when partitions are added.
+ * SIM-GROUP-1 The group skips nothing: a member gets a message only when each earlier one of the partition has been
+ * acknowledged, has gone to this member, or may have been removed.
+ * SIM-GROUP-2 A partition is never at two members at once. A member on a node that was declared down does not count,
+ * but gets nothing beyond the deliveries that were already on their way.
+ * SIM-GROUP-3 The messages that one connection published with one key arrive in order, also when partitions are added.
  */
 import type { World } from '../world/world.ts'
 import type { StreamHistory } from './stream-history.ts'
@@ -45,19 +45,19 @@ export class GroupChecker {
     const place = `${history.name}:${offset}`
     const partition = this.#partition(history)
     this.counts.delivered += 1
-    if (history.messages[offset]?.id !== id) this.#world.fail(`S1: ${member.name} got ${id} at ${place}`)
+    if (history.messages[offset]?.id !== id) this.#world.fail(`SIM-STREAM-1: ${member.name} got ${id} at ${place}`)
     this.#checkAlone(member, partition, place)
     if (!partition.members.has(member)) this.counts.handovers += 1
     const deliveries = partition.members.get(member) ?? { received: new Set(), unsettled: new Set() }
     partition.members.set(member, deliveries)
     for (let earlier = this.#settledOffset(history); earlier < offset; earlier += 1) {
       if (!this.#hasPassed(member, history, earlier))
-        this.#world.fail(`G1: ${member.name} got ${place} before ${earlier}`)
+        this.#world.fail(`SIM-GROUP-1: ${member.name} got ${place} before ${earlier}`)
     }
     const { previous } = this.#ledger.find(id)
     const stored = previous === undefined ? undefined : this.#ledger.find(previous).stored
     if (stored !== undefined && !this.#hasPassed(member, stored.history, stored.offset)) {
-      this.#world.fail(`G3: ${member.name} got ${id} at ${place} before ${previous}`)
+      this.#world.fail(`SIM-GROUP-3: ${member.name} got ${id} at ${place} before ${previous}`)
     }
     deliveries.received.add(offset)
     deliveries.unsettled.add(offset)
@@ -86,12 +86,12 @@ export class GroupChecker {
       const lateAtMs = this.#lateAtMs.get(member) ?? world.nowMs
       this.#lateAtMs.set(member, lateAtMs)
       if (world.nowMs > lateAtMs + TURN_MS)
-        world.fail(`G2: ${member.name} got ${place} after its node was declared down`)
+        world.fail(`SIM-GROUP-2: ${member.name} got ${place} after its node was declared down`)
       return
     }
     for (const [other, { unsettled }] of partition.members) {
       if (other === member || unsettled.size === 0 || !other.isOnRunningNode()) continue
-      world.fail(`G2: ${member.name} got ${place} while ${other.name} holds ${[...unsettled].join(', ')}`)
+      world.fail(`SIM-GROUP-2: ${member.name} got ${place} while ${other.name} holds ${[...unsettled].join(', ')}`)
     }
   }
 

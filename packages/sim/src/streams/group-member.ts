@@ -60,7 +60,8 @@ export class GroupMember implements ClientListener, Member {
     const id = idIn(content.body.toString('latin1'))
     const header = tableLookup(content.properties.headers ?? [], 'x-stream-offset')
     const offset = Number(header === undefined ? undefined : fieldInteger(header))
-    const { history } = ledger.find(id).stored ?? world.fail(`S1: ${this.name} got ${id}, which is not committed`)
+    const { history } =
+      ledger.find(id).stored ?? world.fail(`SIM-STREAM-1: ${this.name} got ${id}, which is not committed`)
     world.note('deliver', this.name, history.name, offset, id)
     group.delivered(this, history, offset, id)
     this.#host.timers.after(world.between(0, this.#context.isDraining ? 2 : this.#holdMsMax), () => {

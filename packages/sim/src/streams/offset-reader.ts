@@ -56,7 +56,7 @@ export class OffsetReader {
       for (const entry = new EntryCursor().open(chunks, at); entry.next(); ) {
         const { offset } = entry
         if (offset < this.#nextOffset && offset >= this.#options.offset)
-          world.fail(`S1: ${name} got offset ${offset} again`)
+          world.fail(`SIM-STREAM-1: ${name} got offset ${offset} again`)
         ledger.read(name, this.#history, this.#nextOffset, {
           offset,
           bytes: chunks.toString('latin1', entry.start, entry.end),

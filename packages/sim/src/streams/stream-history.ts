@@ -51,7 +51,8 @@ export class StreamHistory {
 
   appended(chunk: Buffer): void {
     const place = `${chunkEpoch(chunk)} ${chunkFirstIndex(chunk)}`
-    if (this.#appended.has(place)) this.#world.fail(`S1: ${this.name} has two chunks at epoch and index ${place}`)
+    if (this.#appended.has(place))
+      this.#world.fail(`SIM-STREAM-1: ${this.name} has two chunks at epoch and index ${place}`)
     this.#appended.set(place, { chunk, appendedBefore: this.appendedBytes })
     this.appendedBytes += chunk.length
   }
@@ -61,12 +62,15 @@ export class StreamHistory {
     const epochOf = (at: number) => log.epochs.findLast(({ firstIndex }) => firstIndex <= at)?.epoch
     const known = Math.min(index, this.commitIndex)
     if (this.#epochAt.has(known) && this.#epochAt.get(known) !== epochOf(known - 1)) {
-      this.#world.fail(`S1: two replicas of ${this.name} have committed different chunks below index ${known}`)
+      this.#world.fail(
+        `SIM-STREAM-1: two replicas of ${this.name} have committed different chunks below index ${known}`,
+      )
     }
     const count = this.messages.length
     while (this.commitIndex < index) {
       const next = this.#appended.get(`${epochOf(this.commitIndex)} ${this.commitIndex}`)
-      if (next === undefined) this.#world.fail(`S1: no leader of ${this.name} appended index ${this.commitIndex}`)
+      if (next === undefined)
+        this.#world.fail(`SIM-STREAM-1: no leader of ${this.name} appended index ${this.commitIndex}`)
       this.#add(next.chunk, next.appendedBefore)
     }
     return this.messages.slice(count)
@@ -74,7 +78,9 @@ export class StreamHistory {
 
   #add(chunk: Buffer, appendedBefore: number): void {
     if (chunkFirstOffset(chunk) !== this.messages.length) {
-      this.#world.fail(`S2: ${this.name} continues at offset ${chunkFirstOffset(chunk)}, not ${this.messages.length}`)
+      this.#world.fail(
+        `SIM-STREAM-2: ${this.name} continues at offset ${chunkFirstOffset(chunk)}, not ${this.messages.length}`,
+      )
     }
     for (const entry = new EntryCursor().open(chunk); entry.next(); ) {
       const bytes = chunk.toString('latin1', entry.start, entry.end)

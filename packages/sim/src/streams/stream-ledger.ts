@@ -1,11 +1,11 @@
 /**
  * The messages of a stream run, and the rules that readers check.
  *
- * S1. An offset names the same bytes forever: all replicas commit the same chunks, and readers get only those.
- * S2. Offsets have no gaps.
- * S3. A confirmed message is committed, and every reader gets it, on every node, unless retention, a head truncation or
- *     compaction may have removed it.
- * S4. No message is stored twice, although nodes resend batches and named publishers repeat messages.
+ * SIM-STREAM-1 An offset names the same bytes forever: all replicas commit the same chunks, and readers get only those.
+ * SIM-STREAM-2 Offsets have no gaps.
+ * SIM-STREAM-3 A confirmed message is committed, and every reader gets it, on every node, unless retention, a head
+ * truncation or compaction may have removed it.
+ * SIM-STREAM-4 No message is stored twice, although nodes resend batches and named publishers repeat messages.
  */
 import type { StreamLog } from '@warren/storage'
 import type { World } from '../world/world.ts'
@@ -67,7 +67,7 @@ export class StreamLedger {
   }
 
   find(id: string): Published {
-    return this.#published.get(id) ?? this.#world.fail(`S1: ${id} was never published`)
+    return this.#published.get(id) ?? this.#world.fail(`SIM-STREAM-1: ${id} was never published`)
   }
 
   published(id: string, key?: string, previous?: string): void {
@@ -78,14 +78,14 @@ export class StreamLedger {
   confirmed(id: string): void {
     this.#world.note('confirm', id)
     this.counts.confirmed += 1
-    if (this.find(id).stored === undefined) this.#world.fail(`S3: ${id} was confirmed but is not committed`)
+    if (this.find(id).stored === undefined) this.#world.fail(`SIM-STREAM-3: ${id} was confirmed but is not committed`)
   }
 
   /** Checks a message that a reader got when it expected the offset `expected`. */
   read(reader: string, history: StreamHistory, expected: number, found: Pick<StoredMessage, 'offset' | 'bytes'>): void {
     this.counts.read += 1
     if (history.messages[found.offset]?.bytes !== found.bytes) {
-      this.#world.fail(`S1: ${reader} read other bytes at ${history.name}:${found.offset} than are committed`)
+      this.#world.fail(`SIM-STREAM-1: ${reader} read other bytes at ${history.name}:${found.offset} than are committed`)
     }
     this.skipped(reader, history, expected, found.offset)
   }
@@ -93,7 +93,8 @@ export class StreamLedger {
   skipped(reader: string, history: StreamHistory, from: number, to: number): void {
     for (let offset = from; offset < to; offset += 1) {
       this.counts.removed += 1
-      if (!this.mayBeRemoved(history, offset)) this.#world.fail(`S3: ${reader} did not get ${history.name}:${offset}`)
+      if (!this.mayBeRemoved(history, offset))
+        this.#world.fail(`SIM-STREAM-3: ${reader} did not get ${history.name}:${offset}`)
     }
   }
 
@@ -113,7 +114,7 @@ export class StreamLedger {
   #stored(history: StreamHistory, { id, offset }: StoredMessage): void {
     const published = this.find(id)
     this.#world.note('committed', history.name, offset, id)
-    if (published.stored !== undefined) this.#world.fail(`S4: ${id} is stored twice`)
+    if (published.stored !== undefined) this.#world.fail(`SIM-STREAM-4: ${id} is stored twice`)
     published.stored = { history, offset }
   }
 }

@@ -1,12 +1,12 @@
 /**
  * The application's database, and the rules of the transactional workload.
  *
- * T1 No message of a transaction that the database has not committed reaches a target.
- * T2 Each confirmed message of a committed transaction reaches its targets. It is dead-lettered instead only if no
- * decision was confirmed.
- * T3 No queue or stream has a message twice, and a random exchange gives it to only one.
- * T4 A decision that contradicts a confirmed one is never confirmed.
- * T5 The confirmed messages of a transaction that nobody decides are dead-lettered.
+ * SIM-TX-1 No message of a transaction that the database has not committed reaches a target.
+ * SIM-TX-2 Each confirmed message of a committed transaction reaches its targets. It is dead-lettered instead only if
+ * no decision was confirmed.
+ * SIM-TX-3 No queue or stream has a message twice, and a random exchange gives it to only one.
+ * SIM-TX-4 A decision that contradicts a confirmed one is never confirmed.
+ * SIM-TX-5 The confirmed messages of a transaction that nobody decides are dead-lettered.
  */
 import type { World } from '../world/world.ts'
 
@@ -67,16 +67,16 @@ export class TransactionLedger {
 
   decisionConfirmed(transaction: SimTransaction, outcome: Outcome): void {
     if ((transaction.confirmedOutcome ?? outcome) !== outcome)
-      this.#world.fail(`T4: both decisions of ${transaction.id} were confirmed`)
+      this.#world.fail(`SIM-TX-4: both decisions of ${transaction.id} were confirmed`)
     transaction.confirmedOutcome = outcome
     this.counts.decisions += 1
   }
 
   found(queue: string, body: string): void {
     const message = this.#messages.get(body) ?? this.#world.fail(`${queue} has the unknown message '${body}'`)
-    if (message.foundIn.includes(queue)) this.#world.fail(`T3: ${queue} has ${body} twice`)
+    if (message.foundIn.includes(queue)) this.#world.fail(`SIM-TX-3: ${queue} has ${body} twice`)
     if (queue !== DEAD_QUEUE && message.transaction.outcome !== 'commit')
-      this.#world.fail(`T1: ${queue} has ${body}, which was not committed`)
+      this.#world.fail(`SIM-TX-1: ${queue} has ${body}, which was not committed`)
     message.foundIn.push(queue)
     this.counts[queue === DEAD_QUEUE ? 'deadLettered' : 'delivered'] += 1
   }
@@ -86,11 +86,11 @@ export class TransactionLedger {
     for (const { body, transaction, isConfirmed, foundIn } of this.#messages.values()) {
       const isDead = foundIn.includes(DEAD_QUEUE)
       const where = `${body} is in [${foundIn.join(', ')}]`
-      if (foundIn.length > (isDead ? 1 : this.#copies)) this.#world.fail(`T3: ${where}`)
-      if (isDead && transaction.confirmedOutcome !== undefined) this.#world.fail(`T2: decided, but ${where}`)
+      if (foundIn.length > (isDead ? 1 : this.#copies)) this.#world.fail(`SIM-TX-3: ${where}`)
+      if (isDead && transaction.confirmedOutcome !== undefined) this.#world.fail(`SIM-TX-2: decided, but ${where}`)
       if (isDead || (!isConfirmed && foundIn.length === 0)) continue
-      if (transaction.isForgotten) this.#world.fail(`T5: ${where}`)
-      if (transaction.outcome === 'commit' && foundIn.length < this.#copies) this.#world.fail(`T2: ${where}`)
+      if (transaction.isForgotten) this.#world.fail(`SIM-TX-5: ${where}`)
+      if (transaction.outcome === 'commit' && foundIn.length < this.#copies) this.#world.fail(`SIM-TX-2: ${where}`)
     }
   }
 }

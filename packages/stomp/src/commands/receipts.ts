@@ -1,8 +1,10 @@
 /**
  * Sends receipts in the order of their frames.
  *
- * S1 A receipt is sent only when its own message, and every earlier one of the connection, has been confirmed or rejected.
- * S2 A frame that asked for a receipt and whose message was rejected gets an ERROR instead, and the connection closes.
+ * STOMP-1 A receipt is sent only when its own message, and every earlier one of the connection, has been confirmed or
+ * rejected.
+ * STOMP-2 A frame that asked for a receipt and whose message was rejected gets an ERROR instead, and the connection
+ * closes.
  */
 import { NumberRing } from '@warren/kernel'
 import type { ConfirmSink } from '@warren/session'

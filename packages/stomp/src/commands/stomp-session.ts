@@ -1,7 +1,7 @@
 /**
  * Executes the frames of a client that has logged in, in order, on one session channel.
  *
- * S3 A COMMIT has no effect unless all its frames pass their checks. Its messages and acknowledgements then take
+ * STOMP-3 A COMMIT has no effect unless all its frames pass their checks. Its messages and acknowledgements then take
  * effect together or not at all.
  */
 import { type ByteWriter, contentBitsOffset, encodeContent } from '@warren/codec'

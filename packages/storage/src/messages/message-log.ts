@@ -5,19 +5,19 @@
  * files (segment-files.ts) in blocks (block.ts), one write and sync at a time (group-commit.ts). Settles (acknowledged,
  * rejected or purged messages) are entries in the same log. The README describes the format.
  *
- * L1. An entry is in exactly one page, block and segment. The entries of a page all belong to one segment, or are all
- *     in memory only.
- * L2. An entry's bytes do not change from `endMessage` until its page is freed, except for the checksum of a
- *     huge entry, which is set before the entry is written. A page is freed when it is sealed, has
- *     no live message and is not being written.
- * L3. After `onDurable(upTo)`, every entry with an append sequence up to `upTo` survives a power loss.
- * L4. Recovery returns a message if it was durable and no later durable settle names its index. A crash may lose
- *     entries that were not yet durable, but only a suffix of the log.
- * L5. Segments are retired oldest first, once they contain no live message (segment-retirement.ts).
- * L6. A queue's last index stays on disk until the queue is released. It is appended again before the segment that
- *     records it is retired.
- * L7. After a failed write or sync, nothing is reported durable and `onFailure` is called once. A full disk is not a
- *     failure: appended entries wait for space.
+ * LOG-1 An entry is in exactly one page, block and segment. The entries of a page all belong to one segment, or are all
+ * in memory only.
+ * LOG-2 An entry's bytes do not change from `endMessage` until its page is freed, except for the checksum of a
+ * huge entry, which is set before the entry is written. A page is freed when it is sealed, has
+ * no live message and is not being written.
+ * LOG-3 After `onDurable(upTo)`, every entry with an append sequence up to `upTo` survives a power loss.
+ * LOG-4 Recovery returns a message if it was durable and no later durable settle names its index. A crash may lose
+ * entries that were not yet durable, but only a suffix of the log.
+ * LOG-5 Segments are retired oldest first, once they contain no live message (segment-retirement.ts).
+ * LOG-6 A queue's last index stays on disk until the queue is released. It is appended again before the segment that
+ * records it is retired.
+ * LOG-7 After a failed write or sync, nothing is reported durable and `onFailure` is called once. A full disk is not a
+ * failure: appended entries wait for space.
  *
  * Hot: beginMessage, setTarget, endMessage, retain, appendSettle, locate, release. They allocate only a page when the
  * current one is full, and an extent when the page or block changes.

@@ -1,17 +1,17 @@
 /**
  * Stores Raft's persistent state in one file, `raft.log`: term, vote, entries and the latest snapshot.
  *
- * R1. The first block holds the whole state at the time the file was created. Each later block holds the changes from
- *     one or more `persist` calls. A compaction or a snapshot from the leader atomically replaces the file with one of
- *     the next generation.
- * R2. Blocks are written and synced one at a time, in call order. A crash can therefore tear only the last block, which
- *     was never reported durable and is discarded. An invalid block before a valid one is corruption.
- * R3. `done` without an error means that everything in the call is durable. After a failed write or sync, every `done`
- *     receives the error.
- * R4. The file has reserved space, so that votes, terms and node status can still be stored on a full disk. A
- *     compaction that does not fit is skipped, because the old file holds the same state. Other writes wait for space.
- * R5. Before the reserve, the file has spare space, so that a full disk on one node does not stop the changes of the
- *     whole cluster. The caller must refuse other than essential entries once `isReserveInUse`.
+ * RAFTLOG-1 The first block holds the whole state at the time the file was created. Each later block holds the changes
+ * from one or more `persist` calls. A compaction or a snapshot from the leader atomically replaces the file with one of
+ * the next generation.
+ * RAFTLOG-2 Blocks are written and synced one at a time, in call order. A crash can therefore tear only the last block,
+ * which was never reported durable and is discarded. An invalid block before a valid one is corruption.
+ * RAFTLOG-3 `done` without an error means that everything in the call is durable. After a failed write or sync, every
+ * `done` receives the error.
+ * RAFTLOG-4 The file has reserved space, so that votes, terms and node status can still be stored on a full disk. A
+ * compaction that does not fit is skipped, because the old file holds the same state. Other writes wait for space.
+ * RAFTLOG-5 Before the reserve, the file has spare space, so that a full disk on one node does not stop the changes of
+ * the whole cluster. The caller must refuse other than essential entries once `isReserveInUse`.
  */
 import { type Disk, type DiskDone, type DiskFile, DiskFullError } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, type BlockOwner, type Crc32, sealBlock } from '../block.ts'
@@ -43,7 +43,7 @@ interface RaftLogOptions {
   readonly pause?: Pause
   /** The space reserved in the file for a full disk. Default 1 MiB. */
   readonly reserveBytes?: number
-  /** See R5. Default 0. */
+  /** See RAFTLOG-5. Default 0. */
   readonly spareBytes?: number
 }
 
@@ -158,7 +158,7 @@ export class RaftLog {
     return this.#isDiskFull
   }
 
-  /** Whether the disk is full and the spare space is used up (R5). */
+  /** Whether the disk is full and the spare space is used up (RAFTLOG-5). */
   get isReserveInUse(): boolean {
     return this.#isBlocked || (this.#isDiskFull && this.#end + this.#reserveBytes > this.#fileBytes)
   }

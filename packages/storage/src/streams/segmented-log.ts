@@ -117,7 +117,7 @@ export class SegmentedLog implements StreamLog {
   }
 
   get isUnverified(): boolean {
-    return this.#core.directory.unverifiedFiles.size > 0 || this.segmentCount === 0 // W6
+    return this.#core.directory.unverifiedFiles.size > 0 || this.segmentCount === 0 // STREAMLOG-6
   }
 
   get isOnlyCut(): boolean {

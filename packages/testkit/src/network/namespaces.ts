@@ -1,9 +1,9 @@
 // Gives each node a network namespace of its own, with two subnets. `cluster` links the nodes and can be cut. `clients`
 // links each node with this process and is never cut.
 //
-// N1 A cut direction drops frames silently, by sending them to an unused hardware address. There is no error, RST or
-//    ICMP message.
-// N2 Every name contains this process's id, and the next run removes the leftovers of a dead process.
+// NETNS-1 A cut direction drops frames silently, by sending them to an unused hardware address. There is no error, RST
+// or ICMP message.
+// NETNS-2 Every name contains this process's id, and the next run removes the leftovers of a dead process.
 import { execFile, execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, networkInterfaces } from 'node:os'

@@ -2,21 +2,22 @@
  * The deduplication ids of one queue and scope, each with the index of its message. They are stored as notes, so the
  * log and the mirrors have them, and the next leader continues with them.
  *
- * S1 The note of an id precedes its message, in the log and in the replication session. So a message never exists
+ * DEDUP-1 The note of an id precedes its message, in the log and in the replication session. So a message never exists
  * without its id. An id may exist without its message if the end of the log or session was lost; its index is then
  * above the last one, and it is void. The ids that a mirror receives at the start of a session are `sure`: valid
  * whatever their index, because their messages may have been consumed long ago. The mirror stores the sure id of a
  * queued message only after that message (`WithheldIds`).
- * S2 An id is as durable as its message: a restart voids the ids of transient messages.
- * S3 There are never more notes than ids, except after `recycle`. A new id reuses the slot of an expired one, or of the
- * oldest one at the limit.
- * S4 After a purge, an older id counts only while its message is still in the queue. One note records the purged index.
+ * DEDUP-2 An id is as durable as its message: a restart voids the ids of transient messages.
+ * DEDUP-3 There are never more notes than ids, except after `recycle`. A new id reuses the slot of an expired one, or
+ * of the oldest one at the limit.
+ * DEDUP-4 After a purge, an older id counts only while its message is still in the queue. One note records the purged
+ * index.
  */
 import { type Log, type LogIndex, NumberRing } from '@warren/kernel'
 import type { Account } from '../../memory/account.ts'
 import { type Note, ID_NOTE as PREFIX } from '../notes/queue-notes.ts'
 
-/** The key of the note for S4. */
+/** The key of the note for DEDUP-4. */
 const VOID = 'ids-void'
 /** Each id takes about 400 bytes of memory, plus twice its length. */
 const IDS_MAX = 1_000_000
@@ -37,7 +38,7 @@ export interface RememberedId {
   /** The expiry time: milliseconds since 1970, 0 or `FOR_EVER`. */
   readonly untilMs: number
   readonly isTransient: boolean
-  /** The id is valid without a message (S1). */
+  /** The id is valid without a message (DEDUP-1). */
   readonly isSure?: boolean
 }
 
@@ -67,7 +68,7 @@ export class RememberedIds {
   readonly #recycled: number[] = []
   readonly #keys: string[] = []
   #slotCount = 0
-  /** The index of the last purge (S4), and the number of stored ids up to it. */
+  /** The index of the last purge (DEDUP-4), and the number of stored ids up to it. */
   #voidTo = 0
   #voidCount = 0
 
@@ -82,7 +83,9 @@ export class RememberedIds {
     return this.#order.size - this.#voidCount
   }
 
-  /** Restores the ids from this scope's notes when the queue is opened, and deletes the void ones (S1, S2). */
+  /**
+   * Restores the ids from this scope's notes when the queue is opened, and deletes the void ones (DEDUP-1, DEDUP-2).
+   */
   recall(notes: readonly IdNote[], { lastIndex, isRestart }: OpenedState): void {
     const slots = new Set<number>()
     this.#voidTo = this.#isWhileStored ? Number(this.#queue.notes.get(VOID) ?? 0) : 0
@@ -175,7 +178,7 @@ export class RememberedIds {
     }
   }
 
-  /** Returns the slot for a new id (S3). */
+  /** Returns the slot for a new id (DEDUP-3). */
   #vacate(idsMax: number | undefined, nowMs: number): number {
     const order = this.#order
     let vacant: number | undefined
@@ -236,7 +239,7 @@ export function idNotes(queue: RememberingQueue): ReadonlyMap<string, readonly I
   return scopes
 }
 
-/** Marks an id as sure for the start of a replication session (S1). Other notes are returned unchanged. */
+/** Marks an id as sure for the start of a replication session (DEDUP-1). Other notes are returned unchanged. */
 export function sureNote(note: Note): Note {
   const [key, text] = note
   return !key.startsWith(PREFIX) || text.startsWith(SURE) ? note : [key, SURE + text]
@@ -247,7 +250,7 @@ export function idOfNote([key, text]: Note): RememberedId | undefined {
   return key.startsWith(PREFIX) && text !== '' ? parseIdNote(text) : undefined
 }
 
-/** The keys of the ids that a restart invalidates (S2). */
+/** The keys of the ids that a restart invalidates (DEDUP-2). */
 export function transientIdKeys(notes: RememberingQueue['notes']): readonly string[] {
   return notes.startingWith(PREFIX).flatMap(([key, text]) => (parseIdNote(text).isTransient ? [key] : []))
 }

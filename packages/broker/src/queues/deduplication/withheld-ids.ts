@@ -1,7 +1,7 @@
 /**
  * Deduplication ids that a mirror has received from its leader before their messages. They stay out of the mirror's notes
  * until the message has arrived or was settled. Otherwise the mirror could be promoted with the id but without the
- * message, and would confirm and discard the publisher's retry (S1 in remembered-ids.ts).
+ * message, and would confirm and discard the publisher's retry (DEDUP-1 in remembered-ids.ts).
  */
 import type { IndexRuns } from '@warren/queue'
 import type { Note, QueueNotes } from '../notes/queue-notes.ts'

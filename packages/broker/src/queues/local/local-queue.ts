@@ -91,7 +91,10 @@ export class LocalQueue implements QueueOperations {
   readonly pump: QueuePump
   readonly admission: Admission
   readonly consumerRegistry: ConsumerRegistry
-  /** Publishes without an epoch are accepted (`PeerServer`, I6): no other node has led the queue, or it has had no mirrors. */
+  /**
+   * Publishes without an epoch are accepted (`PeerServer`, PEERSERVER-6): no other node has led the queue, or it has
+   * had no mirrors.
+   */
   takesUnfenced = false
   mirrors: MirrorLeader | undefined = undefined
   #record: QueueRecord

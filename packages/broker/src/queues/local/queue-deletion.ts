@@ -2,11 +2,11 @@
  * Deletes a local queue, on request, on expiry, or after the last consumer of an auto-delete queue. The deletion is
  * proposed to the metadata, and the directory closes the queue when it is applied.
  *
- * D1 A leader's finding that the queue is unused or empty holds only in its own epoch. A proposal that arrives later is
- * refused.
- * D2 An unanswered proposal may take effect at any time, and would undo whatever was done with the queue until then. So
- * it is repeated until its outcome is known, and the queue cannot be used meanwhile. Only an unconditional deletion is
- * not repeated: its client gets the error.
+ * DELETE-1 A leader's finding that the queue is unused or empty holds only in its own epoch. A proposal that arrives
+ * later is refused.
+ * DELETE-2 An unanswered proposal may take effect at any time, and would undo whatever was done with the queue until
+ * then. So it is repeated until its outcome is known, and the queue cannot be used meanwhile. Only an unconditional
+ * deletion is not repeated: its client gets the error.
  */
 
 import type { ProposeOutcome } from '@warren/cluster'
@@ -56,7 +56,7 @@ export function obstacleTo(options: DeleteOptions, ready: number, consumers: num
 export class QueueDeletion {
   /** A deletion has been proposed, and its outcome is not known yet. */
   isUnderWay = false
-  /** D2 */
+  /** DELETE-2 */
   #isInDoubt = false
   #waiting: (() => void)[] = []
   readonly #queue: DeletableQueue
@@ -159,7 +159,7 @@ export function deletionResult(outcome: ProposeOutcome, isGone: boolean): Result
   return fail(error.kind === 'unavailable' ? error : { kind: 'leaderDown' })
 }
 
-/** The conditions that must still hold when the deletion is applied (D1). */
+/** The conditions that must still hold when the deletion is applied (DELETE-1). */
 export function conditionsOf(
   { epoch, settings }: QueueRecord,
   cause: DeletionCause,

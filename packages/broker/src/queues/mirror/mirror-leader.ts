@@ -6,21 +6,22 @@
  * A replication session runs: open -> have, then messages, notes and settlements -> ack. Missing messages are sent in
  * slices, each ending with filled -> fillAck. The records are in mirror-codec.ts.
  *
- * L1 `safe` is the lowest index that the members of the sync set have acknowledged. This includes mirrors whose
+ * MIRROR-1 `safe` is the lowest index that the members of the sync set have acknowledged. This includes mirrors whose
  * addition has been proposed. A mirror whose removal has been proposed counts until the removal is committed.
- * L2 A publish is confirmed only when it is safe. Publishes that still wait when this leader closes are failed, which
- * means that their outcome is unknown. If the queue was deleted, they are confirmed.
- * L3 A mirror is proposed for the sync set only when it has every message of the queue, including all that were
+ * MIRROR-2 A publish is confirmed only when it is safe. Publishes that still wait when this leader closes are failed,
+ * which means that their outcome is unknown. If the queue was deleted, they are confirmed.
+ * MIRROR-3 A mirror is proposed for the sync set only when it has every message of the queue, including all that were
  * confirmed without it.
- * L4 An answer does not count for a replica that was recreated, or whose node has restarted: each answer names its
- * replication session.
- * L5 In a quorum queue nothing becomes safe while fewer than a majority of the replicas are in sync.
- * L6 A planned change of leader takes the former leader out of the sync set until it has compared its messages. If that
- * costs a quorum queue its majority, publishes wait by L5 instead of being refused.
- * L7 While a converted queue cannot form its group (Q4), its publishes are refused, and those that wait are failed.
+ * MIRROR-4 An answer does not count for a replica that was recreated, or whose node has restarted: each answer names
+ * its replication session.
+ * MIRROR-5 In a quorum queue nothing becomes safe while fewer than a majority of the replicas are in sync.
+ * MIRROR-6 A planned change of leader takes the former leader out of the sync set until it has compared its messages.
+ * If that costs a quorum queue its majority, publishes wait by MIRROR-5 instead of being refused.
+ * MIRROR-7 While a converted queue cannot form its group (QUORUM-4), its publishes are refused, and those that wait are
+ * failed.
  *
  * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
- * metadata promotes a member of the sync set, which has every confirmed message by L1.
+ * metadata promotes a member of the sync set, which has every confirmed message by MIRROR-1.
  */
 
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
@@ -43,14 +44,14 @@ import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 import { ackTimeoutMs, SyncSetChanges } from './sync-set-changes.ts'
 
 export class MirrorLeader {
-  /** L6 */
+  /** MIRROR-6 */
   awaitsFormerLeader = false
-  /** L7 */
+  /** MIRROR-7 */
   cannotForm = false
   readonly #queue: MirroredQueue
   readonly #host: MirrorLeaderHost
   readonly #mirrors = new Map<NodeId, MirrorProgress>()
-  /** The index that the sync set has, even without a majority (L5). Delivery watermarks wait for it. */
+  /** The index that the sync set has, even without a majority (MIRROR-5). Delivery watermarks wait for it. */
   readonly known = new SafeIndex()
   readonly #safe = new SafeIndex()
   readonly #settled = new SettleRanges()
@@ -92,7 +93,7 @@ export class MirrorLeader {
     this.#mirrorsChangedAt = mirrorsChangedAt
     const before = new Map(this.#mirrors)
     for (const node of before.keys()) {
-      // L4: the replica may have been dropped and recreated, or its node may have restarted.
+      // MIRROR-4: the replica may have been dropped and recreated, or its node may have restarted.
       if (mirrors.includes(node) && (!isChanged || syncSet.includes(node))) continue
       const incarnation = this.#incarnations.get(node) ?? 0
       this.#parted ??= new Map()
@@ -119,7 +120,9 @@ export class MirrorLeader {
     this.#checkForming()
   }
 
-  /** L7. Also called periodically, because the record does not change when a mirror that is not in sync goes down. */
+  /**
+   * MIRROR-7. Also called periodically, because the record does not change when a mirror that is not in sync goes down.
+   */
   #checkForming(): void {
     this.cannotForm = cannotForm(this.#queue.record, this.#host.isRunning)
     if (this.cannotForm) this.#safe.close(false)
@@ -341,7 +344,7 @@ export class MirrorLeader {
     for (const node of record.syncSet) safe = Math.min(safe, this.reachedBy(node))
     for (const node of this.#changes.coming()) safe = Math.min(safe, this.reachedBy(node))
     this.known.advance(safe)
-    // L5. The index is infinite if the queue had no mirror in sync before it became a quorum queue.
+    // MIRROR-5. The index is infinite if the queue had no mirror in sync before it became a quorum queue.
     this.#safe.advance(mayConfirm(record) ? safe : Math.min(this.#safe.value, this.#queue.lastIndex))
   }
 

@@ -4,14 +4,17 @@
  * is the epoch in which it was assigned. So a message from before a restart, or from an earlier epoch, is valid as long
  * as the leader has that index.
  *
- * R1 An acknowledged index, and everything replicated before it, is synced if persistent, and in memory otherwise.
- * R2 Records of an epoch before `epoch` are ignored.
- * R3 `producers` lists a publish as accepted only if its message is here or was settled. A publish that the leader
- * accepted, and that may be missing here, is unknown until the replica is synchronised.
- * R4 The delivery watermark reaches an in-sync replica before the first deliveries that it covers. The next leader may
- * use it only if its replica stayed in sync to the end, so a mirror does not write it to its log.
- * R5 `notes` has a deduplication id only if its message is here, was settled, or is the next record of the session.
- * R6 The messages from the log or from a demoted queue enter the table in slices. Until then they are here all the same.
+ * REPLICA-1 An acknowledged index, and everything replicated before it, is synced if persistent, and in memory
+ * otherwise.
+ * REPLICA-2 Records of an epoch before `epoch` are ignored.
+ * REPLICA-3 `producers` lists a publish as accepted only if its message is here or was settled. A publish that the
+ * leader accepted, and that may be missing here, is unknown until the replica is synchronised.
+ * REPLICA-4 The delivery watermark reaches an in-sync replica before the first deliveries that it covers. The next
+ * leader may use it only if its replica stayed in sync to the end, so a mirror does not write it to its log.
+ * REPLICA-5 `notes` has a deduplication id only if its message is here, was settled, or is the next record of the
+ * session.
+ * REPLICA-6 The messages from the log or from a demoted queue enter the table in slices. Until then they are here all
+ * the same.
  *
  * After a crash the replica is recovered from the log, without its transient messages and the watermark. The next
  * replication session drops the messages that the leader no longer has, and sends the missing ones.
@@ -72,14 +75,14 @@ export class Replica implements TurnMember {
   readonly #isDurable: boolean
   readonly #host: ReplicaHost
   #messages = new MessageTable()
-  /** The messages that are not in `#messages` yet (R6). */
+  /** The messages that are not in `#messages` yet (REPLICA-6). */
   #incoming: MessageFeed | undefined = undefined
   readonly #marks = new DurableMarks()
   /** Settled persistent messages that have yet to be recorded in the log. */
   readonly #settled = new SettleRanges()
   notes: QueueNotes
   readonly #withheldIds = new WithheldIds()
-  /** The leader's producer table, while messages may be missing here (R3). */
+  /** The leader's producer table, while messages may be missing here (REPLICA-3). */
   #leaderProducers: ProducerTable | undefined = undefined
   /** The producer number of the next message, or 0 if it has none. */
   #nextProducer = 0
@@ -89,7 +92,7 @@ export class Replica implements TurnMember {
   #epoch: Epoch
   /** The leader of the current replication session. Undefined if there is no session. */
   #leader: NodeId | undefined = undefined
-  /** The delivery watermark (R4). Empty or undefined if any message may have been delivered. */
+  /** The delivery watermark (REPLICA-4). Empty or undefined if any message may have been delivered. */
   #watermark: string | undefined = undefined
   #isInSync = false
   #lastIndex = 0
@@ -130,7 +133,7 @@ export class Replica implements TurnMember {
     return this.#incoming?.find(index) ? (this.#incoming.takenPosition as Position) : undefined
   }
 
-  /** The delivery watermark, as `DeliveryReach` reads it. Undefined if it is unknown (R4). */
+  /** The delivery watermark, as `DeliveryReach` reads it. Undefined if it is unknown (REPLICA-4). */
   get watermark(): string | undefined {
     return this.#isInSync && this.#watermark !== '' ? this.#watermark : undefined
   }
@@ -140,7 +143,7 @@ export class Replica implements TurnMember {
     this.#isInSync = false
   }
 
-  /** If the metadata names a newer leader, the older one's records are refused from now on (R2). */
+  /** If the metadata names a newer leader, the older one's records are refused from now on (REPLICA-2). */
   follow({ epoch, syncSet }: QueueRecord): void {
     this.#isInSync = syncSet.includes(this.#host.nodeId)
     if (epoch <= this.#epoch) return
@@ -156,8 +159,8 @@ export class Replica implements TurnMember {
   /** Loads the messages and notes that the log recovered at startup. */
   recover(recovered: RecoveredQueue): void {
     this.notes.recover(recovered.notes)
-    this.notes.set(DELIVERED_NOTE, '') // R4: a logged watermark dates from when this node led.
-    for (const key of transientIdKeys(this.notes)) this.notes.set(key, '') // R5
+    this.notes.set(DELIVERED_NOTE, '') // REPLICA-4: a logged watermark dates from when this node led.
+    for (const key of transientIdKeys(this.notes)) this.notes.set(key, '') // REPLICA-5
     this.#receive(recoveredFeed(recovered))
     this.#lastIndex = Math.max(this.#lastIndex, recovered.lastIndex, recovered.indexes.at(-1) ?? 0)
   }
@@ -185,7 +188,7 @@ export class Replica implements TurnMember {
     const aheadMs = wallMs - opened.wallMs
     this.#aheadMs = Math.abs(aheadMs) < AHEAD_MS_MIN ? 0 : Math.round(aheadMs)
     const stored = this.#runs()
-    const storable = this.#withheldIds.withhold(notes, alive.without(stored)) // R5
+    const storable = this.#withheldIds.withhold(notes, alive.without(stored)) // REPLICA-5
     this.notes.takeAll(
       storable.filter(([key]) => key !== DELIVERED_NOTE).map((note) => inMirrorTime(note, this.#aheadMs)),
     )
@@ -193,7 +196,8 @@ export class Replica implements TurnMember {
     const producers = new ProducerTable(producersSince)
     for (const note of notes) takeProducer(note, producers)
     // A new leader may lack a publish that an earlier one accepted, or have it under another index. The log must forget
-    // the producers before their messages, because a leader that recovers from it trusts them (`ProducerTable`, T1).
+    // the producers before their messages, because a leader that recovers from it trusts them (`ProducerTable`,
+    // SEQUENCE-1).
     if (epoch !== this.#producersEpoch) this.notes.forgetProducers(() => true)
     this.notes.producers = producers.sharedWith(this.notes.producers)
     this.#leaderProducers = producers
@@ -230,7 +234,7 @@ export class Replica implements TurnMember {
     this.#withheldIds.supersede(note[0])
     const isOfProducer = takeProducer(note, this.#leaderProducers ?? this.notes.producers)
     if (!isOfProducer) this.notes.set(...inMirrorTime(note, this.#aheadMs))
-    // Messages that the leader has of this producer from before a restart may be missing here (R3).
+    // Messages that the leader has of this producer from before a restart may be missing here (REPLICA-3).
     else if (this.#leaderProducers !== undefined)
       this.notes.producers = this.#leaderProducers.sharedWith(this.notes.producers)
     if (index > 0 && isSyncedNote(note)) this.#syncAll()
@@ -362,7 +366,7 @@ export class Replica implements TurnMember {
     writeArrival(buffer, at, headFlags(buffer, at), arrivalMs)
   }
 
-  /** R6 */
+  /** REPLICA-6 */
   #receive(messages: MessageFeed): void {
     const { turn } = this.#host
     this.#load(Number.POSITIVE_INFINITY)

@@ -86,7 +86,7 @@ test('a leader lists its unloaded messages among those that its mirrors must kee
   expect([listed.total, held.without(listed).total]).toEqual([12, 0])
 })
 
-test('a replica drops the messages that are settled before it has loaded them (R6)', async () => {
+test('a replica drops the messages that are settled before it has loaded them (REPLICA-6)', async () => {
   const { cluster, uid, move, live } = await filled()
   const { directory } = cluster.node('a')
   const held = present(directory.localQueue(uid)).storedRuns()

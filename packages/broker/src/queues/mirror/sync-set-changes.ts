@@ -1,6 +1,6 @@
 /**
  * The pending changes to a queue's sync set, as its leader proposes them. Confirms wait for a mirror that is being
- * added as if it were a member already (`MirrorLeader`, L1).
+ * added as if it were a member already (`MirrorLeader`, MIRROR-1).
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
@@ -61,7 +61,8 @@ export class SyncSetChanges {
   }
 
   /**
-   * L3: confirms start to wait for the mirror, it catches up with all earlier confirms, and only then is it proposed.
+   * MIRROR-3: confirms start to wait for the mirror, it catches up with all earlier confirms, and only then is it
+   * proposed.
    */
   grow(node: NodeId, progress: Pick<MirrorProgress, 'isInSync' | 'acknowledged'>): void {
     if (!progress.isInSync || this.#isClosed || this.#queue.record.syncSet.includes(node)) return

@@ -5,12 +5,13 @@
  * The key is `dead ` and a number that orders the notes. The text is the writer's epoch, that epoch's `begunAt`, and a
  * word per message: a letter for the reason, and the difference between its index and the previous one.
  *
- * N1 Every leaving message up to `lastTurn` is in exactly one note, and no later message is in any.
- * N2 A note is deleted when its last message has left. Until then it also names messages that are gone, which is
- *    harmless because one history never uses an index again.
- * N3 The winning side of a partition may use the losing side's indexes for other messages. So a leader deletes the notes
- *    from epochs that are not in its history before it assigns an index.
- * N4 Nothing is delivered or dead-lettered during the replay, and messages that die meanwhile follow the replayed ones.
+ * DEADNOTE-1 Every leaving message up to `lastTurn` is in exactly one note, and no later message is in any.
+ * DEADNOTE-2 A note is deleted when its last message has left. Until then it also names messages that are gone, which
+ * is harmless because one history never uses an index again.
+ * DEADNOTE-3 The winning side of a partition may use the losing side's indexes for other messages. So a leader deletes
+ * the notes from epochs that are not in its history before it assigns an index.
+ * DEADNOTE-4 Nothing is delivered or dead-lettered during the replay, and messages that die meanwhile follow the
+ * replayed ones.
  *
  * No client waits for a note. If a crash loses one, its messages are ready again, as after a lost rejection.
  */
@@ -48,7 +49,7 @@ interface Batch {
 }
 
 export class DeadLetterNotes {
-  /** The turn (`DeadMessage`) of the last message that was recorded (N1). */
+  /** The turn (`DeadMessage`) of the last message that was recorded (DEADNOTE-1). */
   lastTurn = 0
   readonly #queue: NotingQueue
   /** Ascending by number and by turn. */
@@ -71,7 +72,7 @@ export class DeadLetterNotes {
     return this.#queue.isClosed ? 0 : Math.max(0, NOTES_MAX - this.#batches.length) * NOTE_MESSAGES_MAX
   }
 
-  /** Finds the notes of an earlier leader. Call it before the queue assigns an index (N3). */
+  /** Finds the notes of an earlier leader. Call it before the queue assigns an index (DEADNOTE-3). */
   recall(): void {
     const { notes, record } = this.#queue
     for (const [key, text] of notes.startingWith(DEAD_NOTE)) {
@@ -104,7 +105,7 @@ export class DeadLetterNotes {
     }
   }
 
-  /** Hot. The message with this turn has left the queue (N2). */
+  /** Hot. The message with this turn has left the queue (DEADNOTE-2). */
   forget(turn: number): void {
     if (turn <= this.lastTurn && !this.#queue.isClosed) this.#forgetRecorded(turn)
   }
@@ -112,7 +113,7 @@ export class DeadLetterNotes {
   #forgetRecorded(turn: number): void {
     // Messages leave almost in order, so the search ends at one of the first notes.
     const place = this.#batches.findIndex(({ lastTurn }) => turn <= lastTurn)
-    const batch = present(this.#batches[place]) // N1
+    const batch = present(this.#batches[place]) // DEADNOTE-1
     batch.leavingCount -= 1
     if (batch.leavingCount > 0) return
     this.#batches.splice(place, 1)
@@ -133,10 +134,10 @@ export class DeadLetterNotes {
       index = (index + Number(word.slice(1))) as LogIndex // `noteText` has written it.
       const ending = ENDINGS[word.charAt(0)]
       if (ending === undefined || !machine.restoreEnding(index, ending)) continue
-      this.lastTurn += 1 // Restored messages take the first turns (N4).
+      this.lastTurn += 1 // Restored messages take the first turns (DEADNOTE-4).
       restored.push({ index, ending, turn: this.lastTurn })
     }
-    // A message that was not restored may die again, and must not be in two notes then (N1).
+    // A message that was not restored may die again, and must not be in two notes then (DEADNOTE-1).
     if (restored.length < words.length) this.#queue.note(DEAD_NOTE + number, noteText(restored, this.#queue.record))
     if (restored.length === 0) return
     this.#batches.push({ number, lastTurn: this.lastTurn, leavingCount: restored.length })
@@ -151,7 +152,7 @@ function noteText(messages: readonly DeadMessage[], { epoch, epochs }: QueueReco
   return [epoch, epochs.at(-1)?.begunAt ?? 0, ...words].join(' ')
 }
 
-/** N3. The record lists only recent epochs, but this leader assigns no index of an earlier one. */
+/** DEADNOTE-3. The record lists only recent epochs, but this leader assigns no index of an earlier one. */
 function isOfLostHistory(text: string, record: QueueRecord): boolean {
   const [epoch = 0, begunAt] = text.split(' ', 2).map(Number)
   return epoch > record.epoch || record.epochs.some((known) => known.epoch === epoch && known.begunAt !== begunAt)

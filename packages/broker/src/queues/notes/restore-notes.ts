@@ -1,11 +1,12 @@
 /**
  * The notes that record how many entries of a backup a queue has received, so that a repeated restore skips them.
  *
- * P1 The note of a batch precedes its messages, in the log and on the mirrors. It names their indexes, so a leader can
- * tell how much of the batch it has.
- * P2 A batch counts as restored only once it is safe, and no further batch begins before that.
- * P3 The messages of an unsafe batch are not forwarded to the next leader, because the restore sends them again.
- * P4 Consumers receive a restored message only once the sync set has it, or they would receive it again after P3.
+ * RESTORE-1 The note of a batch precedes its messages, in the log and on the mirrors. It names their indexes, so a
+ * leader can tell how much of the batch it has.
+ * RESTORE-2 A batch counts as restored only once it is safe, and no further batch begins before that.
+ * RESTORE-3 The messages of an unsafe batch are not forwarded to the next leader, because the restore sends them again.
+ * RESTORE-4 Consumers receive a restored message only once the sync set has it, or they would receive it again after
+ * RESTORE-3.
  */
 import type { LogIndex } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'
@@ -29,7 +30,7 @@ export function parseProgress(text = ''): RestoreProgress {
   return { done, first, count }
 }
 
-/** Cuts each unsafe batch to the part that this leader has (P1). Call it before the queue assigns an index. */
+/** Cuts each unsafe batch to the part that this leader has (RESTORE-1). Call it before the queue assigns an index. */
 export function recallRestores(machine: QueueMachine<LocalRequest>, notes: QueueNotes, isReplicated: boolean): void {
   for (const [key, text] of notes.startingWith(RESTORE_NOTE)) {
     const { done, first, count } = parseProgress(text)
@@ -42,7 +43,7 @@ export function recallRestores(machine: QueueMachine<LocalRequest>, notes: Queue
   }
 }
 
-/** Returns a test for the messages of unsafe batches (P3). */
+/** Returns a test for the messages of unsafe batches (RESTORE-3). */
 export function unsafelyRestored(notes: QueueNotes): (index: LogIndex) => boolean {
   const batches = notes.startingWith(RESTORE_NOTE).map(([, text]) => parseProgress(text))
   return (index) => batches.some(({ first, count }) => index >= first && index < first + count)

@@ -3,15 +3,15 @@
  * sent to it as publishes of this node, in order and ahead of all later ones. So their publishers lose nothing and need
  * not retry.
  *
- * H1 The next leader decides by the index whether it has the message (`ProducerTable.fateOfIndex`). It can do so only
- * if it took over directly from the epoch in which the index was assigned, so nothing is forwarded otherwise.
- * H2 A numbered message is not forwarded, because its producer's `ResendBuffer` resends it. Nor is a restored one,
- * or one of a two-phase commit.
- * H3 A message that another node published without an epoch (`PeerServer`, I6) may be older than messages that the same
- * node has since sent to the next leader. So the next leader only reports whether it has the message, and the publish
- * is nacked if not. A publisher without confirms would not notice, so its messages are forwarded like the others: late
- * rather than lost.
- * H4 A paged-out message keeps its place. It is sent, with all later ones, once it has been read from disk.
+ * FORWARD-1 The next leader decides by the index whether it has the message (`ProducerTable.fateOfIndex`). It can do so
+ * only if it took over directly from the epoch in which the index was assigned, so nothing is forwarded otherwise.
+ * FORWARD-2 A numbered message is not forwarded, because its producer's `ResendBuffer` resends it. Nor is a restored
+ * one, or one of a two-phase commit.
+ * FORWARD-3 A message that another node published without an epoch (`PeerServer`, PEERSERVER-6) may be older than
+ * messages that the same node has since sent to the next leader. So the next leader only reports whether it has the
+ * message, and the publish is nacked if not. A publisher without confirms would not notice, so its messages are
+ * forwarded like the others: late rather than lost.
+ * FORWARD-4 A paged-out message keeps its place. It is sent, with all later ones, once it has been read from disk.
  */
 import { MessageRef } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'

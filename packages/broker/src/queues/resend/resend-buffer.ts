@@ -3,21 +3,21 @@
  * resent, in order, when the lane to the leader breaks or the leader changes. The leader skips the publishes that it
  * already has (`ProducerTable`).
  *
- * K1 A publish is answered once. Normally a leader answers. The publish fails after `LEADERLESS_MS_MAX` without a
+ * RESEND-1 A publish is answered once. Normally a leader answers. The publish fails after `LEADERLESS_MS_MAX` without a
  * leader, or at once if the metadata says that no in-sync replica runs (decision 0007). It is confirmed if the queue is
  * deleted.
- * K2 Within one epoch and session, sequences are sent in ascending order, starting with the oldest unanswered one. So
- * the leader's only gaps are the publishes that it refused, and the queue keeps the publishing order.
- * K3 Answers from another epoch than the current target's are ignored, because the current leader may lack those
+ * RESEND-2 Within one epoch and session, sequences are sent in ascending order, starting with the oldest unanswered
+ * one. So the leader's only gaps are the publishes that it refused, and the queue keeps the publishing order.
+ * RESEND-3 Answers from another epoch than the current target's are ignored, because the current leader may lack those
  * messages.
- * K4 No publish overtakes another. Once the buffer exists, every publish to the queue uses it, even after the mirrors
- * are removed, because the leader may learn of that later. If this node becomes the leader, the buffered publishes are
- * enqueued before any other.
- * K5 The queue of a node's clean MQTT sessions has a buffer too. Its subscribers stay connected when a lane breaks, so
- * they must get the publish. They end with their node, so the publish is confirmed once that node is declared down.
- * Without a metadata quorum no node is declared down, so the node counts as gone once it has exited, or after
- * `LEADERLESS_MS_MAX`. Publishers wait at the gate for the node only once the buffers are filling, because its failure
- * must affect neither their other messages nor, through full buffers, other publishers.
+ * RESEND-4 No publish overtakes another. Once the buffer exists, every publish to the queue uses it, even after the
+ * mirrors are removed, because the leader may learn of that later. If this node becomes the leader, the buffered
+ * publishes are enqueued before any other.
+ * RESEND-5 The queue of a node's clean MQTT sessions has a buffer too. Its subscribers stay connected when a lane
+ * breaks, so they must get the publish. They end with their node, so the publish is confirmed once that node is
+ * declared down. Without a metadata quorum no node is declared down, so the node counts as gone once it has exited, or
+ * after `LEADERLESS_MS_MAX`. Publishers wait at the gate for the node only once the buffers are filling, because its
+ * failure must affect neither their other messages nor, through full buffers, other publishers.
  *
  * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. The buffer is in
  * memory only: if this node crashes, none of its publishes was confirmed.
@@ -58,7 +58,7 @@ export class ResendBuffer {
   #cursor = 1
   #leaderless: Timer | undefined = undefined
   #hasGivenUp = false
-  /** K5 */
+  /** RESEND-5 */
   readonly #isOfCleanSessions: boolean
   #exitCheck: Timer | undefined = undefined
   /** Actions that must wait until the publishes before `sequence` have been sent. */
@@ -84,7 +84,7 @@ export class ResendBuffer {
   get takesPublishes(): boolean {
     return this.#target !== undefined || (this.#mayFindLeader && !this.#hasGivenUp) || this.#areSessionsGone
   }
-  /** K5. Whether a publish is confirmed without being sent. */
+  /** RESEND-5. Whether a publish is confirmed without being sent. */
   get discardsPublishes(): boolean {
     return this.#target === undefined && this.#areSessionsGone
   }
@@ -178,7 +178,8 @@ export class ResendBuffer {
   }
 
   /**
-   * Checks the target. If the leader or the session has changed, resends all publishes, starting with the oldest (K2).
+   * Checks the target. If the leader or the session has changed, resends all publishes, starting with the oldest
+   * (RESEND-2).
    */
   retarget(): void {
     const leader = this.#resendBuffers.localQueue(this.uid)
@@ -213,7 +214,7 @@ export class ResendBuffer {
 
   /** Applies a leader's answer to `count` sequences. */
   settle(epoch: number, first: number, count: number, isFailed: boolean): void {
-    if (this.#target?.epoch !== epoch) return // K3
+    if (this.#target?.epoch !== epoch) return // RESEND-3
     this.#settle(first, first + count, isFailed)
   }
 
@@ -222,7 +223,7 @@ export class ResendBuffer {
    * node (`isLost`).
    */
   deleted(isLost: boolean): void {
-    this.#close(isLost && !this.#isOfCleanSessions) // K5
+    this.#close(isLost && !this.#isOfCleanSessions) // RESEND-5
   }
 
   /** The application stops. */
@@ -240,7 +241,7 @@ export class ResendBuffer {
     return this.isUnsent && (this.#target !== undefined || !this.#isOfCleanSessions || this.#resendBuffers.isFilling)
   }
 
-  /** K5. Valid while there is no target. */
+  /** RESEND-5. Valid while there is no target. */
   get #areSessionsGone(): boolean {
     const { metadata } = this.#resendBuffers
     return this.#isOfCleanSessions && metadata.servesAlone && (this.#hasGivenUp || metadata.hasExited(this.leader))

@@ -4,13 +4,15 @@
  *
  * Each batch names its sender's session, and the session that the sender believes the receiver to be in.
  *
- * S1 A session is open once the peer has named this node's session, because the peer then accepts this node's batches.
- * S2 A batch is accepted only if it names both sessions correctly. So no record of an old session reaches a new one,
- * even if only one end noticed the break.
- * S3 An unknown peer session means that the peer has started again. The current session closes before the next opens.
- * S4 After `closed`, no record of that session reaches the listener.
- * S5 No session opens between nodes of different lineages (decision 0010), because their epochs and indexes name
- * different messages. A node whose lineage changes resets all its sessions.
+ * PEERLANE-1 A session is open once the peer has named this node's session, because the peer then accepts this node's
+ * batches.
+ * PEERLANE-2 A batch is accepted only if it names both sessions correctly. So no record of an old session reaches a new
+ * one, even if only one end noticed the break.
+ * PEERLANE-3 An unknown peer session means that the peer has started again. The current session closes before the next
+ * opens.
+ * PEERLANE-4 After `closed`, no record of that session reaches the listener.
+ * PEERLANE-5 No session opens between nodes of different lineages (decision 0010), because their epochs and indexes
+ * name different messages. A node whose lineage changes resets all its sessions.
  *
  * Congestion: batches wait here while the lane's window is full. `isCongested` stops deliveries and shuts the
  * publishers' gate. That, and the callers' checks of `waitingBytes`, bound the waiting batches.
@@ -207,7 +209,7 @@ export class PeerLane {
     this.writer.greet(this.#lineage())
   }
 
-  /** S5. The first batch of a session is always a greeting. */
+  /** PEERLANE-5. The first batch of a session is always a greeting. */
   #isOfOurHistory(greeting: Buffer): boolean {
     const body = BATCH_HEADER_BYTES + RECORD_HEADER_BYTES
     const isTold = greeting.length >= body + HISTORY_BYTES && greeting[BATCH_HEADER_BYTES] === KIND_HISTORY
@@ -219,7 +221,7 @@ export class PeerLane {
     this.writer.setSessions(this.#session, this.#peerSession)
   }
 
-  /** S3. */
+  /** PEERLANE-3. */
   #meet(from: number): void {
     this.#peerSession = from
     this.#close()

@@ -6,7 +6,7 @@
  *   produce    u64 uid | u32 epoch | u32 producer's incarnation | u64 sequence | u32 epoch of the first send | u8 flags
  *              | with bit 2: u64 index that the message had at the sender | head and content
  *              Flags: bit 1 a confirm is wanted, bit 2 the sender led the queue in the epoch of the first send,
- *              bit 3 the sender has delivered the message, bit 4 too late to be enqueued (hand-on.ts, H3).
+ *              bit 3 the sender has delivered the message, bit 4 too late to be enqueued (hand-on.ts, FORWARD-3).
  * From the leader:
  *   produced   u64 uid | u32 epoch | u8 failed | u32 count | count x (u64 first, u32 length) of sequences
  */

@@ -2,10 +2,12 @@
  * This node's writes to one stream. They are collected into numbered batches, and each batch is kept until the leader
  * reports it as committed.
  *
- * P1 Every connection to a leader starts with the oldest unanswered batch and continues in order. The leader discards
- * the batches that its log has (`ChunkIntake`), so a failover neither loses, repeats nor reorders a message.
- * P2 A write is answered once. It fails if the stream is down, or has had no leader or no majority for too long.
- * P3 A batch holds the simple entries of one publisher with ascending ids, or one sub-batch, or tracking entries.
+ * PRODUCER-1 Every connection to a leader starts with the oldest unanswered batch and continues in order. The leader
+ * discards the batches that its log has (`ChunkIntake`), so a failover neither loses, repeats nor reorders a message.
+ * PRODUCER-2 A write is answered once. It fails if the stream is down, or has had no leader or no majority for too
+ * long.
+ * PRODUCER-3 A batch holds the simple entries of one publisher with ascending ids, or one sub-batch, or tracking
+ * entries.
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
@@ -116,7 +118,7 @@ export class StreamProducer {
   /** As `Stream.publishAs`. Returns false if the message is refused. */
   publishAs(publisher: string, id: number, message: MessageRef): boolean {
     const { buffer, length } = this.#ids
-    if (length > 0 && id <= readU64(buffer, length - 8)) this.seal() // P3
+    if (length > 0 && id <= readU64(buffer, length - 8)) this.seal() // PRODUCER-3
     if (!this.publish(message, publisher)) return false
     this.#ids.u64(id)
     return true
@@ -174,7 +176,7 @@ export class StreamProducer {
     this.#send(undefined)
   }
 
-  /** P1 */
+  /** PRODUCER-1 */
   connected(): void {
     for (const { message, chunk } of this.#unanswered) this.#link.send(message, chunk)
   }
@@ -199,7 +201,7 @@ export class StreamProducer {
     else this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), { kind: 'unavailable', text })
   }
 
-  /** P2. Called periodically, and when the metadata or a lane has changed. */
+  /** PRODUCER-2. Called periodically, and when the metadata or a lane has changed. */
   check(nowMs: number): void {
     const { record, isConnected } = this.#link
     if (this.#isClosed) return

@@ -1,12 +1,13 @@
 /**
  * The feed of a group's member from one stream, for the time of one grant.
  *
- * F1 The committed position is the lowest offset that is not finished. A message is finished when it is acknowledged,
- *    filtered out, or rejected and safely dead-lettered. A group therefore skips nothing.
- * F2 Requeued messages are delivered again before any later message, in the order of their offsets.
- * F3 A stopping feed delivers nothing, and lets go of the stream only when the client has settled all its messages.
- * F4 The feed keeps only offsets, and reads a requeued or rejected message again. One that the stream has removed
- *    meanwhile is finished, and counts as missed.
+ * GROUPFEED-1 The committed position is the lowest offset that is not finished. A message is finished when it is
+ * acknowledged, filtered out, or rejected and safely dead-lettered. A group therefore skips nothing.
+ * GROUPFEED-2 Requeued messages are delivered again before any later message, in the order of their offsets.
+ * GROUPFEED-3 A stopping feed delivers nothing, and lets go of the stream only when the client has settled all its
+ * messages.
+ * GROUPFEED-4 The feed keeps only offsets, and reads a requeued or rejected message again. One that the stream has
+ * removed meanwhile is finished, and counts as missed.
  */
 import type { Timer } from '@warren/kernel'
 import type { GateWaiter } from '../../flow-gate.ts'
@@ -158,7 +159,7 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
   /** The member notices a deleted stream in the metadata. */
   deleted(): void {}
 
-  /** F2 */
+  /** GROUPFEED-2 */
   #redeliver(): number {
     const requeued = this.#requeued
     const lookup = this.#lookup
@@ -196,7 +197,7 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
     this.#settled()
   }
 
-  /** F4 */
+  /** GROUPFEED-4 */
   #finishRemoved(offset: number): void {
     this.#noteGap(1, offset + 1)
     this.#finish(offset)

@@ -36,7 +36,7 @@ export class GroupClaim implements LinkedMember {
     this.#host = host
   }
 
-  /** The fence (G3). Check it in every turn in which messages are delivered. */
+  /** The fence (GROUP-3). Check it in every turn in which messages are delivered. */
   get mayDeliver(): boolean {
     return this.#state === 'active' && this.#host.hasLease(this.#resume)
   }

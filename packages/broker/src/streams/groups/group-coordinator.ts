@@ -3,18 +3,18 @@
  * also assigns the partitions to the members. An assignment is only advice: each partition is guarded by its own
  * coordinator.
  *
- * G1 A grant is sent only after it is committed in the stream. Every later leader therefore knows the holder, and a
- *    leader change moves nothing.
- * G2 The stream is taken from its holder only when the holder's node reports that it has let go, or when the cluster has
- *    declared that incarnation down. A broken connection is not enough.
- * G3 A holder delivers only while its node has a lease, and a node is declared down only after its lease has ended (V5 in
- *    the cluster's `Visibility`). With G2, two members never deliver at the same time.
- * G4 Progress counts only from the holder of the current generation, and not after a rewind.
- * G5 A node keeps reporting a member that has left until the coordinator answers `forgotten`, which it does after its
- *    writes are committed. No coordinator waits for a holder that its node has forgotten.
- * G6 A node that cannot reach the leader for a while lets its members give up the stream, and reports that through
- *    another node. Such a report counts only if the node has not connected again since it was sent. A grant is sent only on
- *    the connection for which it was decided, because such a report may have voided it before it was committed.
+ * GROUP-1 A grant is sent only after it is committed in the stream. Every later leader therefore knows the holder, and
+ * a leader change moves nothing.
+ * GROUP-2 The stream is taken from its holder only when the holder's node reports that it has let go, or when the
+ * cluster has declared that incarnation down. A broken connection is not enough.
+ * GROUP-3 A holder delivers only while its node has a lease, and a node is declared down only after its lease has ended
+ * (VISIBLE-5 in the cluster's `Visibility`). With GROUP-2, two members never deliver at the same time.
+ * GROUP-4 Progress counts only from the holder of the current generation, and not after a rewind.
+ * GROUP-5 A node keeps reporting a member that has left until the coordinator answers `forgotten`, which it does after
+ * its writes are committed. No coordinator waits for a holder that its node has forgotten.
+ * GROUP-6 A node that cannot reach the leader for a while lets its members give up the stream, and reports that through
+ * another node. Such a report counts only if the node has not connected again since it was sent. A grant is sent only
+ * on the connection for which it was decided, because such a report may have voided it before it was committed.
  */
 import type { NodeId, Timer, Timers } from '@warren/kernel'
 import type { CoordinatorHost, StreamCoordinator } from '../../stream-operations.ts'
@@ -121,7 +121,7 @@ export class GroupCoordinator implements StreamCoordinator {
     for (const group of new Set([...this.#store.coordinated(), ...this.#members.keys()])) this.#reconcile(group)
   }
 
-  /** G6 */
+  /** GROUP-6 */
   #detach(node: NodeId, { incarnation, sequence, members }: NodeReport): void {
     const greeting = this.#greetings.get(node) ?? { incarnation, sequence }
     if (greeting.incarnation > incarnation || (greeting.incarnation === incarnation && greeting.sequence > sequence))
@@ -213,7 +213,7 @@ export class GroupCoordinator implements StreamCoordinator {
     }
   }
 
-  /** G2. A connected node has reported all its members. */
+  /** GROUP-2. A connected node has reported all its members. */
   #isGone(holder: MemberId, members: readonly Member[]): boolean {
     if (this.#dependencies.isDown(holder.node, holder.incarnation)) return true
     return this.#nodes.get(holder.node) === holder.incarnation && !members.some((member) => isSame(member, holder))
@@ -233,7 +233,7 @@ export class GroupCoordinator implements StreamCoordinator {
     const position = this.#store.position(group) ?? this.#host.firstOffset
     member.granted = generation
     const sendGrant = (): void => {
-      if (this.#members.get(group)?.includes(member) !== true) return // G6
+      if (this.#members.get(group)?.includes(member) !== true) return // GROUP-6
       this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd })
     }
     this.#store.afterCommit(sendGrant)

@@ -13,7 +13,9 @@ import type {
 
 /** As long as a stream's other requests wait for a leader. */
 const REQUEST_TIMEOUT_MS = 15_000
-/** A failed leader is replaced within this time, so a longer disconnection is a broken link between two nodes (G6). */
+/**
+ * A failed leader is replaced within this time, so a longer disconnection is a broken link between two nodes (GROUP-6).
+ */
 const DETACH_AFTER_MS = 7_000
 /** A relayed report gets no answer, so it is repeated. */
 const RELAY_INTERVAL_MS = 1_000

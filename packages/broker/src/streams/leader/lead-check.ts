@@ -1,17 +1,17 @@
 /**
- * Decides whether the replica that the metadata has promoted may lead (invariant 8 of `StreamLeader`). A log that is
+ * Decides whether the replica that the metadata has promoted may lead (STREAM-8). A log that is
  * unverified, or whose state is damaged, is first compared with those of the other complete replicas.
  *
  * Each complete replica once had every confirmed chunk, and a log loses chunks only at its end. Of two such logs, one
  * can therefore lack confirmed chunks that the other has only if it is a prefix of the other.
  *
- * C1 One answer from a replica that is verified and undamaged decides. Without one, all must have answered.
- * C2 An unverified log yields to a log that extends it. If it was only cut, and the other log has damage in the part
- * that extends it, the cut counts as a torn write: that part was never confirmed, unless two disks have failed.
- * C3 A log with a damaged state yields to an undamaged one. It stays if that one is unverified, ends earlier, and has a
- * good copy of the damaged chunks, because C2 would then hand the stream back.
- * C4 A log that was lost or is being copied again may lack any number of confirmed chunks, so a log that extends it is
- * better even with damage. A log without files counts as lost, except at the first leader of a stream.
+ * LEAD-1 One answer from a replica that is verified and undamaged decides. Without one, all must have answered.
+ * LEAD-2 An unverified log yields to a log that extends it. If it was only cut, and the other log has damage in the
+ * part that extends it, the cut counts as a torn write: that part was never confirmed, unless two disks have failed.
+ * LEAD-3 A log with a damaged state yields to an undamaged one. It stays if that one is unverified, ends earlier, and
+ * has a good copy of the damaged chunks, because LEAD-2 would then hand the stream back.
+ * LEAD-4 A log that was lost or is being copied again may lack any number of confirmed chunks, so a log that extends it
+ * is better even with damage. A log without files counts as lost, except at the first leader of a stream.
  */
 import type { NodeId } from '@warren/kernel'
 import { completeReplicas, type QueueRecord } from '@warren/model'
@@ -96,19 +96,19 @@ export class LeadCheck {
   #bestLeader(record: QueueRecord): NodeId | undefined {
     const { nodeId } = this.#node
     const { own } = this.#candidate
-    const isNewStream = record.epoch === 1 && own.endIndex === 0 // C4. A restart of the leader begins a new epoch.
+    const isNewStream = record.epoch === 1 && own.endIndex === 0 // LEAD-4. A restart of the leader begins a new epoch.
     const isUnverified = own.isUnverified && !isNewStream
     if (!isUnverified && !isDamaged(own)) return nodeId
     const others = completeReplicas(record).filter((node) => node !== nodeId)
     const answers = others.flatMap((node) => this.#answers.get(node) ?? [])
-    const isLonger = (other: Answer): boolean => isUnverified && isExtension(other, own, other.commonIndex) // C2
+    const isLonger = (other: Answer): boolean => isUnverified && isExtension(other, own, other.commonIndex) // LEAD-2
     const trusted = answers.find((other) => !other.isUnverified && !isDamaged(other))
-    if (trusted !== undefined) return isDamaged(own) || isLonger(trusted) ? trusted.node : nodeId // C1
+    if (trusted !== undefined) return isDamaged(own) || isLonger(trusted) ? trusted.node : nodeId // LEAD-1
     if (answers.length < others.length) return undefined
     answers.sort((a, b) => b.endIndex - a.endIndex)
-    const isWorse = (other: Answer): boolean => isLost(other) && isExtension(own, other, other.commonIndex) // C4
+    const isWorse = (other: Answer): boolean => isLost(other) && isExtension(own, other, other.commonIndex) // LEAD-4
     const undamaged = answers.filter((other) => !isDamaged(other) && !isWorse(other))
-    const mustYield = isDamaged(own) && !undamaged.some((other) => isExtension(own, other, other.commonIndex)) // C3
+    const mustYield = isDamaged(own) && !undamaged.some((other) => isExtension(own, other, other.commonIndex)) // LEAD-3
     return ((mustYield ? undamaged[0] : undefined) ?? answers.find(isLonger))?.node ?? nodeId
   }
 }
@@ -122,8 +122,8 @@ function isLost(log: LogSummary): boolean {
 }
 
 /**
- * Whether `longer` has all of `shorter` and more. Unless `shorter` was lost (C4), damage in `longer` must end before the
- * logs part: only then are its epochs known to be right, and can it be repaired from `shorter`.
+ * Whether `longer` has all of `shorter` and more. Unless `shorter` was lost (LEAD-4), damage in `longer` must end
+ * before the logs part: only then are its epochs known to be right, and can it be repaired from `shorter`.
  */
 function isExtension(longer: LogSummary, shorter: LogSummary, commonIndex: number): boolean {
   const isPrefix = commonIndex >= shorter.endIndex && longer.endIndex > shorter.endIndex

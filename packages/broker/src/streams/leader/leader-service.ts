@@ -23,7 +23,7 @@ export class LeaderService {
   readonly #fetches: Fetches
   readonly #coordinator: CoordinatorSlot
   readonly #usage = new Map<NodeId, Usage>()
-  /** The messages that wait until the first chunk may be appended (invariant 9 of `StreamLeader`). */
+  /** The messages that wait until the first chunk may be appended (STREAM-9). */
   #deferred: { readonly from: NodeId; readonly message: ToLeader; readonly bytes: Buffer }[] = []
   #isAppendRequested = false
   #delivered = 0

@@ -2,22 +2,23 @@
  * Replicates a stream's log in one epoch, and decides what is committed (decision 0032). Placement, epochs, the sync set
  * and promotion are those of a quorum queue.
  *
- * 1 A replica is a prefix of the leader's log. At the start of a session it removes the chunks that the leader
+ * STREAM-1 A replica is a prefix of the leader's log. At the start of a session it removes the chunks that the leader
  * lacks, and then copies forward. Behind the leader's retention it starts over.
- * 2 The commit point is the end of the last chunk that the leader, the whole sync set and every joining replica have
- * synced. It advances only while the sync set is a majority. A confirm waits for it.
- * 3 No reader passes the commit point, because an offset that is truncated is used again.
- * 4 Offsets have no gaps: the leader numbers the messages of each chunk from the end of its log, and tracking entries
- * use no offset.
- * 5 A promoted replica never truncates. It has everything that was committed, and also commits the rest of its log.
- * 6 Chunks name their epoch by the lineage and Raft index at which it began, so two histories never share one by
+ * STREAM-2 The commit point is the end of the last chunk that the leader, the whole sync set and every joining replica
+ * have synced. It advances only while the sync set is a majority. A confirm waits for it.
+ * STREAM-3 No reader passes the commit point, because an offset that is truncated is used again.
+ * STREAM-4 Offsets have no gaps: the leader numbers the messages of each chunk from the end of its log, and tracking
+ * entries use no offset.
+ * STREAM-5 A promoted replica never truncates. It has everything that was committed, and also commits the rest of its
+ * log.
+ * STREAM-6 Chunks name their epoch by the lineage and Raft index at which it began, so two histories never share one by
  * accident. A replica that must truncate chunks that another history may have confirmed republishes them.
- * 7 Nothing is committed past damaged chunks that a complete replica lacks. They were never confirmed, so that replica
- * takes over, and the nodes resend their batches to it.
- * 8 A replica does not lead while its log may lack confirmed chunks or their epochs, because the others would truncate
- * their intact copies. It compares its log with those of the other complete replicas first (`LeadCheck`).
- * 9 The first chunk is appended only when every complete replica has created its log on disk. From then on, a complete
- * replica without files has lost them, and an empty one with files proves that nothing was confirmed.
+ * STREAM-7 Nothing is committed past damaged chunks that a complete replica lacks. They were never confirmed, so that
+ * replica takes over, and the nodes resend their batches to it.
+ * STREAM-8 A replica does not lead while its log may lack confirmed chunks or their epochs, because the others would
+ * truncate their intact copies. It compares its log with those of the other complete replicas first (`LeadCheck`).
+ * STREAM-9 The first chunk is appended only when every complete replica has created its log on disk. From then on, a
+ * complete replica without files has lost them, and an empty one with files proves that nothing was confirmed.
  *
  * A session runs: open -> have, then chunks -> ack, and commit. If a replica crashes, confirms wait until its removal
  * from the sync set is committed. If the leader crashes, the metadata promotes a member of the sync set, and the nodes
@@ -34,7 +35,7 @@ import type { LocalReplica } from '../replica/local-replica.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
 import { type CatchUpTurns, ReplicaFeed } from './replica-feed.ts'
 
-/** The number by which chunks name the stream's current epoch (invariant 6). A uid is such a number too. */
+/** The number by which chunks name the stream's current epoch (STREAM-6). A uid is such a number too. */
 export function epochIdOf({ uid, epochs }: QueueRecord): number {
   return epochs.at(-1)?.begunAt ?? uid
 }
@@ -70,7 +71,7 @@ export class StreamLeader {
     this.epoch = record.epoch
     this.#epochId = epochIdOf(record)
     this.#changes = new SyncSetChanges(this, proposeWith(node.metadata), () => this.#advance())
-    this.#markEnd() // Invariant 5.
+    this.#markEnd() // STREAM-5.
     replica.becomeCurrent(log, 0)
     replica.onSynced = () => this.#advance()
     replica.maySkip = (damage) => this.#lacking(damage).length === 0
@@ -82,7 +83,7 @@ export class StreamLeader {
     return this.log.endIndex as LogIndex
   }
 
-  /** Invariant 9. The replicas of an empty log create their files before they report. */
+  /** STREAM-9. The replicas of an empty log create their files before they report. */
   get mayAppend(): boolean {
     if (this.log.endIndex > 0) return true
     const isAwaited = (node: NodeId): boolean => this.#feeds.get(node)?.hasReported === false
@@ -186,7 +187,7 @@ export class StreamLeader {
     this.replica.maySkip = () => true
   }
 
-  /** The replicas that have every confirmed chunk, but are not known to have the damaged ones (invariant 7). */
+  /** The replicas that have every confirmed chunk, but are not known to have the damaged ones (STREAM-7). */
   #lacking({ endIndex }: StreamDamage): readonly NodeId[] {
     if (endIndex <= this.log.commitIndex) return []
     return completeReplicas(this.record).filter((node) => this.#feeds.get(node)?.lacks(endIndex) === true)
@@ -221,7 +222,7 @@ export class StreamLeader {
     this.#uncommitted.push({ point: { index: endIndex, endOffset, chunkOffset: lastChunkOffset }, waiting: [] })
   }
 
-  /** Invariant 2. */
+  /** STREAM-2. */
   #advance(): void {
     if (this.#isClosed) return
     this.onReplicasChanged()

@@ -1,6 +1,6 @@
 /**
  * This node's copy of a stream, whether the node leads or follows. It opens the log on first use, runs the operations
- * that replace parts of it one at a time, and lets readers see only its committed part (invariant 3 of `StreamLeader`).
+ * that replace parts of it one at a time, and lets readers see only its committed part (STREAM-3).
  */
 import { errorMessage, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -31,7 +31,7 @@ export class LocalReplica {
   /** Increases when the log's readers become invalid. */
   generation = 0
   onSynced: () => void = () => {}
-  /** Whether readers may skip damage that no replica can repair. The leader sets it (invariant 7). */
+  /** Whether readers may skip damage that no replica can repair. The leader sets it (STREAM-7). */
   maySkip: (damage: StreamDamage) => boolean = () => true
   readonly #node: StreamNode
   readonly #name: string
@@ -39,7 +39,9 @@ export class LocalReplica {
   #repair: DamageRepair | undefined = undefined
   #tasks: Promise<void> = Promise.resolve()
   #waitingReaders = new Set<() => void>()
-  /** For a marked log, the index that must be committed before the mark is removed (D1 in diverged-streams.ts). */
+  /**
+   * For a marked log, the index that must be committed before the mark is removed (DIVERGED-1 in diverged-streams.ts).
+   */
   #markedEnd = Number.POSITIVE_INFINITY
   /** While the log is current, the index at which it has all confirmed chunks. */
   #completeAtIndex = Number.POSITIVE_INFINITY
@@ -130,12 +132,12 @@ export class LocalReplica {
   }
 
   /**
-   * Only for a task. Removes the chunks that the leader lacks (invariant 1), and saves any that may be confirmed
-   * (invariant 6). The log stays as it is if `isWanted` has turned false, because this node may lead by now.
+   * Only for a task. Removes the chunks that the leader lacks (STREAM-1), and saves any that may be confirmed
+   * (STREAM-6). The log stays as it is if `isWanted` has turned false, because this node may lead by now.
    */
   async match(leader: Open, isWanted: () => boolean): Promise<void> {
     const log = await this.open()
-    // A log without a segment may be a lost one, and must stay unverified when it has been copied in part (invariant 8).
+    // A log without a segment may be a lost one, and must stay unverified when it has been copied in part (STREAM-8).
     if (log.segmentCount === 0 && leader.confirmableIndex > 0) await log.markUnverified()
     const common = log.commonIndex(leader.epochs, leader.endIndex)
     const isOutdated = log.mayMissDeletions && common < leader.commitIndex

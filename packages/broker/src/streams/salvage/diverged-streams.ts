@@ -2,10 +2,10 @@
  * The stream data of a node that was on the losing side of a partition, or that returns after a `force_boot`
  * (decision 0032). Its logs may hold confirmed messages that the surviving history lacks.
  *
- * D1 Every log is marked on disk before the lost history is forgotten. The mark stays until the surviving history has
- * committed all that remains of the log.
- * D2 The chunks that a marked log loses are saved to files first.
- * D3 A file is removed only once its messages are committed again, at new offsets.
+ * DIVERGED-1 Every log is marked on disk before the lost history is forgotten. The mark stays until the surviving
+ * history has committed all that remains of the log.
+ * DIVERGED-2 The chunks that a marked log loses are saved to files first.
+ * DIVERGED-3 A file is removed only once its messages are committed again, at new offsets.
  */
 import { type ChunkCrc32, chunkEpoch, chunkFirstIndex, chunkFirstOffset, envelopeChecksum } from '@warren/codec'
 import type { Disk, QueueUid } from '@warren/kernel'
@@ -58,7 +58,7 @@ export class DivergedStreams {
       history.queues.map(({ uid, vhost, name, limits }) => [uid, { uid, vhost, name, lost: { end, limits } }]),
     )
     for (const uid of uids) diverged.#marks.set(uid, lost.get(uid) ?? diverged.#marks.get(uid) ?? { uid })
-    await diverged.#writeMarks() // D1
+    await diverged.#writeMarks() // DIVERGED-1
     return diverged
   }
 
@@ -81,7 +81,7 @@ export class DivergedStreams {
     return [...this.#files].sort()
   }
 
-  /** D2. A file is one line of JSON that names the stream, followed by chunks. */
+  /** DIVERGED-2. A file is one line of JSON that names the stream, followed by chunks. */
   async save({ uid, vhost, name }: StreamName, fork: SavedStream['fork'], chunks: Buffer): Promise<void> {
     const index = String(chunkFirstIndex(chunks)).padStart(16, '0')
     const file = `${uid}-${index}-${chunkEpoch(chunks)}${SUFFIX}`

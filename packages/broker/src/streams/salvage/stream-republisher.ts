@@ -1,7 +1,7 @@
 /**
- * Appends the saved chunks of a lost history to their stream, entry by entry and unchanged (D3 in diverged-streams.ts).
- * Several replicas may have saved the same chunks, a node may restart in the middle, and a named publisher may send its
- * messages to the winning side too, at any time.
+ * Appends the saved chunks of a lost history to their stream, entry by entry and unchanged (DIVERGED-3 in
+ * diverged-streams.ts). Several replicas may have saved the same chunks, a node may restart in the middle, and a named
+ * publisher may send its messages to the winning side too, at any time.
  *
  * REPUBLISH-1 A named publisher's entry is skipped only if the stream has one with the same id and checksum.
  * REPUBLISH-2 An entry above its publisher's sequence is sent in that publisher's name, and raises the sequence

@@ -23,7 +23,7 @@ const MARGIN = 1.1
 
 export class LeaseBook {
   readonly #leaseMs: number
-  /** Until this time, any member may hold a lease from a previous leader (V3). */
+  /** Until this time, any member may hold a lease from a previous leader (VISIBLE-3). */
   readonly #inheritedUntilMs: number
   readonly #holders = new Map<NodeId, Holder>()
   readonly #stamps = new Map<NodeId, number>()
@@ -76,7 +76,7 @@ export class LeaseBook {
   /**
    * Extends a member's lease and returns whether the member may serve. `lateIndex` was committed a moment ago. A member
    * that has not applied it gets no extension, so a slow member delays responses for one lease at most. A member that
-   * has applied it but lacks an acknowledged change is waited for again, but may not serve yet (V4).
+   * has applied it but lacks an acknowledged change is waited for again, but may not serve yet (VISIBLE-4).
    */
   renew(node: NodeId, nowMs: number, lateIndex: number): boolean {
     const holder = this.#holders.get(node)

@@ -3,14 +3,15 @@
  * when all members that may serve clients have applied the change, and a member may serve only while it holds a lease
  * from the leader.
  *
- * V1 The response to a change at index i is sent when every node that holds a lease, or may hold one, has applied i.
- * V2 A lease starts at the timestamp in the member's report and ends `leaseMs` later by the member's clock. It is
- *    granted only after a majority has confirmed the leadership since that report, so no lease lasts more than
- *    `leaseMs` beyond the election of the next leader.
- * V3 A new leader assumes that every member holds a lease from its predecessor, until `leaseMs` and a margin have
- *    passed.
- * V4 A member without a lease gets one only after it has applied every change that was acknowledged without it.
- * V5 An unreachable member is declared down only when its lease has ended (LeaderDuties).
+ * VISIBLE-1 The response to a change at index i is sent when every node that holds a lease, or may hold one, has
+ * applied i.
+ * VISIBLE-2 A lease starts at the timestamp in the member's report and ends `leaseMs` later by the member's clock. It
+ * is granted only after a majority has confirmed the leadership since that report, so no lease lasts more than
+ * `leaseMs` beyond the election of the next leader.
+ * VISIBLE-3 A new leader assumes that every member holds a lease from its predecessor, until `leaseMs` and a margin
+ * have passed.
+ * VISIBLE-4 A member without a lease gets one only after it has applied every change that was acknowledged without it.
+ * VISIBLE-5 An unreachable member is declared down only when its lease has ended (LeaderDuties).
  *
  * Flow: a member reports the client changes that it has applied to the leader, once per turn. The leader notifies the
  * members whose clients are waiting. Reports are repeated while a client waits, and several times per lease period,
@@ -225,7 +226,9 @@ export class Visibility {
     tell(leader, { kind: 'applied', lineage, incarnation, index, awaitedFrom, awaitedTo, stampMs })
   }
 
-  /** V2: asks a majority to confirm the leadership. Leases can then be granted for the reports received before. */
+  /**
+   * VISIBLE-2: asks a majority to confirm the leadership. Leases can then be granted for the reports received before.
+   */
   #prove(): void {
     const book = this.#leading
     if (book === undefined || this.#isProving) return
@@ -251,7 +254,7 @@ export class Visibility {
     tell(node, { kind: 'seen', lineage, index: this.#visibleIndex, stampMs })
   }
 
-  /** Releases the responses whose change is now visible (V1). Does nothing on a follower. */
+  /** Releases the responses whose change is now visible (VISIBLE-1). Does nothing on a follower. */
   #advance(): void {
     const book = this.#leading
     if (book === undefined) return

@@ -2,15 +2,17 @@
  * The wills of this node's MQTT clients, from the CONNECT until they are published or discarded. One other node, the
  * backup, has a copy of each in memory, and publishes it when this node is declared down.
  *
- * W1 A client that connects again anywhere discards the copy, so a late will does not follow its new messages.
- * W2 The copy is discarded after the will has been published. A failure in between publishes the will twice.
- * W3 A will is lost if its node and the backup fail together. A cluster of one node stores the copies in its message
- * log instead, and publishes them after its next start.
- * W4 A will is checked when it is published. The backup cannot ask an authentication backend on the user's behalf, and
- * older versions check nothing, so the backup has a copy only while the user has the permission.
- * W5 A will must not follow a later connection of its client, which may be on a node that could not reach this one. So
- * before each attempt, the node confirms that it has not been declared down, and that no node has the client connected.
- * W6 A will that is already under way cannot be recalled. It names its connection, so that `WillFences` can discard it.
+ * WILL-1 A client that connects again anywhere discards the copy, so a late will does not follow its new messages.
+ * WILL-2 The copy is discarded after the will has been published. A failure in between publishes the will twice.
+ * WILL-3 A will is lost if its node and the backup fail together. A cluster of one node stores the copies in its
+ * message log instead, and publishes them after its next start.
+ * WILL-4 A will is checked when it is published. The backup cannot ask an authentication backend on the user's behalf,
+ * and older versions check nothing, so the backup has a copy only while the user has the permission.
+ * WILL-5 A will must not follow a later connection of its client, which may be on a node that could not reach this one.
+ * So before each attempt, the node confirms that it has not been declared down, and that no node has the client
+ * connected.
+ * WILL-6 A will that is already under way cannot be recalled. It names its connection, so that `WillFences` can discard
+ * it.
  */
 import { BatchedRequest, type Principal, UNRESTRICTED } from '@warren/broker'
 import { withMqttOrigin } from '@warren/codec'
@@ -48,7 +50,7 @@ interface OwnWill {
   readonly will: Will
   /** Set once the connection has ended. */
   timer: Timer | undefined
-  /** Whether the backup should have a copy (W4). */
+  /** Whether the backup should have a copy (WILL-4). */
   isPermitted: boolean
   /** Defined while the will is being published: the callers that wait for that. */
   whenPublished: (() => void)[] | undefined
@@ -173,7 +175,7 @@ export class Wills {
 
   /** The client has connected again. A delayed will is published only if its session ends (MQTT-3.1.3-9). */
   reconnected(key: string, endsSession: boolean, done: () => void): void {
-    this.#setCopy(key, undefined) // W1
+    this.#setCopy(key, undefined) // WILL-1
     const own = this.#own.get(key)
     const isDelayed = own?.timer !== undefined
     if (own?.whenPublished !== undefined || (isDelayed && endsSession)) this.#publish(key, done)
@@ -193,7 +195,7 @@ export class Wills {
       this.#setCopy(key, undefined)
       const isReplaced =
         this.#broker.directory.willFences.latestMs(key) > (will.connectedMs ?? Number.POSITIVE_INFINITY)
-      if (this.#own.has(key) || isReplaced) continue // W1, for a copy that has arrived after the takeover.
+      if (this.#own.has(key) || isReplaced) continue // WILL-1, for a copy that has arrived after the takeover.
       this.connected(key, this.#adopt(will))
       this.disconnected(key, Number.POSITIVE_INFINITY, () => {})
     }
@@ -232,14 +234,14 @@ export class Wills {
     this.#countUnderWay(key, 1)
     const ended = (): void => {
       this.#countUnderWay(key, -1)
-      if (this.#own.get(key) === own) this.discard(key) // W2
+      if (this.#own.get(key) === own) this.discard(key) // WILL-2
       for (const caller of callers) caller()
     }
     const { space, connectedMs } = own.will
     const clientId = key.slice(key.indexOf(':') + 1 + space.vhost.length) // See `mqttClientKey`.
     let { content } = own.will
     if (connectedMs !== undefined && this.#broker.metadata.metadata.featureFlags.has(MQTT_WILL_FENCING.name))
-      content = withMqttOrigin(content, 0, content.length, { clientId, connectedMs, isWill: true }) // W6
+      content = withMqttOrigin(content, 0, content.length, { clientId, connectedMs, isWill: true }) // WILL-6
     const stamped = interceptIncoming(this.#broker, { clientId }, content, 0, content.length)
     this.#check({ ...own.will, content: stamped ?? content }, (decision) => {
       const fence: Fence = (decided) =>
@@ -255,7 +257,7 @@ export class Wills {
     else this.#underWay.set(key, count)
   }
 
-  /** W5. The barrier comes last, so that a node that is cut off while it waits for answers does not pass. */
+  /** WILL-5. The barrier comes last, so that a node that is cut off while it waits for answers does not pass. */
   #fence(key: string, decided: Parameters<Fence>[0]): void {
     const { metadata, nodeId: id, incarnation } = this.#broker
     const members = [...metadata.metadata.members()]
@@ -298,7 +300,7 @@ export class Wills {
     new MqttPermissions(this.#broker, space, { principal, grants }).checkPublish(content, done)
   }
 
-  /** Only the permissions of an internal user can be checked again on this node (W4). */
+  /** Only the permissions of an internal user can be checked again on this node (WILL-4). */
   #adopt({ space, content, delayMs, connectedMs, user }: CopiedWill): Will {
     const principal: Principal = {
       name: user?.name ?? ('' as UserName), // No real user has this name.
@@ -316,7 +318,7 @@ export class Wills {
 
   #copy(): void {
     const from = { id: this.#broker.nodeId, incarnation: this.#broker.incarnation }
-    // A node that was declared down publishes no will (W5), so the backup must keep its copies.
+    // A node that was declared down publishes no will (WILL-5), so the backup must keep its copies.
     if (this.#unanswered > 0 || this.#hasEnded(from)) return
     const backup = this.#currentBackup()
     if (backup === undefined) {
@@ -339,7 +341,7 @@ export class Wills {
     }
   }
 
-  /** W3. In a larger cluster the client may connect elsewhere before this node returns, so nothing is stored. */
+  /** WILL-3. In a larger cluster the client may connect elsewhere before this node returns, so nothing is stored. */
   #store(): void {
     if (this.#isStopped) return
     const { metadata, nodeId: id, incarnation } = this.#broker

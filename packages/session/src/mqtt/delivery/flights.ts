@@ -1,10 +1,10 @@
 /**
  * The unacknowledged deliveries of one MQTT connection, by packet id.
  *
- * F1 The id of a message from the session's queue is derived from its index, so a redelivery has the same id without
- * anything being stored. If that id is in use, the message gets one from the other half of the ids.
- * F2 In a persistent session, a QoS 2 id is recorded before its PUBLISH is sent, and its message is removed before its
- * PUBREL is sent. So the client never gets the message under two ids, nor again after PUBREL.
+ * FLIGHT-1 The id of a message from the session's queue is derived from its index, so a redelivery has the same id
+ * without anything being stored. If that id is in use, the message gets one from the other half of the ids.
+ * FLIGHT-2 In a persistent session, a QoS 2 id is recorded before its PUBLISH is sent, and its message is removed
+ * before its PUBREL is sent. So the client never gets the message under two ids, nor again after PUBREL.
  */
 import type { QueueHandle, SessionState } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
@@ -128,7 +128,7 @@ export class Flights {
     else if (flight.index === 0 || flight.state === 'awaitsPubcomp') release()
     else {
       flight.state = 'removing'
-      this.#store?.write([{ kind: 'received', index: flight.index }], release) // F2
+      this.#store?.write([{ kind: 'received', index: flight.index }], release) // FLIGHT-2
     }
     return true
   }
@@ -188,7 +188,7 @@ export class Flights {
     return this.#flights.get(this.#idsByIndex?.get(index) ?? 0)
   }
 
-  /** F1 */
+  /** FLIGHT-1 */
   #idFor(index: number): number {
     const derived = 1 + (index % DERIVED_IDS)
     return this.#idsByIndex?.get(index) ?? (this.#flights.has(derived) ? this.#freeId() : derived)

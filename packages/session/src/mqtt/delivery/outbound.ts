@@ -260,7 +260,7 @@ export class Outbound {
     })
   }
 
-  /** F2 in flights.ts. */
+  /** FLIGHT-2 in flights.ts. */
   #record(batch: readonly (readonly [Waiting, number])[]): void {
     const changes = batch
       .filter(([{ qos }]) => qos === 2)

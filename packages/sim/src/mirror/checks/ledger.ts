@@ -262,8 +262,9 @@ export class Ledger {
   }
 
   /**
-   * A restarted member of the last majority leads without having synchronised (quorum.ts, Q3). It lacks the transient
-   * messages from before a conversion to a quorum queue. They are excused only if every replica that had them is down.
+   * A restarted member of the last majority leads without having synchronised (quorum.ts, QUORUM-3). It lacks the
+   * transient messages from before a conversion to a quorum queue. They are excused only if every replica that had them
+   * is down.
    */
   #promotedFromDisk(queue: QueueLedger): void {
     const holders = [...queue.intact.keys()]

@@ -1,9 +1,10 @@
 /**
  * Tracks messages that failed their checksum when they were read from disk.
  *
- * D1 A damaged message is never in memory, so it is never delivered. The rest of its page is read back without it.
- * D2 A damaged message stays live until its queue releases it. It is reported when it is found, when it is requested,
- * and about once a second until it is released.
+ * DAMAGE-1 A damaged message is never in memory, so it is never delivered. The rest of its page is read back without
+ * it.
+ * DAMAGE-2 A damaged message stays live until its queue releases it. It is reported when it is found, when it is
+ * requested, and about once a second until it is released.
  */
 import type { Position } from '@warren/kernel'
 import type { EvictedPage } from '../segments/evicted-page.ts'

@@ -2,9 +2,9 @@
  * Pages message contents out when memory exceeds its budget, and reads them back on demand. Positions do not change,
  * and heads (`readHead`) stay readable.
  *
- * P1 Paged-out contents are on disk exactly as they were in memory: synced in their segment, or in a spill file.
- * P2 A page that a reader waits for stays in memory until that reader has accessed it.
- * P3 Contents that are read back are verified against their checksum before they are used.
+ * PAGING-1 Paged-out contents are on disk exactly as they were in memory: synced in their segment, or in a spill file.
+ * PAGING-2 A page that a reader waits for stays in memory until that reader has accessed it.
+ * PAGING-3 Contents that are read back are verified against their checksum before they are used.
  */
 import type { Log, Position } from '@warren/kernel'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'

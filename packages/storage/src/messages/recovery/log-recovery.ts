@@ -4,7 +4,7 @@
  * The first pass (recovery-scan.ts) replays every segment, or its summary, to find the live messages. The second pass
  * (recovery-load.ts) loads them. Recovery handles the state after a crash as follows:
  *
- * - An invalid last block was torn and never reported durable (G1). It is ignored and later overwritten.
+ * - An invalid last block was torn and never reported durable (SYNC-1). It is ignored and later overwritten.
  * - An invalid block before a valid one is damage. Its intact entries are applied, and the rest is reported.
  * - The last valid block may not have been synced. It is written and synced again.
  * - Trailing segments without blocks were only prepared. They are retired.
@@ -200,7 +200,7 @@ class LogRecovery {
   /**
    * The last block counts as durable from now on, but may be only in the OS page cache: the previous process may have
    * stopped during that write, or because it failed. Linux marks OS pages clean after a failed write, so a sync alone
-   * is not enough. All earlier blocks were synced before the last one was written (G1).
+   * is not enough. All earlier blocks were synced before the last one was written (SYNC-1).
    */
   async #writeLastBlockAgain(segment: Segment): Promise<void> {
     const { bytes } = await this.#reader.read(segment)

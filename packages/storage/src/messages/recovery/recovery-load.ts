@@ -120,7 +120,7 @@ async function loadSegment(
       page.place.add(page.used, offset)
     } else old.copy(bytes, view, offset, page)
     page.markLive(page.used, entryBytes)
-    // The reference count does not show which of several targets still holds the message (C3).
+    // The reference count does not show which of several targets still holds the message (COMPACT-3).
     if (view.getUint16(offset + layout.count) > 1) page.markShared(page.used)
     positions[i] = pages.positionOf(page, page.used)
     bodies[i] = bodyOf(page.buffer, headAt(page.view, page.used))

@@ -276,7 +276,7 @@ export class RecoveryScan {
   }
 }
 
-/** Throws if a valid block follows `end`, because the bytes in between were then synced and have changed (G1). */
+/** Throws if a valid block follows `end`, because the bytes in between were then synced and have changed (SYNC-1). */
 export async function assertNoLaterBlock(segment: SegmentBytes, end: number, pause: Pause): Promise<void> {
   const later = await findLaterBlock(segment, end, pause)
   if (later < 0) return

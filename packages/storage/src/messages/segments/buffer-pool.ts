@@ -2,12 +2,12 @@
  * Reuses the memory of large messages and of inter-node batches. A new buffer for each costs page faults, and a full
  * garbage collection for every 64 MiB (decision 0044).
  *
- * B1 Memory is reused only when it has no pin. `take` returns it with one, and any code that reads it after the call in
- *    which it received it adds its own. Memory whose pin is never removed is left to the garbage collector.
- * B2 A message's content does not change while its memory is pinned. Only the bytes in front of the content may change,
- *    and only once, by the caller of `adopt`.
- * B3 Memory without a pin is freed explicitly, because a node that reuses its buffers rarely collects garbage. That
- *    happens only where the memory could also be reused, or in the periodic call, and never in `unpin`.
+ * POOL-1 Memory is reused only when it has no pin. `take` returns it with one, and any code that reads it after the
+ * call in which it received it adds its own. Memory whose pin is never removed is left to the garbage collector.
+ * POOL-2 A message's content does not change while its memory is pinned. Only the bytes in front of the content may
+ * change, and only once, by the caller of `adopt`.
+ * POOL-3 Memory without a pin is freed explicitly, because a node that reuses its buffers rarely collects garbage. That
+ * happens only where the memory could also be reused, or in the periodic call, and never in `unpin`.
  */
 import { assert } from '@warren/kernel'
 
@@ -46,8 +46,8 @@ export class BufferPool {
 
   /**
    * Returns a pinned buffer of `bytes` for a record that ends with the content that ends at `end` in `source`. If
-   * possible, the buffer is the memory of `source` itself (B2). Copying the content to its place in the record then has
-   * the same source and target, and takes no time.
+   * possible, the buffer is the memory of `source` itself (POOL-2). Copying the content to its place in the record then
+   * has the same source and target, and takes no time.
    */
   adopt(source: Buffer, end: number, bytes: number): Buffer {
     const lease = this.#leases.get(source.buffer)

@@ -1,7 +1,7 @@
 /**
  * A page is a buffer of consecutive entries with a bitmap of its live messages. It is 1 MiB by default and unrelated to
  * the operating system's pages. Written bytes never change until the page is freed, because a disk write may be reading
- * them (L2).
+ * them (LOG-2).
  */
 import { assert } from '@warren/kernel'
 import { HUGE_ENTRY_BYTES, viewOf } from '../entries/entry.ts'
@@ -37,7 +37,7 @@ export class Page {
   isSummarized = false
   /** The page was accessed since the clock hand of `MemoryBudget` last passed it. */
   isTouched = true
-  /** Pins a page that was read back until its reader accesses it, for at most this many periodic calls (P2). */
+  /** Pins a page that was read back until its reader accesses it, for at most this many periodic calls (PAGING-2). */
   awaited = 0
   /** Undefined for an unpooled page. */
   readonly slab: Slab | undefined

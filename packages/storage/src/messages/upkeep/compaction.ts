@@ -2,21 +2,21 @@
  * Moves live messages out of pages and segments that are mostly dead. Otherwise one unconsumed message would retain a
  * whole page of memory, and its segment and all later ones on disk.
  *
- * C1. On disk: when the segments are much larger than their live bytes, the messages of the oldest segment are appended
- *     again. That segment is retired once the copies are durable (segment-retirement.ts). After a crash in between,
- *     recovery finds both entries and the later one wins.
- * C2. In memory: the live messages of sparse pages are copied into one page. Nothing is written, because the new page
- *     refers to the same bytes of the same segment.
- * C3. A copy names only the targets that still hold the message, because earlier settles do not apply to the copy. A
- *     live message that was never shared is held by its only target. For a shared message, `isSettled` decides. If it
- *     is not certain, the target is kept, so an acknowledged message may be redelivered after a restart. Without
- *     `isSettled`, shared messages are not moved on disk.
- * C4. Positions remain valid (`MessageMemory.move`).
- * C5. When the log is idle, the segments before the newest take at most twice the live bytes, whatever the order of
- *     consumption. Recently filled segments may take more, because most of their messages are consumed within seconds
- *     and then need no copy.
- * C6. Nothing is copied on disk while settled messages are still live (`pause`), because the copy would follow their
- *     settle entry and recovery would find them again.
+ * COMPACT-1 On disk: when the segments are much larger than their live bytes, the messages of the oldest segment are
+ * appended again. That segment is retired once the copies are durable (segment-retirement.ts). After a crash in
+ * between, recovery finds both entries and the later one wins.
+ * COMPACT-2 In memory: the live messages of sparse pages are copied into one page. Nothing is written, because the new
+ * page refers to the same bytes of the same segment.
+ * COMPACT-3 A copy names only the targets that still hold the message, because earlier settles do not apply to the
+ * copy. A live message that was never shared is held by its only target. For a shared message, `isSettled` decides. If
+ * it is not certain, the target is kept, so an acknowledged message may be redelivered after a restart. Without
+ * `isSettled`, shared messages are not moved on disk.
+ * COMPACT-4 Positions remain valid (`MessageMemory.move`).
+ * COMPACT-5 When the log is idle, the segments before the newest take at most twice the live bytes, whatever the order
+ * of consumption. Recently filled segments may take more, because most of their messages are consumed within seconds
+ * and then need no copy.
+ * COMPACT-6 Nothing is copied on disk while settled messages are still live (`pause`), because the copy would follow
+ * their settle entry and recovery would find them again.
  *
  * The work is done in small steps, after each sync and in `maintain`. Disk compaction copies as many bytes as clients
  * append, plus a fixed rate, so it keeps up with them without delaying them noticeably.
@@ -90,7 +90,7 @@ export class Compaction {
     this.#memory = options.memory
   }
 
-  /** C6. Returns the function that ends the pause. */
+  /** COMPACT-6. Returns the function that ends the pause. */
   pause(): () => void {
     this.#pauses += 1
     return () => {
@@ -138,7 +138,7 @@ export class Compaction {
     return 0
   }
 
-  /** Implements C5. */
+  /** Implements COMPACT-5. */
   #isWasteful(oldest: Segment): boolean {
     let usedBytes = 0
     let liveBytes = 0

@@ -1,9 +1,9 @@
 /**
  * Writes summaries of full segments whose messages stay live. Recovery reads a summary instead of its segment.
  *
- * S1 A summary is written only when everything appended before it was completed is durable. Every message that it omits
- * is therefore durably settled or copied to a later segment.
- * S2 A summary is removed with its segment. Recovery ignores one that is damaged or belongs to another segment.
+ * SUMMARY-1 A summary is written only when everything appended before it was completed is durable. Every message that
+ * it omits is therefore durably settled or copied to a later segment.
+ * SUMMARY-2 A summary is removed with its segment. Recovery ignores one that is damaged or belongs to another segment.
  */
 import { DiskFullError } from '@warren/kernel'
 import type { Segment } from '../segments/segment.ts'
@@ -30,7 +30,7 @@ export class Summaries {
   #calls = 0
   /** The call of `maintain` in which each segment was first found full. */
   readonly #full = new Map<Segment, number>()
-  /** A complete summary that waits until the append sequence `barrier` is durable (S1). */
+  /** A complete summary that waits until the append sequence `barrier` is durable (SUMMARY-1). */
   #gathered: { readonly segment: Segment; readonly barrier: number } | undefined = undefined
 
   constructor(options: SummariesOptions) {

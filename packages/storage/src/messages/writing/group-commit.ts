@@ -2,14 +2,14 @@
  * Writes and syncs one block at a time. Entries appended meanwhile collect in the next block, which is written once a
  * flush has been requested for it.
  *
- * G1. At most one block is between the start of its write and the end of its sync. A crash can therefore tear only the
- *     last block, and a valid block after an invalid one proves corruption.
- * G2. Blocks become durable in append order.
- * G3. After a failed write or sync, nothing more is written or reported durable. The state of the file is unknown, and
- *     a later successful sync would prove nothing about the failed data.
- * G4. Space is allocated before a block is written. On a full disk the block waits, and the file stays in a known
- *     state. If the file system reports a full disk only at the write or sync, the whole block is written again, which
- *     restores any data that the OS page cache has dropped.
+ * SYNC-1 At most one block is between the start of its write and the end of its sync. A crash can therefore tear only
+ * the last block, and a valid block after an invalid one proves corruption.
+ * SYNC-2 Blocks become durable in append order.
+ * SYNC-3 After a failed write or sync, nothing more is written or reported durable. The state of the file is unknown,
+ * and a later successful sync would prove nothing about the failed data.
+ * SYNC-4 Space is allocated before a block is written. On a full disk the block waits, and the file stays in a known
+ * state. If the file system reports a full disk only at the write or sync, the whole block is written again, which
+ * restores any data that the OS page cache has dropped.
  */
 import { type DiskFile, DiskFullError } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../../block.ts'

@@ -2,7 +2,7 @@
  * Records that the log's user has acted on entries that a full disk could not store, so that the next start knows that
  * its notes may be outdated. The marker is the name of an empty file, because a rename needs no disk space.
  *
- * M1. After `mark` has returned true, every start finds the marker until the entries appended before are durable.
+ * LAG-1 After `mark` has returned true, every start finds the marker until the entries appended before are durable.
  */
 import { type Disk, DiskFullError } from '@warren/kernel'
 

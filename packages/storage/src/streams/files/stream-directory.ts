@@ -6,7 +6,10 @@ import { encodeMarks, MARK_BYTES, SegmentIndex } from './segment-index.ts'
 import { StreamState } from './stream-state.ts'
 
 const NO_BYTES = Buffer.alloc(0)
-/** The files that mark a log as unverified (W5). They are empty, so that they need no data block on a full disk. */
+/**
+ * The files that mark a log as unverified (STREAMLOG-5). They are empty, so that they need no data block on a full
+ * disk.
+ */
 export const UNVERIFIED_FILES = ['unverified', 'cut'] as const
 /** `cut`: the log may have lost the chunks that its index did not cover yet. `unverified`: it may have lost any. */
 type UnverifiedFile = (typeof UNVERIFIED_FILES)[number]

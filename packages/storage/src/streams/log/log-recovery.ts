@@ -118,7 +118,7 @@ async function recoverTail(directory: StreamDirectory, last: Segment, state: Str
   }
 }
 
-/** Damage to chunks that were synced but not indexed yet cannot be told from a torn write (W5). */
+/** Damage to chunks that were synced but not indexed yet cannot be told from a torn write (STREAMLOG-5). */
 async function cutTail(directory: StreamDirectory, last: Segment, fileBytes: number): Promise<void> {
   const { offset, position } = last.end
   await directory.markUnverified('cut')

@@ -1,15 +1,16 @@
 /**
  * Writes a stream's chunks, starts segments, and cuts the log's end. Every async method runs as a job of `jobs`.
  *
- * W1. One batch is written and synced at a time, and chunks appended meanwhile form the next batch. Nothing counts as
- *     durable before its sync, and nothing at all after a failed write or sync.
- * W2. A mark or a checkpoint is written only after the data that it covers is durable, and is durably removed before
- *     that data is.
- * W3. A segment is complete, with its index, before the next one exists. Only the last segment can be torn.
- * W4. A truncation is durable before anything is appended, so a crash cannot bring truncated chunks back.
- * W5. A log is durably marked as unverified before it gives up chunks that may be confirmed: in recovery, in a reset,
- *     and in a truncation that damage forces further back than requested.
- * W6. A verified log has a segment, even if it has no chunks. A log without one is new or lost, and is unverified.
+ * STREAMLOG-1 One batch is written and synced at a time, and chunks appended meanwhile form the next batch. Nothing
+ * counts as durable before its sync, and nothing at all after a failed write or sync.
+ * STREAMLOG-2 A mark or a checkpoint is written only after the data that it covers is durable, and is durably removed
+ * before that data is.
+ * STREAMLOG-3 A segment is complete, with its index, before the next one exists. Only the last segment can be torn.
+ * STREAMLOG-4 A truncation is durable before anything is appended, so a crash cannot bring truncated chunks back.
+ * STREAMLOG-5 A log is durably marked as unverified before it gives up chunks that may be confirmed: in recovery, in a
+ * reset, and in a truncation that damage forces further back than requested.
+ * STREAMLOG-6 A verified log has a segment, even if it has no chunks. A log without one is new or lost, and is
+ * unverified.
  */
 import { chunkEndIndex } from '@warren/codec'
 import { present } from '@warren/kernel'
@@ -106,7 +107,7 @@ export class LogWriter {
     if (hadCheckpoint) await directory.removeFiles([last.fileName('checkpoint')])
   }
 
-  /** Creates the first segment if there is none (W6), and removes the marks of W5. */
+  /** Creates the first segment if there is none (STREAMLOG-6), and removes the marks of STREAMLOG-5. */
   async markVerified(): Promise<void> {
     const directory = this.#directory
     if (directory.segments.length === 0) await this.roll()

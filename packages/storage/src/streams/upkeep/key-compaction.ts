@@ -2,10 +2,10 @@
  * Keeps only the latest message of each key. A pass collects the keys of the messages that are new since the last pass,
  * as many as fit into memory, and then rewrites the segments up to there, oldest first.
  *
- * K1. A message is removed only if a committed message with its key follows, or if it is an old deletion.
- * K2. A deletion is removed only after every earlier message of its key, so a crash cannot bring the key back.
- * K3. Offsets and indexes never change. A piece remains at the start of each epoch and at the end of each segment, and
- *     so does the last tracking entry of each name. A replica that copies the result therefore gets the same state.
+ * KEYS-1 A message is removed only if a committed message with its key follows, or if it is an old deletion.
+ * KEYS-2 A deletion is removed only after every earlier message of its key, so a crash cannot bring the key back.
+ * KEYS-3 Offsets and indexes never change. A piece remains at the start of each epoch and at the end of each segment,
+ * and so does the last tracking entry of each name. A replica that copies the result therefore gets the same state.
  */
 import {
   chunkBytes,
@@ -39,7 +39,7 @@ export class CompactionPass {
   readonly #entry = new EntryCursor()
   readonly #epochStarts: ReadonlySet<number>
   readonly #deletionCutOffMs: number
-  /** Set when a segment cannot be rewritten. It may hold older messages of any key, so deletions must stay (K2). */
+  /** Set when a segment cannot be rewritten. It may hold older messages of any key, so deletions must stay (KEYS-2). */
   #hasSkipped = false
 
   constructor(core: LogCore, rules: StreamCompaction, cleanIndex: number) {

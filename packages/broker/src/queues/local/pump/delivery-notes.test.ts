@@ -103,7 +103,7 @@ test('a leader that was replaced, and hears of it only when it leads again, take
   const third = { epoch: 3 as Epoch, begunAt: 99, leader: a }
   queue?.update({ ...queue.record, epoch: third.epoch, epochs: [second, third] })
   await pass(cluster, 20)
-  expect(queue?.notes.get(DELIVERED_NOTE)).toBeUndefined() // D2
+  expect(queue?.notes.get(DELIVERED_NOTE)).toBeUndefined() // DELIVERY-2
 })
 
 test('whenever the process dies, what has gone out is marked', async () => {

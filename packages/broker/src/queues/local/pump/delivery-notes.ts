@@ -3,21 +3,23 @@
  * deliveries may have come. After a restart or a leader change, only the messages that it covers are marked as
  * redelivered.
  *
- * D1 A queued message is first delivered only after a watermark that covers it is safe: synced locally, and stored by
- * all in-sync mirrors.
- * D2 Without a watermark, every message counts as delivered. There is none while no undelivered message waits. A
- * message that arrives then follows the deletion of the watermark in the log and on the lanes. So every replica that
+ * DELIVERY-1 A queued message is first delivered only after a watermark that covers it is safe: synced locally, and
+ * stored by all in-sync mirrors.
+ * DELIVERY-2 Without a watermark, every message counts as delivered. There is none while no undelivered message waits.
+ * A message that arrives then follows the deletion of the watermark in the log and on the lanes. So every replica that
  * has the message knows of the deletion, and the message is delivered at once.
- * D3 The watermark is exact while the queue has no consumers, or deliveries have paused. It then stays below the
- * messages that selectors have skipped, and the notes of return-notes.ts mark the delivered messages above it.
- * D4 During deliveries the watermark runs ahead by the consumers' credit and, at high rates, by a few milliseconds'
- * worth of messages. A crash marks at most that many messages as redelivered that never were.
- * D5 A full disk cannot store the watermark, and only consuming frees it. So deliveries wait only for the log's
+ * DELIVERY-3 The watermark is exact while the queue has no consumers, or deliveries have paused. It then stays below
+ * the messages that selectors have skipped, and the notes of return-notes.ts mark the delivered messages above it.
+ * DELIVERY-4 During deliveries the watermark runs ahead by the consumers' credit and, at high rates, by a few
+ * milliseconds' worth of messages. A crash marks at most that many messages as redelivered that never were.
+ * DELIVERY-5 A full disk cannot store the watermark, and only consuming frees it. So deliveries wait only for the log's
  * lag marker. A start that finds the marker drops every watermark.
- * D6 A mirrored queue with message groups delivers a message only once the sync set has it. Otherwise the next leader
- * could not know which group a consumer holds. A safe watermark proves this for all messages that precede it.
- * D7 The same holds for any mirrored queue while a restore writes a batch to it (`restore-notes.ts`, P4).
- * D8 The messages of a commit are delivered only once they are safe, because a crash would undo or repeat the commit.
+ * DELIVERY-6 A mirrored queue with message groups delivers a message only once the sync set has it. Otherwise the next
+ * leader could not know which group a consumer holds. A safe watermark proves this for all messages that precede it.
+ * DELIVERY-7 The same holds for any mirrored queue while a restore writes a batch to it (`restore-notes.ts`,
+ * RESTORE-4).
+ * DELIVERY-8 The messages of a commit are delivered only once they are safe, because a crash would undo or repeat the
+ * commit.
  *
  * Exclusive queues, and transient messages in queues without mirrors, need no watermark, because they are never
  * recovered. Transient mirrored queues have none either: after a leader change all their messages count as delivered.
@@ -85,9 +87,9 @@ export class DeliveryNotes implements ConfirmParts {
   #isWatching = false
   /** A mirror may have an older watermark than this node: see `doubtMirrors`. */
   #isDoubtful = false
-  /** The batches of restores that are not safe yet (D7). */
+  /** The batches of restores that are not safe yet (DELIVERY-7). */
   #restoredBatches = 0
-  /** The commits whose messages are not safe yet (D8). */
+  /** The commits whose messages are not safe yet (DELIVERY-8). */
   #commits = 0
   #isClosed = false
 
@@ -148,7 +150,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (this.#isDoubtful) this.#machine.reach.holdAll()
   }
 
-  /** D6. The queue's settings or mirrors may have changed. */
+  /** DELIVERY-6. The queue's settings or mirrors may have changed. */
   update(): void {
     const { reach } = this.#machine
     const { mirrors, settings } = this.#queue.record
@@ -157,7 +159,7 @@ export class DeliveryNotes implements ConfirmParts {
     else if (reach.ceiling === Number.POSITIVE_INFINITY) reach.ceiling = 0
   }
 
-  /** D7. Call before the batch's first message, and call `endRestoredBatch` whatever its outcome. */
+  /** DELIVERY-7. Call before the batch's first message, and call `endRestoredBatch` whatever its outcome. */
   beginRestoredBatch(): void {
     const { reach, lastIndex } = this.#machine
     this.#restoredBatches += 1
@@ -171,12 +173,14 @@ export class DeliveryNotes implements ConfirmParts {
     this.#pump.mark()
   }
 
-  /** D8. Call before `withholdFrom`, and call `endCommit` whatever the commit's outcome. */
+  /** DELIVERY-8. Call before `withholdFrom`, and call `endCommit` whatever the commit's outcome. */
   beginCommit(): void {
     this.#commits += 1
   }
 
-  /** D8. The messages from `index` on wait for `endCommit`, or for a watermark that is written after this call. */
+  /**
+   * DELIVERY-8. The messages from `index` on wait for `endCommit`, or for a watermark that is written after this call.
+   */
   withholdFrom(index: number): void {
     const { reach } = this.#machine
     reach.ceiling = Math.min(reach.ceiling, index - 1)
@@ -294,7 +298,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#await()
   }
 
-  /** D4 */
+  /** DELIVERY-4 */
   #setAhead(nowMs: number): void {
     const sinceMs = nowMs - this.#extendedAtMs
     this.#extendedAtMs = nowMs
@@ -304,7 +308,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#ahead = Math.min(most, Math.max(1, Math.floor(this.#ahead * pace)))
   }
 
-  /** D1 */
+  /** DELIVERY-1 */
   #await(): void {
     const { messageLog, turn } = this.#dependencies
     const { mirrors, isDurable } = this.#queue
@@ -319,20 +323,23 @@ export class DeliveryNotes implements ConfirmParts {
     if (sequence > messageLog.durableSequence && (this.#commits > 0 || (isDurable && !this.#maySkipLog()))) {
       turn.logDirty()
       this.#dependencies.awaitDurable(sequence, this, part)
-      this.#watch() // D5
+      this.#watch() // DELIVERY-5
     } else this.partDone(part)
     if (index === undefined) return
     if (this.#commits === 0) mirrors?.known.await(index, this, part + 1)
-    else mirrors?.await(index, new RepeatedPublish(this), part + 1) // D8
+    else mirrors?.await(index, new RepeatedPublish(this), part + 1) // DELIVERY-8
   }
 
-  /** D5 */
+  /** DELIVERY-5 */
   #maySkipLog(): boolean {
     const { messageLog } = this.#dependencies
     return messageLog.isDiskFull && messageLog.lag.mark(messageLog.appendedSequence)
   }
 
-  /** Deletes the watermark (D2). Only checks that drain a queue at once call this while undelivered messages wait. */
+  /**
+   * Deletes the watermark (DELIVERY-2). Only checks that drain a queue at once call this while undelivered messages
+   * wait.
+   */
   endNote(): void {
     if (!this.#machine.reach.isLimited) return
     this.#machine.reach.free()
@@ -341,7 +348,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#write(undefined)
   }
 
-  /** D3 */
+  /** DELIVERY-3 */
   #makeExact(): void {
     const { reach } = this.#machine
     // A settled message has no note, so its settlement must precede a watermark that no longer covers it.
@@ -375,7 +382,7 @@ export class DeliveryNotes implements ConfirmParts {
     const machine = this.#machine
     if (this.isExtending) {
       if (this.#awaitsLog && this.#maySkipLog()) {
-        if (this.#commits > 0) this.#awaitedIndex = 0 // D8: only the earlier messages go ahead.
+        if (this.#commits > 0) this.#awaitedIndex = 0 // DELIVERY-8: only the earlier messages go ahead.
         this.partDone(this.#attempt * 2)
       } else this.#watch()
       return

@@ -5,22 +5,24 @@
  * Flow: publish -> settled; consume -> reply, deliver*, settle*, credit*; cancel -> reply; get -> gotReply, settle;
  * purge, delete, statistics, consumers -> reply.
  *
- * I1 A publish that wants an answer is settled exactly once: by the peer, or as failed when the session ends. Failed
- * means unknown, because the leader may have the message. This class never resends; `ResendBuffer` does that for
+ * PEERCLIENT-1 A publish that wants an answer is settled exactly once: by the peer, or as failed when the session ends.
+ * Failed means unknown, because the leader may have the message. This class never resends; `ResendBuffer` does that for
  * mirrored queues.
- * I2 Every request is answered exactly once: by the peer, by its deadline, or with `leaderDown` when the session ends.
- * I3 A message that the peer counts as held by this node is with a client, in a consumer's stash, or returned. The peer
- * requeues all of them when the session ends, so no settlement may reach the next session. Handles remember their
- * session, and unwritten settlements are dropped.
- * I4 Settlements are written before any later request, so that a get sees the effect of an earlier nack on its channel.
+ * PEERCLIENT-2 Every request is answered exactly once: by the peer, by its deadline, or with `leaderDown` when the
+ * session ends.
+ * PEERCLIENT-3 A message that the peer counts as held by this node is with a client, in a consumer's stash, or
+ * returned. The peer requeues all of them when the session ends, so no settlement may reach the next session. Handles
+ * remember their session, and unwritten settlements are dropped.
+ * PEERCLIENT-4 Settlements are written before any later request, so that a get sees the effect of an earlier nack on
+ * its channel.
  *
  * Races:
  * - A consume or get times out, and its answer arrives later. The cancel follows the consume on the ordered lane, and
  *   the message of the get is returned.
  * - Deliveries cross a cancel. They go to the sink while it has credit, and the others are returned.
  * - The leader cancels a consumer while this node's cancel is in transit. The leader still answers the cancel.
- * - The leader has not applied the queue's declaration yet. It parks the records (`PeerServer`, I4).
- * - The peer restarts quickly. `PeerLane` closes the old session first (S3), so `closed` is always called.
+ * - The leader has not applied the queue's declaration yet. It parks the records (`PeerServer`, PEERSERVER-4).
+ * - The peer restarts quickly. `PeerLane` closes the old session first (PEERLANE-3), so `closed` is always called.
  *
  * Publishers wait at `gate` while the lane is congested or the peer has stopped them. Requests and settlements never
  * wait: they are small, and bounded by what clients have outstanding.
@@ -209,7 +211,7 @@ export class PeerClient implements ConsumerPeer {
 
   /** Hot. */
   settle(settles: OutgoingSettles, index: LogIndex, outcome: MachineOutcome): void {
-    if (!this.#lane.isOpen) return // I3
+    if (!this.#lane.isOpen) return // PEERCLIENT-3
     if (this.#settles.add(settles, index, outcome)) this.#mark()
   }
 
@@ -326,7 +328,10 @@ export class PeerClient implements ConsumerPeer {
     })
   }
 
-  /** Sends a second cancel, after the settlements (I4). Consumer ids are not reused, so another session ignores it. */
+  /**
+   * Sends a second cancel, after the settlements (PEERCLIENT-4). Consumer ids are not reused, so another session
+   * ignores it.
+   */
   handOver(consumer: RemoteConsumer): void {
     this.#afterPublishes(consumer.settles.uid, () => {
       if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
@@ -447,7 +452,7 @@ export class PeerClient implements ConsumerPeer {
   }
 
   #begin(request: PendingRequest, uid: QueueUid, timeoutMs: number): ByteWriter {
-    this.writeSettles() // I4
+    this.writeSettles() // PEERCLIENT-4
     const body = this.#body
     body.reset()
     body.u32(this.#requests.add(request, timeoutMs))

@@ -2,18 +2,19 @@
  * Serves this node's queues to one peer for one session: its publishes, consumers and requests. `PeerClient` is the
  * other end. Each session gets a new server.
  *
- * I1 A publish is confirmed when it is safe (`LocalPublisher`). A publish to a deleted queue is confirmed too, as in
- * RabbitMQ. A publish to a queue that has another leader fails.
- * I2 A delivered message is held in the peer's name until the peer settles it, and other settlements are ignored. So a
- * late or repeated settlement cannot affect a message that another consumer holds.
- * I3 When the session ends, its consumers are removed and its messages are requeued once, unless the peer claims them
- * (`DeliveryClaims`).
- * I4 A record for a queue whose declaration this node has not applied yet is parked, with all later records. A queue's
- * uid is the index of its declaration in the metadata log, which distinguishes "not yet" from "deleted".
- * I5 A consumer has at most its window in transit (`PeerConsumer`), and no credit while the lane is congested. Large
- * messages that the peer has in its replica are an exception to both, up to a limit for all its consumers together.
- * I6 These publishes name no epoch. A mirrored queue that has had another leader refuses them, because a delayed one
- * would be enqueued after later ones. A node that knows of the mirrors names the epoch (`ResendBuffer`).
+ * PEERSERVER-1 A publish is confirmed when it is safe (`LocalPublisher`). A publish to a deleted queue is confirmed
+ * too, as in RabbitMQ. A publish to a queue that has another leader fails.
+ * PEERSERVER-2 A delivered message is held in the peer's name until the peer settles it, and other settlements are
+ * ignored. So a late or repeated settlement cannot affect a message that another consumer holds.
+ * PEERSERVER-3 When the session ends, its consumers are removed and its messages are requeued once, unless the peer
+ * claims them (`DeliveryClaims`).
+ * PEERSERVER-4 A record for a queue whose declaration this node has not applied yet is parked, with all later records.
+ * A queue's uid is the index of its declaration in the metadata log, which distinguishes "not yet" from "deleted".
+ * PEERSERVER-5 A consumer has at most its window in transit (`PeerConsumer`), and no credit while the lane is
+ * congested. Large messages that the peer has in its replica are an exception to both, up to a limit for all its
+ * consumers together.
+ * PEERSERVER-6 These publishes name no epoch. A mirrored queue that has had another leader refuses them, because a
+ * delayed one would be enqueued after later ones. A node that knows of the mirrors names the epoch (`ResendBuffer`).
  *
  * Races:
  * - Cancel and deliveries: deliveries written before the reply reach the peer, which returns them.
@@ -136,7 +137,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     return Array.from(this.#unacked.values()).reduce((count, unacked) => count + unacked.count, 0)
   }
 
-  /** Handles one record from the peer. Returns false if it must be parked (I4). */
+  /** Handles one record from the peer. Returns false if it must be parked (PEERSERVER-4). */
   record(kind: number, buffer: Buffer, start: number, end: number): boolean {
     switch (kind) {
       case KIND_PUBLISH:
@@ -194,7 +195,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#unackedOf(queue).add(index, 0)
   }
 
-  /** The session has ended (I3). */
+  /** The session has ended (PEERSERVER-3). */
   close(): void {
     this.#isClosed = true
     this.#answers.close()
@@ -222,7 +223,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       const uid = readU64(buffer, at) as QueueUid
       const queue = this.#served.localQueue(uid)
       if (queue !== undefined) {
-        const admittance = queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe' // I6
+        const admittance = queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe' // PEERSERVER-6
         if (admittance === 'duplicate') this.#duplicates[duplicateCount++] = queue
         else if (admittance !== 'taken') isRefused = true
         if (admittance === 'unsafe') isUnavailable = true

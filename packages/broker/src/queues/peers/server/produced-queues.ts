@@ -3,9 +3,9 @@
  * end. Each queue gets the publishes in the order in which the peer sent or resent them.
  *
  * A record names the leader's epoch. A record for an epoch that this node has not applied yet is parked (`PeerServer`,
- * I4). A record for a past epoch is dropped, because the peer resends it once it knows the new epoch. So no message is
- * enqueued after a gap. A delayed record from an earlier incarnation of the peer is dropped too: no publisher waits for
- * it, and its producer has been forgotten.
+ * PEERSERVER-4). A record for a past epoch is dropped, because the peer resends it once it knows the new epoch. So no
+ * message is enqueued after a gap. A delayed record from an earlier incarnation of the peer is dropped too: no
+ * publisher waits for it, and its producer has been forgotten.
  */
 import { readU32, readU64 } from '@warren/codec'
 import { MessageRef, type NodeId, type QueueUid } from '@warren/kernel'

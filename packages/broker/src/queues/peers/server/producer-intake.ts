@@ -48,7 +48,7 @@ export class ProducerIntake implements ConfirmParts {
       this.#parts.await(this, sequence, this.#publisher, this.#publisher.repeat(queue, isPersistent))
       return
     }
-    const isLate = (flags & PRODUCE_LATE) !== 0 // hand-on.ts, H3
+    const isLate = (flags & PRODUCE_LATE) !== 0 // hand-on.ts, FORWARD-3
     const isConfirmed = (flags & PRODUCE_CONFIRMED) !== 0
     const admittance = fate === 'unknown' || isLate ? 'refused' : queue.admit(message, isConfirmed)
     if (admittance === 'duplicate') {
