@@ -15,6 +15,8 @@ const MOCKING = [
   'packages/control/src/control-commands.test.ts',
   'packages/platform/src/sockets/fence.test.ts',
 ]
+/** These measure the heap, which would shrink when it frees what other test files have left. */
+const HEAP = ['packages/mqtt/src/heap-charges.test.ts']
 /** Exhaustive searches and large backlogs, which take ten seconds or more each. */
 const EXHAUSTIVE = [
   'packages/amqp/src/channel/delivering/failover.property.test.ts',
@@ -72,7 +74,7 @@ const FAST_PROJECTS = [
   project('unit', {
     ...SHARED,
     include: UNIT,
-    exclude: [...MOCKING, ...EXHAUSTIVE, ...LONG, ...PEER_PROCESSES],
+    exclude: [...MOCKING, ...HEAP, ...EXHAUSTIVE, ...LONG, ...PEER_PROCESSES],
     testTimeout: 30_000,
   }),
   project('mocking', { ...NATIVE, include: MOCKING, testTimeout: 30_000 }),
@@ -80,6 +82,7 @@ const FAST_PROJECTS = [
 ]
 const SLOW_PROJECTS = [
   project('exhaustive', { ...SHARED, include: [...EXHAUSTIVE, ...LONG], testTimeout: 120_000 }),
+  project('heap', { ...NATIVE, include: HEAP, testTimeout: 120_000 }),
   project('browser', { ...WITH_NODES, include: ['test/browser/**/*.test.ts'] }),
   project('manual', { ...OFTEN_WAITING, include: MANUAL }),
   project('processes', { ...OFTEN_WAITING, include: PROCESSES, exclude: [...ESSENTIAL, ...MANUAL] }),

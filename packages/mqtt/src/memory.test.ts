@@ -1,53 +1,9 @@
 /** The charges of MQTT state to the node's memory account. */
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
 import { MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
 
 const RETAIN = { qos: 1, retain: true } as const
 const QUOTA_EXCEEDED = 0x97
-const COUNT = 1_000
-const SHAPES = [
-  ['short', (i: number) => `devices/${i}/set`],
-  ['deep and dotted', (i: number) => `${i}`.padEnd(255, '/.')],
-] as const
-
-function heapBytes(): number {
-  setFlagsFromString('--expose-gc')
-  runInNewContext('gc')()
-  return process.memoryUsage().heapUsed
-}
-
-test.each(SHAPES)(
-  'the charges cover the heap that %s subscriptions and retained topics take',
-  async (_shape, textOf) => {
-    const world = await MqttWorld.open(5)
-    const { shares } = world.cluster.node('a').broker.memory
-    const [clean, persistent] = [await world.subscriber('first'), await world.subscriber('first', 1, PERSISTENT)]
-    await world.publish('first', 'x', RETAIN)
-    const texts = (prefix: number) => Array.from({ length: COUNT }, (_, i) => textOf(prefix * COUNT + i))
-    const subscribe = (client, prefix: number) => () =>
-      client.send({ cmd: 'subscribe', messageId: 1, subscriptions: texts(prefix).map((topic) => ({ topic, qos: 1 })) })
-    const retain = () =>
-      clean.send(...texts(3).map((topic) => ({ cmd: 'publish', topic, payload: 'x', qos: 0, retain: true })))
-    // Fills the route caches, which have limits of their own.
-    clean.send(...texts(3).map((topic) => ({ cmd: 'publish', topic, payload: 'x', qos: 0 })))
-    await world.cluster.quiet()
-    for (const [share, act] of [
-      [shares.subscription, subscribe(clean, 1)],
-      [shares.subscription, subscribe(persistent, 2)],
-      [shares.retained, retain],
-    ] as const) {
-      const [heapBefore, chargedBefore] = [heapBytes(), share.bytes]
-      act()
-      await world.cluster.pass(2_000)
-      await Promise.all([clean.all(), persistent.all()])
-      const [grown, charged] = [heapBytes() - heapBefore, share.bytes - chargedBefore]
-      expect(grown).toBeLessThan(1.25 * charged)
-      expect(grown).toBeGreaterThan(charged / 4)
-    }
-  },
-)
 
 test('subscriptions are refused by name at their share, and those of offline sessions stay charged after a restart', async () => {
   const world = await MqttWorld.open(5)
