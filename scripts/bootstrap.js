@@ -1,8 +1,9 @@
-// The entry point of every npm script, in plain JavaScript for Node 18 or newer. It installs missing packages and then
-// hands over to Node 24 from node_modules.
+// The entry point of every npm script, in plain JavaScript for Node 18 or newer. It installs missing packages,
+// generates the protobuf code, and then hands over to Node 24 from node_modules.
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { generateProto } from './generate/generate-proto.js'
 import { hasNode, root, runOnNode24 } from './with-node-24.js'
 
 const [file, ...rest] = process.argv.slice(2)
@@ -12,6 +13,7 @@ if (file === undefined || !existsSync(join(root, file))) {
   stop(`Usage: node scripts/bootstrap.js FILE [ARGUMENT ...]; there is no file '${file ?? ''}' in this clone.`)
 }
 if (!isInstalled()) install()
+generateProto()
 process.chdir(root)
 runOnNode24([join(root, file), ...rest])
 

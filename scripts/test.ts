@@ -26,7 +26,6 @@ const CHECKS: readonly Step[] = [
   { name: 'layers', command: node, args: ['scripts/check-layers.ts'] },
   { name: 'style', command: node, args: ['scripts/check-style.ts'] },
   { name: 'manual', command: node, args: ['scripts/docs/check-docs.ts'] },
-  { name: 'generated code', command: node, args: ['scripts/generate/generate-proto.ts', '--check'] },
   { name: 'generated codec', command: node, args: ['scripts/generate/generate-codec.ts', '--check'] },
   { name: 'generated responses', command: node, args: ['scripts/generate/generate-responses.ts', '--check'] },
 ]

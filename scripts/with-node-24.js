@@ -29,6 +29,8 @@ const LARGE_PAGES = 'glibc.malloc.hugetlb=1'
 export async function runProgram(url, { isBroker = false } = {}) {
   // A check of the configuration writes nothing, not even to the compile cache.
   if (isBroker && process.argv.some((word) => word.startsWith('--check'))) process.env.NODE_DISABLE_COMPILE_CACHE = '1'
+  // A clone runs the sources, and a pull may have changed a .proto file. The package has no generator.
+  if (url.endsWith('.ts')) (await import('./generate/generate-proto.js')).generateProto()
   const node = chooseNode()
   if (node !== process.execPath) {
     runBy(node, [fileURLToPath(url), ...process.argv.slice(2)], isBroker)

@@ -5,6 +5,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSyn
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildConsole } from '../../packages/console/build-console.js'
+import { generateProto } from '../generate/generate-proto.js'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 /** The tests pass their own folder. */
@@ -21,6 +22,8 @@ const REQUIRE_HTTP = {
   load: { filter: { id: /^\0http\.cjs$/ }, handler: () => "module.exports = require('http')" },
 }
 
+// A clone needs this code even if it is installed without the bundler.
+generateProto()
 const bundler = await import('rolldown').catch((error) => {
   if (existsSync(join(root, 'node_modules', 'rolldown')) && !process.env.WARREN_BUILD_RETRY && buildOnNode24()) return
   if (process.env.npm_command === 'pack') throw error
