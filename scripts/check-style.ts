@@ -19,13 +19,13 @@ const MARKS = [
 const CHECK_RESULTS = [
   { brands: 'Grant|QueueGrant|GrantedCommand', source: 'packages/session/src/requests/grants.ts' },
   { brands: 'CheckedMessage', source: 'packages/session/src/publishing/special-message.ts' },
-  { brands: 'CheckedContent', source: 'packages/session/src/mqtt/rules/permissions.ts' },
+  { brands: 'CheckedContent', source: 'packages/mqtt-state/src/rules/permissions.ts' },
 ].map(({ brands, source }) => ({ cast: new RegExp(`\\bas\\s+(?:readonly\\s+)?\\(?(?:${brands})\\b`), source }))
 /** Memory that clients can make grow comes from the account (decision 0049). An empty buffer does not count. */
 const ALLOCATION =
   /\bBuffer\.(?:alloc\((?!0\))|allocUnsafe|concat\(|from\()|\bnew (?:ByteWriter|(?:Uint8|Uint32|Float64)Array)\(|\.toBuffer\(|\bcopy(?:Content|Body)\(/g
 const CHARGED_SOURCE =
-  /^packages\/(?:amqp|amqp10|mqtt|stomp|stream-protocol|session|broker)\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
+  /^packages\/(?:amqp|amqp10|mqtt|mqtt-state|stomp|stream-protocol|session|broker)\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
 const ALLOCATIONS_FILE = 'scripts/allocations.json'
 
 const root = resolve(import.meta.dirname, '..')

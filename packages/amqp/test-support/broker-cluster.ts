@@ -1,4 +1,5 @@
 /** Whole brokers in memory: real model, queues and message logs; no consensus, no sockets, time stands still. */
+
 import { crc32 } from 'node:zlib'
 import { type BackendStep, openStreamStorage, type Span } from '@warren/broker'
 import {
@@ -12,6 +13,7 @@ import {
   type VhostName,
 } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
+import { MqttService } from '@warren/mqtt-state'
 import { decompress } from '@warren/platform'
 import { Broker } from '@warren/session'
 import { MessageLog } from '@warren/storage'
@@ -185,6 +187,7 @@ export class BrokerCluster {
     const streams = await openStreamStorage({ disk: streamDisk, crc32, clock: this.time, log, onFailure })
     this.#streamDisks.set(name, { disk: streamDisk, close: () => streams.store.close() })
     const broker = new Broker({
+      extensions: [MqttService],
       streams,
       decompress,
       metadata,

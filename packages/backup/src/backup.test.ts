@@ -8,6 +8,7 @@ import {
   plainToTable,
   tableToPlain,
 } from '@warren/codec'
+import { MqttService } from '@warren/mqtt-state'
 import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { bindOf, consumeOf, exchangeDeclare } from '../../amqp/test-support/test-client.ts'
@@ -37,6 +38,7 @@ async function site(queues: Record<string, object>, names = ['a'], given?: Broke
   const [service] = names.map((name) => {
     const { id: nodeId, broker, metadata } = cluster.node(name)
     return new BackupService({
+      retained: broker.extension(MqttService).retained,
       nodeId,
       incarnation: 1,
       metadata,

@@ -1,6 +1,7 @@
 /** The state that the parts of one MQTT connection share. `MqttClient` implements it. */
+
 import type { RetainedBodies, RetainedLeader, SessionNotes } from '@warren/broker'
-import type { BrokerContext } from '../node/broker-context.ts'
+import type { BrokerContext } from '@warren/session'
 import type { NodePublisher } from './cluster/node-publisher.ts'
 import type { Wills } from './cluster/wills.ts'
 import type { Hub } from './delivery/hub.ts'

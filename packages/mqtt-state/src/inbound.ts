@@ -9,6 +9,7 @@
  * INBOUND-4 Queues may forget an id once its record says that the message was routed, because no connection repeats it
  * then.
  */
+
 import type { SessionState } from '@warren/broker'
 import {
   contentBitsOffset,
@@ -20,10 +21,7 @@ import {
   withMqttPublishId,
 } from '@warren/codec'
 import { EXPIRY_MS_MAX, MQTT_EXACT_ROUTING } from '@warren/model'
-import { copyContent } from '../node/copy-content.ts'
-import type { SessionError } from '../node/session-error.ts'
-import type { ConfirmSink } from '../publishing/confirm-tracker.ts'
-import type { ChannelSink } from '../requests/channel-scope.ts'
+import { type ChannelSink, type ConfirmSink, copyContent, type SessionError } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { withHeaders } from './cluster/node-publisher.ts'
 import type { SessionStore } from './cluster/session-store.ts'

@@ -4,6 +4,7 @@
  * A connecting client asks every reachable node to end its earlier connection, and waits for their answers. A node that
  * does not answer cannot keep a persistent session, because the session's queue accepts only its latest owner.
  */
+
 import {
   BatchedRequest,
   RetainedBodies,
@@ -13,10 +14,9 @@ import {
   serveSessionNotes,
   WILL_FENCE_MS,
 } from '@warren/broker'
-import type { ExchangeName, NodeId, Timer } from '@warren/kernel'
+import type { ExchangeName, NodeId, Timer, UserName } from '@warren/kernel'
 import { MQTT_WILL_FENCING } from '@warren/model'
-import type { BrokerContext } from '../node/broker-context.ts'
-import { whenAll } from '../node/when-all.ts'
+import { type BrokerContext, type BrokerExtension, whenAll } from '@warren/session'
 import { NodePublisher } from './cluster/node-publisher.ts'
 import { SharedGroups } from './cluster/shared-groups.ts'
 import { Wills } from './cluster/wills.ts'
@@ -63,7 +63,7 @@ interface Eviction {
   readonly clusterMs: number
 }
 
-export class MqttService implements ClientRegistry {
+export class MqttService implements BrokerExtension, ClientRegistry {
   readonly broker: BrokerContext
   readonly notes: SessionNotes
   readonly retained: RetainedLeader
@@ -173,9 +173,17 @@ export class MqttService implements ClientRegistry {
     if (this.#clients.get(client.key) === client) this.#clients.delete(client.key)
   }
 
-  /** Follows the closing of all connections. A hub that remained would make publishes wait while this node stops. */
-  closeHubs(): void {
+  /** A hub that remained would make publishes wait while this node stops. */
+  closingAllConnections(): void {
     for (const hub of this.#hubs.values()) if (hub.isOpen) hub.close()
+  }
+
+  userDeleted(name: UserName): void {
+    this.wills.userDeleted(name)
+  }
+
+  drain(done: () => void): void {
+    this.wills.afterPublishing(done)
   }
 
   stop(): void {

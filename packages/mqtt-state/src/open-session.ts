@@ -1,10 +1,10 @@
 /** Finds, creates or discards the queue of a persistent MQTT session, and makes a connection its owner. */
+
 import type { SessionState } from '@warren/broker'
 import { plainToTable } from '@warren/codec'
 import { fail } from '@warren/kernel'
 import { type BindingRecord, type Command, MQTT_SESSIONS, PROTOCOL_EXTENSIONS, type QueueRecord } from '@warren/model'
-import type { SessionError } from '../node/session-error.ts'
-import type { Grant } from '../requests/grants.ts'
+import type { Grant, SessionError } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments } from './cluster/durable-queues.ts'
 import type { MqttSubscription } from './rules/contract.ts'

@@ -2,8 +2,9 @@
  * Charges the bindings of MQTT subscriptions to the node's account. Every node has all of them, also those of offline
  * sessions, so each derives the charge from the metadata, and a restart needs no more memory than was admitted.
  */
+
 import type { MemoryRefusal } from '@warren/broker'
-import type { BrokerContext } from '../node/broker-context.ts'
+import type { BrokerContext } from '@warren/session'
 
 /** Bindings outlast their connections, so MQTT leaves this part of the share to the consumers that drain queues. */
 const RESERVED_PART = 0.25

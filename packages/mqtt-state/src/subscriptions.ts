@@ -2,6 +2,7 @@
  * The subscriptions of one MQTT connection. Those of a persistent session are the bindings of its queue, and the others
  * are entries in the node's hub. A shared subscription also consumes the queue of its group.
  */
+
 import { memoryRefusalText } from '@warren/broker'
 import { contentExchange } from '@warren/codec'
 import {
@@ -15,8 +16,7 @@ import {
   type QueueRecord,
   subscriptionBindingBytes,
 } from '@warren/model'
-import type { SessionError } from '../node/session-error.ts'
-import { whenAll } from '../node/when-all.ts'
+import { type SessionError, whenAll } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { SessionBindings } from './cluster/session-bindings.ts'
 import { groupCommand } from './cluster/shared-groups.ts'

@@ -1,4 +1,5 @@
 /** The messages that wait for slow. */
+import { MqttService } from '@warren/mqtt-state'
 import { afterEach, expect, test, vi } from 'vitest'
 import { MessageLog } from '../../storage/src/index.ts'
 import { type MqttClient, MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
@@ -63,7 +64,7 @@ test.each([
     await leaving.vanish()
     for (const client of clients) expect(await readAll(client)).toEqual(upTo(count))
     expect([messageLog.liveMessages, broker.memory.shares.backlog.bytes]).toEqual([0, 0])
-    expect(broker.mqtt.counts).toMatchObject({ backlogBytes: 0, dropped: 0, slowClientsClosed: 0 })
+    expect(broker.extension(MqttService).counts).toMatchObject({ backlogBytes: 0, dropped: 0, slowClientsClosed: 0 })
   },
 )
 
@@ -73,7 +74,7 @@ test('a subscriber beyond mqtt.max_backlog_size is closed, logged and counted, a
   await burst(world, 30, 100_000)
   const { broker, logLines, messageLog } = world.cluster.node('a')
   expect([slow.isClosed, (await fast.all()).length, messageLog.liveMessages]).toEqual([true, 30, 0])
-  expect(broker.mqtt.counts).toMatchObject({ slowClientsClosed: 1, backlogBytes: 0 })
+  expect(broker.extension(MqttService).counts).toMatchObject({ slowClientsClosed: 1, backlogBytes: 0 })
   expect(logLines.join()).toContain('mqtt.max_backlog_size')
 })
 
@@ -81,7 +82,7 @@ test('messages that were published at QoS 0 are dropped once 4 MiB wait', async 
   const world = await open()
   const slow = await stuck(world, 't', 1)
   await burst(world, 16, MIB / 2, 0)
-  const { dropped } = world.cluster.node('a').broker.mqtt.counts
+  const { dropped } = world.cluster.node('a').broker.extension(MqttService).counts
   expect(dropped).toBeGreaterThan(0)
   expect(await readAll(slow)).toEqual(upTo(16 - dropped))
 })

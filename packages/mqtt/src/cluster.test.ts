@@ -1,5 +1,7 @@
 /** The session state of MQTT across the nodes of a cluster, as clients and operators see it. */
+
 import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { MqttService } from '@warren/mqtt-state'
 import { describe, expect, test, vi } from 'vitest'
 import { failNodeA, TestChannel } from '../../session/test-support/test-channel.ts'
 import { type MqttClient, MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
@@ -358,7 +360,7 @@ describe('retained messages', () => {
     await world.cluster.pass(1_000)
     expect([publisher.isClosed, subscriber.isClosed, queueNames(world)]).toEqual([true, true, []])
     for (const node of NODES)
-      expect(world.cluster.node(node).broker.mqtt.counts).toMatchObject({ sessions: 0, retained: 0 })
+      expect(world.cluster.node(node).broker.extension(MqttService).counts).toMatchObject({ sessions: 0, retained: 0 })
   })
 })
 
@@ -468,7 +470,7 @@ test('an operator lists and deletes sessions and retained messages from any node
   const world = await open()
   const client = await world.subscriber('t', 1, { clientId: 'device', ...PERSISTENT })
   for (const topic of ['x/2', 'x/1', 'y']) await world.publish(topic, 'value', RETAIN)
-  const { operations } = world.cluster.node('c').broker.mqtt
+  const { operations } = world.cluster.node('c').broker.extension(MqttService)
   const results: unknown[] = []
   expect([...operations.persistent()]).toMatchObject([{ clientId: 'device', subscriptions: 1, expirySeconds: 600 }])
   for (const request of [{ limit: 2 }, { filter: 'x/+', deletes: true }]) {

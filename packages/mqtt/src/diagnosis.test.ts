@@ -1,9 +1,10 @@
 /** The facts about one client that a node keeps for operators. */
+import { MqttService } from '@warren/mqtt-state'
 import { expect, test } from 'vitest'
 import { MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
 
 const open = () => MqttWorld.open(5, {}, ['a', 'b', 'c'])
-const serviceOf = (world: MqttWorld, node: string) => world.cluster.node(node).broker.mqtt
+const serviceOf = (world: MqttWorld, node: string) => world.cluster.node(node).broker.extension(MqttService)
 const factsOf = (world: MqttWorld, node = 'a') => serviceOf(world, node).operations.client('/', 'device')
 
 test('a clean session shows its filters, and its waiting and in-flight messages', async () => {

@@ -1,5 +1,7 @@
 /** Which MQTT subscribers a message reaches, and what its publisher learns. */
+
 import type { NodeId } from '@warren/kernel'
+import { MqttService } from '@warren/mqtt-state'
 import { describe, expect, test, vi } from 'vitest'
 import { consumeOf } from '../../amqp/test-support/test-client.ts'
 import { longstr, plainToTable } from '../../codec/src/index.ts'
@@ -316,7 +318,7 @@ describe('persistent sessions', () => {
     const enable = withoutFlag(world)
     if (when === 'after') enable()
     const first = await world.connect({ clientId: 'publisher', ...PERSISTENT })
-    const { notes } = world.cluster.node('a').broker.mqtt
+    const { notes } = world.cluster.node('a').broker.extension(MqttService)
     const askLeader = notes.askLeader.bind(notes)
     const lossy = vi.spyOn(notes, 'askLeader').mockImplementation((question, done) => {
       if (!JSON.stringify(question).includes('routed')) askLeader(question, done)

@@ -27,7 +27,7 @@ import {
 } from '@warren/broker'
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { ByteWriter, type Decompress } from '@warren/codec'
-import type { Clock, Log, NodeId, NodeName, Random, Secrets, Timers, VhostName } from '@warren/kernel'
+import type { Clock, Log, NodeId, NodeName, Random, Secrets, Timers, UserName, VhostName } from '@warren/kernel'
 
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { LRUCache } from 'lru-cache'
@@ -43,7 +43,21 @@ import { ExchangeCounts } from './node/exchange-counts.ts'
 /** The number of user and vhost pairs whose routes are cached. */
 const ROUTE_CACHES_MAX = 256
 
+/** A protocol's state that outlives its connections. Every node runs it, even without a listener, to answer its peers. */
+export interface BrokerExtension {
+  /** Called after the broker has begun to close all of its connections. */
+  closingAllConnections(): void
+  userDeleted(name: UserName): void
+  /** Called while the node stops, after its last connection has closed. The broker waits for `done`, with a deadline. */
+  drain(done: () => void): void
+  stop(): void
+}
+
+export type BrokerExtensionClass<Extension = BrokerExtension> = new (context: BrokerContext) => Extension
+
 export interface BrokerOptions {
+  /** The broker creates one of each, after it has opened its queues. */
+  readonly extensions: readonly BrokerExtensionClass[]
   readonly metadata: MetadataAccess
   readonly lanes: DataLanes
   readonly messageLog: MessageLog

@@ -29,14 +29,19 @@ import { present } from '@warren/kernel'
 import type { Json, MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
 
 import type { MessageLog } from '@warren/storage'
-import { assembleBroker, type BrokerOptions } from './broker-assembly.ts'
+import {
+  assembleBroker,
+  type BrokerExtension,
+  type BrokerExtensionClass,
+  type BrokerOptions,
+} from './broker-assembly.ts'
 import { type ClientConnection, OpenConnection, type ProtocolNames } from './client-connection.ts'
 import type { ConnectionSink } from './connection-sink.ts'
 import { ConnectionTimer } from './connection-timer.ts'
-import { MqttService } from './mqtt/mqtt-service.ts'
 import type { AlarmKind } from './node/alarms.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { BrokerCounters, ProtocolCounters, ProtocolSums } from './node/broker-counters.ts'
+import { whenAll } from './node/when-all.ts'
 import type { OpenChannel } from './session-channel.ts'
 import { MemoryGuard } from './transport/memory-guard.ts'
 import { Outbox } from './transport/outbox.ts'
@@ -69,7 +74,6 @@ export class Broker {
   readonly directory: QueueDirectory
   readonly streamGroups: StreamGroups
   readonly decompress: Decompress | undefined
-  readonly mqtt: MqttService
   readonly transactions: NodeTransactions
   readonly commits: CommitServer
   /** The node's services that a protocol needs besides its sessions. */
@@ -77,6 +81,7 @@ export class Broker {
   /** Whether the memory alarm is raised on this node, and not only on another. The node replaces it. */
   hasOwnMemoryAlarm = (): boolean => true
   readonly #context: BrokerContext
+  readonly #extensions: readonly BrokerExtension[]
   readonly #outboxPool: OutboxPool
   readonly #guard: MemoryGuard
   readonly #messageLog: MessageLog
@@ -114,7 +119,7 @@ export class Broker {
     this.commits = commits
     this.services = context
     this.directory.open()
-    this.mqtt = new MqttService(this.#context)
+    this.#extensions = options.extensions.map((Extension) => new Extension(context))
     this.#unsubscribe = this.#follow(metadata, nodeId)
   }
 
@@ -132,6 +137,12 @@ export class Broker {
       stopRestores()
       stopEvents()
     }
+  }
+
+  /** The instance of a class in `BrokerOptions.extensions`. */
+  extension<Extension extends BrokerExtension>(kind: BrokerExtensionClass<Extension>): Extension {
+    const found = this.#extensions.find((extension): extension is Extension => extension instanceof kind)
+    return present(found, 'the broker was created with the extension')
   }
 
   get nodeName(): string {
@@ -305,7 +316,7 @@ export class Broker {
       connection.sink.forceClose(reason)
       closed += 1
     }
-    if (matches === undefined) this.mqtt.closeHubs()
+    if (matches === undefined) for (const extension of this.#extensions) extension.closingAllConnections()
     return closed
   }
 
@@ -354,7 +365,7 @@ export class Broker {
       waiting.cancel()
       giveUp.cancel()
       this.#connectionTimer.end()
-      this.mqtt.stop()
+      for (const extension of this.#extensions) extension.stop()
       this.transactions.close()
       this.commits.stop()
       this.turn.run()
@@ -371,8 +382,9 @@ export class Broker {
   }
 
   #finishStopIfClosed(): void {
-    if (this.#connections.size === 0 && this.#allClosed !== undefined)
-      this.streamGroups.afterLeaving(() => this.mqtt.wills.afterPublishing(() => this.#allClosed?.()))
+    if (this.#connections.size > 0 || this.#allClosed === undefined) return
+    const drain = (extension: BrokerExtension, done: () => void): void => extension.drain(done)
+    this.streamGroups.afterLeaving(() => whenAll(this.#extensions, drain, () => this.#allClosed?.()))
   }
 
   *#channels(): Iterable<OpenChannel> {
@@ -402,7 +414,7 @@ export class Broker {
       this.closeConnections(`vhost '${name}' is deleted`, (facts) => facts.vhost === name)
     } else if (event.kind === 'userDeleted') {
       const { name } = event.user
-      this.mqtt.wills.userDeleted(name)
+      for (const extension of this.#extensions) extension.userDeleted(name)
       this.closeConnections(`user '${name}' is deleted`, (facts) => facts.user === name)
     }
   }

@@ -25,7 +25,7 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'combined/group-holder-over-mqtt-claims-nothing',
-    file: 'packages/session/src/mqtt/subscriptions.ts',
+    file: 'packages/mqtt-state/src/subscriptions.ts',
     original: 'client.broker.directory.claims.holders.add(this.#holder)',
     faulty: 'void 0',
     test: 'packages/mqtt/src/message-groups.test.ts',

@@ -6,14 +6,14 @@ const SIMULATION = 'test/sim/mqtt.test.ts'
 export const MQTT_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mqtt/routes-a-repeated-publish-under-a-new-id',
-    file: 'packages/session/src/mqtt/inbound.ts',
+    file: 'packages/mqtt-state/src/inbound.ts',
     original: 'for (const [packetId, id] of incoming) this.#exchanges.set(packetId, { id, serial: 0, unanswered: 0 })',
     faulty: '',
     test: SIMULATION,
   },
   {
     name: 'mqtt/keeps-the-id-of-a-released-publish',
-    file: 'packages/session/src/mqtt/inbound.ts',
+    file: 'packages/mqtt-state/src/inbound.ts',
     original: "isKnown ? [{ kind: 'incoming', packetId, text: '' }] : []",
     faulty: '[]',
     test: SIMULATION,
@@ -27,14 +27,14 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/sends-pubrel-before-the-message-is-removed',
-    file: 'packages/session/src/mqtt/delivery/flights.ts',
+    file: 'packages/mqtt-state/src/delivery/flights.ts',
     original: "else if (flight.index === 0 || flight.state === 'awaitsPubcomp') release()",
     faulty: 'else if (flight.index >= 0) release()',
     test: SIMULATION,
   },
   {
     name: 'mqtt/delivers-qos-2-as-qos-1',
-    file: 'packages/session/src/mqtt/delivery/outbound.ts',
+    file: 'packages/mqtt-state/src/delivery/outbound.ts',
     original: 'Math.min(content.qos, terms.qos)',
     faulty: 'Math.min(content.qos, terms.qos, 1)',
     test: SIMULATION,
@@ -84,14 +84,14 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/drops-the-backlog-of-a-clean-session',
-    file: 'packages/session/src/mqtt/delivery/outbound.ts',
+    file: 'packages/mqtt-state/src/delivery/outbound.ts',
     original: 'origin !== undefined || this.#admits(qos, content.qos)',
     faulty: 'origin !== undefined',
     test: SIMULATION,
   },
   {
     name: 'mqtt/unbinds-a-filter-that-has-subscribers',
-    file: 'packages/session/src/mqtt/delivery/hub-bindings.ts',
+    file: 'packages/mqtt-state/src/delivery/hub-bindings.ts',
     original: 'if (entry.users > 0) return',
     faulty: '',
     test: SIMULATION,
@@ -119,21 +119,21 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/a-will-follows-the-next-connection',
-    file: 'packages/session/src/mqtt/cluster/wills.ts',
+    file: 'packages/mqtt-state/src/cluster/wills.ts',
     original: "if (isConnected) decided('obsolete')",
     faulty: "if (isConnected) decided('current')",
     test: 'packages/mqtt/src/cluster.test.ts',
   },
   {
     name: 'mqtt/a-single-node-forgets-its-wills',
-    file: 'packages/session/src/mqtt/cluster/wills.ts',
+    file: 'packages/mqtt-state/src/cluster/wills.ts',
     original: 'mayStore ? this.#permittedCopy(key) : undefined',
     faulty: 'undefined',
     test: 'packages/mqtt/src/node-failure.test.ts',
   },
   {
     name: 'mqtt/a-node-that-is-down-publishes-wills',
-    file: 'packages/session/src/mqtt/cluster/wills.ts',
+    file: 'packages/mqtt-state/src/cluster/wills.ts',
     original: "this.#hasEnded({ id, incarnation }) ? 'obsolete' : 'current'",
     faulty: "'current'",
     test: 'packages/mqtt/src/cluster.test.ts',
@@ -147,7 +147,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/publishes-a-will-late-and-without-a-fence',
-    file: 'packages/session/src/mqtt/cluster/wills.ts',
+    file: 'packages/mqtt-state/src/cluster/wills.ts',
     original: 'this.#publisher.publish(own.will.space, decision.value.content, ended, { fence })',
     faulty:
       'this.#broker.timers.soon(ended), this.#broker.timers.after(200, () => this.#publisher.publish(space, decision.value.content, () => {}, {}))',
@@ -155,14 +155,14 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/a-takeover-raises-no-fence-on-other-nodes',
-    file: 'packages/session/src/mqtt/mqtt-service.ts',
+    file: 'packages/mqtt-state/src/mqtt-service.ts',
     original: 'broker.directory.willFences.raise(key, connectedMs)',
     faulty: '',
     test: 'packages/mqtt/src/node-failure.test.ts',
   },
   {
     name: 'mqtt/connections-are-ordered-by-the-clocks-of-their-nodes',
-    file: 'packages/session/src/mqtt/mqtt-service.ts',
+    file: 'packages/mqtt-state/src/mqtt-service.ts',
     original: 'directory.willFences.advanceTo(answer.clusterMs)',
     faulty: 'void answer',
     test: 'packages/mqtt/src/node-failure.test.ts',
@@ -176,7 +176,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/a-session-outlives-the-permission-for-its-queue',
-    file: 'packages/session/src/mqtt/subscriptions.ts',
+    file: 'packages/mqtt-state/src/subscriptions.ts',
     original: 'session.grants.hold(this, decision.value, this.#revoked)',
     faulty: '',
     test: 'packages/mqtt/src/routing.test.ts',

@@ -2,9 +2,11 @@
  * One start of a node's application as programs meet it over HTTP: the endpoints of the API, their sessions, the tokens and the
  * whole broker are the real ones. What is left out is the HTTP server in front of them, with its logins.
  */
+
 import { EventEmitter } from 'node:events'
 import { fail, type NodeId, type NodeName, ok, type Timers } from '@warren/kernel'
 import type { Json } from '@warren/model'
+import { MqttService } from '@warren/mqtt-state'
 import { type ActionInput, type AppControl, type settleTakenBatch, TakenMessages } from '@warren/operations'
 import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { MirrorNode, QueueParts } from '@warren/sim'
@@ -49,6 +51,7 @@ export class HttpNode {
     this.#name = `rabbit@${id}` as NodeName
     this.#metadata = metadata
     this.broker = new Broker({
+      extensions: [MqttService],
       ...parts,
       incarnation,
       nodeName: this.#name,

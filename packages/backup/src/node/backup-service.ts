@@ -39,10 +39,11 @@ interface BackupDependencies {
   readonly broker: {
     readonly directory: QueueDirectory
     readonly transactions: NodeTransactions
-    readonly mqtt: { readonly retained: RetainedLeader }
     readonly isBlocked: boolean
     readonly isStopped: boolean
   }
+  /** MQTT's retained messages, which a restore adds to. */
+  readonly retained: Pick<RetainedLeader, 'indexOf'>
   readonly clock: Clock
   readonly timers: Timers
 }
@@ -192,7 +193,7 @@ export class BackupService {
     const { directory } = broker
     const queue = directory.localQueue(uid)
     if (queue === undefined) return undefined
-    const retained = queue.record.name === MQTT_RETAINED_QUEUE ? broker.mqtt.retained.indexOf(uid) : undefined
+    const retained = queue.record.name === MQTT_RETAINED_QUEUE ? this.dependencies.retained.indexOf(uid) : undefined
     return new QueueRestore(queue, restore, { directory, clock, retained, transactions: broker.transactions.of(uid) })
   }
 }

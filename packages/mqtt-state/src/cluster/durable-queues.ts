@@ -1,9 +1,9 @@
 /** Declares the quorum queues of MQTT: those of sessions, of shared subscriptions and of retained messages. */
+
 import { type FieldTable, plainToTable } from '@warren/codec'
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import { type Command, declarer, EXPIRY_MS_MAX, isMqttQueue, type QueueRecord } from '@warren/model'
-import type { BrokerContext } from '../../node/broker-context.ts'
-import { placeQueue } from '../../topology/queue-placement.ts'
+import { type BrokerContext, placeQueue } from '@warren/session'
 import { deduplicationArguments } from '../rules/names.ts'
 
 /** The QoS 2 messages that may reach a queue between a publisher's interrupted publish and its repetition. */

@@ -1,4 +1,5 @@
 /** Publishes that need no open connection: retained messages to their store, wills, and a closed connection's last messages. */
+
 import { EXPIRES_AT_HEADER, SinglePublish, takeContent } from '@warren/broker'
 import {
   ByteWriter,
@@ -13,8 +14,7 @@ import {
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
 import { isDelayQueue, MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
-import type { BrokerContext } from '../../node/broker-context.ts'
-import { whenAll } from '../../node/when-all.ts'
+import { type BrokerContext, whenAll } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
 import type { CheckedContent } from '../rules/permissions.ts'
 import { propose, retry } from '../rules/retry.ts'

@@ -1,6 +1,7 @@
 /** The bindings of one persistent MQTT session by filter, so that a change does not have to read all of them. */
+
 import { type BindingRecord, bindingIdentity, type Command, isExactSubscription, type QueueRecord } from '@warren/model'
-import type { BrokerContext } from '../../node/broker-context.ts'
+import type { BrokerContext } from '@warren/session'
 import type { MqttSubscription } from '../rules/contract.ts'
 import { bindingFor, subscriptionOf, type TopicSpace } from '../rules/names.ts'
 

@@ -2,9 +2,10 @@
  * One connection's writes to the notes of its persistent session (`session-notes.ts` in broker). One write is in progress
  * at a time, and it is repeated until the queue's leader has answered. The changes that arrive meanwhile form the next.
  */
+
 import type { SessionChange, SessionNotes } from '@warren/broker'
 import type { QueueUid } from '@warren/kernel'
-import type { BrokerContext } from '../../node/broker-context.ts'
+import type { BrokerContext } from '@warren/session'
 import type { MqttEnd } from '../rules/contract.ts'
 import type { HostSession } from '../rules/host-session.ts'
 import { retry } from '../rules/retry.ts'

@@ -2,9 +2,10 @@
  * The queues of shared subscriptions. A group ends, with its messages, when no session has its subscription (MQTT 5.0
  * §4.8.2). A connected member is a consumer, and a persistent one also has a binding, so the queue's leader can tell.
  */
+
 import type { QueueUid, UserName } from '@warren/kernel'
 import { type Command, MQTT_GROUP_PREFIX, type QueueRecord } from '@warren/model'
-import type { BrokerContext } from '../../node/broker-context.ts'
+import type { BrokerContext } from '@warren/session'
 import { exactKey, sharedFilterOf, sharedQueueName, type TopicSpace, topicFilterOf } from '../rules/names.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments, expirySecondsOf } from './durable-queues.ts'
 

@@ -1,5 +1,5 @@
 /** The copies of wills in a cluster of one node, which has no backup. Each is a note of the node in the message log. */
-import type { BrokerContext } from '../../node/broker-context.ts'
+import type { BrokerContext } from '@warren/session'
 
 const NOTE_PREFIX = 'will '
 /** The heap memory of a note and of its entry here, besides its text. */

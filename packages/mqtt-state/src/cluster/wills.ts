@@ -14,14 +14,12 @@
  * WILL-6 A will that is already under way cannot be recalled. It names its connection, so that `WillFences` can discard
  * it.
  */
+
 import { BatchedRequest, type Principal, UNRESTRICTED } from '@warren/broker'
 import { withMqttOrigin } from '@warren/codec'
 import type { NodeId, Timer, UserName } from '@warren/kernel'
 import { type MemberRecord, MQTT_WILL_FENCING } from '@warren/model'
-import type { BrokerContext } from '../../node/broker-context.ts'
-import { whenAll } from '../../node/when-all.ts'
-import { interceptIncoming } from '../../publishing/message-interceptors.ts'
-import { Grants } from '../../requests/grants.ts'
+import { type BrokerContext, Grants, interceptIncoming, whenAll } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
 import { MqttPermissions, type PublishDecision } from '../rules/permissions.ts'
 import type { Fence, NodePublisher } from './node-publisher.ts'

@@ -7,11 +7,11 @@
  * HUB-3 Without a metadata quorum a binding outlasts its users, so that a client that reconnects can subscribe again.
  * HUB-4 Without a metadata quorum a new filter is bound on this node only, and on all nodes when the quorum returns.
  */
+
 import type { ConsumeOptions, ConsumerSink } from '@warren/broker'
 import type { QueueName, Timer } from '@warren/kernel'
 import { type BindingRecord, type Command, MQTT_EXACT_ROUTING, MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
-import type { BrokerContext } from '../../node/broker-context.ts'
-import type { SessionError } from '../../node/session-error.ts'
+import type { BrokerContext, SessionError } from '@warren/session'
 import { deduplicationArguments, hubBindingFor, type TopicSpace } from '../rules/names.ts'
 import { propose, retry } from '../rules/retry.ts'
 import { type Declaration, LocalBindings } from './local-bindings.ts'

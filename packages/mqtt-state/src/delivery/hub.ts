@@ -3,10 +3,11 @@
  * exclusive queue (`HubBindings`), so a message reaches the node once, however many clients it has there. The hub then
  * finds the clients as the router has found the queue.
  */
+
 import type { ConsumerSink } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
 import { FilterIndex, mqttLevels } from '@warren/model'
-import type { BrokerContext } from '../../node/broker-context.ts'
+import type { BrokerContext } from '@warren/session'
 import type { MqttEnd, MqttSubscription } from '../rules/contract.ts'
 import type { TopicSpace } from '../rules/names.ts'
 import { HubBindings } from './hub-bindings.ts'

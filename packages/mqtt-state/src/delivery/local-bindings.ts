@@ -2,10 +2,11 @@
  * Routes this node's publishes to the filters of a hub that could not be bound, because the metadata has no quorum. Until
  * the hub has its own queue, the messages pass through one that only this node knows.
  */
+
 import type { ConsumeOptions, LocalQueue } from '@warren/broker'
 import type { QueueUid } from '@warren/kernel'
 import { type Command, FilterIndex, type QueueRecord } from '@warren/model'
-import type { BrokerContext } from '../../node/broker-context.ts'
+import type { BrokerContext } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
 
 export type Declaration = Extract<Command, { kind: 'declareQueue' }>

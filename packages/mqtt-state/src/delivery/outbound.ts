@@ -4,10 +4,9 @@
  * The node's hub offers them all, so the backlog has a limit: beyond it a QoS 0 delivery is dropped, and any other ends
  * the connection.
  */
+
 import { NO_TTL } from '@warren/kernel'
-import type { BrokerCounters, ChannelTotals } from '../../node/broker-counters.ts'
-import type { Backpressure } from '../../transport/outbox.ts'
-import { sizeEstimateOf } from '../../transport/outbox.ts'
+import { type Backpressure, type BrokerCounters, type ChannelTotals, sizeEstimateOf } from '@warren/session'
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
 import { Flights, IN_FLIGHT_MAX, type Origin } from './flights.ts'

@@ -1,7 +1,8 @@
 /** Consumes a durable queue for one MQTT connection, and follows it to each new leader. */
+
 import type { CancelReason, ConsumerHandle, ConsumerSink, QueueHandle } from '@warren/broker'
 import type { LogIndex, QueueUid } from '@warren/kernel'
-import type { BrokerContext } from '../../node/broker-context.ts'
+import type { BrokerContext } from '@warren/session'
 import type { MqttEnd } from '../rules/contract.ts'
 import { retry } from '../rules/retry.ts'
 import { IN_FLIGHT_MAX } from './flights.ts'

@@ -2,7 +2,7 @@
  * The contract between the MQTT protocol and the node: the protocol owns the packets, and the node owns the session state
  * (MQTT 5.0 §4.1). While the node cannot accept further input, it calls `ConnectionSink.holdInput`.
  */
-import type { SessionError } from '../../node/session-error.ts'
+import type { SessionError } from '@warren/session'
 
 export type Qos = 0 | 1 | 2
 

@@ -1,8 +1,7 @@
 /** The part of a `Session` that MQTT uses. */
+
 import type { Principal, RouteCache } from '@warren/broker'
-import type { ConfirmSink } from '../../publishing/confirm-tracker.ts'
-import type { Publisher } from '../../publishing/publisher.ts'
-import type { ChannelHost, ChannelSink } from '../../requests/channel-scope.ts'
+import type { ChannelHost, ChannelSink, ConfirmSink, Publisher } from '@warren/session'
 
 export interface PublishingChannel {
   readonly publisher: Publisher

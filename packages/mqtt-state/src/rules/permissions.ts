@@ -1,12 +1,9 @@
 /** The permissions that MQTT clients need, as in RabbitMQ. They are the same whether or not the named queue exists. */
+
 import { type Permission, publishRefusal, whenSettled } from '@warren/broker'
 import { contentRoutingKey, fullRoutingKey, mqttTopicOf } from '@warren/codec'
 import { type Brand, fail, ok, type Result } from '@warren/kernel'
-import type { BrokerContext } from '../../node/broker-context.ts'
-import type { SessionError } from '../../node/session-error.ts'
-import { routeError } from '../../publishing/publisher.ts'
-import type { ChannelHost } from '../../requests/channel-scope.ts'
-import type { Grant } from '../../requests/grants.ts'
+import { type BrokerContext, type ChannelHost, type Grant, routeError, type SessionError } from '@warren/session'
 import { isShared, permissionKey, sharedQueueName, type TopicSpace } from './names.ts'
 
 /** The answers of a backend to one batch must fit its cache, and a shared subscription needs five. */

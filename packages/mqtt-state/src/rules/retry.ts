@@ -1,8 +1,8 @@
 /** Repeats an operation of the cluster through a leader change. */
+
 import type { ProposeOutcome } from '@warren/cluster'
 import type { Command } from '@warren/model'
-import type { BrokerContext } from '../../node/broker-context.ts'
-import type { SessionError } from '../../node/session-error.ts'
+import type { BrokerContext, SessionError } from '@warren/session'
 
 /** Several times as long as failure detection and the promotion of a replica take. */
 const DEADLINE_MS = 20_000

@@ -1,5 +1,5 @@
 /** Decodes the packets that a client sends after CONNECT, except PUBLISH (`MessageView`). */
-import type { MqttSubscription, Qos } from '@warren/session'
+import type { MqttSubscription, Qos } from '@warren/mqtt-state'
 import type { FieldReader } from './field-reader.ts'
 import { MqttError, malformed, protocolError, Reason } from './mqtt-error.ts'
 import { PUBACK, PUBREC, type Version } from './packet-types.ts'

@@ -1,5 +1,5 @@
 /** Decodes CONNECT (MQTT 5.0 §3.1), in two steps, because the version decides the form of an error's response. */
-import type { Qos } from '@warren/session'
+import type { Qos } from '@warren/mqtt-state'
 import type { FieldReader } from './field-reader.ts'
 import { MessageView } from './message-view.ts'
 import { MqttError, malformed, protocolError, Reason } from './mqtt-error.ts'

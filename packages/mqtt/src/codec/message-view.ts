@@ -1,5 +1,5 @@
 /** Hot path: an application message as positions in the packet that carries it. One view is reused for all messages. */
-import type { Qos } from '@warren/session'
+import type { Qos } from '@warren/mqtt-state'
 import type { FieldReader } from './field-reader.ts'
 import { malformed, protocolError } from './mqtt-error.ts'
 import { FLAG_DUP, FLAG_RETAIN, type Version } from './packet-types.ts'

@@ -1,17 +1,16 @@
 /** The packets of one client after its CONNECT, in both directions. The node owns the session state (`MqttSession`). */
-import type {
-  Broker,
-  MqttDelivery,
-  MqttEnd,
-  MqttSession,
-  MqttSink,
-  MqttSubscription,
-  PublishOutcome,
-  Session,
-  SessionError,
-  SubscribeOutcome,
-  UnsubscribeOutcome,
-} from '@warren/session'
+import {
+  type MqttDelivery,
+  type MqttEnd,
+  MqttService,
+  type MqttSession,
+  type MqttSink,
+  type MqttSubscription,
+  type PublishOutcome,
+  type SubscribeOutcome,
+  type UnsubscribeOutcome,
+} from '@warren/mqtt-state'
+import type { Broker, Session, SessionError } from '@warren/session'
 import { readAckReason, readDisconnect, readSubscribe, readUnsubscribe } from '../codec/client-packets.ts'
 import type { FieldReader } from '../codec/field-reader.ts'
 import type { MessageView } from '../codec/message-view.ts'
@@ -89,7 +88,7 @@ export class ConnectedClient implements MqttSink, Recipient {
     this.version = terms.version
     this.packetBytesMax = terms.packetBytesMax
     this.topicAliasMax = terms.topicAliasMax
-    this.session = broker.mqtt.open(session, terms, this)
+    this.session = broker.extension(MqttService).open(session, terms, this)
   }
 
   /** Hot path. `reader` is at the end of the fixed header. */

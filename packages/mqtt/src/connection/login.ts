@@ -1,6 +1,8 @@
 /** Chooses the client id, the user and the vhost of a CONNECT, by RabbitMQ's rules. */
+
 import { parseJson } from '@warren/kernel'
-import { type Broker, MQTT_CLIENT_ID_BYTES_MAX, randomName, type Transport } from '@warren/session'
+import { MQTT_CLIENT_ID_BYTES_MAX } from '@warren/mqtt-state'
+import { type Broker, randomName, type Transport } from '@warren/session'
 import type { ConnectPacket } from '../codec/connect-packet.ts'
 import { MqttError, Reason } from '../codec/mqtt-error.ts'
 import type { Version } from '../codec/packet-types.ts'

@@ -1,5 +1,6 @@
 /** The table from the node's errors to reason codes. The texts are the same in all protocols. */
-import { type MqttEnd, toAmqpError } from '@warren/session'
+import type { MqttEnd } from '@warren/mqtt-state'
+import { toAmqpError } from '@warren/session'
 import { MqttError, Reason } from '../codec/mqtt-error.ts'
 
 /** Any other error is implementation specific. */

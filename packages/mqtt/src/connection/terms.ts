@@ -1,6 +1,7 @@
 /** The negotiated parameters of a connection, from its CONNECT and the configuration. */
+
 import { type FieldTable, longstr } from '@warren/codec'
-import type { MqttOptions, MqttWill } from '@warren/session'
+import type { MqttOptions, MqttWill } from '@warren/mqtt-state'
 import type { ConnectPacket, ProtocolLevel } from '../codec/connect-packet.ts'
 import type { MessageView } from '../codec/message-view.ts'
 import { FIXED_HEADER_BYTES_MAX, VARINT_MAX, type Version } from '../codec/packet-types.ts'

@@ -1,4 +1,5 @@
 /** Hot path: writes a PUBLISH packet from the stored content of any protocol. */
+
 import {
   ByteWriter,
   contentBodyBytes,
@@ -14,7 +15,8 @@ import {
   writeU16,
 } from '@warren/codec'
 import { NO_TTL } from '@warren/kernel'
-import { type MqttDelivery, STABLE_CONTENT_BYTES_MIN } from '@warren/session'
+import type { MqttDelivery } from '@warren/mqtt-state'
+import { STABLE_CONTENT_BYTES_MIN } from '@warren/session'
 import { FLAG_DUP, FLAG_RETAIN, PUBLISH, type Version, varintBytes, writeVarint } from '../codec/packet-types.ts'
 import { MESSAGE_EXPIRY_ID, SUBSCRIPTION_ID_ID, TOPIC_ALIAS_ID, writePropertyList } from '../codec/properties.ts'
 import type { Output } from '../codec/server-packets.ts'

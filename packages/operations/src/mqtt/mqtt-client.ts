@@ -1,6 +1,7 @@
 /** Describes the session of one MQTT client id, from the knowledge of all nodes. */
+
 import { type NodeId, ok } from '@warren/kernel'
-import type { MqttClientFacts } from '@warren/session'
+import { type MqttClientFacts, MqttService } from '@warren/mqtt-state'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import { queueNumbers } from '../queues/queue-view.ts'
@@ -47,7 +48,7 @@ export const mqttClientOnNode = defineAction({
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }, { vhost, clientId }) =>
-    ok<MqttClientFacts>(app.servingBroker?.mqtt.operations.client(vhost, clientId) ?? {}),
+    ok<MqttClientFacts>(app.servingBroker?.extension(MqttService).operations.client(vhost, clientId) ?? {}),
 })
 
 /** Also finds a session that has ended. A user without the `monitoring` tag sees only their own sessions. */

@@ -1,10 +1,10 @@
 /** Runs a request of the node's MQTT service as a step of an action. */
+
 import type { Result, VhostName } from '@warren/kernel'
+import { type MqttOperations, MqttService } from '@warren/mqtt-state'
 import type { SessionError } from '@warren/session'
 import type { AppControl } from '../node/node-control.ts'
 import { type Outcome, refusal, unavailable } from '../registry/action.ts'
-
-export type MqttOperations = NonNullable<AppControl['servingBroker']>['mqtt']['operations']
 
 export async function askMqtt<Value>(
   app: AppControl,
@@ -18,7 +18,7 @@ export async function askMqtt<Value>(
 }
 
 export function mqttOf(app: AppControl, vhost: VhostName): Outcome<MqttOperations> {
-  const value = app.servingBroker?.mqtt.operations
+  const value = app.servingBroker?.extension(MqttService).operations
   if (app.metadata.vhost(vhost) === undefined) return refusal('missing', `Virtual host '${vhost}' does not exist`)
   return value === undefined ? unavailable('this node is paused by partition handling') : { ok: true, value }
 }

@@ -1,6 +1,7 @@
 /** Lists, searches and deletes MQTT sessions. */
+
 import { ok } from '@warren/kernel'
-import type { MqttSessionFacts, SessionSelector } from '@warren/session'
+import { MqttService, type MqttSessionFacts, type SessionSelector } from '@warren/mqtt-state'
 import { z } from 'zod'
 import { defineAction } from '../registry/action.ts'
 import { VHOST } from '../registry/fields.ts'
@@ -45,7 +46,7 @@ export const mqttSessionsOnNode = defineAction({
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run({ app, node }, { vhosts, search }) {
-    const mqtt = app.servingBroker?.mqtt.operations
+    const mqtt = app.servingBroker?.extension(MqttService).operations
     const sessions = new SessionSearch(vhosts, search ?? {}, false)
     sessions.add(mqtt?.connected(sessions.selects), node.name)
     if (search?.includesEnded === true) sessions.add(mqtt?.ended(sessions.selects), null)
@@ -68,7 +69,7 @@ export const listMqttSessions = defineAction({
     const search = owner === undefined ? given : { ...given, limit: undefined }
     const { answers, warnings } = await runOnAllNodes(context, mqttSessionsOnNode, { vhosts, search })
     const stored = new SessionSearch(vhosts, search, true)
-    stored.add(app.servingBroker?.mqtt.operations.persistent(stored.selects), null)
+    stored.add(app.servingBroker?.extension(MqttService).operations.persistent(stored.selects), null)
     const parts = [stored.found(), ...answers.map(({ value }) => ('rows' in value ? value : searched(value, search)))]
     const byKey = new Map<string, MqttSessionRow>()
     for (const row of parts.flatMap(({ rows }) => rows))

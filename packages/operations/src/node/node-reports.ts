@@ -15,7 +15,8 @@ import type {
 } from '@warren/broker'
 import type { NodeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { MqttCounts, ProtocolSums } from '@warren/session'
+import type { MqttCounts } from '@warren/mqtt-state'
+import type { ProtocolSums } from '@warren/session'
 
 /** One node's view of the cluster. */
 export type NodeView = {

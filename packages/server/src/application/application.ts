@@ -32,6 +32,7 @@ import {
 import type { Config } from '@warren/config'
 import { type Disk, errorMessage, fail, type Lineage, type Log, type NodeId, ok, type Result } from '@warren/kernel'
 import type { MemberRecord, Metadata } from '@warren/model'
+import { MqttService } from '@warren/mqtt-state'
 import type { StartRefusal } from '@warren/operations'
 import {
   decompress,
@@ -357,6 +358,7 @@ function openBroker(
 ): Broker {
   const { self, data, log, config } = options
   return new Broker({
+    extensions: [MqttService],
     ...parts,
     lanes: data,
     log,

@@ -17,6 +17,7 @@ import {
 import type { ForgetError, MetadataService, Peer, Unavailable } from '@warren/cluster'
 import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
+import { MqttService } from '@warren/mqtt-state'
 import {
   type AppControl,
   type ClientControl,
@@ -68,7 +69,16 @@ export class RunningApp implements AppControl {
     this.#self = self
     const { metadata, broker } = application
     const { clock } = broker.services
-    this.backup = new BackupService({ nodeId: self, incarnation, metadata, broker, clock, timers: this.timers })
+    const { retained } = broker.extension(MqttService)
+    this.backup = new BackupService({
+      nodeId: self,
+      incarnation,
+      metadata,
+      broker,
+      retained,
+      clock,
+      timers: this.timers,
+    })
     application.metadata.onReachable((node, isReachable) => {
       if (isReachable) this.#unreachableSinceMs.delete(node)
       else if (!this.#unreachableSinceMs.has(node)) this.#unreachableSinceMs.set(node, Date.now())

@@ -1,6 +1,8 @@
 /** Collects the data that only the metrics show, over several turns so that clients are served in between. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ClusterStatus } from '@warren/cluster'
+import { MqttService } from '@warren/mqtt-state'
 import type { ChannelSums, ConnectionSums, ScrapedFacts } from '@warren/operations'
 import type { Broker } from '@warren/session'
 
@@ -21,7 +23,7 @@ export async function scrapedFacts(
     deadLettered,
     dropped,
     damaged,
-    mqtt: broker.mqtt.counts,
+    mqtt: broker.extension(MqttService).counts,
     transactions: broker.transactions.totals,
     connections,
     channels,

@@ -4,9 +4,11 @@
  * restored again under other names. During each step, nodes crash, leaders move and links break, and the operator
  * repeats a command that fails. The rules are in `backup-ledger.ts`.
  */
+
 import { BackupService, type QueueAddress, restoreBackup, takeBackup } from '@warren/backup'
 import { type ExchangeName, type NodeId, ok, type QueueName, type Result } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, transactionQueueName } from '@warren/model'
+import { MqttService } from '@warren/mqtt-state'
 import { MirrorCluster } from '../cluster/mirror-cluster.ts'
 import { MirrorFaults } from '../cluster/mirror-faults.ts'
 import type { FaultMode } from '../combined/disturbances.ts'
@@ -96,7 +98,8 @@ export class BackupRun {
       open: (node, parts) => {
         const sim = new SimBroker(node, parts)
         const { broker, timers } = sim
-        const service = new BackupService({ ...parts, incarnation: node.incarnation, broker, timers })
+        const { retained } = broker.extension(MqttService)
+        const service = new BackupService({ ...parts, incarnation: node.incarnation, broker, retained, timers })
         this.#hosts.set(node.id, { sim, service })
         return broker
       },

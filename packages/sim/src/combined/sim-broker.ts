@@ -1,5 +1,6 @@
 import type { NodeId, NodeName, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
+import { MqttService } from '@warren/mqtt-state'
 import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import { lowerSlices, type MirrorNode, type QueueParts } from '../cluster/mirror-node.ts'
 import type { BrokerHost } from './client-context.ts'
@@ -24,6 +25,7 @@ export class SimBroker implements BrokerHost {
       soon: (callback) => process.soon(() => this.#isEnded || callback()),
     }
     this.broker = new Broker({
+      extensions: [MqttService],
       ...parts,
       streams,
       timers: this.timers,

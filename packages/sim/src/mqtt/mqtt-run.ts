@@ -3,8 +3,10 @@
  * and move between nodes, often without closing their old connection. Clean sessions subscribe too, one
  * device has a will, and another protocol publishes in bursts. The rules are in `mqtt-ledger.ts`.
  */
+
 import type { NodeId, NodeName, Timers } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { MqttService } from '@warren/mqtt-state'
 import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import { MirrorCluster } from '../cluster/mirror-cluster.ts'
 import { MirrorFaults } from '../cluster/mirror-faults.ts'
@@ -126,6 +128,7 @@ export class MqttRun {
       soon: (callback) => process.soon(() => site.isEnded || callback()),
     }
     const broker = new Broker({
+      extensions: [MqttService],
       ...parts,
       timers,
       incarnation,

@@ -115,7 +115,7 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'lists-any-partitions': ["scope.host.grants.authorize('read', 'exchange', name)", '{}'],
     'routes-in-any-super-stream': ['  visiblePartitions(scope, name)\n', ''],
   }),
-  ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/rules/permissions.ts', MQTT, {
+  ...faultsIn('permissions/mqtt', 'packages/mqtt-state/src/rules/permissions.ts', MQTT, {
     'uses-any-session': ['return this.#session.grants.check([', 'return ok(['],
     'uses-a-session-without-configure': [
       "return this.#session.grants.check([\n      { access: 'configure', kind: 'queue', name },",
@@ -147,13 +147,13 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/mqtt', 'packages/broker/src/auth/authorize.ts', MQTT, {
     'retains-for-an-internal-exchange': ['if (record.internal)', 'if (false)'],
   }),
-  ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/open-session.ts', MQTT, {
+  ...faultsIn('permissions/mqtt', 'packages/mqtt-state/src/open-session.ts', MQTT, {
     'resumes-any-subscription': ['client.end(refusal.error)', '{}'],
   }),
-  ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/subscriptions.ts', MQTT, {
+  ...faultsIn('permissions/mqtt', 'packages/mqtt-state/src/subscriptions.ts', MQTT, {
     'never-rechecks-a-filter': ['session.grants.hold(filter, subscription.grants, this.#revoked)', ''],
   }),
-  ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/mqtt-client.ts', MQTT, {
+  ...faultsIn('permissions/mqtt', 'packages/mqtt-state/src/mqtt-client.ts', MQTT, {
     'stays-in-a-lost-vhost': ['this.session.grants.hold(this, [], (error) => this.end(error))', ''],
     'takes-over-before-the-check': ['const refusal = sessionRefusal(this)', 'const refusal = undefined'],
     'stores-any-session': ['this.mayStoreSession = mayStore', ''],
@@ -162,7 +162,7 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
       'next, first) : publisher.publish(this.space, first.content, next, first)',
     ],
   }),
-  ...faultsIn('permissions/mqtt', 'packages/session/src/mqtt/cluster/wills.ts', MQTT, {
+  ...faultsIn('permissions/mqtt', 'packages/mqtt-state/src/cluster/wills.ts', MQTT, {
     'publishes-any-will': [
       'this.#check({ ...own.will, content: stamped ?? content }, ',
       'void ((decided) => decided({ ok: true, value: own.will }))(',
@@ -171,6 +171,6 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'adopts-any-will': ['user?.isInternal !== true', 'true'],
   }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/broker.ts', MQTT, {
-    'keeps-the-will-of-a-deleted-user': ['this.mqtt.wills.userDeleted(name)', ''],
+    'keeps-the-will-of-a-deleted-user': ['for (const extension of this.#extensions) extension.userDeleted(name)', ''],
   }),
 ]
