@@ -62,7 +62,8 @@ export const RESOURCE_LIMITS = metrics<NodeSubject>('gauge', {
 })
 
 /** Specific to Warren. */
-const SPANS = metrics<NodeSubject>('counter', {
+const OWN_COUNTERS = metrics<NodeSubject>('counter', {
+  queue_messages_damaged_total: ['Messages lost because they were damaged on disk', ({ scraped }) => scraped.damaged],
   trace_spans_sent_total: ['Trace spans accepted by the collector', ({ scraped }) => scraped.spans.sent],
   trace_spans_lost_total: ['Trace spans that could not be exported', ({ scraped }) => scraped.spans.lost],
 })
@@ -117,7 +118,15 @@ const TRANSACTIONS = [
   }),
 ]
 
-export const NODE_METRICS = [...ALARMS, ...CHURN, ...RESOURCES, ...RESOURCE_LIMITS, ...SPANS, ...MQTT, ...TRANSACTIONS]
+export const NODE_METRICS = [
+  ...ALARMS,
+  ...CHURN,
+  ...RESOURCES,
+  ...RESOURCE_LIMITS,
+  ...OWN_COUNTERS,
+  ...MQTT,
+  ...TRANSACTIONS,
+]
 
 /** Reported per use. */
 export const MEMORY_USES = metrics<NonNullable<NodeSnapshot['memoryUses']>[number]>('gauge', {
@@ -132,7 +141,7 @@ export const OBJECT_COUNTS = metrics<NodeSubject>('gauge', {
   queues: ['Queues available', ({ queues }) => queues],
 })
 
-/** Aggregates over all queues, other than those in object-metrics.ts. The last is specific to Warren. */
+/** Aggregates over all queues, other than those in object-metrics.ts. */
 export const QUEUE_AGGREGATES = [
   ...metrics<NodeSubject>('gauge', {
     queue_consumers: ['Consumers on a queue', ({ totals }) => totals.queueConsumers],
@@ -144,7 +153,6 @@ export const QUEUE_AGGREGATES = [
   }),
   ...metrics<NodeSubject>('counter', {
     queue_messages_published_total: ['Total number of messages published to queues', ({ totals }) => totals.enqueued],
-    queue_messages_damaged_total: ['Messages lost because they were damaged on disk', ({ scraped }) => scraped.damaged],
   }),
 ]
 
