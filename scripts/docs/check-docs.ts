@@ -19,7 +19,8 @@ import {
   isUpstreamKey,
 } from './product-words.ts'
 
-const MANUAL = /^(?:README\.md|packages\/docs\/.*\.md)$/
+/** The list of metrics is generated from a scrape, and the sources compose some of its names. */
+const MANUAL = /^(?:README\.md|packages\/docs\/(?!metrics\.md).*\.md)$/
 const LANGUAGES = new Set(['erlang', 'sh', 'console', 'ini', 'js', 'ts', ''])
 const CODE = /`([^`]+)`/g
 /** Names from other software that look like names of the product. */
