@@ -1,5 +1,5 @@
 # A three-node cluster with a volume for each node. See packages/docs/kubernetes.md.
-# Generated from deploy/helm/warren by: npm run containers -- --write-manifest
+# Generated from deploy/helm/warren by: npm run soak -- containers --write-manifest
 # Limits voluntary disruptions, such as draining a machine.
 apiVersion: policy/v1
 kind: PodDisruptionBudget

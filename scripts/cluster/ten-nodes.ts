@@ -1,9 +1,9 @@
-// `npm run ten-nodes`: builds and checks the cluster of the classic clustering guide, with 3 disc and 7 ram nodes on
-// this machine, using an operator's commands. It exits with 0 if all checks pass.
-//   npm run ten-nodes -- --keep               leaves it running until Ctrl-C
-//   npm run ten-nodes -- --haproxy            then HAProxy in front of the ram nodes, one of which is killed
-//   npm run ten-nodes -- --rabbitmq           measures idle nodes of RabbitMQ 3.10 as well
-//   npm run ten-nodes -- --disc 2 --ram 3     another size
+// `npm run soak -- ten-nodes`: builds and checks the cluster of the classic clustering guide, with 3 disc and 7 ram
+// nodes on this machine, using an operator's commands. It exits with 0 if all checks pass.
+//   npm run soak -- ten-nodes --keep            leaves it running until Ctrl-C
+//   npm run soak -- ten-nodes --haproxy         then HAProxy in front of the ram nodes, one of which is killed
+//   npm run soak -- ten-nodes --rabbitmq        measures idle nodes of RabbitMQ 3.10 as well
+//   npm run soak -- ten-nodes --disc 2 --ram 3  another size
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -32,7 +32,7 @@ const PREFIX = 'rmq-broker-test-'
 /** This is far more than the run needs on two busy cores. */
 const RUN_MS_MAX = 10 * 60_000
 const QUIET_SECONDS_MAX = 60
-const USAGE = `Usage: npm run ten-nodes -- [--keep] [--haproxy] [--rabbitmq] [--disc N] [--ram N] [--quiet-seconds N]
+const USAGE = `Usage: npm run soak -- ten-nodes [--keep] [--haproxy] [--rabbitmq] [--disc N] [--ram N] [--quiet-seconds N]
 --disc 2 to 9, default 3; --ram 2 to 20, default 7 (at most 7 with --haproxy); --quiet-seconds 0 to ${QUIET_SECONDS_MAX}, default ${QUIET_SECONDS_MAX}: the longest wait before memory is measured`
 
 const options = readOptions()

@@ -1,4 +1,5 @@
-// One process of `npm run crowds`: a measuring client, clients that log in, or connections that never authenticate.
+// One process of `npm run bench -- crowds`: a measuring client, clients that log in, or connections that never
+// authenticate.
 import { readFileSync } from 'node:fs'
 import { connect as connectTcp } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'

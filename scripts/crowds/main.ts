@@ -1,5 +1,5 @@
-// `npm run crowds`: measures how connection storms affect an existing client, on one node with default limits.
-//   npm run crowds -- [--tls 1000] [--strangers 50000]
+// `npm run bench -- crowds`: measures how connection storms affect an existing client, on one node with default limits.
+//   npm run bench -- crowds [--tls 1000] [--strangers 50000]
 // First many clients log in over TLS at once. Then many connect from fifty loopback addresses and send nothing. These
 // clients run at a lower priority, because they stand for other machines. The script prints the confirm latency, the
 // event loop stalls and the node's memory.

@@ -1,6 +1,6 @@
-// `npm run migration`: migrates a RabbitMQ cluster of two nodes to Warren and back with `ctl migrate`, under client
-// load. It reports lost and duplicate messages and the longest waits of the clients.
-//   npm run migration -- [--queues 200] [--messages 1000000]
+// `npm run soak -- migration`: migrates a RabbitMQ cluster of two nodes to Warren and back with `ctl migrate`, under
+// client load. It reports lost and duplicate messages and the longest waits of the clients.
+//   npm run soak -- migration [--queues 200] [--messages 1000000]
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type LocalNode, startCluster, until } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
@@ -9,7 +9,7 @@ import { readFlags, wholeNumber } from '../command-line.ts'
 import { fillQueues, startOldCluster } from './old-cluster.ts'
 import { SteadyClients } from './steady-clients.ts'
 
-const USAGE = 'Usage: npm run migration -- [--queues N] [--messages N]'
+const USAGE = 'Usage: npm run soak -- migration [--queues N] [--messages N]'
 const STEADY = 4
 /** An operator would not poll more often. */
 const STATUS_MS = 3_000

@@ -1,6 +1,6 @@
-// `npm run installed`: installs the package outside this clone, from a file and from a git URL. It then forms a cluster
-// with the installed programs and runs an embedded broker. It takes some minutes and needs the npm registry.
-//   npm run installed [-- --only file|git]
+// `npm run soak -- installed`: installs the package outside this clone, from a file and from a git URL. It then forms a
+// cluster with the installed programs and runs an embedded broker. It takes some minutes and needs the npm registry.
+//   npm run soak -- installed [--only file|git]
 import { type ChildProcess, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url'
 import { ended, startedNode } from '@warren/testkit/install'
 import { readFlags, stop } from '../command-line.ts'
 
-const USAGE = 'Usage: npm run installed -- [--only file|git]'
+const USAGE = 'Usage: npm run soak -- installed [--only file|git]'
 const ROOT = resolve(import.meta.dirname, '../..')
 const EMBEDDED = `
 import { startBroker } from 'warren'

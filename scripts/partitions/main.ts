@@ -1,8 +1,8 @@
-// `npm run partitions`: clusters in network namespaces whose links are cut and healed under load, by mode of
+// `npm run soak -- partitions`: clusters in network namespaces whose links are cut and healed under load, by mode of
 // `cluster_partition_handling`, size and kind of cut. Needs Linux and root. Prints a table; exits 1 on a violation.
-//   npm run partitions -- --mode auto --nodes 3 --cut isolate --rounds 20 --seed 1
-//   npm run partitions -- --all                every mode with 2, 3 and 5 nodes, all kinds of cuts in turn
-//   npm run partitions -- --detection          how long a killed, frozen or cut node goes unnoticed
+//   npm run soak -- partitions --mode auto --nodes 3 --cut isolate --rounds 20 --seed 1
+//   npm run soak -- partitions --all        every mode with 2, 3 and 5 nodes, all kinds of cuts in turn
+//   npm run soak -- partitions --detection  how long a killed, frozen or cut node goes unnoticed
 import { writeFileSync } from 'node:fs'
 import type { Mode } from '@warren/testkit/network'
 import {

@@ -1,12 +1,12 @@
-// The command line of `npm run partitions`.
+// The command line of `npm run soak -- partitions`.
 import { CUT_KINDS, type CutKind, MODES, type Mode } from '@warren/testkit/network'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 
 const SIZES = [2, 3, 5]
 const BRIDGE_NODES_MIN = 4
-const USAGE = `Usage: npm run partitions -- [--mode MODE] [--nodes N] [--cut KIND] [--rounds ROUNDS] [--seed SEED] [--json FILE]
-       npm run partitions -- --all [--rounds ROUNDS] [--seed SEED] [--json FILE]
-       npm run partitions -- --detection [--rounds TIMES] [--seed SEED] [--json FILE]
+const USAGE = `Usage: npm run soak -- partitions [--mode MODE] [--nodes N] [--cut KIND] [--rounds ROUNDS] [--seed SEED] [--json FILE]
+       npm run soak -- partitions --all [--rounds ROUNDS] [--seed SEED] [--json FILE]
+       npm run soak -- partitions --detection [--rounds TIMES] [--seed SEED] [--json FILE]
 MODE is one of ${MODES.join(', ')}; default auto. N is 2 to 9; default 3.
 KIND is mixed (all of them in turn; the default) or one of ${CUT_KINDS.join(', ')} (a bridge needs 4 nodes).
 ROUNDS: default 20. SEED: default 1.

@@ -1,4 +1,4 @@
-// The output of `npm run partitions`.
+// The output of `npm run soak -- partitions`.
 
 import type { RoundReport, RoundsResult } from '@warren/testkit/network'
 import { type Detection, FAILURES } from '@warren/testkit/network'

@@ -1,7 +1,7 @@
-// `npm run scale`: measures metadata at scale. It compares the declare rate on three nodes with RabbitMQ 3.10, if that
-// is installed. It then measures Warren with 10,000 queues, 50,000 bindings and 1,000 users, the cost of monitoring
-// such a node with 2,000 connections, the response times of the console, and leader changes with many queues or a
-// large backlog.
+// `npm run bench -- scale`: measures metadata at scale. It compares the declare rate on three nodes with RabbitMQ 3.10,
+// if that is installed. It then measures Warren with 10,000 queues, 50,000 bindings and 1,000 users, the cost of
+// monitoring such a node with 2,000 connections, the response times of the console, and leader changes with many queues
+// or a large backlog.
 import { median } from '@warren/testkit/operator'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 import { atSize, type SizeReport } from './at-size.ts'
@@ -24,7 +24,7 @@ const IDLE_BYTES_MAX = 15 * 1024 * 1024
 /** The targets for a list in the console, in any sort order. */
 const CONSOLE_TARGETS = { answerMs: 150, clickMs: 500, packedBytes: 15_000, heldMs: 10 }
 
-const USAGE = `Usage: npm run scale -- [--only rates|size|watched|consoles|failover|backlog] [--pairs N] [--seconds N] [--queues N]
+const USAGE = `Usage: npm run bench -- scale [--only rates|size|watched|consoles|failover|backlog] [--pairs N] [--seconds N] [--queues N]
   [--bindings N] [--users N] [--connections N] [--millions N]
 Each N is 1 to 1,000,000; default 5 pairs of 6 seconds, 10,000 queues, 50,000 bindings, 1,000 users, 2,000 connections,
 and a backlog of 3 million messages`

@@ -1,12 +1,12 @@
-// `npm run seen`: makes each kind of metadata change on one node and uses it on another at once. It prints the changes
-// that were missed, and exits with 1 if there were any.
-//   npm run seen -- --rounds 1000
+// `npm run soak -- seen`: makes each kind of metadata change on one node and uses it on another at once. It prints the
+// changes that were missed, and exits with 1 if there were any.
+//   npm run soak -- seen --rounds 1000
 
 import { startCluster } from '@warren/testkit/nodes'
 import { CHANGES, roundsMissed, waysBetween } from '@warren/testkit/workloads'
 import { readFlags, wholeNumber } from '../command-line.ts'
 
-const USAGE = `Usage: npm run seen -- [--rounds ROUNDS] [--nodes N]
+const USAGE = `Usage: npm run soak -- seen [--rounds ROUNDS] [--nodes N]
 ROUNDS of each kind for each pair of nodes and direction; default 1000. N is 2 to 9; default 3.`
 
 const flags = readFlags(USAGE, {

@@ -1,5 +1,5 @@
 // About 550 operator command lines on three nodes, one of which is down for a while. The results are compared with the
-// answers of RabbitMQ 3.10 and 4.2 (recorded by `npm run compare-commands`).
+// answers of RabbitMQ 3.10 and 4.2 (recorded by `npm run soak -- compare-commands`).
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'

@@ -1,4 +1,5 @@
-// The classic how-to on five nodes, with the command line as an operator types it. `npm run ten-nodes` is the same with ten.
+// The classic how-to on five nodes, with the command line as an operator types it. `npm run soak -- ten-nodes` is the
+// same with ten.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// What one node has answered holds at once on every other; `npm run seen` is the long form.
+// What one node has answered holds at once on every other; `npm run soak -- seen` is the long form.
 
 import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { CHANGES, roundsMissed, waysBetween } from '@warren/testkit/workloads'

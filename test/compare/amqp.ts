@@ -1,14 +1,14 @@
-// `npm run compare`: plays every case of test/conformance/semantics on RabbitMQ 3.10 or 4.2 and on one Warren node, and
-// prints where they differ. Exits with 1 unless deviations.ts or rabbitmq-4.ts in that folder lists the difference.
-// COMPARED_RABBITMQ selects the release (packages/testkit/src/rabbitmq/rabbitmq-node.ts).
+// `npm run soak -- compare`: plays every case of test/conformance/semantics on RabbitMQ 3.10 or 4.2 and on one Warren
+// node, and prints where they differ. Exits with 1 unless deviations.ts or rabbitmq-4.ts in that folder lists the
+// difference. COMPARED_RABBITMQ selects the release (packages/testkit/src/rabbitmq/rabbitmq-node.ts).
 //
-//   npm run compare                       all cases
-//   npm run compare -- --only routing     cases whose `group: name` contains the text
-//   npm run compare -- --record           also writes RabbitMQ's transcripts to testdata/, for `npm test`; with --only
-//                                         the other cases keep theirs
-//   npm run compare -- --show             also prints the transcripts that agree
-//   npm run compare -- --random 100       that many conversations that follow from a seed each, in place of the cases; with
-//                                         --seed 7 from the seventh on
+//   npm run soak -- compare                 all cases
+//   npm run soak -- compare --only routing  cases whose `group: name` contains the text
+//   npm run soak -- compare --record        also writes RabbitMQ's transcripts to testdata/, for `npm test`; with
+//                                           --only the other cases keep theirs
+//   npm run soak -- compare --show          also prints the transcripts that agree
+//   npm run soak -- compare --random 100    that many seeded conversations in place of the cases; with --seed 7
+//                                           from the seventh on
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,10 +1,11 @@
-// `npm run compare-commands`: runs the lines of test/conformance/commands/testdata/walk.txt on three RabbitMQ nodes (3.10 or 4.2; see
-// COMPARED_RABBITMQ in packages/testkit/src/rabbitmq/rabbitmq-node.ts) and on three Warren nodes, and prints the differences that a script would notice.
-// Exits with 1 if a difference is not listed in test/conformance/commands/deviations.ts.
+// `npm run soak -- compare-commands`: runs the lines of test/conformance/commands/testdata/walk.txt on three RabbitMQ
+// nodes (3.10 or 4.2; see COMPARED_RABBITMQ in packages/testkit/src/rabbitmq/rabbitmq-node.ts) and on three Warren
+// nodes, and prints the differences that a script would notice. Exits with 1 if a difference is not listed in
+// test/conformance/commands/deviations.ts.
 //
-//   npm run compare-commands                    runs both brokers
-//   npm run compare-commands -- --record        also saves RabbitMQ's answers as the recording of its release
-//   npm run compare-commands -- --recorded      compares with the recordings of both releases instead of running RabbitMQ
+//   npm run soak -- compare-commands             runs both brokers
+//   npm run soak -- compare-commands --record    also saves RabbitMQ's answers as the recording of its release
+//   npm run soak -- compare-commands --recorded  compares with the recordings of both releases instead of running RabbitMQ
 
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import type { StartedTarget } from '../conformance/commands/command-target.ts'

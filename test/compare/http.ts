@@ -1,10 +1,10 @@
-// `npm run compare-http`: sends the requests of test/conformance/http to RabbitMQ and to one Warren node, and prints where
-// the responses differ. Exits with 1 if a difference is not listed in test/conformance/http/deviations.ts.
+// `npm run soak -- compare-http`: sends the requests of test/conformance/http to RabbitMQ and to one Warren node, and
+// prints where the responses differ. Exits with 1 if a difference is not listed in test/conformance/http/deviations.ts.
 // RabbitMQ is Debian's 3.10, or the 4.2 whose `sbin` folder COMPARED_RABBITMQ names.
 //
-//   npm run compare-http                  asks both
-//   npm run compare-http -- --record      also writes RabbitMQ's responses to testdata/, for `npm test`
-//   npm run compare-http -- --recorded    compares with both recordings instead of starting RabbitMQ
+//   npm run soak -- compare-http             asks both
+//   npm run soak -- compare-http --record    also writes RabbitMQ's responses to testdata/, for `npm test`
+//   npm run soak -- compare-http --recorded  compares with both recordings instead of starting RabbitMQ
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

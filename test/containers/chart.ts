@@ -7,7 +7,7 @@ import { environmentIn, passed, present, ROOT, run } from './programs.ts'
 export const CHART = join(ROOT, 'deploy/helm/warren')
 export const MANIFEST = join(ROOT, 'deploy/kubernetes/warren.yaml')
 const HEADER = `# A three-node cluster with a volume for each node. See packages/docs/kubernetes.md.
-# Generated from deploy/helm/warren by: npm run containers -- --write-manifest
+# Generated from deploy/helm/warren by: npm run soak -- containers --write-manifest
 `
 
 /** Text that would end a quoted value, start a comment or be read as a template, in YAML or in rabbitmq.conf. */
@@ -93,7 +93,7 @@ export async function checkChart(folder: string): Promise<void> {
   }
   passed('helm lint --strict: with the defaults, and with every feature')
   const isCurrent = readFileSync(MANIFEST, 'utf8') === (await plainManifest(folder))
-  assert(isCurrent, `${MANIFEST} is out of date: run npm run containers -- --write-manifest`)
+  assert(isCurrent, `${MANIFEST} is out of date: run npm run soak -- containers --write-manifest`)
   passed('the plain manifest is current')
   const [three, two] = await Promise.all([3, 2].map((replicas) => render(folder, { ...ALL_FEATURES, replicas })))
   assert.equal(podTemplateOf(two), podTemplateOf(three))

@@ -1,5 +1,6 @@
-// `npm run containers`: checks the files in deploy/ for Docker, Compose, Kubernetes and systemd, and runs the content of
-// the image without a container engine. `--write-manifest` only regenerates the plain manifest from the chart.
+// `npm run soak -- containers`: checks the files in deploy/ for Docker, Compose, Kubernetes and systemd, and runs the
+// content of the image without a container engine. `--write-manifest` only regenerates the plain manifest from the
+// chart.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,6 @@
-// `npm run frameworks`: real frameworks on a node of Warren and on a cluster. `--rabbitmq` runs the same on the installed RabbitMQ,
-// `--missing-packages` prints what `apt-get install` would have to bring; other arguments go to vitest.
+// `npm run soak -- frameworks`: real frameworks on a node of Warren and on a cluster. `--rabbitmq` runs the same on the
+// installed RabbitMQ, `--missing-packages` prints what `apt-get install` would have to bring; other arguments go to
+// vitest.
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

@@ -1,6 +1,6 @@
-// `npm run interop`: tests shovels, federation and migration between Warren and a real RabbitMQ, and prints each
-// result.
-//   npm run interop -- [--only links|trouble|move|streams|clients|protocols]
+// `npm run soak -- interop`: tests shovels, federation and migration between Warren and a real RabbitMQ, and prints
+// each result.
+//   npm run soak -- interop [--only links|trouble|move|streams|clients|protocols]
 import { inspect } from 'node:util'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags } from '../../command-line.ts'
@@ -12,7 +12,7 @@ import { protocolTrials } from './protocol-trials.ts'
 import { streamTrials } from './stream-trials.ts'
 import { troubleTrials } from './trouble-trials.ts'
 
-const USAGE = 'Usage: npm run interop -- [--only links|trouble|move|streams|clients|protocols]'
+const USAGE = 'Usage: npm run soak -- interop [--only links|trouble|move|streams|clients|protocols]'
 /** Each group starts its own brokers. */
 const GROUPS: Readonly<Record<string, (pair: Pair) => Iterable<Trial> | Promise<Iterable<Trial>>>> = {
   links: linkTrials,

@@ -29,7 +29,8 @@ export function commandDifferences(
   const theirs = new Map(linesFor(release, rabbitmq).map((one, place) => [`${place} ${one.line}`, one]))
   return linesFor(release, warren).flatMap((ours, place) => {
     const known = theirs.get(`${place} ${ours.line}`)
-    if (known === undefined) throw new Error(`'${ours.line}' is not recorded: npm run compare-commands -- --record`)
+    if (known === undefined)
+      throw new Error(`'${ours.line}' is not recorded: npm run soak -- compare-commands --record`)
     return differencesOf(release, known, ours)
   })
 }

@@ -1,4 +1,4 @@
-// The answers of RabbitMQ's command line tools, written by `npm run compare-commands -- --record`.
+// The answers of RabbitMQ's command line tools, written by `npm run soak -- compare-commands --record`.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ONLY_4_2, type WalkedLine } from './play.ts'

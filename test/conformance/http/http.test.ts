@@ -1,4 +1,5 @@
-// The HTTP API of one Warren node, compared with the responses of RabbitMQ 3.10 and 4.2 (`npm run compare-http`).
+// The HTTP API of one Warren node, compared with the responses of RabbitMQ 3.10 and 4.2
+// (`npm run soak -- compare-http`).
 import { beforeAll, describe, expect, test } from 'vitest'
 import { covers, DEVIATIONS, differencesFrom, unmeant } from './deviations.ts'
 import type { Difference } from './differences.ts'

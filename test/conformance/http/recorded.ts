@@ -1,4 +1,4 @@
-// RabbitMQ's responses, written by `npm run compare-http -- --record`.
+// RabbitMQ's responses, written by `npm run soak -- compare-http --record`.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { HttpAnswer } from './play.ts'

@@ -1,5 +1,6 @@
 // A conversation that follows from a seed: on two channels a client does whatever may be done with two queues, and looks
-// after each step at what came of it. `npm run compare -- --random 100` holds both brokers against each other with them.
+// after each step at what came of it. `npm run soak -- compare --random 100` holds both brokers against each other with
+// them.
 import type { Method } from '@warren/codec'
 import { SeededRandom } from '@warren/kernel'
 import type { Received } from '@warren/testkit/clients'

@@ -1,4 +1,5 @@
-// The table of behaviour on one Warren node, compared with what RabbitMQ 3.10 and 4.2 did (recorded by `npm run compare`).
+// The table of behaviour on one Warren node, compared with what RabbitMQ 3.10 and 4.2 did (recorded by
+// `npm run soak -- compare`).
 import { isDeepStrictEqual } from 'node:util'
 import { type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -37,7 +38,7 @@ for (const group of GROUPS) {
         recordings.flatMap(({ release, transcripts }) => {
           const rabbitmq = transcripts[one.name]
           if (rabbitmq === undefined)
-            throw new Error(`not recorded with RabbitMQ ${release}: npm run compare -- --record`)
+            throw new Error(`not recorded with RabbitMQ ${release}: npm run soak -- compare --record`)
           const pair = comparison(release, { group: group.name, name: one.name }, { rabbitmq, warren })
           return pair === undefined ? [] : [{ release, ...pair }]
         })
