@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { createVitest, type Vitest } from 'vitest/node'
 import { stop } from '../command-line.ts'
 import { PLANTED_FAULTS } from './lists/index.ts'
 import { applyFault, detectsFault, type PlantedFault, sampleFaults, type TestFailure } from './planted-fault.ts'
+import { TestRunner } from './test-runner.ts'
 import { copyTree } from './tree-copy.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
@@ -18,34 +18,24 @@ export async function runPlantedFaults(args: readonly string[]): Promise<boolean
   const faults = selectFaults(args)
   const copy = copyTree(ROOT)
   process.once('exit', () => rmSync(copy, { recursive: true, force: true }))
-  process.env['WARREN_TESTS'] = 'all'
-  process.env['WARREN_BUNDLE'] = '' // Real nodes run from the sources, because a bundle would be built without the fault.
-  const config = join(copy, 'test/vitest.config.ts')
-  const vitest = await createVitest('test', {
-    root: copy,
-    config,
-    watch: false,
-    silent: true,
-    reporters: [{}],
-  })
+  const runner = await TestRunner.open(copy)
   try {
-    await vitest.standalone()
     const baselines = new Map<string, readonly TestFailure[]>()
     let caught = 0
     for (const fault of faults) {
-      const failing = baselines.get(fault.test) ?? (await failingTests(vitest, join(copy, fault.test)))
+      const failing = baselines.get(fault.test) ?? (await failingTests(runner, fault.test))
       baselines.set(fault.test, failing)
       if (failing[0] !== undefined) {
         console.log(`ERROR  ${fault.name}: ${fault.test} fails without the fault: ${failing[0].test}`)
         console.log(`       ${failing[0].errors[0]?.message}`)
         continue
       }
-      if (report(fault, await failingTestsWith(fault, vitest, copy))) caught += 1
+      if (report(fault, await failingTestsWith(fault, runner, copy))) caught += 1
     }
     console.log(`${caught} of ${faults.length} planted faults were caught`)
     return caught === faults.length
   } finally {
-    await vitest.close()
+    await runner.close()
   }
 }
 
@@ -80,28 +70,28 @@ function parseOptions(args: readonly string[]) {
   }
 }
 
-async function failingTestsWith(fault: PlantedFault, vitest: Vitest, copy: string): Promise<readonly TestFailure[]> {
+async function failingTestsWith(
+  fault: PlantedFault,
+  runner: TestRunner,
+  copy: string,
+): Promise<readonly TestFailure[]> {
   const file = join(copy, fault.file)
   const source = readFileSync(file, 'utf8')
   const write = (text: string): void => {
     writeFileSync(file, text)
-    vitest.invalidateFile(file)
+    runner.invalidate(file)
   }
   write(applyFault(source, fault))
   try {
-    return await failingTests(vitest, join(copy, fault.test))
+    return await failingTests(runner, fault.test)
   } finally {
     write(source)
   }
 }
 
 /** A file that does not load throws: a patch with a syntax error must not count as caught. */
-async function failingTests(vitest: Vitest, file: string): Promise<readonly TestFailure[]> {
-  const { testModules } = await vitest.runTestSpecifications(vitest.getModuleSpecifications(file))
-  const module = testModules.find(({ moduleId }) => moduleId === file)
-  const tests = [...(module?.children.allTests() ?? [])]
-  if (tests.length === 0) throw new Error(`${file} ran no tests: ${module?.errors()[0]?.message ?? 'not a test file'}`)
-  return tests
-    .filter((test) => test.result().state === 'failed')
-    .map((test) => ({ test: test.fullName, errors: test.result().errors ?? [] }))
+async function failingTests(runner: TestRunner, file: string): Promise<readonly TestFailure[]> {
+  const { tests, errors } = await runner.run([{ file }])
+  if (tests.length === 0) throw new Error(`${file} ran no tests: ${errors[0] ?? 'not a test file'}`)
+  return tests.filter(({ isPassed }) => !isPassed)
 }
