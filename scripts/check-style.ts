@@ -1,8 +1,10 @@
 // Checks the rules that the formatter and linter cannot: file sizes and names, each package's entry point and README,
-// and the top level of the repository.
+// the top level of the repository, and the labels of the rules in file headers.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { checkRules } from './rules/rule-labels.ts'
+import UNEXECUTED_RULES from './rules/unexecuted.json' with { type: 'json' }
 
 const LINES_MAX = 600
 const FOLDER_FILES_MAX = 12
@@ -62,6 +64,10 @@ for (const name of readdirSync(join(root, 'packages'))) {
       problems.push(`packages/${name}: has no ${needed}`)
   }
 }
+// The labels in scripts/rules are examples, and must not count as citations.
+const labelled = tracked.filter((file) => /\.(?:ts|md|txt)$/.test(file) && !file.startsWith('scripts/rules/'))
+const texts = labelled.map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }))
+problems.push(...checkRules(texts, UNEXECUTED_RULES))
 for (const problem of problems) console.error(problem)
 if (problems.length > 0) {
   console.error(`check-style: ${problems.length} problem(s)`)

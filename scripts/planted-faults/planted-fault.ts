@@ -4,6 +4,8 @@ import { createHash } from 'node:crypto'
 export interface PlantedFault {
   /** `area/what-goes-wrong`. */
   readonly name: string
+  /** The labels of the rules that the fault breaks, such as STREAM-2. */
+  readonly rules?: readonly string[]
   /** Relative to the repository, as is `test`. */
   readonly file: string
   /** Must occur exactly once in the file. */
@@ -12,15 +14,16 @@ export interface PlantedFault {
   readonly test: string
 }
 
-/** The faults of one file that one test file catches. Each is a name within `area`, and its original and faulty text. */
+/** The faults of one file that one test file catches, by their names within `area`. */
 export function faultsIn(
   area: string,
   file: string,
   test: string,
-  patches: Readonly<Record<string, readonly [original: string, faulty: string]>>,
+  patches: Readonly<Record<string, readonly [original: string, faulty: string, ...rules: string[]]>>,
 ): readonly PlantedFault[] {
-  return Object.entries(patches).map(([name, [original, faulty]]) => ({
+  return Object.entries(patches).map(([name, [original, faulty, ...rules]]) => ({
     name: `${area}/${name}`,
+    rules,
     file,
     original,
     faulty,

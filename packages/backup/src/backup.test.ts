@@ -254,7 +254,7 @@ test('a length limit that would drop messages refuses the restore, and one that 
 })
 
 test.each(['the mirrors have', 'the mirrors lack'])(
-  'a leader change during a batch that %s restores it once',
+  'a leader change during a batch that %s restores it once (RESTORE-2)',
   async (which) => {
     const source = await site({ q: QUORUM })
     await source.publish('q', ['1', '2'])

@@ -48,7 +48,7 @@ test('a refusal is the same on every node, and comes back to the proposer as a t
   expect(outcome).toMatchObject({ ok: false, error: { kind: 'noSuchVhost', vhost: 'none' } })
 })
 
-test('many proposals of one moment share few appends and syncs', () => {
+test('many proposals of one moment share few appends and syncs (DRIVER-1)', () => {
   const cluster = new TestCluster()
   const nodes = cluster.running('a', 'b', 'c')
   const proposer = follower(nodes)
@@ -59,7 +59,7 @@ test('many proposals of one moment share few appends and syncs', () => {
   expect(leader.disk.persists - persistsBefore).toBeLessThan(10)
 })
 
-test('events reach listeners in apply order and before the proposer is told', () => {
+test('events reach listeners in apply order and before the proposer is told (METADATA-4)', () => {
   const cluster = new TestCluster()
   const [a] = cluster.running('a') as readonly [TestNode]
   const seen: string[] = []
@@ -73,7 +73,7 @@ test('events reach listeners in apply order and before the proposer is told', ()
   expect(seen.at(-1)).toBe('done')
 })
 
-test('a proposal whose answers are lost takes effect once, and its outcome is its own', () => {
+test('a proposal whose answers are lost takes effect once, and its outcome is its own (METADATA-2)', () => {
   const cluster = new TestCluster()
   const nodes = cluster.running('a', 'b', 'c')
   const proposer = follower(nodes)
@@ -236,7 +236,7 @@ test('a leader that was suspended steps down before it acts on anything', () => 
   expect(cluster.nodes.filter((node) => node.service.isLeader)).toEqual([])
 })
 
-test('a disk that fails stops the node, once', () => {
+test('a disk that fails stops the node, once (DRIVER-4)', () => {
   const cluster = new TestCluster()
   const [a] = cluster.running('a') as readonly [TestNode]
   a.disk.failNext = true

@@ -61,7 +61,7 @@ describe('replication', () => {
     )
   })
 
-  test('a replica restored from a snapshot is the same, and stays the same', () => {
+  test('a replica restored from a snapshot is the same, and stays the same (MODEL-1, MODEL-2)', () => {
     fc.assert(
       fc.property(fc.array(anyCommand, { maxLength: 60 }), fc.array(anyCommand, { maxLength: 30 }), (before, after) => {
         const original = new Metadata()
@@ -78,7 +78,7 @@ describe('replication', () => {
     )
   })
 
-  test('evaluate foretells what changes nothing, and nothing else is without effect', () => {
+  test('evaluate foretells what changes nothing, and nothing else is without effect (MODEL-3)', () => {
     fc.assert(
       fc.property(fc.array(anyCommand, { maxLength: 40 }), (commands) => {
         const replica = new Metadata()

@@ -117,7 +117,7 @@ describe('persistent sessions', () => {
     expect(await client.messages()).toEqual(['hosts/a.b x'])
   })
 
-  test('continue on another node after a failure, with DUP and the same packet ids', async () => {
+  test('continue on another node after a failure, with DUP and the same packet ids (FLIGHT-1)', async () => {
     const world = await open()
     const first = await world.subscriber('t', 2, DEVICE)
     for (const qos of [1, 2, 2] as const) await world.publish('t', `qos ${qos}`, { qos })
@@ -257,7 +257,7 @@ describe('persistent sessions', () => {
 })
 
 describe('retained messages', () => {
-  test('survive their leader, and only the last of a topic is kept', async () => {
+  test('survive their leader, and only the last of a topic is kept (RETAINED-1)', async () => {
     const world = await open()
     for (const [topic, payload] of [
       ['a', 'old'],
@@ -371,7 +371,7 @@ describe('wills', () => {
     will: { topic: `status/${clientId}`, payload: 'offline', ...RETAIN, properties: { willDelayInterval } },
   })
 
-  test('are published by another node when their node fails, unless the client has left or reconnected', async () => {
+  test('are published by another node when their node fails, unless the client has left or reconnected (WILL-1)', async () => {
     const world = await open()
     const watcher = await world.subscriber('status/+', 0, { node: 'c' })
     await world.connect(withWill('lost'))

@@ -17,7 +17,7 @@ function setQuorum(world: MqttWorld, hasQuorum: boolean): void {
 
 describe('without a metadata quorum', () => {
   test.each([[[]], [['new/+', 'old']]])(
-    'a new filter receives from its node, which had the filters %j',
+    'a new filter receives from its node, which had the filters %j (HUB-4)',
     async (known) => {
       const world = await open()
       for (const filter of known) await world.subscriber(filter)
@@ -313,14 +313,14 @@ describe('the will on a single node', () => {
     expect(await published()).toEqual([])
   })
 
-  test('is not published after a DISCONNECT', async () => {
+  test('is not published after a DISCONNECT (MQTTCONN-4)', async () => {
     const { world, published } = await openSingle()
     await (await world.connect({ will })).disconnect()
     await world.cluster.restart('a', true)
     expect(await published()).toEqual([])
   })
 
-  test('is not published once its client has connected again', async () => {
+  test('is not published once its client has connected again (WILL-1)', async () => {
     const { world, published } = await openSingle()
     await world.connect({ clientId: 'device', will })
     await world.cluster.restart('a', true)

@@ -166,7 +166,7 @@ describe('clean sessions', () => {
     expect([...metadataOf(world).queues()]).toEqual([])
   })
 
-  test('keep their binding if the removal of an earlier one is applied late', async () => {
+  test('keep their binding if the removal of an earlier one is applied late (HUB-2)', async () => {
     const world = await open()
     const { metadata } = world.cluster.node('a')
     const first = await world.subscriber('t')
@@ -178,7 +178,7 @@ describe('clean sessions', () => {
     expect(await second.messages()).toEqual(['t x'])
   })
 
-  test('are refused while the metadata is unavailable, and leave no binding behind', async () => {
+  test('are refused while the metadata is unavailable, and leave no binding behind (HUB-1)', async () => {
     const world = await open()
     const client = await world.subscriber('first')
     world.cluster.shared.isUnavailable = true
@@ -191,7 +191,7 @@ describe('clean sessions', () => {
     expect(keysOf(world)).toEqual(['first', 'third'])
   })
 
-  test('can unsubscribe, and subscribe again after a reconnect, without a metadata quorum', async () => {
+  test('can unsubscribe, and subscribe again after a reconnect, without a metadata quorum (HUB-3)', async () => {
     const world = await open()
     const [first, other] = [await world.subscriber('t'), await world.subscriber('u')]
     const { metadata } = world.cluster.node('a')

@@ -86,7 +86,7 @@ test('the highest priority with credit is served first', () => {
   expect(queue.delivered.slice(3)).toEqual(['high4', 'low5'])
 })
 
-test('a consumer without credit is not asked again until it says that it has some', () => {
+test('a consumer without credit is not asked again until it says that it has some (QUEUE-5)', () => {
   const queue = open()
   const full = queue.consume('a', { credit: 0 })
   queue.publish(3)
@@ -109,7 +109,7 @@ test('the pump stops at its budget and says that there is more', () => {
   expect(queue.machine.pump(3, 0)).toBe(false)
 })
 
-test('a nacked message returns to its place at the head', () => {
+test('a nacked message returns to its place at the head (QUEUE-2)', () => {
   const queue = open()
   queue.publish(4)
   for (let i = 0; i < 2; i += 1) queue.machine.get(0)
@@ -120,7 +120,7 @@ test('a nacked message returns to its place at the head', () => {
   expect(queue.delivered).toEqual(['a1*', 'a2*', 'a3', 'a4'])
 })
 
-test('settling what is not outstanding has no effect', () => {
+test('settling what is not outstanding has no effect (QUEUE-1)', () => {
   const queue = open()
   queue.publish(2)
   queue.machine.get(0)
@@ -223,7 +223,7 @@ test('of a single-active-consumer queue the best of those that wait takes over',
   expect(queue.delivered).toEqual(['a1', 'a2', 'c3'])
 })
 
-test('a removed consumer gets nothing, even if it asks', () => {
+test('a removed consumer gets nothing, even if it asks (QUEUE-4)', () => {
   const queue = open()
   const consumer = queue.consume('a')
   expect(queue.machine.removeConsumer(consumer)).toBe(true)
@@ -245,7 +245,7 @@ test('a queue is abandoned when its last consumer goes, not before the first cam
   expect(queue.machine.isAbandoned).toBe(true)
 })
 
-test('recovered messages come first, marked if they may have been seen, and indexes go on behind them', () => {
+test('recovered messages come first, marked if they may have been seen, and indexes go on behind them (QUEUE-3)', () => {
   const queue = open()
   queue.machine.adopt(3 as LogIndex, 3000 as Position, messageMeta(10, MESSAGE_LOGGED | MESSAGE_REDELIVERED))
   queue.machine.adopt(8 as LogIndex, 8000 as Position, messageMeta(10, MESSAGE_LOGGED))

@@ -156,7 +156,7 @@ test('a learner that is away is promoted however much it lacks, for the others d
   expect(group.node('a')).toMatchObject({ commitIndex: group.node('a').configurationIndex })
 })
 
-test('what a learner acknowledged before its promotion does not count after it', () => {
+test('what a learner acknowledged before its promotion does not count after it (RAFT-7)', () => {
   const group = elected(['a'])
   group.join('b')
   change(group, 'a', 'addLearner', 'b')

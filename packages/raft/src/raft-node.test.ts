@@ -194,7 +194,7 @@ test('a server whose disk kept entries of a term but not the term starts in that
   expect(node.term).toBe(4)
 })
 
-test('a server that was cut off disturbs no one when it comes back', () => {
+test('a server that was cut off disturbs no one when it comes back (RAFT-8)', () => {
   const group = elected()
   group.isolate('c')
   group.tick('c', 100)

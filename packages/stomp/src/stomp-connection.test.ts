@@ -83,7 +83,7 @@ test('a client that does not log in, or misses three heartbeats, is closed', asy
   expect([client.isClosed, cluster.node().broker.connectionCount]).toEqual([true, 0])
 })
 
-test('frames that precede the end of the transport are executed', async () => {
+test('frames that precede the end of the transport are executed (STOMP-5)', async () => {
   const cluster = await BrokerCluster.open()
   new StompClient(cluster).bytes('CONNECT\n\n\0SEND\ndestination:q\n\n1\0SEND\ndestination:q\n\n2\0SEND\n').vanish()
   await cluster.quiet()
@@ -92,7 +92,7 @@ test('frames that precede the end of the transport are executed', async () => {
   expect(await consumer.send('SUBSCRIBE', { destination: 'q' }).summary()).toEqual(['MESSAGE 1', 'MESSAGE 2'])
 })
 
-test('a client is not read while its backlog is above the limit', async () => {
+test('a client is not read while its backlog is above the limit (STOMP-4)', async () => {
   const cluster = await BrokerCluster.open(['a'], { channelBacklogBytesMax: 100 })
   const client = await StompClient.open(cluster)
   client.send('SEND', { destination: 'q' }).send('SEND', { destination: 'q', receipt: 1 }, 'x'.repeat(200))

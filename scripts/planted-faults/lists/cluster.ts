@@ -46,6 +46,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'cluster/salvage-considers-only-the-first-successor',
+    rules: ['PLAN-2'],
     file: 'packages/broker/src/salvage/salvage-plan.ts',
     original: '...later.map((node) => firstLackedBy(node, lost))',
     faulty: '...later.slice(0, 1).map((node) => firstLackedBy(node, lost))',
@@ -53,6 +54,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'cluster/salvage-trusts-a-leader-that-may-be-replaced',
+    rules: ['PLAN-2'],
     file: 'packages/broker/src/salvage/salvage-plan.ts',
     original: 'later.push(leader, ...eligible)',
     faulty: 'later.push(leader)',

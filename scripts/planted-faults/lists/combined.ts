@@ -4,6 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const COMBINED_FAULTS: readonly PlantedFault[] = [
   {
     name: 'combined/new-leader-asks-only-replicas-for-claims',
+    rules: ['CLAIM-1'],
     file: 'packages/broker/src/queues/delivery-claims.ts',
     original: 'running && id !== nodeId)',
     faulty: 'running && queue.record.mirrors.includes(id))',
@@ -11,6 +12,7 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'combined/delivers-a-group-before-it-is-replicated',
+    rules: ['DELIVERY-6', 'CLAIM-6'],
     file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
     original: 'reach.ceiling = 0',
     faulty: 'return',
@@ -18,6 +20,7 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'combined/group-holder-without-a-consumer-stays-open',
+    rules: ['CLAIM-4'],
     file: 'packages/session/src/session-channel.ts',
     original: 'this.#deliveries.unackedSources()',
     faulty: 'this.#deliveries.unackedSources().filter(({ isRetired }) => !isRetired)',

@@ -4,6 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'dead-letter/drops-a-message-that-its-target-refused',
+    rules: ['DEADLETTER-1'],
     file: 'packages/broker/src/dead-letters/dead-letter-writer.ts',
     original: 'if (!isSafe) this.#repeat(dead, reached)',
     faulty: 'if (!isSafe) this.#leave(dead)',
@@ -18,6 +19,7 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'dead-letter/overtakes-a-refused-message',
+    rules: ['DEADLETTER-2'],
     file: 'packages/broker/src/dead-letters/refused-sources.ts',
     original: 'isOvertaking(message: MessageRef, nowMs: number): boolean {',
     faulty: 'isOvertaking(message: MessageRef, nowMs: number): boolean { return false;',
@@ -25,6 +27,7 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'dead-letter/drops-an-unroutable-message-despite-retention',
+    rules: ['DEADLETTER-3'],
     file: 'packages/broker/src/dead-letters/dead-letter-writer.ts',
     original: 'this.#retain(dead)\n',
     faulty: 'this.#leave(dead)\n',
@@ -53,6 +56,7 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'dead-letter/forgets-blocked-messages-at-a-leader-change',
+    rules: ['DEADLETTER-4'],
     file: 'packages/broker/src/dead-letters/dead-letter-writer.ts',
     original: 'this.#notes.add(messages)',
     faulty: '',
@@ -74,6 +78,7 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'dead-letter/replays-a-note-of-a-lost-history',
+    rules: ['DEADNOTE-3'],
     file: 'packages/broker/src/queues/notes/dead-letter-notes.ts',
     original: 'if (isOfLostHistory(text, record))',
     faulty: 'if (false)',
@@ -88,6 +93,7 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'dead-letter/counts-a-release-as-a-failure',
+    rules: ['RETURNS-1'],
     file: 'packages/queue/src/lifecycle/returns.ts',
     original: "const isRelease = outcome === 'unprocessed'",
     faulty: 'const isRelease = false',

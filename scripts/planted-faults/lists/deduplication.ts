@@ -4,6 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
   {
     name: 'deduplication/mirror-stores-an-id-before-its-message',
+    rules: ['DEDUP-1', 'REPLICA-5'],
     file: 'packages/broker/src/queues/mirror/replica.ts',
     original: 'this.#withheldIds.withhold(notes, alive.without(stored))',
     faulty: 'notes',
@@ -11,6 +12,7 @@ export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'deduplication/keeps-an-id-whose-message-was-lost',
+    rules: ['DEDUP-1'],
     file: 'packages/broker/src/queues/deduplication/remembered-ids.ts',
     original: '(index > lastIndex && !isSure) || ',
     faulty: '',
@@ -18,6 +20,7 @@ export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'deduplication/keeps-a-transient-id-after-a-restart',
+    rules: ['DEDUP-2'],
     file: 'packages/broker/src/queues/deduplication/remembered-ids.ts',
     original: ' || (isRestart && isTransient)',
     faulty: '',
@@ -25,6 +28,7 @@ export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'deduplication/keeps-ids-after-a-purge',
+    rules: ['DEDUP-4'],
     file: 'packages/broker/src/queues/deduplication/remembered-ids.ts',
     original: ' && index > this.#voidTo)',
     faulty: ')',

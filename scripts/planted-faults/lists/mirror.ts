@@ -9,6 +9,7 @@ const ZONES_TEST = 'test/sim/zones.test.ts'
 export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/joins-the-sync-set-before-catching-up',
+    rules: ['MIRROR-3'],
     file: 'packages/broker/src/queues/mirror/sync-set-changes.ts',
     original: 'if (progress.acknowledged < growing.index) return',
     faulty: '',
@@ -16,6 +17,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/accepts-answers-of-an-earlier-stream',
+    rules: ['MIRROR-4'],
     file: 'packages/broker/src/queues/mirror-registry.ts',
     original: 'if (mirrors?.sessionOf(from) !== readU64(buffer, body)) return',
     faulty: '',
@@ -30,6 +32,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/confirms-without-the-sync-set',
+    rules: ['MIRROR-1', 'MIRROR-2'],
     file: 'packages/broker/src/queues/mirror/mirror-leader.ts',
     original: 'for (const node of record.syncSet) safe = Math.min(safe, this.reachedBy(node))',
     faulty: '',
@@ -37,6 +40,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/confirms-without-a-joining-mirror',
+    rules: ['MIRROR-1'],
     file: 'packages/broker/src/queues/mirror/mirror-leader.ts',
     original: 'for (const node of this.#changes.coming()) safe = Math.min(safe, this.reachedBy(node))',
     faulty: '',
@@ -44,6 +48,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/quorum-queue-confirms-in-a-minority',
+    rules: ['MIRROR-5', 'QUORUM-2'],
     file: 'packages/broker/src/queues/mirror/mirror-leader.ts',
     original: 'mayConfirm(record) ? safe',
     faulty: 'true ? safe',
@@ -51,6 +56,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/converted-queue-confirms-on-its-leader-alone',
+    rules: ['QUORUM-4'],
     file: 'packages/model/src/schema/quorum.ts',
     original: '!queue.isForming && ',
     faulty: '',
@@ -65,6 +71,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/converted-queue-waits-for-stopped-replicas',
+    rules: ['MIRROR-7'],
     file: 'packages/broker/src/queues/mirror/mirror-leader.ts',
     original: 'if (this.cannotForm) this.#safe.close(false)',
     faulty: '',
@@ -72,6 +79,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/delivers-on-a-full-disk-without-the-marker',
+    rules: ['DELIVERY-5'],
     file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
     original: ' && messageLog.lag.mark(messageLog.appendedSequence)',
     faulty: '',
@@ -79,6 +87,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/acknowledges-before-the-sync',
+    rules: ['REPLICA-1'],
     file: 'packages/broker/src/queues/mirror/replica.ts',
     original: 'this.#marks.mark(this.#messagesSequence, this.#streamed)',
     faulty: 'this.#marks.mark(0, this.#streamed)',
@@ -93,6 +102,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/counts-acks-before-the-fill-is-complete',
+    rules: ['PROGRESS-2'],
     file: 'packages/queue/src/mirror/mirror-progress.ts',
     original: "if (this.#phase === 'streaming') this.#advance(this.#streamed)",
     faulty: 'this.#advance(this.#streamed)',
@@ -100,6 +110,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/accepts-records-of-a-replaced-leader',
+    rules: ['REPLICA-2'],
     file: 'packages/broker/src/queues/mirror-registry.ts',
     original: 'replica?.leader === from && replica.epoch === epoch',
     faulty: 'replica !== undefined',
@@ -142,6 +153,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/accepts-a-late-publish-without-an-epoch',
+    rules: ['PEERSERVER-6'],
     file: 'packages/broker/src/queues/peers/server/peer-server.ts',
     original: 'queue.takesUnfenced ?',
     faulty: 'true ?',
@@ -149,6 +161,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/former-leader-confirms-a-stray-publish',
+    rules: ['PEERSERVER-1'],
     file: 'packages/broker/src/queues/peers/server/peer-server.ts',
     original: 'else if (this.#served.isKnown(uid)) isUnavailable = true',
     faulty: '',
@@ -177,6 +190,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/drained-mirror-cannot-rescue-a-message',
+    rules: ['REPAIR-1'],
     file: 'packages/broker/src/queues/damage-handler.ts',
     original: ' ?? holders[0]',
     faulty: '',
@@ -198,6 +212,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'zones/removes-the-old-replica-before-the-new-one-is-in-sync',
+    rules: ['PLACE-10'],
     file: PLACEMENT,
     original: 'if (syncSet.includes(to)) {',
     faulty: 'if (state.isRunning(to)) {',
@@ -205,6 +220,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'zones/counts-an-empty-replica-as-in-sync',
+    rules: ['PLACE-4'],
     file: PLACEMENT,
     original: 'withMirrors({ ...queue, move }, ',
     faulty: 'withMirrors({ ...queue, move, syncSet: [...queue.syncSet, move.to] }, ',
@@ -240,6 +256,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'zones/ignores-zones',
+    rules: ['PLACE-9'],
     file: 'packages/model/src/state/spread.ts',
     original: 'member.zone === other.zone) cost += ZONE_WEIGHT',
     faulty: 'member.zone === other.zone) cost += 0',
@@ -247,6 +264,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/slices-leader-omits-unloaded-messages',
+    rules: ['UNLOADED-2'],
     file: 'packages/queue/src/lifecycle/stored-messages.ts',
     original: 'loaded.with(this.unloaded.runs())',
     faulty: 'loaded',
@@ -254,6 +272,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/slices-replica-ignores-settlement-of-unloaded',
+    rules: ['REPLICA-6'],
     file: 'packages/broker/src/queues/mirror/replica.ts',
     original: 'this.#loadMessage(this.#incoming, index)\n    if (!this.#messages.take',
     faulty: 'void 0\n    if (!this.#messages.take',
@@ -261,6 +280,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/slices-publish-overtakes-the-backlog',
+    rules: ['UNLOADED-1'],
     file: 'packages/queue/src/queue-machine.ts',
     original: 'if (unloaded === undefined) this.#ready.push',
     faulty: 'if (true) this.#ready.push',

@@ -6,6 +6,7 @@ const SIMULATION = 'test/sim/mqtt.test.ts'
 export const MQTT_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mqtt/routes-a-repeated-publish-under-a-new-id',
+    rules: ['INBOUND-2'],
     file: 'packages/mqtt-state/src/inbound.ts',
     original: 'for (const [packetId, id] of incoming) this.#exchanges.set(packetId, { id, serial: 0, unanswered: 0 })',
     faulty: '',
@@ -13,6 +14,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/keeps-the-id-of-a-released-publish',
+    rules: ['INBOUND-3'],
     file: 'packages/mqtt-state/src/inbound.ts',
     original: "isKnown ? [{ kind: 'incoming', packetId, text: '' }] : []",
     faulty: '[]',
@@ -27,6 +29,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/sends-pubrel-before-the-message-is-removed',
+    rules: ['FLIGHT-2', 'SESSION-4'],
     file: 'packages/mqtt-state/src/delivery/flights.ts',
     original: "else if (flight.index === 0 || flight.state === 'awaitsPubcomp') release()",
     faulty: 'else if (flight.index >= 0) release()',
@@ -48,6 +51,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/answers-before-the-session-notes-are-safe',
+    rules: ['SESSION-3'],
     file: 'packages/broker/src/queues/queue-directory.ts',
     original: '    this.whenSafe(queue, done)',
     faulty: '    done(true)',
@@ -55,6 +59,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/looks-up-retained-messages-without-catching-up',
+    rules: ['RETAINED-3'],
     file: 'packages/broker/src/mqtt/retained-leader.ts',
     original: 'else index.catchUp((isCurrent) => done(isCurrent ? index : undefined))',
     faulty: 'else done(index)',
@@ -69,6 +74,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/accepts-writes-of-an-earlier-owner',
+    rules: ['SESSION-1'],
     file: 'packages/broker/src/mqtt/session-notes.ts',
     original: "question.kind === 'write' || question.generation !== generation",
     faulty: "question.kind === 'claim' && question.generation !== generation",
@@ -76,6 +82,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/skips-the-clean-sessions-of-an-unreachable-node',
+    rules: ['RESEND-5'],
     file: 'packages/broker/src/queues/resend/resend-buffer.ts',
     original: 'if (this.#target !== undefined) {\n      this.#stopWaiting()',
     faulty:
@@ -112,6 +119,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/forgets-the-id-of-an-open-exchange',
+    rules: ['INBOUND-4'],
     file: 'packages/broker/src/queues/deduplication/publisher-floors.ts',
     original: '< (this.#floors.get(connectionOf(each)) ?? 0)',
     faulty: '> 0',
@@ -119,6 +127,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/a-will-follows-the-next-connection',
+    rules: ['WILL-5'],
     file: 'packages/mqtt-state/src/cluster/wills.ts',
     original: "if (isConnected) decided('obsolete')",
     faulty: "if (isConnected) decided('current')",
@@ -126,6 +135,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/a-single-node-forgets-its-wills',
+    rules: ['WILL-3'],
     file: 'packages/mqtt-state/src/cluster/wills.ts',
     original: 'mayStore ? this.#permittedCopy(key) : undefined',
     faulty: 'undefined',
@@ -133,6 +143,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/a-node-that-is-down-publishes-wills',
+    rules: ['WILL-5'],
     file: 'packages/mqtt-state/src/cluster/wills.ts',
     original: "this.#hasEnded({ id, incarnation }) ? 'obsolete' : 'current'",
     faulty: "'current'",
@@ -140,6 +151,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/queues-accept-a-late-will',
+    rules: ['WILL-6'],
     file: 'packages/broker/src/queues/deduplication/will-fences.ts',
     original: 'if (origin.isWill) return origin.connectedMs < (this.#find(key)?.fenceMs ?? 0)',
     faulty: 'if (origin.isWill) return false',

@@ -25,6 +25,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/forgets-its-vote-on-restart',
+    rules: ['RAFT-1'],
     file: 'packages/raft/src/state/raft-state.ts',
     original: 'this.#votedFor = this.#saved.term === term ? votedFor : undefined',
     faulty: 'this.#votedFor = undefined',
@@ -32,6 +33,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/leads-before-its-vote-is-on-disk',
+    rules: ['RAFT-1'],
     file: 'packages/raft/src/member.ts',
     original: '!this.#state.isTermSaved || granted.size',
     faulty: 'granted.size',
@@ -39,6 +41,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/commits-an-old-term-by-counting',
+    rules: ['RAFT-4'],
     file: 'packages/raft/src/leader/leadership.ts',
     original: ' || log.termAt(index) !== term) return',
     faulty: ') return',
@@ -46,6 +49,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/counts-its-own-unsynced-entries',
+    rules: ['RAFT-4'],
     file: 'packages/raft/src/leader/leadership.ts',
     original: 'quorumIndex(log.configuration, log.stableIndex)',
     faulty: 'quorumIndex(log.configuration, log.lastIndex)',
@@ -53,6 +57,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/acknowledges-entries-before-the-sync',
+    rules: ['RAFT-2'],
     file: 'packages/raft/src/state/raft-state.ts',
     original: 'return message.accepted',
     faulty: 'return false',
@@ -60,6 +65,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/changes-members-before-the-first-commit',
+    rules: ['RAFT-6'],
     file: 'packages/raft/src/leader/leadership.ts',
     original: "if (log.commitIndex < this.#firstOfTerm) return fail({ kind: 'termNotCommitted' })",
     faulty: '',
@@ -67,6 +73,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/allows-two-member-changes-at-once',
+    rules: ['RAFT-6'],
     file: 'packages/raft/src/leader/leadership.ts',
     original: "if (log.configurationIndex > log.commitIndex) return fail({ kind: 'changeInProgress' })",
     faulty: '',
@@ -88,6 +95,7 @@ export const RAFT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'raft/stores-a-commit-index-ahead-of-the-log',
+    rules: ['RAFT-9'],
     file: 'packages/raft/src/state/raft-state.ts',
     original: 'Math.min(this.log.commitIndex, durableIndex)',
     faulty: 'this.log.commitIndex',

@@ -4,6 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const STORAGE_FAULTS: readonly PlantedFault[] = [
   {
     name: 'storage/message-log-skips-the-sync',
+    rules: ['LOG-3'],
     file: 'packages/storage/src/messages/writing/group-commit.ts',
     original: 'handle.sync((syncError) => {',
     faulty: '((done) => done(undefined))((syncError) => {',
@@ -11,6 +12,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/message-log-ignores-a-failed-sync',
+    rules: ['LOG-7', 'SYNC-3'],
     file: 'packages/storage/src/messages/writing/group-commit.ts',
     original:
       "if (syncError !== undefined) return this.#putAgain('syncing the log failed', syncError, handle, parts, block)",
@@ -26,6 +28,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/retires-a-segment-before-its-copies-are-synced',
+    rules: ['COMPACT-1'],
     file: 'packages/storage/src/messages/upkeep/segment-retirement.ts',
     original: 'if (this.#options.durableSequence() < this.#barrier) return',
     faulty: '',
@@ -33,6 +36,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/compaction-revives-settled-messages',
+    rules: ['COMPACT-3'],
     file: 'packages/storage/src/messages/upkeep/compaction.ts',
     original: 'if (isSettled === undefined || !isSettled(uid, index)) this.#liveTargets',
     faulty: 'this.#liveTargets',
@@ -54,6 +58,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/raft-log-skips-the-sync',
+    rules: ['RAFTLOG-3'],
     file: 'packages/storage/src/raft/raft-log.ts',
     original: 'else file.sync((syncError) => (syncError === undefined ? resolve() : reject(syncError)))',
     faulty: 'else resolve()',
@@ -68,6 +73,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/raft-log-takes-corruption-for-a-torn-write',
+    rules: ['RAFTLOG-2'],
     file: 'packages/storage/src/raft/raft-file.ts',
     original: 'if (later >= 0) throw',
     faulty: 'if (false) throw',
@@ -75,6 +81,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/reuses-memory-that-a-socket-still-sends',
+    rules: ['POOL-1'],
     file: 'packages/session/src/transport/outbox-pool.ts',
     original: '    this.buffers.pin(view)\n',
     faulty: '',
@@ -103,6 +110,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/adopts-memory-twice',
+    rules: ['POOL-2'],
     file: 'packages/storage/src/messages/segments/buffer-pool.ts',
     original: '    lease.isAdoptable = false\n    lease.pins += 1',
     faulty: '    lease.pins += 1',
@@ -110,6 +118,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/compacts-settled-messages-that-await-release',
+    rules: ['COMPACT-6'],
     file: 'packages/storage/src/messages/upkeep/compaction.ts',
     original: ' || this.#pauses > 0',
     faulty: '',

@@ -9,6 +9,7 @@ const test = 'packages/amqp/src/channel/delivering/stream-groups.test.ts'
 export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   {
     name: 'groups/grant-is-sent-before-it-is-committed',
+    rules: ['GROUP-1'],
     file: COORDINATOR,
     original: 'this.#store.afterCommit(sendGrant)',
     faulty: 'sendGrant()',
@@ -16,6 +17,7 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'groups/broken-connection-frees-the-partition',
+    rules: ['GROUP-2'],
     file: COORDINATOR,
     original: 'this.#nodes.get(holder.node) === holder.incarnation && ',
     faulty: '',
@@ -23,6 +25,7 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'groups/member-delivers-without-a-lease',
+    rules: ['GROUP-3'],
     file: `${STREAMS}/groups/group-claim.ts`,
     original: ' && this.#host.hasLease(this.#resume)',
     faulty: '',
@@ -30,6 +33,7 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'groups/acknowledgement-undoes-a-rewind',
+    rules: ['GROUP-4'],
     file: COORDINATOR,
     original: ' && state.isRewound !== true',
     faulty: '',
@@ -37,6 +41,7 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'groups/commit-passes-an-unacknowledged-message',
+    rules: ['GROUPFEED-1'],
     file: FEED,
     original: 'const [position = this.cursor.position] = this.#unfinished',
     faulty: 'const { position } = this.cursor',
@@ -44,6 +49,7 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'groups/partition-moves-with-unsettled-messages',
+    rules: ['GROUPFEED-3'],
     file: FEED,
     original: ' || this.#unsettled > 0',
     faulty: '',
@@ -58,6 +64,7 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'groups/requeued-message-is-taken-for-removed',
+    rules: ['GROUPFEED-4'],
     file: `${STREAMS}/consuming/message-cursor.ts`,
     original: 'if (offset < this.position) {',
     faulty: 'if (offset < 0) {',
@@ -72,6 +79,7 @@ export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'groups/super-stream-adopts-a-concurrent-stream',
+    rules: ['SUPER-1'],
     file: `${STREAMS}/super-stream-creation.ts`,
     original: ' || !value.changed) return fail',
     faulty: ') return fail',

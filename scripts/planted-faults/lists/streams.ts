@@ -11,6 +11,7 @@ const CRASH_TEST = 'packages/sim/src/disk/stream-log-crash.test.ts'
 export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/log-skips-the-sync',
+    rules: ['STREAMLOG-1'],
     file: `${LOG}/files/stream-directory.ts`,
     original: 'file.sync((syncError) =>',
     faulty: ';((done) => done(undefined))((syncError) =>',
@@ -25,6 +26,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/truncated-chunks-stay-on-disk',
+    rules: ['STREAMLOG-4'],
     file: `${LOG}/log/log-writer.ts`,
     original: 'await directory.use(last, (file) => file.truncate(end.position))',
     faulty: '',
@@ -46,6 +48,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/compaction-uses-uncommitted-keys',
+    rules: ['KEYS-1'],
     file: `${LOG}/upkeep/key-compaction.ts`,
     original: '.filter((segment) => segment.end.index <= commitIndex)',
     faulty: '',
@@ -53,6 +56,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/compaction-drops-the-start-of-an-epoch',
+    rules: ['KEYS-3'],
     file: `${LOG}/upkeep/key-compaction.ts`,
     original: 'this.#epochStarts.has(chunkFirstIndex(buffer, at))',
     faulty: 'false',
@@ -74,6 +78,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/commits-without-the-replicas',
+    rules: ['STREAM-2'],
     file: `${BROKER}/leader/stream-leader.ts`,
     original: 'safe = Math.min(safe, feed.acknowledged)',
     faulty: 'void feed',
@@ -81,6 +86,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/commits-past-damage-that-no-replica-has',
+    rules: ['STREAM-7'],
     file: `${BROKER}/replica/local-replica.ts`,
     original: ' || !this.maySkip(damage)',
     faulty: '',
@@ -88,6 +94,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/cut-log-is-trusted',
+    rules: ['STREAMLOG-5'],
     file: `${LOG}/log/log-recovery.ts`,
     original: "last.end\n  await directory.markUnverified('cut')",
     faulty: 'last.end',
@@ -102,6 +109,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/unverified-log-leads-although-another-is-longer',
+    rules: ['LEAD-2', 'STREAM-8'],
     file: `${BROKER}/leader/lead-check.ts`,
     original: 'isUnverified && isExtension(other, own, other.commonIndex)',
     faulty: 'false',
@@ -109,6 +117,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/unverified-log-leads-without-answers',
+    rules: ['LEAD-1'],
     file: `${BROKER}/leader/lead-check.ts`,
     original: 'if (answers.length < others.length) return undefined',
     faulty: '',
@@ -116,6 +125,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/log-with-a-damaged-state-leads',
+    rules: ['LEAD-3'],
     file: `${BROKER}/leader/lead-check.ts`,
     original: 'if (!isUnverified && !isDamaged(own))',
     faulty: 'if (!isUnverified)',
@@ -123,6 +133,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/missing-log-is-trusted',
+    rules: ['LEAD-4'],
     file: `${BROKER}/leader/lead-check.ts`,
     original: 'record.epoch === 1 && own.endIndex === 0',
     faulty: 'own.endIndex === 0',
@@ -137,6 +148,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/log-without-a-segment-is-trusted',
+    rules: ['STREAMLOG-6'],
     file: `${LOG}/segmented-log.ts`,
     original: ' || this.segmentCount === 0',
     faulty: '',
@@ -144,6 +156,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/first-chunk-precedes-the-files-of-a-replica',
+    rules: ['STREAM-9'],
     file: `${BROKER}/leader/stream-leader.ts`,
     original: ' && !completeReplicas(this.record).some(isAwaited)',
     faulty: '',
@@ -186,6 +199,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/replica-never-truncates',
+    rules: ['STREAM-1'],
     file: `${BROKER}/replica/local-replica.ts`,
     original: 'if (common >= log.endIndex && !isOutdated) return',
     faulty: 'if (!isOutdated) return',
@@ -193,6 +207,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/readers-pass-the-commit-point',
+    rules: ['STREAM-3'],
     file: `${BROKER}/replica/log-cursor.ts`,
     original: 'this.#reader, log.commitIndex,',
     faulty: 'this.#reader, log.endIndex,',
@@ -200,6 +215,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/resent-batch-is-stored-again',
+    rules: ['PRODUCER-1'],
     file: `${BROKER}/leader/chunk-intake.ts`,
     original: 'return incarnation !== last.incarnation || sequence > last.sequence',
     faulty: 'return true',
@@ -242,6 +258,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'stream/outdated-relayed-report-counts',
+    rules: ['GROUP-6'],
     file: `${BROKER}/groups/group-coordinator.ts`,
     original: 'greeting.sequence > sequence',
     faulty: 'false',

@@ -10,6 +10,7 @@ const FOLDER = 'packages/broker/src/transactions'
 export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'transactional/confirms-a-contrary-decision',
+    rules: ['TRANSACTION-1'],
     file: `${FOLDER}/transaction-table.ts`,
     original: "first === outcome ? 'duplicate' : 'refused'",
     faulty: "'duplicate'",
@@ -17,6 +18,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'transactional/drops-a-late-message',
+    rules: ['TRANSACTION-2'],
     file: `${FOLDER}/transaction-table.ts`,
     original: 'if (outcome === undefined) this.#release(index, known)',
     faulty: '',
@@ -24,6 +26,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'transactional/routes-again-after-a-failover',
+    rules: ['RELEASE-2'],
     file: `${FOLDER}/releaser.ts`,
     original: 'queue.note(plan.key, plan.text)',
     faulty: '',
@@ -52,6 +55,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'transactional/sends-before-the-plan-is-safe',
+    rules: ['RELEASE-1'],
     file: `${FOLDER}/releaser.ts`,
     original: 'this.#planned += plan.left\n    }\n    const',
     faulty:
@@ -59,27 +63,36 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   ...faultsIn('commits', `${COMMITS}/commit-coordinator.ts`, COMMIT_SIMULATION, {
-    'decides-despite-a-refusal': ['if (refusal === undefined)', 'if (refusal === undefined || prepared.length > 0)'],
+    'decides-despite-a-refusal': [
+      'if (refusal === undefined)',
+      'if (refusal === undefined || prepared.length > 0)',
+      'DECIDE-1',
+    ],
   }),
   ...faultsIn('commits', `${COMMITS}/commit-coordinator.ts`, COMMIT_TEST, {
     'applies-before-the-decision-is-safe': [
       'this.part.store(text, (isSafe) => this.#stored(isSafe))',
       'this.part.store(text, () => {})\n    this.#stored(true)',
+      'DECIDE-2',
     ],
-    'forgets-the-decision-at-once': ['this.#answer(this.#outcome)', 'this.forget()'],
+    'forgets-the-decision-at-once': ['this.#answer(this.#outcome)', 'this.forget()', 'DECIDE-3'],
   }),
   ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_SIMULATION, {
-    'writes-a-part-twice': ['earlier !== undefined && queue.holds(earlier)', 'false'],
-    'acknowledges-a-message-that-is-gone': ['work.part.isStrict &&', 'false &&'],
+    'writes-a-part-twice': ['earlier !== undefined && queue.holds(earlier)', 'false', 'PART-2'],
+    'acknowledges-a-message-that-is-gone': ['work.part.isStrict &&', 'false &&', 'COMMIT-4'],
   }),
   ...faultsIn('commits', `${COMMITS}/commit-server.ts`, COMMIT_TEST, {
-    'aborts-without-the-coordinator': ["if (kind === 'refused' || this.#isDeleted(coordinator)) this", 'this'],
+    'aborts-without-the-coordinator': [
+      "if (kind === 'refused' || this.#isDeleted(coordinator)) this",
+      'this',
+      'SERVE-1',
+    ],
   }),
   ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_TEST, {
-    'reserves-no-space': ['this.#isReserved = true\n    queue.admission.reserve(work.demand, 1)', ''],
+    'reserves-no-space': ['this.#isReserved = true\n    queue.admission.reserve(work.demand, 1)', '', 'PART-1'],
   }),
   ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_TEST, {
-    'delivers-before-the-sync': ['pump.notes.withholdFrom(nextIndex)', ''],
-    'splits-the-block': ['messageLog.beginGroup()', ''],
+    'delivers-before-the-sync': ['pump.notes.withholdFrom(nextIndex)', '', 'COMMIT-3', 'DELIVERY-8'],
+    'splits-the-block': ['messageLog.beginGroup()', '', 'COMMIT-3'],
   }),
 ]

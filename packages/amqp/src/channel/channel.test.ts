@@ -69,7 +69,7 @@ test('confirms and transactions exclude each other', async () => {
   )
 })
 
-test('a closed channel ignores everything but close and close-ok, other channels go on', async () => {
+test('a closed channel ignores everything but close and close-ok, other channels go on (CHANNEL-2)', async () => {
   const { client } = await open()
   await client.channel(2)
   await client.refusal(1, queueDeclare('nope', { passive: true }))
@@ -107,7 +107,7 @@ test('a channel that waits does not hold up the others', async () => {
   expect((await client.all()).map(({ channel }) => channel)).toEqual([1])
 })
 
-test('a backlog over its limit stops the reading until it is worked off', async () => {
+test('a backlog over its limit stops the reading until it is worked off (CHANNEL-1)', async () => {
   const { cluster, client } = await open({ channelBacklogBytesMax: 10_000 })
   cluster.node().metadata.isLagging = true
   client.send(1, queueDeclare('q'))

@@ -95,7 +95,7 @@ test('when the owner goes away, its consumers are cancelled and its operations r
   expect(shown(await here.all())).toEqual(['1 a*'])
 })
 
-test('an owner that is away for a moment is waited for', async () => {
+test('an owner that is away for a moment is waited for (REQUEST-2)', async () => {
   const { cluster, here, there } = await open()
   here.publish(1, 'q', 'a')
   await cluster.quiet()

@@ -39,7 +39,7 @@ test('a client logs in, opens and closes', async () => {
   expect(cluster.node().broker.listConnections()).toEqual([])
 })
 
-test('after close-ok the socket is left to the client for the time of a heartbeat', async () => {
+test('after close-ok the socket is left to the client for the time of a heartbeat (AMQP-5)', async () => {
   const { cluster, client } = await running({ heartbeat: 5 })
   await client.call(0, CLOSE)
   client.send(1, { kind: 'channel.open' })
@@ -184,7 +184,7 @@ test('a channel number is free again after close', async () => {
   }
 })
 
-test('after its close a connection ignores all but close and close-ok', async () => {
+test('after its close a connection ignores all but close and close-ok (AMQP-2)', async () => {
   const { cluster, client } = await running()
   client.bytes(frame(3, 0, Buffer.from('ab')))
   await client.next()
@@ -322,7 +322,7 @@ async function bodiesIn(cluster: BrokerCluster, queue: string): Promise<readonly
   return (await client.all()).filter(({ method }) => method.kind === 'basic.deliver').map(({ body }) => `${body}`)
 }
 
-test('what a client sent before connection.close is carried out and answered first', async () => {
+test('what a client sent before connection.close is carried out and answered first (AMQP-3)', async () => {
   const { cluster, client } = await running()
   await client.channel(1)
   await client.channel(2)
@@ -338,7 +338,7 @@ test('what a client sent before connection.close is carried out and answered fir
   expect(await bodiesIn(cluster, 'q')).toEqual(['a', 'b'])
 })
 
-test('an error before connection.close ends its channel only', async () => {
+test('an error before connection.close ends its channel only (AMQP-1)', async () => {
   const { cluster, client } = await running()
   await client.channel(1)
   await client.channel(2)
@@ -349,7 +349,7 @@ test('an error before connection.close ends its channel only', async () => {
   expect(await bodiesIn(cluster, 'q')).toEqual(['kept'])
 })
 
-test('what a client sent before its end of the transport closed is carried out', async () => {
+test('what a client sent before its end of the transport closed is carried out (AMQP-3)', async () => {
   const { cluster, client, broker } = await running()
   await client.channel(1)
   client.bytes(Buffer.concat([methodFrame(1, queueDeclare('q')), publishFrames(1, 'q', 'a')]))

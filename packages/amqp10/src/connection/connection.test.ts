@@ -195,7 +195,7 @@ test("a publisher's credit and window are renewed, and one disposition settles a
   expect((await client.manage('GET', Q))[1].message_count).toBe(2_092)
 })
 
-test('an alarm stops only the sessions that publish, and a consumer on the same connection can settle', async () => {
+test('an alarm stops only the sessions that publish, and a consumer on the same connection can settle (AMQPCONN-2)', async () => {
   const { cluster, client, sender } = await start()
   cluster.node().broker.setAlarm('memory', true)
   client.send(sender, 'in transit')
@@ -258,7 +258,7 @@ test.each([
   expect(consumer.transport.isDestroyed).toBe(isStalled)
 })
 
-test('a close follows the frames before it, also if they wait for the cluster', async () => {
+test('a close follows the frames before it, also if they wait for the cluster (AMQPCONN-1)', async () => {
   const { cluster, client } = await start({ node: 'c' })
   client.send(client.sender('new'), 'm', { 4: true })
   client.frame('close', [])

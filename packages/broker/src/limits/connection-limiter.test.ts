@@ -33,7 +33,7 @@ function open() {
 }
 
 test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
-  'whoever comes and goes where and when, there are never more than may be, nor is anybody refused without need (seed %i)',
+  'whoever comes and goes where and when, there are never more than may be, nor is anybody refused without need (seed %i) (LIMITER-1, LIMITER-2)',
   (seed) => {
     const random = new SeededRandom(seed)
     const { time, shared, replicas, limiters } = open()

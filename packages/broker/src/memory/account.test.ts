@@ -7,7 +7,7 @@ function open() {
   return { time, node: new NodeMemory(time) }
 }
 
-test('a share is common to all accounts, and a refused charge takes nothing', () => {
+test('a share is common to all accounts, and a refused charge takes nothing (MEMORY-1)', () => {
   const { node } = open()
   node.setLimit('subscription', 100)
   const [first, second] = [node.open(), node.open()]
@@ -29,7 +29,7 @@ test('once all uses together are large, each keeps only a quarter of its share',
   expect(account.take('retained', 26 * MIB)).toBeUndefined()
 })
 
-test('closing an account frees its part, and reports what its owner has not released', () => {
+test('closing an account frees its part, and reports what its owner has not released (MEMORY-2)', () => {
   const { node } = open()
   const account = node.open()
   account.charge('output', 10)
@@ -39,7 +39,7 @@ test('closing an account frees its part, and reports what its owner has not rele
   expect([node.shares.output.bytes, node.leakedBytes]).toEqual([0, 0])
 })
 
-test('the gate of a full share opens in the turn after a release', () => {
+test('the gate of a full share opens in the turn after a release (MEMORY-3)', () => {
   const { node, time } = open()
   node.setLimit('input', 10)
   const account = node.open()

@@ -45,19 +45,22 @@ function listed(cluster: QueueCluster, node: string, uid: QueueUid): readonly (r
   return queue === undefined ? [] : lostMessages(queue.notes).map(({ first, count }) => [first % 2 ** 32, count])
 }
 
-test.each([true, false])('a queue goes on behind messages that are damaged (persistent: %s)', async (isPersistent) => {
-  const [cluster, uid] = await filled(['a'], isPersistent)
-  for (const i of [0, 1, 20]) damage(cluster, 'a', i)
-  const sink = new TestSink()
-  consume(cluster.handle('a', uid), sink)
-  await pass(cluster, 2)
-  expect(sink.seen).toEqual(allBut(0, 1, 20))
-  expect(listed(cluster, 'a', uid)).toEqual([
-    [1, 2],
-    [21, 1],
-  ])
-  expect(cluster.node('a').directory.counts.damaged).toBe(3)
-})
+test.each([true, false])(
+  'a queue goes on behind messages that are damaged (persistent: %s) (REPAIR-2)',
+  async (isPersistent) => {
+    const [cluster, uid] = await filled(['a'], isPersistent)
+    for (const i of [0, 1, 20]) damage(cluster, 'a', i)
+    const sink = new TestSink()
+    consume(cluster.handle('a', uid), sink)
+    await pass(cluster, 2)
+    expect(sink.seen).toEqual(allBut(0, 1, 20))
+    expect(listed(cluster, 'a', uid)).toEqual([
+      [1, 2],
+      [21, 1],
+    ])
+    expect(cluster.node('a').directory.counts.damaged).toBe(3)
+  },
+)
 
 test('a queue goes on behind what the disk does not give back', async () => {
   const [cluster, uid] = await filled(['a'])
@@ -94,7 +97,7 @@ test('what a start finds damaged is lost at once, and known after the next start
   expect(await cluster.texts(cluster.handle('a', uid), COUNT, true)).toEqual([...allBut(30), ''])
 })
 
-test('what somebody has is his, and looked at when it comes back', async () => {
+test('what somebody has is his, and looked at when it comes back (REPAIR-3)', async () => {
   const [cluster, uid] = await filled(['a'])
   const queue = cluster.handle('a', uid)
   const sink = new TestSink(10)
@@ -194,7 +197,7 @@ test('each message waits for a mirror as long as any other, however long ago one
   expect(lost).toEqual([5, 6])
 })
 
-test('a mirror gets from its leader what is damaged on its own disk', async () => {
+test('a mirror gets from its leader what is damaged on its own disk (REPAIR-4)', async () => {
   const [cluster, uid] = await filled(['a', 'b'])
   damage(cluster, 'b', 7)
   const { directory, messageLog, disk } = cluster.node('b')

@@ -13,7 +13,7 @@ async function open() {
   return { cluster, uid, queue: cluster.handle('a', uid), owned: cluster.handle('b', uid) }
 }
 
-test('what was not settled when the lane broke is nacked, and requeued by the owner', async () => {
+test('what was not settled when the lane broke is nacked, and requeued by the owner (PEERCLIENT-1, PEERSERVER-3)', async () => {
   const { cluster, uid, queue, owned } = await open()
   const sink = new TestSink()
   consume(queue, sink)
@@ -60,7 +60,7 @@ test('settlements of before the break reach nothing after it', async () => {
   expect(cluster.node('b').messageLog.liveMessages).toBe(0)
 })
 
-test('settlements that were gathered when the lane broke are dropped', async () => {
+test('settlements that were gathered when the lane broke are dropped (PEERCLIENT-3)', async () => {
   const { cluster, uid, queue, owned } = await open()
   const sink = new TestSink()
   consume(queue, sink)
@@ -148,7 +148,7 @@ test('a transient queue goes with its node, and its consumers are told', async (
   expect(cluster.node('b').directory.localQueue(uid)).toBeUndefined()
 })
 
-test('a break that only one end noticed ends the session at both', async () => {
+test('a break that only one end noticed ends the session at both (PEERLANE-3)', async () => {
   for (const [noticed, other] of [
     [A, B],
     [B, A],
@@ -329,7 +329,7 @@ test.each(Object.keys(BREAKS))(
   60_000,
 )
 
-test('nodes of different histories exchange nothing, although their lane is up', async () => {
+test('nodes of different histories exchange nothing, although their lane is up (PEERLANE-5)', async () => {
   const { cluster } = await open()
   const isOpen = () => [
     cluster.node('a').directory.links.openLane(B) !== undefined,

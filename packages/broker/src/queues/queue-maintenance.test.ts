@@ -87,7 +87,7 @@ test('a paused queue with paged-out messages moves, stays paused, and has marked
   expect(await cluster.texts(cluster.handle('a', uid), texts.length)).toEqual(texts)
 })
 
-test('a quorum queue with two replicas delays its confirms during a move, and refuses publishes after a failure', async () => {
+test('a quorum queue with two replicas delays its confirms during a move, and refuses publishes after a failure (MIRROR-6)', async () => {
   const { cluster, uid, publish, commit } = await open({ ...QUORUM, 'x-quorum-initial-group-size': 2 })
   const tracker = new TestTracker()
   cluster.network.port('a').hold('b')

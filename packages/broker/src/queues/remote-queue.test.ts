@@ -96,7 +96,7 @@ test('a remote consumer gets messages in order and its acknowledgements reach th
   expect(cluster.node('b').messageLog.liveMessages).toBe(0)
 })
 
-test('a nack and then a get on one channel see each other', async () => {
+test('a nack and then a get on one channel see each other (PEERCLIENT-4)', async () => {
   const { cluster, queue } = await open()
   cluster.publish('a', [queue], 'one')
   cluster.publish('a', [queue], 'two')
@@ -109,7 +109,7 @@ test('a nack and then a get on one channel see each other', async () => {
   expect(cluster.node('b').messageLog.liveMessages).toBe(0)
 })
 
-test('a node settles only what it holds itself', async () => {
+test('a node settles only what it holds itself (PEERSERVER-2)', async () => {
   const { cluster, queue, owned, uid } = await open()
   cluster.publish('a', [queue], 'one')
   cluster.publish('a', [queue], 'two')
@@ -193,7 +193,7 @@ test('without a prefetch the window of messages is refilled as the sink takes th
   expect(sink.seen).toEqual(Array.from({ length: 5_000 }, (_, i) => `${i}`))
 })
 
-test('the window of bytes bounds what is under way', async () => {
+test('the window of bytes bounds what is under way (PEERSERVER-5)', async () => {
   const { cluster, queue, uid } = await open()
   const sink = new TestSink(0)
   consume(queue, sink, { prefetch: 1_000 })
@@ -381,7 +381,7 @@ test('an auto-delete queue goes with its last remote consumer', async () => {
   expect(cluster.node('b').metadata.metadata.queueByUid(uid)).toBeUndefined()
 })
 
-test('records for a queue that the owner has not heard of wait until it has', async () => {
+test('records for a queue that the owner has not heard of wait until it has (PEERSERVER-4)', async () => {
   const cluster = await QueueCluster.open('a', 'b')
   const known = cluster.handle('a', await cluster.declare('known', 'b'))
   cluster.node('b').metadata.isLagging = true
@@ -478,7 +478,7 @@ test('a peer whose log is behind stops the publishers of others', async () => {
   expect([opened, gate?.isShut]).toEqual([1, false])
 })
 
-test('a request without an answer ends at its deadline, and a late answer does no harm', async () => {
+test('a request without an answer ends at its deadline, and a late answer does no harm (PEERCLIENT-2)', async () => {
   const { cluster, queue, uid } = await open()
   cluster.publish('a', [queue], 'one')
   await cluster.quiet()

@@ -83,7 +83,7 @@ test('what the other history promoted has all that was confirmed while it was in
   expect(plan).toEqual({ keepFrom: 2 * EPOCH, dropFrom: 2 * EPOCH, comparedBelow: 2 * EPOCH })
 })
 
-test('of the last common epoch what came after the promoted one was put out is kept, and compared', () => {
+test('of the last common epoch what came after the promoted one was put out is kept, and compared (PLAN-1)', () => {
   const plan = planSalvage(LEFT, lost(SELF, [SELF], [], EPOCH + 300), found(OTHER, [epoch(2, 90, OTHER)]), SELF)
   expect(plan).toEqual({ keepFrom: EPOCH + 301, dropFrom: 2 * EPOCH, comparedBelow: 2 * EPOCH })
 })
@@ -93,7 +93,7 @@ test('where nobody knows what the promoted one had, all is kept and compared', (
   expect(plan).toEqual({ keepFrom: 0, dropFrom: 2 * EPOCH, comparedBelow: 2 * EPOCH })
 })
 
-test('what was numbered in an epoch that the other history has not leaves the log, and goes to a file', () => {
+test('what was numbered in an epoch that the other history has not leaves the log, and goes to a file (PLAN-3)', () => {
   const plan = planSalvage(LEFT, lost(SELF, [SELF], [epoch(2, 50, SELF)]), found(OTHER, []), SELF)
   expect(plan).toEqual({ keepFrom: 2 * EPOCH, dropFrom: 2 * EPOCH, comparedBelow: 2 * EPOCH })
   const back = planSalvage(LEFT, lost(OTHER, [OTHER, SELF], [epoch(2, 50, OTHER)]), found(SELF, []), SELF)

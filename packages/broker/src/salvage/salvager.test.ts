@@ -189,7 +189,7 @@ test('what was kept is published in its order, one file after the other, and its
   expect(await dependencies.files()).toEqual([])
 })
 
-test('what is refused is published again, what was confirmed behind it is not', async () => {
+test('what is refused is published again, what was confirmed behind it is not (SALVAGE-1)', async () => {
   const dependencies = new Dependencies()
   dependencies.declare('q')
   await dependencies.keep('1', ['a', 'b', 'c'])
@@ -218,7 +218,7 @@ test('a queue that does not answer is asked again, from the first message withou
   expect(await dependencies.files()).toEqual([])
 })
 
-test('messages wait for a durable queue of their name, and come soon after it is declared', async () => {
+test('messages wait for a durable queue of their name, and come soon after it is declared (SALVAGE-4)', async () => {
   const dependencies = new Dependencies()
   await dependencies.keep('1', ['a'])
   const salvager = await dependencies.start()
@@ -232,7 +232,7 @@ test('messages wait for a durable queue of their name, and come soon after it is
   expect(dependencies.taken).toEqual(['a'])
 })
 
-test('a mirror keeps its copy until who led the queue has published, and drops it then', async () => {
+test('a mirror keeps its copy until who led the queue has published, and drops it then (SALVAGE-3)', async () => {
   const dependencies = new Dependencies()
   dependencies.declare('q')
   await dependencies.keep('1', ['a'], { leader: TWO })
@@ -409,7 +409,7 @@ test('as configured, messages are shown and not published', async () => {
   await salvager.stop()
 })
 
-test('after a crash it goes on behind what was confirmed and noted', async () => {
+test('after a crash it goes on behind what was confirmed and noted (SALVAGE-2)', async () => {
   const dependencies = new Dependencies()
   dependencies.declare('q')
   await dependencies.keep('1', ['a', 'b', 'c'])

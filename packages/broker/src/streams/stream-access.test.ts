@@ -14,7 +14,7 @@ function subBatch(text: string, records: number): Buffer {
 }
 
 describe.each(['a', 'b', 'c'])('on node %s', (node) => {
-  test('the publishes of a turn form one chunk, and stored offsets leave no gap', async () => {
+  test('the publishes of a turn form one chunk, and stored offsets leave no gap (STREAM-4)', async () => {
     const cluster = await open()
     const reader = cluster.tail(node)
     await cluster.publish(node, 'x', 'y')
@@ -74,7 +74,7 @@ test('a named publisher is deduplicated across nodes, and its duplicates are con
   expect(await cluster.ask((done) => cluster.stream('c').tracked('sequence', 'p', done))).toBe(2n ** 63n)
 })
 
-test('a sub-batch has a chunk of its own, and an offset for each of its messages', async () => {
+test('a sub-batch has a chunk of its own, and an offset for each of its messages (PRODUCER-3)', async () => {
   const cluster = await open()
   const reader = cluster.tail('b')
   cluster.append('c', '', [

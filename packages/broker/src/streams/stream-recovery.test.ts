@@ -167,13 +167,13 @@ async function resendAfterDamage(cluster: StreamCluster): Promise<string[]> {
   return [await cluster.read('a'), await cluster.read('b')]
 }
 
-test('a damaged unconfirmed chunk is stored again although the other replica has restarted empty (7)', async () => {
+test('a damaged unconfirmed chunk is stored again although the other replica has restarted empty (STREAM-7)', async () => {
   const cluster = await StreamCluster.open('ab')
   await cluster.crash('b')
   expect(await resendAfterDamage(cluster)).toEqual(['0:unconfirmed', '0:unconfirmed'])
 })
 
-test('a damaged unconfirmed chunk is stored again although the other replica has a torn write (7)', async () => {
+test('a damaged unconfirmed chunk is stored again although the other replica has a torn write (STREAM-7)', async () => {
   const cluster = await StreamCluster.open('ab')
   await cluster.publish('a', 'x')
   await cluster.crash('b')
@@ -189,13 +189,13 @@ async function declaredWithout(names: string, late: string): Promise<StreamClust
   return cluster
 }
 
-test('a damaged unconfirmed chunk is stored again although the other replica crashed before it had files (9)', async () => {
+test('a damaged unconfirmed chunk is stored again although the other replica crashed before it had files (STREAM-9)', async () => {
   const cluster = await declaredWithout('ab', 'b')
   await cluster.crash('b')
   expect(await resendAfterDamage(cluster)).toEqual(['0:unconfirmed', '0:unconfirmed'])
 })
 
-test('the first publishes keep their order, and wait for an unreachable minority only until it leaves the sync set (9)', async () => {
+test('the first publishes keep their order, and wait for an unreachable minority only until it leaves the sync set (STREAM-9)', async () => {
   const cluster = await declaredWithout('abc', 'c')
   for (const text of 'xy') await cluster.publish('b', text)
   expect(await cluster.ask((done) => cluster.stream('b').status(done))).toMatchObject({ endOffset: 0 })

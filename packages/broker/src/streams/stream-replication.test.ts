@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { StreamCluster } from '../../test-support/stream-cluster.ts'
 import { rememberHistory } from '../salvage/lost-history.ts'
 
-test('a confirm and every reader wait for the sync of each replica in the sync set (2, 3)', async () => {
+test('a confirm and every reader wait for the sync of each replica in the sync set (STREAM-2, STREAM-3)', async () => {
   const cluster = await StreamCluster.open('abc')
   await cluster.publish('a', 'x')
   const readers = [...'abc'].map((node) => cluster.tail(node))
@@ -37,7 +37,7 @@ test('a slow minority leaves the sync set, and returns once it has caught up', a
   expect([cluster.syncSet('a'), await cluster.read('c')]).toEqual(['abc', '0:x'])
 })
 
-test('without a majority nothing is confirmed or read, and publishes are refused after a while', async () => {
+test('without a majority nothing is confirmed or read, and publishes are refused after a while (PRODUCER-2)', async () => {
   const cluster = await StreamCluster.open('abc')
   await cluster.publish('a', 'x')
   await cluster.crash('b')
@@ -56,7 +56,7 @@ test.each([
   ['no replica', ['b', 'c']],
   ['only the successor', ['c']],
   ['only the other replica', ['b']],
-])('a failover stores a publish once if %s has it (1, 4, 5)', async (_, lacking) => {
+])('a failover stores a publish once if %s has it (STREAM-1, STREAM-4, STREAM-5)', async (_, lacking) => {
   const cluster = await StreamCluster.open('abcd', { 'x-initial-cluster-size': 3 })
   const readers = [...'bcd'].map((node) => cluster.tail(node))
   await cluster.publish('d', 'x')
@@ -164,7 +164,7 @@ test('a new replica starts at the retention of the leader, through a narrow lane
 })
 
 test.each(['abc', 'ab'])(
-  'a chunk that is damaged before any replica has it is stored again by another leader, among %s (7)',
+  'a chunk that is damaged before any replica has it is stored again by another leader, among %s (STREAM-7)',
   async (running) => {
     const cluster = await StreamCluster.open('abc')
     await cluster.publish('a', 'x')
@@ -236,7 +236,7 @@ test('a chunk that is damaged on every replica is reported with its offsets and 
   expect([record.name, ranges]).toMatchObject(['s', [{ firstOffset: 1, endOffset: 2 }]])
 })
 
-test('damage that hides an epoch from the leader removes no intact copy (8)', async () => {
+test('damage that hides an epoch from the leader removes no intact copy (STREAM-8)', async () => {
   const cluster = await StreamCluster.open('abc')
   await cluster.publish('a', 'x-damaged')
   await cluster.seconds(1)
@@ -272,7 +272,7 @@ test('a leader that cannot open its log hands the stream to a replica, and copie
   expect(await cluster.read('a', 13)).toBe('13:x 14:y')
 })
 
-test('a replica that has not finished copying its unreadable log again does not lead (8)', async () => {
+test('a replica that has not finished copying its unreadable log again does not lead (STREAM-8)', async () => {
   const { cluster } = await corrupted('ab')
   cluster.hold('a', 'b')
   await cluster.seconds(12)
@@ -316,7 +316,7 @@ async function loseHistory(cluster: StreamCluster, name: string): Promise<void> 
   await rememberHistory(await disk.subdirectory('data'), history)
 }
 
-test('messages that only a lost history confirmed are republished once (6)', async () => {
+test('messages that only a lost history confirmed are republished once (6) (DIVERGED-2)', async () => {
   const cluster = await StreamCluster.open('abcde')
   await cluster.publish('a', 'x')
   for (const node of 'bcd') cluster.hold('a', node)
@@ -331,7 +331,7 @@ test('messages that only a lost history confirmed are republished once (6)', asy
   expect([diverged.files(), diverged.isMarked(cluster.uid)]).toEqual([[], false])
 })
 
-test('a stream that only the lost history had is republished into the stream of its name (6)', async () => {
+test('a stream that only the lost history had is republished into the stream of its name (STREAM-6)', async () => {
   const cluster = await StreamCluster.open('ab', { 'x-initial-cluster-size': 1 })
   await cluster.publish('a', 'lost')
   await cluster.crash('a')

@@ -74,7 +74,7 @@ function driverOf(changesEach: number) {
   return { time, node, driver, turns, snapshots }
 }
 
-test('what changes much is applied over several turns, in order and once', () => {
+test('what changes much is applied over several turns, in order and once (DRIVER-3)', () => {
   const { time, turns } = driverOf(2)
   time.advance(10)
   expect(turns.every((turn) => turn.length <= 3)).toBe(true)
@@ -88,7 +88,7 @@ test('one command is applied in one turn, whatever it changes', () => {
   expect(turns.map((turn) => turn.length)).toEqual(Array(COMMANDS).fill(1))
 })
 
-test('of two commands that change much the second waits for the next round, though it was committed later', () => {
+test('of two commands that change much the second waits for the next round, though it was committed later (DRIVER-6)', () => {
   const { time, node, driver, turns } = driverOf(1000)
   time.advance(10)
   turns.length = 0
@@ -169,7 +169,7 @@ test('the others hear of a commit before it is applied here: whoever asked for i
   expect(seen).toEqual(['entries', 'news', 'applied', 'answered'])
 })
 
-test('the disk writes while what was committed before is applied', () => {
+test('the disk writes while what was committed before is applied (DRIVER-3)', () => {
   const time = new ManualTime({ startMs: 0, soonIsTimer: true })
   const node = new RaftNode({
     id: 'a',

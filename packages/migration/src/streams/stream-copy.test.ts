@@ -55,7 +55,7 @@ async function start() {
   return { cluster, source, round, track }
 }
 
-test('offsets are translated across gaps, from either end, and wait for the copy', async () => {
+test('offsets are translated across gaps, from either end, and wait for the copy (COPY-2)', async () => {
   const { source, round } = await start()
   const offsets = { first: 10, middle: 21, inGap: 25, last: 32, beyond: 99, before: 3 }
   expect(await round(offsets)).toEqual({ first: 0, middle: 4, inGap: 4, last: 7, beyond: 7, pending: [] })
@@ -68,7 +68,7 @@ test('offsets are translated across gaps, from either end, and wait for the copy
   expect(await round({ last: 40 })).toMatchObject({ last: 8, pending: [] })
 })
 
-test('a copy that has lost its progress stores no message twice', async () => {
+test('a copy that has lost its progress stores no message twice (COPY-1)', async () => {
   const { cluster, source, round, track } = await start()
   await round()
   await track({ kind: 'state', name: 'warren-migration', value: undefined })
@@ -77,7 +77,7 @@ test('a copy that has lost its progress stores no message twice', async () => {
   expect(cluster.stream('a').committed.endOffset).toBe(9)
 })
 
-test('a translated offset does not pass a message that was published on Warren', async () => {
+test('a translated offset does not pass a message that was published on Warren (COPY-3)', async () => {
   const { cluster, source, round } = await start()
   await round()
   await cluster.publish('a', 'direct')
@@ -85,7 +85,7 @@ test('a translated offset does not pass a message that was published on Warren',
   expect(await round({ c: 41 })).toEqual({ c: 7, pending: [] })
 })
 
-test('the offset of a consumer that has moved is kept', async () => {
+test('the offset of a consumer that has moved is kept (COPY-4)', async () => {
   const { round, track } = await start()
   await round({ c: 10 })
   await track({ kind: 'offset', name: 'c', value: 6n })

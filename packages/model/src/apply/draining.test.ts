@@ -52,7 +52,7 @@ test('a queue leaves it as soon as a mirror is in step', () => {
   expect(queue()).toMatchObject({ leader: vole, syncSet: [vole, hare] })
 })
 
-test('it is given no mirror and no leadership until it is revived', () => {
+test('it is given no mirror and no leadership until it is revived (PLACE-7)', () => {
   replica.do(setDraining(vole, 1))
   replica.declareQueue('q2', { leader: mole })
   expect(queue('q2').mirrors).toEqual([hare])

@@ -240,7 +240,7 @@ function takes(type: ExchangeType, binding: BindingRecord, key: string): boolean
   return type === 'fanout' || binding.routingKey === '#' || binding.routingKey === key
 }
 
-test('any graph of exchanges routes as the definition does, before and after each change', () => {
+test('any graph of exchanges routes as the definition does, before and after each change (MODEL-5)', () => {
   const name = fc.constantFrom('x0', 'x1', 'x2', 'x3')
   const key = fc.constantFrom('a', 'b', '#')
   const edge = fc.record({ source: name, toExchange: fc.boolean(), target: fc.nat(3), key })

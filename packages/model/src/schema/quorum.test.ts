@@ -58,7 +58,7 @@ describe('a quorum queue', () => {
     expect(isBelowMinimum(queue(replica))).toBe(false)
   })
 
-  test('keeps a place for a node that is down when it is declared, which counts once it has been in step', () => {
+  test('keeps a place for a node that is down when it is declared, which counts once it has been in step (QUORUM-1, PLACE-8)', () => {
     const replica = mirroredCluster(...NODES)
     replica.do(nodeDown(vole, 1))
     replica.declareQueue('q', { arguments: QUORUM })

@@ -89,7 +89,7 @@ describe('a policy that comes, changes or goes', () => {
     expect(queue(replica)).toMatchObject({ epoch: 1, settings: { mirroring: undefined } })
   })
 
-  test('from all to exactly keeps the mirrors in step, then the oldest', () => {
+  test('from all to exactly keeps the mirrors in step, then the oldest (PLACE-2)', () => {
     const replica = cluster(hare, mole, vole, stoat)
     replica.declareQueue('q', { leader: mole })
     replica.do(ha(ALL))
@@ -115,7 +115,7 @@ describe('a policy that comes, changes or goes', () => {
     })
   })
 
-  test('with a list: a leader that is not listed stays until a listed mirror is in step', () => {
+  test('with a list: a leader that is not listed stays until a listed mirror is in step (PLACE-5)', () => {
     const replica = cluster(hare, mole, vole, stoat)
     replica.do(ha(nodes(hare, mole)))
     replica.declareQueue('q', { leader: hare })
@@ -160,7 +160,7 @@ describe('a node that comes or goes', () => {
     expect(placesOf(replica)).toEqual([mole, [vole], [mole]])
   })
 
-  test('is replaced in exactly, if another node runs, and is not taken back', () => {
+  test('is replaced in exactly, if another node runs, and is not taken back (PLACE-3)', () => {
     const replica = cluster()
     replica.do(ha(exactly(2)))
     replica.declareQueue('q', { leader: mole })
@@ -213,7 +213,7 @@ describe('a node that comes or goes', () => {
 })
 
 describe('a queue that is down', () => {
-  test('keeps its replicas whatever becomes of its policy, until it is back', () => {
+  test('keeps its replicas whatever becomes of its policy, until it is back (PLACE-1)', () => {
     const replica = cluster(hare, mole)
     replica.do(ha(ALL))
     replica.declareQueue('q', { leader: mole })

@@ -161,7 +161,7 @@ test('internal queues and groups that grow are spread', () => {
   for (const name of ['amq.delayed.x', 'q', 'converted']) expect(zonesOf(name).sort()).toEqual(['a', 'b', 'c'])
 })
 
-test('a mirrored queue moves back to a zone that was down', () => {
+test('a mirrored queue moves back to a zone that was down (PLACE-11)', () => {
   const replica = labelled(mirroredCluster('a1', 'a2', 'b1'))
   replica.do(exactly(2))
   replica.declareQueue('m', { leader: 'a1' })

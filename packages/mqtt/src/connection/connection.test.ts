@@ -153,7 +153,7 @@ test.each([true, false])('topic permissions apply, with disconnect_on_unauthoriz
   expect(await subscriber.messages()).toEqual(disconnects ? ['disconnect'] : [])
 })
 
-test('what a client sent before it closed its socket is processed after a wait', async () => {
+test('what a client sent before it closed its socket is processed after a wait (MQTTCONN-3)', async () => {
   const world = await MqttWorld.open(4)
   const subscriber = await world.subscriber('#')
   const client = world.attempt({ ...PERSISTENT, will: { topic: 'will', payload: 'gone' } })
@@ -164,7 +164,7 @@ test('what a client sent before it closed its socket is processed after a wait',
   expect(world.cluster.node().broker.connectionCount).toBe(1)
 })
 
-test('an alarm stops the reading of an incomplete message, and suspends the keep-alive', async () => {
+test('an alarm stops the reading of an incomplete message, and suspends the keep-alive (MQTTCONN-5)', async () => {
   const world = await MqttWorld.open(4)
   const client = await world.subscriber('t', 0, { keepalive: 1 })
   const { broker } = world.cluster.node()

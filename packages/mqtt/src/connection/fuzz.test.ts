@@ -36,7 +36,7 @@ const edits = fc.array(
 )
 
 test.each([4, 5] as const)(
-  'damaged input of version %d crashes nothing and disturbs no other client',
+  'damaged input of version %d crashes nothing and disturbs no other client (MQTTCONN-1)',
   async (version) => {
     const world = await MqttWorld.open(version)
     const bystander = await world.subscriber('#')

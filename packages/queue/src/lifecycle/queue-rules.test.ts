@@ -68,7 +68,7 @@ test('a full queue drops its first messages, the most urgent before all others',
   expect(log).toEqual(['2 overflow'])
 })
 
-test('what somebody can take at once does not count against the limit', () => {
+test('what somebody can take at once does not count against the limit (QUEUE-7)', () => {
   const { machine, log, publish, consume } = open({ messagesMax: 0 })
   consume(2)
   publish(3)
@@ -116,7 +116,7 @@ test('bytes are limited too', () => {
   expect([machine.isFullFor(5), machine.isFullFor(6)]).toEqual([false, true])
 })
 
-test('a short time to live does not wait behind a long one, and comes to nobody once it is over', () => {
+test('a short time to live does not wait behind a long one, and comes to nobody once it is over (QUEUE-6)', () => {
   const { machine, log, publish, consume } = open({ ttlMs: 100 })
   publish(1, { nowMs: 0 })
   publish(1, { ttlMs: 30, nowMs: 10 })
@@ -173,7 +173,7 @@ test('a message that comes back once too often has ended', () => {
   expect(log).toEqual(['1 deliveryLimit'])
 })
 
-test('what is to be dead-lettered is held until its letter is safe', () => {
+test('what is to be dead-lettered is held until its letter is safe (QUEUE-9)', () => {
   const { machine, log, publish, settle } = open({ isDeadLettering: true })
   publish(3)
   machine.get(0)

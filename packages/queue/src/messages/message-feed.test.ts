@@ -17,7 +17,7 @@ function feedOf(indexes: number[], isTable: boolean): MessageFeed {
   return new MessageFeed(isTable ? table : new OrderSource(order))
 }
 
-test('a feed reports each message until it has passed it on, once and in order', () => {
+test('a feed reports each message until it has passed it on, once and in order (FEED-1, FEED-2)', () => {
   const steps = fc.array(fc.record({ pass: fc.integer({ min: 1, max: 3000 }), remove: fc.nat(9000) }), { maxLength: 5 })
   const property = fc.property(fc.integer({ min: 2, max: 900 }), fc.boolean(), steps, (gap, isTable, drawn) => {
     let left = Array.from({ length: 9000 }, (_, i) => i + 1).filter((index) => index % gap !== 0)

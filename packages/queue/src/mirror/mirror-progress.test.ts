@@ -60,7 +60,7 @@ describe('the progress of a mirror', () => {
     expect(progress.isWanted).toBe(undefined)
   })
 
-  test('a break takes nothing back, and nothing new counts before the next fill', () => {
+  test('a break takes nothing back, and nothing new counts before the next fill (PROGRESS-1)', () => {
     const progress = new MirrorProgress()
     progress.opened(5)
     progress.compared(IndexRuns.of([]))

@@ -17,7 +17,7 @@ describe('a producer', () => {
     expect(fates(taken(1, 2, 5, 6), 8)).toBe('ttuuttnn')
   })
 
-  test('what lies before the oldest runs that are remembered is unknown', () => {
+  test('what lies before the oldest runs that are remembered is unknown (SEQUENCE-3)', () => {
     const producer = taken(...Array.from({ length: 20 }, (_, i) => 1 + 2 * i))
     expect(producer.fateOf(1)).toBe('unknown')
     expect(producer.fateOf(39)).toBe('taken')
@@ -78,7 +78,7 @@ describe('a table of producers', () => {
     expect([2, 3].map((incarnation) => table.admit('hare', incarnation).fateOf(1))).toEqual(['new', 'taken'])
   })
 
-  test('while messages are missing, only what both have is taken, and what the leader has is not new', () => {
+  test('while messages are missing, only what both have is taken, and what the leader has is not new (SEQUENCE-1, SEQUENCE-2, REPLICA-3)', () => {
     const leader = new ProducerTable(3)
     for (const sequence of [1, 2, 3, 6, 7, 8]) leader.admit('hare', 1).take(sequence, true)
     leader.admit('fox', 1).take(1, true)

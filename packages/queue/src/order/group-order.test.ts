@@ -75,7 +75,7 @@ class GroupedQueue {
   }
 }
 
-test('a group is at one consumer, others go on in parallel, and messages of none go anywhere', () => {
+test('a group is at one consumer, others go on in parallel, and messages of none go anywhere (ORDER-1)', () => {
   const queue = new GroupedQueue()
   queue.consume('a', 2)
   queue.consume('b', 2)
@@ -88,7 +88,7 @@ test('a group is at one consumer, others go on in parallel, and messages of none
   expect([queue.machine.groups?.groupCount, queue.machine.readyCount]).toEqual([1, 0])
 })
 
-test('what comes back comes before the rest of its group, to whoever has the group', () => {
+test('what comes back comes before the rest of its group, to whoever has the group (ORDER-2)', () => {
   const queue = new GroupedQueue()
   queue.consume('a', 1)
   queue.consume('b', 1)
@@ -100,7 +100,7 @@ test('what comes back comes before the rest of its group, to whoever has the gro
   expect(queue.pump()).toMatch(/^[ab]2$/)
 })
 
-test('a group whose message rests waits for it', () => {
+test('a group whose message rests waits for it (ORDER-3)', () => {
   const queue = new GroupedQueue()
   const retryDelays = { type: 'all', firstMs: 10, longestMs: 10, multiplier: undefined } as const
   queue.machine.applyRules({ ...NO_RULES, returnsMax: 5, retryDelays })

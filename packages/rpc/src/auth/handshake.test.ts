@@ -49,7 +49,7 @@ test('a dialer does not depend on the memory of the challenge after it has answe
   expect(here.step(message(there.step(proof)))).toMatchObject({ ok: true, value: { kind: 'open' } })
 })
 
-test('a listener refuses a dialer with another cookie', () => {
+test('a listener refuses a dialer with another cookie (HANDSHAKE-1)', () => {
   const here = dialer(wrong)
   const there = listener()
   const proof = message(here.step(message(there.step(here.hello))))
@@ -66,7 +66,7 @@ test('a dialer refuses a listener that cannot prove the cookie', () => {
   expect(here.step(welcome)).toMatchObject({ ok: false, error: { kind: 'cookieMismatch' } })
 })
 
-test("a dialer's proof is no proof on another stream", () => {
+test("a dialer's proof is no proof on another stream (HANDSHAKE-2)", () => {
   const here = dialer()
   const there = listener()
   const proof = message(here.step(message(there.step(here.hello))))
@@ -85,7 +85,7 @@ test("a dialer's own proof sent back does not pass for the listener's", () => {
   expect(here.step(reflected)).toMatchObject({ ok: false, error: { kind: 'cookieMismatch' } })
 })
 
-test('a change to any byte of the hello on its way breaks the handshake', () => {
+test('a change to any byte of the hello on its way breaks the handshake (HANDSHAKE-2)', () => {
   const here = dialer()
   for (let i = 0; i < here.hello.length; i++) {
     const changed = Buffer.from(here.hello)

@@ -207,7 +207,7 @@ test('a message beyond what is taken ends its stream, at either end', async () =
   expect([received.end?.code, ours.end?.code]).toEqual([status.RESOURCE_EXHAUSTED, status.RESOURCE_EXHAUSTED])
 })
 
-test('a dialer that goes away ends the stream at the server, once', async () => {
+test('a dialer that goes away ends the stream at the server, once (BYTES-1)', async () => {
   const ends: StreamEnd[] = []
   const port = await ourServer((stream) => {
     stream.listener = { onMessage: (message) => stream.send(message), onEnd: (end) => ends.push(end) }

@@ -54,7 +54,7 @@ test('a sender that fills the window is told to wait, and when there is room aga
   expect(a.data.events).toEqual(['up id-b', 'writable id-b'])
 })
 
-test('after a broken session nothing of it reaches the next one, and both sides see down before up', async () => {
+test('after a broken session nothing of it reaches the next one, and both sides see down before up (LANE-3, DATALINK-2)', async () => {
   const [a, b] = await pair()
   for (let i = 0; i < 100; i++) a.endpoint.data.send(b.peer.id, batchOf(`old ${i}`))
   a.endpoint.setIdentity({ ...a.identity, incarnation: 2 })
@@ -67,7 +67,7 @@ test('after a broken session nothing of it reaches the next one, and both sides 
   expect(a.data.events).toEqual(['up id-b', 'down id-b', 'up id-b'])
 })
 
-test('many broken sessions leave exactly one lane, with up and down in turn', async () => {
+test('many broken sessions leave exactly one lane, with up and down in turn (LANE-2)', async () => {
   const [a, b] = await pair()
   for (let incarnation = 2; incarnation < 12; incarnation++) {
     const [node, other] = incarnation % 2 === 0 ? [a, b] : [b, a]

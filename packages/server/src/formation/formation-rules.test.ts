@@ -22,7 +22,7 @@ test('the first of the sorted list founds the cluster once all others say that t
   expect(step(A, {})).toEqual({ kind: 'found', without: [] })
 })
 
-test('nobody else founds one, however long it takes', () => {
+test('nobody else founds one, however long it takes (FORMATION-1)', () => {
   const facts = { attempt: 1_000_000 }
   expect(step(B, { [A]: GONE, [C]: BLANK }, facts)).toEqual({
     kind: 'wait',
@@ -36,7 +36,7 @@ test('nobody else founds one, however long it takes', () => {
   })
 })
 
-test('the first waits for word of those that do not answer, so many attempts or for ever', () => {
+test('the first waits for word of those that do not answer, so many attempts or for ever (FORMATION-3)', () => {
   const peers = { [B]: GONE, [C]: BLANK }
   expect(step(A, peers, { attempt: 9 })).toEqual({
     kind: 'wait',
@@ -46,14 +46,14 @@ test('the first waits for word of those that do not answer, so many attempts or 
   expect(step(A, peers, { attempt: 1_000_000, retryLimit: Number.POSITIVE_INFINITY })).toMatchObject({ kind: 'wait' })
 })
 
-test('a node that answers and cannot be understood holds the first up for ever', () => {
+test('a node that answers and cannot be understood holds the first up for ever (FORMATION-2)', () => {
   expect(step(A, { [B]: STRANGE, [C]: GONE }, { attempt: 99 })).toEqual({
     kind: 'wait',
     text: 'peers with an incompatible cookie or protocol: rabbit@b',
   })
 })
 
-test('whoever hears of a cluster joins it, the first too, through a member that runs', () => {
+test('whoever hears of a cluster joins it, the first too, through a member that runs (FORMATION-4)', () => {
   const address = { host: 'c', clusterPort: 25672 }
   for (const self of [A, B]) {
     const other = self === A ? B : A

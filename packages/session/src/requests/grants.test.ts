@@ -195,7 +195,7 @@ test.each(REQUESTS)('%s needs: %s', async (_, permissions, act) => {
   expect(await attempt(needed)).toEqual([true])
 })
 
-test('a backend is asked once about a server-named queue', async () => {
+test('a backend is asked once about a server-named queue (REQUEST-3)', async () => {
   const { cluster, service, connect } = await open()
   const client = await connect()
   const names: string[] = []

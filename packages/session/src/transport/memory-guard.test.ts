@@ -66,7 +66,7 @@ test('stalled clients that share a body are all closed within a few checks', () 
   expect([closed, pool.pressure]).toEqual([Array(100).fill('stalled'), 'none'])
 })
 
-test('clients that keep the share full by reading do not starve a new one, and new ones take turns', () => {
+test('clients that keep the share full by reading do not starve a new one, and new ones take turns (GUARD-5)', () => {
   const { time, pool, closed, connect } = start()
   const readers = [0, 1, 2].map(() => connect('reader', []))
   for (const { output } of readers) output.sentBytes = 100 * MIB

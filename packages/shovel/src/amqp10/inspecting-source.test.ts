@@ -140,7 +140,7 @@ async function read(messages: readonly Message[], { isQuorum = true, isContested
 
 const ids = (count: number) => Array.from({ length: count }, (_, id) => id)
 
-test('returned messages with equal bodies each keep their own properties, and few attempts are used', async () => {
+test('returned messages with equal bodies each keep their own properties, and few attempts are used (INSPECT-1)', async () => {
   const messages = ids(30).map((id) => ({ id, count: 1 }))
   const moved = (await read(messages)).toSorted((one, other) => one.acknowledged - other.acknowledged)
   expect(moved).toMatchObject(ids(30).map((id) => ({ id, acknowledged: id, isAmqp10: true })))
@@ -164,7 +164,7 @@ test('the user properties of an MQTT message keep their order, although RabbitMQ
   expect(await read([{ id: 0, count: 0, names }])).toMatchObject([{ headers: names, isAmqp10: false }])
 })
 
-test('large messages that cannot be returned are moved in order before their batch is complete', async () => {
+test('large messages that cannot be returned are moved in order before their batch is complete (INSPECT-3)', async () => {
   const messages = ids(31).map((id) => ({ id, count: 0, bodyBytes: id < 15 ? 0 : 8 * 1_048_576 }))
   const moved = await read(messages, { deliveryLimit: 0 })
   expect(moved.map(({ acknowledged }) => acknowledged)).toEqual(ids(31))

@@ -498,7 +498,7 @@ function hereAt(log: MessageLog, position: Position): Buffer {
   return buffer.subarray(contentStart, contentEnd)
 }
 
-test('after any end the log holds a prefix of the appends, including all durable and previously recovered ones', async () => {
+test('after any end the log holds a prefix of the appends, including all durable and previously recovered ones (LOG-4)', async () => {
   let largest = 0
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const run = new Run(seed)

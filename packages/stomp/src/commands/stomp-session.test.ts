@@ -207,7 +207,7 @@ describe('messages', () => {
     expect(Object.keys(received)).toEqual(['destination', 'message-id', 'redelivered', 'a b', 'content-length'])
   })
 
-  test('receipts keep their order, and DISCONNECT waits for the disk', async () => {
+  test('receipts keep their order, and DISCONNECT waits for the disk (STOMP-1)', async () => {
     const { cluster, client, declare } = await start()
     await declare('q')
     cluster.node().disk.hold()
@@ -247,7 +247,7 @@ describe('messages', () => {
     expect(queues()).toHaveLength(2)
   })
 
-  test('a rejected message ends the receipts, or fails the DISCONNECT if it asked for none', async () => {
+  test('a rejected message ends the receipts, or fails the DISCONNECT if it asked for none (STOMP-2)', async () => {
     const { client, open, declare } = await start()
     await Promise.all([declare('q'), declare('full', FULL)])
     for (const [receipt, queue] of ['q', 'full', 'q'].entries())
@@ -333,7 +333,7 @@ describe('transactions', () => {
     ["another user's user-id", { destination: 'out', 'user-id': 'ann' }, ['ERROR precondition_failed']],
     ['an invalid header', { destination: 'out', priority: 'x' }, ['ERROR Invalid header', 'ERROR Bad transaction 1']],
     ['an invalid destination', { destination: '/x/y' }, ['ERROR Unknown destination', 'ERROR Bad transaction 1']],
-  ])('a COMMIT has no effect if one SEND has %s', async (_, refused, answers) => {
+  ])('a COMMIT has no effect if one SEND has %s (STOMP-3)', async (_, refused, answers) => {
     const { client, contents } = await start()
     client.send('SUBSCRIBE', { id: 1, destination: 'in', ack: 'client' }).send('SEND', { destination: 'in' }, 'm')
     const [{ headers }] = await client.frames()

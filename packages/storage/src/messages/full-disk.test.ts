@@ -41,7 +41,7 @@ test('a disk without room for a whole segment takes messages as long as it has r
   expect(await indexesOn(disk)).toBe(90)
 })
 
-test('a full disk is waited for', async () => {
+test('a full disk is waited for (SYNC-4)', async () => {
   const disk = new MemoryDisk()
   const { log, onFailure } = await open(disk)
   disk.bytesMax = SEGMENT_BYTES

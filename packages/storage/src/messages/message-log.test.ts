@@ -116,7 +116,7 @@ test('numbers above 32 bits survive', async () => {
   expect(found?.lastEpoch).toBe(4294967295)
 })
 
-test('durability is reported once per sync, up to the last append of that sync', async () => {
+test('durability is reported once per sync, up to the last append of that sync (SYNC-1, SYNC-2)', async () => {
   const disk = new MemoryDisk()
   const { log } = await open(disk)
   const reported: number[] = []
@@ -155,7 +155,7 @@ test('what nobody has asked to be written is not written behind what somebody ha
   expect(reported).toEqual([1, 3])
 })
 
-test('a message is readable while it is being written, and its memory stays until the write has ended', async () => {
+test('a message is readable while it is being written, and its memory stays until the write has ended (LOG-2)', async () => {
   const disk = new MemoryDisk()
   const { log } = await open(disk)
   disk.hold()
@@ -256,7 +256,7 @@ test('a record larger than a segment has a segment of its own, and order is kept
   ])
 })
 
-test('segments whose messages are gone are reused, and what they held stays gone', async () => {
+test('segments whose messages are gone are reused, and what they held stays gone (LOG-5, LOG-6)', async () => {
   const disk = new MemoryDisk()
   const { log } = await open(disk, { diskSlackBytes: Number.POSITIVE_INFINITY })
   append(log, 'kept', [SECOND, 1])
@@ -408,7 +408,7 @@ test('a shared message is not moved to another segment while nobody can say who 
   expect(contents(again.log, again.recovered)).toEqual({ 7: [], 8: [], 9: [[1, 'shared']] })
 })
 
-test('few live messages do not keep much memory', async () => {
+test('few live messages do not keep much memory (COMPACT-2, COMPACT-4)', async () => {
   const options = { diskSlackBytes: Number.POSITIVE_INFINITY, memorySlackBytes: 8192, segmentBytes: 1 << 20 }
   const { log } = await open(new MemoryDisk(), options)
   const kept: Position[] = []

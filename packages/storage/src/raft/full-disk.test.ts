@@ -25,7 +25,7 @@ function fill(disk: MemoryDisk): void {
   disk.bytesMax = 0
 }
 
-test('on a full disk there is still room for elections, and the log says that there is no more', async () => {
+test('on a full disk there is still room for elections, and the log says that there is no more (RAFTLOG-4)', async () => {
   const disk = new MemoryDisk()
   const { log, persist } = await open(disk)
   expect(await persist({ entries: [entry(1)] })).toBeUndefined()
@@ -114,7 +114,7 @@ test('a log that waits for room can be closed', async () => {
 })
 
 test.each(['an append', 'a compaction'])(
-  'after %s, a full disk has the spare space before the reserve',
+  'after %s, a full disk has the spare space before the reserve (RAFTLOG-5)',
   async (last) => {
     const disk = new MemoryDisk()
     const { log, persist, compact } = await open(disk, 3 * RESERVE_BYTES)

@@ -61,7 +61,7 @@ test('an entry takes the place of all from its index on', async () => {
   expect(again.entries).toEqual([entry(1, 1), entry(2, 2, 'other')])
 })
 
-test('a compaction keeps what follows the snapshot', async () => {
+test('a compaction keeps what follows the snapshot (RAFTLOG-1)', async () => {
   const disk = new MemoryDisk()
   const { log } = await RaftLog.open(disk, crc32)
   await persist(log, { entries: [entry(1, 1), entry(2, 1), entry(3, 1)], hardState: hardState(1, 'mole', 3) })

@@ -161,7 +161,7 @@ test('a replica refuses an invalid chunk or base', async () => {
   expect([replica.appendChunks(bytes), await replica.reset(bytes), replica.endIndex]).toEqual([false, false, 0])
 })
 
-test('compaction keeps the latest message of each key, and a deletion for a day, with little memory', async () => {
+test('compaction keeps the latest message of each key, and a deletion for a day, with little memory (KEYS-2)', async () => {
   const site = new TestStore()
   const store = await site.open({ compactionKeyBytes: 300 })
   const log = await store.openLog('s', { segmentBytes: 1000, compaction: { keyOf } })

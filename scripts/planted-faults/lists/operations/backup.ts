@@ -8,6 +8,7 @@ const FOLDER = 'packages/broker/src/backup'
 export const BACKUP_FAULTS: readonly PlantedFault[] = [
   {
     name: 'backup/misses-a-message-that-leaves',
+    rules: ['SNAPSHOT-2'],
     file: `${FOLDER}/node-snapshot.ts`,
     original: 'snapshot?.left(queue, index, position, ending)',
     faulty: '',
@@ -71,6 +72,7 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'backup/new-leader-trusts-an-unsafe-batch',
+    rules: ['RESTORE-1'],
     file: 'packages/broker/src/queues/notes/restore-notes.ts',
     original: 'count: Math.max(0, reached - first + 1)',
     faulty: 'count',
@@ -78,6 +80,7 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'backup/delivers-an-unsafe-batch',
+    rules: ['RESTORE-4', 'DELIVERY-7'],
     file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
     original: 'reach.ceiling = Math.min(reach.ceiling, lastIndex)',
     faulty: 'return',
@@ -85,6 +88,7 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'backup/forwards-an-unsafe-batch',
+    rules: ['RESTORE-3', 'FORWARD-2'],
     file: 'packages/broker/src/queues/resend/hand-on.ts',
     original: ' || isRestored(index)',
     faulty: '',

@@ -8,22 +8,26 @@ const INSPECTION = 'packages/shovel/src/amqp10/inspecting-source.test.ts'
 
 export const LINK_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('links', 'packages/shovel/src/carrying/recovery.ts', FAILING_SOURCE, {
-    'reconnects-with-full-prefetch': ['recovery.isWary ? 1 : prefetch', 'prefetch'],
-    'rejoins-a-stream-at-its-end': ['this.#nextOffset = streamOffset + 1', 'this.#nextOffset = undefined'],
+    'reconnects-with-full-prefetch': ['recovery.isWary ? 1 : prefetch', 'prefetch', 'RECONNECT-1'],
+    'rejoins-a-stream-at-its-end': [
+      'this.#nextOffset = streamOffset + 1',
+      'this.#nextOffset = undefined',
+      'RECONNECT-4',
+    ],
   }),
   ...faultsIn('links', 'packages/shovel/src/amqp10/amqp10-destination.ts', AMQP10, {
-    'takes-any-outcome-for-a-confirm': ['outcome === Code.accepted', 'outcome !== Code.received'],
+    'takes-any-outcome-for-a-confirm': ['outcome === Code.accepted', 'outcome !== Code.received', 'SHOVEL-2'],
   }),
   ...faultsIn('links', 'packages/shovel/src/amqp10/inspecting-source.ts', INSPECTION, {
-    'replaces-a-message-by-its-body': [' || !convertsTo(sections, address, properties)', ''],
+    'replaces-a-message-by-its-body': [' || !convertsTo(sections, address, properties)', '', 'INSPECT-5'],
   }),
   ...faultsIn('links', 'packages/shovel/src/carrying/carrier.ts', CONNECTION, {
-    'keeps-its-memory-charge': ['    this.#charge(0)\n', ''],
+    'keeps-its-memory-charge': ['    this.#charge(0)\n', '', 'SHOVEL-3'],
   }),
   ...faultsIn('links', 'packages/migration/src/verifying/carried-sums.ts', AMQP10, {
     'forgets-stored-losses': ['{ vanished: count }', '{ vanished: 0 * count }'],
   }),
   ...faultsIn('links', 'packages/migration/src/verify-migration.ts', AMQP10, {
-    'ignores-vanished-messages': ['sum.vanished - polled(sum)', '0 * sum.vanished'],
+    'ignores-vanished-messages': ['sum.vanished - polled(sum)', '0 * sum.vanished', 'VERIFY-3'],
   }),
 ]

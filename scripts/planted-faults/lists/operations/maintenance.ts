@@ -13,7 +13,7 @@ const RESUME = '  run: (context, _input, queue) => setPaused(context, queue, und
 
 export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('maintenance', 'packages/model/src/state/placement.ts', SIMULATION, {
-    'promotes-the-target-before-it-is-in-sync': ['if (!queue.syncSet.includes(to)) return current', ''],
+    'promotes-the-target-before-it-is-in-sync': ['if (!queue.syncSet.includes(to)) return current', '', 'PLACE-12'],
     'keeps-the-old-replica': ['isReplacing(move) ? withoutReplaced(led, move, index) : led', 'led'],
     'forgets-the-pause-in-a-failover': [
       '    leader: successor,\n',
@@ -27,7 +27,7 @@ export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...faultsIn('maintenance', 'packages/queue/src/queue-machine.ts', QUEUES, {
-    'delivers-while-paused': ['if (this.isPaused) return true', ''],
+    'delivers-while-paused': ['if (this.isPaused) return true', '', 'QUEUE-13'],
     'answers-a-get-while-paused': ['if (this.isPaused) return false', ''],
   }),
   ...faultsIn('maintenance', 'packages/broker/src/queues/peers/client/remote-consumer.ts', QUEUES, {

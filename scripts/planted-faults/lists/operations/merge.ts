@@ -10,7 +10,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'merge',
     'packages/cluster/src/partition/partition-merge.ts',
     'packages/cluster/src/partition/removed-side.test.ts',
-    { 'side-joins-after-forgetting-a-change': ['!isRemoved && wouldLoseChanges(host, answer)', 'false'] },
+    { 'side-joins-after-forgetting-a-change': ['!isRemoved && wouldLoseChanges(host, answer)', 'false', 'MERGE-1'] },
   ),
   ...faultsIn(
     'merge',
@@ -22,7 +22,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'late-node-restores-definitions': ['recent.sharedUpTo >= fork', 'false'],
   }),
   ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', 'test/sim/merge.test.ts', {
-    'conflict-restores-a-deleted-user': ['isAnotherUser ? undefined : overriding', 'undefined'],
+    'conflict-restores-a-deleted-user': ['isAnotherUser ? undefined : overriding', 'undefined', 'MERGE-2'],
     'conflict-restores-a-former-password': ['formerPasswords.includes(user.passwordHash)', 'false'],
   }),
   ...faultsIn('merge', 'packages/broker/src/salvage/salvager.ts', 'packages/broker/src/salvage/salvager.test.ts', {
@@ -45,7 +45,11 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'republishes-under-stricter-retention': ['hasDiverged ? lost.limits : undefined', 'undefined'],
   }),
   ...faultsIn('merge', 'packages/broker/src/streams/salvage/stored-copies.ts', STREAM_TEST, {
-    'id-alone-identifies-a-saved-message': ['copy.checksum === entryChecksum(entry, this.#crc32)', 'true'],
+    'id-alone-identifies-a-saved-message': [
+      'copy.checksum === entryChecksum(entry, this.#crc32)',
+      'true',
+      'REPUBLISH-1',
+    ],
   }),
   ...faultsIn('merge', 'packages/broker/src/streams/salvage/salvaged-ids.ts', STREAM_TEST, {
     'raised-sequence-discards-new-messages': [

@@ -166,8 +166,9 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'publishes-any-will': [
       'this.#check({ ...own.will, content: stamped ?? content }, ',
       'void ((decided) => decided({ ok: true, value: own.will }))(',
+      'WILL-4',
     ],
-    'copies-a-revoked-will': ['own?.isPermitted === true', 'own !== undefined'],
+    'copies-a-revoked-will': ['own?.isPermitted === true', 'own !== undefined', 'WILL-4'],
     'adopts-any-will': ['user?.isInternal !== true', 'true'],
   }),
   ...faultsIn('permissions/mqtt', 'packages/session/src/broker.ts', MQTT, {

@@ -17,6 +17,7 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'selectors/match-is-delivered-beyond-the-watermark',
+    rules: ['SELECT-5', 'QUEUE-8'],
     file: DISPATCH,
     original: "if (this.#isWithheld(consumer, cursor.matchedIndex, ready.takenPriority)) return 'blocked'",
     faulty: '',
@@ -24,6 +25,7 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'selectors/delivery-above-the-lowered-watermark-is-not-recorded',
+    rules: ['DELIVERY-3'],
     file: 'packages/queue/src/queue-machine.ts',
     original: 'if (index <= reach.lowest) return',
     faulty: 'if (index > 0) return',

@@ -286,7 +286,7 @@ test('a single active consumer that leaves while it subscribes again returns its
   expect(await received(successor)).toBe('a b c d e')
 })
 
-test('a single active consumer that resumes at a new leader waits for the messages of other holders', async () => {
+test('a single active consumer that resumes at a new leader waits for the messages of other holders (QUEUE-11)', async () => {
   const { cluster, uid, publish, consumer } = await open(SINGLE)
   const [cancelled, active] = [await consumer(c, 1), await consumer(b, 2)]
   await publish('a')
@@ -302,7 +302,7 @@ test('a single active consumer that resumes at a new leader waits for the messag
   expect(await received(active)).toBe('c')
 })
 
-test('a group continues with its holder when an earlier message of it is redelivered after a transfer', async () => {
+test('a group continues with its holder when an earlier message of it is redelivered after a transfer (CLAIM-5)', async () => {
   const { cluster, uid, publish, consumer } = await open(GROUPS)
   const holder = await consumer(c, 10)
   await publish('a1', 'a2', 'a3')
@@ -363,7 +363,7 @@ describe.each(Object.entries(UNSUBSCRIBED))('a channel that holds a message afte
     expect(await received(other)).toBe('a1 a2')
   })
 
-  test.each(Object.keys(CHANGES))('keeps its group across %s', async (change) => {
+  test.each(Object.keys(CHANGES))('keeps its group across %s (CLAIM-2, CLAIM-3)', async (change) => {
     const scene = await held()
     const { cluster, holder, other } = scene
     await CHANGES[change]?.(scene)

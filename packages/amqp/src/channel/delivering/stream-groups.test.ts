@@ -81,7 +81,7 @@ describe('a group on a stream', () => {
     expect([await second.bodies(), await first.bodies()]).toEqual(['b', ''])
   })
 
-  test('requeued messages come again in order, before later ones', async () => {
+  test('requeued messages come again in order, before later ones (GROUPFEED-2)', async () => {
     const member = await join({}, { prefetch: 3 })
     await publishAll(publisher, 's', 'a b c d')
     await member.take()
@@ -209,7 +209,7 @@ describe('a group on three nodes', () => {
     expect(await holder.bodies()).toBe('a')
   })
 
-  test('a member that left while its node was disconnected does not block the group', async () => {
+  test('a member that left while its node was disconnected does not block the group (GROUP-5)', async () => {
     const holder = await join({}, { node: 'b' })
     const waiting = await join({}, { node: 'c' })
     cluster.network.break('a', 'b')

@@ -243,7 +243,7 @@ test.each<[string, Method, string]>([
   )
 })
 
-test('what another node has declared a moment ago is found here', async () => {
+test('what another node has declared a moment ago is found here (REQUEST-1)', async () => {
   const cluster = await BrokerCluster.open(['a', 'b'])
   const [here, there] = [await cluster.open('a'), await cluster.open('b')]
   await here.channel(1)

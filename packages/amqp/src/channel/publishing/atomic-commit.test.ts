@@ -66,7 +66,7 @@ describe.each([
   ['three nodes', { in: 'a', first: 'b', second: 'c' }],
   ['mirrors', { in: 'bc', first: 'ab', second: 'ca' }],
 ])('with the queues on %s', (_, places) => {
-  test('a commit that a full queue refuses has no effect, and can be repeated', async () => {
+  test('a commit that a full queue refuses has no effect, and can be repeated (COMMIT-1)', async () => {
     const { put, begin, drain } = await open(places, { second: ONE_MESSAGE })
     await put('in', 'order')
     await put('second', 'filler')
@@ -213,7 +213,7 @@ test('of two consumers that received the same message, only one publishes its re
   expect(await drain('in', 'out')).toEqual(['out: result'])
 })
 
-test('a commit succeeds once, at whichever step the leaders change', async () => {
+test('a commit succeeds once, at whichever step the leaders change (COMMIT-5)', async () => {
   for (let steps = 0, isAnswered = false; !isAnswered; steps += 1) {
     const { cluster, put, begin, drain, uidOf } = await open({ in: 'bc', out: 'cb' })
     await put('in', 'order')
@@ -264,7 +264,7 @@ test('a commit on one node stays in one segment of the log, even beyond its end,
   expect(method).toMatchObject({ messageCount: 2 })
 })
 
-test('a commit whose coordinator does not respond closes the connection, and still takes effect as a whole', async () => {
+test('a commit whose coordinator does not respond closes the connection, and still takes effect as a whole (COMMIT-2)', async () => {
   const { cluster, begin, drain } = await open({ first: 'b', second: 'c' })
   const client = await begin(undefined, ['first', 'second'])
   cluster.node('b').disk.hold()

@@ -41,7 +41,7 @@ test('what settles in order in one turn is one acknowledgement', () => {
   expect(announced()).toEqual([])
 })
 
-test('a single one is not multiple, unroutable is acknowledged, and all parts are awaited', () => {
+test('a single one is not multiple, unroutable is acknowledged, and all parts are awaited (CONFIRM-1)', () => {
   const { tracker, announced } = open()
   tracker.expect(1, 0)
   expect(announced()).toEqual(['ack 1'])
@@ -68,7 +68,7 @@ test('a slow publish does not hold back the later ones, and is covered once it s
   expect(tracker.unconfirmedCount).toBe(0)
 })
 
-test('a refused publish is nacked by itself, before an acknowledgement that would cover it', () => {
+test('a refused publish is nacked by itself, before an acknowledgement that would cover it (CONFIRM-3)', () => {
   const { tracker, announced } = open()
   for (let seqNo = 1; seqNo <= 6; seqNo += 1) tracker.expect(seqNo, seqNo === 2 ? 2 : 1)
   tracker.partFailed(2)
@@ -91,7 +91,7 @@ test('what has settled when the channel ends is told, what settles later is not'
   expect(announced()).toEqual(['ack 1'])
 })
 
-test('random orders tell each publish exactly once, as it ended', () => {
+test('random orders tell each publish exactly once, as it ended (CONFIRM-2)', () => {
   const { tracker, announced } = open()
   let state = 12345
   const random = (below: number): number => {

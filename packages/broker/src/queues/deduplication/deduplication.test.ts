@@ -112,7 +112,7 @@ test('of so many ids the oldest go', async () => {
   expect(await drain()).toBe('a')
 })
 
-test('ids that are over leave no notes behind', async () => {
+test('ids that are over leave no notes behind (DEDUP-3)', async () => {
   const { cluster, uid, publish, drain } = await open({ ...ON, 'x-cache-ttl': 10 })
   for (let i = 0; i < 100; i += 1) publish(`m${i}`, i)
   await drain()

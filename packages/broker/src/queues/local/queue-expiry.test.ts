@@ -107,7 +107,7 @@ test('who gets from a queue that expires just then has no message of it, but lea
   expect(received.error).toBe('notFound')
 })
 
-test('without a majority nobody uses a queue that has expired, for it may go at any time; it goes when there is one', async () => {
+test('without a majority nobody uses a queue that has expired, for it may go at any time; it goes when there is one (DELETE-2)', async () => {
   const { cluster, uid, after, isThere } = await expiring(['a'])
   const queue = cluster.handle('a', uid)
   cluster.publish('a', [queue], 'one')
@@ -124,7 +124,7 @@ test('without a majority nobody uses a queue that has expired, for it may go at 
   expect(isThere()).toBe(false)
 })
 
-test('a leader that has been replaced lets no queue expire, however late it hears of that', async () => {
+test('a leader that has been replaced lets no queue expire, however late it hears of that (DELETE-1)', async () => {
   const { cluster, uid, after, isThere } = await expiring(['a', 'b'])
   cluster.shared.commit({
     kind: 'setPolicy',

@@ -31,7 +31,7 @@ function isLoading(cluster: QueueCluster, node: string, uid: QueueUid): boolean 
   return present(cluster.node(node).directory.localQueue(uid)).machine.stored.unloaded !== undefined
 }
 
-test('a publish between two slices follows the backlog, and a get waits for both', async () => {
+test('a publish between two slices follows the backlog, and a get waits for both (QUEUE-12)', async () => {
   const { cluster, uid, move, drain } = await filled()
   move('b')
   const tracker = new TestTracker()

@@ -147,21 +147,24 @@ describe.each(CHANGES)('after a %s', (change) => {
   })
 })
 
-test.each(['restart', 'transfer'] as const)('the order holds when messages die before each %s', async (change) => {
-  const { queue, notes, pass, deliver, changeLeader, unblock } = await open(change)
-  const texts = numbered(600)
-  for (let from = 0; from < texts.length; from += 150) {
-    const indexes = await deliver(texts.slice(from, from + 150).reverse())
-    for (const index of indexes.toReversed()) queue().settle(index, 'discard')
-    await changeLeader()
-    await pass(5_000)
-  }
-  expect(notes()).toHaveLength(3)
-  expect(await unblock()).toEqual(rejected(texts))
-  expect(notes()).toEqual([])
-})
+test.each(['restart', 'transfer'] as const)(
+  'the order holds when messages die before each %s (DEADNOTE-1)',
+  async (change) => {
+    const { queue, notes, pass, deliver, changeLeader, unblock } = await open(change)
+    const texts = numbered(600)
+    for (let from = 0; from < texts.length; from += 150) {
+      const indexes = await deliver(texts.slice(from, from + 150).reverse())
+      for (const index of indexes.toReversed()) queue().settle(index, 'discard')
+      await changeLeader()
+      await pass(5_000)
+    }
+    expect(notes()).toHaveLength(3)
+    expect(await unblock()).toEqual(rejected(texts))
+    expect(notes()).toEqual([])
+  },
+)
 
-test('a message that the target has taken is not dead-lettered again by the next leader', async () => {
+test('a message that the target has taken is not dead-lettered again by the next leader (DEADNOTE-2)', async () => {
   const { cluster, target, queue, pass, deliver, changeLeader, unblock } = await open('transfer')
   for (const index of await deliver(numbered(3))) queue().settle(index, 'discard')
   await pass(20)
@@ -171,7 +174,7 @@ test('a message that the target has taken is not dead-lettered again by the next
   expect(await unblock()).toEqual(rejected(['m1', 'm2']))
 })
 
-test('a message that dies while the notes are replayed in slices waits behind the others', async () => {
+test('a message that dies while the notes are replayed in slices waits behind the others (DEADNOTE-4)', async () => {
   const declared = { 'x-max-length-bytes': 100_000, 'x-overflow': 'reject-publish-dlx' }
   const { cluster, queue, local, deliver, changeLeader, unblock } = await open('transfer', declared)
   for (const index of await deliver(numbered(600))) queue().settle(index, 'discard')

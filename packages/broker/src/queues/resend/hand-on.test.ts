@@ -145,7 +145,7 @@ describe('a leader that passes its queue on', () => {
     expect(answers).toEqual([false])
   })
 
-  test('nacks what only a leader that has been replaced too could tell of', async () => {
+  test('nacks what only a leader that has been replaced too could tell of (FORWARD-1)', async () => {
     const opened = await open()
     const { cluster, client, pass } = opened
     await publishUnsafe(opened, 'two', 'three')
@@ -163,7 +163,7 @@ describe('a leader that passes its queue on', () => {
 
   // `c` sends it before it knows of the mirrors, and what follows straight to the next leader.
   test.each([true, false])(
-    'puts nothing behind what followed it, unless it were lost (confirms: %s)',
+    'puts nothing behind what followed it, unless it were lost (confirms: %s) (FORWARD-3)',
     async (isConfirming) => {
       const opened = await open(isConfirming, [], c)
       const { cluster, client, pass } = opened

@@ -80,7 +80,7 @@ async function contents(cluster: BrokerCluster, node = 'b'): Promise<string[]> {
 }
 
 describe('publishes of another node to a mirrored queue', () => {
-  test('what had no confirm when the leader was lost is sent to the next one, and is there once, in order', async () => {
+  test('what had no confirm when the leader was lost is sent to the next one, and is there once, in order (RESEND-2)', async () => {
     const { cluster, client } = await open()
     await publish(client, 'one')
     await client.all()
@@ -155,7 +155,7 @@ describe('publishes of another node to a mirrored queue', () => {
     expect(answers(await client.all())).toBe('nack 2')
   })
 
-  test('a leader that does not come is not waited for for ever', async () => {
+  test('a leader that does not come is not waited for for ever (RESEND-1)', async () => {
     const { cluster, client } = await open()
     await lose(cluster, a)
     cluster.shared.isUnavailable = true
@@ -236,7 +236,7 @@ describe('publishes of another node to a mirrored queue', () => {
     expect(redelivered(await consumer.all())).toEqual([true, false])
   })
 
-  test('that the queue has no mirrors any more the publisher may know before the leader does', async () => {
+  test('that the queue has no mirrors any more the publisher may know before the leader does (RESEND-4)', async () => {
     const { cluster, client } = await open()
     await publish(client, 'one')
     cluster.node('a').metadata.isLagging = true

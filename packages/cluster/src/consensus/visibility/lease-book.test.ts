@@ -27,7 +27,7 @@ test('seen is what everybody with a lease has applied, this node too', () => {
   expect(book.visibleIndex).toBe(6)
 })
 
-test('after an election everybody may have a lease, for as long as one lasts and a little longer', () => {
+test('after an election everybody may have a lease, for as long as one lasts and a little longer (VISIBLE-3)', () => {
   const book = bookOf({ hasPredecessor: true })
   expect(book.advance(9, [b], LEASE_MS)).toBe(false)
   expect(book.advance(9, [b], LEASE_MS * 1.2)).toBe(true)
@@ -47,7 +47,7 @@ test('a member that applies nothing is waited for until its lease ends, however 
   expect(book.advance(8, [b], LEASE_MS * 1.2)).toBe(true)
 })
 
-test('who lacks what was answered without it gets no lease, but is waited for from then on', () => {
+test('who lacks what was answered without it gets no lease, but is waited for from then on (VISIBLE-4)', () => {
   const book = bookOf({ hasPredecessor: false })
   book.advance(8, [b], 0)
   book.reported(b, report(7), true)

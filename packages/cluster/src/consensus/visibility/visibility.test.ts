@@ -31,7 +31,7 @@ function isAppend(message: ControlMessage): boolean {
   return message.kind === 'raft' && message.message.kind === 'appendEntries'
 }
 
-test('whoever is told of a change is told when every node shows it', () => {
+test('whoever is told of a change is told when every node shows it (VISIBLE-1)', () => {
   const { cluster, nodes } = threeNodes()
   for (const [i, proposer] of nodes.entries()) {
     const name = `v${i}`
@@ -42,7 +42,7 @@ test('whoever is told of a change is told when every node shows it', () => {
   }
 })
 
-test('a node that gets nothing holds answers up until it may not serve any more', () => {
+test('a node that gets nothing holds answers up until it may not serve any more (VISIBLE-2)', () => {
   const test = threeNodes()
   const { cluster, nodes } = test
   const [leader, proposer, deaf] = nodes
@@ -103,7 +103,7 @@ test('of two disc nodes each may serve when the link between them is cut: nothin
   }
 })
 
-test('who has not been heard of for the length of a lease does not serve before it has paused', () => {
+test('who has not been heard of for the length of a lease does not serve before it has paused (VISIBLE-2)', () => {
   const test = threeNodes({ handling: { kind: 'pauseMinority' } })
   const { cluster, nodes } = test
   const [, , cutOff] = nodes

@@ -82,7 +82,7 @@ function allBut(...indexes: readonly number[]): readonly number[] {
   return Array.from({ length: COUNT }, (_, i) => i + 1).filter((index) => !indexes.includes(index))
 }
 
-test('a message that is damaged on disk never comes back from there, and those beside it do', async () => {
+test('a message that is damaged on disk never comes back from there, and those beside it do (DAMAGE-1, DAMAGE-2, PAGING-3)', async () => {
   const disk = new MemoryDisk()
   const { log, onFailure } = await open(disk, 0)
   const positions = await fill(log)

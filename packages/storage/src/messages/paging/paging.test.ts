@@ -100,7 +100,7 @@ test('compaction moves a huge message to a new segment without copying it in mem
 })
 
 test.each([true, false])(
-  'contents beyond the budget leave memory, and come back as they were (durable: %s)',
+  'contents beyond the budget leave memory, and come back as they were (durable: %s) (PAGING-1)',
   async (isDurable) => {
     const { log, onFailure } = await open(new MemoryDisk(), 4 * PAGE_BYTES)
     const positions = await fill(log, 1, 500, isDurable)

@@ -27,7 +27,7 @@ test('a buffer is not reused until every view of it is unpinned', () => {
   expect(spares.take(MIB).buffer === first.buffer).toBe(true)
 })
 
-test('spares are freed when a whole period has not needed them, and pinned memory is not', () => {
+test('spares are freed when a whole period has not needed them, and pinned memory is not (POOL-3)', () => {
   const pool = new BufferPool()
   const taken = Array.from({ length: 6 }, () => pool.take(8 * MIB))
   const freed = () => taken.filter(({ buffer }) => buffer.detached).length

@@ -117,7 +117,7 @@ function swap(values: number[], i: number, j: number): void {
   values[j] = value
 }
 
-test('in whatever order messages go, the disk takes at most twice what is left and two segments', async () => {
+test('in whatever order messages go, the disk takes at most twice what is left and two segments (COMPACT-5)', async () => {
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     await new Run(seed).go().catch((error: unknown) => {
       throw new Error(`seed ${seed}`, { cause: error })

@@ -56,7 +56,7 @@ test('pages of the usual size are read back, too', async () => {
   await log.close()
 })
 
-test('a summary that is damaged, or of another segment, counts for nothing', async () => {
+test('a summary that is damaged, or of another segment, counts for nothing (SUMMARY-2)', async () => {
   const disk = new MemoryDisk()
   const queues = await fillWithSummaries(disk)
   const [first = '', second = '', third = ''] = summariesOn(disk)

@@ -106,7 +106,7 @@ test('a leader that was replaced, and hears of it only when it leads again, take
   expect(queue?.notes.get(DELIVERED_NOTE)).toBeUndefined() // DELIVERY-2
 })
 
-test('whenever the process dies, what has gone out is marked', async () => {
+test('whenever the process dies, what has gone out is marked (DELIVERY-1)', async () => {
   const { cluster, uid, queue } = await open()
   await publish(cluster, uid, 12)
   const left: MemoryDisk[] = []
@@ -165,7 +165,7 @@ async function maintain(cluster: QueueCluster): Promise<void> {
 }
 
 describe.each(Object.entries(ENDS))('a node that delivers on a full disk and is %s', (_name, end) => {
-  test.each([0, 1, 2])('marks the delivered messages, also after %i more starts', async (starts) => {
+  test.each([0, 1, 2])('marks the delivered messages, also after %i more starts (LAG-1)', async (starts) => {
     const { cluster, uid, disk } = await deliverOnFullDisk()
     await maintain(cluster)
     const ended = end(cluster)
@@ -246,7 +246,7 @@ describe('a mirrored queue', () => {
     expect(await cluster.texts(cluster.handle(c, uid), 6)).toEqual(['m0*', 'm1*', 'm2*', 'm3', 'm4', ''])
   })
 
-  test('hands out nothing that its mirror in step does not know of', async () => {
+  test('hands out nothing that its mirror in step does not know of (REPLICA-4)', async () => {
     const { cluster, uid, queue } = await mirrored()
     await publish(cluster, uid, 2)
     cluster.network.port(a).hold(b)

@@ -26,22 +26,25 @@ async function rest(cluster: QueueCluster): Promise<void> {
   expect(cluster.node('a').messageLog.hasPagedOut).toBe(true)
 }
 
-test.each([true, false])('a consumer gets what is only on disk, in order (persistent: %s)', async (isPersistent) => {
-  const cluster = await QueueCluster.paging('a')
-  const queue = cluster.handle('a', await cluster.declare('q', 'a'))
-  await fill(cluster, queue, isPersistent)
-  const sink = new TestSink(120)
-  consume(queue, sink)
-  await cluster.quiet()
-  expect(sink.seen).toEqual(names.slice(0, 120))
+test.each([true, false])(
+  'a consumer gets what is only on disk, in order (persistent: %s) (QUEUE-10)',
+  async (isPersistent) => {
+    const cluster = await QueueCluster.paging('a')
+    const queue = cluster.handle('a', await cluster.declare('q', 'a'))
+    await fill(cluster, queue, isPersistent)
+    const sink = new TestSink(120)
+    consume(queue, sink)
+    await cluster.quiet()
+    expect(sink.seen).toEqual(names.slice(0, 120))
 
-  for (const index of sink.indexes.slice(50)) queue.settle(index, 'requeue')
-  await rest(cluster)
-  const next = new TestSink()
-  consume(queue, next)
-  await cluster.quiet()
-  expect(next.seen).toEqual([...names.slice(50, 120).map((name) => `${name}*`), ...names.slice(120)])
-})
+    for (const index of sink.indexes.slice(50)) queue.settle(index, 'requeue')
+    await rest(cluster)
+    const next = new TestSink()
+    consume(queue, next)
+    await cluster.quiet()
+    expect(next.seen).toEqual([...names.slice(50, 120).map((name) => `${name}*`), ...names.slice(120)])
+  },
+)
 
 test('what a consumer without a prefetch limit holds of a backlog is on disk only', async () => {
   const cluster = await QueueCluster.paging('a')
