@@ -49,7 +49,7 @@ console.log(`seed ${seed}: ${sample.length} of ${possible.length} possible mutat
 if (flags.list) for (const number of numbers) console.log(describe(number))
 else {
   // A signal would otherwise skip the exit handler, which ends the runners and removes the copy.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => process.exit(130))
   process.exit(report(await testSample()) ? 0 : 1)
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { PLANTED_FAULTS } from '../planted-faults/lists/index.ts'
 import { labelsIn, rulesDefinedIn } from '../rules/rule-labels.ts'
 
-const SOURCES = 'packages/{broker,session,storage,model,backup}/src/**/*.ts'
+const SOURCES = 'packages/{broker,session,mqtt-state,storage,model,backup}/src/**/*.ts'
 const NOT_PRODUCT = /\.(?:test|arbitrary)\.ts$|\/generated\//
 
 /** The safety code is every file of `SOURCES` that states or cites a labelled rule, or that has a planted fault. */
