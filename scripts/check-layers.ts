@@ -106,6 +106,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'amqp',
     'mqtt',
     'mqtt-state',
+    'server/lifecycle',
     'testkit/fakes',
     'testkit/ledger',
   ],
@@ -130,6 +131,8 @@ const WITH_NODE_MODULES = new Set([
 ])
 /** Only the simulator's command line and its tests touch the operating system. */
 const NODE_MODULE_FILES = new Set(['packages/sim/src/main.ts'])
+/** The simulator runs this part of the server. */
+const PURE_FOLDER = 'packages/server/src/lifecycle/'
 /** `.arbitrary.ts`: generators of random values for property tests. */
 const TEST_FILE = /\.(?:test|arbitrary)\.ts$/
 const SECOND_ENTRY_POINTS = new Set([
@@ -137,6 +140,7 @@ const SECOND_ENTRY_POINTS = new Set([
   '@warren/config/plugins',
   '@warren/rpc/client',
   '@warren/operations/types',
+  '@warren/server/lifecycle',
   '@warren/server/stored-queues',
 ])
 const IMPORT =
@@ -217,7 +221,8 @@ function checkFile(name: string, file: string, allowed: readonly string[], manif
   const shown = relative(root, file)
   const text = readFileSync(file, 'utf8')
   const isProduct = name !== 'testkit' && shown.startsWith(`packages/${name}/src/`) && !TEST_FILE.test(file)
-  const isPure = isProduct && !WITH_NODE_MODULES.has(name) && !NODE_MODULE_FILES.has(shown)
+  const mayUseNode = (WITH_NODE_MODULES.has(name) && !shown.startsWith(PURE_FOLDER)) || NODE_MODULE_FILES.has(shown)
+  const isPure = isProduct && !mayUseNode
   if (isPure && IMPURE_MEMBERS.test(text))
     problems.push(`${shown}: a pure package uses no Math.random or globals of the process`)
   for (const specifier of specifiersIn(text)) {

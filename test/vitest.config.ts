@@ -13,7 +13,7 @@ const MOCKING = [
   'packages/node-files/src/node-registry.test.ts',
   'packages/control/src/commands/links/migrate-command.test.ts',
   'packages/control/src/control-commands.test.ts',
-  'packages/platform/src/sockets/fence.test.ts',
+  'packages/server/src/lifecycle/fence.test.ts',
 ]
 /** These measure the heap, which would shrink when it frees what other test files have left. */
 const HEAP = ['packages/mqtt/src/heap-charges.test.ts']

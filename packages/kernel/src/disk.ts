@@ -73,3 +73,15 @@ export interface Disk {
   /** Resolves when it is worth retrying after a `DiskFullError`. Meanwhile the node logs that the disk is full. */
   waitForSpace(missing: DiskFullError): Promise<void>
 }
+
+/** Retries `change` while the disk is full, without a deadline. */
+export async function retryWhileFull<T>(disk: Pick<Disk, 'waitForSpace'>, change: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await change()
+    } catch (error) {
+      if (!(error instanceof DiskFullError)) throw error
+      await disk.waitForSpace(error)
+    }
+  }
+}

@@ -5,7 +5,7 @@ export { MinHeap } from './collections/min-heap.ts'
 export { NumberMap } from './collections/number-map.ts'
 export { NumberRing } from './collections/number-ring.ts'
 export { type PositionBatch, PositionTable } from './collections/position-table.ts'
-export { type Disk, type DiskDone, type DiskFile, DiskFullError, UnreadableError } from './disk.ts'
+export { type Disk, type DiskDone, type DiskFile, DiskFullError, retryWhileFull, UnreadableError } from './disk.ts'
 export * from './ids.ts'
 export { type Log, type LogFields, SILENT_LOG } from './log.ts'
 export {

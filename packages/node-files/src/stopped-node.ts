@@ -5,7 +5,7 @@ import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { LOCK_FILE, lifeOf, parseHolder } from './directory-lock.ts'
 import { textOf } from './file-claim.ts'
 
-/** Written by the server (packages/server/src/membership/identity.ts). */
+/** Written by the server (packages/server/src/lifecycle/identity-file.ts). */
 const IDENTITY_FILE = 'node.json'
 
 export interface StoppedNode {

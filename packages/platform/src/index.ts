@@ -1,7 +1,7 @@
 /** Node.js adapters: clock, disk, TLS, HTTP client, logging, heap and resources. */
 
 export { decompress } from './compression/decompress.ts'
-export { diskAdvice, errorWithAdvice, fullDiskBootFailure, retryWhileFull, withPath } from './disk/disk-errors.ts'
+export { diskAdvice, errorWithAdvice, withPath } from './disk/disk-errors.ts'
 export { MemoryDisk } from './disk/memory-disk.ts'
 export { NodeDisk } from './disk/node-disk.ts'
 export { START_RESERVE_FILE, StartReserve } from './disk/start-reserve.ts'
@@ -22,7 +22,6 @@ export { freeDiskSpace } from './resources/free-disk-space.ts'
 export { LoopMonitor } from './resources/loop-monitor.ts'
 export { memoryUsage, residentBytes } from './resources/process-memory.ts'
 export { enlargeThreadPool, poolThreads } from './resources/thread-pool.ts'
-export { Fence } from './sockets/fence.ts'
 export { accepts, NETWORK_ERRORS, openWhenFree, resolves } from './sockets/ports.ts'
 export { contentRange, elementsOf, MalformedError } from './tls/ber.ts'
 export { CertificateReloader } from './tls/certificate-reloader.ts'

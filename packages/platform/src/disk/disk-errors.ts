@@ -1,7 +1,7 @@
 /** Classifies file system errors, adds advice for the operator, and waits for free space on a full disk. */
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Disk, DiskFullError, errorMessage, type Log, UnreadableError } from '@warren/kernel'
+import { DiskFullError, errorMessage, type Log, UnreadableError } from '@warren/kernel'
 
 const RETRY_MS = 1000
 /** The full disk is logged again at this interval, because it may stay full for days. */
@@ -18,8 +18,6 @@ const ADVICE: Readonly<Record<string, string>> = {
 const UNREADABLE: ReadonlySet<unknown> = new Set(
   [constants.errno.EIO, constants.errno.ENODATA, constants.errno.EBADMSG, 117].map((errno) => -errno),
 )
-
-type BootFailed = { readonly kind: 'bootFailed'; readonly text: string }
 
 /** Returns undefined unless the error or one of its causes is a known file system error. */
 export function diskAdvice(error: unknown): string | undefined {
@@ -62,25 +60,6 @@ export function isDiskFull(error: unknown): boolean {
 export function readError(path: string, error: unknown): Error {
   const isUnreadable = error instanceof Error && 'errno' in error && UNREADABLE.has(error.errno)
   return isUnreadable ? new UnreadableError(withPath(path, error).message, { cause: error }) : fileError(path, error)
-}
-
-/** Retries `change` while the disk is full, without a deadline. */
-export async function retryWhileFull<T>(disk: Pick<Disk, 'waitForSpace'>, change: () => Promise<T>): Promise<T> {
-  for (;;) {
-    try {
-      return await change()
-    } catch (error) {
-      if (!(error instanceof DiskFullError)) throw error
-      await disk.waitForSpace(error)
-    }
-  }
-}
-
-/** Waits for one retry interval, then returns the boot failure for a full disk. Rethrows any other error. */
-export async function fullDiskBootFailure(disk: Pick<Disk, 'waitForSpace'>, error: unknown): Promise<BootFailed> {
-  if (!(error instanceof DiskFullError)) throw error
-  await disk.waitForSpace(error)
-  return { kind: 'bootFailed', text: errorWithAdvice(error) }
 }
 
 /** Waits before a retry on a full disk, and logs the condition at most once a minute. */

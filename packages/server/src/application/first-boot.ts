@@ -4,9 +4,11 @@
  * later never leaves guest behind.
  */
 
+import { foundCluster, type LocalMember, type RaftRecovery, type RaftStore } from '@warren/cluster'
 import { type Config, type PasswordRules, passwordProblem } from '@warren/config'
 import type { UserName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
+import { hashPassword } from '@warren/platform'
 import { restrictionCommands, userCommands } from '../settings/vhost-defaults.ts'
 
 export type FirstBootDefaults = PasswordRules &
@@ -44,4 +46,20 @@ export function firstBootCommands(defaults: FirstBootDefaults, hash: (password: 
     commands.push({ kind: 'addUser', name: user, passwordHash: hash(defaultPassword), tags })
   if (hasUser) commands.push({ kind: 'setPermissions', user, vhost, ...defaultPermissions })
   return [...commands, ...restrictionCommands(vhostDefaults, vhost), ...userCommands(vhostDefaults, vhost, hash)]
+}
+
+/** Writes the first log of a new cluster. Rejects if the configuration does not allow its default user. */
+export function foundConfiguredCluster(config: Config, self: LocalMember, store: RaftStore): Promise<RaftRecovery> {
+  const clusterName = config.clusterName ?? self.name
+  const guestPasswordHash = hashPassword(config.defaultUser === 'guest' ? config.defaultPassword : 'guest')
+  return new Promise<RaftRecovery>((resolve, reject) => {
+    // The commands are part of the cluster's first log, so an interrupted first start skips none.
+    const commands = firstBootCommands(config, hashPassword)
+    const founded: { readonly recovery: RaftRecovery } = {
+      recovery: foundCluster({ self, store, clusterName, guestPasswordHash, commands }, (error) => {
+        if (error === undefined) setImmediate(() => resolve(founded.recovery))
+        else reject(error)
+      }),
+    }
+  })
 }

@@ -5,11 +5,12 @@ import { connect, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { AMQP_0_9_1 } from '@warren/amqp'
 import { SILENT_LOG } from '@warren/kernel'
-import { CertificateReloader, Fence } from '@warren/platform'
+import { BACKGROUND_TIMERS, CertificateReloader } from '@warren/platform'
 import type { Protocol } from '@warren/session'
 import { Authority } from '@warren/testkit/certificates'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { Fence } from '../lifecycle/fence.ts'
 import { ClientListeners } from './client-listeners.ts'
 import { PreLoginLimiter } from './pre-login-limiter.ts'
 
@@ -87,7 +88,14 @@ async function start(proxyTimeoutMs?: number) {
   const { broker } = cluster.node()
   const node = { mayServe: true }
   const mayServe = () => node.mayServe
-  const fence = new Fence({ clocks: [], staleMs: 60_000, verify: async () => true, mayServe, log: SILENT_LOG })
+  const fence = new Fence({
+    clocks: [],
+    staleMs: 60_000,
+    verify: async () => true,
+    mayServe,
+    timers: BACKGROUND_TIMERS,
+    log: SILENT_LOG,
+  })
   const row = { address: { host: '127.0.0.1', port: 0 }, setting: 'port' }
   const tls = { keeper, handshakeMs: 5_000, userName: { from: 'distinguishedName', type: 'dns', index: 0 } } as const
   const preLoginLimiter = new PreLoginLimiter({ inAll: 1, perAddress: 1 })

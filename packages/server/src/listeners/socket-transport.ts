@@ -1,8 +1,8 @@
 /** The broker's Transport over one accepted socket or WebSocket. */
 import { writeSync } from 'node:fs'
 import type { Credentials, TransportFacts } from '@warren/broker'
-import type { Fence } from '@warren/platform'
 import type { Transport } from '@warren/session'
+import type { Fence } from '../lifecycle/fence.ts'
 
 /**
  * libuv reads one socket up to 32 times in a row. A fast publisher would put megabytes into queues before anything is

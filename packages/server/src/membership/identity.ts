@@ -1,41 +1,10 @@
-/**
- * The node's identity, as it is stored in `node.json` in the data directory and presented to the other nodes. It is
- * written before anything relies on it.
- */
+/** Creates a node's identity, and presents it to the other nodes. */
 import { randomUUID } from 'node:crypto'
 import type { ControlLanes, DataLanes, LocalMember, Peer, PeerIdentity } from '@warren/cluster'
 import { type Config, VERSION } from '@warren/config'
-import type { Disk, Incarnation, Lineage, NodeId, NodeName } from '@warren/kernel'
+import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
-
-export const IDENTITY_FILE = 'node.json'
-const FORMAT_VERSION = 1
-
-export interface Identity {
-  readonly id: NodeId
-  readonly name: NodeName
-  readonly role: MemberRole
-  /** The incarnation of the last start. Each start increments it. */
-  readonly incarnation: Incarnation
-  /** The other members as last known. They are dialled before the metadata is available. */
-  readonly contacts: readonly Peer[]
-  /** No other member is a disc node. */
-  readonly isOnlyDisc: boolean
-  /**
-   * The last known lineage of the cluster; an empty Raft log accepts only this one. Absent for the founding lineage.
-   */
-  readonly lineage?: Lineage
-  /** The node has joined or rejoined a cluster, but has not received its metadata yet. */
-  readonly lacksMetadata?: boolean
-  /** The Raft state belongs to a lineage that the node has left, and must be removed before the next start. */
-  readonly mustForgetRaft?: boolean
-  /** The other files in the data directory belong to a previous identity, and must be removed before the next start. */
-  readonly mustWipe?: boolean
-}
-
-class IdentityError extends Error {
-  override readonly name = 'IdentityError'
-}
+import type { Identity } from '../lifecycle/identity-file.ts'
 
 export function newIdentity(name: NodeName, role: MemberRole = 'disc', contacts: readonly Peer[] = []): Identity {
   return {
@@ -45,55 +14,6 @@ export function newIdentity(name: NodeName, role: MemberRole = 'disc', contacts:
     incarnation: 0 as Incarnation,
     contacts,
     isOnlyDisc: contacts.length === 0,
-  }
-}
-
-/** Whether the node has never been in a cluster. Forming a cluster of one increments the incarnation. */
-export function isBlank({ incarnation, contacts }: Identity): boolean {
-  return incarnation === 0 && contacts.length === 0
-}
-
-/** Undefined if the directory has no identity. Throws IdentityError if it is another node's or cannot be read. */
-export async function readIdentity(disk: Disk, name: NodeName): Promise<Identity | undefined> {
-  const stored = await readAnyIdentity(disk)
-  if (stored !== undefined && stored.name !== name) {
-    throw new IdentityError(
-      `the data directory belongs to node ${stored.name}, not to ${name}; give --name ${stored.name} or another --data-dir`,
-    )
-  }
-  return stored
-}
-
-/** Like `readIdentity`, but accepts any node name. */
-export async function readAnyIdentity(disk: Disk): Promise<Identity | undefined> {
-  const bytes = await disk.readFile(IDENTITY_FILE)
-  if (bytes === undefined) return undefined
-  const stored = parse(bytes)
-  if (stored.formatVersion !== FORMAT_VERSION) {
-    throw new IdentityError(
-      `${IDENTITY_FILE} has format ${stored.formatVersion}; this version reads ${FORMAT_VERSION}. Start the version that wrote it.`,
-    )
-  }
-  return stored
-}
-
-export async function writeIdentity(disk: Disk, identity: Identity): Promise<void> {
-  const text = `${JSON.stringify({ formatVersion: FORMAT_VERSION, ...identity }, undefined, 2)}\n`
-  await disk.replaceFile(IDENTITY_FILE, Buffer.from(text))
-}
-
-function parse(bytes: Uint8Array): Identity & { readonly formatVersion: number } {
-  try {
-    const stored = JSON.parse(Buffer.from(bytes).toString()) as Identity & { formatVersion: number }
-    if (typeof stored.id !== 'string' || typeof stored.incarnation !== 'number' || !Array.isArray(stored.contacts)) {
-      throw new Error('fields are missing')
-    }
-    return stored
-  } catch (error) {
-    throw new IdentityError(
-      `${IDENTITY_FILE} cannot be read: ${String(error)}. Restore it from a backup, or remove the data directory.`,
-      { cause: error },
-    )
   }
 }
 

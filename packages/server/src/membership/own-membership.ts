@@ -28,8 +28,9 @@ import { findNode } from '@warren/rpc/client'
 import { formCluster } from '../formation/form-cluster.ts'
 import type { PeerState } from '../formation/formation-rules.ts'
 import { discoverPeers } from '../formation/peer-discovery.ts'
-import { type Identity, type InterNode, isBlank, localMember, newIdentity } from './identity.ts'
-import type { IdentityStore } from './identity-store.ts'
+import { type Identity, isBlank } from '../lifecycle/identity-file.ts'
+import type { IdentityStore } from '../lifecycle/identity-store.ts'
+import { type InterNode, localMember, newIdentity } from './identity.ts'
 
 const RAM_DENIED = 'the deprecated feature ram_node_type is not permitted'
 

@@ -5,7 +5,8 @@ import { type NodeId, type NodeName, SILENT_LOG } from '@warren/kernel'
 import { addBootIntent, NO_INTENT, readBootIntent, readStoppedNode } from '@warren/node-files'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { NodeDisk } from '../../../platform/src/disk/node-disk.ts'
-import { newIdentity, readAnyIdentity, writeIdentity } from './identity.ts'
+import { readAnyIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
+import { newIdentity } from './identity.ts'
 import { applyRename, renameWithMachine } from './rename.ts'
 
 const OLD = 'rabbit@a' as NodeName

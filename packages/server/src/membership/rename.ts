@@ -5,7 +5,7 @@
 import type { MetadataService, Peer } from '@warren/cluster'
 import { type Disk, type Log, type NodeName, nodeHost } from '@warren/kernel'
 import { type BootIntent, readBootIntent, writeBootIntent } from '@warren/node-files'
-import { type Identity, readAnyIdentity, writeIdentity } from './identity.ts'
+import { type Identity, readAnyIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
 
 type Renames = BootIntent['rename']
 

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { PLUGINS_FILE } from '@warren/config'
 import { LOCK_FILE } from '@warren/node-files'
 import { type NodeDisk, START_RESERVE_FILE } from '@warren/platform'
-import { IDENTITY_FILE } from '../membership/identity.ts'
-import type { IdentityFiles } from '../membership/identity-store.ts'
+import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
+import type { IdentityFiles } from '../lifecycle/identity-store.ts'
 
 /** In the data directory. A detached node has no terminal to log to. */
 export const DETACHED_LOG_FILE = 'warren.log'

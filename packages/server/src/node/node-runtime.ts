@@ -1,18 +1,16 @@
 /**
  * The part of a node that outlives the application. It holds the data directory, the inter-node port and the identity,
- * and implements the node-level ctl commands. State changes (start, stop, reset, join) run one at a time.
- *
- *   stopped -> booting -> running -> stopping -> stopped
+ * and implements the node-level ctl commands. `ApplicationRunner` runs the state changes one at a time.
  *
  * No client is accepted before the configured definitions are loaded. The import is the last step of `booting`, except
  * in a cluster that is still forming: there the node is `running` with closed listeners, so that the others can join.
  */
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { MetadataService, PartitionEvent, Peer } from '@warren/cluster'
+import type { Peer } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { CommandRefusal, wrongState } from '@warren/control'
-import { fail, type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
+import { type Log, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import type { MemberRole, Metadata, MetadataEvent } from '@warren/model'
 import type {
   AppControl,
@@ -32,21 +30,22 @@ import { logDeletionEvents } from '@warren/operations'
 import {
   accepts,
   errorWithAdvice,
-  fullDiskBootFailure,
   hashPassword,
   type LoopMonitor,
   NODE_PASSWORD_HASH,
-  retryWhileFull,
+  NODE_TIMERS,
 } from '@warren/platform'
 import type { Json } from '@warren/rpc/client'
 import { type Application, type ApplicationOptions, startApplication } from '../application/application.ts'
 import type { PeerState } from '../formation/formation-rules.ts'
+import { ApplicationRunner, type Booting, type Running, type StartOptions } from '../lifecycle/application-runner.ts'
+import { type Identity, isBlank } from '../lifecycle/identity-file.ts'
+import { type IdentityFiles, IdentityStore } from '../lifecycle/identity-store.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
-import { type Identity, type InterNode, isBlank, localMember } from '../membership/identity.ts'
-import { type IdentityFiles, IdentityStore, type LeftHistory } from '../membership/identity-store.ts'
+import { type InterNode, localMember } from '../membership/identity.ts'
 import { OwnMembership } from '../membership/own-membership.ts'
 import { takeOwnName } from '../membership/rename.ts'
-import { type AppLife, awaitedBy, RunningApp } from '../operator/app-control.ts'
+import { awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
 import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
@@ -73,8 +72,9 @@ interface NodeRuntimeOptions extends IdentityFiles, Pick<ApplicationOptions, 'ce
   readonly onEnd: (exitCode: number) => void
 }
 
+type RunningState = Running<Application, RunningApp>
+
 const END_DELAY_MS = 50
-const START_AGAIN_MS = 1000
 const FORMED_POLL_MS = 100
 const RUNNING = 'running'
 
@@ -86,15 +86,10 @@ export class NodeRuntime implements NodeControl {
   readonly #options: NodeRuntimeOptions
   readonly #identity: IdentityStore
   readonly #membership: OwnMembership
-  #state: AppLife = { kind: 'stopped' }
-  /** The last queued state change. */
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #runner: ApplicationRunner<Application, RunningApp>
   readonly #events = new EventEmitter().setMaxListeners(0)
-  #hasFailed = false
   /** The identity under which this process has loaded the definitions. A reset or a join changes the identity. */
   #loadedAs: NodeId | undefined = undefined
-  /** The number of stop requests so far. */
-  #stops = 0
   /** The metadata at the last stop of a ram node, which stores none. */
   #ramMetadata: Metadata | undefined = undefined
 
@@ -105,6 +100,7 @@ export class NodeRuntime implements NodeControl {
     this.name = options.config.nodeName
     this.cookie = options.cookie
     this.settings = options.settings
+    this.#runner = this.#createRunner()
   }
 
   get id(): NodeId {
@@ -112,7 +108,9 @@ export class NodeRuntime implements NodeControl {
   }
 
   get appState(): AppState {
-    return this.#state.kind === 'running' && this.#state.control.isPaused ? 'paused' : this.#state.kind
+    return this.#runner.state.kind === 'running' && this.#runner.state.control.isPaused
+      ? 'paused'
+      : this.#runner.state.kind
   }
 
   get isBlank(): boolean {
@@ -124,53 +122,21 @@ export class NodeRuntime implements NodeControl {
   }
 
   get awaited(): string | undefined {
-    if (this.#state.kind === 'booting') return awaitedBy(this.#state, this.#identity.now.contacts)
-    if (this.#state.kind !== 'running' || this.#state.control.isServing) return undefined
+    if (this.#runner.state.kind === 'booting') return awaitedBy(this.#runner.state, this.#identity.now.contacts)
+    if (this.#runner.state.kind !== 'running' || this.#runner.state.control.isServing) return undefined
     return `waiting for ${this.#options.config.targetClusterSize} cluster members before loading the definitions`
   }
 
   app(): AppControl | undefined {
-    return this.#state.kind === 'running' ? this.#state.control : undefined
+    return this.#runner.state.kind === 'running' ? this.#runner.state.control : undefined
   }
 
   startApp(): Promise<Result<void, StartRefusal>> {
-    const stops = this.#stops
-    return this.#inTurn(async () => {
-      if (this.#state.kind === 'running') return ok(undefined)
-      // A stop was requested after this start was queued. It could not interrupt the start, and would wait behind it.
-      if (this.#stops !== stops) return fail({ kind: 'stopped' })
-      try {
-        return await this.#start()
-      } catch (error) {
-        this.#state = { kind: 'stopped' }
-        return fail(await fullDiskBootFailure(this.#options.disk, error))
-      }
-    })
+    return this.#runner.start()
   }
 
   stopApp(): Promise<void> {
-    return this.#stop()
-  }
-
-  /** `then` runs before any other queued state change. */
-  #stop(then?: () => Promise<void>): Promise<void> {
-    this.#stops += 1
-    // A start that waits for other nodes would block the queue indefinitely, so it is interrupted first.
-    if ('stopAsked' in this.#state) this.#state.stopAsked.abort()
-    if (this.#state.kind === 'booting') this.#state.service?.stop(() => undefined)
-    return this.#inTurn(async () => {
-      if (this.#state.kind === 'running') {
-        const { control, stopAsked } = this.#state
-        stopAsked.abort()
-        this.#state = { kind: 'stopping' }
-        await control.stop()
-        if (this.#identity.now.role === 'ram') this.#ramMetadata = control.metadata
-        await this.#identity.written()
-        this.#state = { kind: 'stopped' }
-        this.#options.log.info('application stopped', { node: this.name })
-      }
-      await then?.()
-    })
+    return this.#runner.stop()
   }
 
   reset(): Promise<Result<void, ResetRefusal>> {
@@ -183,10 +149,10 @@ export class NodeRuntime implements NodeControl {
 
   async lastMetadata(): Promise<Metadata | undefined> {
     const { disk, log } = this.#options
-    if (this.#state.kind === 'running') return this.#state.control.metadata
-    if (this.#state.kind === 'booting') return this.#state.service?.metadata
-    return this.#inTurn(async () => {
-      if (this.#state.kind !== 'stopped') return this.app()?.metadata
+    if (this.#runner.state.kind === 'running') return this.#runner.state.control.metadata
+    if (this.#runner.state.kind === 'booting') return this.#runner.state.service?.metadata
+    return this.#runner.inTurn(async () => {
+      if (this.#runner.state.kind !== 'stopped') return this.app()?.metadata
       if (this.#identity.now.role === 'ram') return this.#ramMetadata
       return this.isBlank ? undefined : readStoredMetadata(disk, this.id, log)
     })
@@ -226,7 +192,7 @@ export class NodeRuntime implements NodeControl {
   }
 
   snapshot(): NodeSnapshot {
-    const application = this.#state.kind === 'running' ? this.#state.application : undefined
+    const application = this.#runner.state.kind === 'running' ? this.#runner.state.application : undefined
     return nodeSnapshot({ ...this.#options, application })
   }
 
@@ -246,87 +212,78 @@ export class NodeRuntime implements NodeControl {
     return NODE_PASSWORD_HASH.verify(storedHash, password)
   }
 
-  async #start(): Promise<Result<void, StartRefusal>> {
-    const { config, disk, interNode, log, certificates, noteLogin } = this.#options
-    const state: AppLife = {
-      kind: 'booting',
-      service: undefined,
-      stopAsked: new AbortController(),
-      waitsFor: undefined,
-    }
-    const { signal } = state.stopAsked
-    this.#state = state
+  #createRunner(): ApplicationRunner<Application, RunningApp> {
+    const { disk, log, answerPeer, onEnd } = this.#options
+    return new ApplicationRunner({
+      identity: this.#identity,
+      disk,
+      timers: NODE_TIMERS,
+      log,
+      describeError: errorWithAdvice,
+      prepare: (state) => this.#prepare(state),
+      start: (identity, options) => this.#start(identity, options),
+      control: (application, { incarnation }) =>
+        new RunningApp({ application, incarnation, self: this.id, answerPeer }),
+      serve: (control, state) => this.#serve(control, state),
+      onStopped: (control) => {
+        if (this.#identity.now.role === 'ram') this.#ramMetadata = control.metadata
+      },
+      onFailure: (error) => {
+        log.error('disk failure: stopping the node', { reason: errorWithAdvice(error) })
+        onEnd(1)
+      },
+    })
+  }
+
+  async #prepare(state: Booting): Promise<Result<StartOptions['forced'], StartRefusal>> {
     this.#ramMetadata = undefined
     const formed = await this.#membership.form((waitsFor) => {
       state.waitsFor = waitsFor
-    }, signal)
-    if (!formed.ok) return this.#notStarted(formed.error, signal)
+    }, state.stopAsked.signal)
+    if (!formed.ok) return formed
     state.waitsFor = undefined
-    const forced = await takeForcedStart(this.#identity.now, this.#forcedStartFiles())
-    const identity = await this.#identity.boot()
-    const { contacts, lineage, incarnation } = identity
-    this.#options.onMembers(contacts)
-    interNode.identify({ id: this.id, name: this.name, incarnation })
-    const started = await startApplication(
-      {
-        limits: this.settings,
-        noteLogin,
-        config,
-        certificates,
-        plugins: this.settings.plugins,
-        disk,
-        log,
-        contacts,
-        lineage,
-        forced,
-        self: localMember(identity, this.#options),
-        control: interNode.control,
-        data: interNode.data,
-        onFailure: (error: Error) => this.#failed(error),
+    return ok(await takeForcedStart(this.#identity.now, this.#forcedStartFiles()))
+  }
+
+  #start(identity: Identity, options: StartOptions): ReturnType<typeof startApplication> {
+    const { config, disk, interNode, log, certificates, noteLogin, onMembers } = this.#options
+    onMembers(identity.contacts)
+    interNode.identify({ id: this.id, name: this.name, incarnation: identity.incarnation })
+    return startApplication({
+      ...options,
+      limits: this.settings,
+      noteLogin,
+      config,
+      certificates,
+      plugins: this.settings.plugins,
+      disk,
+      log,
+      self: localMember(identity, this.#options),
+      control: interNode.control,
+      data: interNode.data,
+      onMetadata: (service) => {
+        options.onMetadata(service)
+        service.onMembers(onMembers)
+        service.onEvents((events) => this.#logDeletions(events, options.forced?.forget ?? []))
+        service.onPartition((event) => {
+          if (event.kind === 'resumed') this.#events.emit(RUNNING)
+        })
       },
-      (service) => {
-        state.service = service
-        this.#identity.watch(service, (error) => this.#failed(error))
-        service.onMembers(this.#options.onMembers)
-        service.onEvents((events) => this.#logDeletions(events, forced?.forget ?? []))
-        service.onDeclaredDown((reason) => this.#restart(reason))
-        service.onPartition((event) => this.#onPartition(event, service))
-        // The service starts after this callback returns, and can be stopped only then.
-        if (signal.aborted) queueMicrotask(() => service.stop(() => undefined))
-      },
-    )
-    if (!started.ok) {
-      if (started.error.kind !== 'superseded') return this.#notStarted(started.error, signal)
-      await this.#identity.follow(started.error, { metadata: started.error.metadata, partedOf: () => [] })
-      if (signal.aborted) return this.#notStarted({ kind: 'bootFailed', text: 'the start was stopped' }, signal)
-      return this.#start()
-    }
-    return this.#run(started.value, incarnation, state)
+    })
   }
 
   /** The second half of a start: loads the definitions, and opens the application to clients. */
-  async #run(
-    application: Application,
-    incarnation: Identity['incarnation'],
-    state: Extract<AppLife, { kind: 'booting' }>,
-  ): Promise<Result<void, StartRefusal>> {
-    const { log, answerPeer } = this.#options
-    const { signal } = state.stopAsked
-    const control = new RunningApp({ application, incarnation, self: this.id, answerPeer })
-    let pending: PendingDefinitions | undefined
-    try {
-      state.waitsFor = 'the definitions to load'
-      pending = await this.#loadAndServe(control, signal)
-    } catch (error) {
-      await control.stop()
-      return this.#notStarted({ kind: 'bootFailed', text: errorWithAdvice(error) }, signal)
+  async #serve(control: RunningApp, state: Booting): Promise<(running: RunningState) => void> {
+    const { log } = this.#options
+    state.waitsFor = 'the definitions to load'
+    const pending = await this.#loadAndServe(control, state.stopAsked.signal)
+    return (running) => {
+      const { clientListeners, metadata } = running.application
+      log.info('application started', { node: this.name, ...clientListeners.ports })
+      if (pending !== undefined) void this.#serveWhenFormed(running, pending)
+      this.#events.emit(RUNNING)
+      takeOwnName(metadata, this.name, log)
     }
-    this.#state = { kind: 'running', application, control, stopAsked: state.stopAsked }
-    log.info('application started', { node: this.name, ...application.clientListeners.ports })
-    if (pending !== undefined) void this.#serveWhenFormed(this.#state, pending)
-    this.#events.emit(RUNNING)
-    takeOwnName(application.metadata, this.name, log)
-    return ok(undefined)
   }
 
   /** Accepts clients, unless some definitions have to wait for more nodes. */
@@ -341,7 +298,7 @@ export class NodeRuntime implements NodeControl {
     return undefined
   }
 
-  async #serveWhenFormed(state: Extract<AppLife, { kind: 'running' }>, first: PendingDefinitions): Promise<void> {
+  async #serveWhenFormed(state: RunningState, first: PendingDefinitions): Promise<void> {
     const { log, onEnd } = this.#options
     const { signal } = state.stopAsked
     try {
@@ -358,18 +315,10 @@ export class NodeRuntime implements NodeControl {
     }
   }
 
-  #notStarted(refusal: StartRefusal, stopAsked: AbortSignal): Result<void, StartRefusal> {
-    const { log } = this.#options
-    this.#state = { kind: 'stopped' }
-    if (stopAsked.aborted) log.info('application was stopped while it started', { node: this.name })
-    else log.error('application did not start', { ...refusal })
-    return fail(stopAsked.aborted ? { kind: 'stopped' } : refusal)
-  }
-
   /** A start applies old changes again, or catches up with those that the other nodes have logged. */
   #logDeletions(events: readonly MetadataEvent[], forgotten: readonly NodeId[]): void {
     const isForcing = events.some((event) => event.kind === 'memberRemoved' && forgotten.includes(event.member.id))
-    if (this.#state.kind === 'running' || isForcing) logDeletionEvents(this.#options.log, events)
+    if (this.#runner.state.kind === 'running' || isForcing) logDeletionEvents(this.#options.log, events)
   }
 
   #forcedStartFiles(): ForcedStartFiles {
@@ -377,73 +326,11 @@ export class NodeRuntime implements NodeControl {
     return { directory: config.dataDirectory, probe, log }
   }
 
-  /** After being declared down, the node has lost its queue leaderships, so it restarts as a new incarnation. */
-  #restart(reason: 'down' | 'removed'): void {
-    const { log } = this.#options
-    if (reason === 'removed') {
-      log.error('the cluster has removed this node; reset it to use it again', {
-        node: this.name,
-        warning: 'a reset deletes all messages on this node',
-      })
-      void this.stopApp()
-      return
-    }
-    log.warn('node declared down by the cluster: restarting the application', { node: this.name })
-    void this.#startAgain().catch((error: unknown) => this.#failed(error))
-  }
-
-  /** Restarts the application, retrying until it runs, is refused permanently, or an operator stops it. */
-  async #startAgain(between?: () => Promise<void>): Promise<void> {
-    const stopped = this.#stop(between)
-    const stops = this.#stops // Any later stop request cancels the restart.
-    await stopped
-    while (this.#stops === stops && !this.#hasFailed) {
-      const started = await this.startApp()
-      if (started.ok || started.error.kind !== 'bootFailed') return
-      await sleep(START_AGAIN_MS)
-    }
-  }
-
-  /** `PartitionHandler` handles the other partition events. */
-  #onPartition(event: PartitionEvent, service: MetadataService): void {
-    if (event.kind === 'resumed') this.#events.emit(RUNNING)
-    if (event.kind !== 'superseded') return
-    this.#options.log.warn('node is on the losing side of a partition: restarting the application', {
-      node: this.name,
-    })
-    const { metadata } = service // The final state of the losing side.
-    const partedOf = this.#partedMirrors()
-    const follow = () => retryWhileFull(this.#options.disk, () => this.#identity.follow(event, { metadata, partedOf }))
-    void this.#startAgain(follow).catch((error: unknown) => this.#failed(error))
-  }
-
-  /** A snapshot of the parted mirrors of the queues that this node leads. */
-  #partedMirrors(): LeftHistory['partedOf'] {
-    const state = this.#state
-    const queues = state.kind === 'running' ? [...state.application.broker.directory.localQueues()] : []
-    const parted = new Map(queues.map(({ uid, mirrors }) => [uid, mirrors?.parted ?? []]))
-    return (uid) => parted.get(uid) ?? []
-  }
-
-  /** After a disk error the durable state is unknown and nothing may be confirmed, so the process exits at once. */
-  #failed(error: unknown): void {
-    if (this.#hasFailed) return
-    this.#hasFailed = true
-    this.#options.log.error('disk failure: stopping the node', { reason: errorWithAdvice(error) })
-    this.#options.onEnd(1)
-  }
-
   /** Checks the state again, because the application may have started while the change was queued. */
   #whileStopped<T>(change: () => Promise<T>): Promise<T> {
-    return this.#inTurn(() => {
-      if (this.#state.kind !== 'stopped') throw new CommandRefusal(wrongState('stopped'))
+    return this.#runner.inTurn(() => {
+      if (this.#runner.state.kind !== 'stopped') throw new CommandRefusal(wrongState('stopped'))
       return change()
     })
-  }
-
-  #inTurn<T>(change: () => Promise<T>): Promise<T> {
-    const turn = this.#last.then(change)
-    this.#last = turn.catch(() => undefined) // The caller receives the error.
-    return turn
   }
 }

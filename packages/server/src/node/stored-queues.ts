@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { SILENT_LOG } from '@warren/kernel'
 import { type DeletedQueue, queuesOnlyOn } from '@warren/operations'
 import { NodeDisk } from '@warren/platform'
-import { IDENTITY_FILE, readAnyIdentity } from '../membership/identity.ts'
+import { IDENTITY_FILE, readAnyIdentity } from '../lifecycle/identity-file.ts'
 import { readStoredMetadata } from './stored-metadata.ts'
 
 /**

@@ -14,7 +14,7 @@ import {
   type QueueStatistics,
   type StreamDamageFacts,
 } from '@warren/broker'
-import type { ForgetError, MetadataService, Peer, Unavailable } from '@warren/cluster'
+import type { ForgetError, Peer, Unavailable } from '@warren/cluster'
 import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
@@ -35,7 +35,9 @@ import {
 import { BACKGROUND_TIMERS } from '@warren/platform'
 import type { Json } from '@warren/rpc'
 import type { Broker } from '@warren/session'
-import { type Application, awaited } from '../application/application.ts'
+import type { Application } from '../application/application.ts'
+import type { Booting } from '../lifecycle/application-runner.ts'
+import { awaited } from '../lifecycle/start-order.ts'
 import { nodeTotals } from './node-totals.ts'
 import { scrapedFacts } from './scraped-facts.ts'
 
@@ -341,30 +343,8 @@ async function opened(opening: Promise<void>): Promise<Result<void, Unavailable>
   }
 }
 
-/** The application's states: stopped -> booting -> running -> stopping -> stopped. */
-export type AppLife =
-  | { readonly kind: 'stopped' }
-  /** `service` is set shortly after the start begins. An earlier stop only aborts `stopAsked`. */
-  | {
-      readonly kind: 'booting'
-      service: MetadataService | undefined
-      readonly stopAsked: AbortController
-      /** The reason why cluster formation is waiting, or the last step of the start. */
-      waitsFor: string | undefined
-    }
-  | {
-      readonly kind: 'running'
-      readonly application: Application
-      readonly control: RunningApp
-      readonly stopAsked: AbortController
-    }
-  | { readonly kind: 'stopping' }
-
 /** Describes why a start is waiting. Undefined if it is not waiting for other nodes. */
-export function awaitedBy(
-  { service, waitsFor }: Extract<AppLife, { kind: 'booting' }>,
-  contacts: readonly Peer[],
-): string | undefined {
+export function awaitedBy({ service, waitsFor }: Booting, contacts: readonly Peer[]): string | undefined {
   return awaited(service, contacts) ?? (waitsFor === undefined ? undefined : `waiting for ${waitsFor}`)
 }
 

@@ -26,7 +26,7 @@ import {
   NODE_TIMERS,
 } from '@warren/platform'
 import { proposalFiltersOf } from '../application/application.ts'
-import { foundConfiguredCluster } from '../application/raft-source.ts'
+import { foundConfiguredCluster } from '../application/first-boot.ts'
 import { newIdentity } from '../membership/identity.ts'
 import { API_PURPOSE, METRICS_PURPOSE } from '../node/http-ports.ts'
 import { applyConfiguredTopology, importPath } from '../node/load-definitions.ts'

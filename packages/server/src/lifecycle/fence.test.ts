@@ -1,4 +1,5 @@
 import { SILENT_LOG } from '@warren/kernel'
+import { NODE_TIMERS } from '@warren/platform'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Fence } from './fence.ts'
 
@@ -19,6 +20,7 @@ beforeEach(() => {
     staleMs: 1000,
     verify: async () => verdicts.shift() ?? true,
     mayServe: () => mayServe,
+    timers: NODE_TIMERS,
     log: SILENT_LOG,
   })
 })
@@ -113,6 +115,7 @@ test('an answer to what was asked before another gap does not open it', async ()
     staleMs: 1000,
     verify,
     mayServe: () => mayServe,
+    timers: NODE_TIMERS,
     log: SILENT_LOG,
   })
   nowMs += 1500

@@ -3,9 +3,8 @@
  * removed, and the file is deleted once the winning lineage has them.
  */
 import { encodeLostDefinitions, type MetadataService, mergeLostDefinitions } from '@warren/cluster'
-import type { Disk, Log } from '@warren/kernel'
+import type { Disk, Log, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import { NODE_TIMERS } from '@warren/platform'
 
 const FILE = 'lost-definitions'
 const ATTEMPTS = 6
@@ -18,10 +17,15 @@ export async function rememberDefinitions(disk: Disk, metadata: Metadata): Promi
 }
 
 /** Runs before the node is announced. Rejects with a text for the operator if the cluster is unavailable. */
-export async function restoreLostDefinitions(disk: Disk, access: MetadataService, log: Log): Promise<void> {
+export async function restoreLostDefinitions(
+  disk: Disk,
+  access: MetadataService,
+  timers: Timers,
+  log: Log,
+): Promise<void> {
   const bytes = await disk.readFile(FILE)
   if (bytes === undefined) return
-  const options = { access, bytes, log, timers: NODE_TIMERS, isOver: () => false }
+  const options = { access, bytes, log, timers, isOver: () => false }
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     const result = await new Promise<Parameters<Parameters<typeof mergeLostDefinitions>[1]>[0]>((resolve) => {
       mergeLostDefinitions(options, resolve)

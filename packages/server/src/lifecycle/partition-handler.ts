@@ -3,17 +3,23 @@
  */
 
 import type { LocalMember, MetadataService, PartitionEvent } from '@warren/cluster'
-import type { Config } from '@warren/config'
-import { errorMessage, type Log } from '@warren/kernel'
-import { Fence, NODE_CLOCK } from '@warren/platform'
+import { type Clock, errorMessage, type Log, type Timer, type Timers } from '@warren/kernel'
 import type { Broker } from '@warren/session'
-import type { ClientListeners } from '../listeners/client-listeners.ts'
+import { Fence } from './fence.ts'
+
+/** The ports on which clients connect. */
+export interface PausableListeners {
+  readonly isClosed: boolean
+  open(closure: 'paused'): Promise<void>
+  close(closure: 'paused'): void
+}
 
 interface PartitionHandlerOptions {
   readonly metadata: MetadataService
   readonly broker: Broker
   readonly fence: Fence
-  readonly clientListeners: ClientListeners
+  readonly clientListeners: PausableListeners
+  readonly timers: Timers
   readonly log: Log
 }
 
@@ -22,7 +28,7 @@ const OPEN_AGAIN_MS = 1000
 export class PartitionHandler {
   readonly #options: PartitionHandlerOptions
   readonly #subscriptions: readonly (() => void)[]
-  #retry: NodeJS.Timeout | undefined = undefined
+  #retry: Timer | undefined = undefined
   #isOver = false
 
   constructor(options: PartitionHandlerOptions) {
@@ -38,7 +44,7 @@ export class PartitionHandler {
   stop(): void {
     this.#isOver = true
     for (const unsubscribe of this.#subscriptions) unsubscribe()
-    clearTimeout(this.#retry)
+    this.#retry?.cancel()
   }
 
   #on(event: PartitionEvent): void {
@@ -52,31 +58,35 @@ export class PartitionHandler {
   #pause(): void {
     const { broker, clientListeners, fence, log } = this.#options
     log.warn('node paused: refusing client connections until the cluster is reachable')
-    clearTimeout(this.#retry)
+    this.#retry?.cancel()
     clientListeners.close('paused')
     fence.dropAll()
     broker.closeConnections("broker forced connection closure with reason 'shutdown'")
   }
 
   async #resume(): Promise<void> {
-    const { clientListeners, log, metadata } = this.#options
+    const { clientListeners, log, metadata, timers } = this.#options
     try {
       await clientListeners.open('paused')
       if (!clientListeners.isClosed) log.info('node resumed: accepting client connections')
     } catch (error) {
       log.error('client listeners not reopened: retrying', { reason: errorMessage(error) })
       if (this.#isOver || metadata.status().isPaused) return
-      this.#retry = setTimeout(() => void this.#resume(), OPEN_AGAIN_MS)
+      this.#retry = timers.after(OPEN_AGAIN_MS, () => void this.#resume())
     }
   }
 }
 
 /** After a freeze, the other nodes are reconnected within this time. */
 const RECONNECT_MS = 3_000
+/** The other nodes declare a node down after four missed heartbeats. */
+const STALE_HEARTBEATS = 2
 
 interface FenceOptions {
   readonly self: LocalMember
-  readonly config: Config
+  readonly heartbeatMs: number
+  readonly clock: Clock
+  readonly timers: Timers
   readonly log: Log
 }
 
@@ -84,18 +94,19 @@ interface FenceOptions {
  * Creates the fence that checks with the cluster after the process was frozen. It triggers at half the time after which
  * the other nodes declare an unreachable node down.
  */
-export function openFence(metadata: MetadataService, { self, config, log }: FenceOptions): Fence {
+export function openFence(metadata: MetadataService, { self, heartbeatMs, clock, timers, log }: FenceOptions): Fence {
   return new Fence({
-    clocks: [() => performance.now(), () => Date.now()],
-    staleMs: (config.netTicktimeSeconds * 1000) / 2,
-    mayServe: () => metadata.mayServe(NODE_CLOCK.nowMs()),
+    clocks: [() => clock.nowMs(), () => clock.wallMs()],
+    staleMs: heartbeatMs * STALE_HEARTBEATS,
+    timers,
+    mayServe: () => metadata.mayServe(clock.nowMs()),
     verify: () =>
       new Promise((resolve) => {
         metadata.barrier((error) => {
           const record = metadata.metadata.member(self.id)
           const isSameIncarnation = record?.running === true && record.incarnation === self.incarnation
           if (error === undefined) resolve(isSameIncarnation)
-          else setTimeout(() => resolve(isSameIncarnation && metadata.status().servesAlone), RECONNECT_MS) // There is no majority to ask.
+          else timers.after(RECONNECT_MS, () => resolve(isSameIncarnation && metadata.status().servesAlone)) // There is no majority to ask.
         })
       }),
     log: log.scope('cluster'),

@@ -8,7 +8,7 @@
  *
  * Input also waits while this node's metadata may be stale, because it has lost the Raft leader or lags behind.
  */
-import type { Log } from '@warren/kernel'
+import type { Log, Timer, Timers } from '@warren/kernel'
 
 interface FenceOptions {
   /** In milliseconds. A sleeping machine stops some clocks but not others, and a false alarm costs only one check. */
@@ -19,6 +19,7 @@ interface FenceOptions {
   readonly verify: () => Promise<boolean>
   /** Whether client requests may be processed now. Called for every input, so it must be cheap. */
   readonly mayServe: () => boolean
+  readonly timers: Timers
   readonly log: Log
 }
 
@@ -31,11 +32,11 @@ const INPUT_POLL_MS = 10
 
 export class Fence {
   readonly #options: FenceOptions
-  readonly #timer: NodeJS.Timeout
+  #timer: Timer
   #beatsAtMs: readonly number[]
   #waiting: Deferred[] = []
   #inputs: Deferred[] = []
-  #inputTimer: NodeJS.Timeout | undefined = undefined
+  #inputTimer: Timer | undefined = undefined
   #isShut = false
   /** The number of stalls detected, including those while the fence was already shut. */
   #stalls = 0
@@ -44,8 +45,7 @@ export class Fence {
   constructor(options: FenceOptions) {
     this.#options = options
     this.#beatsAtMs = options.clocks.map((clock) => clock())
-    this.#timer = setInterval(() => this.#beat(), options.staleMs / BEATS)
-    this.#timer.unref()
+    this.#timer = this.#beatLater()
   }
 
   /** True if output must be deferred with `wait`. */
@@ -77,13 +77,17 @@ export class Fence {
   /** Drops everything that waits, and disables the fence. */
   stop(): void {
     this.#isStopped = true
-    clearInterval(this.#timer)
+    this.#timer.cancel()
     this.#release('drop')
   }
 
-  #beat(): void {
-    this.#detectStall()
-    this.#beatsAtMs = this.#options.clocks.map((clock) => clock())
+  #beatLater(): Timer {
+    const { timers, staleMs, clocks } = this.#options
+    return timers.after(staleMs / BEATS, () => {
+      this.#timer = this.#beatLater()
+      this.#detectStall()
+      this.#beatsAtMs = clocks.map((clock) => clock())
+    })
   }
 
   #detectStall(): void {
@@ -109,7 +113,7 @@ export class Fence {
       this.#detectStall() // A response that waited in the socket during another stall is stale.
       if (isConfirmed && this.#stalls !== stalls) continue
       if (isConfirmed) return this.#release('go')
-      await new Promise((resolve) => setTimeout(resolve, VERIFY_RETRY_MS))
+      await new Promise<void>((resolve) => this.#options.timers.after(VERIFY_RETRY_MS, resolve))
     }
   }
 
@@ -123,12 +127,12 @@ export class Fence {
   }
 
   #pollInputs(): void {
-    this.#inputTimer ??= setTimeout(() => {
+    this.#inputTimer ??= this.#options.timers.after(INPUT_POLL_MS, () => {
       this.#inputTimer = undefined
       if (this.#inputs.length === 0) return
       if (this.isShut || !this.#options.mayServe()) this.#pollInputs()
       else this.#releaseInputs('go')
-    }, INPUT_POLL_MS)
+    })
   }
 
   #releaseInputs(how: 'go' | 'drop'): void {

@@ -1,0 +1,233 @@
+/**
+ * Starts and stops the application, one state change at a time. It restarts the application when the cluster has
+ * declared this node down, and in the winning lineage when this node's side of a partition has lost.
+ *
+ *   stopped -> booting -> running -> stopping -> stopped
+ */
+import type { MetadataService, PartitionEvent } from '@warren/cluster'
+import { type Disk, DiskFullError, fail, type Log, ok, type Result, retryWhileFull, type Timers } from '@warren/kernel'
+import type { StartRefusal } from '@warren/operations'
+import type { Identity } from './identity-file.ts'
+import type { IdentityStore, LeftHistory } from './identity-store.ts'
+import type { ApplicationCore, ApplicationRefusal, CoreOptions } from './start-order.ts'
+import { sleep } from './waits.ts'
+
+const START_AGAIN_MS = 1000
+
+/** `service` is set shortly after the start begins. An earlier stop only aborts `stopAsked`. */
+export interface Booting {
+  readonly kind: 'booting'
+  service: MetadataService | undefined
+  readonly stopAsked: AbortController
+  /** The reason why cluster formation is waiting, or the last step of the start. */
+  waitsFor: string | undefined
+}
+
+export interface Running<App, Control> {
+  readonly kind: 'running'
+  readonly application: App
+  readonly control: Control
+  readonly stopAsked: AbortController
+}
+
+type AppLife<App, Control> =
+  | { readonly kind: 'stopped' }
+  | { readonly kind: 'stopping' }
+  | Booting
+  | Running<App, Control>
+
+export type StartOptions = Pick<CoreOptions, 'contacts' | 'lineage' | 'forced' | 'onMetadata' | 'onFailure'>
+
+interface RunnerOptions<App, Control> extends Pick<CoreOptions, 'describeError'> {
+  readonly identity: IdentityStore
+  readonly disk: Disk
+  readonly timers: Timers
+  readonly log: Log
+  /** Runs before the start is counted: forms or joins a cluster, and returns the forced start that is due, if any. */
+  prepare(state: Booting): Promise<Result<CoreOptions['forced'], StartRefusal>>
+  start(identity: Identity, options: StartOptions): Promise<Result<App, ApplicationRefusal>>
+  /** Creates the object through which the started application is operated and stopped. */
+  control(application: App, identity: Identity): Control
+  /** Opens the application to clients. A rejection ends the start. The returned function is called once it is running. */
+  serve(control: Control, state: Booting): Promise<(running: Running<App, Control>) => void>
+  onStopped(control: Control): void
+  /** After a disk error the durable state is unknown and nothing may be confirmed, so the process must exit at once. */
+  onFailure(error: unknown): void
+}
+
+export class ApplicationRunner<App extends ApplicationCore, Control extends { stop(): Promise<void> }> {
+  readonly #options: RunnerOptions<App, Control>
+  #state: AppLife<App, Control> = { kind: 'stopped' }
+  /** The last queued state change. */
+  #last: Promise<unknown> = Promise.resolve()
+  #hasFailed = false
+  /** The number of stop requests so far. */
+  #stops = 0
+
+  constructor(options: RunnerOptions<App, Control>) {
+    this.#options = options
+  }
+
+  get state(): AppLife<App, Control> {
+    return this.#state
+  }
+
+  start(): Promise<Result<void, StartRefusal>> {
+    const stops = this.#stops
+    return this.inTurn(async () => {
+      if (this.#state.kind === 'running') return ok(undefined)
+      // A stop was requested after this start was queued. It could not interrupt the start, and would wait behind it.
+      if (this.#stops !== stops) return fail({ kind: 'stopped' })
+      try {
+        return await this.#start()
+      } catch (error) {
+        this.#state = { kind: 'stopped' }
+        if (!(error instanceof DiskFullError)) throw error
+        await this.#options.disk.waitForSpace(error)
+        return fail({ kind: 'bootFailed', text: this.#options.describeError(error) })
+      }
+    })
+  }
+
+  /** `then` runs before any other queued state change. */
+  stop(then?: () => Promise<void>): Promise<void> {
+    const { identity, log } = this.#options
+    this.#stops += 1
+    // A start that waits for other nodes would block the queue indefinitely, so it is interrupted first.
+    if ('stopAsked' in this.#state) this.#state.stopAsked.abort()
+    if (this.#state.kind === 'booting') this.#state.service?.stop(() => undefined)
+    return this.inTurn(async () => {
+      if (this.#state.kind === 'running') {
+        const { control, stopAsked } = this.#state
+        stopAsked.abort()
+        this.#state = { kind: 'stopping' }
+        await control.stop()
+        this.#options.onStopped(control)
+        await identity.written()
+        this.#state = { kind: 'stopped' }
+        log.info('application stopped', { node: identity.now.name })
+      }
+      await then?.()
+    })
+  }
+
+  /** Runs `change` after the state changes that are already queued. */
+  inTurn<T>(change: () => Promise<T>): Promise<T> {
+    const turn = this.#last.then(change)
+    this.#last = turn.catch(() => undefined) // The caller receives the error.
+    return turn
+  }
+
+  async #start(): Promise<Result<void, StartRefusal>> {
+    const options = this.#options
+    const state: Booting = {
+      kind: 'booting',
+      service: undefined,
+      stopAsked: new AbortController(),
+      waitsFor: undefined,
+    }
+    const { signal } = state.stopAsked
+    this.#state = state
+    const prepared = await options.prepare(state)
+    if (!prepared.ok) return this.#notStarted(prepared.error, signal)
+    const identity = await options.identity.boot()
+    const started = await options.start(identity, {
+      contacts: identity.contacts,
+      lineage: identity.lineage,
+      forced: prepared.value,
+      onFailure: (error) => this.#failed(error),
+      onMetadata: (service) => this.#watch(service, state),
+    })
+    if (started.ok) return this.#run(started.value, identity, state)
+    if (started.error.kind !== 'superseded') return this.#notStarted(started.error, signal)
+    await options.identity.follow(started.error, { metadata: started.error.metadata, partedOf: () => [] })
+    if (signal.aborted) return this.#notStarted({ kind: 'bootFailed', text: 'the start was stopped' }, signal)
+    return this.#start()
+  }
+
+  #watch(service: MetadataService, state: Booting): void {
+    state.service = service
+    this.#options.identity.watch(service, (error) => this.#failed(error))
+    service.onDeclaredDown((reason) => this.#restart(reason))
+    service.onPartition((event) => this.#onPartition(event, service))
+    // The service starts after this call returns, and can be stopped only then.
+    if (state.stopAsked.signal.aborted) queueMicrotask(() => service.stop(() => undefined))
+  }
+
+  /** The second half of a start, which opens the application to clients. */
+  async #run(application: App, identity: Identity, state: Booting): Promise<Result<void, StartRefusal>> {
+    const { stopAsked } = state
+    const control = this.#options.control(application, identity)
+    let onRunning: (running: Running<App, Control>) => void
+    try {
+      onRunning = await this.#options.serve(control, state)
+    } catch (error) {
+      await control.stop()
+      return this.#notStarted({ kind: 'bootFailed', text: this.#options.describeError(error) }, stopAsked.signal)
+    }
+    this.#state = { kind: 'running', application, control, stopAsked }
+    onRunning(this.#state)
+    return ok(undefined)
+  }
+
+  #notStarted(refusal: StartRefusal, stopAsked: AbortSignal): Result<void, StartRefusal> {
+    const { log, identity } = this.#options
+    this.#state = { kind: 'stopped' }
+    if (stopAsked.aborted) log.info('application was stopped while it started', { node: identity.now.name })
+    else log.error('application did not start', { ...refusal })
+    return fail(stopAsked.aborted ? { kind: 'stopped' } : refusal)
+  }
+
+  /** After being declared down, the node has lost its queue leaderships, so it restarts as a new incarnation. */
+  #restart(reason: 'down' | 'removed'): void {
+    const { log, identity } = this.#options
+    const node = identity.now.name
+    if (reason === 'removed') {
+      log.error('the cluster has removed this node; reset it to use it again', {
+        node,
+        warning: 'a reset deletes all messages on this node',
+      })
+      void this.stop()
+      return
+    }
+    log.warn('node declared down by the cluster: restarting the application', { node })
+    void this.#startAgain().catch((error: unknown) => this.#failed(error))
+  }
+
+  /** Restarts the application, retrying until it runs, is refused permanently, or an operator stops it. */
+  async #startAgain(between?: () => Promise<void>): Promise<void> {
+    const stopped = this.stop(between)
+    const stops = this.#stops // Any later stop request cancels the restart.
+    await stopped
+    while (this.#stops === stops && !this.#hasFailed) {
+      const started = await this.start()
+      if (started.ok || started.error.kind !== 'bootFailed') return
+      await sleep(this.#options.timers, START_AGAIN_MS)
+    }
+  }
+
+  /** `PartitionHandler` handles the other partition events. */
+  #onPartition(event: PartitionEvent, service: MetadataService): void {
+    if (event.kind !== 'superseded') return
+    const { log, identity, disk } = this.#options
+    log.warn('node is on the losing side of a partition: restarting the application', { node: identity.now.name })
+    const { metadata } = service // The final state of the losing side.
+    const partedOf = this.#partedMirrors()
+    const follow = () => retryWhileFull(disk, () => identity.follow(event, { metadata, partedOf }))
+    void this.#startAgain(follow).catch((error: unknown) => this.#failed(error))
+  }
+
+  /** A snapshot of the parted mirrors of the queues that this node leads. */
+  #partedMirrors(): LeftHistory['partedOf'] {
+    const state = this.#state
+    const queues = state.kind === 'running' ? [...state.application.broker.directory.localQueues()] : []
+    const parted = new Map(queues.map(({ uid, mirrors }) => [uid, mirrors?.parted ?? []]))
+    return (uid) => parted.get(uid) ?? []
+  }
+
+  #failed(error: unknown): void {
+    if (this.#hasFailed) return
+    this.#hasFailed = true
+    this.#options.onFailure(error)
+  }
+}

@@ -1,0 +1,377 @@
+/**
+ * The order in which the application starts: Raft, the stream logs, the message log, the broker, the announcement and
+ * the client listeners. A stop undoes the steps in reverse order. A start can be interrupted, and logs why it is waiting.
+ */
+import {
+  DirectorySalvagePort,
+  openStreamStorage,
+  Salvager,
+  SalvageStore,
+  type StreamOptions,
+  saveForSalvage,
+  takeContent,
+} from '@warren/broker'
+import {
+  type StartRefusal as ClusterRefusal,
+  type ControlLanes,
+  type DataLanes,
+  endOfHistory,
+  MetadataService,
+  type OwnVitals,
+  type Peer,
+  type ProposeOutcome,
+  type Superseded,
+} from '@warren/cluster'
+import {
+  type Clock,
+  errorMessage,
+  fail,
+  type Lineage,
+  type Log,
+  type NodeId,
+  ok,
+  type Random,
+  type Result,
+  type Timer,
+} from '@warren/kernel'
+import type { MemberRecord, Metadata } from '@warren/model'
+import type { StartRefusal } from '@warren/operations'
+import { Broker, type BrokerOptions } from '@warren/session'
+import { MessageLog } from '@warren/storage'
+import type { Fence } from './fence.ts'
+import { restoreLostDefinitions } from './lost-definitions.ts'
+import { openFence, PartitionHandler, type PausableListeners } from './partition-handler.ts'
+import { openRaftSource, type RaftSource, type RaftSourceOptions } from './raft-source.ts'
+import { nextTurn, sleep } from './waits.ts'
+
+/** A start waits for a majority of the disc nodes for up to a day, and logs that at this interval. */
+const WAITING_LOG_MS = 15_000
+const WAITING_TEXT = 'waiting for a majority of the disc nodes'
+const START_TIMEOUT_MS = 24 * 3600 * 1000
+const ANNOUNCE_ATTEMPTS = 6
+const SETTLE_WAIT_MS = 3_000
+const SETTLE_POLL_MS = 20
+
+type ServiceOptions = ConstructorParameters<typeof MetadataService>[0]
+type LogOptions = Parameters<typeof MessageLog.open>[0]
+type StoreOptions = Parameters<typeof openStreamStorage>[0]
+
+export interface CoreOptions extends RaftSourceOptions {
+  readonly lineage: Lineage | undefined
+  /** Set for a forced start, which continues without the other members and removes those in `forget`. */
+  readonly forced: { readonly forget: readonly NodeId[] } | undefined
+  readonly control: ControlLanes
+  readonly data: DataLanes
+  readonly clock: Clock
+  readonly random: Random
+  readonly log: Log
+  readonly heartbeatMs: number
+  readonly cluster: Pick<ServiceOptions, 'settings' | 'partitionHandling' | 'rebuild' | 'proposalFilters'>
+  readonly messageLog: Pick<LogOptions, Extract<keyof LogOptions, `${string}Bytes`>>
+  readonly streams: Pick<StoreOptions, 'threads' | Extract<keyof StoreOptions, `${string}Bytes`>>
+  readonly salvage: NonNullable<StreamOptions['salvage']>
+  /** Called as soon as there is a metadata service that can be stopped. */
+  readonly onMetadata: (service: MetadataService) => void
+  /** Called when a disk operation fails. The durable state is then unknown, so the process must exit. */
+  readonly onFailure: (error: Error) => void
+  /** Describes the error that has ended a start, for the operator. */
+  readonly describeError: (error: unknown) => string
+}
+
+/** Registers the action that undoes a step of the start. */
+export type OnStop = (step: string, undo: () => void | Promise<void>) => void
+
+/** The stored state, recovered and caught up. */
+export interface StoredParts {
+  readonly metadata: MetadataService
+  readonly raft: RaftSource
+  readonly messageLog: MessageLog
+  readonly streams: StreamOptions
+  /** Must be called once. */
+  openBroker(options: Omit<BrokerOptions, CoreBrokerOption>): Broker
+}
+
+type CoreBrokerOption =
+  | 'metadata'
+  | 'messageLog'
+  | 'recovered'
+  | 'streams'
+  | 'lanes'
+  | 'log'
+  | 'clock'
+  | 'timers'
+  | 'random'
+  | 'nodeId'
+  | 'nodeName'
+  | 'incarnation'
+
+interface Services {
+  readonly broker: Broker
+  /** The application's part of each heartbeat. */
+  readonly vitals: () => OwnVitals
+}
+
+export interface ApplicationCore {
+  readonly metadata: MetadataService
+  readonly broker: Broker
+  readonly messageLog: MessageLog
+  readonly salvager: Salvager
+  stop(): Promise<void>
+}
+
+/** The steps that depend on the machine, in the order in which they are called. */
+interface HostSteps<Opened extends Services, Listeners extends PausableListeners, App> {
+  /** Opens the broker and the services around it. */
+  openServices(parts: StoredParts, onStop: OnStop): Opened
+  /** The listeners must stay closed until the start has ended. */
+  createListeners(opened: Opened, fence: Fence, onStop: OnStop): Listeners
+  complete(core: ApplicationCore, opened: Opened, listeners: Listeners, onStop: OnStop): App
+}
+
+/**
+ * `superseded`: the cluster has continued in another lineage, so the Raft state must be removed before the next start.
+ */
+export type ApplicationRefusal =
+  | StartRefusal
+  /** `metadata` is the final state of the losing lineage. */
+  | ({ readonly kind: 'superseded'; readonly metadata: Metadata } & Superseded)
+
+/** After a refusal, the completed steps have been undone. */
+export async function startInOrder<Opened extends Services, Listeners extends PausableListeners, App>(
+  options: CoreOptions,
+  host: HostSteps<Opened, Listeners, App>,
+): Promise<Result<App, ApplicationRefusal>> {
+  const steps: Parameters<OnStop>[] = []
+  const stop = (): Promise<void> => unwind(steps, options.log)
+  try {
+    const started = await startSteps(options, host, (...step) => steps.push(step), stop)
+    if (!started.ok) await stop()
+    return started
+  } catch (error) {
+    await stop()
+    return fail({ kind: 'bootFailed', text: options.describeError(error) })
+  }
+}
+
+async function startSteps<Opened extends Services, Listeners extends PausableListeners, App>(
+  options: CoreOptions,
+  host: HostSteps<Opened, Listeners, App>,
+  onStop: OnStop,
+  stop: () => Promise<void>,
+): Promise<Result<App, ApplicationRefusal>> {
+  const { log, disk, timers } = options
+  // The vitals are empty until the broker has started.
+  let vitals = (): OwnVitals => ({ connections: 0, alarms: [] })
+  const raft = await openRaftSource(options)
+  onStop('raft log', () => raft.close())
+  await nextTurn(timers) // In a large cluster each of these steps takes several milliseconds.
+  const started = await startMetadata(options, raft, () => vitals(), onStop)
+  if (!started.ok) return started
+  const metadata = started.value
+  await restoreLostDefinitions(disk, metadata, timers, log.scope('cluster'))
+  let queueWrites = (): number => 0
+  const streams = await openStreams(options, onStop, () => queueWrites())
+  const { messageLog, recovered } = await openMessageLog(options, metadata, onStop)
+  queueWrites = () => messageLog.durableSequence
+  const stored = { metadata, messageLog, streams }
+  const opened = host.openServices(
+    { ...stored, raft, openBroker: (own) => openBroker(options, { ...own, ...stored, recovered }, onStop) },
+    onStop,
+  )
+  const { broker } = opened
+  vitals = opened.vitals
+  await nextTurn(timers)
+  await announce(metadata)
+  await settled(metadata, broker, options)
+  const fence = openFence(metadata, options)
+  onStop('fence', () => fence.stop())
+  const clientListeners = host.createListeners(opened, fence, onStop)
+  const partitions = new PartitionHandler({ metadata, broker, fence, clientListeners, timers, log })
+  onStop('partition handler', () => partitions.stop())
+  const salvager = await startSalvage(options, metadata, broker)
+  onStop('salvage', () => salvager.stop())
+  return ok(host.complete({ metadata, broker, messageLog, salvager, stop }, opened, clientListeners, onStop))
+}
+
+async function startMetadata(
+  options: CoreOptions,
+  source: RaftSource,
+  vitals: () => OwnVitals,
+  onStop: OnStop,
+): Promise<Result<MetadataService, ApplicationRefusal>> {
+  const { self, contacts, control, clock, timers, random, log, lineage, forced, cluster, heartbeatMs, onFailure } =
+    options
+  const service = new MetadataService({
+    ...cluster,
+    settings: { ...cluster.settings, heartbeatMs },
+    self,
+    contacts,
+    store: source.store,
+    recovery: source.recovery,
+    lanes: control,
+    log,
+    onFailure,
+    clock,
+    timers,
+    random,
+    ...(lineage === undefined ? {} : { lineage }),
+    ...(forced === undefined ? {} : { forced }),
+    vitals,
+  })
+  onStop('metadata', () => new Promise<void>((resolve) => service.stop(resolve)))
+  await nextTurn(timers)
+  options.onMetadata(service) // The service starts in this same turn, so any later stop finds it started.
+  const logLater = (): Timer =>
+    timers.after(WAITING_LOG_MS, () => {
+      log.warn(WAITING_TEXT, { members: memberStates(service, contacts) })
+      waiting = logLater()
+    })
+  let waiting = logLater()
+  const started = await new Promise<Result<undefined, ClusterRefusal>>((resolve) => {
+    service.start(START_TIMEOUT_MS, resolve)
+  })
+  waiting.cancel()
+  if (started.ok) return ok(service)
+  switch (started.error.kind) {
+    case 'inconsistentCluster':
+      return fail(started.error)
+    case 'superseded': {
+      const { appliedIndex } = service.status()
+      return fail({ ...started.error, metadata: endOfHistory(service.metadata, appliedIndex, source.recovery) })
+    }
+    case 'timeout':
+      return self.role === 'ram'
+        ? fail({ kind: 'noDiscNodeReachable', tried: started.error.tried })
+        : fail({ kind: 'bootFailed', text: 'timed out waiting for a majority of the disc nodes' })
+    case 'stopped':
+      return fail({ kind: 'bootFailed', text: 'the start was stopped' })
+  }
+}
+
+/** Describes why a start is waiting. Undefined if it is not waiting for other nodes. */
+export function awaited(service: MetadataService | undefined, contacts: readonly Peer[]): string | undefined {
+  if (service === undefined || service.status().leader !== undefined) return undefined
+  const { quorumAdvice } = service.status()
+  return `${WAITING_TEXT} (${memberStates(service, contacts).join(', ')})${quorumAdvice === undefined ? '' : `: ${quorumAdvice}`}`
+}
+
+function memberStates(service: MetadataService, contacts: readonly Peer[]): readonly string[] {
+  const known = service.status().members
+  if (known.length === 0) return contacts.map(({ name }) => name)
+  return known.map(({ record, reachable }) => `${record.name} ${reachable ? 'reachable' : 'unreachable'}`)
+}
+
+async function openStreams(options: CoreOptions, onStop: OnStop, queueWrites: () => number): Promise<StreamOptions> {
+  const { disk, crc32, clock, timers, log, onFailure, salvage } = options
+  const ports = { disk, crc32, clock, log: log.scope('storage'), onFailure }
+  const storage = await openStreamStorage({ ...options.streams, ...ports, sharing: { timers, queueWrites } })
+  onStop('stream logs', () => storage.store.close())
+  return { ...storage, salvage }
+}
+
+/** Also sets aside the messages of queues that were on the losing side of a partition. */
+async function openMessageLog(
+  options: CoreOptions,
+  service: MetadataService,
+  onStop: OnStop,
+): Promise<Pick<BrokerOptions, 'recovered'> & { readonly messageLog: MessageLog }> {
+  const { self, disk, crc32, clock, timers, onFailure } = options
+  const log = options.log.scope('storage')
+  const opened = await MessageLog.open({
+    ...options.messageLog,
+    disk: await disk.subdirectory('messages'),
+    crc32,
+    nodeId: self.id,
+    salt: options.drawSalt(),
+    log,
+    pause: () => nextTurn(timers),
+    takeContent,
+    nowMs: clock.wallMs(),
+    onFailure,
+  })
+  onStop('message log', () => opened.log.close())
+  const recovered = await saveForSalvage({
+    disk,
+    crc32,
+    self: self.id,
+    metadata: service.metadata,
+    messageLog: opened.log,
+    recovered: opened.recovered,
+    log,
+    isThere: (node) => isThere(service, node),
+  })
+  return { messageLog: opened.log, recovered }
+}
+
+/** Whether the node is reachable in the incarnation that the metadata lists as running. */
+function isThere(service: MetadataService, node: NodeId): boolean {
+  const member = service.metadata.member(node)
+  return member?.running === true && service.reachable(node, member.incarnation)
+}
+
+function openBroker(
+  { self, data, log, clock, timers, random }: CoreOptions,
+  parts: Omit<BrokerOptions, Exclude<CoreBrokerOption, 'metadata' | 'messageLog' | 'recovered' | 'streams'>>,
+  onStop: OnStop,
+): Broker {
+  const node = { nodeId: self.id, nodeName: self.name, incarnation: self.incarnation }
+  const broker = new Broker({ ...parts, ...node, lanes: data, log, clock, timers, random })
+  onStop('broker', () => new Promise<void>((resolve) => broker.stop(resolve)))
+  return broker
+}
+
+/** Republishes the messages saved from the losing side of a partition, while clients are being served. */
+async function startSalvage(options: CoreOptions, metadata: MetadataService, broker: Broker): Promise<Salvager> {
+  const { disk, crc32, self, salvage, clock, timers, log } = options
+  return Salvager.start({
+    store: await SalvageStore.open(disk),
+    crc32,
+    self: self.id,
+    mode: salvage,
+    metadata,
+    port: new DirectorySalvagePort(broker.directory, () => broker.isBlocked),
+    log: log.scope('queue'),
+    clock,
+    timers,
+  })
+}
+
+/** Marks this node as running before it accepts clients. From then on, other nodes forward requests to it. */
+async function announce(service: MetadataService): Promise<void> {
+  let text = ''
+  for (let attempt = 0; attempt < ANNOUNCE_ATTEMPTS; attempt += 1) {
+    const outcome = await new Promise<ProposeOutcome>((resolve) => service.announce(resolve))
+    if (outcome.ok) return
+    text = outcome.error.kind === 'unavailable' ? outcome.error.text : outcome.error.kind
+  }
+  throw new Error(`cannot announce this node to the cluster: ${text}`)
+}
+
+/**
+ * Waits briefly until the links to the other nodes are open, because publishes to their queues would be nacked. A disc
+ * node also waits until it is a voter, because an operator may stop the next node as soon as this one has started.
+ */
+async function settled(service: MetadataService, broker: Broker, options: CoreOptions): Promise<void> {
+  const { clock, timers } = options
+  const { id: self, role } = options.self
+  const deadlineMs = clock.nowMs() + SETTLE_WAIT_MS
+  const isUnlinked = ({ id, running }: MemberRecord): boolean =>
+    id !== self && running && service.reachable(id) && !broker.directory.links.get(id).client.isOpen
+  const isPending = (): boolean =>
+    (role === 'disc' && !service.status().voters.includes(self)) || [...service.metadata.members()].some(isUnlinked)
+  while (isPending() && clock.nowMs() < deadlineMs) {
+    await sleep(timers, SETTLE_POLL_MS)
+  }
+}
+
+async function unwind(steps: Parameters<OnStop>[], log: Log): Promise<void> {
+  for (let last = steps.pop(); last !== undefined; last = steps.pop()) {
+    const [step, undo] = last
+    try {
+      await undo()
+    } catch (error) {
+      // The remaining steps must still release their ports, files and peers.
+      log.error('application stop step failed', { step, reason: errorMessage(error) })
+    }
+  }
+}
