@@ -1,5 +1,5 @@
-// `npm run jepsen`: the queue workload of the Jepsen tests on mirrored queues, in network namespaces, on Warren or on the real
-// RabbitMQ 3.10. Needs Linux and root. Prints a table; exits 1 when Warren broke a promise.
+// `npm run jepsen`: fault tests of queues, streams, groups, MQTT sessions and transactions in network namespaces. The
+// queue workload also runs on RabbitMQ 3.10. Needs Linux and root. Exits with 1 if Warren violates a guarantee.
 //   npm run jepsen -- --mode autoheal --nodes 5 --fault mixed --rounds 20 --seed 1
 //   npm run jepsen -- --mode pause_minority --system both     the same beside RabbitMQ
 //   npm run jepsen -- --failover --system both --rounds 40    two nodes: how long until the survivor serves
@@ -14,10 +14,11 @@ import {
 } from '@warren/testkit/jepsen'
 import type { Mode } from '@warren/testkit/network'
 import { namespacesRefusal } from '@warren/testkit/network'
+import { useBundle } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { stop } from '../command-line.ts'
 import { readOptions } from './options.ts'
-import { failoverLine, failoverTable, resultsTable, roundLine } from './report.ts'
+import { failoverLine, failoverTable, resultsTable, roundLine, workloadsTable } from './report.ts'
 
 const options = readOptions()
 const refusal = namespacesRefusal()
@@ -26,6 +27,7 @@ if (options.systems.includes('rabbitmq') && !rabbitmqInstalled())
   stop("Debian's package rabbitmq-server is not installed")
 // Signals become an exit, whose handlers remove the namespaces and their processes.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
+useBundle()
 if (options.isFailover) await failover()
 else await rounds()
 process.exit()
@@ -41,11 +43,14 @@ async function rounds(): Promise<void> {
     }
   }
   console.log(`\n${resultsTable(results)}`)
+  if (results.some(({ workloads }) => workloads.length > 0)) console.log(`\n${workloadsTable(results)}`)
+  if (options.systems.includes('warren'))
+    console.log(`\nWarren: ${process.exitCode === 1 ? 'FAILED' : 'no violations'}`)
 }
 
 /** Returns undefined if the run itself fails, so that the other runs continue. */
 async function roundsOf(system: System, mode: Mode): Promise<JepsenResult | undefined> {
-  const { nodes, fault, rounds: count, seed, ticktimeSeconds, keepsLogs } = options
+  const { nodes, fault, rounds: count, seed, ticktimeSeconds, keepsLogs, workloads } = options
   console.log(
     `${system}, ${mode}, ${nodes} nodes, ${fault} faults, ${count} rounds, seed ${seed}, ticktime ${ticktimeSeconds}`,
   )
@@ -57,6 +62,7 @@ async function roundsOf(system: System, mode: Mode): Promise<JepsenResult | unde
       seed,
       ticktimeSeconds,
       keepsLogs,
+      workloads,
       rounds: count,
       faults: fault === 'mixed' ? faultKinds(nodes) : [fault],
       onRound: (round) => console.log(roundLine(round)),

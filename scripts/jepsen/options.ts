@@ -1,5 +1,12 @@
 // The command line of `npm run jepsen`.
-import { FAULT_KINDS, type FaultKind, SYSTEMS, type System } from '@warren/testkit/jepsen'
+import {
+  FAULT_KINDS,
+  type FaultKind,
+  SYSTEMS,
+  type System,
+  WORKLOAD_KINDS,
+  type WorkloadKind,
+} from '@warren/testkit/jepsen'
 import { MODES, type Mode } from '@warren/testkit/network'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
 
@@ -13,6 +20,8 @@ MODE is all or one of ${MODES.join(', ')}; default auto. RabbitMQ has ${RABBITMQ
 N is 2 to 9; default 3.
 KIND is mixed (all of them in turn; the default) or one of ${FAULT_KINDS.join(', ')} (a bridge needs 4 nodes).
 ROUNDS: default 20. SEED: default 1.
+--workloads LIST: the workloads beside the queue workload, on Warren only: all, none, or some of
+  ${WORKLOAD_KINDS.join(',')}. The default is all, and none in a comparison with RabbitMQ.
 --ticktime SECONDS: net_ticktime of the nodes; default 5, as Warren has it (RabbitMQ's own default is 60).
 --json FILE keeps the results, --logs the nodes' logs also when all is well.`
 
@@ -21,12 +30,19 @@ export interface Options {
   readonly systems: readonly System[]
   readonly nodes: number
   readonly fault: FaultKind | 'mixed'
+  readonly workloads: readonly WorkloadKind[]
   readonly rounds: number
   readonly seed: number
   readonly ticktimeSeconds: number
   readonly json: string | undefined
   readonly keepsLogs: boolean
   modesOf(system: System): readonly Mode[]
+}
+
+function workloadsOf(list: string): readonly WorkloadKind[] {
+  if (list === 'all') return WORKLOAD_KINDS
+  if (list === 'none') return []
+  return [...new Set(list.split(','))].map((name) => WORKLOAD_KINDS.find((kind) => kind === name) ?? stop(USAGE))
 }
 
 /** Exits on invalid options. */
@@ -39,6 +55,7 @@ export function readOptions(): Options {
     rounds: { type: 'string', default: '20' },
     seed: { type: 'string', default: '1' },
     ticktime: { type: 'string', default: '5' },
+    workloads: { type: 'string' },
     json: { type: 'string' },
     logs: { type: 'boolean', default: false },
     failover: { type: 'boolean', default: false },
@@ -58,6 +75,7 @@ export function readOptions(): Options {
     modesOf,
     nodes,
     fault,
+    workloads: workloadsOf(flags.workloads ?? (systems.includes('rabbitmq') ? 'none' : 'all')),
     json: flags.json,
     keepsLogs: flags.logs,
     rounds: numberOf(flags.rounds, 1, 1_000),

@@ -24,6 +24,24 @@ export function resultsTable(results: readonly JepsenResult[]): string {
   return table(results.map(summary))
 }
 
+/** A Markdown table with a row for each mode and each workload that ran beside the queue workload. */
+export function workloadsTable(results: readonly JepsenResult[]): string {
+  const list = (counts: Readonly<Record<string, number>>): string =>
+    Object.entries(counts)
+      .map(([kind, count]) => `${count} ${kind}`)
+      .join(', ') || 'none'
+  const rows = results.flatMap(({ mode, workloads }) =>
+    workloads.map(({ workload, confirmed, violations, allowed }) => ({
+      mode,
+      workload,
+      confirmed,
+      violations: list(violations),
+      'allowed by a merge': list(allowed),
+    })),
+  )
+  return table(rows)
+}
+
 export function failoverLine({ failure, wasLeader, enqueueMs, dequeueMs }: Failover): string {
   const of = wasLeader ? "the queue's leader" : 'the mirror'
   return `  ${failure} of ${of}: enqueues after ${ms(enqueueMs)}, dequeues after ${ms(dequeueMs)}`

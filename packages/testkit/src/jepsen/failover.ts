@@ -4,7 +4,7 @@ import { type ClientNode, pause, type Session } from '../chaos/chaos-clients.ts'
 import { until } from '../nodes/index.ts'
 import type { ClusterUnderTest } from './cluster-under-test.ts'
 import { type System, startUnderTest } from './jepsen-rounds.ts'
-import { answered, closeSession, openSession } from './queue-clients.ts'
+import { answered, closeSession, openSession } from './workloads/timed-session.ts'
 
 export const FAILURES = ['kill', 'vanish'] as const
 export type Failure = (typeof FAILURES)[number]

@@ -1,19 +1,22 @@
 // The queue workload of the Jepsen tests on a mirrored cluster. Clients on all nodes enqueue with confirms and dequeue
 // with acknowledgements during faults. After recovery and a drain, every confirmed message must have been dequeued.
+// On Warren, the workloads of the other features run during the same faults.
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SeededRandom } from '@warren/kernel'
 import { type ClientNode, pause } from '../chaos/chaos-clients.ts'
-import type { Mode } from '../network/expectation.ts'
+import { canFork, type Mode } from '../network/expectation.ts'
 import type { ClusterUnderTest } from './cluster-under-test.ts'
 import { chooseFault, type Fault, type FaultKind, inject, repair } from './fault.ts'
 import { processorWaitMs } from './processor-wait.ts'
-import { closeSession, Dequeuer, Enqueuer, openSession, type QueueClient, Service } from './queue-clients.ts'
+import { Dequeuer, Enqueuer, type QueueClient, Service } from './queue-clients.ts'
 import { drainQueues } from './queue-drain.ts'
 import { type LedgerCounts, QueueLedger } from './queue-ledger.ts'
 import { RabbitmqUnderTest } from './rabbitmq-under-test.ts'
 import { WarrenUnderTest } from './warren-under-test.ts'
+import { closeSession, openSession } from './workloads/timed-session.ts'
+import { type WorkloadCounts, type WorkloadKind, type WorkloadRun, workloadRuns } from './workloads/workload-runs.ts'
 
 export const SYSTEMS = ['warren', 'rabbitmq'] as const
 export type System = (typeof SYSTEMS)[number]
@@ -50,6 +53,8 @@ interface JepsenOptions {
   readonly rounds: number
   readonly seed: number
   readonly ticktimeSeconds: number
+  /** These run beside the queue workload, on Warren only. */
+  readonly workloads?: readonly WorkloadKind[]
   readonly keepsLogs?: boolean
   readonly onRound?: (round: JepsenRound) => void
   readonly onLogs?: (folder: string) => void
@@ -87,6 +92,7 @@ export interface JepsenRound {
 export interface JepsenResult extends Pick<JepsenOptions, 'system' | 'mode' | 'nodes' | 'seed' | 'ticktimeSeconds'> {
   readonly rounds: readonly JepsenRound[]
   readonly counts: LedgerCounts
+  readonly workloads: readonly WorkloadCounts[]
   readonly examples: readonly string[]
   readonly violations: readonly string[]
 }
@@ -102,8 +108,18 @@ export function startUnderTest(
 export async function jepsenRounds(options: JepsenOptions): Promise<JepsenResult> {
   const { system, mode, nodes, seed, ticktimeSeconds } = options
   const cluster = await startUnderTest(system, options)
+  const runs =
+    cluster instanceof WarrenUnderTest
+      ? workloadRuns({
+          kinds: options.workloads ?? [],
+          nodes: cluster.nodes,
+          seed,
+          canMerge: canFork(mode, nodes),
+          mirroredPrefix: PREFIX,
+        })
+      : []
   try {
-    const run = new JepsenRun(cluster, options)
+    const run = new JepsenRun(cluster, runs, options)
     const rounds = await run.run()
     const counts = run.ledger.counts(cluster.salvagedBodies())
     const ofRounds = rounds.flatMap(({ round, violations }) => violations.map((text) => `round ${round}: ${text}`))
@@ -113,8 +129,11 @@ export async function jepsenRounds(options: JepsenOptions): Promise<JepsenResult
       cluster.keepLogs(folder)
       options.onLogs?.(folder)
     }
-    return { system, mode, nodes, seed, ticktimeSeconds, rounds, counts, violations, examples: run.ledger.examples }
+    const { examples } = run.ledger
+    const workloads = runs.map((each) => each.counts)
+    return { system, mode, nodes, seed, ticktimeSeconds, rounds, counts, workloads, violations, examples }
   } finally {
+    for (const each of runs) each.stop()
     await cluster.close()
   }
 }
@@ -132,12 +151,14 @@ function wrongs({ lost, unexpected, misordered, keptAside }: LedgerCounts): stri
 class JepsenRun {
   readonly ledger = new QueueLedger()
   readonly #cluster: ClusterUnderTest
+  readonly #workloads: readonly WorkloadRun[]
   readonly #options: JepsenOptions
   readonly #random: SeededRandom
   readonly #queues = Array.from({ length: QUEUES }, (_, i) => `${PREFIX}${i + 1}`)
   readonly #services: readonly Service[]
 
-  constructor(cluster: ClusterUnderTest, options: JepsenOptions) {
+  constructor(cluster: ClusterUnderTest, workloads: readonly WorkloadRun[], options: JepsenOptions) {
+    this.#workloads = workloads
     this.#cluster = cluster
     this.#options = options
     this.#random = new SeededRandom(options.seed)
@@ -147,6 +168,7 @@ class JepsenRun {
   async run(): Promise<JepsenRound[]> {
     await this.#cluster.mirror(PREFIX)
     await declareQueues(this.#cluster, this.#queues)
+    for (const workload of this.#workloads) await workload.start()
     const rounds: JepsenRound[] = []
     for (let round = 1; round <= this.#options.rounds; round += 1) {
       this.ledger.round = round
@@ -163,16 +185,19 @@ class JepsenRun {
     const isPiling = this.#random.below(PILING_ONE_IN) === 0
     const clients = this.#clients(isPiling)
     const runs = clients.map((client) => client.run())
+    for (const workload of this.#workloads) workload.beginRound(isPiling)
     const violations: string[] = []
     const outcome = await this.#injectAndRecover(round, violations).finally(() => {
       for (const client of clients) client.stop()
     })
+    const checks = Promise.all(this.#workloads.map((workload) => workload.endRound()))
     await Promise.all(runs)
     await pause(SETTLED_MS)
     const { nodes } = this.#cluster
     const drainMs = performance.now()
     const obstacle = await drainQueues({ nodes, queues: this.#queues, ledger: this.ledger, timeoutMs: DRAIN_MS })
     if (obstacle !== undefined) violations.push(`not drained: ${obstacle}`)
+    violations.push(...(await checks).flat())
     const endMs = performance.now()
     return {
       round,

@@ -2,13 +2,11 @@
 // acknowledgements, by basic.consume and by basic.get. An operation that is not answered in time ends its connection.
 import type { SeededRandom } from '@warren/kernel'
 import type { ConsumeMessage, GetMessage } from 'amqplib'
-import { type ClientNode, ClientState, pause, Session } from '../chaos/chaos-clients.ts'
+import { type ClientNode, ClientState, pause, type Session } from '../chaos/chaos-clients.ts'
 import { Successes } from '../network/service-probe.ts'
 import type { Enqueued, QueueLedger, Stream } from './queue-ledger.ts'
+import { answered, closeSession, OPERATION_MS, openSession } from './workloads/timed-session.ts'
 
-const OPERATION_MS = 10_000
-const CONNECT_MS = 5_000
-const CLOSE_MS = 3_000
 const RETRY_MS = 100
 const WINDOW = 100
 const BETWEEN_ENQUEUES_MS = 60
@@ -202,20 +200,6 @@ export async function dequeueOne(
   return true
 }
 
-/** Rejects if the connection breaks first, and breaks the connection after a timeout. */
-export async function answered<Value>(what: string, session: Session, answer: PromiseLike<Value>): Promise<Value> {
-  const timer = setTimeout(() => session.tearOff(), OPERATION_MS)
-  const broke = session.broken.then(() => {
-    throw new Error(`no answer to ${what}`)
-  })
-  try {
-    return await Promise.race([answer, broke])
-  } finally {
-    clearTimeout(timer)
-    broke.catch(() => undefined) // The next operation reports the failure.
-  }
-}
-
 /** Reconnects until the client is stopped, like `runLives` of the chaos clients, but with a deadline on every wait. */
 async function lives(
   state: ClientState<ClientNode>,
@@ -230,17 +214,4 @@ async function lives(
       await pause(RETRY_MS + random.below(RETRY_MS)) // The node or a queue's leader is down.
     }
   }
-}
-
-export async function openSession(node: ClientNode): Promise<Session> {
-  const opening = Session.open(new ClientState(node), CONNECT_MS)
-  const opened = await Promise.race([opening, pause(OPERATION_MS)])
-  if (opened !== undefined) return opened
-  opening.then((late) => late.tearOff()).catch(() => undefined) // The connection came too late to be used.
-  throw new Error(`${node.name} opens no channel`)
-}
-
-export async function closeSession(session: Session): Promise<void> {
-  await Promise.race([session.close(new ClientState({ name: '', uri: '' })), pause(CLOSE_MS)])
-  session.tearOff()
 }

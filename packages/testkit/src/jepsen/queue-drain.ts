@@ -1,7 +1,8 @@
 // Drains the queues from all nodes with basic.get and basic.ack.
 import { type ClientNode, pause, type Session } from '../chaos/chaos-clients.ts'
-import { closeSession, dequeueOne, openSession } from './queue-clients.ts'
+import { dequeueOne } from './queue-clients.ts'
 import type { QueueLedger, Stream } from './queue-ledger.ts'
+import { closeSession, openSession } from './workloads/timed-session.ts'
 
 /** The number of consecutive passes in which all queues must be empty on all nodes. */
 const EMPTY_PASSES = 3

@@ -9,6 +9,7 @@ import type { LocalNode } from '../nodes/index.ts'
 import type { ClusterUnderTest, QueuePlaces } from './cluster-under-test.ts'
 
 const ASK_MS = 5_000
+const PORTS = { mqtt: 1883, stomp: 61_613, stream: 5552 }
 const NOTHING_CUT = { kind: 'split', text: '', sides: undefined, victim: undefined, isLost: () => false } as const
 
 export class WarrenUnderTest implements ClusterUnderTest {
@@ -25,6 +26,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
       await NetworkCluster.start({
         count: nodes,
         settings: [...settings, `net_ticktime = ${ticktimeSeconds}`],
+        ports: PORTS,
         flags: ['--log-format', 'json'],
       }),
     )

@@ -1,7 +1,7 @@
 // A cluster of real processes, each in a network namespace of its own, whose links can be cut one direction at a time.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { LocalNode, until } from '../nodes/index.ts'
+import { LocalNode, type LocalNodeOptions, until } from '../nodes/index.ts'
 import type { Cut } from './cut.ts'
 import { NetworkedNodes, type NodePlace } from './networked-nodes.ts'
 
@@ -18,6 +18,8 @@ interface NetworkClusterOptions {
   /** Lines of the nodes' configuration files. */
   readonly settings?: readonly string[]
   readonly flags?: readonly string[]
+  /** Enables these protocols on all nodes. */
+  readonly ports?: LocalNodeOptions['ports']
   /** Further flags for one node. */
   readonly flagsOf?: (number: number) => readonly string[]
 }
@@ -30,9 +32,15 @@ export class NetworkCluster {
   }
 
   /** Nodes `rabbit@warren1` .. `rabbit@warrenN`, all disc nodes of one cluster, running. */
-  static async start({ count, settings = [], flags = [], flagsOf }: NetworkClusterOptions): Promise<NetworkCluster> {
+  static async start({
+    count,
+    settings = [],
+    flags = [],
+    flagsOf,
+    ports,
+  }: NetworkClusterOptions): Promise<NetworkCluster> {
     const networked = await NetworkedNodes.make(count, (number, place) =>
-      localNode(number, place, [...flags, ...(flagsOf?.(number) ?? [])]),
+      localNode(number, place, [...flags, ...(flagsOf?.(number) ?? [])], ports),
     )
     const { folder, nodes } = networked
     const cluster = new NetworkCluster(networked)
@@ -109,7 +117,12 @@ export class NetworkCluster {
   }
 }
 
-function localNode(number: number, { namespaces, folder }: NodePlace, flags: readonly string[]): LocalNode {
+function localNode(
+  number: number,
+  { namespaces, folder }: NodePlace,
+  flags: readonly string[],
+  ports: LocalNodeOptions['ports'] = {},
+): LocalNode {
   const name = `rabbit@${namespaces.hostName(number)}`
   return new LocalNode({
     name,
@@ -117,6 +130,7 @@ function localNode(number: number, { namespaces, folder }: NodePlace, flags: rea
     cookieFile: join(folder, 'cookie'),
     amqpPort: AMQP_PORT,
     clusterPort: CLUSTER_PORT,
+    ports,
     flags: ['--config', join(folder, 'warren.conf'), ...flags],
     address: namespaces.clientAddress(number),
     launcher: namespaces.launcher(number),

@@ -46,9 +46,9 @@ export class StreamClient {
     this.#wire = wire
   }
 
-  /** Connects to a port on the loopback address. Nothing is sent yet. */
-  static connect(port: number): StreamClient {
-    const socket = connect({ port, host: '127.0.0.1', noDelay: true })
+  /** Connects to a port of a node on this machine. Nothing is sent yet. */
+  static connect(port: number, host = '127.0.0.1'): StreamClient {
+    const socket = connect({ port, host, noDelay: true })
     let wake = (): void => {}
     const wait = (): Promise<void> =>
       new Promise((resolve, reject) => {

@@ -1,0 +1,81 @@
+// The history of workers that acknowledge an order and publish one result to each output queue, in one transaction.
+// Every attempt has its own id, so the results show which transactions took effect.
+import { Ledger, type LedgerState } from '../../ledger/index.ts'
+import { type Anomaly, always, type History, unlessMerged } from './history.ts'
+
+export type Outcome = 'committed' | 'rolled back' | 'unknown'
+
+export interface Transaction {
+  /** The body of its results. */
+  readonly id: string
+  outcome: Outcome
+  readonly results: { readonly queue: string; readonly isRedelivered: boolean }[]
+}
+
+interface OrderFacts {
+  readonly id: string
+  readonly transactions: Transaction[]
+}
+
+export class TransactionHistory implements History {
+  readonly #outputs: readonly string[]
+  readonly #orders = new Ledger<OrderFacts>()
+  readonly #transactions = new Map<string, Transaction>()
+  readonly #unexpected: Anomaly[] = []
+
+  constructor(outputs: readonly string[]) {
+    this.#outputs = outputs
+  }
+
+  get confirmed(): number {
+    return [...this.#transactions.values()].filter(({ outcome }) => outcome === 'committed').length
+  }
+
+  /** The order's `id` is its body. */
+  publish(): OrderFacts & LedgerState {
+    const id = `order-${this.#orders.size + 1}`
+    return this.#orders.add(id, { id, transactions: [] })
+  }
+
+  /** The caller sets the outcome once the broker has reported it. */
+  begin(orderId: string, worker: string): Transaction {
+    const id = `${orderId}/${worker}/${this.#transactions.size + 1}`
+    const transaction: Transaction = { id, outcome: 'unknown', results: [] }
+    this.#transactions.set(id, transaction)
+    const order = this.#orders.find(orderId)
+    if (order === undefined) this.#unexpected.push(always('unexpected', orderId))
+    else order.transactions.push(transaction)
+    return transaction
+  }
+
+  resultDelivered(id: string, queue: string, isRedelivered: boolean): void {
+    const transaction = this.#transactions.get(id)
+    if (transaction === undefined) this.#unexpected.push(always('unexpected', `${id} in ${queue}`))
+    else transaction.results.push({ queue, isRedelivered })
+  }
+
+  anomalies(): Anomaly[] {
+    const anomalies = [...this.#unexpected]
+    for (const { id, isConfirmed, transactions } of this.#orders.values()) {
+      const applied = transactions.filter(({ results }) => results.length > 0)
+      // An order without results was lost, or acknowledged without its transaction's publishes.
+      if (isConfirmed && applied.length === 0) anomalies.push(always('lost', id))
+      // A second set of results shows that the first was published without the acknowledgement.
+      if (applied.length > 1) anomalies.push(unlessMerged('duplicate', `the results of ${id}`))
+      for (const transaction of transactions) anomalies.push(...this.#anomaliesOf(transaction))
+    }
+    return anomalies
+  }
+
+  *#anomaliesOf({ id, outcome, results }: Transaction): Iterable<Anomaly> {
+    for (const output of this.#outputs) {
+      const copies = results.filter(({ queue }) => queue === output)
+      const text = `${id} in ${output}`
+      if (copies.filter(({ isRedelivered }) => !isRedelivered).length > 1) yield unlessMerged('duplicate', text)
+      if (copies.length > 0) {
+        if (outcome === 'rolled back') yield always('visible rollback', text)
+      } else if (outcome === 'committed') yield always('lost', text)
+      else if (outcome === 'unknown' && results.length > 0) yield unlessMerged('partial commit', `${text} is missing`)
+    }
+  }
+}

@@ -1,0 +1,175 @@
+// Runs the workloads beside the queue workload, and checks their histories after each round.
+import { assertNever, SeededRandom } from '@warren/kernel'
+import { pause } from '../../chaos/chaos-clients.ts'
+import type { LocalNode } from '../../nodes/index.ts'
+import { type Anomaly, isPending } from '../histories/history.ts'
+import { CONSUMER_GROUP, Groups, messageGroups } from './groups.ts'
+import { MqttSessions } from './mqtt-sessions.ts'
+import { NamedPublishers } from './named-publishers.ts'
+import { Transactions } from './transactions.ts'
+import { Clients, type Workload } from './workload.ts'
+
+export const WORKLOAD_KINDS = ['streams', 'groups', 'mqtt', 'transactions'] as const
+export type WorkloadKind = (typeof WORKLOAD_KINDS)[number]
+
+/** A broker may take 30 s to resolve a commit, and 20 s to reassign a group. */
+const DEADLINE_MS = 90_000
+const POLL_INTERVAL_MS = 500
+const EXAMPLES_MAX = 4
+/** Without a delivery limit, because the faults may requeue a message any number of times. */
+const QUORUM = { 'x-queue-type': 'quorum', 'x-delivery-limit': -1 }
+
+export interface WorkloadCounts {
+  readonly workload: string
+  /** Confirmed publishes, or successful commits. */
+  readonly confirmed: number
+  /** The number of anomalies by kind that violate a guarantee. */
+  readonly violations: Readonly<Record<string, number>>
+  /** The same for the anomalies that the partition handling mode allows. */
+  readonly allowed: Readonly<Record<string, number>>
+}
+
+interface WorkloadOptions {
+  readonly kinds: readonly WorkloadKind[]
+  readonly nodes: readonly LocalNode[]
+  readonly seed: number
+  /** Both sides of a partition can serve, and are merged later. */
+  readonly canMerge: boolean
+  /** A policy mirrors the classic queues whose names begin with this. */
+  readonly mirroredPrefix: string
+}
+
+export function workloadRuns({ kinds, nodes, seed, canMerge, mirroredPrefix }: WorkloadOptions): WorkloadRun[] {
+  const random = new SeededRandom(seed)
+  return kinds
+    .flatMap((kind) => workloadsOf(kind, mirroredPrefix))
+    .map((create) => {
+      const clients = new Clients(nodes, new SeededRandom(random.below(2 ** 32)))
+      return new WorkloadRun(create(clients), clients, canMerge)
+    })
+}
+
+function workloadsOf(kind: WorkloadKind, mirrored: string): ((clients: Clients) => Workload)[] {
+  switch (kind) {
+    case 'streams':
+      return [(clients) => new NamedPublishers(clients)]
+    case 'groups':
+      return [
+        messageGroups('message groups, quorum', 'groups', QUORUM),
+        messageGroups('message groups, mirrored', `${mirrored}groups`),
+        CONSUMER_GROUP,
+      ].map((source) => (clients) => new Groups(clients, source))
+    case 'mqtt':
+      return [(clients) => new MqttSessions(clients)]
+    case 'transactions':
+      return [
+        {
+          name: 'transactions, replicated',
+          orders: { name: 'orders', node: 0, settings: QUORUM },
+          outputs: [
+            { name: `${mirrored}debit`, node: 1 },
+            { name: 'credit', node: 2, settings: QUORUM },
+          ],
+        },
+        {
+          // A worker on the queues' node commits with one write, and the others in two phases.
+          name: 'transactions, one node',
+          orders: { name: 'local.orders', node: 0 },
+          outputs: ['local.debit', 'local.credit'].map((name) => ({ name, node: 0 })),
+        },
+      ].map((pipeline) => (clients) => new Transactions(clients, pipeline))
+    default:
+      return assertNever(kind)
+  }
+}
+
+export class WorkloadRun {
+  readonly #workload: Workload
+  readonly #clients: Clients
+  readonly #canMerge: boolean
+  /** The violations of earlier rounds, by kind and text. */
+  readonly #reported = new Map<string, Anomaly>()
+  #allowed: readonly Anomaly[] = []
+
+  constructor(workload: Workload, clients: Clients, canMerge: boolean) {
+    this.#workload = workload
+    this.#clients = clients
+    this.#canMerge = canMerge
+  }
+
+  get counts(): WorkloadCounts {
+    const { name, history } = this.#workload
+    const count = (anomalies: Iterable<Anomaly>): Record<string, number> =>
+      Object.fromEntries([...Map.groupBy(anomalies, ({ kind }) => kind)].map(([kind, { length }]) => [kind, length]))
+    const [violations, allowed] = [count(this.#reported.values()), count(this.#allowed)]
+    return { workload: name, confirmed: history.confirmed, violations, allowed }
+  }
+
+  start(): Promise<void> {
+    return this.#workload.start()
+  }
+
+  stop(): void {
+    this.#clients.isStopped = true
+  }
+
+  beginRound(isPiling: boolean): void {
+    this.#clients.isPublishing = true
+    this.#clients.isPiling = isPiling
+  }
+
+  /**
+   * Call this once the cluster has recovered. Waits for a further confirm, pauses the publishers, and waits until the
+   * consumers have received everything. Returns the round's violations.
+   */
+  async endRound(): Promise<string[]> {
+    const { name, history } = this.#workload
+    const clients = this.#clients
+    const violations: string[] = []
+    clients.isPiling = false
+    const before = history.confirmed
+    if (!(await poll(async () => history.confirmed > before)))
+      violations.push(`no confirm after the recovery (last error: ${clients.lastError})`)
+    clients.isPublishing = false
+    let found: Anomaly[] | undefined
+    await poll(async () => {
+      found = (await this.#newViolations()) ?? found
+      return found !== undefined && !found.some(isPending)
+    })
+    if (found === undefined) violations.push(`cannot be read (last error: ${clients.lastError})`)
+    for (const [kind, anomalies] of Map.groupBy(found ?? [], (anomaly) => anomaly.kind)) {
+      for (const anomaly of anomalies) this.#reported.set(keyOf(anomaly), anomaly)
+      const examples = anomalies.slice(0, EXAMPLES_MAX).map(({ text }) => text)
+      violations.push(`${anomalies.length} ${kind} (${examples.join(', ')})`)
+    }
+    return violations.map((text) => `${name}: ${text}`)
+  }
+
+  /** Returns undefined if the broker's state cannot be read. */
+  async #newViolations(): Promise<Anomaly[] | undefined> {
+    try {
+      await this.#workload.readBack?.()
+    } catch (error) {
+      this.#clients.lastError = String(error)
+      return undefined
+    }
+    const anomalies = this.#workload.history.anomalies()
+    const isAllowed = ({ isAllowedByMerge }: Anomaly): boolean => isAllowedByMerge && this.#canMerge
+    this.#allowed = anomalies.filter(isAllowed)
+    return anomalies.filter((anomaly) => !isAllowed(anomaly) && !this.#reported.has(keyOf(anomaly)))
+  }
+}
+
+function keyOf({ kind, text }: Anomaly): string {
+  return `${kind}: ${text}`
+}
+
+/** Returns false at the deadline. */
+async function poll(isDone: () => Promise<boolean>): Promise<boolean> {
+  const deadlineMs = performance.now() + DEADLINE_MS
+  while (performance.now() < deadlineMs) {
+    await pause(POLL_INTERVAL_MS)
+    if (await isDone()) return true
+  }
+  return false
+}
