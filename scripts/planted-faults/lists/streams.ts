@@ -12,7 +12,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/log-skips-the-sync',
     rules: ['STREAMLOG-1'],
-    file: `${LOG}/files/stream-directory.ts`,
+    file: `${LOG}/files/log-directory.ts`,
     original: 'file.sync((syncError) =>',
     faulty: ';((done) => done(undefined))((syncError) =>',
     test: CRASH_TEST,

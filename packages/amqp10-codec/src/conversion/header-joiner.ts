@@ -10,7 +10,16 @@ import type { CarriedProperties } from './carried-properties.ts'
 import { deathsHeader } from './deaths.ts'
 import { toFieldValue } from './field-values.ts'
 import { SAME_BYTES } from './header-splitter.ts'
-import { BCC, CC, isAnnotationName, isReservedName, X_CC, X_DEATH, X_OPT_DEATHS, X_STREAM_OFFSET } from './names.ts'
+import {
+  BCC,
+  CC,
+  isAnnotationName,
+  isReservedAnnotation,
+  X_CC,
+  X_DEATH,
+  X_OPT_DEATHS,
+  X_STREAM_OFFSET,
+} from './names.ts'
 
 const TAG_OF_CODE = new Uint8Array(256)
 for (const [tag, code] of SAME_BYTES) TAG_OF_CODE[code] = tag.charCodeAt(0)
@@ -100,7 +109,7 @@ export class HeaderJoiner {
   /** The name ends where the value starts. */
   #annotation(writer: ByteWriter, source: Buffer, name: number, value: number): void {
     if (!isAnnotationName(source, name, value)) return
-    if (!isReservedName(source, name, value)) this.#entry(writer, source, name, value, value)
+    if (!isReservedAnnotation(source, name, value)) this.#entry(writer, source, name, value, value)
     else if (rangeEquals(source, name, value, X_CC)) this.#entry(writer, CC, 0, CC.length, value)
     else if (rangeEquals(source, name, value, X_OPT_DEATHS) && !this.#isOverridden(X_DEATH, 0, X_DEATH.length)) {
       this.#reader.position = value

@@ -19,7 +19,7 @@ import { fromFieldValue, toFieldValue } from './field-values.ts'
 import {
   CC,
   isAnnotationName,
-  isReservedName,
+  isReservedAnnotation,
   TIMESTAMP_IN_MS,
   X_CC,
   X_DEATH,
@@ -92,7 +92,7 @@ export class HeaderSplitter {
 
   #annotation(source: Buffer, entry: number, end: number, writer: ByteWriter): Fit {
     const tag = entryTag(source, entry)
-    if (!isAscii(source, entry + 1, tag) || isReservedName(source, entry + 1, tag)) return 'none'
+    if (!isAscii(source, entry + 1, tag) || isReservedAnnotation(source, entry + 1, tag)) return 'none'
     const isDeath = rangeEquals(source, entry + 1, tag, X_DEATH)
     if (isDeath) writeRange(writer, Code.SYMBOL8, X_OPT_DEATHS, 0, X_OPT_DEATHS.length)
     else if (rangeEquals(source, entry + 1, tag, CC)) writeRange(writer, Code.SYMBOL8, X_CC, 0, X_CC.length)

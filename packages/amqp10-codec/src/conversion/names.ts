@@ -24,7 +24,7 @@ export const ENCODED_BODY_TYPE: Buffer = Buffer.from('amqp-1.0')
 /** The annotations that stand for something other than a header of the same name. */
 const RESERVED = [X_EXCHANGE, X_ROUTING_KEY, X_BASIC_TYPE, X_BASIC_PROPERTIES, X_CC, X_OPT_DEATHS]
 
-export function isReservedName(buffer: Buffer, start: number, end: number): boolean {
+export function isReservedAnnotation(buffer: Buffer, start: number, end: number): boolean {
   for (let index = 0; index < RESERVED.length; index += 1) {
     if (rangeEquals(buffer, start, end, RESERVED[index] as Buffer)) return true
   }

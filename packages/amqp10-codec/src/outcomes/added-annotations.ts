@@ -16,7 +16,7 @@ import {
 } from '@warren/codec'
 import { SHORTSTR_BYTES_MAX } from '../conversion/basic-fields.ts'
 import { toFieldTable } from '../conversion/field-values.ts'
-import { isAnnotationName, isReservedName } from '../conversion/names.ts'
+import { isAnnotationName, isReservedAnnotation } from '../conversion/names.ts'
 import { isBrokerHeader, replaceAnnotations } from '../original/original-message.ts'
 import { isAscii } from '../values/encoded.ts'
 import { Reader } from '../values/reader.ts'
@@ -49,7 +49,7 @@ export function annotationsProblem(encoded: Buffer): string | undefined {
     if (!isAnnotationName(...range) || !isAscii(...range) || name.length > SHORTSTR_BYTES_MAX)
       return `a key must begin with 'x-' and have at most ${SHORTSTR_BYTES_MAX} ASCII characters`
     const isActedOn = RESERVED_PREFIXES.some((prefix) => text.startsWith(prefix))
-    if (isActedOn || isReservedName(...range) || isBrokerHeader(...range)) return `the key '${text}' is reserved`
+    if (isActedOn || isReservedAnnotation(...range) || isBrokerHeader(...range)) return `the key '${text}' is reserved`
   }
   return undefined
 }

@@ -10,8 +10,8 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId, Timers } from '@warren/kernel'
-import { answerMembers, askMembers, type MemberAnswer } from './ask-members.ts'
 import type { LimitOwner, LimitTable } from './limit-table.ts'
+import { answerUsage, askUsage, type MemberAnswer } from './usage-requests.ts'
 
 /** A `client` is a client id that only one connection may have. */
 export type Place =
@@ -57,7 +57,7 @@ export class ConnectionLimiter {
 
   constructor(options: ConnectionLimiterOptions) {
     this.#options = options
-    answerMembers(options.metadata, REQUEST, (key, from) => this.#answer(key, from < options.nodeId))
+    answerUsage(options.metadata, REQUEST, (key, from) => this.#answer(key, from < options.nodeId))
   }
 
   /** Creates a slot that counts against each of `places` from its grant until `LimitSlot.leave`. */
@@ -157,7 +157,7 @@ export class ConnectionLimiter {
 
   #askOthers(places: readonly Place[], done: (answers: readonly Answer[]) => void): void {
     const { nodeId } = this.#options
-    askMembers(this.#options, REQUEST, places.map(keyOf), (answers) => {
+    askUsage(this.#options, REQUEST, places.map(keyOf), (answers) => {
       done(answers.map(({ node, list }) => ({ isBefore: node < nodeId, counts: list })))
     })
   }

@@ -9,8 +9,8 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, NodeId, Timer, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { answerMembers, askMembers } from './ask-members.ts'
 import { isSet, type LimitOwner, type LimitTable } from './limit-table.ts'
+import { answerUsage, askUsage } from './usage-requests.ts'
 
 /** A queue that this node leads. */
 export interface HoldingQueue {
@@ -50,7 +50,7 @@ class OwnerLengths {
   constructor(options: OwnerLengthsOptions) {
     this.#options = options
     options.limits.onChange(() => this.#lengths.clear())
-    answerMembers(options.metadata, REQUESTS[options.kind], (name) => [this.#count(name)])
+    answerUsage(options.metadata, REQUESTS[options.kind], (name) => [this.#count(name)])
   }
 
   /** Counts a message that is about to be accepted. Returns false if it would exceed the limit of `name`. */
@@ -106,7 +106,7 @@ class OwnerLengths {
   #ask(): void {
     const names = [...this.#lengths].filter(([, { isAsked }]) => isAsked).map(([name]) => name)
     if (names.length === 0) return
-    askMembers(this.#options, REQUESTS[this.#options.kind], names, (answers) => {
+    askUsage(this.#options, REQUESTS[this.#options.kind], names, (answers) => {
       names.forEach((name, i) => {
         const length = this.#lengths.get(name)
         if (length === undefined) return

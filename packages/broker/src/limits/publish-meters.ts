@@ -5,9 +5,9 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, NodeId, Timer, Timers } from '@warren/kernel'
-import { answerMembers, askMembers, type MemberAnswer } from './ask-members.ts'
 import { isSet, type LimitOwner, type LimitTable } from './limit-table.ts'
 import { type MeterRates, PublishMeter } from './publish-meter.ts'
+import { answerUsage, askUsage, type MemberAnswer } from './usage-requests.ts'
 
 interface PublishMetersOptions {
   readonly nodeId: NodeId
@@ -48,7 +48,7 @@ export class PublishMeters {
   constructor(options: PublishMetersOptions) {
     this.#options = options
     options.limits.onChange(() => this.#begin())
-    answerMembers(options.metadata, REQUEST, (key) => {
+    answerUsage(options.metadata, REQUEST, (key) => {
       const metered = this.#metered.get(key)
       if (metered === undefined) return [0, 0, 0]
       const { used, wasThrottled } = metered
@@ -124,7 +124,7 @@ export class PublishMeters {
     for (const [key, metered] of this.#metered) if (sample(metered)) active.push(key)
     if (this.#metered.size > 0) this.#shareLater()
     if (active.length === 0) return
-    askMembers(this.#options, REQUEST, active, (answers) => {
+    askUsage(this.#options, REQUEST, active, (answers) => {
       for (const [i, key] of active.entries()) this.#divide(key, answers, i)
     })
   }

@@ -25,7 +25,7 @@ import type { QueueRecord, QueueSettings } from '@warren/model'
 import type { Claim } from '../queue-operations.ts'
 import type { LocalQueue } from './local/local-queue.ts'
 import type { QueueHandle } from './message-dispatcher.ts'
-import { AnsweredRequest } from './peers/client/peer-requests.ts'
+import { AnsweredRequest } from './peers/client/queue-requests.ts'
 import type { PeerConnection } from './peers/peer-connection.ts'
 import { readClaims } from './wire/peer-codec.ts'
 

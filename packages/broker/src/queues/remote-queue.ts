@@ -25,7 +25,7 @@ import {
   GetRequest,
   type PendingRequest,
   REQUEST_TIMEOUT_MS,
-} from './peers/client/peer-requests.ts'
+} from './peers/client/queue-requests.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'
 import { isResent, type ResendBuffer } from './resend/resend-buffer.ts'
 import type { ResendBuffers } from './resend/resend-buffers.ts'

@@ -57,7 +57,7 @@ interface TrackedFile {
   isDamaged: boolean
 }
 
-/** The contents of `tracked-aside/` at startup. */
+/** The contents of `kept-aside/` at startup. */
 type Found = Awaited<ReturnType<SalvageStore['entries']>> & { readonly led: Awaited<ReturnType<SalvageStore['led']>> }
 
 const REQUEST = 'salvage'

@@ -13,7 +13,7 @@ import type { QueueRules } from './queue-rules.ts'
 const DROPS_MAX = 4096
 
 export class Drops {
-  readonly limits = new LengthLimits()
+  readonly limits = new MaxLength()
   ready: ReadyOrder
   readonly #delayed: DelayedMessages
   readonly #endings: Endings
@@ -73,7 +73,7 @@ export class Drops {
 const NONE = Number.POSITIVE_INFINITY
 
 /** The `max-length` and `max-length-bytes` limits of a queue, with its overflow behaviour. */
-export class LengthLimits {
+export class MaxLength {
   #messagesMax = NONE
   #bytesMax = NONE
   #isRefusing = false

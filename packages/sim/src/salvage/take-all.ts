@@ -10,7 +10,7 @@ const READ_MS_MAX = 60_000
 
 export async function takeAll(queue: LocalQueue, world: World): Promise<readonly Given[]> {
   const given: Given[] = []
-  queue.pump.notes.endNote()
+  queue.pump.notes.deleteWatermark()
   const total = queue.storedRuns().total
   let answers = 0
   for (let left = total; left > 0; left -= 1) {

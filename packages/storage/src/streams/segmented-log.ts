@@ -1,7 +1,7 @@
 /** The log of one stream on one node. `stream-types.ts` describes the interface, and `log-writer.ts` the invariants. */
 import type { ChunkBuilder } from '@warren/codec'
 import { assert } from '@warren/kernel'
-import type { StreamDirectory } from './files/stream-directory.ts'
+import type { LogDirectory } from './files/log-directory.ts'
 import { StreamState } from './files/stream-state.ts'
 import { chunksInRange } from './log/chunks-in-range.ts'
 import { DamageList } from './log/damage-list.ts'
@@ -40,7 +40,7 @@ export class SegmentedLog implements StreamLog {
   /** The index at which the last applied head truncation ends. */
   #headIndex = 0
 
-  static async open(directory: StreamDirectory, exists: boolean, settings: StreamSettings): Promise<SegmentedLog> {
+  static async open(directory: LogDirectory, exists: boolean, settings: StreamSettings): Promise<SegmentedLog> {
     const damage = new DamageList(directory)
     const replay = new StateReplay(directory, damage)
     const recovered = exists ? await recoverLog(directory, replay) : { state: new StreamState(), ...EMPTY_POSITIONS }

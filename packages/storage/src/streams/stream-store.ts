@@ -1,5 +1,5 @@
 import { DiskFullError } from '@warren/kernel'
-import { StreamDirectory } from './files/stream-directory.ts'
+import { LogDirectory } from './files/log-directory.ts'
 import { SegmentedLog } from './segmented-log.ts'
 import { SharedResources } from './shared/shared-resources.ts'
 import type { StreamLog, StreamSettings, StreamStoreOptions } from './shared/stream-types.ts'
@@ -132,7 +132,7 @@ export class StreamStore {
   async #recover(name: string, settings: StreamSettings): Promise<SegmentedLog> {
     const shared = this.#shared
     for (;;) {
-      const directory = new StreamDirectory(name, shared)
+      const directory = new LogDirectory(name, shared)
       if (!this.#names.has(name)) return SegmentedLog.open(directory, false, settings)
       try {
         return await shared.writes.run(() => SegmentedLog.open(directory, true, settings))

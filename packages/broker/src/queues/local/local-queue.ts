@@ -141,7 +141,7 @@ export class LocalQueue implements QueueOperations {
     this.#beginEpoch()
     this.#updateMirrors()
     this.pump.notes.update()
-    if (this.mirrors !== undefined) this.pump.notes.doubtMirrors()
+    if (this.mirrors !== undefined) this.pump.notes.holdUntilMirrorsHaveWatermark()
     this.#inheritance.beginEra()
     this.pump.markIfBusy()
   }
@@ -194,7 +194,7 @@ export class LocalQueue implements QueueOperations {
     const before = this.#record.settings
     const isReordered = !areOrderedAlike(record.settings, before) || record.settings.type !== before.type
     const isSyncedFromNow = isSyncedAutomatically(record) && !isSyncedAutomatically(this.#record)
-    if (isNew && !hasLedSince(this.epoch, record)) this.pump.notes.doubtOwn()
+    if (isNew && !hasLedSince(this.epoch, record)) this.pump.notes.assumeAllDelivered()
     if (record.settings !== this.#record.settings) this.#host.applyRules(record)
     const isPauseChanged = record.pausedAtMs !== this.#record.pausedAtMs
     this.#record = record
@@ -481,7 +481,7 @@ export class LocalQueue implements QueueOperations {
   /** An index is never reused, because its high part is the epoch in which it was assigned. */
   #beginEpoch(): void {
     this.machine.skipTo((this.#record.epoch * EPOCH_INDEXES) as LogIndex)
-    this.pump.notes.renew()
+    this.pump.notes.writeForNewEpoch()
     this.takesUnfenced = this.#record.epochs.length <= 1
   }
 

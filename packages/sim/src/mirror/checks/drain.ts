@@ -133,7 +133,7 @@ export class Drain {
     let lastLevel = Number.POSITIVE_INFINITY
     let last = 0
     const newest = local.lastIndex
-    local.pump.notes.endNote()
+    local.pump.notes.deleteWatermark()
     for (let left = Math.ceil(local.readyCount * share); left > 0 && local.readyCount > 0; left -= 1) {
       local.get(true, (result) => {
         if (!result.ok) {

@@ -1,5 +1,5 @@
+import type { LogDirectory } from '../files/log-directory.ts'
 import type { Run } from '../files/segment-scan.ts'
-import type { StreamDirectory } from '../files/stream-directory.ts'
 import type { StreamDamage } from '../shared/stream-types.ts'
 
 /** The damaged ranges that reads of one stream have found. */
@@ -7,9 +7,9 @@ export class DamageList {
   all: readonly StreamDamage[] = []
   onFound: (damage: StreamDamage) => void = () => undefined
   onRemoved: () => void = () => undefined
-  readonly #directory: StreamDirectory
+  readonly #directory: LogDirectory
 
-  constructor(directory: StreamDirectory) {
+  constructor(directory: LogDirectory) {
     this.#directory = directory
   }
 

@@ -1,6 +1,6 @@
+import type { LogDirectory } from '../files/log-directory.ts'
 import { type Boundary, type IsPast, markAfter } from '../files/mark.ts'
 import { seek } from '../files/segment-scan.ts'
-import type { StreamDirectory } from '../files/stream-directory.ts'
 import type { StreamSettings } from '../shared/stream-types.ts'
 import type { DamageList } from './damage-list.ts'
 import type { LogReader, ReadableLog } from './log-reader.ts'
@@ -9,7 +9,7 @@ import type { LogWriter } from './log-writer.ts'
 import type { StateReplay } from './state-replay.ts'
 
 interface LogParts {
-  readonly directory: StreamDirectory
+  readonly directory: LogDirectory
   readonly damage: DamageList
   readonly replay: StateReplay
   readonly writer: LogWriter
@@ -17,7 +17,7 @@ interface LogParts {
 
 /** The parts of one open stream log, as its readers and its upkeep see them. */
 export class LogCore implements ReadableLog {
-  readonly directory: StreamDirectory
+  readonly directory: LogDirectory
   readonly damage: DamageList
   readonly replay: StateReplay
   readonly writer: LogWriter

@@ -7,17 +7,17 @@ import {
   chunkRecords,
   cutChunk,
 } from '@warren/codec'
+import type { LogDirectory } from '../files/log-directory.ts'
 import type { Boundary, Mark } from '../files/mark.ts'
 import type { Segment } from '../files/segment.ts'
 import { isDamage, type Run, readRun } from '../files/segment-scan.ts'
-import type { StreamDirectory } from '../files/stream-directory.ts'
 import type { ReadBuffers } from '../shared/read-buffers.ts'
 import type { ChunkBatch, ReadFrom, StreamDamage, StreamReader } from '../shared/stream-types.ts'
 import type { DamageList } from './damage-list.ts'
 import type { LogTail } from './log-tail.ts'
 
 export interface ReadableLog {
-  readonly directory: StreamDirectory
+  readonly directory: LogDirectory
   readonly tail: LogTail
   readonly damage: DamageList
   readonly firstIndex: number

@@ -1,10 +1,10 @@
 /** Opens a stream's directory. It reads only the last segment, from its checkpoint on. */
 import { CorruptLogError } from '../../corrupt-log-error.ts'
+import { type LogDirectory, UNVERIFIED_FILES, writeAndSync } from '../files/log-directory.ts'
 import { type Mark, markAt } from '../files/mark.ts'
 import { SEGMENT_HEADER_BYTES, Segment, STREAM_FORMAT, segmentFormat } from '../files/segment.ts'
 import { MARK_BYTES } from '../files/segment-index.ts'
 import { isDamage, readValid, seek, stepsOf } from '../files/segment-scan.ts'
-import { type StreamDirectory, UNVERIFIED_FILES, writeAndSync } from '../files/stream-directory.ts'
 import { StreamState } from '../files/stream-state.ts'
 import type { StateReplay } from './state-replay.ts'
 
@@ -19,7 +19,7 @@ export interface RecoveredLog {
 
 export const EMPTY_POSITIONS = { indexedPosition: SEGMENT_HEADER_BYTES, checkpointPosition: SEGMENT_HEADER_BYTES }
 
-export async function recoverLog(directory: StreamDirectory, replay: StateReplay): Promise<RecoveredLog> {
+export async function recoverLog(directory: LogDirectory, replay: StateReplay): Promise<RecoveredLog> {
   await directory.open()
   const names = await directory.disk.list()
   directory.unverifiedFiles = new Set(UNVERIFIED_FILES.filter((file) => names.includes(file)))
@@ -48,7 +48,7 @@ export async function recoverLog(directory: StreamDirectory, replay: StateReplay
 }
 
 /** Fills the list of segments, removes the leftovers of interrupted changes, and returns the last segment. */
-async function findSegments(directory: StreamDirectory, names: readonly string[]): Promise<Segment | undefined> {
+async function findSegments(directory: LogDirectory, names: readonly string[]): Promise<Segment | undefined> {
   const found = names.flatMap((name) => Segment.parse(name) ?? [])
   found.sort((a, b) => a.start.index - b.start.index || b.generation - a.generation)
   const { segments } = directory
@@ -72,7 +72,7 @@ async function findSegments(directory: StreamDirectory, names: readonly string[]
   return last
 }
 
-async function checkFormat(directory: StreamDirectory, segment: Segment): Promise<void> {
+async function checkFormat(directory: LogDirectory, segment: Segment): Promise<void> {
   const header = Buffer.alloc(SEGMENT_HEADER_BYTES)
   await directory.read(segment, header, 0).catch(() => 0)
   const format = segmentFormat(header, directory.shared.crc32) ?? STREAM_FORMAT
@@ -82,7 +82,7 @@ async function checkFormat(directory: StreamDirectory, segment: Segment): Promis
 }
 
 async function loadCheckpoint(
-  directory: StreamDirectory,
+  directory: LogDirectory,
   last: Segment,
   replay: StateReplay,
 ): Promise<{ readonly state: StreamState; readonly from: Mark }> {
@@ -100,7 +100,7 @@ async function loadCheckpoint(
  * Takes the valid chunks after the last mark, and cuts off a torn write. Those chunks count as durable from now on but
  * may be only in the OS page cache, so they are written again.
  */
-async function recoverTail(directory: StreamDirectory, last: Segment, state: StreamState, fileBytes: number) {
+async function recoverTail(directory: LogDirectory, last: Segment, state: StreamState, fileBytes: number) {
   const { buffers, indexIntervalBytes } = directory.shared
   const target = Buffer.allocUnsafeSlow(Math.min(buffers.fullBytes, fileBytes))
   let markedPosition = last.end.position
@@ -119,7 +119,7 @@ async function recoverTail(directory: StreamDirectory, last: Segment, state: Str
 }
 
 /** Damage to chunks that were synced but not indexed yet cannot be told from a torn write (STREAMLOG-5). */
-async function cutTail(directory: StreamDirectory, last: Segment, fileBytes: number): Promise<void> {
+async function cutTail(directory: LogDirectory, last: Segment, fileBytes: number): Promise<void> {
   const { offset, position } = last.end
   await directory.markUnverified('cut')
   const fields = { directory: directory.name, offset, bytes: fileBytes - position }

@@ -14,11 +14,11 @@
  */
 import { chunkEndIndex } from '@warren/codec'
 import { present } from '@warren/kernel'
+import { type LogDirectory, writeAndSync } from '../files/log-directory.ts'
 import { type Boundary, markAfter, markAt } from '../files/mark.ts'
 import type { Segment } from '../files/segment.ts'
 import { encodeMarks, MARK_BYTES } from '../files/segment-index.ts'
 import { seek } from '../files/segment-scan.ts'
-import { type StreamDirectory, writeAndSync } from '../files/stream-directory.ts'
 import { StreamState } from '../files/stream-state.ts'
 import { JobQueue } from './job-queue.ts'
 import { EMPTY_POSITIONS, type RecoveredLog } from './log-recovery.ts'
@@ -42,7 +42,7 @@ export class LogWriter {
   durable: StreamState
   segmentBytes = SEGMENT_BYTES_MAX
   hasReaders = false
-  readonly #directory: StreamDirectory
+  readonly #directory: LogDirectory
   readonly #replay: StateReplay
   #indexedPosition = 0
   #checkpointPosition = 0
@@ -52,7 +52,7 @@ export class LogWriter {
   /** Whether a failed write may have left bytes after the last segment's end. */
   #hasDebris = false
 
-  constructor(directory: StreamDirectory, replay: StateReplay, recovered: RecoveredLog) {
+  constructor(directory: LogDirectory, replay: StateReplay, recovered: RecoveredLog) {
     this.#directory = directory
     this.#replay = replay
     this.jobs = new JobQueue(directory.shared)

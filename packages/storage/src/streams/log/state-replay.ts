@@ -1,20 +1,20 @@
 /** Computes a stream's state from the nearest stored state and the chunks after it. */
 import { chunkBytes } from '@warren/codec'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
+import type { LogDirectory } from '../files/log-directory.ts'
 import type { Mark } from '../files/mark.ts'
 import type { Segment } from '../files/segment.ts'
 import { isDamage, scan } from '../files/segment-scan.ts'
-import type { StreamDirectory } from '../files/stream-directory.ts'
 import type { StreamState } from '../files/stream-state.ts'
 import type { DamageList } from './damage-list.ts'
 
 export class StateReplay {
   /** The segments whose damage a replay has skipped. The states after them may lack entries until it is repaired. */
   readonly incomplete = new Set<number>()
-  readonly #directory: StreamDirectory
+  readonly #directory: LogDirectory
   readonly #damage: DamageList
 
-  constructor(directory: StreamDirectory, damage: DamageList) {
+  constructor(directory: LogDirectory, damage: DamageList) {
     this.#directory = directory
     this.#damage = damage
   }

@@ -3,10 +3,10 @@
  * when it is complete and durable, and that name makes recovery discard the old files (see `Segment.replaces`).
  */
 import { DiskFullError, present } from '@warren/kernel'
+import { writeAndSync } from '../files/log-directory.ts'
 import { type Boundary, type Mark, markAfter, markAt } from '../files/mark.ts'
 import { Segment, segmentHeader } from '../files/segment.ts'
 import { encodeMarks } from '../files/segment-index.ts'
-import { writeAndSync } from '../files/stream-directory.ts'
 import type { LogCore } from '../log/log-core.ts'
 
 /** Collects the content of the new segment. Added buffers must stay unchanged until `write` has resolved. */

@@ -85,7 +85,7 @@ export class DeliveryNotes implements ConfirmParts {
   /** The delivery count at the end of the last pause. */
   #streakStart = 0
   #isWatching = false
-  /** A mirror may have an older watermark than this node: see `doubtMirrors`. */
+  /** A mirror may have an older watermark than this node: see `holdUntilMirrorsHaveWatermark`. */
   #isDoubtful = false
   /** The batches of restores that are not safe yet (DELIVERY-7). */
   #restoredBatches = 0
@@ -132,7 +132,7 @@ export class DeliveryNotes implements ConfirmParts {
   }
 
   /** Another node has led the queue meanwhile, and may have delivered any message. */
-  doubtOwn(): void {
+  assumeAllDelivered(): void {
     const { reach, lastIndex } = this.#machine
     reach.coverAll(lastIndex)
     reach.free()
@@ -140,12 +140,12 @@ export class DeliveryNotes implements ConfirmParts {
   }
 
   /** Writes the watermark again for a new epoch. */
-  renew(): void {
+  writeForNewEpoch(): void {
     this.#write(undefined)
   }
 
   /** A mirror may have an older watermark, so a new one must be safe before any first delivery. */
-  doubtMirrors(): void {
+  holdUntilMirrorsHaveWatermark(): void {
     this.#isDoubtful = this.#machine.readyCount > 0
     if (this.#isDoubtful) this.#machine.reach.holdAll()
   }
@@ -209,7 +209,7 @@ export class DeliveryNotes implements ConfirmParts {
       this.#extend(machine.withheldCount, nowMs)
       return !this.isExtending
     }
-    if (!machine.mayLeaveUndelivered(this.#isForMirrors)) this.endNote()
+    if (!machine.mayLeaveUndelivered(this.#isForMirrors)) this.deleteWatermark()
     else if (this.#isForGets) this.#watch()
     else if (machine.consumerCount === 0) this.#makeExact()
     else if (reach.isLimited && this.#ahead > 0 && reach.left(machine.firstPriority) < this.#ahead / 2) {
@@ -242,7 +242,7 @@ export class DeliveryNotes implements ConfirmParts {
   }
 
   /** Abandons a pending extension and makes the watermark exact. Further first deliveries need a new watermark. */
-  rest(): void {
+  resetToExact(): void {
     if (this.#isClosed) return
     this.#attempt += 1
     this.#awaitsLog = false
@@ -254,8 +254,8 @@ export class DeliveryNotes implements ConfirmParts {
   reordered(): void {
     this.#watermarkText = undefined
     if (!this.#machine.reach.isLimited && !this.isExtending) return
-    this.rest()
-    if (!this.#machine.mayLeaveUndelivered(this.#isForMirrors)) this.endNote()
+    this.resetToExact()
+    if (!this.#machine.mayLeaveUndelivered(this.#isForMirrors)) this.deleteWatermark()
     this.#hasExtended = true
   }
 
@@ -340,7 +340,7 @@ export class DeliveryNotes implements ConfirmParts {
    * Deletes the watermark (DELIVERY-2). Only checks that drain a queue at once call this while undelivered messages
    * wait.
    */
-  endNote(): void {
+  deleteWatermark(): void {
     if (!this.#machine.reach.isLimited) return
     this.#machine.reach.free()
     this.#isDoubtful = false

@@ -229,7 +229,7 @@ export class QueuePump implements TurnMember {
   stop(): void {
     this.#isStopped = true
     this.#host.traces?.close('node stopped')
-    this.notes.rest()
+    this.notes.resetToExact()
     this.#deadLetters?.close()
   }
 

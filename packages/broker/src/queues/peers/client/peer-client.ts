@@ -68,7 +68,13 @@ import {
   writeConsume,
 } from '../../wire/peer-codec.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
-import { AnsweredRequest, GetRequest, PeerRequests, type PendingRequest, REQUEST_TIMEOUT_MS } from './peer-requests.ts'
+import {
+  AnsweredRequest,
+  GetRequest,
+  type PendingRequest,
+  QueueRequests,
+  REQUEST_TIMEOUT_MS,
+} from './queue-requests.ts'
 import { type ConsumeDone, type ConsumerPeer, type LocatesReplicated, RemoteConsumer } from './remote-consumer.ts'
 import { RemoteConsumers } from './remote-consumers.ts'
 import { RemotePublishes } from './remote-publishes.ts'
@@ -100,7 +106,7 @@ export class PeerClient implements ConsumerPeer {
   readonly replicas: LocatesReplicated
   readonly clock: Clock
   readonly #afterPublishes: PeerClientOptions['afterPublishes']
-  readonly #requests: PeerRequests
+  readonly #requests: QueueRequests
   readonly #publishes = new RemotePublishes()
   readonly #consumers = new RemoteConsumers<RemoteConsumer>()
   readonly #settles = new PeerSettles()
@@ -123,7 +129,7 @@ export class PeerClient implements ConsumerPeer {
     this.replicas = options.replicas
     this.clock = options.clock
     this.#afterPublishes = options.afterPublishes
-    this.#requests = new PeerRequests(options.clock, options.timers)
+    this.#requests = new QueueRequests(options.clock, options.timers)
     this.#log = options.log
   }
 

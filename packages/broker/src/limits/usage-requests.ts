@@ -14,7 +14,7 @@ export interface MemberAnswer {
 }
 
 /** `done` is called once, and during this call if there is no other node to ask. */
-export function askMembers(
+export function askUsage(
   { metadata, nodeId }: { readonly metadata: MetadataAccess; readonly nodeId: NodeId },
   name: string,
   question: readonly string[],
@@ -41,7 +41,7 @@ export function askMembers(
 }
 
 /** Registers this node's answer to the question `name`. `answerTo` is called for each item. */
-export function answerMembers(
+export function answerUsage(
   metadata: MetadataAccess,
   name: string,
   answerTo: (item: string, from: NodeId) => readonly number[],

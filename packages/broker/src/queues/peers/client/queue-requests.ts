@@ -79,7 +79,7 @@ export class GetRequest implements PendingRequest {
   }
 }
 
-export class PeerRequests {
+export class QueueRequests {
   readonly #clock: Clock
   readonly #timers: Timers
   readonly #pending = new Map<number, { readonly request: PendingRequest; readonly deadlineMs: number }>()

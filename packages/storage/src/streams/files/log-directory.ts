@@ -15,7 +15,7 @@ export const UNVERIFIED_FILES = ['unverified', 'cut'] as const
 type UnverifiedFile = (typeof UNVERIFIED_FILES)[number]
 
 /** The files of one stream. The directory is created with its first file. */
-export class StreamDirectory {
+export class LogDirectory {
   readonly name: string
   readonly shared: SharedResources
   /** Oldest first. Each starts where the previous one ends. */
