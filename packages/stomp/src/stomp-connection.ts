@@ -12,9 +12,9 @@ import { InvariantError } from '@warren/kernel'
 import {
   type Broker,
   type ClientConnection,
-  type ConnectionSink,
+  ConnectionDriver,
   type CreateChannel,
-  Liveness,
+  type DrivenSink,
   type Outbox,
   type Protocol,
   type ProtocolConnection,
@@ -40,7 +40,7 @@ import {
 
 const NAMES = { name: 'stomp', metricsLabel: 'stomp', title: 'STOMP' } as const
 const NO_HEARTBEATS: Heartbeats = { sendMs: 0, receiveMs: 0, header: '0,0' }
-/** `Liveness` allows two timeouts of silence, and RabbitMQ up to three intervals. */
+/** The driver allows two timeouts of silence, and RabbitMQ up to three intervals. */
 const TIMEOUT_PER_INTERVAL = 1.5
 
 type Shared = Pick<SessionHost, 'config' | 'md5' | 'content'>
@@ -50,7 +50,7 @@ export function stompProtocol(config: StompConfig, md5: Md5): Protocol {
   return { ...NAMES, accept: (transport, broker) => new StompConnection(shared, broker, transport) }
 }
 
-class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost {
+class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
   readonly output: Outbox
   readonly frames: FrameWriter
   readonly config: StompConfig
@@ -61,9 +61,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
   readonly #transport: Transport
   readonly #client: ClientConnection
   readonly #reader: FrameReader
-  /** STOMP negotiates the two directions separately. `#incoming` also holds the deadline. */
-  readonly #incoming: Liveness
-  readonly #outgoing: Liveness
+  readonly #driver: ConnectionDriver
   #heartbeats = NO_HEARTBEATS
   #state: 'starting' | 'opening' | 'running' | 'closed' = 'starting'
   #session: StompSession | undefined = undefined
@@ -71,41 +69,28 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
   #firstFrame: Frame | undefined = undefined
   /** The headers of CONNECT for a second attempt, if their literal values are refused. */
   #otherReading: Headers | undefined = undefined
-  /** A refusal that is sent at the deadline, which slows down password guessing. */
-  #delayedRefusal: StompError | undefined = undefined
   #holds = 0
   #isDraining = false
   /** The last attempt to execute a frame had to wait. */
   #isWaiting = false
   #isOverLimit = false
-  #isTransportClosed = false
-  #hasReceived = false
-  #receivedBytes = 0
-  #receivedCount = 0
 
   constructor({ config, md5, content }: Shared, broker: Broker, transport: Transport) {
-    const nowMs = broker.services.clock.nowMs()
     this.config = config
     this.md5 = md5
     this.content = content
     this.#services = broker.services
     this.#transport = transport
-    this.#incoming = new Liveness(nowMs, config.loginTimeoutMs)
-    this.#outgoing = new Liveness(nowMs, Number.POSITIVE_INFINITY)
-    this.output = broker.createOutbox(transport, () => {
-      this.#session?.outputDrained()
-      this.progressed()
-    })
+    this.#driver = new ConnectionDriver(broker, NAMES, transport, this, config.loginTimeoutMs)
+    this.output = this.#driver.output
+    this.#client = this.#driver.client
     this.frames = new FrameWriter(this.output)
-    this.#client = broker.connect(NAMES, transport, this)
     this.#reader = new FrameReader(Math.min(config.loginFrameBytesMax, config.frameBytesMax), this.#client.input)
   }
 
   receive(chunk: Buffer, length: number): void {
     if (this.#state === 'closed') return
-    this.#hasReceived = true
-    this.#receivedBytes += length
-    this.#receivedCount += 1
+    this.#driver.received(length)
     this.#reader.feed(chunk.subarray(0, length))
     this.progressed()
     this.#client.inputHandled(length)
@@ -121,7 +106,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     this.#isWaiting = outcome === 'waiting'
     this.#reader.release()
     if (outcome === 'idle' && this.#reader.isInMessage) this.#session?.messageBegun()
-    if (this.#isTransportClosed && (outcome === 'idle' || this.#session?.isBlocked === true)) this.#close()
+    if (this.#driver.isTransportClosed && (outcome === 'idle' || this.#session?.isBlocked === true)) this.#close()
     else this.#limitBacklog()
   }
 
@@ -133,41 +118,25 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
   }
 
   transportClosed(error?: Error): void {
-    const { log, clock, config } = this.#services
+    const { log, config } = this.#services
     const fields = { ...this.#names(), ...(error === undefined ? {} : { reason: error.message }) }
     if (this.#session === undefined) log.debug('STOMP connection closed before the login', fields)
     else log.info('STOMP connection closed', fields)
-    this.#isTransportClosed = true
-    this.output.close()
+    this.#driver.transportClosed()
     if (this.#state === 'closed') {
       this.#client.release()
       return
     }
-    this.#setDeadline(clock.nowMs() + config.closeTimeoutMs)
-    this.#client.reading.releaseAll()
+    this.#driver.setDeadline(config.closeTimeoutMs)
     this.progressed()
   }
 
   tick(nowMs: number, stallMs: number): boolean {
-    const { output } = this
-    const observed = { nowMs, stallMs, isReadingPaused: this.#client.reading.isPaused }
-    const incoming = this.#incoming.check({ ...observed, hasReceived: this.#hasReceived, hasSent: true })
-    const outgoing = this.#outgoing.check({ ...observed, hasReceived: true, hasSent: output.hasSent })
-    this.#hasReceived = false
-    output.hasSent = false
-    if (incoming === 'nothing' || incoming === 'heartbeatDue') {
-      if (outgoing === 'heartbeatDue') this.frames.heartbeat()
-      return false
-    }
-    const refusal = this.#delayedRefusal
-    this.#delayedRefusal = undefined
-    if (refusal !== undefined) {
-      this.frames.error(refusal, undefined)
-      this.#end()
-      return true
-    }
+    const outcome = this.#driver.check(nowMs, stallMs)
+    if (outcome === 'heartbeatDue') this.frames.heartbeat()
+    if (outcome !== 'peerDead' && outcome !== 'deadlinePassed') return outcome === 'refused'
     if (this.#state !== 'closed') {
-      const reason = incoming === 'peerDead' ? 'missed heartbeats' : 'login or close timed out'
+      const reason = outcome === 'peerDead' ? 'missed heartbeats' : 'login or close timed out'
       this.#services.log.error('STOMP connection error', { ...this.#names(), reason })
       this.#close()
     }
@@ -176,7 +145,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
   }
 
   facts(): ProtocolFacts {
-    const { output, frames } = this
+    const { frames } = this
     return {
       protocol: this.#state === 'starting' ? 'STOMP' : `STOMP ${frames.version}`,
       details: { session_id: this.sessionId, version: frames.version, implicit_connect: this.config.implicitConnect },
@@ -185,11 +154,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
       frameMax: this.config.frameBytesMax,
       heartbeatSeconds: Math.floor(this.#heartbeats.receiveMs / 1000),
       clientProperties: [],
-      receivedBytes: this.#receivedBytes,
-      receivedCount: this.#receivedCount,
-      sentBytes: output.sentBytes,
-      sentCount: output.sentPackets,
-      sendPending: output.inFlightBytes + output.offset,
+      ...this.#driver.traffic,
     }
   }
 
@@ -207,10 +172,17 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     const refusal = new StompError('Bad CONNECT', stompErrorOf(error).message, true)
     if (error.kind === 'loginRefused') this.#services.log.error(error.reason, { peer: this.#transport.facts.peerHost })
     if (error.kind === 'loginRefused' && error.delaysClose) {
-      this.#delayedRefusal = refusal
       this.#close()
-      this.#setDeadline(this.#services.clock.nowMs() + this.#services.config.silentCloseDelayMs)
+      this.#driver.delayRefusal(() => {
+        this.frames.error(refusal, undefined)
+        this.#end()
+      })
     } else this.fail(refusal, this.#firstFrame?.headers.get('receipt'))
+  }
+
+  outputDrained(): void {
+    this.#session?.outputDrained()
+    this.progressed()
   }
 
   holdInput(): void {
@@ -309,11 +281,8 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     this.#otherReading = undefined
     this.#reader.frameBytesMax = this.config.frameBytesMax
     this.#services.log.info('STOMP connection opened', this.#names())
-    if (!this.#isTransportClosed) {
-      this.#incoming.setDeadline(undefined)
-      this.#incoming.setHeartbeat((receiveMs / 1000) * TIMEOUT_PER_INTERVAL)
-      this.#outgoing.setHeartbeat(sendMs / 1000)
-    }
+    this.#driver.loggedIn()
+    this.#driver.setHeartbeats((receiveMs / 1000) * TIMEOUT_PER_INTERVAL, sendMs / 1000)
     if (this.#firstFrame?.command !== 'CONNECT' && this.#firstFrame?.command !== 'STOMP') return
     this.#firstFrame = undefined
     const server = this.config.hidesServer ? '' : `server:${product}/${version}\n`
@@ -334,7 +303,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
     this.#state = 'closed'
     this.#reader.clear()
     this.#session?.abortTransactions()
-    if (this.#isTransportClosed) this.#client.release()
+    if (this.#driver.isTransportClosed) this.#client.release()
     else {
       this.#client.close()
       this.#client.reading.releaseAll()
@@ -343,16 +312,7 @@ class StompConnection implements ProtocolConnection, ConnectionSink, SessionHost
 
   /** Sends the remaining output and closes the transport, within the close timeout. */
   #end(): void {
-    this.#setDeadline(this.#services.clock.nowMs() + this.#services.config.closeTimeoutMs)
-    this.output.flush()
-    this.output.close()
-    this.#transport.end()
-  }
-
-  #setDeadline(atMs: number): void {
-    this.#incoming.setHeartbeat(0)
-    this.#outgoing.setHeartbeat(0)
-    this.#incoming.setDeadline(atMs)
+    this.#driver.end(this.#services.config.closeTimeoutMs)
   }
 
   #names(): { readonly connection: string; readonly user: string; readonly vhost: string } {

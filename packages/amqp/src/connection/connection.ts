@@ -32,8 +32,8 @@ import { InvariantError } from '@warren/kernel'
 import {
   type Broker,
   type ClientConnection,
-  type ConnectionSink,
-  Liveness,
+  ConnectionDriver,
+  type DrivenSink,
   type Outbox,
   type Protocol,
   type ProtocolConnection,
@@ -62,27 +62,26 @@ export const AMQP_0_9_1 = {
 /** `finishing`: the client has closed, and the channels are still processing earlier frames. */
 type ConnectionState = 'header' | 'handshake' | 'running' | 'finishing' | 'closing' | 'closed'
 
-export class Connection implements ProtocolConnection, ConnectionSink, HandshakeHost {
+export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost {
   readonly output: Outbox
   readonly #services: Broker['services']
   readonly #transport: Transport
   readonly #client: ClientConnection
-  readonly #liveness: Liveness
+  readonly #driver: ConnectionDriver
   readonly #intake: FrameIntake
   readonly #handshake: Handshake
   readonly #journal: ConnectionJournal
   #state: ConnectionState = 'header'
-  #isTransportClosed = false
   /** Undefined before connection.open-ok. */
   #channels: Channels | undefined = undefined
 
   constructor(broker: Broker, transport: Transport) {
-    const { clock, config, log } = broker.services
+    const { config, log } = broker.services
     this.#services = broker.services
     this.#transport = transport
-    this.output = broker.createOutbox(transport, () => this.#channels?.outputDrained())
-    this.#client = broker.connect(AMQP_0_9_1, transport, this)
-    this.#liveness = new Liveness(clock.nowMs(), config.handshakeTimeoutMs)
+    this.#driver = new ConnectionDriver(broker, AMQP_0_9_1, transport, this, config.handshakeTimeoutMs)
+    this.output = this.#driver.output
+    this.#client = this.#driver.client
     this.#handshake = new Handshake(broker, this.#client, this)
     this.#journal = new ConnectionJournal(log, this.#client)
     this.#intake = new FrameIntake({
@@ -100,6 +99,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
 
   receive(chunk: Buffer, length: number): void {
     if (this.#state === 'closed') return
+    this.#driver.received(length)
     this.#intake.receive(chunk, length)
     const { error } = this.#intake
     if (error !== undefined) this.#raise(error.amqpError, 0)
@@ -109,15 +109,12 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   transportClosed(error?: Error): void {
     this.#journal.ended({
       wasRunning: this.#state === 'running',
-      hasSentBytes: this.#intake.receivedBytes > 0,
+      hasSentBytes: this.#driver.traffic.receivedBytes > 0,
       wasOpen: this.#channels !== undefined,
       error,
     })
-    this.#isTransportClosed = true
-    this.#liveness.setHeartbeat(0)
-    this.#liveness.setDeadline(undefined)
-    this.output.close()
-    this.#client.reading.releaseAll()
+    this.#driver.setDeadline(undefined)
+    this.#driver.transportClosed()
     if (this.#state === 'finishing') return
     if (this.#state === 'running' && this.#channels?.host.session.isBlocked !== true) this.#finish()
     else this.#leave()
@@ -131,15 +128,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   }
 
   tick(nowMs: number, stallMs: number): boolean {
-    const outcome = this.#liveness.check({
-      nowMs,
-      stallMs,
-      hasReceived: this.#intake.hasReceived,
-      hasSent: this.output.hasSent,
-      isReadingPaused: this.#client.reading.isPaused,
-    })
-    this.#intake.hasReceived = false
-    this.output.hasSent = false
+    const outcome = this.#driver.check(nowMs, stallMs)
     if (outcome === 'nothing') return false
     if (outcome === 'heartbeatDue') {
       this.output.append(HEARTBEAT_FRAME)
@@ -152,18 +141,13 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   }
 
   facts(): ProtocolFacts {
-    const { output } = this
     const { state, tuning, clientProperties } = this.#handshake
     const own = this.#state
     return {
       state: own === 'header' || own === 'handshake' ? state : own === 'finishing' ? 'closing' : own,
       ...tuning,
       clientProperties,
-      receivedBytes: this.#intake.receivedBytes,
-      receivedCount: this.#intake.receivedChunks,
-      sentBytes: output.sentBytes,
-      sentCount: output.sentPackets,
-      sendPending: output.inFlightBytes + output.offset,
+      ...this.#driver.traffic,
     }
   }
 
@@ -180,6 +164,10 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
       error.kind === 'internal' ? error.cause : toAmqpError(error).withMethod(methodId >>> 16, methodId & 0xffff),
       0,
     )
+  }
+
+  outputDrained(): void {
+    this.#channels?.outputDrained()
   }
 
   holdInput(): void {
@@ -204,12 +192,12 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
 
   tuned(tuning: Tuning): void {
     this.#intake.frameBytesMax = tuning.frameMax === 0 ? this.#services.config.messageBytesMax : tuning.frameMax
-    this.#liveness.setHeartbeat(tuning.heartbeatSeconds)
+    this.#driver.setHeartbeats(tuning.heartbeatSeconds, tuning.heartbeatSeconds)
   }
 
   opened(session: Session): void {
     this.#state = 'running'
-    this.#liveness.setDeadline(undefined)
+    this.#driver.loggedIn()
     this.#channels = new Channels(
       {
         services: this.#services,
@@ -231,7 +219,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#client.close()
     this.#journal.handshakeFailed(reason)
     this.#state = 'closed'
-    this.#liveness.setDeadline(this.#services.clock.nowMs() + this.#services.config.silentCloseDelayMs)
+    this.#driver.delayRefusal()
   }
 
   #headerReceived(outcome: ProtocolHeaderOutcome, bytes: Buffer): void {
@@ -302,20 +290,20 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   #confirmClose(): void {
     this.write(0, { kind: 'connection.close-ok' })
     this.#state = 'closed'
-    this.#liveness.setDeadline(this.#services.clock.nowMs() + this.#closeWaitMs)
+    this.#driver.setDeadline(this.#closeWaitMs)
   }
 
   #finish(): void {
     this.#state = 'finishing'
     this.#channels?.finish(() => {
-      if (this.#isTransportClosed) this.#leave()
+      if (this.#driver.isTransportClosed) this.#leave()
       else this.#closeSession(() => this.#closed())
     })
   }
 
   #closed(): void {
     if (this.#state !== 'finishing') return
-    if (this.#isTransportClosed) {
+    if (this.#driver.isTransportClosed) {
       this.#leave()
       return
     }
@@ -360,7 +348,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     }
     this.#journal.failed(text)
     this.#beginClosing(this.#intake.error === undefined ? this.#closeWaitMs : UNREADABLE_CLOSE_MS)
-    if (this.#isTransportClosed) {
+    if (this.#driver.isTransportClosed) {
       this.#leave()
       return
     }
@@ -378,17 +366,12 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
 
   #beginClosing(waitMs: number): void {
     this.#state = 'closing'
-    this.#liveness.setHeartbeat(0)
-    this.#liveness.setDeadline(this.#services.clock.nowMs() + waitMs)
-    this.#client.reading.releaseAll()
+    this.#driver.beginClose(waitMs)
   }
 
   /** Flushes the output and closes the transport, within the close timeout. */
   #end(): void {
     this.#state = 'closed'
-    this.#liveness.setHeartbeat(0)
-    this.#liveness.setDeadline(this.#services.clock.nowMs() + this.#services.config.closeTimeoutMs)
-    this.output.flush()
-    this.#transport.end()
+    this.#driver.end(this.#services.config.closeTimeoutMs)
   }
 }

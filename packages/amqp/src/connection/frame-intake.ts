@@ -18,10 +18,6 @@ interface FrameIntakeOptions {
 }
 
 export class FrameIntake {
-  receivedBytes = 0
-  receivedChunks = 0
-  /** Set on every chunk. The heartbeat check resets it. */
-  hasReceived = false
   readonly #header = new ProtocolHeaderReader()
   readonly #scanner: FrameScanner
   readonly #backlog: Backlog
@@ -77,9 +73,6 @@ export class FrameIntake {
   receive(chunk: Buffer, length: number): void {
     const scanner = this.#scanner
     if (scanner.error !== undefined || this.#header.outcome === 'refused') return
-    this.receivedBytes += length
-    this.receivedChunks += 1
-    this.hasReceived = true
     const start = this.#header.outcome === 'accepted' ? 0 : this.#receiveHeader(chunk, length)
     if (start === length || this.#header.outcome !== 'accepted') return
     scanner.feed(chunk, length, start)

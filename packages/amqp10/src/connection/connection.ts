@@ -14,8 +14,8 @@ import type { Json } from '@warren/model'
 import {
   type Broker,
   type ClientConnection,
-  type ConnectionSink,
-  Liveness,
+  ConnectionDriver,
+  type DrivenSink,
   type Outbox,
   type ProtocolConnection,
   type ProtocolFacts,
@@ -40,7 +40,7 @@ const TWO_TICKS_MS = 1_000
 /** `refusing`: the SASL outcome is delayed. `finishing`: the client has closed, and earlier frames are processed. */
 type ConnectionState = 'handshake' | 'refusing' | 'running' | 'finishing' | 'closing' | 'closed'
 
-export class Connection implements ProtocolConnection, ConnectionSink, HandshakeHost, FrameHandler {
+export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost, FrameHandler {
   readonly broker: Broker
   readonly config: Amqp10Config
   readonly client: ClientConnection
@@ -49,29 +49,24 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   readonly #workspace: Workspace
   readonly #transport: Transport
   readonly #reader: FrameReader
-  readonly #liveness: Liveness
+  readonly #driver: ConnectionDriver
   readonly #handshake: Handshake
   #state: ConnectionState = 'handshake'
   #session: Session | undefined = undefined
   #sessions: Sessions | undefined = undefined
-  #isTransportClosed = false
-  #isOutputFull = false
-  #hasReceived = false
-  #receivedBytes = 0
-  #receivedCount = 0
   #sentAtMs = 0
 
   constructor(broker: Broker, transport: Transport, config: Amqp10Config, workspace: Workspace) {
-    const { clock, config: limits } = broker.services
+    const limits = broker.services.config
     this.broker = broker
     this.config = config
     this.#workspace = workspace
     this.#transport = transport
-    this.output = broker.createOutbox(transport, () => this.#outputDrained())
+    this.#driver = new ConnectionDriver(broker, PROTOCOL_NAMES, transport, this, limits.handshakeTimeoutMs)
+    this.output = this.#driver.output
+    this.client = this.#driver.client
     this.frames = new FrameWriter(this.output, (bytes) => this.#frameTooLarge(bytes))
-    this.#liveness = new Liveness(clock.nowMs(), limits.handshakeTimeoutMs)
     this.#handshake = new Handshake(this)
-    this.client = broker.connect(PROTOCOL_NAMES, transport, this)
     this.#reader = new FrameReader(this, limits.initialFrameMax, this.client.input)
   }
 
@@ -80,15 +75,10 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   }
 
   receive(chunk: Buffer, length: number): void {
-    this.#hasReceived = true
-    this.#receivedBytes += length
-    this.#receivedCount += 1
+    this.#driver.received(length)
     if (this.#state === 'closed' || this.#state === 'refusing') return
     this.#reader.receive(chunk, length)
-    if (!this.#isOutputFull && this.output.isFull()) {
-      this.#isOutputFull = true
-      this.client.reading.hold()
-    }
+    this.#driver.pauseIfOutputIsFull()
     this.client.inputHandled(length)
   }
 
@@ -98,9 +88,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     if (this.#state === 'running') log.warn('client closed the TCP connection unexpectedly', fields)
     else if (this.#session === undefined) log.debug('connection closed during the handshake', fields)
     else log.info('connection closed', fields)
-    this.#isTransportClosed = true
-    this.output.close()
-    this.client.reading.releaseAll()
+    this.#driver.transportClosed()
     const isBlocked = this.#session?.isBlocked === true || this.#sessions?.hasWithheldFrames === true
     if (this.#state === 'running' && !isBlocked) this.#finish()
     else if (this.#state !== 'finishing' || isBlocked) this.#leave()
@@ -166,25 +154,29 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
       workspace: this.#workspace,
     })
     this.#reader.frameBytesMax = frameBytesMax
-    this.#liveness.setDeadline(undefined)
-    this.#liveness.setHeartbeat(broker.services.config.heartbeatSeconds / 2)
+    this.#driver.loggedIn()
+    this.#driver.setHeartbeats(broker.services.config.heartbeatSeconds / 2, 0)
     broker.services.log.info('connection opened', { ...this.#names(), protocol: 'AMQP 1.0', container: containerId })
   }
 
   refused(error: SessionError): void {
-    const { log, clock, config } = this.broker.services
+    const { log } = this.broker.services
     if (error.kind === 'internal') this.failed(error.cause)
     else if (error.kind === 'loginRefused') {
       log.error(error.reason, { peer: this.#transport.facts.peerHost })
       this.#state = 'refusing'
-      this.#liveness.setDeadline(clock.nowMs() + config.silentCloseDelayMs)
       // The outcome is delayed only for an address with many failed logins, to slow down password guessing.
-      if (!error.delaysClose) this.#refuseLogin()
+      if (error.delaysClose) this.#driver.delayRefusal(() => this.#refuseLogin())
+      else this.#refuseLogin()
     } else if (this.#handshake.isRefusedSilently(error)) {
       log.error('connection error', { ...this.#names(), reason: failureOf(error).description })
       this.#end()
     } else if (this.#sessions === undefined) this.#fail(failureOf(error))
     else this.#sessions.refused(error)
+  }
+
+  outputDrained(): void {
+    for (const session of this.#sessions?.all() ?? []) session.resume()
   }
 
   holdInput(): void {
@@ -203,20 +195,10 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   }
 
   tick(nowMs: number, stallMs: number): boolean {
-    const { output } = this
-    const isReadingPaused = this.client.reading.isPaused
-    const outcome = this.#liveness.check({
-      nowMs,
-      stallMs,
-      hasReceived: this.#hasReceived,
-      hasSent: true,
-      isReadingPaused,
-    })
-    this.#hasReceived = false
-    if (output.hasSent) this.#sentAtMs = nowMs
-    output.hasSent = false
+    if (this.output.hasSent) this.#sentAtMs = nowMs
+    const outcome = this.#driver.check(nowMs, stallMs)
     if (outcome === 'deadlinePassed') return this.#timedOut()
-    if (this.#state !== 'running') return false
+    if (this.#state !== 'running') return outcome === 'refused'
     if (outcome === 'peerDead') {
       this.#fail({ condition: 'resource-limit-exceeded', description: 'the client has exceeded the idle time-out' })
       return true
@@ -233,7 +215,6 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   }
 
   facts(): ProtocolFacts {
-    const { output } = this
     const { state, containerId, clientProperties, frameBytesMax } = this.#handshake
     const own = this.#state
     return {
@@ -244,22 +225,12 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
       frameMax: frameBytesMax,
       heartbeatSeconds: this.broker.services.config.heartbeatSeconds,
       clientProperties,
-      receivedBytes: this.#receivedBytes,
-      receivedCount: this.#receivedCount,
-      sentBytes: output.sentBytes,
-      sentCount: output.sentPackets,
-      sendPending: output.inFlightBytes + output.offset,
+      ...this.#driver.traffic,
     }
   }
 
   sessionFacts(): readonly Json[] {
     return Array.from(this.#sessions?.all() ?? [], (session) => session.facts())
-  }
-
-  #outputDrained(): void {
-    if (this.#isOutputFull) this.client.reading.release()
-    this.#isOutputFull = false
-    for (const session of this.#sessions?.all() ?? []) session.resume()
   }
 
   /** The frame may have been written from any callback, so the connection closes later. */
@@ -271,8 +242,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   #timedOut(): boolean {
     if (this.#state === 'handshake')
       this.broker.services.log.error('handshake timeout', { connection: this.client.name })
-    if (this.#state === 'refusing') this.#refuseLogin()
-    else if (this.#isTransportClosed) this.#leave()
+    if (this.#driver.isTransportClosed) this.#leave()
     else this.#transport.destroy()
     return true
   }
@@ -288,13 +258,13 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#sessions?.finish(() => {
       if (this.#state !== 'finishing') return
       this.#sessions?.terminate()
-      if (this.#isTransportClosed) this.#leave()
+      if (this.#driver.isTransportClosed) this.#leave()
       else this.client.close(() => this.#answerClose())
     })
   }
 
   #answerClose(): void {
-    if (this.#isTransportClosed) this.#leave()
+    if (this.#driver.isTransportClosed) this.#leave()
     if (this.#state !== 'finishing') return
     this.frames.performative(0, Code.close, [])
     this.#end()
@@ -307,7 +277,7 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
     this.#wait('closing', CLOSE_WAIT_MS)
     this.#sessions?.terminate()
     this.client.close()
-    if (this.#isTransportClosed) this.#leave()
+    if (this.#driver.isTransportClosed) this.#leave()
     else if (state === 'starting' || state === 'tuning') this.#end()
     else {
       this.#handshake.sendOpen()
@@ -320,15 +290,12 @@ export class Connection implements ProtocolConnection, ConnectionSink, Handshake
   #end(): void {
     this.#wait('closed', CLOSE_WAIT_MS)
     this.client.close()
-    this.output.flush()
-    this.#transport.end()
+    this.#driver.end(CLOSE_WAIT_MS)
   }
 
   #wait(state: ConnectionState, waitMs: number): void {
     this.#state = state
-    this.#liveness.setHeartbeat(0)
-    this.#liveness.setDeadline(this.broker.services.clock.nowMs() + waitMs)
-    this.client.reading.releaseAll()
+    this.#driver.beginClose(waitMs)
   }
 
   /** Removes the connection, once the transport has closed. */

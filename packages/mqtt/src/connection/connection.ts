@@ -14,8 +14,8 @@ import { InvariantError, type LogFields } from '@warren/kernel'
 import {
   type Broker,
   type ClientConnection,
-  type ConnectionSink,
-  Liveness,
+  ConnectionDriver,
+  type DrivenSink,
   type Outbox,
   type Protocol,
   type ProtocolConnection,
@@ -48,7 +48,7 @@ import {
 
 /** How long a client has to read the last packet and close its end. */
 const LINGER_MS = 3_000
-/** `Liveness` waits for two heartbeats, and MQTT for one and a half keep-alive periods. */
+/** The driver waits for two heartbeats, and MQTT for one and a half keep-alive periods. */
 const HEARTBEATS_PER_KEEP_ALIVE = 0.75
 /** A Reason String is for people, and may quote a client's input. */
 const REASON_CHARACTERS_MAX = 1_000
@@ -62,13 +62,13 @@ export function mqttProtocol(config: MqttConfig): Protocol {
 /** `opening`: from CONNECT to CONNACK. `closing`: until the transport has closed. */
 type ConnectionState = 'starting' | 'opening' | 'running' | 'closing' | 'closed'
 
-class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, ClientHost {
+class Connection implements ProtocolConnection, DrivenSink, PacketHandler, ClientHost {
   readonly output: Outbox
   readonly #shared: SharedState
   readonly #broker: Broker
   readonly #transport: Transport
   readonly #connection: ClientConnection
-  readonly #liveness: Liveness
+  readonly #driver: ConnectionDriver
   readonly #intake: PacketIntake
   #state: ConnectionState = 'starting'
   /** Until CONNECT states them, the forms that every client understands. */
@@ -77,45 +77,30 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
   #terms: Terms | undefined = undefined
   #session: Session | undefined = undefined
   #client: ConnectedClient | undefined = undefined
-  /** The refusal of a login, which is sent at the deadline. */
-  #delayedRefusal: MqttError | undefined = undefined
-  #isTransportClosed = false
-  /** Reading is paused until the client has read its responses. */
-  #isOutputFull = false
-  #hasReceived = false
-  #receivedBytes = 0
-  #receivedCount = 0
 
   constructor(shared: SharedState, broker: Broker, transport: Transport) {
     const { config } = shared
     this.#shared = shared
     this.#broker = broker
     this.#transport = transport
-    this.output = broker.createOutbox(transport, () => this.#outputDrained())
-    this.#liveness = new Liveness(broker.services.clock.nowMs(), config.loginTimeoutMs)
-    this.#connection = broker.connect(NAMES, transport, this)
+    this.#driver = new ConnectionDriver(broker, NAMES, transport, this, config.loginTimeoutMs)
+    this.output = this.#driver.output
+    this.#connection = this.#driver.client
     this.#intake = new PacketIntake(this, config.packetBytesMaxUnauthenticated, this.#connection.input)
   }
 
   receive(chunk: Buffer, length: number): void {
-    this.#hasReceived = true
-    this.#receivedBytes += length
-    this.#receivedCount += 1
+    this.#driver.received(length)
     this.#intake.receive(chunk, length)
-    if (!this.#isOutputFull && this.output.isFull()) {
-      this.#isOutputFull = true
-      this.#connection.reading.hold()
-    }
+    this.#driver.pauseIfOutputIsFull()
     this.#connection.inputHandled(length)
   }
 
   transportClosed(error?: Error): void {
-    this.#isTransportClosed = true
-    this.output.close()
-    this.#connection.reading.releaseAll()
+    this.#driver.transportClosed()
     const isServed = this.#state === 'opening' || this.#state === 'running'
     if (isServed && this.#intake.isPaused && this.#session?.isBlocked !== true)
-      this.#endWithin(this.#broker.services.config.closeTimeoutMs)
+      this.#driver.setDeadline(this.#broker.services.config.closeTimeoutMs)
     else this.#leave(error)
   }
 
@@ -177,8 +162,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
       return
     }
     this.#intake.stop()
-    this.#delayedRefusal = toMqttError(error)
-    this.#endWithin(this.#broker.services.config.silentCloseDelayMs)
+    this.#driver.delayRefusal(() => this.failed(toMqttError(error)))
   }
 
   forceClose(reason: string): void {
@@ -189,13 +173,17 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
       )
   }
 
+  outputDrained(): void {
+    this.#client?.session.outputDrained()
+  }
+
   holdInput(): void {
     this.#intake.hold()
   }
 
   resumeInput(): void {
     this.#intake.resume()
-    if (this.#isTransportClosed && !this.#intake.isPaused) this.#leave(undefined)
+    if (this.#driver.isTransportClosed && !this.#intake.isPaused) this.#leave(undefined)
   }
 
   blocked(): void {
@@ -210,21 +198,12 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
       this.#transport.destroy()
       return true
     }
-    const isReadingPaused = this.#connection.reading.isPaused
-    const outcome = this.#liveness.check({
-      nowMs,
-      stallMs,
-      hasReceived: this.#hasReceived,
-      hasSent: true,
-      isReadingPaused,
-    })
-    this.#hasReceived = false
+    const outcome = this.#driver.check(nowMs, stallMs)
     if (outcome === 'peerDead')
       this.failed(new MqttError(Reason.keepAliveTimeout, 'no packet within one and a half keep-alive periods'))
-    else if (outcome !== 'deadlinePassed') return false
-    else if (this.#isTransportClosed) this.#leave(undefined)
+    else if (outcome !== 'deadlinePassed') return outcome === 'refused'
+    else if (this.#driver.isTransportClosed) this.#leave(undefined)
     else if (this.#state === 'closing') this.#transport.destroy()
-    else if (this.#delayedRefusal !== undefined) this.failed(this.#delayedRefusal)
     else {
       this.#broker.services.log.error('handshake timeout', { connection: this.#connection.name })
       this.#stop()
@@ -234,7 +213,6 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
   }
 
   facts(): ProtocolFacts {
-    const { output } = this
     const terms = this.#terms
     const session = this.#client?.session
     return {
@@ -253,11 +231,7 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
         subscriptions: session?.subscriptionCount ?? 0,
         messages_unacknowledged: session?.unacknowledgedCount ?? 0,
       },
-      receivedBytes: this.#receivedBytes,
-      receivedCount: this.#receivedCount,
-      sentBytes: output.sentBytes,
-      sentCount: output.sentPackets,
-      sendPending: output.inFlightBytes + output.offset,
+      ...this.#driver.traffic,
     }
   }
 
@@ -291,17 +265,9 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
   #open(session: Session, terms: Terms): void {
     this.#session = session
     this.#intake.packetBytesMax = this.#shared.config.packetBytesMax
-    if (!this.#isTransportClosed) {
-      this.#liveness.setDeadline(undefined)
-      this.#liveness.setHeartbeat(terms.keepAliveSeconds * HEARTBEATS_PER_KEEP_ALIVE)
-    }
+    this.#driver.loggedIn()
+    this.#driver.setHeartbeats(terms.keepAliveSeconds * HEARTBEATS_PER_KEEP_ALIVE, 0)
     this.#client = new ConnectedClient(this.#shared, this, terms, this.#broker, session)
-  }
-
-  #outputDrained(): void {
-    if (this.#isOutputFull) this.#connection.reading.release()
-    this.#isOutputFull = false
-    this.#client?.session.outputDrained()
   }
 
   /** Sends the packet that tells the client of the error, if its version has one (MQTTCONN-1). */
@@ -325,20 +291,19 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
   #end(): void {
     this.output.flush()
     this.#stop()
-    if (this.#isTransportClosed) this.#leave(undefined)
-    else this.#transport.end()
+    if (this.#driver.isTransportClosed) this.#leave(undefined)
+    else this.#driver.end(LINGER_MS)
   }
 
   /** Ends all input, output and session activity (MQTTCONN-2, MQTTCONN-4). */
   #stop(): void {
     this.#state = 'closing'
-    this.#endWithin(LINGER_MS)
     this.#intake.stop()
     this.output.close()
     this.#client?.close()
     this.#connection.close()
     this.#connection.announce(false)
-    this.#connection.reading.releaseAll()
+    this.#driver.beginClose(LINGER_MS)
   }
 
   /** Removes the connection from the node, once the transport has closed. */
@@ -353,11 +318,6 @@ class Connection implements ProtocolConnection, ConnectionSink, PacketHandler, C
     this.#stop()
     this.#state = 'closed'
     this.#connection.release()
-  }
-
-  #endWithin(waitMs: number): void {
-    this.#liveness.setHeartbeat(0)
-    this.#liveness.setDeadline(this.#broker.services.clock.nowMs() + waitMs)
   }
 
   #names(): LogFields {

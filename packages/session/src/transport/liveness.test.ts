@@ -10,7 +10,7 @@ test.each([
   'with a timeout of %i s and a tick of %i ms, an idle client gets a heartbeat every %i ticks',
   (seconds, tickMs, ticks) => {
     const liveness = new Liveness(0, Number.POSITIVE_INFINITY)
-    liveness.setHeartbeat(seconds)
+    liveness.setHeartbeats(seconds, seconds)
     const sent: number[] = []
     for (let tick = 1; tick <= 3 * ticks; tick += 1) {
       const input = { nowMs: tick * tickMs, stallMs: 0, hasReceived: true, isReadingPaused: false }

@@ -4,7 +4,7 @@
  * dead after two timeouts without input.
  */
 
-type LivenessOutcome = 'nothing' | 'heartbeatDue' | 'peerDead' | 'deadlinePassed'
+export type LivenessOutcome = 'nothing' | 'heartbeatDue' | 'peerDead' | 'deadlinePassed'
 
 interface LivenessInput {
   readonly nowMs: number
@@ -21,7 +21,8 @@ interface LivenessInput {
 const TICK_TOLERANCE_MS = 50
 
 export class Liveness {
-  #heartbeatMs = 0
+  #receiveMs = 0
+  #sendMs = 0
   #receivedAtMs: number
   #sentAtMs: number
   #checkedAtMs: number
@@ -35,9 +36,10 @@ export class Liveness {
     this.#deadlineAtMs = nowMs + deadlineMs
   }
 
-  /** 0 disables heartbeats. */
-  setHeartbeat(seconds: number): void {
-    this.#heartbeatMs = seconds * 1000
+  /** The heartbeat timeouts for the client's input and for the broker's output. 0 disables one. */
+  setHeartbeats(receiveSeconds: number, sendSeconds: number): void {
+    this.#receiveMs = receiveSeconds * 1000
+    this.#sendMs = sendSeconds * 1000
   }
 
   /** Replaces the deadline; undefined removes it. */
@@ -53,9 +55,8 @@ export class Liveness {
     if (input.hasSent) this.#sentAtMs = this.#checkedAtMs
     this.#checkedAtMs = nowMs
     if (this.#deadlineAtMs !== undefined && nowMs >= this.#deadlineAtMs) return 'deadlinePassed'
-    if (this.#heartbeatMs === 0) return 'nothing'
-    if (nowMs - this.#receivedAtMs >= this.#heartbeatMs * 2) return 'peerDead'
-    if (nowMs - this.#sentAtMs + TICK_TOLERANCE_MS >= this.#heartbeatMs / 2) return 'heartbeatDue'
+    if (this.#receiveMs > 0 && nowMs - this.#receivedAtMs >= this.#receiveMs * 2) return 'peerDead'
+    if (this.#sendMs > 0 && nowMs - this.#sentAtMs + TICK_TOLERANCE_MS >= this.#sendMs / 2) return 'heartbeatDue'
     return 'nothing'
   }
 }

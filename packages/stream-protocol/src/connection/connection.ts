@@ -9,9 +9,9 @@ import { InvariantError, type LogFields } from '@warren/kernel'
 import {
   type Broker,
   type ClientConnection,
-  type ConnectionSink,
+  ConnectionDriver,
   type CreateChannel,
-  Liveness,
+  type DrivenSink,
   type Outbox,
   type Protocol,
   type ProtocolConnection,
@@ -41,7 +41,7 @@ export function streamProtocol(config: StreamProtocolConfig): Protocol {
   return { ...NAMES, accept: (transport, broker) => new Connection(broker, transport, config) }
 }
 
-class Connection implements ProtocolConnection, ConnectionSink, FrameSink, HandshakeHost {
+class Connection implements ProtocolConnection, DrivenSink, FrameSink, HandshakeHost {
   readonly broker: Broker
   readonly config: StreamProtocolConfig
   readonly client: ClientConnection
@@ -52,28 +52,25 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   readonly #transport: Transport
   readonly #splitter: FrameSplitter
   readonly #handshake: Handshake
-  readonly #liveness: Liveness
+  readonly #driver: ConnectionDriver
   /** Undefined until the connection is open. */
   #commands: StreamCommands | undefined = undefined
   #session: Session | undefined = undefined
   #isClosed = false
   #awaitsOutput = false
-  #hasReceived = false
-  #receivedBytes = 0
-  #receivedCount = 0
 
   constructor(broker: Broker, transport: Transport, config: StreamProtocolConfig) {
-    const { clock, config: shared, writer } = broker.services
+    const { config: shared, writer } = broker.services
     this.broker = broker
     this.config = config
     this.#transport = transport
-    this.output = broker.createOutbox(transport, () => this.#outputDrained())
+    this.#driver = new ConnectionDriver(broker, NAMES, transport, this, shared.handshakeTimeoutMs)
+    this.output = this.#driver.output
+    this.client = this.#driver.client
     this.frames = new FrameWriter(writer, this.output)
     this.responder = new Responder(this.frames, broker.counters.streamErrors)
     this.address = advertisedAddress(config, transport.facts)
     this.#handshake = new Handshake(this, config)
-    this.#liveness = new Liveness(clock.nowMs(), shared.handshakeTimeoutMs)
-    this.client = broker.connect(NAMES, transport, this)
     this.#splitter = new FrameSplitter(shared.initialFrameMax, this, this.client.input)
   }
 
@@ -82,9 +79,7 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   }
 
   receive(chunk: Buffer, length: number): void {
-    this.#hasReceived = true
-    this.#receivedBytes += length
-    this.#receivedCount += 1
+    this.#driver.received(length)
     this.#splitter.receive(chunk, length)
     // During an alarm, a large part must not be read to its end.
     if (this.#splitter.isInPublish) this.#session?.holdsPublishes()
@@ -124,7 +119,7 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
     if (this.#commands === undefined) this.#log('debug', 'connection closed during the handshake', fields)
     else if (this.#isClosed) this.#log('info', 'connection closed', fields)
     else this.#log('warn', 'client closed the TCP connection unexpectedly', fields)
-    this.output.close()
+    this.#driver.transportClosed()
     this.#stop(0)
     this.client.release()
   }
@@ -139,17 +134,8 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   }
 
   tick(nowMs: number, stallMs: number): boolean {
-    const { output } = this
-    const outcome = this.#liveness.check({
-      nowMs,
-      stallMs,
-      hasReceived: this.#hasReceived,
-      hasSent: output.hasSent,
-      isReadingPaused: this.client.reading.isPaused && !this.#awaitsOutput,
-    })
+    const outcome = this.#driver.check(nowMs, stallMs, this.client.reading.isPaused && !this.#awaitsOutput)
     this.client.input.trim()
-    this.#hasReceived = false
-    output.hasSent = false
     if (outcome === 'heartbeatDue') this.frames.command(Key.heartbeat).send()
     if (outcome === 'nothing' || outcome === 'heartbeatDue') {
       if (!this.#isClosed) this.#commands?.tick(nowMs)
@@ -164,7 +150,6 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   }
 
   facts(): ProtocolFacts {
-    const { output } = this
     const { state, frameMax, heartbeatSeconds, clientProperties } = this.#handshake
     return {
       protocol: NAMES.name,
@@ -173,11 +158,7 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
       frameMax,
       heartbeatSeconds,
       clientProperties,
-      receivedBytes: this.#receivedBytes,
-      receivedCount: this.#receivedCount,
-      sentBytes: output.sentBytes,
-      sentCount: output.sentPackets,
-      sendPending: output.inFlightBytes + output.offset,
+      ...this.#driver.traffic,
     }
   }
 
@@ -206,6 +187,14 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
     this.#end()
   }
 
+  outputDrained(): void {
+    if (this.#awaitsOutput) {
+      this.#awaitsOutput = false
+      this.resume()
+    }
+    this.#commands?.outputDrained()
+  }
+
   holdInput(): void {
     this.#splitter.hold()
   }
@@ -229,12 +218,13 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
   blocked(): void {}
 
   tuned(): void {
-    this.#liveness.setHeartbeat(this.#handshake.heartbeatSeconds)
+    const { heartbeatSeconds } = this.#handshake
+    this.#driver.setHeartbeats(heartbeatSeconds, heartbeatSeconds)
   }
 
   opened(session: Session, createChannel: CreateChannel): void {
     this.#session = session
-    this.#liveness.setDeadline(undefined)
+    this.#driver.loggedIn()
     // As in RabbitMQ, the negotiated frame size does not limit the client.
     const frameBytesMax = Math.max(this.config.frameMax, DEFAULT_STREAM_PROTOCOL_CONFIG.frameMax)
     this.#splitter.open(frameBytesMax, new PublishItems(this.broker.services.config.messageBytesMax))
@@ -262,14 +252,6 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
     return true
   }
 
-  #outputDrained(): void {
-    if (this.#awaitsOutput) {
-      this.#awaitsOutput = false
-      this.resume()
-    }
-    this.#commands?.outputDrained()
-  }
-
   #raise(error: unknown): void {
     if (error instanceof InvariantError) throw error // A failed assertion stops the node.
     if (error instanceof ProtocolError) this.fail(error.code, error.message)
@@ -281,10 +263,9 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
 
   /** Sends the pending output and closes the sending side. The socket is still read, so that the client gets no reset. */
   #end(): void {
-    this.#stop(this.broker.services.config.silentCloseDelayMs)
-    this.output.flush()
-    this.output.close()
-    this.#transport.end()
+    const { silentCloseDelayMs } = this.broker.services.config
+    this.#stop(silentCloseDelayMs)
+    this.#driver.end(silentCloseDelayMs)
   }
 
   /** Ends the session and ignores further input. The socket is destroyed after `waitMs`. */
@@ -292,10 +273,8 @@ class Connection implements ProtocolConnection, ConnectionSink, FrameSink, Hands
     this.#isClosed = true
     this.#splitter.stop()
     this.#commands?.close()
-    this.#liveness.setHeartbeat(0)
-    this.#liveness.setDeadline(this.broker.services.clock.nowMs() + waitMs)
     this.client.close()
-    this.client.reading.releaseAll()
+    this.#driver.beginClose(waitMs)
   }
 
   #log(level: 'debug' | 'info' | 'warn' | 'error', text: string, fields: LogFields = {}): void {
