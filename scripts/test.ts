@@ -27,7 +27,7 @@ const CHECKS: readonly Step[] = [
   { name: 'style', command: node, args: ['scripts/check-style.ts'] },
   { name: 'manual', command: node, args: ['scripts/docs/check-docs.ts'] },
   { name: 'generated codec', command: node, args: ['scripts/generate/generate-codec.ts', '--check'] },
-  { name: 'generated responses', command: node, args: ['scripts/generate/generate-responses.ts', '--check'] },
+  { name: 'generated actions', command: node, args: ['scripts/generate/generate-actions.ts', '--check'] },
 ]
 const TESTS: Step = {
   name: 'tests',

@@ -1,10 +1,12 @@
 /**
- * Generates the response schemas of the OpenAPI document from the types in management's `openapi/responses.ts`.
+ * Generates the response schemas of the OpenAPI document from the types in management's `openapi/responses.ts`, and
+ * from the result types of the actions that declare a route.
  * `--check` only compares. The compiler resolves the types, because the libraries for this task need TypeScript 5.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { API, type Symbol as Member, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync'
+import * as operations from '../../packages/operations/src/index.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const FOLDER = join(ROOT, 'packages/management/src/openapi')
@@ -120,12 +122,32 @@ function table(name: string, entries: Iterable<readonly [string, Schema]>): stri
   return `export const ${name}: Readonly<Record<string, Schema>> = {\n${lines.sort().join('')}}\n`
 }
 
-const module = checker.getSymbolAtLocation(file)
-const declared = module && checker.getMemberInModuleExports(module, 'Responses')
-if (declared === undefined) throw new Error(`${SOURCE} does not export Responses`)
-const responses = checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(declared)).map((member) => {
-  return [member.name, schemaOf(checker.getTypeOfSymbol(member) ?? checker.getUnknownType(), member.name)] as const
-})
+function exportedType(name: string): Type {
+  const module = file && checker.getSymbolAtLocation(file)
+  const declared = module && checker.getMemberInModuleExports(module, name)
+  if (declared === undefined) throw new Error(`${SOURCE} does not export ${name}`)
+  return checker.getDeclaredTypeOfSymbol(declared)
+}
+
+function fieldOf(type: Type, name: string): Type {
+  const member = checker.getPropertiesOfType(type).find((one) => one.name === name)
+  return (member && checker.getTypeOfSymbol(member)) ?? checker.getUnknownType()
+}
+
+const written = exportedType('Responses')
+const responses = checker
+  .getPropertiesOfType(written)
+  .map(({ name }) => [name, schemaOf(fieldOf(written, name), name)] as const)
+const results = exportedType('ActionResults')
+for (const [name, value] of Object.entries<unknown>(operations)) {
+  const route = operations.ACTIONS.find((action) => action === value)?.route
+  if (route?.responds === undefined) continue
+  const { at, field, wrapIn } = route
+  const result = fieldOf(results, name)
+  const schema = schemaOf(field === undefined ? result : fieldOf(result, field), at)
+  const wrapped = wrapIn && { type: 'object', properties: { [wrapIn]: schema }, required: [wrapIn] }
+  responses.push([at, wrapped || schema])
+}
 api.close()
 
 const text = [

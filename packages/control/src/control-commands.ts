@@ -2,8 +2,9 @@
 
 import type { Log } from '@warren/kernel'
 import { carriedByNode, findBodies } from '@warren/migration'
-import { type AppState, answerPeer, type NodeControl } from '@warren/operations'
+import { ACTIONS, type AppState, answerPeer, type NodeControl } from '@warren/operations'
 import type { ControlHandler, ControlReply, ControlRequest, DataChannel, Json } from '@warren/rpc'
+import { declaredCommands } from './adapter/action-command.ts'
 import {
   type CommandContext,
   CommandRefusal,
@@ -29,11 +30,9 @@ import { MAINTENANCE_COMMANDS } from './commands/node/maintenance-commands.ts'
 import { NODE_COMMANDS } from './commands/node/node-commands.ts'
 import { SETTING_COMMANDS } from './commands/node/setting-commands.ts'
 import { MESSAGE_COMMANDS } from './commands/queues/message-commands.ts'
-import { MQTT_COMMANDS } from './commands/queues/mqtt-commands.ts'
 import { POLICY_COMMANDS } from './commands/queues/policy-commands.ts'
 import { QUEUE_COMMANDS } from './commands/queues/queue-commands.ts'
 import { QUORUM_COMMANDS } from './commands/queues/quorum-commands.ts'
-import { TRANSACTION_COMMANDS } from './commands/queues/transaction-commands.ts'
 import { GROUP_COMMANDS } from './commands/streams/group-commands.ts'
 import { STREAM_COMMANDS } from './commands/streams/stream-commands.ts'
 import { LIST_COMMANDS } from './lists/list-commands.ts'
@@ -46,6 +45,7 @@ export interface CommandFact {
 }
 
 const COMMANDS: ControlCommandTable = {
+  ...declaredCommands(ACTIONS),
   ...NODE_COMMANDS,
   ...SETTING_COMMANDS,
   ...MACHINE_COMMANDS,
@@ -63,8 +63,6 @@ const COMMANDS: ControlCommandTable = {
   ...STREAM_COMMANDS,
   ...GROUP_COMMANDS,
   ...MESSAGE_COMMANDS,
-  ...MQTT_COMMANDS,
-  ...TRANSACTION_COMMANDS,
   ...LINK_COMMANDS,
   ...MIGRATE_COMMANDS,
   ...INSIGHT_COMMANDS,

@@ -1,11 +1,11 @@
 /** All routes below `/api`, except those for signing in. */
 
+import { withDeclaredRoutes } from './endpoint/declared-routes.ts'
 import type { Resources } from './endpoint/endpoint.ts'
-import { CLIENT_ROUTES } from './routes/client-routes.ts'
+import { CLIENT_ROUTES, PUBLISHER_ROUTES } from './routes/client-routes.ts'
 import { DEFINITION_ROUTES } from './routes/definition-routes.ts'
 import { EXCHANGE_ROUTES } from './routes/exchange-routes.ts'
 import { HEALTH_ROUTES } from './routes/health-routes.ts'
-import { FINDING_ROUTES } from './routes/insight/finding-routes.ts'
 import { PREVIEW_ROUTES } from './routes/insight/preview-routes.ts'
 import { MIGRATION_ROUTES } from './routes/links/migration-routes.ts'
 import { SHOVEL_ROUTES } from './routes/links/shovel-routes.ts'
@@ -13,7 +13,6 @@ import { BROWSE_ROUTES } from './routes/messages/browse-routes.ts'
 import { MESSAGE_ROUTES } from './routes/messages/message-routes.ts'
 import { MOVE_ROUTES } from './routes/messages/move-routes.ts'
 import { MQTT_ROUTES } from './routes/messages/mqtt-routes.ts'
-import { TRANSACTION_ROUTES } from './routes/messages/transaction-routes.ts'
 import { NODE_ROUTES } from './routes/node-routes.ts'
 import { QUEUE_ROUTES } from './routes/queue-routes.ts'
 import { PARAMETER_ROUTES } from './routes/rules/parameter-routes.ts'
@@ -23,8 +22,8 @@ import { STREAM_ROUTES } from './routes/streams/stream-routes.ts'
 import { USER_ROUTES } from './routes/user-routes.ts'
 import { VHOST_ROUTES } from './routes/vhost-routes.ts'
 
-/** Each key is a tag of the OpenAPI document and a section of the reference page. */
-export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = {
+/** Each key is a tag of the OpenAPI document and a section of the reference page, in this order. */
+export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = withDeclaredRoutes({
   'Cluster and nodes': NODE_ROUTES,
   'Health checks': HEALTH_ROUTES,
   Queues: QUEUE_ROUTES,
@@ -37,7 +36,7 @@ export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = {
   },
   'Connections, channels and consumers': CLIENT_ROUTES,
   MQTT: MQTT_ROUTES,
-  Transactions: TRANSACTION_ROUTES,
+  Transactions: {},
   'Virtual hosts': VHOST_ROUTES,
   'Users and permissions': USER_ROUTES,
   Policies: POLICY_ROUTES,
@@ -45,8 +44,8 @@ export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = {
   Definitions: DEFINITION_ROUTES,
   'Shovels and federation': SHOVEL_ROUTES,
   Migration: MIGRATION_ROUTES,
-  Troubleshooting: FINDING_ROUTES,
+  Troubleshooting: PUBLISHER_ROUTES,
   Previews: PREVIEW_ROUTES,
-}
+})
 
 export const RESOURCES: Resources = Object.assign({}, ...Object.values(ROUTES_BY_TAG))

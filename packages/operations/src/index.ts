@@ -5,7 +5,6 @@ export { type BackupFilters, catalogOf, selectionOf } from './backup/backup-sele
 export { type PlannedRestore, planRestore } from './backup/restore-plan.ts'
 export { filterProblem } from './backup/restore-selection.ts'
 export * from './cluster/failure-domains.ts'
-export * from './cluster/health.ts'
 export { commandsFor } from './definitions/commands-for.ts'
 export * from './definitions/definition-document.ts'
 export * from './definitions/export-definitions.ts'
@@ -18,6 +17,7 @@ export { availabilityOf, QUEUE_STATES, replicasInSync } from './findings/state-f
 export * from './lists/applications.ts'
 export * from './lists/columns.ts'
 export * from './lists/process-id.ts'
+export { headerFilter } from './messages/message-options.ts'
 export * from './messages/message-view.ts'
 export * from './moves/move-order.ts'
 export * from './node/jobs.ts'
@@ -32,14 +32,15 @@ export {
   shownParameterValue,
   TRIAL_PREFIX,
 } from './parameters/migration-shovel.ts'
-export { deadLetterSources } from './queues/dead-letter-sources.ts'
 export { moveSessionsAway } from './queues/move-sessions.ts'
 export { synchronise } from './queues/replica-progress.ts'
 export * from './registry/action.ts'
-export { isJsonObject, type JsonObject, NO_INPUT } from './registry/fields.ts'
+export * from './registry/entry-points.ts'
+export { fieldType, isJsonObject, type JsonObject, NO_INPUT } from './registry/fields.ts'
 export {
   memberNamed,
   membersOf,
+  parseActionInput,
   runAction,
   runningNodeNamed,
   runOnAllNodes,
@@ -48,4 +49,3 @@ export {
 } from './registry/run-action.ts'
 export * from './registry.ts'
 export * from './routing/follow-route.ts'
-export * from './search/find-objects.ts'

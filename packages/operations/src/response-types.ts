@@ -229,14 +229,6 @@ export type FederationLink = Pick<ListedLink, 'id' | 'vhost' | 'node' | 'upstrea
   readonly error?: string
 }
 
-/** A resource alarm that blocks publishers. */
-export type Alarm = {
-  readonly node: string
-  readonly resource: string
-  /** Unix time in milliseconds. */
-  readonly since?: number | null
-}
-
 export type Identity = { readonly name: string; readonly tags: readonly string[] }
 export type OAuthSettings = Fields<'oauth_enabled' | 'enable_uaa' | 'oauth_disable_basic_auth', boolean> &
   Fields<`uaa_${'client_id' | 'location'}` | `oauth_${'client_id' | 'provider_url' | 'scopes'}`, string>

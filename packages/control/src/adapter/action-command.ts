@@ -1,11 +1,17 @@
 /** The adapter between ctl and the registry of operator actions: arguments in, RabbitMQ's texts and exit codes out. */
-import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
+
+import { assert, type ExchangeName, type QueueName, type VhostName } from '@warren/kernel'
 import type { ExchangeRecord, QueueRecord } from '@warren/model'
 import {
-  type Action,
   type ActionError,
+  type AnyAction,
+  type CommandDeclaration,
   type DeletedQueue,
   deletedQueueText,
+  type EntryAction,
+  isEntryAction,
+  isJsonObject,
+  type JsonObject,
   type Outcome,
   type QueueAction,
   runAction,
@@ -17,46 +23,88 @@ import {
   type AppContext,
   CommandRefusal,
   type ControlCommand,
+  type ControlCommandTable,
   DONE,
   done,
-  exactArguments,
   nameArgument,
   vhostOption,
 } from './command.ts'
+import { checkRequest, declaredInput } from './declared-input.ts'
 import { changeRefused, queueRefusal, refused } from './failures.ts'
 
 /** Returns RabbitMQ's wording where a command has its own, and undefined for the usual one. */
 export type Wording = (error: ActionError, context: AppContext) => ControlReply | undefined
 
-interface Mapping<Input, Output> {
-  /** The exact number of arguments, the queue included. Undefined: `input` checks them. */
-  readonly arguments: number | undefined
-  readonly input: (context: AppContext, ...values: string[]) => Input
-  /** Default: success without a value. */
-  readonly reply?: (value: Output, context: AppContext, input: Input) => ControlReply | Promise<ControlReply>
+/** The parts of a command that its declaration cannot express. */
+interface Adapter<Input, Output> {
+  /** Changes or replaces the input that the declaration gives. Throws CommandRefusal. */
+  readonly input?: (context: AppContext, declared: Input) => Input
+  readonly reply?: (
+    value: Output,
+    context: AppContext,
+    input: Input,
+    queue?: QueueRecord,
+  ) => ControlReply | Promise<ControlReply>
   readonly refused?: Wording
-  /** Default: `queueArgument`. */
+  /** Looks up the subject of a queue action. Throws CommandRefusal. */
   readonly queue?: (context: AppContext) => Promise<QueueRecord>
 }
 
-/** The first argument of a queue action is the name of the queue. */
+/** The commands that actions declare, by the name in the request. A table with an adapter replaces its entry. */
+export function declaredCommands(actions: readonly AnyAction[]): ControlCommandTable {
+  const entries = actions.flatMap((action) =>
+    (action.commands ?? []).map(({ name, sentAs = name }) => {
+      assert(isEntryAction(action), `action ${action.name} has a command, so it must run on this node or take a queue`)
+      return [sentAs, actionCommand(action)] as const
+    }),
+  )
+  return Object.fromEntries(entries)
+}
+
+/** Runs the action's command that the request names. A further name for it in a table runs its first command. */
 export function actionCommand<Schema extends z.ZodObject, Output>(
-  action: Action<Schema, Output> | QueueAction<Schema, Output>,
-  mapping: Mapping<NoInfer<z.input<Schema>>, NoInfer<Output>>,
+  action: EntryAction<Schema, Output>,
+  adapter: Adapter<NoInfer<z.input<Schema>>, NoInfer<Output>> = {},
 ): Extract<ControlCommand, { needs: 'running' }> {
+  const untyped = action as unknown as EntryAction // The types only help the author of a declaration.
+  const { commands = [] } = untyped
+  const [first] = commands
+  assert(first !== undefined, `action ${action.name} declares no command`)
   return {
     needs: 'running',
     async run(context) {
-      const { request } = context
-      if (mapping.arguments !== undefined) exactArguments(request, mapping.arguments)
-      const input = mapping.input(context, ...request.arguments)
-      const outcome = await ('takesQueue' in action
-        ? runOnQueue(context, action, await (mapping.queue ?? queueArgument)(context), input)
-        : runAction(context, action, input))
-      if (!outcome.ok) return mapping.refused?.(outcome.error, context) ?? changeRefused(outcome.error)
-      return mapping.reply?.(outcome.value, context, input) ?? DONE
+      const { app, request } = context
+      const command = commands.find(({ name, sentAs = name }) => sentAs === request.command) ?? first
+      if (command.catchesUp === true) await app.barrier()
+      checkRequest(untyped, command, request)
+      const declared = declaredInput(untyped, command, request) as z.input<Schema> // The action validates it.
+      const input = adapter.input?.(context, declared) ?? declared
+      let queue: QueueRecord | undefined
+      let outcome: Outcome<Output>
+      if ('takesQueue' in action) {
+        queue = await (adapter.queue?.(context) ?? subjectOf(context, action))
+        outcome = await runOnQueue(context, action, queue, input)
+      } else outcome = await runAction(context, action, input)
+      if (!outcome.ok) return adapter.refused?.(outcome.error, context) ?? changeRefused(outcome.error)
+      return adapter.reply?.(outcome.value, context, input, queue) ?? declaredReply(command, outcome.value, context)
     },
   }
+}
+
+async function subjectOf(context: AppContext, { queueOf }: Pick<QueueAction<never, never>, 'queueOf'>) {
+  if (queueOf === undefined) return queueArgument(context)
+  const exchange = await exchangeArgument(context)
+  return accepted(queueOf(context.app.metadata, exchange))
+}
+
+/** The result is sent only if ctl prints it. */
+function declaredReply({ output }: CommandDeclaration, result: unknown, context: AppContext): ControlReply {
+  if (output === undefined || (output.kind === 'text' && !output.text.includes('{value'))) return DONE
+  const fields = result as JsonObject & { readonly warnings?: readonly string[] } // Results are JSON.
+  const value = (output.field === undefined ? result : fields[output.field]) as Json
+  const warnings = (output.field === undefined ? undefined : fields.warnings) ?? []
+  if (output.kind === 'list') return rowsReply(context, value as readonly Json[], warnings)
+  return done(warnings.length > 0 && isJsonObject(value) ? { ...value, warnings } : value)
 }
 
 /** Throws CommandRefusal for an error. */
@@ -80,7 +128,7 @@ export async function queueArgument(
 }
 
 /** The exchange that the first argument names. Throws CommandRefusal. */
-export async function exchangeArgument({ app, request }: AppContext): Promise<ExchangeRecord> {
+async function exchangeArgument({ app, request }: AppContext): Promise<ExchangeRecord> {
   const name = nameArgument(request, 0, 'exchange name') as ExchangeName // Only looked up, like the vhost.
   const vhost = vhostOption(request) as VhostName
   if (app.metadata.exchange(vhost, name) === undefined) await app.barrier()

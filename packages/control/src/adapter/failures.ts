@@ -140,6 +140,7 @@ export function changeRefused(error: ActionError): Failure {
     case 'rejected':
     case 'missing':
     case 'protected':
+    case 'forbidden':
     case 'unavailable':
       return refused(error.text)
     default:

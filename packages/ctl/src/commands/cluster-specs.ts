@@ -5,6 +5,7 @@ import { factText, isFacts } from '../output/facts.ts'
 import { badArgument, inSection, type OptionSpec, quoted } from '../spec/command-spec.ts'
 import { EXIT_USAGE } from '../spec/exit-code.ts'
 import { positiveInteger } from '../spec/spec-parts.ts'
+import { adapted } from './actions/action-specs.ts'
 
 const AWAIT_NODES_SECONDS = 300
 
@@ -79,20 +80,12 @@ export const CLUSTER_SPECS = inSection('Cluster', [
       names.length < 2 ? { exitCode: EXIT_USAGE, text: 'not enough arguments.' } : undefined,
     whileDown: () => true,
   },
-  {
-    name: 'enable_feature_flag',
-    section: 'Feature flags',
-    summary:
-      'Enables a feature flag, or all that the target node supports, once every node of the cluster supports them',
-    usage: '<all | feature_flag>',
-    arguments: [
-      { name: 'feature_flag', text: 'name of the feature flag to enable, or "all" to enable all supported flags' },
-    ],
+  adapted('enable_feature_flag', {
     banner: ({ arguments: [name = ''] }) =>
       name === 'all' ? 'Enabling all feature flags ...' : `Enabling feature flag ${quoted(name)} ...`,
     check: ({ arguments: [name] }) =>
       name === '' ? badArgument('feature_flag cannot be an empty string.') : undefined,
-  },
+  }),
   {
     name: 'update_cluster_nodes',
     summary: 'Updates the member list of a stopped node from another cluster member',

@@ -1,6 +1,8 @@
 /** Every command of `ctl`. */
+
 import type { Program } from '../invocation/program.ts'
 import { type CommandDeclaration, type CommandSpec, type Invocation, specsByName } from '../spec/command-spec.ts'
+import { ACTION_SPECS } from './actions/action-specs.ts'
 import { CLUSTER_SPECS } from './cluster-specs.ts'
 import { DEFINITION_SPECS } from './definition-specs.ts'
 import { HEALTH_SPECS } from './health-specs.ts'
@@ -10,13 +12,10 @@ import { MIGRATE_SPEC } from './links/migrate-spec.ts'
 import { LIST_SPECS } from './list-specs.ts'
 import { MAINTENANCE_SPECS } from './maintenance-specs.ts'
 import { NODE_SPECS } from './node-specs.ts'
-import { POLICY_SPECS } from './policy-specs.ts'
 import { BACKUP_SPECS } from './queues/backup-specs.ts'
 import { MESSAGE_SPECS } from './queues/message-specs.ts'
-import { MQTT_SPECS } from './queues/mqtt-specs.ts'
 import { CONNECTION_SPECS, QUEUE_SPECS } from './queues/queue-specs.ts'
 import { QUORUM_SPECS } from './queues/quorum-specs.ts'
-import { GROUP_SPECS } from './queues/stream-group-specs.ts'
 import { STREAM_SPECS } from './queues/stream-specs.ts'
 import { DIAGNOSTIC_SPECS } from './runtime/diagnostic-specs.ts'
 import { PLUGIN_SPECS } from './runtime/plugin-specs.ts'
@@ -52,6 +51,7 @@ export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
   HELP,
   VERSION,
   AUTOCOMPLETE,
+  ...ACTION_SPECS, // An adapted command in a later table replaces its entry.
   ...NODE_SPECS,
   ...SETTING_SPECS,
   ...DIAGNOSTIC_SPECS,
@@ -61,14 +61,11 @@ export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
   ...PERMISSION_SPECS,
   ...VHOST_SPECS,
   ...LIST_SPECS,
-  ...POLICY_SPECS,
   ...DEFINITION_SPECS,
   ...QUEUE_SPECS,
   ...QUORUM_SPECS,
   ...STREAM_SPECS,
-  ...GROUP_SPECS,
   ...MESSAGE_SPECS,
-  ...MQTT_SPECS,
   ...LINK_SPECS,
   MIGRATE_SPEC,
   ...INSIGHT_SPECS,

@@ -1,16 +1,13 @@
-/** The commands on definitions files, runtime parameters and limits. */
+/** The commands on definitions files, policies, runtime parameters and limits. */
 
 import type { Json } from '@warren/rpc/client'
 import { factList, isFacts } from '../output/facts.ts'
 import { badArgument, type CommandSpec, type Invocation, inSection, quoted } from '../spec/command-spec.ts'
+import { adapted } from './actions/action-specs.ts'
 
 /** RabbitMQ also supports Erlang terms. */
 const FORMAT = { flags: '--format <json>', text: 'only json is supported' } as const
 
-const NAME = { name: 'name', text: 'parameter name (identifier)' } as const
-const VALUE = { name: 'value', text: 'a JSON document' } as const
-const COMPONENT = { name: 'component', text: 'component name, such as shovel or federation-upstream' } as const
-const USER = { name: 'username', text: 'name of the user' } as const
 const GLOBAL = { flags: '--global', text: 'lists all configured limits' } as const
 
 export const DEFINITION_SPECS = inSection('Configuration and Environment', [
@@ -24,69 +21,13 @@ export const DEFINITION_SPECS = inSection('Configuration and Environment', [
     banner: ({ arguments: [file = ''] }) =>
       file === '-' ? [] : [`Exporting definitions in JSON to a file at "${file}" ...`],
   },
-  {
-    name: 'import_definitions',
-    summary: 'Imports definitions in JSON from a file, a folder or standard input. Nothing is deleted',
-    usage: '<file_path | "-"> [--format <json>] [--skip-if-unchanged]',
-    arguments: [{ name: 'file_path', text: 'file or folder to read; - is standard input' }],
-    options: [
-      FORMAT,
-      { flags: '--skip-if-unchanged', text: 'accepted for compatibility: an unchanged object is never written' },
-    ],
+  adapted('import_definitions', {
     check: onlyJson,
     banner: ({ arguments: [file = ''] }) =>
       file === '-'
         ? 'Importing definitions in JSON from standard input ...'
         : `Importing definitions in JSON from a file at "${file}" ...`,
-    result: { kind: 'done', text: () => 'Successfully imported definitions.', isAdvice: true },
-  },
-  {
-    name: 'set_parameter',
-    summary: 'Sets a runtime parameter, such as a shovel or a federation upstream',
-    usage: '[--vhost <vhost>] <component> <name> <value>',
-    arguments: [COMPONENT, NAME, VALUE],
-    banner: ({ vhost, arguments: [component = '', name = '', value = ''] }) =>
-      `Setting runtime parameter ${quoted(name)} for component ${quoted(component)} to ${quoted(value)} in vhost ${quoted(vhost)} ...`,
-  },
-  {
-    name: 'clear_parameter',
-    summary: 'Clears a runtime parameter',
-    usage: '[--vhost <vhost>] <component> <name>',
-    arguments: [COMPONENT, NAME],
-    banner: ({ vhost, arguments: [component = '', name = ''] }) =>
-      `Clearing runtime parameter ${quoted(name)} for component ${quoted(component)} on vhost ${quoted(vhost)} ...`,
-  },
-  {
-    name: 'set_global_parameter',
-    summary: 'Sets a global runtime parameter',
-    arguments: [NAME, VALUE],
-    banner: ({ arguments: [name = '', value = ''] }) =>
-      `Setting global runtime parameter ${quoted(name)} to ${quoted(value)} ...`,
-  },
-  {
-    name: 'clear_global_parameter',
-    summary: 'Clears a global runtime parameter',
-    arguments: [NAME],
-    banner: ({ arguments: [name = ''] }) => `Clearing global runtime parameter ${quoted(name)} ...`,
-  },
-  {
-    name: 'set_vhost_limits',
-    section: 'Virtual hosts',
-    summary: 'Sets virtual host limits',
-    usage: '[--vhost <vhost>] <definition>',
-    arguments: [
-      { name: 'definition', text: 'a JSON document with max-connections, max-queues; a negative value means no limit' },
-    ],
-    banner: ({ vhost, arguments: [definition = ''] }) =>
-      `Setting vhost limits to ${quoted(definition)} for vhost ${quoted(vhost)} ...`,
-  },
-  {
-    name: 'clear_vhost_limits',
-    section: 'Virtual hosts',
-    summary: 'Clears virtual host limits',
-    usage: '[--vhost <vhost>]',
-    banner: ({ vhost }) => `Clearing vhost ${quoted(vhost)} limits ...`,
-  },
+  }),
   {
     name: 'list_vhost_limits',
     section: 'Virtual hosts',
@@ -99,31 +40,12 @@ export const DEFINITION_SPECS = inSection('Configuration and Environment', [
         : `Listing limits for vhost ${quoted(vhost)} ...`,
     result: { kind: 'facts', text: (value) => limitsText(value, 'vhost') },
   },
-  {
-    name: 'set_user_limits',
-    section: 'Users',
-    summary: 'Sets user limits',
-    arguments: [
-      USER,
-      {
-        name: 'definition',
-        text: 'a JSON document with max-connections, max-channels; a negative value means no limit',
-      },
-    ],
-    banner: ({ arguments: [user = '', definition = ''] }) =>
-      `Setting user limits to ${quoted(definition)} for user ${quoted(user)} ...`,
-  },
-  {
-    name: 'clear_user_limits',
-    section: 'Users',
-    summary: 'Clears user connection and channel limits',
-    usage: '<username> <limit_type> | all',
-    arguments: [USER, { name: 'limit_type', text: 'max-connections, max-channels or all' }],
+  adapted('clear_user_limits', {
     banner: ({ arguments: [user = '', type = ''] }) =>
       type === 'all'
         ? `Clearing all limits for user ${quoted(user)} ...`
         : `Clearing ${quoted(type)} limit for user ${quoted(user)} ...`,
-  },
+  }),
   {
     name: 'list_user_limits',
     section: 'Users',
@@ -134,6 +56,8 @@ export const DEFINITION_SPECS = inSection('Configuration and Environment', [
       user === undefined ? 'Listing limits for all users ...' : `Listing limits for user ${quoted(String(user))} ...`,
     result: { kind: 'facts', text: (value) => limitsText(value, 'user') },
   },
+  adapted('set_policy', { banner: policyBanner('Setting policy') }),
+  adapted('set_operator_policy', { banner: policyBanner('Setting operator policy override') }),
 ])
 
 function onlyJson({ options }: Invocation): ReturnType<NonNullable<CommandSpec['check']>> {
@@ -153,4 +77,11 @@ function limitsText(value: Json, owner: 'vhost' | 'user'): string {
 
 function limitsJson(limits: Json | undefined): string {
   return isFacts(limits) && Object.keys(limits).length > 0 ? JSON.stringify(limits) : ''
+}
+
+function policyBanner(start: string): NonNullable<CommandSpec['banner']> {
+  return ({ vhost, arguments: [name = '', pattern = '', definition = ''], options }) => {
+    const priority = quoted(String(options['priority'] ?? 0))
+    return `${start} ${quoted(name)} for pattern ${quoted(pattern)} to ${quoted(definition)} with priority ${priority} for vhost ${quoted(vhost)} ...`
+  }
 }

@@ -19,12 +19,6 @@ export const MAINTENANCE_SPECS = inSection('Maintenance', [
     banner: ({ node }) =>
       `Will put node ${node} back into regular operating mode. The node will again serve client traffic and host primary queue replicas.`,
   },
-  {
-    name: 'post_upgrade',
-    summary: 'Runs post-upgrade tasks: spreads the leaders of replicated queues evenly over the nodes',
-    banner: () => 'Executing post upgrade tasks...',
-    result: { kind: 'done', text: () => 'Rebalancing queue masters...\n' }, // RabbitMQ's text.
-  },
   waiting({
     name: 'await_online_synchronized_mirror',
     summary: 'Waits until all mirrored queues that the target node leads have a synchronised mirror online',

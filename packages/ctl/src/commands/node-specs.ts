@@ -171,13 +171,6 @@ export const NODE_SPECS = inSection('Nodes', [
     result: { kind: 'facts', text: (value) => `${showTerm(factsTerm(value))}\n` },
   },
   {
-    name: 'set_cluster_name',
-    section: 'Configuration and Environment',
-    summary: 'Sets the cluster name',
-    arguments: [{ name: 'name', text: 'New name of the cluster' }],
-    banner: ({ arguments: [name] }) => `Setting cluster name to ${name} ...`,
-  },
-  {
     name: 'rotate_cookie',
     section: 'Configuration and Environment',
     summary: 'Replaces the Erlang cookie on all cluster nodes without a restart',

@@ -5,6 +5,7 @@ import type { CellKind } from '../output/cell.ts'
 import {
   type ArgumentSpec,
   badArgument,
+  type CommandDeclaration,
   type CommandSpec,
   type Invocation,
   type Refusal,
@@ -63,3 +64,18 @@ export const ON_QUEUE = {
   arguments: [{ name: 'queue', text: 'Name of the queue' }],
   check: named('queue name'),
 } as const
+
+/** A command that an operator action declares. `registry/entry-points.ts` in `@warren/operations` explains the fields. */
+export interface ActionCommand
+  extends Pick<
+    CommandDeclaration,
+    'name' | 'aliases' | 'section' | 'summary' | 'usage' | 'arguments' | 'options' | 'hasJsonErrors'
+  > {
+  readonly sentAs?: string
+  readonly banner?: string
+  readonly refusesEmpty?: string
+  readonly output?:
+    | { readonly kind: 'text'; readonly text: string; readonly isAdvice?: true }
+    | { readonly kind: 'json'; readonly text?: string }
+    | ({ readonly kind: 'list' } & Pick<ListEntry, 'preset' | 'columns' | 'kinds'>)
+}

@@ -2,13 +2,15 @@
 import type { VhostName } from '@warren/kernel'
 import type { Access, QueueRecord } from '@warren/model'
 import {
-  type Action,
   type ActionContext,
   type ActionError,
   actionErrorText,
   type DeletedQueue,
   deletedQueueText,
+  type EntryAction,
   type Outcome,
+  type Permission,
+  parseActionInput,
   type QueueAction,
   runAction,
   runOnQueue,
@@ -19,14 +21,12 @@ import { badRequest, HttpError, missing, notAuthorised, unavailable } from '../h
 import { CREATED, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import type { Call } from './call.ts'
-import { type Endpoint, type EndpointSpec, endpoint, strictEndpoint } from './endpoint.ts'
-import { queueOf } from './lookups.ts'
-import { importRefusals, requireAccess } from './permissions.ts'
-
-type RoutedAction<Schema extends z.ZodObject, Output> = Action<Schema, Output> | QueueAction<Schema, Output>
+import { type Endpoint, type EndpointSpec, endpoint, type Run, strictEndpoint } from './endpoint.ts'
+import { exchangeOf, queueOf } from './lookups.ts'
+import { importRefusals, requireAccess, requireResources } from './permissions.ts'
 
 /** Returns RabbitMQ's response where a route has its own, and undefined for the usual one. */
-type Wording = (error: ActionError) => HttpError | undefined
+export type Wording = (error: ActionError) => HttpError | undefined
 
 interface Mapping<Output> extends Omit<EndpointSpec, 'body'> {
   /** Default: the action's. */
@@ -38,7 +38,7 @@ interface Mapping<Output> extends Omit<EndpointSpec, 'body'> {
 
 /** One of RabbitMQ's routes. The path of a queue action has `:vhost` and `:name`. */
 export function actionEndpoint<Schema extends z.ZodObject, Output>(
-  action: RoutedAction<Schema, Output>,
+  action: EntryAction<Schema, Output>,
   input: (call: Call, body: JsonObject) => NoInfer<z.input<Schema>>,
   mapping: Mapping<NoInfer<Output>> & {
     readonly body?: z.ZodObject | 'definitions'
@@ -46,51 +46,74 @@ export function actionEndpoint<Schema extends z.ZodObject, Output>(
     readonly exists?: (call: Call, body: JsonObject) => boolean
   } = {},
 ): Endpoint {
-  const { summary = action.summary, reply, exists, refused, ...spec } = mapping
+  const { reply, exists, refused, ...spec } = mapping
   const run = async (call: Call, body: JsonObject): Promise<Reply> => {
     const given = input(call, body)
     const status = exists?.(call, body) === false ? CREATED : NO_CONTENT
     const value = await perform(call, action, given, refused)
     return reply?.(value, call) ?? status
   }
-  return endpoint(action.permission.tag, summary, run, { ...spec, ...queuePermission(action) })
+  return adapterEndpoint(action, run, spec)
 }
 
-/** One of Warren's own routes, whose body is the input of the action. */
-export function strictActionEndpoint<Schema extends z.ZodObject, Output>(
-  action: RoutedAction<Schema, Output>,
-  mapping: Mapping<NoInfer<Output>> = {},
+export type Declared = { readonly name: string; readonly summary: string; readonly permission: Permission }
+type AdapterSpec<Schema> = EndpointSpec<Schema> & { readonly summary?: string }
+
+/** One of RabbitMQ's routes with the action's tag and documentation. `run` calls `perform`. */
+export function adapterEndpoint(action: Declared, run: Run, spec: AdapterSpec<z.ZodObject> = {}): Endpoint {
+  return endpoint(action.permission.tag, spec.summary ?? action.summary, run, { ...spec, ...documented(action) })
+}
+
+/** The same for one of Warren's own routes. */
+export function strictAdapterEndpoint<Body = unknown>(
+  action: Declared,
+  run: Run<Body>,
+  spec: AdapterSpec<z.ZodType<Body>> = {},
 ): Endpoint {
-  const { summary = action.summary, reply = () => NO_CONTENT, refused, ...spec } = mapping
-  const run = async (call: Call, body: unknown) =>
-    reply(await perform(call, action, body as z.input<Schema>, refused), call) // Parsed by the same schema.
-  const body = Object.keys(action.input.shape).length > 0 ? { body: action.input.strict() } : {}
-  return strictEndpoint(action.permission.tag, summary, run, { ...spec, ...body, ...queuePermission(action) })
+  return strictEndpoint(action.permission.tag, spec.summary ?? action.summary, run, { ...spec, ...documented(action) })
 }
 
-function queuePermission({ permission }: { readonly permission: object }): Pick<EndpointSpec, 'permissions'> {
-  return 'queue' in permission ? { permissions: `${permission.queue} the queue` } : {}
+function documented({ name, permission }: Declared): Pick<EndpointSpec, 'action' | 'permissions'> {
+  const { queue, exchange } = permission
+  const onSubject = (access: Access, kind: string): string => `${access === 'write' ? 'write to' : access} the ${kind}`
+  const text = permission.text ?? (queue && onSubject(queue, 'queue')) ?? (exchange && onSubject(exchange, 'exchange'))
+  return { action: name, ...(text !== undefined && { permissions: text }) }
 }
 
-/** Checks the permission of the action and runs it. Throws HttpError. */
+/**
+ * Checks the permission of the action and runs it. An `input` that is a function is called after the subject has been
+ * found and its permission checked. Throws HttpError.
+ */
 export async function perform<Schema extends z.ZodObject, Output>(
   call: Call,
-  action: RoutedAction<Schema, Output>,
-  input: NoInfer<z.input<Schema>>,
+  action: EntryAction<Schema, Output>,
+  input: NoInfer<z.input<Schema>> | (() => NoInfer<z.input<Schema>>),
   refused?: Wording,
 ): Promise<Output> {
   requireTag(call.caller, action.permission.tag)
-  const outcome = await ('takesQueue' in action
-    ? runOnQueue(contextOf(call), action, await permittedQueue(call, action.permission.queue), input)
-    : runAction(contextOf(call), action, input))
-  return accepted(outcome, refused)
+  const permittedInput = async <Subject>(permission: Permission<z.output<Schema>, Subject>, subject: Subject) => {
+    const given = typeof input === 'function' ? input() : input
+    const parsed = accepted(parseActionInput(action.input, given), refused)
+    const user = permission.user?.(parsed)
+    if (user !== undefined && user !== call.caller.user.name) requireTag(call.caller, 'administrator')
+    await requireResources(call, () => permission.resources?.(parsed, call.app.metadata, subject) ?? [])
+    return given
+  }
+  if (!('takesQueue' in action)) {
+    const given = await permittedInput(action.permission, undefined)
+    return accepted(await runAction(contextOf(call), action, given), refused)
+  }
+  const queue = await permittedSubject(call, action)
+  const given = await permittedInput(action.permission, queue)
+  return accepted(await runOnQueue(contextOf(call), action, queue, given), refused)
 }
 
-export function contextOf(call: Call): ActionContext {
+function contextOf(call: Call): ActionContext {
   const { node, app, log, caller } = call
   const user = {
     principal: caller.user,
     isMonitor: hasTag(caller, 'monitoring'),
+    isAdministrator: hasTag(caller, 'administrator'),
     seesVhost: (vhost: VhostName) => maySee(app, caller, vhost),
     refusalOf: importRefusals(call),
   }
@@ -107,12 +130,25 @@ function refusalOf(error: ActionError): HttpError {
   const reason = actionErrorText(error)
   if (error.kind === 'unavailable') return unavailable(reason)
   if (error.kind === 'accessRefused') return notAuthorised('Access refused.')
+  if (error.kind === 'forbidden') return notAuthorised(reason)
   if (error.kind === 'protected') return new HttpError(412, { error: 'precondition_failed', reason })
   return error.kind === 'missing' ? missing(reason) : badRequest(reason)
 }
 
+/** The queue that the path names, or the internal queue of the exchange that it names. Throws HttpError. */
+export async function permittedSubject(
+  call: Call,
+  action: Declared & Pick<QueueAction<never, never>, 'queueOf'>,
+): Promise<QueueRecord> {
+  const { permission } = action
+  if (action.queueOf === undefined) return permittedQueue(call, permission.queue)
+  const exchange = exchangeOf(call)
+  if (permission.exchange !== undefined) await requireAccess(call, permission.exchange, 'exchange', exchange.name)
+  return accepted(action.queueOf(call.app.metadata, exchange))
+}
+
 /** Administrators need the permission too, but only they may read another connection's exclusive queue. */
-export async function permittedQueue(call: Call, access: Access | undefined): Promise<QueueRecord> {
+async function permittedQueue(call: Call, access: Access | undefined): Promise<QueueRecord> {
   const queue = queueOf(call)
   if (access !== undefined) await requireAccess(call, access, 'queue', queue.name)
   if (access === 'read' && queue.exclusiveOwner !== undefined && !hasTag(call.caller, 'administrator')) {

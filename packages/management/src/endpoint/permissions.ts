@@ -1,45 +1,48 @@
 /** The broker's authorization rules for requests without a session, and the objects that the API must not change. */
-import {
-  mayAccess,
-  missingPermission,
-  publishRefusal,
-  type RequiredPermission,
-  type ResourceKind,
-} from '@warren/broker'
+import { mayAccess, publishRefusal, type ResourceKind } from '@warren/broker'
 import type { ExchangeName, UserName } from '@warren/kernel'
 import type { Access } from '@warren/model'
-import type { ActingUser } from '@warren/operations'
+import type { ActingUser, RequiredAccess } from '@warren/operations'
 import { hasTag } from '../access/caller.ts'
-import { missing, notAuthorised } from '../http/http-error.ts'
+import { type HttpError, missing, notAuthorised } from '../http/http-error.ts'
 import type { Call } from './call.ts'
 
 /** A backend is asked about the exchange first, and then about the routing keys. */
 const BACKEND_ROUNDS_MAX = 2
 
-export async function requirePermissions(call: Call, required: readonly RequiredPermission[]): Promise<void> {
-  const lacking = await settled(call, () =>
-    missingPermission(call.app.metadata, call.caller.user, call.vhost, required),
+/**
+ * Throws HttpError for the first permission that the user lacks. `required` is called again after each lookup in an
+ * authentication backend, because the metadata that it depends on may have changed meanwhile.
+ */
+export async function requireResources(call: Call, required: () => readonly RequiredAccess[]): Promise<void> {
+  // No early exit: a backend then looks up all unknown permissions in one round.
+  const refusal = await settled(call, () =>
+    required()
+      .map((one) => refusalFor(call, one))
+      .find(Boolean),
   )
-  if (lacking !== undefined) throw notAuthorised('Access refused.')
+  if (refusal !== undefined) throw refusal()
+}
+
+const ACCESS_REFUSED = (): HttpError => notAuthorised('Access refused.')
+
+function refusalFor({ app, caller, vhost }: Call, required: RequiredAccess): (() => HttpError) | undefined {
+  const { metadata } = app
+  if (required.kind !== 'publish') {
+    const { kind, name, access } = required
+    return mayAccess(metadata, caller.user, { vhost, kind, name }, access) ? undefined : ACCESS_REFUSED
+  }
+  const name = required.name as ExchangeName // Only looked up.
+  const keys = [undefined, ...new Set(required.routingKeys)]
+  const refusal = keys.map((key) => publishRefusal(metadata, caller.user, { vhost, name }, key)).find(Boolean)
+  if (refusal === 'noExchange') return () => missing(`no exchange '${name}' in vhost '${vhost}'`)
+  if (refusal !== 'internal') return refusal && ACCESS_REFUSED
+  return () => notAuthorised(`cannot publish to internal exchange '${name}' in vhost '${vhost}'`)
 }
 
 /** Checks a permission on a queue or exchange. Administrators need it too. */
-export async function requireAccess(call: Call, access: Access, kind: ResourceKind, name: string): Promise<void> {
-  const { app, caller, vhost } = call
-  const isRefused = () => !mayAccess(app.metadata, caller.user, { vhost, kind, name }, access) || undefined
-  if (await settled(call, isRefused)) throw notAuthorised('Access refused.')
-}
-
-/** Throws HttpError unless the user may publish to the exchange with each of the routing keys. */
-export async function requirePublish(call: Call, name: ExchangeName, routingKeys: Iterable<string>): Promise<void> {
-  const { app, caller, vhost } = call
-  const keys = [undefined, ...new Set(routingKeys)]
-  const refusal = await settled(call, () =>
-    keys.map((key) => publishRefusal(app.metadata, caller.user, { vhost, name }, key)).find(Boolean),
-  )
-  if (refusal === 'noExchange') throw missing(`no exchange '${name}' in vhost '${vhost}'`)
-  if (refusal === 'internal') throw notAuthorised(`cannot publish to internal exchange '${name}' in vhost '${vhost}'`)
-  if (refusal !== undefined) throw notAuthorised('Access refused.')
+export function requireAccess(call: Call, access: Access, kind: ResourceKind, name: string): Promise<void> {
+  return requireResources(call, () => [{ access, kind, name }])
 }
 
 /** An authentication backend refuses what it has not looked up yet, so `check` is repeated after the lookup. */

@@ -1,12 +1,13 @@
 /**
- * The type of each JSON response. `node scripts/generate/generate-responses.ts` turns the types and their comments into
- * the schemas of the OpenAPI document.
+ * The type of each JSON response of a hand-written route. `node scripts/generate/generate-responses.ts` turns the types
+ * and their comments into the schemas of the OpenAPI document.
  *
  * A key is a status other than 200 if needed, a method, and one or more routes. `*` ends a prefix of routes, and applies
  * only if no key has the exact route. The status of an error may stand alone. A list is paged if its route takes `page`.
  */
 import type * as migration from '@warren/migration'
 import type { Json } from '@warren/model'
+import type * as actions from '@warren/operations'
 import type * as api from '@warren/operations/types'
 
 type Output<Action extends { run(...given: never[]): unknown }> = api.ActionOutput<Action>
@@ -14,13 +15,17 @@ type Returned<Run extends (...given: never[]) => unknown> = Awaited<ReturnType<R
 type Value<Run extends (...given: never[]) => unknown> = Extract<Returned<Run>, { readonly value: unknown }>['value']
 type Empty = readonly []
 
+/** The result of each action by its exported name, for the routes that actions declare. */
+export type ActionResults = {
+  [Name in keyof typeof actions]: Output<Extract<(typeof actions)[Name], { run(...given: never[]): unknown }>>
+}
+
 export interface Responses {
   default: api.ApiError
   '503 GET /health/* /healthchecks/* /aliveness-test/:vhost': api.FailedCheck | api.ApiError
 
   'GET /overview /vhosts/:vhost/overview': api.Overview
   'GET /cluster-name': { readonly name: string; readonly colour?: Json }
-  'GET /cluster': Returned<typeof api.clusterFacts>
   'GET /nodes': api.Node[]
   'GET /nodes/:node': api.Node
   'GET /nodes/:node/memory': { readonly memory: api.MemoryBreakdown }
@@ -37,22 +42,14 @@ export interface Responses {
   'GET /queues /queues/detailed /queues/:vhost': api.Queue[]
   'GET /queues/:vhost/:name': api.Queue
   'POST /queues/:vhost/:name/change': Output<typeof api.changeQueue> | Output<typeof api.previewQueueChange>
-  'GET /queues/:vhost/:name/spread': { readonly spread: boolean }
-  'POST /queues/:vhost/:name/spread': Output<typeof api.spreadQueue>
-  'POST /queues/:vhost/:name/join': Output<typeof api.joinQueue>
   'GET /queues/quorum/:vhost/:name/status': api.ReplicaStatus[]
 
   'GET /stream/connections /stream/connections/:vhost': api.Connection[]
   'GET /stream/connections/:vhost/:name': api.Connection
   'GET /stream/publishers* /stream/connections/:vhost/:name/publishers': api.StreamPublisher[]
   'GET /stream/consumers* /stream/connections/:vhost/:name/consumers': api.StreamConsumer[]
-  'GET /queues/:vhost/:name/stream': Output<typeof api.streamStatus>
-  'POST /queues/:vhost/:name/truncate': Output<typeof api.truncateStream>
   'GET /stream/:vhost/:name/tracking': Record<'offsets' | 'writers', Record<string, bigint>>
-  'GET /stream/super-streams /stream/super-streams/:vhost': (api.ObjectName & { partitions: string[] })[]
   'GET /stream/super-streams/:vhost/:name': api.ObjectName & { partitions: (api.Queue & { binding_key: string })[] }
-  'GET /stream-groups*': Output<typeof api.listStreamGroups>
-  'POST /stream-groups/:vhost/:name/:group/rewind': Output<typeof api.rewindStreamGroup>
 
   'GET /exchanges /exchanges/:vhost': api.Exchange[]
   'GET /exchanges/:vhost/:name': api.Exchange
@@ -70,13 +67,6 @@ export interface Responses {
   'GET /queues/:vhost/:name/messages/:index': api.MessageView
   'POST /queues/:vhost/:name/messages/move /exchanges/:vhost/:name/scheduled/cancel': Output<typeof api.moveMessages>
   'POST /queues/:vhost/:name/dropped/restore': Output<typeof api.restoreDropped>
-  'GET /jobs': api.JobFacts[]
-  'GET /jobs/:id': api.JobFacts
-  'GET /dropped /dropped/:vhost': Returned<typeof api.listRetained>['rows']
-  'DELETE /queues/:vhost/:name/pauses /mqtt/retained/:vhost/:name': { readonly messages: number }
-  'GET /damaged-messages*': api.DamagedRow[]
-  'GET /exchanges/:vhost/:name/transactions': Output<typeof api.listTransactions>
-  'GET /exchanges/:vhost/:name/transactions/:id': Output<typeof api.showTransaction>
 
   'GET /connections /vhosts/:vhost/connections /connections/username/:user': api.Connection[]
   'GET /connections/:name': api.Connection
@@ -87,8 +77,6 @@ export interface Responses {
   'GET /applications /applications/:vhost': (api.ApplicationFacts & api.Traffic)[]
 
   'GET /mqtt/sessions /mqtt/sessions/:vhost': api.MqttSessionRow[]
-  'GET /mqtt/sessions/:vhost/:name': api.MqttSessionDetails
-  'GET /mqtt/retained /mqtt/retained/:vhost': api.MqttRetainedRow[]
   'GET /mqtt/retained/:vhost/:name': api.MqttRetainedMessage
 
   'GET /vhosts': api.Vhost[]
@@ -125,13 +113,7 @@ export interface Responses {
   'POST /migration/plan': migration.MigrationPlan
   'GET /migration/proof': migration.MigrationProof
 
-  'GET /alarms': api.Alarm[]
-  'GET /attention /attention/:vhost': Output<typeof api.attention>
-  'GET /queues/:vhost/:name/diagnosis': Output<typeof api.diagnosis>
-  'GET /search': api.FoundObject[]
   'GET /queues/:vhost/:name/publishers': api.QueuePublisher[]
-  'GET /queues/:vhost/:name/dead-letter-sources': string[]
-  'GET /queues/:vhost/:name/holders': Returned<typeof api.holdersOf>
   'POST /policy-preview/:vhost': Output<typeof api.previewPolicy>
   'POST /permission-check': Output<typeof api.checkPermission>
   'POST /permission-preview': Partial<Record<'configure' | 'write' | 'read', Output<typeof api.previewPermission>>>

@@ -14,13 +14,14 @@ import {
   closeClientConnection,
   gatherRows,
   type ListQuery,
+  listPublishers,
   parseProcessId,
   type Row,
   sessionsOf,
 } from '@warren/operations'
 import type { Rate, Traffic } from '@warren/operations/types'
 import { hasTag } from '../access/caller.ts'
-import { accepted } from '../endpoint/action-endpoint.ts'
+import { accepted, perform, strictAdapterEndpoint } from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
@@ -30,6 +31,7 @@ import {
   QUERY_TEXT,
   RATES_QUERY,
   type Resources,
+  SORT_QUERY,
   strictEndpoint,
 } from '../endpoint/endpoint.ts'
 import { consumerTimeouts, vhostsOf } from '../endpoint/lookups.ts'
@@ -37,7 +39,7 @@ import { seesUser } from '../endpoint/permissions.ts'
 import { badRequest, existing, notAuthorised, notFound } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
-import { channelJson, connectionJson, consumerJson } from '../views/live-json.ts'
+import { channelEnds, channelJson, connectionJson, consumerJson, nodeOf } from '../views/live-json.ts'
 import { unknownRate } from '../views/rates.ts'
 import {
   isNamed,
@@ -97,6 +99,12 @@ export const CLIENT_ROUTES: Resources = {
   '/consumers/:vhost': LIST_CONSUMERS,
   '/applications': APPLICATIONS,
   '/applications/:vhost': APPLICATIONS,
+}
+
+export const PUBLISHER_ROUTES: Resources = {
+  '/queues/:vhost/:name/publishers': {
+    GET: strictAdapterEndpoint(listPublishers, publishers, { query: { ...SORT_QUERY, ...RATES_QUERY } }),
+  },
 }
 
 const COLUMNS: { readonly [what in What | 'consumers']: readonly string[] } = {
@@ -279,4 +287,24 @@ function traffic({ growthOf, query }: Call, { connections }: Application): Traff
     return { rate: known.length === 0 ? unknownRate(query) : known.reduce((total, rate) => total + rate) }
   }
   return { recv_oct_details: sum('recv_oct'), send_oct_details: sum('send_oct') }
+}
+
+/** Adds the rate of each publisher, which only the HTTP API samples. */
+async function publishers(call: Call): Promise<Reply> {
+  const { growthOf } = call
+  const rows = await perform(call, listPublishers, {})
+  const shown = rows.map((row) => {
+    const publish = Number(row['published'])
+    const growth = growthOf(`publisher ${String(row['pid'])}`, { publish })
+    return {
+      channel: row['name'] ?? '',
+      connection: channelEnds(String(row['name'])).connection_name,
+      node: nodeOf(row['pid']),
+      user: row['user'] ?? '',
+      exchange: row['last_exchange'] ?? '',
+      routing_key: row['last_routing_key'] ?? '',
+      ...growth.details({ publish }, 'msg_rates'),
+    }
+  })
+  return selected(shown, call.query)
 }

@@ -3,7 +3,6 @@
 import { type Json, type Metadata, needsMajority, type QueueRecord, routingProperties } from '@warren/model'
 import {
   actionErrorText,
-  clusterFacts,
   clusterTotals,
   enableFeatureFlag,
   featureFlagFacts,
@@ -21,8 +20,8 @@ import {
 } from '@warren/operations'
 import type { Overview } from '@warren/operations/types'
 import { z } from 'zod'
-import { hasTag, maySee } from '../access/caller.ts'
-import { accepted, actionEndpoint } from '../endpoint/action-endpoint.ts'
+import { hasTag } from '../access/caller.ts'
+import { accepted, actionEndpoint, adapterEndpoint } from '../endpoint/action-endpoint.ts'
 import { PROPERTIES, readProperties, readTable, shortString } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
@@ -105,7 +104,7 @@ export const NODE_ROUTES: Resources = {
   },
   '/auth/attempts/:node': {
     GET: listEndpoint('monitoring', "List a node's authentication attempts", listLogins),
-    DELETE: endpoint('monitoring', "Reset a node's authentication counters", resetLogins),
+    DELETE: adapterEndpoint(resetLoginCounts, resetLogins),
   },
   // Counted by protocol only, which is RabbitMQ's default.
   '/auth/attempts/:node/source': {
@@ -119,7 +118,8 @@ export const NODE_ROUTES: Resources = {
     PUT: actionEndpoint(enableFeatureFlag, (call) => ({ name: parameter(call, 'name') }), { status: [204] }),
   },
   '/rebalance/queues': {
-    POST: endpoint('administrator', 'Start rebalancing queue leaders', rebalance, {
+    POST: adapterEndpoint(rebalanceQueues, rebalance, {
+      summary: 'Start rebalancing queue leaders',
       status: [204],
       query: { repair: QUERY_FLAG.describe('First add and synchronise missing replicas') },
     }),
@@ -128,11 +128,6 @@ export const NODE_ROUTES: Resources = {
   '/whoami': {
     GET: endpoint('management', 'Get the authenticated user', ({ caller }) =>
       json({ name: caller.user.name, tags: caller.user.tags }),
-    ),
-  },
-  '/cluster': {
-    GET: strictEndpoint('monitoring', 'Get the state of the cluster as each node sees it', async (call) =>
-      json(await clusterFacts(call, (vhost) => maySee(call.app, call.caller, vhost))),
     ),
   },
   '/exchanges/:vhost/:name/route': {

@@ -1,9 +1,9 @@
 /** Listing, declaring, changing, deleting and purging queues, and managing their mirrors and replicas. */
 
-import { permissionsToChangeQueue, permissionsToDeclareQueue } from '@warren/broker'
+import { permissionsToDeclareQueue } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
-import { declarer, type Json, type QueueRecord, roleOf, withDefaultType } from '@warren/model'
+import { declarer, type QueueRecord, roleOf, withDefaultType } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
@@ -11,28 +11,29 @@ import {
   actionErrorText,
   addReplica,
   changeQueue,
+  deleteQueue,
   findingsByQueue,
   gatherRows,
   growQueues,
-  isSpread,
-  joinQueue,
   listReplicas,
   memberNamed,
   membersOf,
-  moveQueue,
-  pauseQueue,
   previewQueueChange,
+  purgeQueue,
   type QueueView,
   queueOwner,
   removeReplica,
-  resumeQueue,
-  runOnQueue,
   shrinkQueues,
-  spreadQueue,
   syncMirrors,
 } from '@warren/operations'
 import { z } from 'zod'
-import { accepted, actionEndpoint, strictActionEndpoint } from '../endpoint/action-endpoint.ts'
+import {
+  accepted,
+  actionEndpoint,
+  adapterEndpoint,
+  perform,
+  strictAdapterEndpoint,
+} from '../endpoint/action-endpoint.ts'
 import { flag, readTable, shortString, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
@@ -45,10 +46,9 @@ import {
   RATES_QUERY,
   type Resources,
   required,
-  strictEndpoint,
 } from '../endpoint/endpoint.ts'
 import { consumerTimeouts, queueOf, queuesOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
-import { requirePermissions } from '../endpoint/permissions.ts'
+import { requireResources } from '../endpoint/permissions.ts'
 import { badRequest, HttpError, notFound } from '../http/http-error.ts'
 import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
@@ -111,34 +111,16 @@ export const QUEUE_ROUTES: Resources = {
       body: QUEUE_BODY,
       permissions: 'configure the queue',
     }),
-    DELETE: endpoint('management', 'Delete a queue', deleteQueue, {
-      query: DELETE_QUERY,
-      permissions: 'configure the queue',
-    }),
+    DELETE: adapterEndpoint(deleteQueue, deleteAsUser, { query: DELETE_QUERY }),
   },
   '/queues/:vhost/:name/bindings': { GET: listEndpoint('management', 'List the bindings of a queue', queueBindings) },
   '/queues/:vhost/:name/contents': {
-    DELETE: endpoint('management', 'Purge a queue', purgeQueue, { permissions: 'read the queue' }),
+    DELETE: adapterEndpoint(purgeQueue, purgeAsUser),
   },
   '/queues/:vhost/:name/actions': {
     POST: actionEndpoint(syncMirrors, syncInput, { body: ACTION_BODY, status: [204] }),
   },
-  '/queues/:vhost/:name/change': {
-    POST: strictEndpoint(changeQueue.permission.tag, changeQueue.summary, change, {
-      body: CHANGE_BODY,
-      permissions: 'configure the queue; a new name also needs read and write on both names',
-    }),
-  },
-  '/queues/:vhost/:name/spread': {
-    GET: strictEndpoint('management', 'Check whether a queue is spread', (call) =>
-      json({ spread: isSpread(queueOf(call)) }),
-    ),
-    POST: strictActionEndpoint(spreadQueue, { reply: json }),
-  },
-  '/queues/:vhost/:name/join': { POST: strictActionEndpoint(joinQueue, { reply: json }) },
-  '/queues/:vhost/:name/pause': { POST: strictActionEndpoint(pauseQueue, { status: [204] }) },
-  '/queues/:vhost/:name/resume': { POST: strictActionEndpoint(resumeQueue, { status: [204] }) },
-  '/queues/:vhost/:name/move': { POST: strictActionEndpoint(moveQueue, { status: [204] }) },
+  '/queues/:vhost/:name/change': { POST: strictAdapterEndpoint(changeQueue, change, { body: CHANGE_BODY }) },
   '/queues/quorum/:vhost/:name/status': { GET: actionEndpoint(listReplicas, () => ({}), { reply: statusJson }) },
   '/queues/quorum/:vhost/:name/replicas/add': {
     POST: actionEndpoint(addReplica, nodeOf, { body: REPLICA_BODY, status: [204], refused: replicaRefused }),
@@ -284,7 +266,7 @@ async function declareOn(
   const member = memberNamed(call, node)
   if (member?.running !== true) throw badRequest(`Node ${node} could not be contacted`)
   const isNew = app.metadata.queue(vhost, name) === undefined
-  await requirePermissions(call, permissionsToDeclareQueue(name, queue.arguments, isNew))
+  await requireResources(call, () => permissionsToDeclareQueue(name, queue.arguments, isNew))
   const type = app.metadata.defaultQueueType(vhost) ?? call.node.settings.defaultQueueType
   const typed = withDefaultType(queue.arguments, type, { ...queue, exclusive: false })
   const outcome = await app.propose({
@@ -302,7 +284,8 @@ async function declareOn(
   accepted(outcome)
 }
 
-async function deleteQueue(call: Call): Promise<Reply> {
+/** A session checks the permission and deletes, because RabbitMQ responds with the errors of AMQP. */
+async function deleteAsUser(call: Call): Promise<Reply> {
   const { name } = queueOf(call)
   const ifUnused = call.query.get('if-unused') === 'true'
   const ifEmpty = call.query.get('if-empty') === 'true'
@@ -310,7 +293,7 @@ async function deleteQueue(call: Call): Promise<Reply> {
   return NO_CONTENT
 }
 
-async function purgeQueue(call: Call): Promise<Reply> {
+async function purgeAsUser(call: Call): Promise<Reply> {
   const { name } = queueOf(call)
   await requestAsUser(call, {}, (channel, done) => channel.purgeQueue(name, done))
   return NO_CONTENT
@@ -331,14 +314,12 @@ function syncInput(call: Call, { action }: JsonObject): ActionInput<typeof syncM
 }
 
 async function change(call: Call, { dry_run, ...input }: z.infer<typeof CHANGE_BODY>): Promise<Reply> {
-  const queue = queueOf(call)
-  const name = shortString(input.name ?? queue.name, 'name')
-  await requirePermissions(call, permissionsToChangeQueue(queue, name, readTable(input.arguments ?? {}, 'arguments')))
-  // The permissions were checked for this record, so the queue is not looked up again.
-  const outcome = dry_run
-    ? runOnQueue(call, previewQueueChange, queue, input)
-    : runOnQueue(call, changeQueue, queue, input)
-  return json(accepted<Json>(await outcome))
+  const checked = () => {
+    shortString(input.name ?? '', 'name')
+    readTable(input.arguments ?? {}, 'arguments')
+    return input
+  }
+  return json(await (dry_run ? perform(call, previewQueueChange, checked) : perform(call, changeQueue, checked)))
 }
 
 function statusJson({ replicas }: ActionOutput<typeof listReplicas>): Reply {

@@ -23,7 +23,7 @@ import {
 import type { LastLogin, Permissions, UserPermission, VhostPermissions } from '@warren/operations/types'
 import { z } from 'zod'
 import { hasTag } from '../access/caller.ts'
-import { actionEndpoint, perform } from '../endpoint/action-endpoint.ts'
+import { actionEndpoint, adapterEndpoint, perform } from '../endpoint/action-endpoint.ts'
 import { tagList } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
@@ -64,11 +64,15 @@ export const USER_ROUTES: Resources = {
     GET: listEndpoint('administrator', 'List the users without permissions', usersWithoutPermissions),
   },
   '/users/bulk-delete': {
-    POST: endpoint('administrator', 'Delete several users', deleteUsers, { body: USERS_BODY, status: [204] }),
+    POST: adapterEndpoint(deleteUser, deleteUsers, {
+      summary: 'Delete several users',
+      body: USERS_BODY,
+      status: [204],
+    }),
   },
   '/users/:user': {
     GET: endpoint('administrator', 'Get a user', showUser),
-    PUT: endpoint('administrator', 'Create or update a user', putUser, { body: USER_BODY }),
+    PUT: adapterEndpoint(addUser, putUser, { summary: 'Create or update a user', body: USER_BODY }),
     DELETE: actionEndpoint(deleteUser, (call) => ({ name: unprotected(call, userOf(call).name) })),
   },
   '/users/:user/permissions': {

@@ -18,7 +18,7 @@ import {
 import type { Vhost } from '@warren/operations/types'
 import { z } from 'zod'
 import { hasTag } from '../access/caller.ts'
-import { actionEndpoint, deletedQueuesReply, perform } from '../endpoint/action-endpoint.ts'
+import { actionEndpoint, adapterEndpoint, deletedQueuesReply, perform } from '../endpoint/action-endpoint.ts'
 import { flag, tagList } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import { endpoint, type Items, listEndpoint, RATES_QUERY, type Resources, TAG_LIST } from '../endpoint/endpoint.ts'
@@ -42,7 +42,7 @@ export const VHOST_ROUTES: Resources = {
   // Not `:vhost`, because that must exist before the route runs.
   '/vhosts/:name': {
     GET: endpoint('administrator', 'Get a virtual host', showVhost, { query: RATES_QUERY }),
-    PUT: endpoint('administrator', 'Create or update a virtual host', putVhost, { body: VHOST_BODY }),
+    PUT: adapterEndpoint(addVhost, putVhost, { summary: 'Create or update a virtual host', body: VHOST_BODY }),
     DELETE: actionEndpoint(deleteVhost, vhostOf, { reply: deletedQueuesReply }),
   },
   '/vhosts/:name/deletion/protection': {

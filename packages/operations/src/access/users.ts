@@ -5,12 +5,18 @@ import type { Command } from '@warren/model'
 import { z } from 'zod'
 import type { NodeControl } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { parseName } from '../registry/entry-points.ts'
 import { EXCHANGE, STRINGS, USER, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
 
 /** `password` takes precedence. An empty password or hash disables password authentication. */
 const CREDENTIALS = { password: z.string().optional(), passwordHash: z.string().optional() }
 const SUBJECT = { user: USER, vhost: VHOST }
+const USER_NAME = { name: 'username', text: 'Name of the user', field: 'name', parse: parseName('user') } as const
+const PASSWORD = { name: 'password', text: 'Password of the user' } as const
+const PERMITTED_USER = { name: 'username', text: 'Name of the user', field: 'user', parse: parseName('user') } as const
+const WRITE = { name: 'write', text: 'Write permission pattern' } as const
+const READ = { name: 'read', text: 'Read permission pattern' } as const
 
 export const addUser = defineAction({
   name: 'addUser',
@@ -22,6 +28,24 @@ export const addUser = defineAction({
     const hash = password === undefined ? ok(passwordHash) : hashOf(node, password)
     return hash.ok ? app.propose({ kind: 'addUser', name, passwordHash: hash.value, tags: [...new Set(tags)] }) : hash
   },
+  commands: [
+    {
+      name: 'add_user',
+      section: 'Users',
+      summary:
+        'Creates a new user in the internal database. This user will have no permissions for any virtual hosts by default.',
+      arguments: [USER_NAME, PASSWORD],
+      fixed: { tags: [] },
+      banner: 'Adding user "<username>" ...',
+      output: {
+        kind: 'text',
+        text: "Done. Don't forget to grant the user permissions to some virtual hosts! See 'rabbitmqctl help set_permissions' to learn more.",
+        isAdvice: true,
+      },
+      refusesEmpty: 'user',
+      hasJsonErrors: true,
+    },
+  ],
 })
 
 export const updateUser = defineAction({
@@ -38,6 +62,45 @@ export const updateUser = defineAction({
     if (tags !== undefined) commands.push({ kind: 'setUserTags', name, tags: [...new Set(tags)] })
     return proposeAll(place, commands)
   },
+  commands: [
+    {
+      name: 'change_password',
+      section: 'Users',
+      summary: 'Changes the user password',
+      arguments: [USER_NAME, PASSWORD],
+      banner: 'Changing password for user "<username>" ...',
+      refusesEmpty: 'user',
+      hasJsonErrors: true,
+    },
+    {
+      name: 'clear_password',
+      section: 'Users',
+      summary: 'Clears (resets) password and disables password login for a user',
+      arguments: [USER_NAME],
+      fixed: { passwordHash: '' },
+      banner: 'Clearing password for user "<username>" ...',
+      refusesEmpty: 'user',
+    },
+    {
+      name: 'set_user_tags',
+      section: 'Users',
+      summary: 'Sets user tags',
+      usage: '<username> <tag> [...]',
+      arguments: [
+        USER_NAME,
+        {
+          name: 'tag',
+          text: 'Tags that replace all existing tags; omit them to clear the tags',
+          isOptional: true,
+          isVariadic: true,
+          field: 'tags',
+        },
+      ],
+      banner: 'Setting tags for user "<username>" to [<tag>] ...',
+      refusesEmpty: 'user',
+      hasJsonErrors: true,
+    },
+  ],
 })
 
 export const deleteUser = defineAction({
@@ -47,6 +110,17 @@ export const deleteUser = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: ({ app }, { name }) => app.propose({ kind: 'deleteUser', name }),
+  commands: [
+    {
+      name: 'delete_user',
+      section: 'Users',
+      summary: 'Removes a user from the internal database',
+      arguments: [USER_NAME],
+      banner: 'Deleting user "<username>" ...',
+      refusesEmpty: 'user',
+      hasJsonErrors: true,
+    },
+  ],
 })
 
 export const setPermissions = defineAction({
@@ -56,6 +130,20 @@ export const setPermissions = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: ({ app }, input) => app.propose({ kind: 'setPermissions', ...input }),
+  commands: [
+    {
+      name: 'set_permissions',
+      section: 'Access Control',
+      summary: 'Sets user permissions for a vhost',
+      arguments: [
+        PERMITTED_USER,
+        { name: 'conf', text: 'Configuration permission pattern', field: 'configure' },
+        WRITE,
+        READ,
+      ],
+      banner: 'Setting permissions for user "<username>" in vhost "{vhost}" ...',
+    },
+  ],
 })
 
 export const clearPermissions = defineAction({
@@ -65,6 +153,15 @@ export const clearPermissions = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: ({ app }, input) => app.propose({ kind: 'clearPermissions', ...input }),
+  commands: [
+    {
+      name: 'clear_permissions',
+      section: 'Access Control',
+      summary: 'Revokes user permissions for a vhost',
+      arguments: [PERMITTED_USER],
+      banner: 'Clearing permissions for user "<username>" in vhost "{vhost}" ...',
+    },
+  ],
 })
 
 /** The exchange need not exist. */
@@ -75,6 +172,20 @@ export const setTopicPermissions = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: ({ app }, input) => app.propose({ kind: 'setTopicPermissions', ...input }),
+  commands: [
+    {
+      name: 'set_topic_permissions',
+      section: 'Access Control',
+      summary: 'Sets user topic permissions for an exchange',
+      arguments: [
+        PERMITTED_USER,
+        { name: 'exchange', text: 'Topic exchange to set the permissions for', parse: parseName('exchange') },
+        WRITE,
+        READ,
+      ],
+      banner: 'Setting topic permissions on "<exchange>" for user "<username>" in vhost "{vhost}" ...',
+    },
+  ],
 })
 
 export const clearTopicPermissions = defineAction({
@@ -84,6 +195,22 @@ export const clearTopicPermissions = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: ({ app }, input) => app.propose({ kind: 'clearTopicPermissions', ...input }),
+  commands: [
+    {
+      name: 'clear_topic_permissions',
+      section: 'Access Control',
+      summary: 'Clears user topic permissions for a vhost or exchange',
+      arguments: [
+        PERMITTED_USER,
+        {
+          name: 'exchange',
+          text: 'Clears only the permissions for this exchange',
+          isOptional: true,
+          parse: parseName('exchange'),
+        },
+      ],
+    },
+  ],
 })
 
 function hashOf(node: NodeControl, password: string): Outcome<string> {

@@ -24,6 +24,15 @@ export const setClusterName = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: ({ app }, { name }) => app.propose({ kind: 'setClusterName', name }),
+  commands: [
+    {
+      name: 'set_cluster_name',
+      section: 'Configuration and Environment',
+      summary: 'Sets the cluster name',
+      arguments: [{ name: 'name', text: 'New name of the cluster' }],
+      banner: 'Setting cluster name to <name> ...',
+    },
+  ],
 })
 
 /** `all` enables the flags in their order, and stops at the first that cannot be enabled. */
@@ -46,6 +55,23 @@ export const enableFeatureFlag = defineAction({
     }
     return ok(undefined)
   },
+  commands: [
+    {
+      name: 'enable_feature_flag',
+      section: 'Feature flags',
+      summary:
+        'Enables a feature flag, or all that the target node supports, once every node of the cluster supports them',
+      usage: '<all | feature_flag>',
+      arguments: [
+        {
+          name: 'feature_flag',
+          text: 'name of the feature flag to enable, or "all" to enable all supported flags',
+          field: 'name',
+        },
+      ],
+      refusesEmpty: 'feature_flag',
+    },
+  ],
 })
 
 /** Sorted by name. */

@@ -6,7 +6,7 @@ import { isBelowMinimum, type Json, type MemberRecord, replicasMin } from '@warr
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { NodeSnapshot, NodeView } from '../node/node-reports.ts'
 import { isUnreplicatedSession } from '../queues/queue-view.ts'
-import { defineAction } from '../registry/action.ts'
+import { defineAction, seesVhost } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
@@ -154,3 +154,23 @@ function stateOf(snapshot: NodeSnapshot | undefined): Json {
     kept_aside: keptAside,
   }
 }
+
+export const showCluster = defineAction({
+  name: 'showCluster',
+  summary: 'Get the state of the cluster as each node sees it',
+  input: NO_INPUT,
+  permission: { tag: 'monitoring' },
+  runsOn: 'thisNode',
+  run: async (context) => ok(await clusterFacts(context, (vhost) => seesVhost(context, vhost))),
+  route: { at: 'GET /cluster', section: 'Cluster and nodes', responds: 'json' },
+  commands: [
+    {
+      name: 'cluster',
+      section: 'Cluster',
+      summary: 'Shows the cluster members, their connectivity, and whether each can be stopped safely',
+      banner: 'Cluster of node {node} ...',
+      output: { kind: 'json' },
+      catchesUp: true,
+    },
+  ],
+})

@@ -1,9 +1,12 @@
 /** The health checks that ctl (exit codes) and the HTTP API (status 503) share. */
 
+import { ok } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Place } from '../node/node-control.ts'
 import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from '../node/node-reports.ts'
 import { isMirrored } from '../queues/queue-view.ts'
+import { defineAction } from '../registry/action.ts'
+import { NO_INPUT } from '../registry/fields.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
 
 export interface NodeAlarm {
@@ -67,3 +70,25 @@ export function mirrorCriticalQueues({ app, node }: Place): readonly QueueRecord
     (queue) => queue.leader === node.id && queue.state === 'running' && isMirrored(queue) && queue.syncSet.length === 1,
   )
 }
+
+/** A resource alarm that blocks publishers. */
+export type Alarm = {
+  readonly node: string
+  readonly resource: string
+  /** Unix time in milliseconds. */
+  readonly since?: number | null
+}
+
+/** Every user may list alarms, because they block all publishers. The figures behind them need the monitoring tag. */
+export const listAlarms = defineAction({
+  name: 'listAlarms',
+  summary: 'List resource alarms',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context) {
+    const { alarms } = await clusterAlarms(context)
+    return ok(alarms.map(({ node, resource, sinceMs = null }): Alarm => ({ node, resource, since: sinceMs })))
+  },
+  route: { at: 'GET /alarms', section: 'Troubleshooting', responds: 'list' },
+})

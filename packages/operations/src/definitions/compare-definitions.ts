@@ -56,6 +56,18 @@ export const compareDocument = defineAction({
   runsOn: 'thisNode',
   run: async (context, { document, vhost }) =>
     ok(await compareDefinitions(context, document, optionsOf(context, vhost))),
+  commands: [
+    {
+      name: 'compare_definitions',
+      section: 'Configuration and Environment',
+      summary: 'Lists the objects that import_definitions would create, change, keep or refuse, without importing',
+      usage: '<file_path | "-">',
+      arguments: [{ name: 'file_path', text: 'file to read; - is standard input' }],
+      banner: 'Comparing the definitions of "<file_path>" ...',
+      output: { kind: 'list', preset: 'outcome section name before after reason' },
+      catchesUp: true,
+    },
+  ],
 })
 
 export async function compareDefinitions(

@@ -64,6 +64,20 @@ export const importDocument = defineAction({
     if (cause?.kind === 'unavailable') return unavailable(text)
     return fail({ kind: 'rejected', text, ...(cause === undefined ? {} : { cause }) })
   },
+  commands: [
+    {
+      name: 'import_definitions',
+      section: 'Configuration and Environment',
+      summary: 'Imports definitions in JSON from a file, a folder or standard input. Nothing is deleted',
+      usage: '<file_path | "-"> [--format <json>] [--skip-if-unchanged]',
+      arguments: [{ name: 'file_path', text: 'file or folder to read; - is standard input' }],
+      options: [
+        { flags: '--format <json>', text: 'only json is supported' },
+        { flags: '--skip-if-unchanged', text: 'accepted for compatibility: an unchanged object is never written' },
+      ],
+      output: { kind: 'text', text: 'Successfully imported definitions.', isAdvice: true },
+    },
+  ],
 })
 
 export function optionsOf({ user }: ActionContext, vhost: VhostName | undefined): ImportOptions {

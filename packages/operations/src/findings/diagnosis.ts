@@ -11,7 +11,8 @@ import { gatherRows } from '../lists/clients.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import { holdersOf } from '../queues/queue-clients.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
-import { type ActionContext, defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { defineAction, defineQueueAction, type Outcome, refusal, seesUser } from '../registry/action.ts'
+import { MONITORING } from '../registry/entry-points.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
 import { memberNamed, membersOf, proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { listFederationLinks, listShovels } from '../shovels/cluster-shovels.ts'
@@ -159,6 +160,11 @@ export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord
     )
 }
 
+const FINDING_ARGUMENTS = [
+  { name: 'code', text: 'Code of the finding, as shown by list_findings' },
+  { name: 'name', text: 'Name of the queue, node, zone, shovel or federation link, as shown by list_findings' },
+] as const
+
 export const diagnosis = defineQueueAction({
   name: 'diagnosis',
   summary: 'Explain why a queue is growing',
@@ -170,6 +176,16 @@ export const diagnosis = defineQueueAction({
     const isMuted = mutedTest(context.app.metadata)
     return found.ok ? ok(found.value.map((finding) => (isMuted(finding) ? asMuted(finding) : finding))) : found
   },
+  route: { at: 'GET /queues/:vhost/:name/diagnosis', section: 'Troubleshooting', responds: 'json' },
+  commands: [
+    {
+      name: 'diagnosis',
+      section: MONITORING,
+      summary: 'Explains why a queue is growing, with supporting figures; the first row is the main cause',
+      banner: "Diagnosing queue '<queue>' in vhost '{vhost}' ...",
+      output: { kind: 'list', preset: 'severity code since facts' },
+    },
+  ],
 })
 
 export const flowOfQueue = defineQueueAction({
@@ -206,7 +222,10 @@ export const findingsOnNode = defineAction({
 export const attention = defineAction({
   name: 'listFindings',
   summary: 'List the problems that need attention',
-  input: z.object({ vhost: VHOST.optional(), includesMuted: z.boolean().default(false) }),
+  input: z.object({
+    vhost: VHOST.optional(),
+    includesMuted: z.boolean().default(false).describe('Also list muted findings'),
+  }),
   permission: { tag: 'management' },
   runsOn: 'thisNode',
   async run(context, { vhost, includesMuted }) {
@@ -219,6 +238,26 @@ export const attention = defineAction({
     })
     return ok(findings)
   },
+  route: {
+    at: 'GET /attention /attention/:vhost',
+    section: 'Troubleshooting',
+    query: { include_muted: 'includesMuted' },
+    responds: 'list',
+  },
+  commands: [
+    {
+      name: 'list_findings',
+      aliases: ['attention'],
+      sentAs: 'attention',
+      section: MONITORING,
+      summary: 'Lists problems that were detected in the cluster, most severe first',
+      usage: '[--muted]',
+      options: [{ flags: '--muted', text: 'lists the muted findings instead', field: 'includesMuted' }],
+      banner: 'Listing findings ...',
+      output: { kind: 'list', preset: 'severity code object since facts' },
+      catchesUp: true,
+    },
+  ],
 })
 
 export const muteFinding = defineAction({
@@ -258,6 +297,27 @@ export const muteFinding = defineAction({
       return refusal('rejected', `at most ${MUTES_MAX} findings can be muted: unmute some first`)
     return proposeAll(context, [{ kind: 'setParameter', ...parameter, value: JSON.stringify(code) }])
   },
+  route: { at: 'PUT /findings/mute', section: 'Troubleshooting' },
+  commands: [
+    {
+      name: 'mute_finding',
+      section: MONITORING,
+      summary: 'Hides a finding on all nodes until it is unmuted',
+      arguments: FINDING_ARGUMENTS,
+      fixed: { muted: true },
+      banner: "Muting finding <code> for '<name>' ...",
+      catchesUp: true,
+    },
+    {
+      name: 'unmute_finding',
+      section: MONITORING,
+      summary: 'Shows a muted finding again',
+      arguments: FINDING_ARGUMENTS,
+      fixed: { muted: false },
+      banner: "Unmuting finding <code> for '<name>' ...",
+      catchesUp: true,
+    },
+  ],
 })
 
 async function objectNamed(
@@ -276,10 +336,6 @@ async function objectNamed(
 
 function asMuted(finding: Finding): ListedFinding {
   return { ...finding, muted: true }
-}
-
-function seesUser({ user }: ActionContext, name: string): boolean {
-  return user === undefined || user.isMonitor || user.principal.name === name
 }
 
 /** The main error or warning of each queue that this node leads, the longest queues first. */

@@ -11,6 +11,7 @@ import { defineAction, defineQueueAction, type Outcome, refusal } from '../regis
 import { QUEUE_UID } from '../registry/fields.ts'
 import { runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { peekStream, scanStream } from './browse-stream.ts'
+import { BROWSE_OPTIONS, BROWSE_USAGE, MESSAGE_COLUMNS, PAYLOAD_OPTIONS } from './message-options.ts'
 import { MESSAGES_QUERY, type MessagesPage, type MessagesQuery, PAGE_BYTES_MAX, SEARCH_MS } from './message-page.ts'
 import { isWanted, MESSAGE_FILTER, type MessageHolder, type MessageView, messageView } from './message-view.ts'
 
@@ -103,7 +104,7 @@ const PAYLOAD_FORM = { truncate: z.number().optional(), isBase64: z.boolean() }
 
 export const browseMessages = defineQueueAction({
   name: 'browseMessages',
-  summary: 'Browse the messages of a queue',
+  summary: 'Browse the messages of a queue without consuming them',
   input: MESSAGE_FILTER.extend({
     ...PAYLOAD_FORM,
     from: z.string().optional(),
@@ -121,11 +122,26 @@ export const browseMessages = defineQueueAction({
     const bytesMax = Math.min(truncate, BODY_BYTES_MAX)
     return readMessagePage(place, queue, { ...query, ...start, bytesMax, contains: contains || undefined })
   },
+  commands: [
+    {
+      name: 'list_messages',
+      section: 'Queues',
+      summary: 'Lists the messages of a queue without consuming them',
+      usage: `[--vhost <vhost>] <queue> ${BROWSE_USAGE}`,
+      options: BROWSE_OPTIONS,
+      banner: "Listing messages of queue '<queue>' in vhost '{vhost}' ...",
+      output: {
+        kind: 'list',
+        preset: 'index state arrived exchange routing_key payload_bytes payload',
+        columns: MESSAGE_COLUMNS,
+      },
+    },
+  ],
 })
 
 export const showMessage = defineQueueAction({
   name: 'showMessage',
-  summary: 'Get one message of a queue',
+  summary: 'Get one message without consuming it',
   input: z.object({ ...PAYLOAD_FORM, index: z.int() }),
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'thisNode',
@@ -136,6 +152,18 @@ export const showMessage = defineQueueAction({
     const message = page.value.items.find((item) => item.index === index)
     return message === undefined ? refusal('missing', 'The queue has no such message') : ok(message)
   },
+  commands: [
+    {
+      name: 'show_message',
+      section: 'Queues',
+      summary: 'Shows one message of a queue without consuming it',
+      usage: '[--vhost <vhost>] <queue> <index>',
+      arguments: [{ name: 'index', text: 'Message index, as list_messages shows it' }],
+      options: PAYLOAD_OPTIONS,
+      banner: "Showing message <index> of queue '<queue>' in vhost '{vhost}' ...",
+      output: { kind: 'json' },
+    },
+  ],
 })
 
 export const readMessages = defineQueueAction({

@@ -2,9 +2,7 @@
 
 import { forgetLost } from '@warren/broker'
 import { ok } from '@warren/kernel'
-import { type Gathered, gathered } from '../lists/clients.ts'
-import type { Place } from '../node/node-control.ts'
-import { defineAction, defineQueueAction } from '../registry/action.ts'
+import { defineAction, defineQueueAction, seesVhost } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 
@@ -50,8 +48,50 @@ export const forgetDamaged = defineQueueAction({
     const queue = app.leaderQueue(uid)
     return ok(queue === undefined ? 0 : forgetLost(queue))
   },
+  route: { at: 'DELETE /damaged-messages/:vhost/:name', section: 'Messages' },
+  commands: [
+    {
+      name: 'forget_damaged_messages',
+      section: 'Queues',
+      summary: 'Discards the damaged messages of a queue',
+      banner: "Forgetting damaged messages of queue '<queue>' in vhost '{vhost}' ...",
+      output: { kind: 'text', text: 'Cleared the records of {value} damaged messages' },
+    },
+  ],
 })
 
-export async function listDamaged(place: Place): Promise<Gathered> {
-  return gathered(place, await runOnAllNodes(place, damagedOnNode, {}))
-}
+export const listDamaged = defineAction({
+  name: 'listDamaged',
+  summary: 'List messages damaged on disk',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context) {
+    const { answers, warnings } = await runOnAllNodes(context, damagedOnNode, {})
+    const rows = answers.flatMap(({ value }) => value).filter(({ vhost }) => seesVhost(context, vhost))
+    return ok({ rows, warnings })
+  },
+  route: { at: 'GET /damaged-messages', section: 'Messages', responds: 'list', field: 'rows' },
+  commands: [
+    {
+      name: 'list_damaged_messages',
+      section: 'Queues',
+      summary: 'Lists messages that are unreadable on disk and have no intact replica',
+      banner: 'Listing damaged messages ...',
+      output: { kind: 'list', preset: 'vhost queue index messages node file offset found', field: 'rows' },
+    },
+  ],
+})
+
+export const listDamagedOfQueue = defineQueueAction({
+  name: 'listDamagedOfQueue',
+  summary: 'List the damaged messages of a queue',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, _input, { vhost, name }) {
+    const { answers } = await runOnAllNodes(context, damagedOnNode, {})
+    return ok(answers.flatMap(({ value }) => value).filter((row) => row.vhost === vhost && row.queue === name))
+  },
+  route: { at: 'GET /damaged-messages/:vhost/:name', section: 'Messages', responds: 'list' },
+})

@@ -22,7 +22,9 @@ const PAYLOAD_BYTES_MAX = 4_096
 /** A confirm takes milliseconds, or a few seconds while a replica fails. */
 const WAIT_MS_MAX = 8_000
 const ID = z.string().min(1).max(255)
-const LIST_INPUT = z.object({ count: z.int().min(1).max(LISTED_MAX).optional() })
+const LIST_INPUT = z.object({
+  count: z.int().min(1).max(LISTED_MAX).optional().describe('The most transactions to list; 1,000 by default'),
+})
 const SHOW_INPUT = z.object({ id: ID })
 const DECIDE_INPUT = z.object({ id: ID, outcome: z.enum(['commit', 'rollback']) })
 const NOT_READY = 'the transactions of this exchange are unavailable: its queue is changing leader or lacks a majority'
@@ -51,18 +53,21 @@ export type TransactionView =
 type Pending = NonNullable<ReturnType<ExchangeTransactions['table']['pending']['get']>>
 
 /** The internal queue of a transactional exchange. */
-export function transactionQueue(metadata: Metadata, { vhost, name }: ExchangeRecord): Outcome<QueueRecord> {
+function transactionQueue(metadata: Metadata, { vhost, name }: ExchangeRecord): Outcome<QueueRecord> {
   const queue = metadata.queue(vhost, transactionQueueName(name))
   return queue === undefined
     ? refusal('invalid', `exchange '${name}' in vhost '${vhost}' is not a transactional exchange`)
     : ok(queue)
 }
 
+const TRANSACTIONAL_EXCHANGE = { name: 'exchange', text: 'Name of the transactional exchange' } as const
+
 export const listTransactions = defineQueueAction({
   name: 'listTransactions',
   summary: 'List the pending transactions of an exchange, oldest first',
   input: LIST_INPUT,
-  permission: { tag: 'management', queue: 'read' },
+  permission: { tag: 'management', exchange: 'read' },
+  queueOf: transactionQueue,
   runsOn: 'queueLeader',
   run({ app }, { count = LISTED_DEFAULT }, uid): Outcome<TransactionList> {
     const transactions = loaded(app, uid)
@@ -72,6 +77,30 @@ export const listTransactions = defineQueueAction({
     const { pending, backlog } = transactions.summary
     return ok({ pending, backlog, items })
   },
+  route: { at: 'GET /exchanges/:vhost/:name/transactions', section: 'Transactions', responds: 'json' },
+  commands: [
+    {
+      name: 'list_transactions',
+      section: 'Queues',
+      summary: 'Lists the pending transactions of a transactional exchange, oldest first',
+      usage: '[--vhost <vhost>] <exchange> [--count <count>] [--no-table-headers] [<column>, ...]',
+      subject: TRANSACTIONAL_EXCHANGE,
+      options: [
+        {
+          flags: '--count <count>',
+          text: 'the most transactions to list, up to 10000 (default: 1000)',
+          isNumber: true,
+        },
+      ],
+      banner: "Listing transactions of exchange '<exchange>' in vhost '{vhost}' ...",
+      output: {
+        kind: 'list',
+        preset: 'id since messages checks',
+        columns: 'id since messages checks',
+        kinds: { since: 'time' },
+      },
+    },
+  ],
 })
 
 /** Null for an unknown id. A forwarded refusal would lose its kind. */
@@ -100,13 +129,26 @@ export const showTransaction = defineQueueAction({
   name: 'showTransaction',
   summary: 'Show the messages of a pending transaction, or its decision',
   input: SHOW_INPUT,
-  permission: { tag: 'management', queue: 'read' },
+  permission: { tag: 'management', exchange: 'read' },
+  queueOf: transactionQueue,
   runsOn: 'thisNode',
   async run(context, input, queue): Promise<Outcome<TransactionView>> {
     const found = await runOnQueue(context, transactionOnLeader, queue, input)
     if (!found.ok) return found
     return found.value === null ? unknownId(input.id) : ok(found.value)
   },
+  route: { at: 'GET /exchanges/:vhost/:name/transactions/:id', section: 'Transactions', responds: 'json' },
+  commands: [
+    {
+      name: 'show_transaction',
+      section: 'Queues',
+      summary: 'Shows the messages of a pending transaction, or its decision',
+      subject: TRANSACTIONAL_EXCHANGE,
+      arguments: [{ name: 'id', text: 'Transaction id' }],
+      banner: "Showing transaction '<id>' of exchange '<exchange>' in vhost '{vhost}' ...",
+      output: { kind: 'json' },
+    },
+  ],
 })
 
 /** The result is the decision that stands; null for an unknown id. */
@@ -130,7 +172,8 @@ export const decideTransaction = defineQueueAction({
   name: 'decideTransaction',
   summary: 'Commit or roll back a pending transaction',
   input: DECIDE_INPUT,
-  permission: { tag: 'management', queue: 'write' },
+  permission: { tag: 'management', exchange: 'write' },
+  queueOf: transactionQueue,
   runsOn: 'thisNode',
   async run(context, input, queue): Promise<Outcome<null>> {
     const standing = await runOnQueue(context, decideOnLeader, queue, input)
@@ -139,6 +182,27 @@ export const decideTransaction = defineQueueAction({
     if (standing.value === input.outcome) return ok(null)
     return refusal('rejected', `transaction '${input.id}' is already decided: ${standing.value}`)
   },
+  route: { at: 'POST /exchanges/:vhost/:name/transactions/:id', section: 'Transactions' },
+  commands: [
+    {
+      name: 'commit_transaction',
+      section: 'Queues',
+      summary: 'Commits a pending transaction, which routes its messages',
+      subject: TRANSACTIONAL_EXCHANGE,
+      arguments: [{ name: 'id', text: 'Transaction id' }],
+      fixed: { outcome: 'commit' },
+      banner: "Committing transaction '<id>' of exchange '<exchange>' in vhost '{vhost}' ...",
+    },
+    {
+      name: 'rollback_transaction',
+      section: 'Queues',
+      summary: 'Rolls back a pending transaction, which discards its messages',
+      subject: TRANSACTIONAL_EXCHANGE,
+      arguments: [{ name: 'id', text: 'Transaction id' }],
+      fixed: { outcome: 'rollback' },
+      banner: "Rolling back transaction '<id>' of exchange '<exchange>' in vhost '{vhost}' ...",
+    },
+  ],
 })
 
 function unknownId(id: string): Outcome<never> {

@@ -3,9 +3,20 @@
 import { type ExchangeName, type NodeId, ok, type QueueName, type QueueUid } from '@warren/kernel'
 import { isStream, type Metadata, NAME_BYTES_MAX, type QueueRecord, roleOf } from '@warren/model'
 import { z } from 'zod'
-import type { JobFacts, SkipReason } from '../node/jobs.ts'
+import { JOB_OPTIONS, JOB_USAGE } from '../messages/message-options.ts'
+import type { JobFacts, MoveDestination, SkipReason } from '../node/jobs.ts'
 import type { Place } from '../node/node-control.ts'
-import { defineAction, defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
+import {
+  type ActionContext,
+  defineAction,
+  defineQueueAction,
+  type Outcome,
+  type RequiredAccess,
+  refusal,
+  seesUser,
+  seesVhost,
+  unavailable,
+} from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { runningNodeNamed, runOnAllNodes, runOnNode, runOnQueue } from '../registry/run-action.ts'
 import { forecastMove, MoveJob } from './move-job.ts'
@@ -21,13 +32,29 @@ const LEADER_REFUSALS = {
   notLed: 'the leader of the queue is changing; retry in a moment',
 }
 
+const COPY_OPTION = {
+  flags: '--copy',
+  text: 'keeps the messages in the source queue as well',
+  field: 'isCopy',
+} as const
+
 export const moveMessages = defineQueueAction({
   name: 'moveMessages',
   summary: 'Start a job that moves, copies or deletes messages',
   input: MOVE_INPUT,
-  permission: { tag: 'management', queue: 'read' },
+  permission: {
+    tag: 'management',
+    queue: 'read',
+    resources: ({ to }) => toPublishTo(to),
+    text: 'read the queue and publish to the destination',
+  },
   runsOn: 'thisNode',
   async run(context, input, queue): Promise<Outcome<JobFacts | MoveForecast>> {
+    // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
+    if (context.user?.principal.permissions !== undefined && dependsOnMessage(context.app.metadata, queue, input.to)) {
+      const text = 'a user of an authentication backend cannot move to the origin or a topic exchange: name a queue'
+      return refusal('rejected', text)
+    }
     if (isStream(queue)) return refusal('rejected', 'messages cannot be moved, copied or deleted from a stream')
     if (!roleOf(queue.name).isReadable) return refusal('rejected', 'commit or roll back the transactions instead')
     const problem = destinationProblem(context.app.metadata, queue, input)
@@ -41,6 +68,40 @@ export const moveMessages = defineQueueAction({
     if ('refused' in started.value) return unavailable(LEADER_REFUSALS[started.value.refused])
     return ok('job' in started.value ? started.value.job : started.value.forecast)
   },
+  commands: [
+    {
+      name: 'move_messages',
+      section: 'Queues',
+      summary: 'Moves messages to a queue, an exchange or their original queue, or deletes them',
+      usage: `[--vhost <vhost>] <queue> --to-queue <queue> | --to-exchange <exchange> [--to-key <key>] | --to-origin | --delete [--copy] ${JOB_USAGE}`,
+      subject: { name: 'queue', text: 'Name of the source queue' },
+      options: [
+        { flags: '--to-queue <queue>', text: 'destination queue, which must exist' },
+        {
+          flags: '--to-exchange <exchange>',
+          text: 'republishes each message to this exchange with its own routing key',
+        },
+        { flags: '--to-key <key>', text: 'with --to-exchange: the routing key to use for all messages' },
+        { flags: '--to-origin', text: 'returns each message to the queue that last dead-lettered it' },
+        { flags: '--delete', text: 'deletes the messages' },
+        COPY_OPTION,
+        ...JOB_OPTIONS,
+      ],
+      banner: "Moving messages of queue '<queue>' in vhost '{vhost}' ...",
+      output: { kind: 'json' },
+      refusesUnknownOptions: true,
+    },
+    {
+      name: 'redrive',
+      section: 'Queues',
+      summary: 'Returns dead-lettered messages to their original queues',
+      subject: { name: 'queue', text: 'Name of the dead-letter queue' },
+      options: [COPY_OPTION, ...JOB_OPTIONS],
+      banner: "Redriving messages of queue '<queue>' in vhost '{vhost}' ...",
+      output: { kind: 'json' },
+      refusesUnknownOptions: true,
+    },
+  ],
 })
 
 export const startMove = defineQueueAction({
@@ -54,6 +115,22 @@ export const startMove = defineQueueAction({
 
 /** An older leader would ignore the filter of a `first` selection. The separate name makes it refuse the order. */
 export const startFilteredMove = { ...startMove, name: 'moveFirstMatching' }
+
+/** A move publishes: to the exchange, or through the default exchange to a queue. The job checks each message again. */
+export function toPublishTo(to: MoveDestination): readonly RequiredAccess[] {
+  if (to.kind === 'nowhere') return []
+  if (to.kind === 'exchange') {
+    return [{ kind: 'publish', name: to.name, routingKeys: to.routingKey === undefined ? [] : [to.routingKey] }]
+  }
+  const onQueue = to.kind === 'queue' ? [{ access: 'write', kind: 'queue', name: to.name } as const] : []
+  return [{ kind: 'publish', name: '', routingKeys: [] }, ...onQueue]
+}
+
+/** Whether the permission to publish depends on the origin or the routing key of each message. */
+function dependsOnMessage(metadata: Metadata, { vhost }: QueueRecord, to: MoveDestination): boolean {
+  if (to.kind !== 'exchange') return to.kind === 'origin'
+  return metadata.exchange(vhost, to.name as ExchangeName)?.type === 'topic' // Only looked up.
+}
 
 function destinationProblem(
   metadata: Metadata,
@@ -116,23 +193,11 @@ export const stopJobOnNode = defineAction({
   run: ({ app }, { id }) => ok(app.jobs.stop(id)),
 })
 
-/** The jobs of all nodes, newest first. */
-export async function listJobs(place: Place): Promise<readonly JobFacts[]> {
-  const { answers } = await runOnAllNodes(place, jobsOnNode, {})
-  return answers.flatMap(({ value }) => value).sort((one, other) => other.started - one.started)
-}
-
 /** Undefined if the node that runs the job is down, does not respond or does not know the job. */
 export async function findJob(place: Place, id: string): Promise<JobFacts | undefined> {
   const node = nodeOfJob(place, id)
   const jobs = node === undefined ? undefined : await runOnNode(place, jobsOnNode, node, {})
   return jobs?.ok === true ? jobs.value.find((job) => job.id === id) : undefined
-}
-
-/** The result is null if no running node knows the job. */
-export async function stopJob(place: Place, id: string): Promise<Outcome<JobFacts | null>> {
-  const node = nodeOfJob(place, id)
-  return node === undefined ? ok(null) : runOnNode(place, stopJobOnNode, node, { id })
 }
 
 function nodeOfJob(place: Place, id: string): NodeId | undefined {
@@ -162,4 +227,87 @@ export function jobShortfall(job: JobFacts, select: MoveSelection): readonly str
   }
   const skipped = Object.entries(SKIP_REASON_TEXTS).filter(([reason]) => counts[reason] !== undefined)
   return [...problems, ...skipped.map(([reason, text]) => `${counts[reason]} skipped (${reason}): ${text}`)]
+}
+
+export const listJobs = defineAction({
+  name: 'listJobs',
+  summary: 'List jobs',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  run: async (context) => ok(await visibleJobs(context)),
+  route: { at: 'GET /jobs', section: 'Messages', responds: 'sorted', ignoresPaging: true },
+  commands: [
+    {
+      name: 'list_jobs',
+      section: 'Operations',
+      summary: 'Lists running and recently finished jobs of all nodes',
+      banner: 'Listing jobs ...',
+      output: {
+        kind: 'list',
+        preset: 'id state vhost queue to done failed skipped total rate user reason skipped_reasons',
+        columns:
+          'id state vhost queue to copy done failed skipped total rate user reason skipped_reasons started ended',
+      },
+    },
+  ],
+})
+
+export const showJob = defineAction({
+  name: 'showJob',
+  summary: 'Get a job',
+  input: z.object({ id: z.string() }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  run: (context, { id }) => visibleJob(context, id),
+  route: { at: 'GET /jobs/:id', section: 'Messages', responds: 'json', hasPlainNotFound: true },
+})
+
+export const stopJob = defineAction({
+  name: 'stopClusterJob',
+  summary: 'Stop a job',
+  input: z.object({ id: z.string() }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, { id }): Promise<Outcome<void>> {
+    const { user } = context
+    if (user !== undefined) {
+      const job = await visibleJob(context, id)
+      if (!job.ok) return job
+      if (job.value.user !== user.principal.name && !user.isAdministrator)
+        return refusal('forbidden', 'User not authorised to access object')
+    }
+    const node = nodeOfJob(context, id)
+    const stopped = node === undefined ? ok(null) : await runOnNode(context, stopJobOnNode, node, { id })
+    if (!stopped.ok) return stopped
+    return stopped.value === null ? noJob(id) : ok(undefined)
+  },
+  route: { at: 'DELETE /jobs/:id', section: 'Messages', hasPlainNotFound: true },
+  commands: [
+    {
+      name: 'stop_job',
+      section: 'Operations',
+      summary: 'Stops a job; messages in flight still reach their destination',
+      arguments: [{ name: 'id', text: 'Job id, as list_jobs shows it' }],
+      banner: 'Stopping job <id> ...',
+    },
+  ],
+})
+
+/** The jobs of all nodes that the caller may see, newest first. */
+async function visibleJobs(context: ActionContext): Promise<readonly JobFacts[]> {
+  const { answers } = await runOnAllNodes(context, jobsOnNode, {})
+  return answers
+    .flatMap(({ value }) => value)
+    .filter((job) => seesUser(context, job.user) && seesVhost(context, job.vhost))
+    .sort((one, other) => other.started - one.started)
+}
+
+async function visibleJob(context: ActionContext, id: string): Promise<Outcome<JobFacts>> {
+  const job = (await visibleJobs(context)).find((one) => one.id === id)
+  return job === undefined ? noJob(id) : ok(job)
+}
+
+function noJob(id: string): Outcome<never> {
+  return refusal('missing', `Job ${id} not found`)
 }

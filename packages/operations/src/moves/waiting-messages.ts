@@ -9,12 +9,15 @@ import {
   type QueueRecord,
   retainedFrom,
 } from '@warren/model'
+import { z } from 'zod'
+import { browseMessages } from '../messages/browse-messages.ts'
+import { BROWSE_OPTIONS, BROWSE_USAGE, JOB_OPTIONS, MESSAGE_COLUMNS } from '../messages/message-options.ts'
 import type { Place } from '../node/node-control.ts'
 import { messagesIn, queueNumbers } from '../queues/queue-view.ts'
-import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
-import { NO_INPUT } from '../registry/fields.ts'
+import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { NO_INPUT, VHOSTS } from '../registry/fields.ts'
 import { runOnQueue } from '../registry/run-action.ts'
-import { moveMessages } from './move-messages.ts'
+import { moveMessages, toPublishTo } from './move-messages.ts'
 import { JOB_INPUT } from './move-order.ts'
 
 type RetainedRow = {
@@ -48,13 +51,30 @@ export const restoreDropped = defineQueueAction({
   name: 'restoreDropped',
   summary: 'Restore retained dropped messages to their queue',
   input: JOB_INPUT,
-  permission: { tag: 'management', queue: 'read' },
+  permission: {
+    tag: 'management',
+    queue: 'read',
+    resources: (_input, _metadata, { name }) => toPublishTo({ kind: 'queue', name }),
+    text: 'read and publish to the queue',
+  },
   runsOn: 'thisNode',
   run(context, input, { vhost, name }) {
     const retained = context.app.metadata.queue(vhost, droppedQueueName(name))
     if (retained === undefined) return refusal('missing', `queue '${name}' has no retained dropped messages`)
     return runOnQueue(context, moveMessages, retained, { ...input, to: { kind: 'queue', name }, isCopy: false })
   },
+  commands: [
+    {
+      name: 'restore_dropped',
+      section: 'Queues',
+      summary: 'Returns retained dropped messages to their queue',
+      subject: { name: 'queue', text: 'Name of the queue that dropped the messages' },
+      options: JOB_OPTIONS,
+      banner: "Restoring dropped messages of queue '<queue>' in vhost '{vhost}' ...",
+      output: { kind: 'json' },
+      refusesUnknownOptions: true,
+    },
+  ],
 })
 
 /** The result is the number of messages that became ready. */
@@ -65,12 +85,91 @@ export const endRetryDelays = defineQueueAction({
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run: ({ app }, _input, uid) => ok(app.leaderQueue(uid)?.endRetryDelays() ?? 0),
+  route: { at: 'DELETE /queues/:vhost/:name/pauses', section: 'Messages', responds: 'json', wrapIn: 'messages' },
+  commands: [
+    {
+      name: 'end_retry_delays',
+      aliases: ['end_pauses'],
+      sentAs: 'end_pauses',
+      section: 'Queues',
+      summary: 'Ends the retry delay of all delayed messages in a queue (delayed-retry)',
+      banner: "Ending retry delays in queue '<queue>' in vhost '{vhost}' ...",
+      output: { kind: 'text', text: '{value} messages are ready' },
+    },
+  ],
 })
 
 /** The internal queue that holds the messages of a delayed-message exchange until they are due. */
-export function scheduleQueue(metadata: Metadata, { vhost, name, type }: ExchangeRecord): Outcome<QueueRecord> {
+function scheduleQueue(metadata: Metadata, { vhost, name, type }: ExchangeRecord): Outcome<QueueRecord> {
   const queue = type === 'x-delayed-message' ? metadata.queue(vhost, delayQueueName(name)) : undefined
   return queue === undefined
     ? refusal('invalid', `exchange '${name}' in vhost '${vhost}' is not a delayed-message exchange`)
     : ok(queue)
 }
+
+export const listDropped = defineAction({
+  name: 'listDropped',
+  summary: 'List retained dropped messages',
+  input: z.object({ vhosts: VHOSTS }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, { vhosts }) {
+    const queues = vhosts.toSorted().flatMap((vhost) => {
+      const retaining = [...context.app.metadata.queues(vhost)].filter(({ name }) => retainedFrom(name) !== undefined)
+      return retaining.sort((one, other) => (one.name < other.name ? -1 : 1))
+    })
+    return ok((await listRetained(context, queues)).rows)
+  },
+  route: { at: 'GET /dropped /dropped/:vhost', section: 'Messages', responds: 'sorted', ignoresPaging: true },
+})
+
+/** Listing and cancelling need the read permission on the exchange, as getting and purging do on a queue. */
+export const browseScheduled = defineQueueAction({
+  name: 'browseScheduled',
+  summary: 'Browse the scheduled messages of a delayed exchange',
+  input: browseMessages.input,
+  permission: { tag: 'management', exchange: 'read' },
+  runsOn: 'thisNode',
+  queueOf: scheduleQueue,
+  run: (context, input, queue) => runOnQueue(context, browseMessages, queue, input),
+  commands: [
+    {
+      name: 'list_scheduled_messages',
+      section: 'Queues',
+      summary: 'Lists the scheduled messages of a delayed-message exchange with their due times',
+      usage: `[--vhost <vhost>] <exchange> ${BROWSE_USAGE}`,
+      subject: { name: 'exchange', text: 'Name of the delayed-message exchange' },
+      options: BROWSE_OPTIONS,
+      banner: "Listing scheduled messages of exchange '<exchange>' in vhost '{vhost}' ...",
+      output: {
+        kind: 'list',
+        preset: 'index state due routing_key payload_bytes payload',
+        columns: MESSAGE_COLUMNS,
+        kinds: { due: 'time', arrived: 'time', expires: 'time' },
+      },
+    },
+  ],
+})
+
+export const cancelScheduled = defineQueueAction({
+  name: 'cancelScheduled',
+  summary: 'Cancel scheduled messages',
+  input: JOB_INPUT,
+  permission: { tag: 'management', exchange: 'read' },
+  runsOn: 'thisNode',
+  queueOf: scheduleQueue,
+  run: (context, input, queue) =>
+    runOnQueue(context, moveMessages, queue, { ...input, to: { kind: 'nowhere' }, isCopy: false }),
+  commands: [
+    {
+      name: 'cancel_scheduled_messages',
+      section: 'Queues',
+      summary: 'Deletes scheduled messages of a delayed-message exchange; requires --all or another selection',
+      subject: { name: 'exchange', text: 'Name of the delayed-message exchange' },
+      options: JOB_OPTIONS,
+      banner: "Cancelling scheduled messages of exchange '<exchange>' in vhost '{vhost}' ...",
+      output: { kind: 'json' },
+      refusesUnknownOptions: true,
+    },
+  ],
+})

@@ -99,6 +99,24 @@ export const showMqttSession = defineAction({
     }
     return ok({ details, warnings })
   },
+  route: {
+    at: 'GET /mqtt/sessions/:vhost/:name',
+    section: 'MQTT',
+    parameters: { name: 'clientId' },
+    responds: 'json',
+    field: 'details',
+    warns: true,
+  },
+  commands: [
+    {
+      name: 'show_mqtt_session',
+      section: 'MQTT',
+      summary: "Shows an MQTT client's subscriptions, waiting and in-flight messages, and last disconnect",
+      arguments: [{ name: 'client_id', text: 'Client id of the session', field: 'clientId' }],
+      banner: "Showing MQTT session '<client_id>' in vhost '{vhost}' ...",
+      output: { kind: 'json', field: 'details' },
+    },
+  ],
 })
 
 function endedSession({ vhost, clientId, user }: NonNullable<MqttClientFacts['lastDisconnect']>) {

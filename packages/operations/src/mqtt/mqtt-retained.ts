@@ -1,13 +1,15 @@
 /** Lists, reads and deletes retained MQTT messages. */
+
 import type { RetainedList } from '@warren/broker'
 import { ok, type VhostName } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { z } from 'zod'
 import { showMessage } from '../messages/browse-messages.ts'
+import { PAYLOAD_OPTIONS } from '../messages/message-options.ts'
 import type { MessageView } from '../messages/message-view.ts'
 import type { AppControl } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
-import { VHOST } from '../registry/fields.ts'
+import { VHOST, VHOSTS } from '../registry/fields.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 import { askMqtt } from './mqtt-request.ts'
 
@@ -18,7 +20,6 @@ const TOPIC = z
   .string()
   .max(TOPIC_LENGTH_MAX)
   .regex(/^[^+#]+$/, 'expected an MQTT topic without wildcards')
-const VHOSTS = z.array(VHOST).readonly()
 const FILTER = z
   .string()
   .max(TOPIC_LENGTH_MAX)
@@ -41,7 +42,7 @@ export type MqttRetainedMessage = MqttRetainedRow & Pick<MessageView, 'payload' 
 export const listMqttRetained = defineAction({
   name: 'listMqttRetained',
   summary: 'List retained MQTT messages',
-  input: z.object({ vhosts: VHOSTS, filter: FILTER.optional() }),
+  input: z.object({ vhosts: VHOSTS, filter: FILTER.optional().describe('An MQTT topic filter') }),
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   async run({ app }, { vhosts, filter }) {
@@ -59,6 +60,30 @@ export const listMqttRetained = defineAction({
     }
     return ok({ rows, warnings })
   },
+  route: {
+    at: 'GET /mqtt/retained /mqtt/retained/:vhost',
+    section: 'MQTT',
+    responds: 'paged',
+    field: 'rows',
+    warns: true,
+  },
+  commands: [
+    {
+      name: 'list_mqtt_retained',
+      section: 'MQTT',
+      summary: 'Lists retained MQTT messages',
+      usage: '[--vhost <vhost>] [--filter <filter>] [--no-table-headers] [<column>, ...]',
+      options: [{ flags: '--filter <filter>', text: 'lists only the topics that match this MQTT topic filter' }],
+      banner: "Listing retained MQTT messages in vhost '{vhost}' ...",
+      output: {
+        kind: 'list',
+        preset: 'name qos payload_bytes',
+        columns: 'name vhost qos payload_bytes arrived expires',
+        kinds: { arrived: 'time', expires: 'time' },
+        field: 'rows',
+      },
+    },
+  ],
 })
 
 /** `queue` and `index` locate the message, for a download of a payload above the limit of `showMessage`. */
@@ -82,6 +107,18 @@ export const showMqttRetained = defineAction({
     const message: MqttRetainedMessage = { ...retainedRow(vhost, facts), properties, payload, payload_encoding }
     return ok({ message, queue, index: facts.index })
   },
+  commands: [
+    {
+      name: 'show_mqtt_retained',
+      section: 'MQTT',
+      summary: 'Shows the retained MQTT message of a topic with its payload',
+      usage: '[--vhost <vhost>] [--truncate <bytes>] [--base64] <topic>',
+      arguments: [{ name: 'topic', text: 'A topic without wildcards' }],
+      options: PAYLOAD_OPTIONS,
+      banner: "Showing retained MQTT message '<topic>' in vhost '{vhost}' ...",
+      output: { kind: 'json', field: 'message' },
+    },
+  ],
 })
 
 /** The result is the number of deleted messages. */
@@ -95,6 +132,23 @@ export const deleteMqttRetained = defineAction({
     const deleted = await askRetained(app, vhost, filter, true)
     return deleted.ok ? ok(deleted.value.total) : deleted
   },
+  route: {
+    at: 'DELETE /mqtt/retained/:vhost/:name',
+    section: 'MQTT',
+    parameters: { name: 'filter' },
+    responds: 'json',
+    wrapIn: 'messages',
+  },
+  commands: [
+    {
+      name: 'delete_mqtt_retained',
+      section: 'MQTT',
+      summary: 'Deletes the retained MQTT messages that match a topic filter',
+      arguments: [{ name: 'filter', text: 'A topic, or a topic filter with + and #' }],
+      banner: "Deleting retained MQTT messages '<filter>' in vhost '{vhost}' ...",
+      output: { kind: 'text', text: 'Deleted {value} retained messages' },
+    },
+  ],
 })
 
 function retainedRow(vhost: string, facts: RetainedList['messages'][number]): MqttRetainedRow {

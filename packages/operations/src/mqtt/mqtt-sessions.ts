@@ -4,11 +4,10 @@ import { ok } from '@warren/kernel'
 import { MqttService, type MqttSessionFacts, type SessionSelector } from '@warren/mqtt-state'
 import { z } from 'zod'
 import { defineAction } from '../registry/action.ts'
-import { VHOST } from '../registry/fields.ts'
+import { VHOST, VHOSTS } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 import { askMqtt } from './mqtt-request.ts'
 
-const VHOSTS = z.array(VHOST).readonly()
 const SEARCH = z.object({
   /** A part of the client id, in any case. */
   contains: z.string().max(1_024).optional(),
@@ -85,6 +84,29 @@ export const listMqttSessions = defineAction({
         : rows.length
     return ok({ rows, total: sum('total'), matches: sum('matches'), warnings })
   },
+  commands: [
+    {
+      name: 'list_mqtt_sessions',
+      section: 'MQTT',
+      summary: 'Lists MQTT sessions, including those of disconnected clients',
+      usage: '[--vhost <vhost>] [--contains <text>] [--ended] [--no-table-headers] [<column>, ...]',
+      options: [
+        { flags: '--contains <text>', text: 'lists only the client ids that contain this text, in any case' },
+        {
+          flags: '--ended',
+          text: 'also lists the sessions that have ended, while a node remembers their disconnect',
+          field: 'includesEnded',
+        },
+      ],
+      banner: "Listing MQTT sessions in vhost '{vhost}' ...",
+      output: {
+        kind: 'list',
+        preset: 'name user connected expiry subscriptions',
+        columns: 'name vhost user connected node connection queue expiry subscriptions messages_unacknowledged',
+        field: 'rows',
+      },
+    },
+  ],
 })
 
 export const deleteMqttSession = defineAction({
@@ -95,6 +117,16 @@ export const deleteMqttSession = defineAction({
   runsOn: 'thisNode',
   run: ({ app }, { vhost, clientId }) =>
     askMqtt<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done)),
+  route: { at: 'DELETE /mqtt/sessions/:vhost/:name', section: 'MQTT', parameters: { name: 'clientId' } },
+  commands: [
+    {
+      name: 'delete_mqtt_session',
+      section: 'MQTT',
+      summary: 'Disconnects an MQTT client and deletes its session with its messages',
+      arguments: [{ name: 'client_id', text: 'Client id of the session', field: 'clientId' }],
+      banner: "Deleting MQTT session '<client_id>' in vhost '{vhost}' ...",
+    },
+  ],
 })
 
 type SessionName = Pick<MqttSessionRow, 'vhost' | 'name'>

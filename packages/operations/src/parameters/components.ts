@@ -28,6 +28,7 @@ import {
 import { z } from 'zod'
 import { MUTE_PREFIX } from '../findings/finding.ts'
 import { type ActingUser, defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { parseDocument } from '../registry/entry-points.ts'
 import { isJsonObject, JSON_VALUE, VHOST } from '../registry/fields.ts'
 
 interface ComponentParameter {
@@ -105,6 +106,19 @@ export const setParameter = defineAction({
     const command = componentCommand(app.metadata, parameter, user?.principal)
     return command.ok ? app.propose(command.value) : refusal('rejected', command.error)
   },
+  commands: [
+    {
+      name: 'set_parameter',
+      section: 'Configuration and Environment',
+      summary: 'Sets a runtime parameter, such as a shovel or a federation upstream',
+      arguments: [
+        { name: 'component', text: 'component name, such as shovel or federation-upstream' },
+        { name: 'name', text: 'parameter name (identifier)' },
+        { name: 'value', text: 'a JSON document', parse: parseDocument },
+      ],
+      banner: 'Setting runtime parameter "<name>" for component "<component>" to "<value>" in vhost "{vhost}" ...',
+    },
+  ],
 })
 
 export const setGlobalParameter = defineAction({
@@ -116,6 +130,18 @@ export const setGlobalParameter = defineAction({
   run: ({ app, user }, { name, value }) =>
     muteRefusal(user, name) ??
     app.propose({ kind: 'setParameter', component: '', vhost: '', name, value: stringifyJson(value) }),
+  commands: [
+    {
+      name: 'set_global_parameter',
+      section: 'Configuration and Environment',
+      summary: 'Sets a global runtime parameter',
+      arguments: [
+        { name: 'name', text: 'parameter name (identifier)' },
+        { name: 'value', text: 'a JSON document', parse: parseDocument },
+      ],
+      banner: 'Setting global runtime parameter "<name>" to "<value>" ...',
+    },
+  ],
 })
 
 /** A global parameter has an empty component and vhost. */
@@ -131,6 +157,34 @@ export const clearParameter = defineAction({
     const outcome = await app.propose({ kind: 'clearParameter', ...parameter })
     return outcome.ok && !outcome.value.changed ? refusal('missing', 'Parameter does not exist') : outcome
   },
+  commands: [
+    {
+      name: 'clear_parameter',
+      section: 'Configuration and Environment',
+      summary: 'Clears a runtime parameter',
+      arguments: [
+        { name: 'component', text: 'component name, such as shovel or federation-upstream' },
+        { name: 'name', text: 'parameter name (identifier)' },
+      ],
+      banner: 'Clearing runtime parameter "<name>" for component "<component>" on vhost "{vhost}" ...',
+    },
+    {
+      name: 'clear_global_parameter',
+      section: 'Configuration and Environment',
+      summary: 'Clears a global runtime parameter',
+      arguments: [{ name: 'name', text: 'parameter name (identifier)' }],
+      fixed: { component: '', vhost: '' },
+      banner: 'Clearing global runtime parameter "<name>" ...',
+    },
+    {
+      name: 'delete_shovel',
+      section: 'Operations',
+      summary: 'Deletes a shovel',
+      arguments: [{ name: 'name', text: 'Name of the shovel' }],
+      fixed: { component: SHOVEL },
+      banner: 'Deleting shovel <name> in vhost {vhost}',
+    },
+  ],
 })
 
 /** A policymaker may change any other global parameter, but may mute only the findings that it can see. */

@@ -73,6 +73,34 @@ export const setLimits = defineAction({
     if (!checked.ok) return refusal('rejected', `Validation failed\n\n${checked.error}\n`)
     return app.propose(limitsCommand(owner, checked.value))
   },
+  commands: [
+    {
+      name: 'set_vhost_limits',
+      section: 'Virtual hosts',
+      summary: 'Sets virtual host limits',
+      usage: '[--vhost <vhost>] <definition>',
+      arguments: [
+        {
+          name: 'definition',
+          text: 'a JSON document with max-connections, max-queues; a negative value means no limit',
+        },
+      ],
+      banner: 'Setting vhost limits to "<definition>" for vhost "{vhost}" ...',
+    },
+    {
+      name: 'set_user_limits',
+      section: 'Users',
+      summary: 'Sets user limits',
+      arguments: [
+        { name: 'username', text: 'name of the user' },
+        {
+          name: 'definition',
+          text: 'a JSON document with max-connections, max-channels; a negative value means no limit',
+        },
+      ],
+      banner: 'Setting user limits to "<definition>" for user "<username>" ...',
+    },
+  ],
 })
 
 export const clearLimits = defineAction({
@@ -87,6 +115,25 @@ export const clearLimits = defineAction({
     )
     return app.propose(limitsCommand(owner, Object.fromEntries(others)))
   },
+  commands: [
+    {
+      name: 'clear_vhost_limits',
+      section: 'Virtual hosts',
+      summary: 'Clears virtual host limits',
+      usage: '[--vhost <vhost>]',
+      banner: 'Clearing vhost "{vhost}" limits ...',
+    },
+    {
+      name: 'clear_user_limits',
+      section: 'Users',
+      summary: 'Clears user connection and channel limits',
+      usage: '<username> <limit_type> | all',
+      arguments: [
+        { name: 'username', text: 'name of the user' },
+        { name: 'limit_type', text: 'max-connections, max-channels or all', field: 'limit' },
+      ],
+    },
+  ],
 })
 
 export function limitsCommand(owner: LimitOwner, limits: JsonObject): Command {

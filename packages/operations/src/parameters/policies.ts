@@ -6,6 +6,21 @@ import { deliveryLimitWarning, POLICY_RULE } from '../previews/policy-preview.ts
 import { defineAction, type Outcome } from '../registry/action.ts'
 
 const POLICY_KEY = POLICY_RULE.pick({ vhost: true, name: true })
+const POLICY_OPTIONS = [
+  {
+    flags: '--priority <priority>',
+    text: 'an integer (default: 0); of all matching policies, the one with the highest priority applies',
+    isInteger: true,
+  },
+  {
+    flags: '--apply-to <queues | exchanges | all>',
+    text: 'queues, classic_queues, quorum_queues, streams, exchanges or all (default: all)',
+  },
+] as const
+const POLICY_PATTERN = {
+  name: 'pattern',
+  text: 'regular expression matched against queue and exchange names; an empty pattern matches all',
+} as const
 
 export const setPolicy = defineAction({
   name: 'setPolicy',
@@ -14,6 +29,21 @@ export const setPolicy = defineAction({
   permission: { tag: 'policymaker' },
   runsOn: 'thisNode',
   run: (place, rule) => set(place, { kind: 'setPolicy', ...rule }),
+  commands: [
+    {
+      name: 'set_policy',
+      section: 'Policies',
+      summary: 'Sets or updates a policy',
+      usage: '[--vhost <vhost>] [--priority <priority>] [--apply-to <apply-to>] <name> <pattern> <definition>',
+      arguments: [
+        { name: 'name', text: 'policy name (identifier)' },
+        POLICY_PATTERN,
+        { name: 'definition', text: 'policy definition, a JSON document' },
+      ],
+      options: POLICY_OPTIONS,
+      fixed: { applyTo: 'all', priority: 0 },
+    },
+  ],
 })
 
 export const setOperatorPolicy = defineAction({
@@ -23,6 +53,24 @@ export const setOperatorPolicy = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: (place, rule) => set(place, { kind: 'setOperatorPolicy', ...rule }),
+  commands: [
+    {
+      name: 'set_operator_policy',
+      section: 'Policies',
+      summary: 'Sets an operator policy that overrides a subset of arguments in user policies',
+      usage: '[--vhost <vhost>] [--priority <priority>] [--apply-to <apply-to>] <name> <pattern> <definition>',
+      arguments: [
+        { name: 'name', text: 'policy name (identifier)' },
+        POLICY_PATTERN,
+        {
+          name: 'definition',
+          text: 'a JSON document of limits: expires, message-ttl, max-length, max-length-bytes, max-in-memory-length, max-in-memory-bytes, delivery-limit, delayed-retry-type, -min, -max, -multiplier, retain-dropped, retain-dropped-bytes',
+        },
+      ],
+      options: POLICY_OPTIONS,
+      fixed: { applyTo: 'all', priority: 0 },
+    },
+  ],
 })
 
 export const clearPolicy = defineAction({
@@ -32,6 +80,15 @@ export const clearPolicy = defineAction({
   permission: { tag: 'policymaker' },
   runsOn: 'thisNode',
   run: ({ app }, key) => app.propose({ kind: 'clearPolicy', ...key }),
+  commands: [
+    {
+      name: 'clear_policy',
+      section: 'Policies',
+      summary: 'Clears (removes) a policy',
+      arguments: [{ name: 'name', text: 'policy name (identifier)' }],
+      banner: 'Clearing policy "<name>" on vhost "{vhost}" ...',
+    },
+  ],
 })
 
 export const clearOperatorPolicy = defineAction({
@@ -41,6 +98,15 @@ export const clearOperatorPolicy = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: ({ app }, key) => app.propose({ kind: 'clearOperatorPolicy', ...key }),
+  commands: [
+    {
+      name: 'clear_operator_policy',
+      section: 'Policies',
+      summary: 'Clears an operator policy',
+      arguments: [{ name: 'name', text: 'policy name (identifier)' }],
+      banner: 'Clearing operator policy "<name>" on vhost "{vhost}" ...',
+    },
+  ],
 })
 
 async function set(

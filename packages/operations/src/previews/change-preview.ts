@@ -4,7 +4,7 @@ import { tableToPlain } from '@warren/codec'
 import { type NodeId, ok } from '@warren/kernel'
 import type { Json, QueueRecord, QueueSettings } from '@warren/model'
 import type { StatisticsJson } from '../node/node-reports.ts'
-import { changeCommand, QUEUE_CHANGE } from '../queues/change-queue.ts'
+import { changeCommand, QUEUE_CHANGE, TO_CHANGE_QUEUE } from '../queues/change-queue.ts'
 import { queueNumbers } from '../queues/queue-view.ts'
 import { defineQueueAction } from '../registry/action.ts'
 
@@ -12,7 +12,7 @@ export const previewQueueChange = defineQueueAction({
   name: 'previewQueueChange',
   summary: 'Preview the effects of changing a queue',
   input: QUEUE_CHANGE,
-  permission: { tag: 'management' },
+  permission: TO_CHANGE_QUEUE,
   runsOn: 'thisNode',
   async run(place, change, before) {
     const { metadata } = place.app

@@ -29,9 +29,27 @@ export const checkPermission = defineAction({
   name: 'checkPermission',
   summary: 'Check whether a user has a permission',
   input: QUESTION,
-  permission: { tag: 'management' },
+  permission: { tag: 'management', user: ({ user }) => user },
   runsOn: 'thisNode',
   run: ({ app }, question) => ok(decide(app.metadata, question)),
+  commands: [
+    {
+      name: 'permission_check',
+      section: 'Access Control',
+      summary: 'Checks whether a user has a permission on a queue or exchange, and shows the pattern that decides',
+      usage: '[--vhost <vhost>] <username> <configure | write | read> <object> [--routing-key <key>]',
+      arguments: [
+        { name: 'username', text: 'name of the user', field: 'user' },
+        { name: 'action', text: 'configure, write or read' },
+        { name: 'object', text: 'a queue or an exchange' },
+      ],
+      options: [{ flags: '--routing-key <key>', text: 'routing key, for topic permissions' }],
+      banner: 'Checking whether user "<username>" may <action> "<object>" in vhost "{vhost}" ...',
+      output: { kind: 'json' },
+      refusesEmpty: 'username',
+      catchesUp: true,
+    },
+  ],
 })
 
 function decide(metadata: Metadata, question: z.output<typeof QUESTION>): PermissionAnswer {
@@ -77,6 +95,17 @@ export const previewPermission = defineAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: ({ app }, { vhost, pattern }) => matchedObjects(app.metadata, vhost, pattern),
+  commands: [
+    {
+      name: 'permission_preview',
+      section: 'Access Control',
+      summary: 'Lists the existing queues and exchanges that a permission pattern matches',
+      arguments: [{ name: 'pattern', text: 'regular expression for names' }],
+      banner: 'Listing objects that match "<pattern>" in vhost "{vhost}" ...',
+      output: { kind: 'list', preset: 'kind name' },
+      catchesUp: true,
+    },
+  ],
 })
 
 function matchedObjects(metadata: Metadata, vhost: VhostName, pattern: string): Outcome<MatchedObjects> {

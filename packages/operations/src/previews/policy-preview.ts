@@ -64,6 +64,33 @@ export const previewPolicy = defineAction({
   runsOn: 'thisNode',
   run: (place, { isOperator, ...rule }) =>
     policyEffects(place, { kind: isOperator ? 'setOperatorPolicy' : 'setPolicy', ...rule }),
+  commands: [
+    {
+      name: 'policy_preview',
+      section: 'Policies',
+      summary: 'Shows the effect of set_policy on each queue and exchange, without setting the policy',
+      usage:
+        '[--vhost <vhost>] [--priority <priority>] [--apply-to <apply-to>] [--operator] <name> <pattern> <definition>',
+      arguments: [
+        { name: 'name', text: 'policy name' },
+        { name: 'pattern', text: 'regular expression for names' },
+        { name: 'definition', text: 'policy definition, a JSON document' },
+      ],
+      options: [
+        {
+          flags: '--priority <priority>',
+          text: 'the matching policy with the highest priority applies',
+          isInteger: true,
+        },
+        { flags: '--apply-to <apply-to>', text: 'queues, exchanges or all' },
+        { flags: '--operator', text: 'previews an operator policy', field: 'isOperator' },
+      ],
+      fixed: { applyTo: 'all', priority: 0 },
+      banner: 'Previewing policy "<name>" in vhost "{vhost}" ...',
+      output: { kind: 'list', preset: 'kind name before after effects' },
+      catchesUp: true,
+    },
+  ],
 })
 
 async function policyEffects(

@@ -1,10 +1,11 @@
 /** Changes the name, type and arguments of a queue in place, with one metadata command. */
 
+import { permissionsToChangeQueue } from '@warren/broker'
 import { type FieldTable, fieldToPlain, longstr, type PlainTable, plainToTable, tableLookup } from '@warren/codec'
 import { ok, type QueueName } from '@warren/kernel'
 import { type ChangeQueue, GROUPS_BY_ROUTING_KEY, type Json, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
-import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { defineQueueAction, type Outcome, type Permission, refusal } from '../registry/action.ts'
 import { JSON_OBJECT, NO_INPUT } from '../registry/fields.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 
@@ -26,18 +27,43 @@ const ARGUMENTS_OF_TYPE: { readonly [type: string]: readonly string[] } = {
   ],
 }
 
-/** The permissions that a change needs depend on the new name and arguments: see `permissionsToChangeQueue`. */
+export const TO_CHANGE_QUEUE: Permission<QueueChange, QueueRecord> = {
+  tag: 'management',
+  resources: (change, _metadata, queue) =>
+    permissionsToChangeQueue(queue, change.name ?? queue.name, plainToTable(change.arguments ?? {})),
+  text: 'configure the queue; a new name also needs read and write on both names',
+}
+
+/** With `--dry-run`, the node runs `previewQueueChange` instead. */
+export const CHANGE_QUEUE_COMMAND = {
+  name: 'change_queue',
+  section: 'Queues',
+  summary: 'Changes the name, type or arguments of a queue, keeping its messages, bindings and consumers',
+  options: [
+    { flags: '--name <name>', text: 'new name; the old name keeps working as an alias' },
+    { flags: '--type <type>', text: 'classic or quorum' },
+    {
+      flags: '--arguments <json>',
+      text: 'arguments to change, such as {"x-max-priority":5}; null removes an argument',
+    },
+    { flags: '--forget', text: 'stops accepting the former names and arguments of the queue' },
+    { flags: '--dry-run', text: 'validates the change and shows its result and effects without applying it' },
+  ],
+  refusesUnknownOptions: true,
+} as const
+
 export const changeQueue = defineQueueAction({
   name: 'changeQueue',
   summary: 'Change the name, type or arguments of a queue',
   input: QUEUE_CHANGE,
-  permission: { tag: 'management' },
+  permission: TO_CHANGE_QUEUE,
   runsOn: 'thisNode',
   async run({ app }, change, queue) {
     const command = changeCommand(queue, change)
     const outcome = command.ok ? await app.propose(command.value) : command
     return outcome.ok ? ok({ vhost: queue.vhost, name: change.name ?? queue.name }) : outcome
   },
+  commands: [CHANGE_QUEUE_COMMAND],
 })
 
 export function changeCommand(queue: QueueRecord, change: QueueChange): Outcome<ChangeQueue> {
@@ -81,6 +107,17 @@ export const spreadQueue = defineQueueAction({
     if (key === undefined) return refusal('invalid', '"by" must be header:NAME or routing-key')
     return runOnQueue(context, changeQueue, queue, { arguments: { [GROUP_KEY]: key, [SINGLE]: null } })
   },
+  route: { at: 'POST /queues/:vhost/:name/spread', section: 'Queues', responds: 'json' },
+  commands: [
+    {
+      name: 'spread_queue',
+      section: 'Queues',
+      summary: 'Splits a queue into message groups, so that many consumers can share it while order is kept per key',
+      usage: '[--vhost <vhost>] <queue> --by <key>',
+      options: [{ flags: '--by <key>', text: 'group key: header:<name> or routing-key' }],
+      banner: "Spreading queue '<queue>' in vhost '{vhost}' ...",
+    },
+  ],
 })
 
 /** The queue delivers as it did before it was spread. Other changes since then are kept. */
@@ -96,6 +133,17 @@ export const joinQueue = defineQueueAction({
     const restored = { [GROUP_KEY]: plainOf(before, GROUP_KEY), [SINGLE]: plainOf(before, SINGLE) }
     return runOnQueue(context, changeQueue, queue, { arguments: restored })
   },
+  route: { at: 'POST /queues/:vhost/:name/join', section: 'Queues', responds: 'json' },
+  commands: [
+    {
+      name: 'unspread_queue',
+      aliases: ['join_queue'],
+      sentAs: 'join_queue',
+      section: 'Queues',
+      summary: 'Undoes spread_queue: the queue delivers its messages as it did before',
+      banner: "Undoing the spread of queue '<queue>' in vhost '{vhost}' ...",
+    },
+  ],
 })
 
 /** Whether the queue can be joined. A queue that was declared with message groups cannot. */
@@ -117,3 +165,13 @@ function plainOf(declared: FieldTable, name: string): Json {
   const value = tableLookup(declared, name)
   return value === undefined ? null : (fieldToPlain(value) as Json)
 }
+
+export const checkSpread = defineQueueAction({
+  name: 'checkSpread',
+  summary: 'Check whether a queue is spread',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  run: (_context, _input, queue) => ok(isSpread(queue)),
+  route: { at: 'GET /queues/:vhost/:name/spread', section: 'Queues', responds: 'json', wrapIn: 'spread' },
+})

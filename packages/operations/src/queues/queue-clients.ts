@@ -1,18 +1,20 @@
-/** The clients of a queue on all nodes: the consumers that hold its unacknowledged messages, and its publishers. */
+/** The clients of a queue on all nodes: its publishers, the queues that dead-letter to it, and its consumers' deliveries. */
 
-import { type ExchangeName, ok, type QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { type ExchangeName, ok, type QueueName, type QueueUid } from '@warren/kernel'
+import type { Metadata, QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { gatherRows } from '../lists/clients.ts'
 import type { Row } from '../lists/columns.ts'
 import type { MessageHolder } from '../messages/message-view.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
-import { defineAction } from '../registry/action.ts'
-import { QUEUE_UID } from '../registry/fields.ts'
+import { defineAction, defineQueueAction, seesUser } from '../registry/action.ts'
+import { NO_INPUT, QUEUE_UID } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 
 /** Per node. */
 const HOLDERS_MAX = 500
+/** Per response. */
+const SOURCES_MAX = 500
 
 /** `held_ms` is the age of the oldest unacknowledged delivery. */
 export type Holder = MessageHolder & { readonly messages: number }
@@ -56,7 +58,7 @@ function mostFirst(holders: Holder[]): readonly Holder[] {
 const COLUMNS = ['pid', 'name', 'user', 'vhost', 'published', 'last_exchange', 'last_routing_key']
 
 /** The channels whose last exchange and routing key route to the queue, those that published most first. */
-export async function publishersOf(place: Place, record: QueueRecord): Promise<readonly Row[]> {
+async function publishersOf(place: Place, record: QueueRecord): Promise<readonly Row[]> {
   const { metadata } = place.app
   const { rows } = await gatherRows(place, { what: 'channels', columns: COLUMNS })
   const sources = metadata.router.sourcesOf(record.vhost, record.name)
@@ -86,4 +88,77 @@ export async function publishersOf(place: Place, record: QueueRecord): Promise<r
     )
   })
   return found.sort((one, other) => Number(other['published']) - Number(one['published']))
+}
+
+export const listHolders = defineQueueAction({
+  name: 'listHolders',
+  summary: "List the channels that hold a queue's unacknowledged messages",
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, _input, { uid }) {
+    const holders = await holdersOf(context, uid)
+    return ok<readonly Holder[]>(holders.filter(({ user }) => seesUser(context, user)))
+  },
+  route: { at: 'GET /queues/:vhost/:name/holders', section: 'Troubleshooting', responds: 'sorted' },
+  commands: [
+    {
+      name: 'list_unacked',
+      aliases: ['holders'],
+      sentAs: 'holders',
+      section: 'Queues',
+      summary: 'Lists the unacknowledged message count of each consumer of a queue, and the age of its oldest delivery',
+      banner: "Listing unacknowledged messages of queue '<queue>' in vhost '{vhost}' ...",
+      output: { kind: 'list', preset: 'channel consumer_tag user messages held_ms' },
+      catchesUp: true,
+    },
+  ],
+})
+
+export const listPublishers = defineQueueAction({
+  name: 'listPublishers',
+  summary: 'List the channels that publish to a queue',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, _input, queue) {
+    const publishers = await publishersOf(context, queue)
+    return ok(publishers.filter(({ user }) => seesUser(context, user)))
+  },
+  commands: [
+    {
+      name: 'publishers',
+      section: 'Queues',
+      summary: 'Lists the channels whose most recent message was routed to the queue',
+      banner: "Listing publishers of queue '<queue>' in vhost '{vhost}' ...",
+      output: { kind: 'list', preset: 'channel user exchange routing_key published' },
+      catchesUp: true,
+    },
+  ],
+})
+
+export const listDeadLetterSources = defineQueueAction({
+  name: 'listDeadLetterSources',
+  summary: 'List the queues that dead-letter to a queue',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  run: ({ app }, _input, queue) => ok(deadLetterSources(app.metadata, queue)),
+  route: { at: 'GET /queues/:vhost/:name/dead-letter-sources', section: 'Troubleshooting', responds: 'list' },
+})
+
+/**
+ * Includes every queue whose dead letter exchange has a route to this queue, whatever the routing key. O(queues of the
+ * vhost).
+ */
+function deadLetterSources(metadata: Metadata, { vhost, name }: QueueRecord): readonly QueueName[] {
+  const exchanges = metadata.router.sourcesOf(vhost, name)
+  const found: QueueName[] = []
+  for (const { name: source, settings } of metadata.queues(vhost)) {
+    const { deadLetterExchange: exchange, deadLetterRoutingKey: key } = settings
+    if (exchange === undefined) continue
+    if (exchange === '' ? String(key) === name : exchanges.has(exchange)) found.push(source)
+    if (found.length === SOURCES_MAX) break
+  }
+  return found
 }

@@ -1,8 +1,10 @@
 /** Pauses and resumes a queue's deliveries, and moves a queue to another node. */
+
 import { fail, ok } from '@warren/kernel'
 import { droppedQueueName, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { type ActionContext, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { parseNode } from '../registry/entry-points.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { memberNamed } from '../registry/run-action.ts'
 import { moveEnded } from './replica-progress.ts'
@@ -14,6 +16,16 @@ export const pauseQueue = defineQueueAction({
   permission: { tag: 'management', queue: 'configure' },
   runsOn: 'thisNode',
   run: (context, _input, queue) => setPaused(context, queue, Date.now()),
+  route: { at: 'POST /queues/:vhost/:name/pause', section: 'Queues' },
+  commands: [
+    {
+      name: 'pause_queue',
+      section: 'Queues',
+      summary: 'Stops all deliveries from a queue until resume_queue; publishes and acknowledgements continue',
+      usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
+      banner: "Pausing deliveries of queue '<queue>' in vhost '{vhost}' ...",
+    },
+  ],
 })
 
 export const resumeQueue = defineQueueAction({
@@ -23,6 +35,16 @@ export const resumeQueue = defineQueueAction({
   permission: { tag: 'management', queue: 'configure' },
   runsOn: 'thisNode',
   run: (context, _input, queue) => setPaused(context, queue, undefined),
+  route: { at: 'POST /queues/:vhost/:name/resume', section: 'Queues' },
+  commands: [
+    {
+      name: 'resume_queue',
+      section: 'Queues',
+      summary: 'Resumes the deliveries of a paused queue',
+      usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
+      banner: "Resuming deliveries of queue '<queue>' in vhost '{vhost}' ...",
+    },
+  ],
 })
 
 async function setPaused(
@@ -62,6 +84,19 @@ export const moveQueue = defineQueueAction({
     }
     return ok(undefined)
   },
+  route: { at: 'POST /queues/:vhost/:name/move', section: 'Queues' },
+  commands: [
+    {
+      name: 'move_queue',
+      section: 'Queues',
+      summary: 'Moves a queue, or the leader of a replicated queue, to another node while it is in use, and waits',
+      usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
+      arguments: [
+        { name: 'node', text: 'Name of the new leader node; the current one cancels a move', parse: parseNode },
+      ],
+      banner: "Moving queue '<queue>' in vhost '{vhost}' to node <node> ...",
+    },
+  ],
 })
 
 /** Waits for the moves that `moveQueue` has started. Fails unless `node` leads the queue afterwards. */

@@ -24,6 +24,21 @@ export const deleteQueue = defineQueueAction({
     if (outcome.ok) logDeletedQueues(log, 'deleted by an operator', [queue])
     return outcome.ok ? outcome : queueRefusal(app, queue, outcome.error)
   },
+  commands: [
+    {
+      name: 'delete_queue',
+      section: 'Queues',
+      summary: 'Deletes a queue',
+      usage: '[--vhost <vhost>] <queue_name> [--if-empty|-e] [--if-unused|-u] [--timeout <timeout>]',
+      subject: { name: 'queue_name', text: 'Name of the queue' },
+      options: [
+        { flags: '-e, --if-empty', text: 'only when it has no messages ready for delivery' },
+        { flags: '-u, --if-unused', text: 'only when it has no consumers' },
+      ],
+      output: { kind: 'text', text: 'Queue was successfully deleted with {value.ready_messages} ready messages' },
+      refusesEmpty: 'queue name',
+    },
+  ],
 })
 
 export const purgeQueue = defineQueueAction({
@@ -37,6 +52,15 @@ export const purgeQueue = defineQueueAction({
     const outcome = await app.purgeQueue(queue)
     return outcome.ok ? outcome : queueRefusal(app, queue, outcome.error)
   },
+  commands: [
+    {
+      name: 'purge_queue',
+      section: 'Queues',
+      summary: 'Purges a queue (removes all messages in it)',
+      usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
+      banner: "Purging queue '<queue>' in vhost '{vhost}' ...",
+    },
+  ],
 })
 
 function queueRefusal(app: AppControl, { leader, name, vhost }: QueueRecord, error: QueueError): Outcome<never> {

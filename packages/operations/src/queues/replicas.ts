@@ -15,6 +15,7 @@ import { z } from 'zod'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { ReplicationFacts } from '../node/node-reports.ts'
 import { type ActionContext, defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { parseNode } from '../registry/entry-points.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { memberNamed, membersOf, runningNodeNamed, runOnNode } from '../registry/run-action.ts'
 import { queueStatistics, quorumMembers } from './queue-view.ts'
@@ -42,6 +43,12 @@ function queueMatcher(
   return ok(({ vhost, name }) => vhosts.value.matches(vhost) && names.value.matches(name))
 }
 
+const PATTERN_OPTIONS = [
+  { flags: '--queue-pattern <pattern>', text: 'regular expression to match queue names' },
+  { flags: '--vhost-pattern <pattern>', text: 'regular expression to match virtual host names' },
+] as const
+const REPLICA_NODE = { name: 'node', text: 'node of the replica', isNode: true, parse: parseNode } as const
+
 /**
  * Only replicated queues are counted and moved, as in RabbitMQ. With `repair`, missing replicas are added first. The
  * result is the number of leaders on each node.
@@ -62,6 +69,32 @@ export const rebalanceQueues = defineAction({
       queue.settings.mirroring !== undefined && (type === 'all' || queue.settings.type === type) && matches.value(queue)
     return rebalance(context, isWanted, repair)
   },
+  commands: [
+    {
+      name: 'rebalance',
+      section: 'Queues',
+      summary:
+        'Re-balances leaders of replicated queues across up-and-running cluster nodes, and spreads their replicas over zones',
+      usage: '< all | classic | quorum | stream > [--vhost-pattern <pattern>] [--queue-pattern <pattern>] [--repair]',
+      arguments: [{ name: 'type', text: 'queue type, must be one of: all, classic, quorum, stream' }],
+      options: [
+        ...PATTERN_OPTIONS,
+        {
+          flags: '--repair',
+          text: 'first adds and synchronises missing replicas, for example after a node was replaced',
+        },
+      ],
+      output: { kind: 'json' },
+    },
+    {
+      name: 'post_upgrade',
+      section: 'Maintenance',
+      summary: 'Runs post-upgrade tasks: spreads the leaders of replicated queues evenly over the nodes',
+      fixed: { type: 'all' },
+      banner: 'Executing post upgrade tasks...',
+      output: { kind: 'text', text: 'Rebalancing queue masters...\n' },
+    },
+  ],
 })
 
 async function rebalance(
@@ -172,6 +205,16 @@ export const listReplicas = defineQueueAction({
     // A leader reports nothing about a queue that it has not opened yet.
     return ok({ replicas: replicaStatus(queue, membersOf(place), facts), isIdle: statistics.ok && facts === undefined })
   },
+  commands: [
+    {
+      name: 'quorum_status',
+      section: 'Queues',
+      summary: 'Displays quorum status of a quorum queue',
+      subject: { name: 'queue', text: 'quorum queue name' },
+      banner: 'Status of quorum queue <queue> on node {node} ...',
+      output: { kind: 'json' },
+    },
+  ],
 })
 
 /** `facts` is undefined if the leader reported none. */
@@ -209,6 +252,25 @@ export const addReplica = defineQueueAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: (place, { node }, queue) => changeReplica(place, 'addReplica', queue, node),
+  commands: [
+    {
+      name: 'add_member',
+      section: 'Queues',
+      summary: 'Adds a quorum queue member (replica) on the given node',
+      usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
+      subject: { name: 'queue', text: 'quorum queue name' },
+      arguments: [REPLICA_NODE],
+      banner: 'Adding a replica for queue <queue> on node <node>...',
+    },
+    {
+      name: 'add_replica',
+      section: 'Streams',
+      summary: 'Adds a stream replica on the given node',
+      subject: { name: 'stream', text: 'stream name' },
+      arguments: [REPLICA_NODE],
+      banner: 'Adding a replica for queue <stream> on node <node>...',
+    },
+  ],
 })
 
 export const removeReplica = defineQueueAction({
@@ -218,6 +280,24 @@ export const removeReplica = defineQueueAction({
   permission: { tag: 'administrator' },
   runsOn: 'thisNode',
   run: (place, { node }, queue) => changeReplica(place, 'removeReplica', queue, node),
+  commands: [
+    {
+      name: 'delete_member',
+      section: 'Queues',
+      summary: 'Removes a quorum queue member (replica) on the given node',
+      subject: { name: 'queue', text: 'quorum queue name' },
+      arguments: [REPLICA_NODE],
+      banner: 'Removing a replica of queue <queue> on node <node>...',
+    },
+    {
+      name: 'delete_replica',
+      section: 'Streams',
+      summary: 'Removes a stream replica on the given node',
+      subject: { name: 'stream', text: 'stream name' },
+      arguments: [REPLICA_NODE],
+      banner: 'Removing a replica of queue <stream> on node <node>...',
+    },
+  ],
 })
 
 export const growQueues = defineAction({
@@ -239,6 +319,25 @@ export const growQueues = defineAction({
       return isWanted && queue.state === 'running' && !replicas.includes(node)
     })
   },
+  commands: [
+    {
+      name: 'grow',
+      section: 'Queues',
+      summary: 'Grows quorum queue clusters by adding a member (replica) on the specified node for all matching queues',
+      usage: '<node> <all | even> [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
+      arguments: [
+        REPLICA_NODE,
+        {
+          name: 'all | even',
+          text: 'all matching queues, or just those whose membership count is an even number',
+          field: 'strategy',
+        },
+      ],
+      options: [...PATTERN_OPTIONS, { flags: '--errors-only', text: 'only list queues which reported an error' }],
+      banner: 'Growing <all | even> quorum queues on <node>...',
+      output: { kind: 'json' },
+    },
+  ],
 })
 
 export const shrinkQueues = defineAction({
@@ -252,6 +351,17 @@ export const shrinkQueues = defineAction({
     if (node === undefined) return NO_NODE
     return changeReplicas(place.app, 'removeReplica', node, (_, replicas) => replicas.includes(node))
   },
+  commands: [
+    {
+      name: 'shrink',
+      section: 'Queues',
+      summary: 'Shrinks quorum queue clusters by removing any members (replicas) on the given node',
+      arguments: [REPLICA_NODE],
+      options: [{ flags: '--errors-only', text: 'only list queues which reported an error' }],
+      banner: 'Shrinking quorum queues on <node>...',
+      output: { kind: 'json' },
+    },
+  ],
 })
 
 export const transferLeader = defineQueueAction({
@@ -264,6 +374,16 @@ export const transferLeader = defineQueueAction({
     const to = memberNamed(place, node)?.id
     return to === undefined ? NO_NODE : place.app.propose({ kind: 'transferLeader', uid, to })
   },
+  commands: [
+    {
+      name: 'transfer_leader',
+      section: 'Queues',
+      summary: 'Moves the leader of a replicated queue to a node with a synchronised replica',
+      usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
+      arguments: [{ name: 'node', text: 'Name of the new leader node', parse: parseNode }],
+      banner: "Transferring leadership of queue '<queue>' in vhost '{vhost}' to node <node> ...",
+    },
+  ],
 })
 
 async function changeReplica(

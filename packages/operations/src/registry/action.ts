@@ -1,23 +1,48 @@
 /**
- * An operator action is declared once, with its input schema, its permission and the node that runs it. ctl commands
- * and HTTP routes only translate arguments and results. `run-action.ts` validates the input and forwards the action.
+ * An operator action is declared once, with its input schema, its permission, the node that runs it, its HTTP route and
+ * its ctl commands. `run-action.ts` validates the input and forwards the action.
  */
 
-import type { Principal } from '@warren/broker'
+import type { Principal, RequiredPermission } from '@warren/broker'
 import type { Unavailable } from '@warren/cluster'
 import { type Failure, fail, type Log, type QueueUid, type Result, type VhostName } from '@warren/kernel'
-import { type Access, type Command, type DomainError, domainErrorText, type QueueRecord } from '@warren/model'
+import {
+  type Access,
+  type Command,
+  type DomainError,
+  domainErrorText,
+  type ExchangeRecord,
+  type Metadata,
+  type QueueRecord,
+} from '@warren/model'
 import type { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
+import type { CommandDeclaration, RouteDeclaration } from './entry-points.ts'
 
 export type Outcome<Value> = Result<Value, ActionError>
 type Returned<Value> = Outcome<Value> | Promise<Outcome<Value>>
 
-/** The requirements for an HTTP user. ctl has proved that it knows the Erlang cookie, and may run every action. */
-export interface Permission {
+/** A permission on a queue or exchange, or the permission to publish to an exchange with these routing keys. */
+export type RequiredAccess =
+  | RequiredPermission
+  | { readonly kind: 'publish'; readonly name: string; readonly routingKeys: readonly string[] }
+
+/**
+ * The requirements for an HTTP user, who also needs access to the vhost in the path. ctl has proved that it knows the
+ * Erlang cookie, and may run every action.
+ */
+export interface Permission<Input = never, Subject = never> {
   readonly tag: 'management' | 'monitoring' | 'policymaker' | 'administrator'
-  /** The permission that the user needs on the queue of a queue action. */
+  /** The permission on the queue of a queue action. */
   readonly queue?: Access
+  /** The permission on the exchange of an action that has `queueOf`. */
+  readonly exchange?: Access
+  /** The permissions on any other resources of the vhost in the path. They are checked in this order. */
+  resources?(input: Input, metadata: Metadata, subject: Subject): readonly RequiredAccess[]
+  /** Completes "permission to" in the API reference. An action with `resources` needs it. */
+  readonly text?: string
+  /** The user that the action is about. Only an administrator may name another user. */
+  user?(input: Input): string
 }
 
 /** The HTTP user on whose behalf an action runs. */
@@ -25,6 +50,7 @@ export interface ActingUser {
   readonly principal: Principal
   /** Whether the user may see nodes, and the connections of all users. */
   readonly isMonitor: boolean
+  readonly isAdministrator: boolean
   seesVhost(vhost: VhostName): boolean
   /** The reason if the HTTP API forbids this change in a definitions import. */
   refusalOf(command: Command): string | undefined
@@ -36,31 +62,40 @@ export interface ActionContext extends Place {
   readonly user?: ActingUser
 }
 
-interface Declaration<Schema extends z.ZodObject> {
+interface Declaration<Schema extends z.ZodObject, Output, Subject> {
   /** The `kind` of the query between nodes. The name, input and result of a released forwarded action are fixed. */
   readonly name: string
   readonly summary: string
   /** The input of a forwarded action is JSON and is parsed on both nodes, so its schema must not transform values. */
   readonly input: Schema
-  readonly permission: Permission
+  readonly permission: Permission<NoInfer<z.output<Schema>>, Subject>
+  readonly route?: RouteDeclaration<NoInfer<FieldOf<z.input<Schema>>>, NoInfer<FieldOf<Output>>>
+  readonly commands?: readonly CommandDeclaration<NoInfer<FieldOf<z.input<Schema>>>, NoInfer<FieldOf<Output>>>[]
+}
+
+type FieldOf<Value> = unknown extends Value ? string : keyof Value & string
+
+interface QueueSubject<Schema extends z.ZodObject, Output> extends Declaration<Schema, Output, QueueRecord> {
+  /** With this, the caller names an exchange, and the action works on the internal queue of that exchange. */
+  readonly queueOf?: (metadata: Metadata, exchange: ExchangeRecord) => Outcome<QueueRecord>
 }
 
 type NodeChoice = 'thisNode' | 'namedNode' | 'allNodes'
 
 export interface Action<Schema extends z.ZodObject, Output, On extends NodeChoice = 'thisNode'>
-  extends Declaration<Schema> {
+  extends Declaration<Schema, Output, undefined> {
   readonly runsOn: On
   run(context: ActionContext, input: z.output<Schema>): Returned<Output>
 }
 
 /** Works on one queue, which the caller has looked up. */
-interface LocalQueueAction<Schema extends z.ZodObject, Output> extends Declaration<Schema> {
+interface LocalQueueAction<Schema extends z.ZodObject, Output> extends QueueSubject<Schema, Output> {
   readonly runsOn: 'thisNode'
   run(context: ActionContext, input: z.output<Schema>, queue: QueueRecord): Returned<Output>
 }
 
 /** The queue may have been deleted, or may have another leader, by the time the action runs. */
-interface LeaderAction<Schema extends z.ZodObject, Output> extends Declaration<Schema> {
+interface LeaderAction<Schema extends z.ZodObject, Output> extends QueueSubject<Schema, Output> {
   readonly runsOn: 'queueLeader'
   run(context: ActionContext, input: z.output<Schema>, uid: QueueUid): Returned<Output>
 }
@@ -72,6 +107,24 @@ export type QueueAction<Schema extends z.ZodObject, Output> = QueueDeclaration<S
   readonly takesQueue: true
 }
 export type AnyAction = Action<z.ZodObject, unknown, NodeChoice> | QueueAction<z.ZodObject, unknown>
+
+/** An action that a route or a command can start, because the choice of its node needs no further input. */
+export type EntryAction<Schema extends z.ZodObject = z.ZodObject, Output = unknown> =
+  | Action<Schema, Output>
+  | QueueAction<Schema, Output>
+
+export function isEntryAction(action: AnyAction): action is EntryAction {
+  return action.runsOn === 'thisNode' || action.runsOn === 'queueLeader'
+}
+
+/** Whether the caller may see the connections, channels and jobs of the user. */
+export function seesUser({ user }: Pick<ActionContext, 'user'>, name: unknown): boolean {
+  return user === undefined || user.isMonitor || user.principal.name === name
+}
+
+export function seesVhost({ user }: Pick<ActionContext, 'user'>, vhost: unknown): boolean {
+  return user?.seesVhost(vhost as VhostName) ?? true // Only looked up.
+}
 
 export type ActionInput<Of extends { readonly input: z.ZodObject }> = z.input<Of['input']>
 export type ActionOutput<Of extends { run(...given: never[]): unknown }> = Extract<
@@ -96,8 +149,9 @@ export function defineQueueAction<Schema extends z.ZodObject, Output>(
  * - `rejected`: a rule or the current state forbids the action.
  * - `missing`: an object that the input names does not exist.
  * - `protected`: the object is protected from deletion.
+ * - `forbidden`: the object belongs to another user.
  */
-const REFUSAL_KINDS = ['invalid', 'rejected', 'missing', 'protected'] as const
+const REFUSAL_KINDS = ['invalid', 'rejected', 'missing', 'protected', 'forbidden'] as const
 
 export type Refusal = {
   readonly kind: (typeof REFUSAL_KINDS)[number]

@@ -12,6 +12,7 @@ function name<Name extends string>(): z.ZodType<Name, string> {
 
 export const USER = name<UserName>()
 export const VHOST = name<VhostName>()
+export const VHOSTS = z.array(VHOST).readonly()
 export const EXCHANGE = name<ExchangeName>()
 export const POLICY = name<PolicyName>()
 export const QUEUE_UID = z.number() as unknown as z.ZodType<QueueUid, number> // Only looked up.
@@ -25,4 +26,11 @@ export type JsonObject = { readonly [name: string]: Json }
 
 export function isJsonObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** How the text of an argument or a query parameter is converted for this field. */
+export function fieldType(field: z.core.SomeType | undefined): 'boolean' | 'number' | 'other' {
+  if (field instanceof z.ZodOptional || field instanceof z.ZodDefault) return fieldType(field.unwrap())
+  if (field instanceof z.ZodBoolean) return 'boolean'
+  return field instanceof z.ZodNumber ? 'number' : 'other'
 }

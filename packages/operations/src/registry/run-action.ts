@@ -32,7 +32,7 @@ export async function runAction<Schema extends z.ZodObject, Output>(
   action: Action<Schema, Output>,
   input: z.input<Schema>,
 ): Promise<Outcome<Output>> {
-  const parsed = parse(action.input, input)
+  const parsed = parseActionInput(action.input, input)
   return parsed.ok ? action.run(place, parsed.value) : parsed
 }
 
@@ -42,7 +42,7 @@ export async function runOnQueue<Schema extends z.ZodObject, Output>(
   queue: QueueRecord,
   input: z.input<Schema>,
 ): Promise<Outcome<Output>> {
-  const parsed = parse(action.input, input)
+  const parsed = parseActionInput(action.input, input)
   if (!parsed.ok) return parsed
   if (action.runsOn === 'thisNode') return action.run(place, parsed.value, queue)
   if (queue.leader === place.node.id) return action.run(place, parsed.value, queue.uid)
@@ -55,7 +55,7 @@ export async function runOnNode<Schema extends z.ZodObject, Output>(
   node: NodeId,
   input: z.input<Schema>,
 ): Promise<Outcome<Output>> {
-  const parsed = parse(action.input, input)
+  const parsed = parseActionInput(action.input, input)
   if (!parsed.ok) return parsed
   if (node === place.node.id) return action.run(place, parsed.value)
   return forward(place, node, { kind: action.name, ...parsed.value })
@@ -111,7 +111,10 @@ export async function answerQuery(place: Place, actions: readonly AnyAction[], q
   return (outcome.ok ? (outcome.value ?? null) : { actionError: outcome.error }) as Json
 }
 
-function parse<Schema extends z.ZodObject>(schema: Schema, input: unknown): Outcome<z.output<Schema>> {
+export function parseActionInput<Schema extends z.ZodObject>(
+  schema: Schema,
+  input: unknown,
+): Outcome<z.output<Schema>> {
   const parsed = schema.safeParse(input)
   if (parsed.success) return ok(parsed.data)
   const [issue] = parsed.error.issues
@@ -119,7 +122,7 @@ function parse<Schema extends z.ZodObject>(schema: Schema, input: unknown): Outc
 }
 
 function demand<Schema extends z.ZodObject>(schema: Schema, query: unknown): z.output<Schema> {
-  const parsed = parse(schema, query)
+  const parsed = parseActionInput(schema, query)
   if (parsed.ok) return parsed.value
   throw new Error(actionErrorText(parsed.error))
 }

@@ -1,12 +1,12 @@
 /** The lag of consumer groups, and moving or deleting their offsets. A stored offset of a stream client counts as a group. */
 import type { GroupFacts, GroupReply, GroupRequest, OffsetSpec } from '@warren/broker'
-import { type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { type NodeId, ok, type QueueUid, type VhostName } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { type ActionContext, defineAction, type Outcome, type Permission, refusal } from '../registry/action.ts'
 import { VHOST } from '../registry/fields.ts'
-import { allOf, type Needed, partitionRecords, permitted, streamsNamed } from './partitions.ts'
+import { allOf, partitionRecords, streamRecords, streamsNamed } from './partitions.ts'
 import { askStream } from './stream-access.ts'
 
 export type GroupLag = {
@@ -30,11 +30,21 @@ export type GroupLag = {
 const LIST_WAIT_MS = 5_000
 const GROUP = z.string().min(1).max(1_000)
 const GROUP_OF_STREAM = { vhost: VHOST, stream: z.string(), group: GROUP }
+const TO_CHANGE_GROUP: Permission<{ readonly vhost: VhostName; readonly stream: string }, undefined> = {
+  tag: 'management',
+  resources: ({ vhost, stream }, metadata) =>
+    (streamRecords(metadata, vhost, stream) ?? []).map(({ name }) => ({ access: 'read', kind: 'queue', name })),
+  text: 'read the stream or its partitions',
+}
 
 export const listStreamGroups = defineAction({
   name: 'listStreamGroups',
   summary: 'List the consumer groups of streams, with their offsets, lag and members in each partition',
-  input: z.object({ vhost: VHOST.optional(), stream: z.string().optional(), group: GROUP.optional() }),
+  input: z.object({
+    vhost: VHOST.optional(),
+    stream: z.string().optional(),
+    group: GROUP.optional().describe('Only this group'),
+  }),
   permission: { tag: 'management' },
   runsOn: 'thisNode',
   async run(context, { vhost, stream, group }) {
@@ -56,6 +66,54 @@ export const listStreamGroups = defineAction({
         : allOf(await Promise.all(lagsOf(context, streams.value)))
     return lags.ok ? ok(lags.value.flat().filter((lag) => group === undefined || lag.group === group)) : lags
   },
+  route: {
+    at: 'GET /stream-groups /stream-groups/:vhost /stream-groups/:vhost/:name',
+    section: 'Streams',
+    parameters: { name: 'stream' },
+    responds: 'json',
+  },
+  commands: [
+    {
+      name: 'list_stream_lag',
+      section: 'Streams',
+      summary: 'Lists the offset and lag of each consumer group and stored offset, for each partition',
+      usage: '[<stream>] [--group <group>] [--vhost <vhost>]',
+      arguments: [{ name: 'stream', text: 'name of a stream or a super stream', isOptional: true }],
+      options: [{ flags: '--group <group>', text: 'only this group' }],
+      banner: 'Listing the lag of stream consumers in vhost {vhost} ...',
+      output: { kind: 'list', preset: 'stream group offset lag lag_seconds missed members' },
+      catchesUp: true,
+    },
+    {
+      name: 'list_stream_consumer_groups',
+      section: 'Streams',
+      summary: 'Lists the groups that have consumers in a virtual host',
+      banner: 'Listing stream consumer groups ...',
+      output: {
+        kind: 'list',
+        preset: 'stream reference partition_index consumers',
+        columns: 'stream reference partition_index consumers',
+      },
+      catchesUp: true,
+    },
+    {
+      name: 'list_stream_group_consumers',
+      section: 'Streams',
+      summary: 'Lists the consumers of a group',
+      usage: '--stream <stream> --reference <reference> [--vhost <vhost>]',
+      options: [
+        { flags: '--stream <stream>', text: 'stream name' },
+        { flags: '--reference <reference>', text: 'name of a consumer group or a stored offset', field: 'group' },
+      ],
+      banner: 'Listing group consumers ...',
+      output: {
+        kind: 'list',
+        preset: 'subscription_id connection_name state',
+        columns: 'subscription_id connection_name state',
+      },
+      catchesUp: true,
+    },
+  ],
 })
 
 /** Omits the streams that do not respond in time. */
@@ -125,7 +183,7 @@ export const rewindStreamGroup = defineAction({
       error: 'must be first, next, an offset, or a time such as 2026-01-31T12:00:00Z',
     }),
   }),
-  permission: { tag: 'management' },
+  permission: TO_CHANGE_GROUP,
   runsOn: 'thisNode',
   async run(context, { to, ...named }) {
     const streams = await streamsOfGroup(context, named)
@@ -144,6 +202,33 @@ export const rewindStreamGroup = defineAction({
     }
     return ok(moved)
   },
+  route: {
+    at: 'POST /stream-groups/:vhost/:name/:group/rewind',
+    section: 'Streams',
+    parameters: { name: 'stream' },
+    responds: 'json',
+  },
+  commands: [
+    {
+      name: 'rewind_stream_group',
+      section: 'Streams',
+      summary: 'Sets where a consumer group continues, and lists the next offset in each partition',
+      usage: '<stream> <group> <position> [--vhost <vhost>]',
+      arguments: [
+        { name: 'stream', text: 'name of a stream or a super stream' },
+        { name: 'group', text: 'name of a consumer group or a stored offset' },
+        {
+          name: 'position',
+          text: 'first, next, the next offset to deliver, or an ISO 8601 time',
+          field: 'to',
+          parse: (to) => ok(/^\d+$/.test(to) ? Number(to) : to),
+        },
+      ],
+      banner: 'Rewinding group <group> of <stream> to <position> ...',
+      output: { kind: 'list', preset: 'stream offset' },
+      refusesUnknownOptions: true,
+    },
+  ],
 })
 
 function offsetSpec(to: string | number): OffsetSpec {
@@ -155,7 +240,7 @@ export const deleteStreamGroup = defineAction({
   name: 'deleteStreamGroup',
   summary: 'Delete the stored offsets of a consumer group that has no members',
   input: z.object(GROUP_OF_STREAM),
-  permission: { tag: 'management' },
+  permission: TO_CHANGE_GROUP,
   runsOn: 'thisNode',
   async run(context, named) {
     const streams = await streamsOfGroup(context, named)
@@ -167,13 +252,27 @@ export const deleteStreamGroup = defineAction({
     }
     return ok(undefined)
   },
+  route: { at: 'DELETE /stream-groups/:vhost/:name/:group', section: 'Streams', parameters: { name: 'stream' } },
+  commands: [
+    {
+      name: 'delete_stream_group',
+      section: 'Streams',
+      summary: 'Deletes the stored offsets of a consumer group that has no members',
+      usage: '<stream> <group> [--vhost <vhost>]',
+      arguments: [
+        { name: 'stream', text: 'name of a stream or a super stream' },
+        { name: 'group', text: 'name of a consumer group or a stored offset' },
+      ],
+      banner: 'Deleting group <group> of <stream> ...',
+    },
+  ],
 })
 
 export const activateStreamConsumer = defineAction({
   name: 'activateStreamConsumer',
   summary: "Deactivate a group's active consumer, and choose and activate one again",
   input: z.object(GROUP_OF_STREAM),
-  permission: { tag: 'management' },
+  permission: TO_CHANGE_GROUP,
   runsOn: 'thisNode',
   async run(context, named) {
     const streams = await streamsOfGroup(context, named)
@@ -217,12 +316,6 @@ async function streamsOfGroup(
 ): Promise<Outcome<readonly QueueRecord[]>> {
   const streams = streamsNamed(context, vhost, stream)
   if (!streams.ok) return streams
-  const allowed = await permitted(
-    context,
-    vhost,
-    streams.value.map(({ name }): Needed => ['read', 'queue', name]),
-  )
-  if (!allowed.ok) return allowed
   const known = allOf(
     await Promise.all(streams.value.map((record) => ask(context, record, { kind: 'position', group }))),
   )

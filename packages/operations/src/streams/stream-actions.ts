@@ -32,6 +32,17 @@ export const streamStatus = defineQueueAction({
       replicas: status.replicas.map((replica) => replicaJson(replica, status, membersOf(place))),
     })
   },
+  route: { at: 'GET /queues/:vhost/:name/stream', section: 'Streams', responds: 'json' },
+  commands: [
+    {
+      name: 'stream_status',
+      section: 'Streams',
+      summary: 'Displays the replicas of a stream and their offsets',
+      subject: { name: 'stream', text: 'stream name' },
+      banner: 'Status of stream <stream> on node {node} ...',
+      output: { kind: 'json' },
+    },
+  ],
 })
 
 /** The numbers are null for a replica that the leader is not connected to. */
@@ -66,6 +77,22 @@ export const streamTracking = defineQueueAction({
     const writers = [...found.value.sequences].filter(([name]) => !name.startsWith(INTERNAL_PUBLISHERS.salvage))
     return ok({ offsets: [...found.value.offsets], writers })
   },
+  commands: [
+    {
+      name: 'list_stream_tracking',
+      section: 'Streams',
+      summary: 'Lists the stored offsets and publisher sequences of a stream',
+      usage: '[--vhost <vhost>] <stream> [--all | --offset | --writer]',
+      subject: { name: 'stream', text: 'stream name' },
+      options: [
+        { flags: '--all', text: 'list both (default)' },
+        { flags: '--offset', text: 'list stored offsets' },
+        { flags: '--writer', text: 'list the sequences of named publishers' },
+      ],
+      banner: 'Listing tracking information for stream <stream> ...',
+      output: { kind: 'list', preset: 'type name tracking_value' },
+    },
+  ],
 })
 
 /** Needs the configure permission, because no publisher can lower a sequence, and doing so can admit duplicates. */
@@ -88,6 +115,17 @@ export const resetStreamPublisher = defineQueueAction({
     const deletion = { kind: 'sequence', name: publisher, value: undefined } as const
     return askStream<void>(place, queue, (stream, done) => stream.track([deletion], done))
   },
+  route: { at: 'POST /queues/:vhost/:name/reset-publisher', section: 'Streams' },
+  commands: [
+    {
+      name: 'reset_stream_publisher',
+      section: 'Streams',
+      summary: "Deletes a named publisher's stored sequence, so that the stream accepts lower publishing ids again",
+      subject: { name: 'stream', text: 'stream name' },
+      arguments: [{ name: 'publisher', text: 'publisher name, as shown by list_stream_tracking --writer' }],
+      banner: 'Resetting publisher <publisher> of stream <stream> in vhost {vhost} ...',
+    },
+  ],
 })
 
 export const truncateStream = defineQueueAction({
@@ -110,6 +148,23 @@ export const truncateStream = defineQueueAction({
     const removed = await askStream<number>(place, queue, (stream, done) => stream.truncate(first.value, done))
     return removed.ok ? ok({ messages: removed.value, first_offset: first.value }) : removed
   },
+  route: { at: 'POST /queues/:vhost/:name/truncate', section: 'Streams', responds: 'json' },
+  commands: [
+    {
+      name: 'truncate_stream',
+      section: 'Streams',
+      summary: 'Deletes the messages of a stream that precede an offset or a time. purge_queue deletes all',
+      usage: '[--vhost <vhost>] <stream> (--offset <offset> | --time <time>)',
+      subject: { name: 'stream', text: 'stream name' },
+      options: [
+        { flags: '--offset <offset>', text: 'the first offset to keep', isNumber: true },
+        { flags: '--time <time>', text: 'keep the messages written from this ISO 8601 time on' },
+      ],
+      banner: 'Truncating stream <stream> in vhost {vhost} ...',
+      output: { kind: 'json', text: 'Messages deleted: {value.messages}. First offset: {value.first_offset}.' },
+      refusesUnknownOptions: true,
+    },
+  ],
 })
 
 export const compactStream = defineQueueAction({
@@ -119,4 +174,14 @@ export const compactStream = defineQueueAction({
   permission: { tag: 'management', queue: 'configure' },
   runsOn: 'thisNode',
   run: (place, _input, queue) => askStream<void>(place, queue, (stream, done) => stream.compact(done)),
+  route: { at: 'POST /queues/:vhost/:name/compact', section: 'Streams' },
+  commands: [
+    {
+      name: 'compact_stream',
+      section: 'Streams',
+      summary: "Compacts a stream that has a compaction key now, on its leader's node",
+      subject: { name: 'stream', text: 'stream name' },
+      banner: 'Compacting stream <stream> in vhost {vhost} ...',
+    },
+  ],
 })

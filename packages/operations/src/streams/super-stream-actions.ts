@@ -13,16 +13,17 @@ import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostNam
 import { type Command, PARTITIONS_AFTER_ARGUMENT, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { logDeletedQueues } from '../node/deleted-queues.ts'
-import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
-import { EXCHANGE, JSON_OBJECT, QUEUE_UID, VHOST } from '../registry/fields.ts'
+import { type ActionContext, defineAction, type Outcome, type RequiredAccess, refusal } from '../registry/action.ts'
+import { EXCHANGE, JSON_OBJECT, QUEUE_UID, VHOST, VHOSTS } from '../registry/fields.ts'
 import { proposeAll, runOnAllNodes } from '../registry/run-action.ts'
 import { extendGroups } from './group-actions.ts'
-import { allOf, type Needed, partitionRecords, permitted } from './partitions.ts'
+import { allOf, partitionRecords } from './partitions.ts'
 import { askStream } from './stream-access.ts'
 
 const PARTITIONS_DEFAULT = 3
 const COUNT = z.int().min(1).max(PARTITIONS_MAX)
 const SUPER_STREAM = { vhost: VHOST, name: EXCHANGE }
+const TO_CREATE_PARTITIONS = 'configure and read the exchange, and configure and write its partitions'
 
 interface SuperStream {
   readonly vhost: VhostName
@@ -38,12 +39,16 @@ export const addSuperStream = defineAction({
     binding_keys: z.array(z.string().min(1)).min(1).max(PARTITIONS_MAX).optional(),
     arguments: JSON_OBJECT.optional(),
   }),
-  permission: { tag: 'management' },
+  permission: {
+    tag: 'management',
+    resources: (input) => toCreatePartitions(input.name, bindingKeysOf(input)),
+    text: TO_CREATE_PARTITIONS,
+  },
   runsOn: 'thisNode',
   async run(context, { partitions, binding_keys: bindingKeys, arguments: given = {}, ...superStream }) {
     if (partitions !== undefined && bindingKeys !== undefined)
       return refusal('invalid', 'give either partitions or binding keys')
-    const keys = bindingKeys ?? numberedKeys(0, partitions ?? PARTITIONS_DEFAULT)
+    const keys = bindingKeysOf({ partitions, binding_keys: bindingKeys })
     if (new Set(keys).size < keys.length) return refusal('invalid', 'the binding keys must differ')
     const streamArguments = [
       { name: 'x-queue-type', value: longstr('stream') },
@@ -51,6 +56,33 @@ export const addSuperStream = defineAction({
     ]
     return createPartitions(context, superStream, keys, streamArguments, createSuperStream)
   },
+  commands: [
+    {
+      name: 'add_super_stream',
+      section: 'Streams',
+      summary: 'Creates a super stream: an exchange, its partitions and their bindings',
+      usage: '<super-stream> [--vhost <vhost>] [--partitions <partitions> | --binding-keys <keys>] [<option> ...]',
+      arguments: [{ name: 'super-stream', text: 'super stream name', field: 'name' }],
+      options: [
+        { flags: '--partitions <partitions>', text: 'number of partitions (default 3)', isNumber: true },
+        {
+          flags: '--binding-keys <keys>',
+          text: 'comma-separated binding keys, one for each partition',
+          field: 'binding_keys',
+          parse: (text) => ok(text.split(',').map((key) => key.trim())),
+        },
+        { flags: '--max-length-bytes <size>', text: 'maximum size of each partition, such as 20gb' },
+        { flags: '--max-age <age>', text: 'maximum age of messages, such as PT10M30S, P5DT8H or 7D' },
+        { flags: '--stream-max-segment-size-bytes <size>', text: 'size of the segment files, such as 500mb' },
+        { flags: '--leader-locator <locator>', text: 'balanced (default) or client-local' },
+        { flags: '--initial-cluster-size <size>', text: 'number of replicas of each partition', isNumber: true },
+        { flags: '--compaction-key <header>', text: 'keep only the latest message for each value of this header' },
+      ],
+      banner: 'Adding a super stream ...',
+      output: { kind: 'text', text: 'Super stream <super-stream> has been created\n' },
+      refusesEmpty: 'super stream name',
+    },
+  ],
 })
 
 /** The result is the partitions that were deleted. */
@@ -58,15 +90,23 @@ export const deleteSuperStream = defineAction({
   name: 'deleteSuperStream',
   summary: 'Delete a super stream and its partitions',
   input: z.object(SUPER_STREAM),
-  permission: { tag: 'management' },
+  permission: {
+    tag: 'management',
+    resources({ vhost, name }, metadata) {
+      const partitions = partitionRecords(metadata, vhost, name)
+      if (partitions === undefined) return []
+      const onPartitions = partitions.map(
+        ({ name: queue }) => ({ access: 'configure', kind: 'queue', name: queue }) as const,
+      )
+      return [{ access: 'configure', kind: 'exchange', name }, ...onPartitions]
+    },
+    text: 'configure the exchange and its partitions',
+  },
   runsOn: 'thisNode',
   async run(context, superStream) {
     const { vhost, name } = superStream
     const partitions = partitionsOf(context, superStream)
     if (!partitions.ok) return partitions
-    const needed = partitions.value.map((record): Needed => ['configure', 'queue', record.name])
-    const allowed = await permitted(context, vhost, [['configure', 'exchange', name], ...needed])
-    if (!allowed.ok) return allowed
     const outcome = await proposeAll(context, [
       ...partitions.value.map(
         ({ name: queue, uid }): Command => ({ kind: 'deleteQueue', vhost, name: queue, uid, force: false }),
@@ -77,6 +117,18 @@ export const deleteSuperStream = defineAction({
     logDeletedQueues(context.log, 'super stream deleted', deleted)
     return outcome.ok ? ok(deleted) : outcome
   },
+  commands: [
+    {
+      name: 'delete_super_stream',
+      section: 'Streams',
+      summary: 'Deletes a super stream with its partitions and their messages',
+      usage: '<super-stream> [--vhost <vhost>]',
+      arguments: [{ name: 'super-stream', text: 'super stream name', field: 'name' }],
+      banner: 'Deleting a super stream ...',
+      output: { kind: 'text', text: 'Super stream <super-stream> has been deleted\n' },
+      refusesEmpty: 'super stream name',
+    },
+  ],
 })
 
 /**
@@ -88,7 +140,14 @@ export const addPartitions = defineAction({
   summary:
     'Raise the number of partitions of a super stream to a multiple, keeping the order per key for consumer groups',
   input: z.object({ ...SUPER_STREAM, partitions: COUNT }),
-  permission: { tag: 'management' },
+  permission: {
+    tag: 'management',
+    resources({ vhost, name, partitions: total }, metadata) {
+      const existing = partitionRecords(metadata, vhost, name)
+      return existing === undefined ? [] : toCreatePartitions(name, numberedKeys(existing.length, total))
+    },
+    text: TO_CREATE_PARTITIONS,
+  },
   runsOn: 'thisNode',
   async run(context, { partitions: total, ...superStream }) {
     const found = partitionsOf(context, superStream)
@@ -122,6 +181,21 @@ export const addPartitions = defineAction({
     const extended = recorded.ok ? await extendGroups(context, existing, added) : recorded
     return extended.ok ? recorded : extended
   },
+  route: { at: 'POST /stream/super-streams/:vhost/:name/partitions', section: 'Streams' },
+  commands: [
+    {
+      name: 'grow_super_stream',
+      section: 'Streams',
+      summary: 'Adds partitions to a super stream while its clients run',
+      usage: '<super-stream> <partitions> [--vhost <vhost>]',
+      arguments: [
+        { name: 'super-stream', text: 'super stream name', field: 'name' },
+        { name: 'partitions', text: 'the new total, a multiple of the current one' },
+      ],
+      banner: 'Growing super stream <super-stream> to <partitions> partitions ...',
+      refusesEmpty: 'super stream name',
+    },
+  ],
 })
 
 /** Part of `addPartitions`. */
@@ -172,16 +246,6 @@ async function createPartitions(
 ): Promise<Outcome<void>> {
   const { app, node, user } = context
   const partitions = keys.map((bindingKey) => ({ name: partitionName(name, bindingKey), bindingKey }))
-  const needed = partitions.flatMap(({ name: queue }): Needed[] => [
-    ['configure', 'queue', queue],
-    ['write', 'queue', queue],
-  ])
-  const allowed = await permitted(context, vhost, [
-    ['configure', 'exchange', name],
-    ['read', 'exchange', name],
-    ...needed,
-  ])
-  if (!allowed.ok) return allowed
   const outcome = await create(
     { nodeId: node.id, timers: app.timers, metadata: () => app.metadata, propose: (command) => app.propose(command) },
     { vhost, exchange: name, partitions, streamArguments, user: user?.principal.name },
@@ -208,6 +272,21 @@ function partitionsOf({ app, user }: ActionContext, { vhost, name }: SuperStream
   return records === undefined ? refusal('missing', `no super stream '${name}' in vhost '${vhost}'`) : ok(records)
 }
 
+function toCreatePartitions(name: string, keys: readonly string[]): readonly RequiredAccess[] {
+  const onPartitions = keys.flatMap((key): RequiredAccess[] => [
+    { access: 'configure', kind: 'queue', name: partitionName(name, key) },
+    { access: 'write', kind: 'queue', name: partitionName(name, key) },
+  ])
+  return [{ access: 'configure', kind: 'exchange', name }, { access: 'read', kind: 'exchange', name }, ...onPartitions]
+}
+
+function bindingKeysOf(input: {
+  partitions?: number | undefined
+  binding_keys?: string[] | undefined
+}): readonly string[] {
+  return input.binding_keys ?? numberedKeys(0, input.partitions ?? PARTITIONS_DEFAULT)
+}
+
 function partitionName(superStream: string, key: string): QueueName {
   return `${superStream}-${key}` as QueueName // Validated with its declaration.
 }
@@ -215,3 +294,22 @@ function partitionName(superStream: string, key: string): QueueName {
 function numberedKeys(from: number, to: number): readonly string[] {
   return Array.from({ length: to - from }, (_, index) => String(from + index))
 }
+
+export const listSuperStreams = defineAction({
+  name: 'listSuperStreams',
+  summary: 'List super streams',
+  input: z.object({ vhosts: VHOSTS }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  run({ app: { metadata } }, { vhosts }) {
+    const found = vhosts.toSorted().flatMap((vhost) => {
+      const names = Array.from(metadata.exchanges(vhost), ({ name }) => name).sort()
+      return names.flatMap((name) => {
+        const partitions = metadata.router.partitionsOf(vhost, name)?.map((partition) => partition.name)
+        return partitions === undefined ? [] : [{ vhost, name, partitions }]
+      })
+    })
+    return ok(found)
+  },
+  route: { at: 'GET /stream/super-streams /stream/super-streams/:vhost', section: 'Streams', responds: 'json' },
+})

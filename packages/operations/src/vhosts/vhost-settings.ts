@@ -20,6 +20,7 @@ import { z } from 'zod'
 import type { DeletedQueue } from '../node/deleted-queues.ts'
 import type { AppControl, NodeSettings } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { type Parsed, parseName } from '../registry/entry-points.ts'
 import { NO_INPUT, STRINGS, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
 
@@ -97,6 +98,16 @@ export function vhostSettingCommand<Name extends Setting>(
 }
 
 const QUEUE_TYPE = z.custom<QueueType>(isQueueType, 'expected a queue type').optional()
+const METADATA_OPTIONS = [
+  {
+    flags: '--default-queue-type <type>',
+    text: 'type of queues that are declared without one: classic, quorum or stream',
+    parse: parseQueueType,
+  },
+  { flags: '-d, --description <description>', text: 'description of the virtual host' },
+  { flags: '--tags <tags>', text: 'comma-separated list of tags', parse: parseTags },
+] as const
+const VHOST_ARGUMENT = { name: 'vhost', text: 'Name of the virtual host', field: 'name' } as const
 
 export const addVhost = defineAction({
   name: 'addVhost',
@@ -111,6 +122,20 @@ export const addVhost = defineAction({
       defaultQueueType === undefined ? [] : [vhostSettingCommand(vhost.name, 'defaultQueueType', defaultQueueType)]
     return proposeAll(place, [{ kind: 'addVhost', ...vhost }, ...typed])
   },
+  commands: [
+    {
+      name: 'add_vhost',
+      section: 'Virtual hosts',
+      summary: 'Creates a virtual host',
+      usage:
+        '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum|stream>]',
+      arguments: [{ name: 'vhost', text: 'Name of the virtual host', field: 'name', parse: parseName('vhost') }],
+      options: METADATA_OPTIONS,
+      fixed: { description: '', tags: [] },
+      banner: 'Adding vhost "<vhost>" ...',
+      refusesEmpty: 'vhost',
+    },
+  ],
 })
 
 /** An omitted field keeps its value. */
@@ -142,6 +167,79 @@ export const updateVhost = defineAction({
     }
     return proposeAll(place, commands)
   },
+  commands: [
+    {
+      name: 'update_vhost_metadata',
+      section: 'Virtual hosts',
+      summary: 'Updates the description, tags, default queue type or deletion protection of a virtual host',
+      usage:
+        '<vhost> [--description <description>] [--tags "<tag1>,<tag2>,<...>"] [--default-queue-type <classic|quorum|stream>] [--protected-from-deletion[=<true|false>]]',
+      arguments: [VHOST_ARGUMENT],
+      options: [
+        ...METADATA_OPTIONS,
+        {
+          flags: '--protected-from-deletion [true|false]',
+          text: 'whether deleting the virtual host is refused',
+          field: 'isProtected',
+          parse: parseProtection,
+        },
+      ],
+      banner: 'Updating metadata of vhost "<vhost>" ...',
+      refusesEmpty: 'vhost',
+    },
+    {
+      name: 'set_vhost_tags',
+      section: 'Virtual hosts',
+      summary: 'Sets virtual host tags',
+      usage: '<vhost> <tag> [...]',
+      arguments: [
+        VHOST_ARGUMENT,
+        {
+          name: 'tag',
+          text: 'Tags that replace all existing tags; omit them to clear the tags',
+          isOptional: true,
+          isVariadic: true,
+          field: 'tags',
+        },
+      ],
+      banner: 'Setting tags for virtual host "<vhost>" to [<tag>] ...',
+    },
+    {
+      name: 'enable_vhost_deletion_protection',
+      section: 'Virtual hosts',
+      summary: 'Protects a virtual host from deletion',
+      arguments: [VHOST_ARGUMENT],
+      fixed: { isProtected: true },
+      banner: 'Protecting virtual host "<vhost>" from removal by updating its metadata...',
+    },
+    {
+      name: 'disable_vhost_deletion_protection',
+      section: 'Virtual hosts',
+      summary: 'Removes the deletion protection of a virtual host',
+      arguments: [VHOST_ARGUMENT],
+      fixed: { isProtected: false },
+      banner: 'Removing deletion protection from virtual host "<vhost>" by updating its metadata...',
+    },
+    {
+      name: 'trace_on',
+      section: 'Virtual hosts',
+      summary:
+        'Enables the firehose tracer on all nodes: copies published and delivered messages to amq.rabbitmq.trace',
+      usage: '[--vhost <vhost>]',
+      fixed: { isTraced: true },
+      banner: 'Starting tracing for vhost "{vhost}" ...',
+      output: { kind: 'text', text: 'Trace enabled for vhost {vhost}' },
+    },
+    {
+      name: 'trace_off',
+      section: 'Virtual hosts',
+      summary: 'Disables the firehose tracer',
+      usage: '[--vhost <vhost>]',
+      fixed: { isTraced: false },
+      banner: 'Stopping tracing for vhost "{vhost}" ...',
+      output: { kind: 'text', text: 'Trace disabled for vhost {vhost}' },
+    },
+  ],
 })
 
 /** The result is the queues that were deleted. Every node logs them. */
@@ -161,6 +259,15 @@ export const deleteVhost = defineAction({
     const outcome = await app.propose({ kind: 'deleteVhost', name })
     return outcome.ok ? ok(queues) : outcome
   },
+  commands: [
+    {
+      name: 'delete_vhost',
+      section: 'Virtual hosts',
+      summary: 'Deletes a virtual host and everything in it',
+      arguments: [VHOST_ARGUMENT],
+      banner: 'Deleting vhost "<vhost>" ...',
+    },
+  ],
 })
 
 /** Enables `amq.rabbitmq.event` for the whole cluster (RabbitMQ: the plugin `rabbitmq_event_exchange`). */
@@ -215,3 +322,21 @@ export const disableEventExchange = defineAction({
     )
   },
 })
+
+function parseTags(text: string): Parsed {
+  const tags = text.split(',').map((tag) => tag.trim())
+  return ok(tags.filter((tag) => tag !== ''))
+}
+
+function parseQueueType(type: string): Parsed {
+  if (isQueueType(type)) return ok(type)
+  return fail({
+    kind: 'invalid',
+    text: `${type} is not a supported default queue type. Try one of classic, quorum, stream.`,
+  })
+}
+
+function parseProtection(text: string): Parsed {
+  if (text === 'true' || text === 'false') return ok(text === 'true')
+  return fail({ kind: 'invalid', text: '--protected-from-deletion must be true or false' })
+}

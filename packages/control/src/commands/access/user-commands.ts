@@ -1,17 +1,15 @@
 /** The commands on users: their passwords, permissions and authentication attempts. */
 import {
   type ActionError,
-  addUser,
   clearPermissions,
   clearTopicPermissions,
-  deleteUser,
   loginRows,
   runAction,
   setPermissions,
   setTopicPermissions,
   updateUser,
 } from '@warren/operations'
-import type { ControlReply, ControlRequest } from '@warren/rpc'
+import type { ControlReply } from '@warren/rpc'
 import { actionCommand } from '../../adapter/action-command.ts'
 import {
   type AppContext,
@@ -21,7 +19,6 @@ import {
   done,
   exactArguments,
   nameArgument,
-  vhostOption,
 } from '../../adapter/command.ts'
 import {
   changeRefused,
@@ -39,50 +36,15 @@ export const USER_COMMANDS: ControlCommandTable = {
   list_node_auth_attempt_stats: { needs: 'running', arguments: 0, run: listLogins },
   reset_node_auth_attempt_metrics: { needs: 'running', arguments: 0, run: forgetLogins },
   hash_password: { needs: 'anything', arguments: 1, run: hashPassword },
-  add_user: actionCommand(addUser, {
-    arguments: 2,
-    input: (context, _name, password) => ({ name: userName(context), password, tags: [] }),
-  }),
-  delete_user: actionCommand(deleteUser, { arguments: 1, input: (context) => ({ name: userName(context) }) }),
-  change_password: actionCommand(updateUser, {
-    arguments: 2,
-    input: (context, _name, password) => ({ name: userName(context), password }),
-  }),
   clear_password: actionCommand(updateUser, {
-    arguments: 1,
-    input: (context) => ({ name: userName(context), passwordHash: '' }),
     refused: (error) => (error.kind === 'noSuchUser' ? noSuchUserTerm(error.user) : undefined),
   }),
   authenticate_user: { needs: 'running', arguments: 2, run: authenticateUser },
-  set_user_tags: actionCommand(updateUser, {
-    arguments: undefined,
-    input: (context, _name, ...tags) => ({ name: userName(context), tags }),
-  }),
-  set_permissions: actionCommand(setPermissions, {
-    arguments: 4,
-    input: ({ request }, _user, configure, write, read) => ({ ...subject(request), configure, write, read }),
-    refused: permissionRefused,
-  }),
+  set_permissions: actionCommand(setPermissions, { refused: permissionRefused }),
   set_permissions_globally: { needs: 'running', run: setPermissionsGlobally },
-  clear_permissions: actionCommand(clearPermissions, {
-    arguments: 1,
-    input: ({ request }) => subject(request),
-    refused: permissionRefused,
-  }),
-  set_topic_permissions: actionCommand(setTopicPermissions, {
-    arguments: 4,
-    input: ({ request }, _user, _exchange, write, read) => ({ ...topicSubject(request), write, read }),
-    refused: permissionRefused,
-  }),
-  clear_topic_permissions: actionCommand(clearTopicPermissions, {
-    arguments: undefined,
-    input({ request }) {
-      const hasExchange = request.arguments.length > 1
-      exactArguments(request, hasExchange ? 2 : 1)
-      return hasExchange ? topicSubject(request) : subject(request)
-    },
-    refused: permissionRefused,
-  }),
+  clear_permissions: actionCommand(clearPermissions, { refused: permissionRefused }),
+  set_topic_permissions: actionCommand(setTopicPermissions, { refused: permissionRefused }),
+  clear_topic_permissions: actionCommand(clearTopicPermissions, { refused: permissionRefused }),
 }
 
 async function authenticateUser({ app }: AppContext, name: string, password: string): Promise<ControlReply> {
@@ -91,10 +53,6 @@ async function authenticateUser({ app }: AppContext, name: string, password: str
   await app.barrier()
   const login = await app.login({ user: name, password }, LOOPBACK)
   return login.ok ? DONE : notAuthenticated(name)
-}
-
-function userName({ request }: AppContext): string {
-  return nameArgument(request, 0, 'user')
 }
 
 /** By protocol; user names are not recorded. */
@@ -115,20 +73,12 @@ async function hashPassword({ node }: CommandContext, password: string): Promise
 /** A vhost that is deleted meanwhile is skipped. */
 async function setPermissionsGlobally(context: AppContext): Promise<ControlReply> {
   const [, configure = '', write = '', read = ''] = exactArguments(context.request, 4)
-  const { user } = subject(context.request)
+  const user = nameArgument(context.request, 0, 'user')
   for (const { name: vhost } of [...context.app.metadata.vhosts()]) {
     const outcome = await runAction(context, setPermissions, { user, vhost, configure, write, read })
     if (!outcome.ok && outcome.error.kind !== 'noSuchVhost') return permissionRefused(outcome.error)
   }
   return DONE
-}
-
-function subject(request: ControlRequest): { readonly user: string; readonly vhost: string } {
-  return { user: nameArgument(request, 0, 'user'), vhost: vhostOption(request) }
-}
-
-function topicSubject(request: ControlRequest): ReturnType<typeof subject> & { readonly exchange: string } {
-  return { ...subject(request), exchange: nameArgument(request, 1, 'exchange') }
 }
 
 /** RabbitMQ's permission commands do not quote the name. */

@@ -11,7 +11,6 @@ import {
   memberNamed,
   type NodeSnapshot,
   runOnNode,
-  setClusterName,
   snapshotsOf,
   takeCookieStep,
   watchRemoval,
@@ -44,10 +43,8 @@ import { forgetFromOffline, onlineWithOfflineFlag } from './lifecycle-commands.t
 
 export const CLUSTER_COMMANDS: ControlCommandTable = {
   cluster_status: { needs: 'running', arguments: 0, run: clusterStatus },
-  set_cluster_name: actionCommand(setClusterName, { arguments: 1, input: (_, name) => ({ name }) }),
   enable_feature_flag: actionCommand(enableFeatureFlag, {
-    arguments: 1,
-    input(_, name) {
+    input(_, { name }) {
       if (name === '') throw new CommandRefusal(badArgument('feature_flag cannot be an empty string.'))
       return { name }
     },

@@ -4,13 +4,12 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type ActionInput, definitionDocument, importDocument, parseDefinitions } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { actionCommand, warningsReply } from '../../adapter/action-command.ts'
-import { type AppContext, CommandRefusal, type ControlCommandTable, DONE } from '../../adapter/command.ts'
+import { type AppContext, argument, CommandRefusal, type ControlCommandTable, DONE } from '../../adapter/command.ts'
 import { EXIT_BAD_DATA, refused } from '../../adapter/failures.ts'
 
 export const DEFINITION_COMMANDS: ControlCommandTable = {
   export_definitions: { needs: 'running', run: exportDefinitions },
   import_definitions: actionCommand(importDocument, {
-    arguments: 1,
     input: documentArgument,
     reply: warningsReply,
     refused: (error) => (error.kind === 'rejected' ? refused(error.text, EXIT_BAD_DATA) : undefined),
@@ -36,8 +35,8 @@ async function exportDefinitions({ app, node, emitRow }: AppContext): Promise<Co
 }
 
 /** A whole file, or one part of a large one. */
-function documentArgument(_: AppContext, text: string): ActionInput<typeof importDocument> {
-  const document = parseDefinitions(text)
+function documentArgument({ request }: AppContext): ActionInput<typeof importDocument> {
+  const document = parseDefinitions(argument(request, 0))
   if (document.ok) return { document: document.value }
   throw new CommandRefusal(refused(`Failed to deserialise input (format: JSON): ${document.error}`, EXIT_BAD_DATA))
 }

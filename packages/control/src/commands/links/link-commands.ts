@@ -10,7 +10,6 @@ import {
   runOnAllNodes,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { SHOVEL } from '@warren/shovel'
 import { actionCommand } from '../../adapter/action-command.ts'
 import { type AppContext, type ControlCommandTable, DONE, flagOption, vhostOption } from '../../adapter/command.ts'
 import { refused } from '../../adapter/failures.ts'
@@ -19,8 +18,6 @@ export const LINK_COMMANDS: ControlCommandTable = {
   shovel_status: { needs: 'running', arguments: 0, run: showShovels },
   restart_shovel: { needs: 'running', arguments: 1, run: restartOneShovel },
   delete_shovel: actionCommand(clearParameter, {
-    arguments: 1,
-    input: ({ request }, name) => ({ component: SHOVEL, vhost: vhostOption(request), name }),
     refused: ({ kind }, context) => (kind === 'missing' ? absent(context) : undefined),
   }),
   federation_status: { needs: 'running', arguments: 0, run: showLinks },

@@ -1,35 +1,31 @@
 /** The commands that show messages without consuming them, and those on the jobs that move or delete messages. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { QueueRecord } from '@warren/model'
 import {
   type ActionInput,
   browseMessages,
+  browseScheduled,
+  cancelScheduled,
   findJob,
-  forgetDamaged,
+  headerFilter,
   type JobFacts,
   jobShortfall,
-  listDamaged,
-  listJobs,
+  listTransactions,
   type MessageFilter,
   type MoveDestination,
   type MoveForecast,
   moveMessages,
   parseSelection,
   restoreDropped,
-  scheduleQueue,
   showMessage,
-  stopJob,
 } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
-import { accepted, actionCommand, exchangeArgument, queueArgument, rowsReply } from '../../adapter/action-command.ts'
+import { actionCommand, rowsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
-  allowOptions,
   CommandRefusal,
   type ControlCommand,
   type ControlCommandTable,
-  DONE,
   done,
   flagOption,
   numberOption,
@@ -39,77 +35,50 @@ import { badArgument, refused } from '../../adapter/failures.ts'
 
 const FILTER_OPTIONS = ['contains', 'routing-key', 'header']
 const SELECTION_OPTIONS = ['all', 'first', 'indexes', ...FILTER_OPTIONS]
-const JOB_OPTIONS: readonly string[] = [...SELECTION_OPTIONS, 'rate', 'dry-run', 'wait']
-const DESTINATION_OPTIONS: readonly string[] = ['to-queue', 'to-exchange', 'to-key', 'to-origin', 'delete']
 const POLL_MS = 100
 const PROGRESS_EVERY_MS = 1_000
 
-const MOVE = moveCommand(destinationOf, DESTINATION_OPTIONS)
+const MOVE = actionCommand(moveMessages, {
+  input: ({ request }, { isCopy }) => ({ to: destinationOf(request), ...jobOptions(request, 'all'), isCopy }),
+  reply: jobReply,
+})
 const RESTORE = actionCommand(restoreDropped, {
-  arguments: 1,
   input: ({ request }) => jobOptions(request, 'all'),
   reply: jobReply,
   refused: (error) => (error.kind === 'missing' ? refused(error.text.replace(/^queue/, 'Queue')) : undefined),
 })
 
 export const MESSAGE_COMMANDS: ControlCommandTable = {
-  list_messages: browseCommand(queueArgument),
-  list_scheduled_messages: browseCommand(scheduleArgument),
+  list_messages: browseCommand(browseMessages),
+  list_scheduled_messages: browseCommand(browseScheduled),
   show_message: actionCommand(showMessage, {
-    arguments: 2,
-    input: ({ request }, _queue, index) => ({ index: Number(index), ...payloadForm(request) }),
-    reply: done,
     refused: ({ kind }) => (kind === 'invalid' ? badArgument('the index must be an integer') : undefined),
   }),
-  list_damaged_messages: {
-    needs: 'running',
-    arguments: 0,
-    async run(context) {
-      const { rows, warnings } = await listDamaged(context)
-      for (const row of rows) context.emitRow(row)
-      return done({ warnings })
-    },
-  },
-  forget_damaged_messages: actionCommand(forgetDamaged, { arguments: 1, input: () => ({}), reply: done }),
   move_messages: MOVE,
-  redrive: moveCommand(() => ({ kind: 'origin' }), []),
+  redrive: actionCommand(moveMessages, {
+    input: ({ request }, { isCopy }) => ({ to: { kind: 'origin' } as const, ...jobOptions(request, 'all'), isCopy }),
+    reply: jobReply,
+  }),
   restore_dropped: RESTORE,
   // ctl uses these names for options that an older node would misread.
   move_messages_strict: MOVE,
   restore_dropped_strict: RESTORE,
-  cancel_scheduled_messages: actionCommand(moveMessages, {
-    arguments: 1,
-    queue: scheduleArgument,
-    input: ({ request }) => ({ ...jobOptions(request, 'refuse'), to: { kind: 'nowhere' } as const, isCopy: false }),
+  cancel_scheduled_messages: actionCommand(cancelScheduled, {
+    input: ({ request }) => jobOptions(request, 'refuse'),
     reply: jobReply,
   }),
-  list_jobs: { needs: 'running', arguments: 0, run: async (context) => rowsReply(context, await listJobs(context)) },
-  stop_job: {
-    needs: 'running',
-    arguments: 1,
-    async run(context, id) {
-      return accepted(await stopJob(context, id)) === null ? refused(`Job ${id} not found`) : DONE
-    },
-  },
+  list_transactions: actionCommand(listTransactions, {
+    reply: ({ items, pending }, context) =>
+      rowsReply(
+        context,
+        items,
+        pending > items.length ? [`only the oldest ${items.length} of ${pending} are listed`] : [],
+      ),
+  }),
 }
 
-/** The queue of the delayed-message exchange that the first argument names. Throws CommandRefusal. */
-async function scheduleArgument(context: AppContext): Promise<QueueRecord> {
-  const exchange = await exchangeArgument(context)
-  return accepted(scheduleQueue(context.app.metadata, exchange))
-}
-
-function browseCommand(queue: (context: AppContext) => Promise<QueueRecord>): ControlCommand {
-  return actionCommand(browseMessages, {
-    arguments: 1,
-    queue,
-    input: ({ request }) => ({
-      ...filterOptions(request),
-      ...payloadForm(request),
-      from: textOption(request, 'from'),
-      count: numberOption(request, 'count'),
-      isBackwards: flagOption(request, 'newest-first'),
-    }),
+function browseCommand(action: typeof browseMessages): ControlCommand {
+  return actionCommand(action, {
     reply: ({ items, next, scanned }, context) =>
       rowsReply(
         context,
@@ -123,29 +92,7 @@ function browseCommand(queue: (context: AppContext) => Promise<QueueRecord>): Co
 
 function filterOptions(request: ControlRequest): MessageFilter {
   const [contains, routingKey, header] = ['contains', 'routing-key', 'header'].map((name) => textOption(request, name))
-  return { contains, routingKey, headers: header === undefined ? undefined : headerOf(header) }
-}
-
-/** `name=value`, or a name alone. */
-function headerOf(text: string): { readonly [name: string]: string } {
-  const at = text.indexOf('=')
-  return at < 0 ? { [text]: '' } : { [text.slice(0, at)]: text.slice(at + 1) }
-}
-
-function payloadForm(request: ControlRequest): { readonly truncate: number | undefined; readonly isBase64: boolean } {
-  return { truncate: numberOption(request, 'truncate'), isBase64: flagOption(request, 'base64') }
-}
-
-function moveCommand(to: (request: ControlRequest) => MoveDestination, options: readonly string[]): ControlCommand {
-  return actionCommand(moveMessages, {
-    arguments: 1,
-    input: ({ request }) => ({
-      to: to(request),
-      ...jobOptions(request, 'all', [...options, 'copy']),
-      isCopy: flagOption(request, 'copy'),
-    }),
-    reply: jobReply,
-  })
+  return { contains, routingKey, headers: header === undefined ? undefined : headerFilter(header) }
 }
 
 async function jobReply(
@@ -181,12 +128,7 @@ async function awaitJob(context: AppContext, started: JobFacts): Promise<JobFact
 }
 
 /** `withoutSelection` is what happens if no option selects messages. */
-function jobOptions(
-  request: ControlRequest,
-  withoutSelection: 'all' | 'refuse',
-  otherOptions: readonly string[] = [],
-): ActionInput<typeof restoreDropped> {
-  allowOptions(request, [...JOB_OPTIONS, ...otherOptions])
+function jobOptions(request: ControlRequest, withoutSelection: 'all' | 'refuse'): ActionInput<typeof restoreDropped> {
   const hasSelection = SELECTION_OPTIONS.some((name) => request.options[name] !== undefined)
   const select = parseSelection({
     all: hasSelection ? flagOption(request, 'all') : withoutSelection === 'all',

@@ -1,6 +1,5 @@
 /** The quorum queue commands of rabbitmq-queues. */
 
-import { withoutPort } from '@warren/kernel'
 import { isStream, needsMajority, type QueueRecord } from '@warren/model'
 import {
   type ActionError,
@@ -30,29 +29,16 @@ import {
   vhostOption,
 } from '../../adapter/command.ts'
 import { refused } from '../../adapter/failures.ts'
-import { queuePatterns } from './queue-commands.ts'
 
 export const QUORUM_COMMANDS: ControlCommandTable = {
   quorum_status: actionCommand(listReplicas, {
-    arguments: 1,
     queue: (context) => quorumQueue(context, 'Cannot get quorum status of a classic queue'),
-    input: () => ({}),
     reply: statusTable,
   }),
   add_member: memberCommand(addReplica, refused('node_not_running')),
   delete_member: memberCommand(removeReplica, DONE),
-  grow: actionCommand(growQueues, {
-    arguments: 2,
-    input: ({ request }, node, strategy) => ({ node: withoutPort(node), strategy, ...queuePatterns(request) }),
-    reply: changeRows,
-    refused: noRowsWithoutNode,
-  }),
-  shrink: actionCommand(shrinkQueues, {
-    arguments: 1,
-    input: (_, node) => ({ node: withoutPort(node) }),
-    reply: changeRows,
-    refused: noRowsWithoutNode,
-  }),
+  grow: actionCommand(growQueues, { reply: changeRows, refused: noRowsWithoutNode }),
+  shrink: actionCommand(shrinkQueues, { reply: changeRows, refused: noRowsWithoutNode }),
   peek: { needs: 'running', arguments: 2, run: peek },
   reclaim_quorum_memory: { needs: 'running', arguments: 1, run: reclaimMemory },
 }
@@ -79,9 +65,7 @@ function statusTable({ replicas, isIdle }: ActionOutput<typeof listReplicas>): C
 /** RabbitMQ refuses a classic queue with the same text in both commands. */
 function memberCommand(action: typeof addReplica, unknownNode: ControlReply): ControlCommand {
   return actionCommand(action, {
-    arguments: 2,
     queue: (context) => replicatedQueue(context, 'Cannot add members to a classic queue'),
-    input: (_, _queue, node) => ({ node: withoutPort(node) }),
     refused({ kind }) {
       if (kind === 'missing') return unknownNode
       if (kind === 'nodeNotRunning') return refused('node_not_running')

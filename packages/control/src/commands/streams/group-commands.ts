@@ -6,9 +6,7 @@ import { parseAgeMs } from '@warren/model'
 import {
   type ActionOutput,
   activateStreamConsumer,
-  addPartitions,
   addSuperStream,
-  deleteStreamGroup,
   deleteSuperStream,
   type JsonObject,
   listStreamGroups,
@@ -16,17 +14,13 @@ import {
   rewindStreamGroup,
   runAction,
 } from '@warren/operations'
-import type { ControlRequest } from '@warren/rpc'
+import type { ControlReply, ControlRequest } from '@warren/rpc'
 import { accepted, actionCommand, deletedQueuesReply, rowsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
-  allowOptions,
   CommandRefusal,
-  type ControlCommand,
   type ControlCommandTable,
-  caughtUp,
   DONE,
-  numberOption,
   textOption,
   vhostOption,
 } from '../../adapter/command.ts'
@@ -36,55 +30,21 @@ type Groups = ActionOutput<typeof listStreamGroups>
 
 export const GROUP_COMMANDS: ControlCommandTable = {
   add_super_stream: actionCommand(addSuperStream, {
-    arguments: 1,
-    input: ({ request }, name) => ({
-      vhost: vhostOption(request),
-      name,
-      partitions: numberOption(request, 'partitions'),
-      binding_keys: textOption(request, 'binding-keys')
-        ?.split(',')
-        .map((key) => key.trim()),
-      arguments: streamArguments(request),
-    }),
+    input: ({ request }, input) => ({ ...input, arguments: streamArguments(request) }),
   }),
-  delete_super_stream: actionCommand(deleteSuperStream, {
-    arguments: 1,
-    input: ({ request }, name) => ({ vhost: vhostOption(request), name }),
-    reply: deletedQueuesReply,
+  delete_super_stream: actionCommand(deleteSuperStream, { reply: deletedQueuesReply }),
+  list_stream_lag: actionCommand(listStreamGroups, {
+    reply: (groups, context) =>
+      rowsReply(
+        context,
+        groups.map(({ members, ...group }) => ({ ...group, members: members.length })),
+      ),
   }),
-  grow_super_stream: actionCommand(addPartitions, {
-    arguments: 2,
-    input: ({ request }, name, partitions) => ({ vhost: vhostOption(request), name, partitions: Number(partitions) }),
+  list_stream_consumer_groups: actionCommand(listStreamGroups, { reply: activeGroupRows }),
+  list_stream_group_consumers: actionCommand(listStreamGroups, {
+    input: ({ request }, input) => ({ ...input, ...namedGroup(request) }),
+    reply: (groups, context) => rowsReply(context, membersOf(groups).map(memberRow)),
   }),
-  list_stream_lag: groupList(
-    (request) => ({ stream: request.arguments[0], group: textOption(request, 'group') }),
-    (groups) => groups.map(({ members, ...group }) => ({ ...group, members: members.length })),
-  ),
-  rewind_stream_group: actionCommand(rewindStreamGroup, {
-    arguments: 3,
-    input({ request }, stream, group, to) {
-      allowOptions(request, [])
-      return { vhost: vhostOption(request), stream, group, to: /^\d+$/.test(to) ? Number(to) : to }
-    },
-    reply: (rows, context) => rowsReply(context, rows),
-  }),
-  delete_stream_group: actionCommand(deleteStreamGroup, {
-    arguments: 2,
-    input: ({ request }, stream, group) => ({ vhost: vhostOption(request), stream, group }),
-  }),
-  list_stream_consumer_groups: groupList(
-    () => ({}),
-    (groups, context) =>
-      groups
-        .filter(({ members }) => members.length > 0)
-        .map((group) => ({
-          stream: group.stream,
-          reference: group.group,
-          partition_index: partitionIndex(context, group),
-          consumers: group.members.length,
-        })),
-  ),
-  list_stream_group_consumers: groupList(namedGroup, (groups) => membersOf(groups).map(memberRow)),
   activate_stream_consumer: {
     needs: 'running',
     arguments: 0,
@@ -109,14 +69,16 @@ export const GROUP_COMMANDS: ControlCommandTable = {
   },
 }
 
-function groupList(
-  select: (request: ControlRequest) => { readonly stream?: string | undefined; readonly group?: string | undefined },
-  rowsOf: (groups: Groups, context: AppContext) => readonly Row[],
-): ControlCommand {
-  return caughtUp(async (context) => {
-    const input = { vhost: vhostOption(context.request), ...select(context.request) }
-    return rowsReply(context, rowsOf(accepted(await runAction(context, listStreamGroups, input)), context))
-  })
+function activeGroupRows(groups: Groups, context: AppContext): ControlReply {
+  const rows = groups
+    .filter(({ members }) => members.length > 0)
+    .map((group) => ({
+      stream: group.stream,
+      reference: group.group,
+      partition_index: partitionIndex(context, group),
+      consumers: group.members.length,
+    }))
+  return rowsReply(context, rows)
 }
 
 function namedGroup(request: ControlRequest): { readonly stream: string; readonly group: string } {

@@ -21,7 +21,6 @@ import type { ControlReply } from '@warren/rpc'
 import { accepted, actionCommand, queueArgument, rowsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
-  allowOptions,
   CommandRefusal,
   type ControlCommand,
   type ControlCommandTable,
@@ -29,45 +28,27 @@ import {
   DONE,
   done,
   flagOption,
-  numberOption,
   textOption,
   vhostOption,
 } from '../../adapter/command.ts'
 import { refused } from '../../adapter/failures.ts'
 import { chosenColumns } from '../../lists/columns.ts'
 
+const ON_STREAM = { queue: (context: AppContext) => streamArgument(context) }
+
 export const STREAM_COMMANDS: ControlCommandTable = {
   stream_status: actionCommand(streamStatus, {
-    arguments: 1,
     queue: (context) => streamArgument(context, 'get stream status of'),
-    input: () => ({}),
     reply: statusTable,
   }),
-  add_replica: replicaCommand(addReplica),
-  delete_replica: replicaCommand(removeReplica),
+  add_replica: actionCommand(addReplica, ON_STREAM),
+  delete_replica: actionCommand(removeReplica, ON_STREAM),
   restart_stream: { needs: 'running', arguments: 1, run: restartStream },
   coordinator_status: caughtUp(async (context) => done(coordinatorRows(context))),
-  truncate_stream: actionCommand(truncateStream, {
-    arguments: 1,
-    queue: streamArgument,
-    input({ request }) {
-      allowOptions(request, ['offset', 'time'])
-      return { offset: numberOption(request, 'offset'), time: textOption(request, 'time') }
-    },
-    reply: done,
-  }),
-  compact_stream: actionCommand(compactStream, { arguments: 1, queue: streamArgument, input: () => ({}) }),
-  list_stream_tracking: actionCommand(streamTracking, {
-    arguments: 1,
-    queue: streamArgument,
-    input: () => ({}),
-    reply: trackingRows,
-  }),
-  reset_stream_publisher: actionCommand(resetStreamPublisher, {
-    arguments: 2,
-    queue: streamArgument,
-    input: (_, _stream, publisher) => ({ publisher }),
-  }),
+  truncate_stream: actionCommand(truncateStream, ON_STREAM),
+  compact_stream: actionCommand(compactStream, ON_STREAM),
+  list_stream_tracking: actionCommand(streamTracking, { ...ON_STREAM, reply: trackingRows }),
+  reset_stream_publisher: actionCommand(resetStreamPublisher, ON_STREAM),
   list_stream_connections: clientList('connections'),
   list_stream_publishers: clientList('publishers'),
   list_stream_consumers: clientList('consumers'),
@@ -93,14 +74,6 @@ function statusTable({ epoch, replicas }: ActionOutput<typeof streamStatus>): Co
       segments,
     })),
   )
-}
-
-function replicaCommand(action: typeof addReplica): ControlCommand {
-  return actionCommand(action, {
-    arguments: 2,
-    queue: streamArgument,
-    input: (_, _stream, node) => ({ node: withoutPort(node) }),
-  })
 }
 
 /**

@@ -21,13 +21,6 @@ export const LINK_SPECS = inSection('Operations', [
     banner: ({ vhost, node, arguments: [name] }) =>
       `Restarting dynamic Shovel ${name} in virtual host ${vhost} on node ${node}`,
   },
-  {
-    name: 'delete_shovel',
-    summary: 'Deletes a shovel',
-    usage: '[--vhost <vhost>] <name>',
-    arguments: NAME,
-    banner: ({ vhost, arguments: [name] }) => `Deleting shovel ${name} in vhost ${vhost}`,
-  },
   list({
     name: 'federation_status',
     section: MONITORING,

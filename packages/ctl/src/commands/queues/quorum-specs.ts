@@ -5,22 +5,11 @@ import { isFacts } from '../../output/facts.ts'
 import { prettyTable } from '../../output/list-writer.ts'
 import { inSection } from '../../spec/command-spec.ts'
 import { EXIT_USAGE } from '../../spec/exit-code.ts'
-import { named } from '../../spec/spec-parts.ts'
+import { adapted } from '../actions/action-specs.ts'
 
 const QUEUE = { name: 'queue', text: 'quorum queue name' } as const
-const NODE = { name: 'node', text: 'node of the replica', isNode: true } as const
-const ERRORS_ONLY = { flags: '--errors-only', text: 'only list queues which reported an error' } as const
-
 export const QUORUM_SPECS = inSection('Queues', [
-  {
-    name: 'quorum_status',
-    summary: 'Displays quorum status of a quorum queue',
-    usage: '[--vhost <vhost>] <queue>',
-    arguments: [QUEUE],
-    banner: ({ node, arguments: [queue] }) => `Status of quorum queue ${queue} on node ${node} ...`,
-    check: named('queue name'),
-    result: { kind: 'facts', text: statusTable },
-  },
+  adapted('quorum_status', { result: { kind: 'facts', text: statusTable } }),
   {
     name: 'peek',
     summary:
@@ -42,51 +31,14 @@ export const QUORUM_SPECS = inSection('Queues', [
     arguments: [QUEUE],
     banner: ({ arguments: [queue] }) => `Will flush Raft WAL of quorum queue ${queue} ...`,
   },
-  {
-    name: 'add_member',
-    summary: 'Adds a quorum queue member (replica) on the given node',
-    usage: '[--vhost <vhost>] <queue> <node> [--timeout <timeout>]',
-    arguments: [QUEUE, NODE],
-    banner: ({ arguments: [queue, node] }) => `Adding a replica for queue ${queue} on node ${node}...`,
-    check: named('queue name'),
-  },
-  {
-    name: 'delete_member',
-    summary: 'Removes a quorum queue member (replica) on the given node',
-    usage: '[--vhost <vhost>] <queue> <node>',
-    arguments: [QUEUE, NODE],
-    banner: ({ arguments: [queue, node] }) => `Removing a replica of queue ${queue} on node ${node}...`,
-    check: named('queue name'),
-  },
-  {
-    name: 'grow',
-    summary: 'Grows quorum queue clusters by adding a member (replica) on the specified node for all matching queues',
-    usage: '<node> <all | even> [--vhost-pattern <pattern>] [--queue-pattern <pattern>]',
-    arguments: [
-      NODE,
-      { name: 'all | even', text: 'all matching queues, or just those whose membership count is an even number' },
-    ],
-    options: [
-      { flags: '--queue-pattern <pattern>', text: 'regular expression to match queue names' },
-      { flags: '--vhost-pattern <pattern>', text: 'regular expression to match virtual host names' },
-      ERRORS_ONLY,
-    ],
+  adapted('grow', {
     check: ({ arguments: [, strategy = ''] }) =>
       strategy === 'all' || strategy === 'even'
         ? undefined
         : { exitCode: EXIT_USAGE, text: `strategy '${strategy}' is not recognised.` },
-    banner: ({ arguments: [node, strategy] }) => `Growing ${strategy} quorum queues on ${node}...`,
     result: { kind: 'facts', text: changeLines },
-  },
-  {
-    name: 'shrink',
-    summary: 'Shrinks quorum queue clusters by removing any members (replicas) on the given node',
-    usage: '<node> [--errors-only]',
-    arguments: [NODE],
-    options: [ERRORS_ONLY],
-    banner: ({ arguments: [node] }) => `Shrinking quorum queues on ${node}...`,
-    result: { kind: 'facts', text: changeLines },
-  },
+  }),
+  adapted('shrink', { result: { kind: 'facts', text: changeLines } }),
 ])
 
 function statusTable(value: Json): string {

@@ -3,11 +3,10 @@ import type { VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { actionErrorText, checkPermission, compareDocument, previewPermission, previewPolicy } from '@warren/operations'
 import { z } from 'zod'
-import { hasTag } from '../../access/caller.ts'
-import { perform } from '../../endpoint/action-endpoint.ts'
+import { perform, strictAdapterEndpoint } from '../../endpoint/action-endpoint.ts'
 import type { Call } from '../../endpoint/call.ts'
-import { type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { badRequest, missing, notAuthorised } from '../../http/http-error.ts'
+import type { Resources } from '../../endpoint/endpoint.ts'
+import { badRequest, missing } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 import { definitionsInput } from '../definition-routes.ts'
@@ -37,20 +36,19 @@ const PATTERNS_BODY = z.strictObject({
   read: z.string().optional(),
 })
 const COMPARE = {
-  POST: strictEndpoint(compareDocument.permission.tag, compareDocument.summary, compare, {
-    body: 'definitions',
-  }),
+  POST: strictAdapterEndpoint(compareDocument, compare, { body: 'definitions' }),
 }
 
 export const PREVIEW_ROUTES: Resources = {
   '/policy-preview/:vhost': {
-    POST: strictEndpoint('policymaker', 'Preview the effects of a policy', policyEffects, { body: PREVIEW_BODY }),
+    POST: strictAdapterEndpoint(previewPolicy, policyEffects, { body: PREVIEW_BODY }),
   },
   '/permission-check': {
-    POST: strictEndpoint('management', 'Check whether a user has a permission', check, { body: CHECK_BODY }),
+    POST: strictAdapterEndpoint(checkPermission, check, { body: CHECK_BODY }),
   },
   '/permission-preview': {
-    POST: strictEndpoint('administrator', 'List the objects that permission patterns match', previewPermissions, {
+    POST: strictAdapterEndpoint(previewPermission, previewPermissions, {
+      summary: 'List the objects that permission patterns match',
       body: PATTERNS_BODY,
     }),
   },
@@ -67,11 +65,9 @@ async function policyEffects(call: Call, body: z.infer<typeof PREVIEW_BODY>): Pr
   return json(await perform(call, previewPolicy, { ...rule, isOperator }))
 }
 
-/** Every user may check their own permissions. */
 async function check(call: Call, body: z.infer<typeof CHECK_BODY>): Promise<Reply> {
   const { caller } = call
   const { user = caller.user.name, routing_key: routingKey, ...question } = body
-  if (user !== caller.user.name && !hasTag(caller, 'administrator')) throw notAuthorised('Not administrator user')
   return json(await perform(call, checkPermission, { ...question, user, routingKey: routingKey ?? undefined }))
 }
 

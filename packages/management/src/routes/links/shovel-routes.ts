@@ -11,7 +11,7 @@ import {
   SHOVEL,
 } from '@warren/operations'
 import type { FederationLink, ShovelJson } from '@warren/operations/types'
-import { actionEndpoint } from '../../endpoint/action-endpoint.ts'
+import { actionEndpoint, adapterEndpoint } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
 import { vhostsOf } from '../../endpoint/lookups.ts'
@@ -43,14 +43,14 @@ export const SHOVEL_ROUTES: Resources = {
   '/shovels/:vhost/:name': ONE,
   '/shovels/vhost/:vhost/:name': ONE,
   '/shovels/vhost/:vhost/:name/restart': {
-    DELETE: endpoint(restartShovel.permission.tag, restartShovel.summary, restart),
+    DELETE: adapterEndpoint(restartShovel, restart),
   },
   '/federation-links': LINKS,
   '/federation-links/state/down': DOWN,
   '/federation-links/:vhost': LINKS,
   '/federation-links/:vhost/state/down': DOWN,
   '/federation-links/vhost/:vhost/:id/:node/restart': {
-    DELETE: endpoint(restartFederationLink.permission.tag, restartFederationLink.summary, restartLink),
+    DELETE: adapterEndpoint(restartFederationLink, restartLink),
   },
 }
 

@@ -1,11 +1,18 @@
 /** Browsing the messages of a queue without consuming or changing them. */
 import { Readable } from 'node:stream'
 import type { QueueRecord } from '@warren/model'
-import { browseMessages, readMessageBody, runOnQueue, showMessage } from '@warren/operations'
+import {
+  type ActionInput,
+  browseMessages,
+  browseScheduled,
+  readMessageBody,
+  runOnQueue,
+  showMessage,
+} from '@warren/operations'
 import { z } from 'zod'
-import { accepted, permittedQueue } from '../../endpoint/action-endpoint.ts'
+import { accepted, perform, permittedSubject, strictAdapterEndpoint } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
-import { QUERY_NUMBER, QUERY_TEXT, type QueryShape, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
+import { type Endpoint, QUERY_NUMBER, QUERY_TEXT, type QueryShape, type Resources } from '../../endpoint/endpoint.ts'
 import { badRequest, existing, notFound } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
 import { decompress } from './decompress.ts'
@@ -19,7 +26,7 @@ export const MESSAGE_QUERY: QueryShape = {
   raw: QUERY_TEXT.describe('Download the payload'),
   unpack: QUERY_TEXT.describe('With raw: decompress gzip, deflate, br or zstd'),
 }
-export const MESSAGES_QUERY: QueryShape = {
+const MESSAGES_QUERY: QueryShape = {
   ...PAYLOAD_QUERY,
   from: QUERY_TEXT.describe('A message index or an ISO 8601 time'),
   order: QUERY_TEXT.describe('asc or desc'),
@@ -30,32 +37,27 @@ export const MESSAGES_QUERY: QueryShape = {
 }
 
 export const BROWSE_ROUTES: Resources = {
-  '/queues/:vhost/:name/messages': {
-    GET: strictEndpoint(
-      'management',
-      'Browse the messages of a queue without consuming them',
-      async (call) => messagesPage(call, await permittedQueue(call, 'read')),
-      { query: MESSAGES_QUERY, permissions: 'read the queue' },
-    ),
-  },
+  '/queues/:vhost/:name/messages': { GET: browseEndpoint(browseMessages) },
   '/queues/:vhost/:name/messages/:index': {
-    GET: strictEndpoint('management', 'Get one message without consuming it', getMessage, {
-      query: MESSAGE_QUERY,
-      permissions: 'read the queue',
-    }),
+    GET: strictAdapterEndpoint(showMessage, getMessage, { query: MESSAGE_QUERY }),
   },
+  '/exchanges/:vhost/:name/scheduled': { GET: browseEndpoint(browseScheduled) },
 }
 
 const HEADER = 'header.'
 
-export async function messagesPage(call: Call, queue: QueueRecord): Promise<Reply> {
-  const { query } = call
+function browseEndpoint(action: typeof browseMessages): Endpoint {
+  const run = async (call: Call) => json(await perform(call, action, () => browseInput(call.query)))
+  return strictAdapterEndpoint(action, run, { query: MESSAGES_QUERY })
+}
+
+function browseInput(query: URLSearchParams): ActionInput<typeof browseMessages> {
   const order = query.get('order') ?? 'asc'
   if (order !== 'asc' && order !== 'desc') throw badRequest('order must be asc or desc')
   const headers = [...query].flatMap(([name, value]) =>
     name.startsWith(HEADER) ? [[name.slice(HEADER.length), value]] : [],
   )
-  const page = await runOnQueue(call, browseMessages, queue, {
+  return {
     ...payloadForm(query),
     from: query.get('from') || undefined,
     count: numberOf(query, 'count'),
@@ -63,12 +65,11 @@ export async function messagesPage(call: Call, queue: QueueRecord): Promise<Repl
     contains: query.get('contains') ?? undefined,
     routingKey: query.get('routing_key') ?? undefined,
     headers: headers.length === 0 ? undefined : Object.fromEntries(headers),
-  })
-  return json(accepted(page))
+  }
 }
 
 async function getMessage(call: Call): Promise<Reply> {
-  const record = await permittedQueue(call, 'read')
+  const record = await permittedSubject(call, showMessage)
   const index = Number(parameter(call, 'index'))
   if (!Number.isSafeInteger(index)) throw notFound()
   if (call.query.has('raw')) return rawBody(call, record, index)

@@ -26,7 +26,7 @@ import { PROPERTIES, readProperties, shortString } from '../../endpoint/body-fie
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, parseInput, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
 import { exchangeName } from '../../endpoint/lookups.ts'
-import { requirePublish } from '../../endpoint/permissions.ts'
+import { requireResources } from '../../endpoint/permissions.ts'
 import { badRequest, HttpError, missing, unavailable } from '../../http/http-error.ts'
 import { json, list, type Reply } from '../../http/reply.ts'
 import { isObject, type JsonObject, textOf } from '../../http/request-body.ts'
@@ -248,7 +248,8 @@ async function testAliveness(call: Call): Promise<Reply> {
 async function publishMessages(call: Call, { messages }: z.infer<typeof BATCH_BODY>): Promise<Reply> {
   const exchange = exchangeName(parameter(call, 'name'))
   const outgoing = messages.map((message, at) => outgoingOf(exchange, message, at))
-  await requirePublish(call, exchange, outgoing.flatMap(routingKeysOf))
+  const routingKeys = outgoing.flatMap(routingKeysOf)
+  await requireResources(call, () => [{ kind: 'publish', name: exchange, routingKeys }])
   const { fates, failure } = await asUser(call, (session) => {
     for (const [at, message] of outgoing.entries()) {
       const refusal =

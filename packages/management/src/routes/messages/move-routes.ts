@@ -1,34 +1,19 @@
-/** Jobs that move, copy or delete messages, and messages that are dropped, scheduled, delayed or damaged. */
-import type { ExchangeName, VhostName } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
 import {
-  endRetryDelays,
-  forgetDamaged,
-  type JobFacts,
-  listDamaged,
-  listJobs,
-  listRetained,
+  cancelScheduled,
   type MessageFilter,
   type MoveDestination,
   type MoveOrder,
   moveMessages,
   parseSelection,
   restoreDropped,
-  runOnQueue,
-  scheduleQueue,
-  stopJob,
 } from '@warren/operations'
 import { z } from 'zod'
-import { hasTag, maySee } from '../../access/caller.ts'
-import { accepted, contextOf, permittedQueue, strictActionEndpoint } from '../../endpoint/action-endpoint.ts'
-import { type Call, parameter } from '../../endpoint/call.ts'
-import { FREE_OBJECT, PAGE_QUERY, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { exchangeName, exchangeOf, queueOf, queuesOf, vhostsOf } from '../../endpoint/lookups.ts'
-import { requireAccess, requirePublish, seesUser } from '../../endpoint/permissions.ts'
-import { badRequest, existing, notAuthorised } from '../../http/http-error.ts'
-import { json, list, NO_CONTENT, type Reply } from '../../http/reply.ts'
-import { selected } from '../../views/selection.ts'
-import { MESSAGES_QUERY, messagesPage } from './browse-routes.ts'
+import { perform, strictAdapterEndpoint } from '../../endpoint/action-endpoint.ts'
+import type { Call } from '../../endpoint/call.ts'
+import { FREE_OBJECT, type Resources } from '../../endpoint/endpoint.ts'
+import { exchangeName } from '../../endpoint/lookups.ts'
+import { badRequest } from '../../http/http-error.ts'
+import { json, type Reply } from '../../http/reply.ts'
 
 /** `"all"` is short for `{"all":true}`, and `"origin"` for `{"origin":true}`. */
 function withShorthand<Schema extends z.ZodType>(word: string, schema: Schema) {
@@ -103,129 +88,25 @@ function destinationOf(to: MoveBody['to']): MoveDestination {
   return { kind: origin === true ? 'origin' : 'nowhere' }
 }
 
-const DROPPED = {
-  GET: strictEndpoint('management', 'List retained dropped messages', listDropped, { query: PAGE_QUERY }),
-}
-
 export const MOVE_ROUTES: Resources = {
-  '/queues/:vhost/:name/messages/move': {
-    POST: strictEndpoint('management', 'Start a job that moves, copies or deletes messages', move, {
-      body: MOVE_BODY,
-      permissions: 'read the queue and publish to the destination',
-    }),
-  },
-  '/jobs': {
-    GET: strictEndpoint('management', 'List jobs', async (call) => selected(await visibleJobs(call), call.query), {
-      query: PAGE_QUERY,
-    }),
-  },
-  '/jobs/:id': {
-    GET: strictEndpoint('management', 'Get a job', async (call) => json(await jobOf(call))),
-    DELETE: strictEndpoint('management', 'Stop a job', stop),
-  },
-  '/dropped': DROPPED,
-  '/dropped/:vhost': DROPPED,
+  '/queues/:vhost/:name/messages/move': { POST: strictAdapterEndpoint(moveMessages, move, { body: MOVE_BODY }) },
   '/queues/:vhost/:name/dropped/restore': {
-    POST: strictEndpoint('management', 'Restore retained dropped messages to their queue', restore, {
-      body: RESTORE_BODY,
-      permissions: 'read and publish to the queue',
-    }),
-  },
-  '/queues/:vhost/:name/pauses': {
-    DELETE: strictActionEndpoint(endRetryDelays, { reply: (messages) => json({ messages }), status: [200] }),
-  },
-  '/exchanges/:vhost/:name/scheduled': {
-    GET: strictEndpoint(
-      'management',
-      'Browse the scheduled messages of a delayed exchange',
-      async (call) => messagesPage(call, await readableSchedule(call)),
-      { query: MESSAGES_QUERY, permissions: 'read the exchange' },
-    ),
+    POST: strictAdapterEndpoint(restoreDropped, restore, { body: RESTORE_BODY }),
   },
   '/exchanges/:vhost/:name/scheduled/cancel': {
-    POST: strictEndpoint('management', 'Cancel scheduled messages', cancel, {
-      body: JOB_BODY,
-      permissions: 'read the exchange',
-    }),
-  },
-  '/damaged-messages': { GET: strictEndpoint('management', 'List messages damaged on disk', allDamaged) },
-  '/damaged-messages/:vhost/:name': {
-    GET: strictEndpoint('management', 'List the damaged messages of a queue', damagedOfQueue),
-    DELETE: strictActionEndpoint(forgetDamaged),
+    POST: strictAdapterEndpoint(cancelScheduled, cancel, { body: JOB_BODY }),
   },
 }
 
 async function move(call: Call, body: MoveBody): Promise<Reply> {
-  const record = await permittedQueue(call, 'read')
-  const to = destinationOf(body.to)
-  await requireTarget(call, to)
-  const input = { ...jobOptions(body), to, isCopy: body.copy === true }
-  return json(accepted(await runOnQueue(contextOf(call), moveMessages, record, input)))
-}
-
-/** A move publishes: to the exchange, or through the default exchange to a queue. The job checks each message again. */
-async function requireTarget(call: Call, to: MoveDestination): Promise<void> {
-  if (to.kind === 'nowhere') return
-  const { app, caller, vhost } = call
-  const exchange = (to.kind === 'exchange' ? to.name : '') as ExchangeName // Looked up only.
-  await requirePublish(call, exchange, to.kind === 'exchange' && to.routingKey !== undefined ? [to.routingKey] : [])
-  if (to.kind === 'queue') await requireAccess(call, 'write', 'queue', to.name)
-  const dependsOnMessage = to.kind === 'origin' || app.metadata.exchange(vhost, exchange)?.type === 'topic'
-  // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
-  if (dependsOnMessage && caller.user.permissions !== undefined)
-    throw badRequest('a user of an authentication backend cannot move to the origin or a topic exchange: name a queue')
-}
-
-async function visibleJobs(call: Call): Promise<readonly JobFacts[]> {
-  const isVisible = seesUser(call)
-  return (await listJobs(call)).filter(
-    (job) => isVisible(job.user) && maySee(call.app, call.caller, job.vhost as VhostName),
-  )
-}
-
-async function jobOf(call: Call): Promise<JobFacts> {
-  return existing((await visibleJobs(call)).find(({ id }) => id === parameter(call, 'id')))
-}
-
-async function stop(call: Call): Promise<Reply> {
-  const { id, user } = await jobOf(call)
-  if (user !== call.caller.user.name && !hasTag(call.caller, 'administrator'))
-    throw notAuthorised('User not authorised to access object')
-  accepted(await stopJob(call, id))
-  return NO_CONTENT
-}
-
-async function listDropped(call: Call): Promise<Reply> {
-  const { rows } = await listRetained(call, queuesOf(call))
-  return selected(rows, call.query)
+  const input = () => ({ to: destinationOf(body.to), ...jobOptions(body), isCopy: body.copy === true })
+  return json(await perform(call, moveMessages, input))
 }
 
 async function restore(call: Call, body: JobBody): Promise<Reply> {
-  const record = await permittedQueue(call, 'read')
-  await requireTarget(call, { kind: 'queue', name: record.name })
-  return json(accepted(await runOnQueue(contextOf(call), restoreDropped, record, jobOptions(body))))
+  return json(await perform(call, restoreDropped, () => jobOptions(body)))
 }
 
 async function cancel(call: Call, body: JobBody): Promise<Reply> {
-  const input = { ...jobOptions(body), to: { kind: 'nowhere' }, isCopy: false } as const
-  return json(accepted(await runOnQueue(contextOf(call), moveMessages, await readableSchedule(call), input)))
-}
-
-/** Listing and cancelling need the read permission on the exchange, as getting and purging do on a queue. */
-async function readableSchedule(call: Call): Promise<QueueRecord> {
-  const exchange = exchangeOf(call)
-  await requireAccess(call, 'read', 'exchange', exchange.name)
-  return accepted(scheduleQueue(call.app.metadata, exchange))
-}
-
-async function allDamaged(call: Call): Promise<Reply> {
-  const vhosts = new Set<unknown>(vhostsOf(call))
-  const { rows } = await listDamaged(call)
-  return list(rows.filter(({ vhost }) => vhosts.has(vhost)))
-}
-
-async function damagedOfQueue(call: Call): Promise<Reply> {
-  const { vhost, name } = queueOf(call)
-  const { rows } = await listDamaged(call)
-  return list(rows.filter((row) => row['vhost'] === vhost && row['queue'] === name))
+  return json(await perform(call, cancelScheduled, jobOptions(body)))
 }

@@ -18,10 +18,11 @@ import {
   parameterDefinition,
   setGlobalParameter,
   setLimits,
+  setOperatorPolicy,
   setParameter,
 } from '@warren/operations'
 import { z } from 'zod'
-import { actionEndpoint, perform } from '../../endpoint/action-endpoint.ts'
+import { actionEndpoint, adapterEndpoint, type Declared, perform } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import {
   endpoint,
@@ -66,12 +67,18 @@ export const PARAMETER_ROUTES: Resources = {
       exists: (call) => findParameter(call) !== undefined,
       refused: (error) => (error.kind === 'rejected' ? escapedRefusal(error) : undefined),
     }),
-    DELETE: endpoint('policymaker', 'Delete a runtime parameter', deleteParameter),
+    DELETE: adapterEndpoint(clearParameter, deleteParameter),
   },
   // These change the same as `/vhost-limits` and `/operator-policies`, and so require the same tag.
-  [`/parameters/${VHOST_LIMITS}/:vhost/:name`]: operatorComponent(VHOST_LIMITS, putLimitsParameter, deleteParameter),
+  [`/parameters/${VHOST_LIMITS}/:vhost/:name`]: operatorComponent(
+    VHOST_LIMITS,
+    { set: setLimits, clear: clearLimits },
+    putLimitsParameter,
+    deleteParameter,
+  ),
   [`/parameters/${OPERATOR_POLICY}/:vhost/:name`]: operatorComponent(
     OPERATOR_POLICY,
+    { set: setOperatorPolicy, clear: clearOperatorPolicy },
     (call, body) => putPolicy(call, withRequiredKeys(objectValueOf(body), POLICY_BODY), 'operatorPolicies'),
     async (call) => {
       await perform(call, clearOperatorPolicy, policyOf(call, 'operatorPolicies'))
@@ -103,15 +110,23 @@ export const PARAMETER_ROUTES: Resources = {
   '/limits/users/:user': USER_USAGE,
 }
 
-function operatorComponent(component: string, put: Run, remove: Run): Resource {
+function operatorComponent(
+  component: string,
+  actions: Record<'set' | 'clear', Declared>,
+  put: Run,
+  remove: Run,
+): Resource {
   const withComponent =
     (run: Run): Run =>
     (call, body) =>
       run({ ...call, parameters: { ...call.parameters, component } }, body)
   return {
     GET: endpoint('policymaker', `Get a parameter of ${component}`, withComponent(showParameter)),
-    PUT: endpoint('administrator', `Set a parameter of ${component}`, withComponent(put), { body: VALUE_BODY }),
-    DELETE: endpoint('administrator', `Delete a parameter of ${component}`, withComponent(remove)),
+    PUT: adapterEndpoint(actions.set, withComponent(put), {
+      summary: `Set a parameter of ${component}`,
+      body: VALUE_BODY,
+    }),
+    DELETE: adapterEndpoint(actions.clear, withComponent(remove), { summary: `Delete a parameter of ${component}` }),
   }
 }
 

@@ -12,7 +12,7 @@ import {
   setPolicy,
 } from '@warren/operations'
 import { z } from 'zod'
-import { actionEndpoint, perform, withWarnings } from '../../endpoint/action-endpoint.ts'
+import { actionEndpoint, adapterEndpoint, perform, withWarnings } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import {
   endpoint,
@@ -60,7 +60,7 @@ function policyResource(table: Table): Resource {
   const noun = table === 'policies' ? 'a policy' : 'an operator policy'
   return {
     GET: endpoint('management', `Get ${noun}`, (call) => json(policyDefinition(policyOf(call, table)))),
-    PUT: endpoint(set.permission.tag, set.summary, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY }),
+    PUT: adapterEndpoint(set, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY }),
     DELETE: actionEndpoint(clear, (call) => policyOf(call, table)),
   }
 }
