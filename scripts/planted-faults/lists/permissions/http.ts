@@ -29,7 +29,9 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'lists-any-vhost': ['maySee(app, caller, name)', 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/endpoint/action-endpoint.ts', HTTP, {
-    'acts-on-any-queue': ['permittedQueue(call, action.permission.queue)', 'permittedQueue(call, undefined)'],
+    'acts-on-any-queue': ['permittedQueue(call, permission.queue)', 'permittedQueue(call, undefined)'],
+    'acts-on-any-exchange': ['if (permission.exchange !== undefined)', 'if (false)'],
+    'acts-on-any-resource': ['permission.resources?.(parsed, call.app.metadata, subject) ?? []', '[]'],
     'reads-an-exclusive-queue': ["!hasTag(call.caller, 'administrator')", 'false'],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/endpoint/permissions.ts', HTTP, {
@@ -41,38 +43,50 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/management/src/routes/queue-routes.ts', ALL_ROUTES, {
     'declares-any-queue-on-another-node': ['permissionsToDeclareQueue(name, queue.arguments, isNew)', '[]'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/queue-routes.ts', HTTP, {
+  ...faultsIn('permissions/http', 'packages/operations/src/queues/change-queue.ts', HTTP, {
     'changes-any-queue': [
-      'await requirePermissions(call, permissionsToChangeQueue(',
-      'void (permissionsToChangeQueue(',
+      'permissionsToChangeQueue(queue, change.name ?? queue.name, plainToTable(change.arguments ?? {}))',
+      '[]',
     ],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/messages/browse-routes.ts', HTTP, {
+  ...faultsIn('permissions/http', 'packages/operations/src/messages/browse-messages.ts', HTTP, {
     'browses-any-queue': [
-      "messagesPage(call, await permittedQueue(call, 'read'))",
-      'messagesPage(call, await permittedQueue(call))',
+      "  permission: { tag: 'management', queue: 'read' },\n  runsOn: 'thisNode',\n  run(place, { from",
+      "  permission: { tag: 'management' },\n  runsOn: 'thisNode',\n  run(place, { from",
     ],
     'shows-any-message': [
-      "const record = await permittedQueue(call, 'read')",
-      'const record = await permittedQueue(call)',
+      "  permission: { tag: 'management', queue: 'read' },\n  runsOn: 'thisNode',\n  async run(place, { index",
+      "  permission: { tag: 'management' },\n  runsOn: 'thisNode',\n  async run(place, { index",
     ],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/messages/message-routes.ts', HTTP, {
-    'publishes-part-of-a-batch': ['await requirePublish(call, exchange, outgoing.flatMap(routingKeysOf))', ''],
+    'publishes-part-of-a-batch': ["[{ kind: 'publish', name: exchange, routingKeys }]", '[]'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/messages/move-routes.ts', HTTP, {
-    'moves-from-any-queue': ["'read')\n  const to =", 'undefined)\n  const to ='],
-    'moves-to-any-exchange': ['await requirePublish(call, exchange,', 'void (call, exchange,'],
-    'moves-to-any-queue': ["await requireAccess(call, 'write', 'queue', to.name)", '{}'],
-    'restores-from-any-queue': ["'read')\n  await requireTarget", 'undefined)\n  await requireTarget'],
-    'restores-to-any-queue': ["await requireTarget(call, { kind: 'queue', name: record.name })", ''],
-    'reads-any-schedule': ["await requireAccess(call, 'read', 'exchange', exchange.name)", ''],
-    'lists-the-jobs-of-others': ['isVisible(job.user) && ', ''],
-    'lists-the-jobs-of-any-vhost': ['maySee(call.app, call.caller, job.vhost as VhostName)', 'true'],
-    'stops-the-job-of-another': ["!hasTag(call.caller, 'administrator')", 'false'],
+  ...faultsIn('permissions/http', 'packages/operations/src/moves/move-messages.ts', HTTP, {
+    'moves-from-any-queue': ["queue: 'read',\n    resources", 'resources'],
+    'moves-to-any-exchange': [
+      "[{ kind: 'publish', name: to.name, routingKeys: to.routingKey === undefined ? [] : [to.routingKey] }]",
+      '[]',
+    ],
+    'moves-to-any-queue': [', ...onQueue]', ']'],
+    'lists-the-jobs-of-others': ['seesUser(context, job.user) && ', ''],
+    'lists-the-jobs-of-any-vhost': ['seesVhost(context, job.vhost)', 'true'],
+    'stops-the-job-of-another': ['!user.isAdministrator', 'false'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/messages/transaction-routes.ts', HTTP, {
-    'opens-any-transaction': ["await requireAccess(call, access, 'exchange', exchange.name)", ''],
+  ...faultsIn('permissions/http', 'packages/operations/src/moves/waiting-messages.ts', HTTP, {
+    'restores-from-any-queue': ["queue: 'read',\n    resources", 'resources'],
+    'restores-to-any-queue': ["toPublishTo({ kind: 'queue', name })", '[]'],
+    'reads-any-schedule': [
+      "browseMessages.input,\n  permission: { tag: 'management', exchange: 'read' }",
+      "browseMessages.input,\n  permission: { tag: 'management' }",
+    ],
+  }),
+  ...faultsIn('permissions/http', 'packages/operations/src/messages/transactions.ts', ALL_ROUTES, {
+    'opens-any-transaction': [
+      "SHOW_INPUT,\n  permission: { tag: 'management', exchange: 'read' }",
+      "SHOW_INPUT,\n  permission: { tag: 'management' }",
+    ],
+    'decides-any-transaction': [", exchange: 'write'", ''],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/client-routes.ts', HTTP, {
     'lists-the-connections-of-others': ["isVisible(row['user']) && ", ''],
@@ -85,16 +99,18 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'lists-the-stream-clients-of-others': ["isVisible(row['user']) &&", ''],
     'lists-the-stream-clients-of-any-vhost': ["vhosts.has(row['vhost'])", 'true'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/insight/finding-routes.ts', HTTP, {
-    'finds-any-vhost': ['maySee(app, caller, vhost)', 'true'],
-    'finds-nodes': ["hasTag(caller, 'monitoring')", 'true'],
-    'finds-users': ["hasTag(caller, 'administrator')", 'true'],
-    'finds-the-connections-of-others': ['seesConnection: seesUser(call)', 'seesConnection: () => true'],
-    'lists-the-holders-of-others': ['holders.filter(({ user }) => isVisible(user))', 'holders'],
-    'lists-the-publishers-of-others': ['queueOf(call))).filter(({ user }) => isVisible(user))', 'queueOf(call)))'],
+  ...faultsIn('permissions/http', 'packages/operations/src/search/find-objects.ts', HTTP, {
+    'finds-any-vhost': ['seesVhost(place, name)', 'true'],
+    'finds-nodes': ['place.user?.isMonitor !== false', 'true'],
+    'finds-users': ['place.user?.isAdministrator !== false', 'true'],
+    'finds-the-connections-of-others': ['seesUser(place, user)', 'true'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/insight/preview-routes.ts', HTTP, {
-    'checks-the-permissions-of-another': ["!hasTag(caller, 'administrator')", 'false'],
+  ...faultsIn('permissions/http', 'packages/operations/src/queues/queue-clients.ts', HTTP, {
+    'lists-the-holders-of-others': ['holders.filter(({ user }) => seesUser(context, user))', 'holders'],
+    'lists-the-publishers-of-others': ['publishers.filter(({ user }) => seesUser(context, user))', 'publishers'],
+  }),
+  ...faultsIn('permissions/http', 'packages/operations/src/previews/permission-check.ts', HTTP, {
+    'checks-the-permissions-of-another': [', user: ({ user }) => user', ''],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/node-routes.ts', HTTP, {
     'shows-the-whole-overview': ["const isMonitor = hasTag(caller, 'monitoring')", 'const isMonitor = true'],
@@ -109,15 +125,21 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'lists-all-vhosts': ["hasTag(call.caller, 'monitoring')", 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/streams/super-stream-actions.ts', HTTP, {
-    'configures-any-super-stream': ["['configure', 'exchange', name],\n", ''],
-    'binds-any-super-stream': ["['read', 'exchange', name],", ''],
-    'declares-any-partition': ["['configure', 'queue', queue],", ''],
-    'binds-any-partition': ["['write', 'queue', queue],", ''],
-    'deletes-any-super-stream': ["[['configure', 'exchange', name], ...needed]", 'needed'],
-    'deletes-any-partition': ['name], ...needed]', 'name]]'],
+    'configures-any-super-stream': [
+      "{ access: 'configure', kind: 'exchange', name }, { access: 'read'",
+      "{ access: 'read'",
+    ],
+    'binds-any-super-stream': ["{ access: 'read', kind: 'exchange', name }, ", ''],
+    'declares-any-partition': ["{ access: 'configure', kind: 'queue', name: partitionName(name, key) },", ''],
+    'binds-any-partition': ["{ access: 'write', kind: 'queue', name: partitionName(name, key) },", ''],
+    'deletes-any-super-stream': ["[{ access: 'configure', kind: 'exchange', name }, ...onPartitions]", 'onPartitions'],
+    'deletes-any-partition': [
+      "[{ access: 'configure', kind: 'exchange', name }, ...onPartitions]",
+      "[{ access: 'configure', kind: 'exchange', name }]",
+    ],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/streams/group-actions.ts', HTTP, {
-    'changes-any-group': ['if (!allowed.ok) return allowed', ''],
+    'changes-any-group': ['streamRecords(metadata, vhost, stream) ?? []', '[]'],
     'lists-the-groups-of-any-vhost': [' && user?.seesVhost(record.vhost) !== false', ''],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/moves/move-job.ts', HTTP, {
@@ -125,9 +147,9 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'moves-any-cc-key': [' || extraKeys.some(isRefused)', ''],
     'moves-to-any-origin': ["return to.kind === 'exchange' ||", 'return true ||'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/messages/move-routes.ts', CONFIGURED, {
-    'moves-to-the-origin-for-a-backend-user': ["to.kind === 'origin' || ", ''],
-    'moves-to-a-topic-for-a-backend-user': ["app.metadata.exchange(vhost, exchange)?.type === 'topic'", 'false'],
+  ...faultsIn('permissions/http', 'packages/operations/src/moves/move-messages.ts', CONFIGURED, {
+    'moves-to-the-origin-for-a-backend-user': ["return to.kind === 'origin'", 'return false'],
+    'moves-to-a-topic-for-a-backend-user': ["?.type === 'topic'", "?.type === 'none'"],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/access/single-sign-on.ts', CONFIGURED, {
     'signs-in-an-untagged-token': ["!hasTag(caller, 'management')", 'false'],
@@ -136,8 +158,8 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'lists-static-shovels-for-any-user': ["call.caller.user.tags.includes('administrator')", 'true'],
     'lists-the-shovels-of-any-vhost': ['vhosts.has(vhost)', 'true'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/node-routes.ts', CONFIGURED, {
-    'names-the-endangered-queues-of-any-vhost': ['maySee(call.app, call.caller, vhost)', 'true'],
+  ...faultsIn('permissions/http', 'packages/operations/src/cluster/cluster-view.ts', CONFIGURED, {
+    'names-the-endangered-queues-of-any-vhost': ['seesVhost(context, vhost)', 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/node/taken-messages.ts', HTTP, {
     'settles-the-messages-of-another': [' || batch.user !== user', ''],
