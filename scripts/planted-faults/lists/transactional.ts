@@ -47,6 +47,13 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   {
+    name: 'transactional/delivers-an-unsafe-message',
+    file: 'packages/broker/src/queues/local/admission.ts',
+    original: 'this.#dependencies.withholdUntilSafe(this.#queue.record.uid)',
+    faulty: '',
+    test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
+  },
+  {
     name: 'transactional/stream-takes-a-repetition',
     file: `${FOLDER}/target-feed.ts`,
     original: 'INTERNAL_PUBLISHERS.transactions + sender,',

@@ -11,7 +11,7 @@ import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, MessageRef, NodeId, QueueUid, Random, Timer, Timers } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
-import { type ConfirmParts, SinglePublish } from '../confirm-parts.ts'
+import type { ConfirmParts } from '../confirm-parts.ts'
 import { LimitTable } from '../limits/limit-table.ts'
 import { type Account, NodeMemory } from '../memory/account.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
@@ -260,10 +260,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   /** Calls `done` once the queue's present messages are safe, or with false if this node stops leading it first. */
   whenSafe(queue: LocalQueue, done: (isSafe: boolean) => void): void {
-    const tracker = new SinglePublish((isSafe) => done(isSafe && !queue.isClosed))
-    tracker.expect(0, this.#publisher.repeat(queue, true) + 1)
-    this.#publisher.awaitParts(tracker, 0)
-    tracker.partDone()
+    this.#publisher.whenSafe(queue, done)
   }
 
   /** Reports one part to `tracker` once the log has synced its present entries. It must have an unsynced one. */

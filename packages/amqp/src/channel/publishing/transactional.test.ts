@@ -143,6 +143,44 @@ test('a full queue gets its messages later and once, and delays no other queue',
   expect([await again.bodies('q'), await again.bodies('small')]).toEqual([[], ['b']])
 })
 
+test.each([
+  ['its leader', 'a', []],
+  ['a mirror', 'b', ['b']],
+])('a committed message is delivered only once %s has synced it', async (_, slow, mirrors) => {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'])
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+  await cluster.commit({ kind: 'declareQueue', vhost: '/', name: 'q', ...flags, arguments: [], leader: 'a', mirrors })
+  await cluster.pass(1_000)
+  const { client } = await connect(cluster)
+  await client.call(1, consumeOf('q', 'c'))
+  const { broker, metadata } = cluster.node()
+  const { directory } = broker
+  const target = directory.get(metadata.metadata.queue('/', 'q'))
+  cluster.node(slow).disk.hold()
+  for (const sequence of [1, 2]) {
+    const message = messageOf({ 'x-transaction-sequence': `7.0 ${sequence} 1` })
+    message.markAsCommitted()
+    directory.dispatcher.publish([target], 1, message, new SinglePublish(() => {}), 0)
+    expect(await client.kinds()).toEqual([])
+  }
+  cluster.node(slow).disk.proceed()
+  expect(await client.kinds()).toEqual(['basic.deliver', 'basic.deliver'])
+})
+
+test('a committed message that is safe can be consumed on a full disk', async () => {
+  const { cluster, client, prepare, decide } = await open()
+  await prepare('a', 'one')
+  await decide('a', 'commit')
+  await cluster.pass(1_000)
+  cluster.node().disk.bytesMax = 0
+  client.publish(1, 'dead', 'x'.repeat(2 * 1024 ** 2), { properties: { deliveryMode: 2 } })
+  await cluster.pass(500)
+  const consumer = (await connect(cluster)).client
+  await consumer.call(1, consumeOf('q', 'c'))
+  await cluster.pass(1_000)
+  expect(await consumer.kinds()).toEqual(['basic.deliver'])
+})
+
 test('a queue keeps the sequences of only its last batches', async () => {
   const { cluster, prepare, decide, bodies } = await open()
   for (const batch of ['aaaa', 'b', 'c']) {
@@ -339,14 +377,19 @@ test('a committed message that is damaged here is kept while another replica may
   expect(await bodies('q')).toEqual(['kept'])
 })
 
-/** Republishes a record of the losing side of a partition. Resolves to whether it is confirmed. */
-async function salvage(cluster, queue, headers, body = '') {
-  const { broker, metadata } = cluster.node()
+function messageOf(headers, body = '') {
   const content = new ByteWriter()
   const properties = { headers: plainToTable(headers) }
   encodeContent({ exchange: 'tx', routingKey: 'orders.new', properties, body: Buffer.from(body) }, content)
   const message = new MessageRef()
   takeContent(message, content.buffer, 0, content.length)
+  return message
+}
+
+/** Republishes a record of the losing side of a partition. Resolves to whether it is confirmed. */
+async function salvage(cluster, queue, headers, body = '') {
+  const { broker, metadata } = cluster.node()
+  const message = messageOf(headers, body)
   if (queue !== PENDING) message.markAsCommitted()
   const done = vi.fn()
   const port = new DirectorySalvagePort(broker.directory, () => false)

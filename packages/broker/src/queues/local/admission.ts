@@ -57,6 +57,8 @@ export interface AdmissionDependencies extends DeduplicationDependencies, Select
   readonly willFences: WillFences
   judgeOf(uid: QueueUid): TransactionJudge | undefined
   isDeleted(uid: QueueUid): boolean
+  /** The queue delivers the messages that it gets in this turn only once they are safe. */
+  withholdUntilSafe(uid: QueueUid): void
 }
 
 /** The duplicates discarded since the queue was opened here, and the number of ids that it remembers. */
@@ -216,12 +218,17 @@ export class Admission {
     return judge?.isDecision === true ? 'taken' : this.#checkLengths(message.bodyBytes)
   }
 
-  /** A committed message is published to one queue at a time, so it is written if this queue admits it. */
+  /**
+   * A committed message is published to one queue at a time, so it is written if this queue admits it. It waits until it is
+   * safe, because after a crash the exchange would send it again, as a new message without the redelivered flag.
+   */
   #askOnce(message: MessageRef): Admittance {
     this.#sequences ??= new CommittedSequences(this.#queue, this.#dependencies)
     if (this.#sequences.isDuplicate(message)) return 'duplicate'
     const admittance = this.#askDeduplication(message)
-    if (isWritten(admittance)) this.#sequences.note()
+    if (!isWritten(admittance)) return admittance
+    this.#sequences.note()
+    this.#dependencies.withholdUntilSafe(this.#queue.record.uid)
     return admittance
   }
 

@@ -10,7 +10,7 @@ import type { Clock, LogIndex, MessageRef, NodeId } from '@warren/kernel'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
-import { RepeatedPublish } from '../../confirm-parts.ts'
+import { RepeatedPublish, SinglePublish } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import { PendingParts } from '../../pending-parts.ts'
 import type { Turn } from '../../turn.ts'
@@ -159,6 +159,14 @@ export class LocalPublisher {
       const queue = this.#mirrored[i] as LocalQueue // i < #mirroredCount.
       queue.mirrors?.await(queue.lastIndex, i < this.#joinedFrom ? tracker : new RepeatedPublish(tracker), seqNo)
     }
+  }
+
+  /** Calls `done` once the queue's present messages are safe, or with false if this node stops leading it first. */
+  whenSafe(queue: LocalQueue, done: (isSafe: boolean) => void): void {
+    const tracker = new SinglePublish((isSafe) => done(isSafe && !queue.isClosed))
+    tracker.expect(0, this.repeat(queue, true) + 1)
+    this.awaitParts(tracker, 0)
+    tracker.partDone()
   }
 
   #noteIds(queues: readonly LocalQueue[], count: number): void {

@@ -78,6 +78,8 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly history: BindingHistory
   readonly #options: LocalQueuesOptions
   readonly #queues = new Map<QueueUid, LocalQueue>()
+  /** The queues that withhold the messages of this turn. */
+  readonly #withholding = new Set<QueueUid>()
   readonly departureListeners: WatchEndings[] = []
   readonly counts = new NodeCounts()
   #isStopped = false
@@ -117,6 +119,23 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   isDeleted(uid: QueueUid): boolean {
     const { metadata } = this.#options.metadata
     return metadata.queueByUid(uid) === undefined && !metadata.mayComeYet(uid)
+  }
+
+  withholdUntilSafe(uid: QueueUid): void {
+    const queue = this.#withholding.has(uid) ? undefined : this.#queues.get(uid)
+    if (queue !== undefined) this.#withhold(queue)
+  }
+
+  #withhold(queue: LocalQueue): void {
+    const { notes } = queue.pump
+    this.#withholding.add(queue.uid)
+    notes.beginCommit()
+    notes.withholdFrom(queue.nextIndex)
+    const flush = (): void => {
+      this.#withholding.delete(queue.uid)
+      if (!queue.isClosed && !this.#isStopped) this.#options.publisher.whenSafe(queue, () => notes.endCommit())
+    }
+    this.turn.queueDirty({ marked: false, flush })
   }
 
   all(): Iterable<LocalQueue> {
