@@ -524,6 +524,63 @@ describe('a merge restores no access (MERGE-2)', () => {
     expect(won.metadata.user(user)?.passwordHash).toBe(passwordHash)
   })
 
+  describe.each([false, true])('with tags and permissions (the node is late: %s)', (isLate) => {
+    const tag = (...tags: string[]) => ({ kind: 'setUserTags', name: user, tags })
+    const permit = (write: string, read = '.*') => ({ kind: 'setPermissions', user, vhost, configure: '', write, read })
+    const clear = { kind: 'clearPermissions', user, vhost }
+    const topics = (write: string) => ({ kind: 'setTopicPermissions', user, vhost, exchange: 'x', write, read: '' })
+    const clearTopics = { kind: 'clearTopicPermissions', user, vhost }
+    const NAMES = ['a', 'ab', 'b']
+
+    /** Merges as two nodes of the losing side do. The second changes nothing. */
+    function mergeAfter(onLost, onWon): void {
+      const whole = founded()
+      for (const command of [addUser('one'), tag('administrator'), permit('.*'), topics('.')]) whole.do(command)
+      part(whole)
+      lost.do(onLost)
+      won.do(onWon)
+      if (isLate) settle()
+      merge()
+      if (isLate) settle()
+      const { revocations } = won.metadata.prepareMerge(lost.metadata.recentDefinitions(), lost.metadata.mergeOrigin())
+      expect(revocations).toEqual([])
+    }
+
+    test.each([
+      [tag(), setPassword('won'), { passwordHash: 'won', tags: [] }],
+      [setPassword('lost'), tag(), { passwordHash: 'lost', tags: [] }],
+      [tag('monitoring', 'management'), tag('management', 'policymaker'), { tags: ['management'] }],
+    ])('a user keeps the tags that both sides allow: %j, %j', (onLost, onWon, expected) => {
+      mergeAfter(onLost, onWon)
+      expect(won.metadata.user(user)).toMatchObject(expected)
+    })
+
+    test.each([
+      [clear, permit('a'), []],
+      [permit('a'), clear, []],
+      [permit('^a'), permit('.*', ''), ['a', 'ab']],
+      [permit('^a'), permit('b$|c'), ['ab']],
+      [permit(''), permit('b'), []],
+      [permit(`a|${'x'.repeat(1500)}`), permit(`a|${'y'.repeat(1500)}`), []],
+    ])('a user may write where both sides allow it (%#)', (onLost, onWon, expected) => {
+      mergeAfter(onLost, onWon)
+      expect(NAMES.filter((name) => won.metadata.access.mayAccess(user, vhost, 'write', name))).toEqual(expected)
+    })
+
+    test.each([
+      [topics('^a'), topics('b$'), ['ab']],
+      [topics('^a|{username}'), topics('(?i)B'), ['ab']],
+      [topics('^a'), { ...clearTopics, exchange: 'x' }, ['a', 'ab']],
+      [{ ...clearTopics, exchange: 'x' }, topics('^b'), ['b']],
+      [clearTopics, topics('^b'), ['b']],
+    ])('the topic restrictions of both sides apply: %j, %j', (onLost, onWon, expected) => {
+      mergeAfter(onLost, onWon)
+      expect(NAMES.filter((key) => won.metadata.access.mayAccessTopic(user, vhost, 'x', 'write', key))).toEqual(
+        expected,
+      )
+    })
+  })
+
   test('a node that was only behind restores nothing', () => {
     lost.metadata = Metadata.restore(won.metadata.snapshot())
     won.do(deleteUser)

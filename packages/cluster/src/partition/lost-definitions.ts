@@ -94,7 +94,14 @@ export function mergeLostDefinitions(options: MergeOptions, done: (result: Merge
       reason: decoded.error,
     })
   const { definitions = [], origin } = decoded.ok ? decoded.value : {}
-  const { proposed, skipped } = access.metadata.prepareMerge(definitions, origin)
+  const { proposed, revocations: overriding, skipped } = access.metadata.prepareMerge(definitions, origin)
+  if (overriding.length > 0) {
+    log.warn('both sides of a partition changed a user: only the access that both allow remains', {
+      count: overriding.length,
+      changes: overriding.slice(0, LOGGED_MAX).map(({ command }) => describe(command)),
+      help: 'check the tags and permissions of these users',
+    })
+  }
   if (skipped.length > 0) {
     log.error('changes from the losing side of a partition not merged: the cluster may have newer definitions', {
       count: skipped.length,
@@ -169,7 +176,8 @@ function proposeAll(
 
 /** The command itself is not logged: it may contain a password hash or the credentials of a shovel. */
 function describe(command: Command): { readonly kind: string; readonly name: string } {
-  return { kind: command.kind, name: 'name' in command ? command.name : '' }
+  const user = 'user' in command ? command.user : undefined
+  return { kind: command.kind, name: ('name' in command ? command.name : user) ?? '' }
 }
 
 /** The waves of a merge. Renames come twice, because one may need the name that a later one frees. */

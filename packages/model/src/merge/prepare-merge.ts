@@ -4,7 +4,8 @@
  * MERGE-1 Definitions are merged only if both sides remember all their changes since the fork. A losing side that does
  * not stays a separate cluster (`PartitionMerge`). If the winning side does not, an outdated definition cannot be told
  * from a new one, so only revocations of access are proposed.
- * MERGE-2 No merge leaves a user that either side deleted, or a password that either side replaced (revoked-access.ts).
+ * MERGE-2 No merge leaves a user that either side deleted, or a password that either side replaced. If both sides
+ * changed a user or its permissions, it keeps only the tags and permissions that both allow (revoked-access.ts).
  */
 
 import { forkIndex, type LineageStart } from '../history/lineage.ts'
@@ -12,7 +13,7 @@ import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recrea
 import type { MergeDefinition } from '../schema/command.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import type { MetadataState } from '../state/state.ts'
-import { asRevocation } from './revoked-access.ts'
+import { asRevocation, liftsRestriction } from './revoked-access.ts'
 
 /** The history in which the losing side's definitions were changed. */
 export interface MergeOrigin {
@@ -59,11 +60,12 @@ export function prepareMerge(
     const { command, seen, isRecreated } = merged
     const isConflict = [...recent.lastChanges(definitionKey(command) ?? '')].some((change) => !seen.includes(change))
     const hashes = (command.kind === 'addUser' && formerPasswords.get(command.name)) || []
-    const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated }
+    const hasSameTags = hashes.length === lost.seen.length
+    const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags }
     const revocation = isConflict || isOutdated ? asRevocation(state, merged, user) : undefined
-    const clearsPermissions = command.kind === 'clearPermissions' || command.kind === 'clearTopicPermissions'
+    const isSafe = !isOutdated && !liftsRestriction(state, command, fork)
     if (revocation !== undefined) revocations.push(revocation)
-    if (revocation !== undefined || !isOutdated || clearsPermissions) proposed.push(revocation ?? merged)
+    if (revocation !== undefined || isSafe) proposed.push(revocation ?? merged)
     else if (!recent.hasLastChangeOf(merged)) skipped.push(merged)
   }
   return { proposed, revocations, skipped }

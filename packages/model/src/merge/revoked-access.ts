@@ -1,11 +1,13 @@
 /**
  * The exceptions to the rule that the winning side's change stays (decision 0018): a user that the losing side deleted is
- * deleted, and a password that it replaced is replaced, whatever else the winning side did to that user.
+ * deleted, a password that it replaced is replaced, and a user keeps only the tags and permissions that both sides allow.
  *
  * The exceptions are made in what a node proposes, so replicas of all versions apply the same commands.
  */
-import type { MergeDefinition } from '../schema/command.ts'
-import { keyOf } from '../state/partition-rules.ts'
+import { compilePattern } from '../patterns/pattern.ts'
+import type { Command, MergeDefinition } from '../schema/command.ts'
+import { LOOK_AROUND } from '../schema/feature-flags.ts'
+import { definitionKey, keyOf } from '../state/partition-rules.ts'
 import { SEEN_MAX } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 
@@ -14,26 +16,82 @@ export interface LostUser {
   readonly formerPasswords: readonly string[]
   /** The losing side deleted the user and added it again, and the winning side lacks that deletion. */
   readonly isReplaced: boolean
+  /** Each of the losing side's changes replaced the password, so that side has removed no tag. */
+  readonly hasSameTags: boolean
 }
 
 /** Returns a definition that takes effect despite a conflict, or undefined if `merged` revokes nothing. */
 export function asRevocation(
-  { users, recent }: MetadataState,
+  state: MetadataState,
   merged: MergeDefinition,
-  { formerPasswords, isReplaced }: LostUser,
+  { formerPasswords, isReplaced, hasSameTags }: LostUser,
 ): MergeDefinition | undefined {
+  const { users, recent } = state
   const { command } = merged
-  if (command.kind !== 'addUser' && command.kind !== 'deleteUser') return undefined
-  const user = users.get(command.name)
-  if (user === undefined || recent.hasLastChangeOf(merged)) return undefined
-  const own = recent.get(keyOf('user', command.name))
+  if (recent.hasLastChangeOf(merged)) return undefined
+  const own = recent.get(definitionKey(command) ?? '')
   const unseen = (own?.seen ?? []).filter((change) => !merged.seen.includes(change))
   const overriding = { ...merged, seen: [...unseen.slice(-1), ...merged.seen.slice(1 - SEEN_MAX)] }
+  if (command.kind !== 'addUser' && command.kind !== 'deleteUser') {
+    const restriction = restrictedPermissions(state, command)
+    return restriction && { ...overriding, command: restriction }
+  }
+  const user = users.get(command.name)
+  if (user === undefined) return undefined
   // A user that the winning side has deleted and added again is not the one that the losing side deleted.
   const isAnotherUser = own?.deletion !== undefined && unseen.includes(own.deletion.id)
   if (command.kind === 'deleteUser') return isAnotherUser ? undefined : overriding
   if (isReplaced && !isAnotherUser) return overriding
-  if (user.passwordHash === command.passwordHash) return undefined
   const isFormer = formerPasswords.includes(user.passwordHash) && !own?.formerPasswords?.includes(command.passwordHash)
-  return isFormer ? { ...overriding, command: { ...command, tags: user.tags }, isRecreated: false } : undefined
+  const { passwordHash } = isFormer ? command : user
+  const tags = user.tags.filter((tag) => isAnotherUser || hasSameTags || command.tags.includes(tag))
+  if (passwordHash === user.passwordHash && tags.length === user.tags.length) return undefined
+  return { ...overriding, command: { ...command, passwordHash, tags }, isRecreated: false }
+}
+
+/**
+ * True if the command would lift a topic restriction that the winning side has set at or after the index `since`. Such a
+ * restriction causes no conflict if the command names no exchange, because the two have different keys.
+ */
+export function liftsRestriction(
+  { topicPermissions, recent }: MetadataState,
+  command: Command,
+  since: number,
+): boolean {
+  if (command.kind !== 'clearTopicPermissions' || command.exchange !== undefined) return false
+  return [...topicPermissions.values()].some(({ user, vhost, exchange }) => {
+    const changedAt = recent.get(keyOf('topic permissions', user, vhost, exchange))?.changedAt ?? 0
+    return user === command.user && vhost === command.vhost && changedAt >= since
+  })
+}
+
+/** Returns the command that leaves only what both `command` and the winning side allow, unless it would change nothing. */
+function restrictedPermissions(state: MetadataState, command: Command): Command | undefined {
+  if (command.kind === 'clearPermissions') return state.permission(command.user, command.vhost) && command
+  if (command.kind === 'setPermissions') {
+    const own = state.permission(command.user, command.vhost)
+    if (own === undefined) return undefined
+    const configure = intersection(state, own.configure, command.configure)
+    const write = intersection(state, own.write, command.write)
+    const read = intersection(state, own.read, command.read)
+    const isSame = configure === own.configure && write === own.write && read === own.read
+    return isSame ? undefined : { ...command, configure, write, read }
+  }
+  if (command.kind !== 'setTopicPermissions') return undefined
+  const own = state.topicPermission(command.user, command.vhost, command.exchange)
+  // Without a topic permission, every routing key is allowed.
+  if (own === undefined) return state.users.has(command.user) && state.vhosts.has(command.vhost) ? command : undefined
+  const write = intersection(state, own.write, command.write)
+  const read = intersection(state, own.read, command.read)
+  return write === own.write && read === own.read ? undefined : { ...command, write, read }
+}
+
+/** Returns a pattern for the names that both patterns match. If the cluster would refuse that pattern, it allows none. */
+function intersection({ featureFlags }: MetadataState, own: string, lost: string): string {
+  if (own === lost || own === '' || lost === '.*') return own
+  if (lost === '' || own === '.*') return lost
+  const lookAhead = (pattern: string): string => `(?=[\\s\\S]*(?:${pattern}))`
+  if (own.endsWith(lookAhead(lost)) && own.startsWith('^(?=[')) return own // Another node of that side has merged it.
+  const both = `^${lookAhead(own)}${lookAhead(lost)}`
+  return featureFlags.has(LOOK_AROUND.name) && compilePattern(both).ok ? both : ''
 }

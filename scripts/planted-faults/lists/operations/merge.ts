@@ -25,6 +25,11 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'conflict-restores-a-deleted-user': ['isAnotherUser ? undefined : overriding', 'undefined', 'MERGE-2'],
     'conflict-restores-a-former-password': ['formerPasswords.includes(user.passwordHash)', 'false'],
   }),
+  ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', MODEL_TEST, {
+    'conflict-restores-a-tag': ['hasSameTags || command.tags.includes(tag)', 'true'],
+    'conflict-restores-a-permission': ['restrictedPermissions(state, command)', 'undefined'],
+    'merge-lifts-a-topic-restriction': ['changedAt >= since', 'false'],
+  }),
   ...faultsIn('merge', 'packages/broker/src/salvage/salvager.ts', 'packages/broker/src/salvage/salvager.test.ts', {
     'republishes-under-a-stricter-limit': ['stricterLimit(limits, queue.settings) ?? queue', 'queue'],
   }),
