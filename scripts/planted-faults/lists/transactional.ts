@@ -54,6 +54,13 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
   },
   {
+    name: 'transactional/decision-overtakes-a-prepared-commit',
+    file: 'packages/broker/src/queues/local/admission.ts',
+    original: 'this.#isContraryToReserved(decision)',
+    faulty: 'false',
+    test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
+  },
+  {
     name: 'transactional/stream-takes-a-repetition',
     file: `${FOLDER}/target-feed.ts`,
     original: 'INTERNAL_PUBLISHERS.transactions + sender,',

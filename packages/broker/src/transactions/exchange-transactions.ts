@@ -92,8 +92,8 @@ export class ExchangeTransactions implements TransactionJudge {
     return this.isLoaded && entries.every(accepts)
   }
 
-  get isDecision(): boolean {
-    return this.#admitted?.outcome !== undefined
+  get decision(): TransactionHeaders | undefined {
+    return this.#admitted?.outcome === undefined ? undefined : this.#admitted
   }
 
   written(index: LogIndex, wallMs: number): void {

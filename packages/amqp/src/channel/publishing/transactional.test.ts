@@ -473,6 +473,43 @@ test('an AMQP transaction prepares and commits only when it is committed', async
   expect(await bodies('q')).toEqual(['b'])
 })
 
+test.each([
+  ['succeeds', {}, true],
+  ['is rolled back', { 'x-max-length': 0, 'x-overflow': 'reject-publish' }, false],
+])('a contrary decision cannot overtake an AMQP transaction that %s', async (_, limits, succeeds) => {
+  const { cluster, prepare, decide, bodies } = await open({}, ['a', 'b', 'c'])
+  const [client, rival] = [await cluster.open('b'), await cluster.open('a')]
+  for (const each of [client, rival]) {
+    await each.channel(1)
+    await each.call(1, { kind: 'tx.select' })
+  }
+  await client.call(1, queueDeclare('other', { durable: true, arguments: plainToTable(limits) }))
+  await prepare('a', 'order')
+  for (const [each, outcome] of [
+    [client, 'commit'],
+    [rival, 'rollback'],
+  ]) {
+    const headers = plainToTable({ 'x-transaction-id': 'a', 'x-transaction-outcome': outcome })
+    each.publish(1, '', '', { exchange: 'tx', properties: { headers } })
+  }
+  client.publish(1, 'other', 'result')
+  const disks = ['a', 'b', 'c'].map((node) => cluster.node(node).disk)
+  for (const disk of disks) disk.hold()
+  client.send(1, { kind: 'tx.commit' })
+  await cluster.quiet()
+  if (succeeds) {
+    expect(await decide('a', 'rollback')).toBe('nack')
+    rival.send(1, { kind: 'tx.commit' })
+    await cluster.quiet()
+  }
+  for (const disk of disks) disk.proceed()
+  await cluster.pass(1_000)
+  expect(await client.kinds()).toEqual([succeeds ? 'tx.commit-ok' : 'channel.close'])
+  expect(await rival.kinds()).toEqual(succeeds ? ['channel.close'] : [])
+  expect(await bodies('q')).toEqual(succeeds ? ['order'] : [])
+  expect(await decide('a', 'rollback')).toBe(succeeds ? 'nack' : 'ack')
+})
+
 test('an AMQP transaction that crosses the limit of pending transactions keeps all its messages', async () => {
   const { cluster, decide, bodies } = await open()
   const { broker, metadata } = cluster.node()

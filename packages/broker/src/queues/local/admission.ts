@@ -46,8 +46,8 @@ export interface TransactionJudge {
   judge(message: MessageRef, isAdmitted: boolean): Admittance
   /** Whether `judge` would accept all these publishes, in this order. */
   acceptsAll(entries: readonly TransactionHeaders[]): boolean
-  /** Whether the message that was judged last is a commit or a rollback. */
-  readonly isDecision: boolean
+  /** The headers of the message that was judged last, if it is a commit or a rollback. */
+  readonly decision: TransactionHeaders | undefined
   /** The message that was judged last is about to be written. */
   written(index: LogIndex, wallMs: number): void
 }
@@ -97,6 +97,8 @@ export class Admission {
   /** The messages of prepared commits, which count against the length limits before they are written. */
   #reservedCount = 0
   #reservedBytes = 0
+  /** The decisions of prepared commits by their ids, which no contrary decision may overtake. */
+  #reservedDecisions: Map<string, { readonly outcome: string; count: number }> | undefined = undefined
 
   constructor(queue: AdmittingQueue, dependencies: AdmissionDependencies) {
     this.#queue = queue
@@ -172,13 +174,26 @@ export class Admission {
     if (needsReplicas && this.#lacksReplicas) return 'unsafe'
     if (entries !== undefined && this.#dependencies.judgeOf(this.#queue.record.uid)?.acceptsAll(entries) !== true)
       return 'refused'
+    if (entries?.some((entry) => this.#isContraryToReserved(entry)) === true) return 'refused'
     return count === 0 || this.#checkLengths(bodyBytes, count) === 'taken' ? 'taken' : 'refused'
   }
 
-  /** Reserves the space for an admitted demand, or releases it with `sign` -1. */
-  reserve({ count, bodyBytes }: Demand, sign: 1 | -1): void {
+  /** Reserves the space and the decisions of an admitted demand, or releases them with `sign` -1. */
+  reserve({ count, bodyBytes, entries = [] }: Demand, sign: 1 | -1): void {
     this.#reservedCount += sign * count
     this.#reservedBytes += sign * bodyBytes
+    for (const { id, outcome } of entries) {
+      if (outcome === undefined) continue
+      this.#reservedDecisions ??= new Map()
+      const reserved = this.#reservedDecisions.get(id) ?? { outcome, count: 0 }
+      reserved.count += sign
+      if (reserved.count > 0) this.#reservedDecisions.set(id, reserved)
+      else this.#reservedDecisions.delete(id)
+    }
+  }
+
+  #isContraryToReserved({ id, outcome }: TransactionHeaders): boolean {
+    return outcome !== undefined && (this.#reservedDecisions?.get(id)?.outcome ?? outcome) !== outcome
   }
 
   /** False while the queue of a transactional exchange loads its transactions. */
@@ -214,8 +229,10 @@ export class Admission {
     const judge = this.#dependencies.judgeOf(this.#queue.record.uid)
     const admittance = judge?.judge(message, this.isAdmitted) ?? 'unsafe'
     if (admittance !== 'taken') return admittance
+    const decision = judge?.decision
+    if (decision !== undefined && this.#isContraryToReserved(decision)) return 'refused'
     this.#dependencies.awaitId()
-    return judge?.isDecision === true ? 'taken' : this.#checkLengths(message.bodyBytes)
+    return decision !== undefined ? 'taken' : this.#checkLengths(message.bodyBytes)
   }
 
   /**
