@@ -1,6 +1,6 @@
 import { type NodeId, SILENT_LOG, type VhostName } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, MERGED_DEFINITIONS } from '@warren/model'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 import { encodeLostDefinitions, mergeLostDefinitions } from './lost-definitions.ts'
 
@@ -116,6 +116,24 @@ test('a deletion is proposed again if a change on the winning side overtakes it 
   mergeLostDefinitions(options, () => undefined)
   cluster.run(1000)
   expect(b.service.metadata.user('guest')).toBeUndefined()
+})
+
+test.each(['Policy', 'OperatorPolicy'])('a merge clears a %s only after it has set the replacement', (kind) => {
+  const { cluster, nodes } = parted()
+  const [a, b] = nodes
+  const policy = { kind: `set${kind}`, vhost: '/', pattern: '', applyTo: 'queues', definition: '{"max-length":9}' }
+  expect(a.commit({ ...policy, name: 'old', priority: 1 }).ok).toBe(true)
+  expect(a.commit({ ...policy, name: 'new', priority: 2 }).ok).toBe(true)
+  expect(a.commit({ kind: `clear${kind}`, vhost: '/', name: 'old' }).ok).toBe(true)
+  const propose = vi.spyOn(b.service, 'propose')
+  const bytes = encodeLostDefinitions(a.service.metadata)
+  mergeLostDefinitions(
+    { access: b.service, bytes, timers: cluster.time, log: SILENT_LOG, isOver: () => false },
+    () => {},
+  )
+  cluster.run(1000)
+  const kinds = propose.mock.calls.map(([{ command }]) => command?.kind).filter((each) => each?.endsWith('Policy'))
+  expect(kinds).toEqual([`set${kind}`, `clear${kind}`])
 })
 
 test('a node continues alone although the changes of clients have reached their limit', () => {

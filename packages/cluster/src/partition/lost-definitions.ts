@@ -196,6 +196,8 @@ const WAVES = [
 function waveOf(command: Command): (typeof WAVES)[number] {
   const { kind } = command
   if (kind === 'changeQueue') return command.result === undefined ? 'removals' : 'queue changes'
+  // Policies keep their order. Clearing one before its replacement is set would apply the limits of a shadowed policy.
+  if (kind === 'clearPolicy' || kind === 'clearOperatorPolicy') return 'rules'
   if (kind.startsWith('delete') || kind.startsWith('clear')) return 'removals'
   if (kind === 'addVhost') return 'vhosts'
   if (kind === 'setQueuePaused') return 'pauses'
