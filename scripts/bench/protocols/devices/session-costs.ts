@@ -17,7 +17,8 @@ const ROWS = {
   cleanUs: 'CPU time per broadcast delivery, clean (µs)',
 } as const
 
-type Costs = Readonly<Record<keyof typeof ROWS, number>>
+/** A broker that fails lacks the later figures. */
+type Costs = Partial<Record<keyof typeof ROWS, number>>
 
 /** `idleSeconds` lets a broker return the memory of its garbage. */
 export async function compareCosts(count: number, peers: readonly PeerName[], idleSeconds: number): Promise<void> {
@@ -29,8 +30,13 @@ export async function compareCosts(count: number, peers: readonly PeerName[], id
       continue
     }
     const fleet = new Fleet(count)
+    const costs: Costs = {}
+    columns.push([broker.name, costs])
     try {
-      columns.push([broker.name, await measure(broker, fleet, count, idleSeconds)])
+      await measure(broker, fleet, { count, idleSeconds }, costs)
+    } catch (error) {
+      console.error(`${broker.name} did not complete the run: ${String(error)}`)
+      process.exitCode = 1
     } finally {
       fleet.close()
       await broker.stop()
@@ -39,13 +45,21 @@ export async function compareCosts(count: number, peers: readonly PeerName[], id
   console.log(`${count} devices on one node, QoS 1; in brackets, Warren's figure as a multiple`)
   console.log(''.padEnd(62) + columns.map(([name]) => name.padEnd(20)).join(''))
   for (const row of Object.keys(ROWS) as (keyof Costs)[]) {
-    const [own = 0, ...others] = columns.map(([, costs]) => costs[row])
-    const cells = [own.toFixed(1), ...others.map((other) => `${other.toFixed(1)} (${(own / other).toFixed(2)})`)]
+    const [own, ...others] = columns.map(([, costs]) => costs[row])
+    const compared = (other: number | undefined): string =>
+      other === undefined ? '-' : `${other.toFixed(1)}${own === undefined ? '' : ` (${(own / other).toFixed(2)})`}`
+    const cells = [own?.toFixed(1) ?? '-', ...others.map(compared)]
     console.log(ROWS[row].padEnd(62) + cells.map((cell) => cell.padEnd(20)).join(''))
   }
 }
 
-async function measure(broker: RunningBroker, fleet: Fleet, count: number, idleSeconds: number): Promise<Costs> {
+/** Writes each figure into `costs` as soon as it is known. */
+async function measure(
+  broker: RunningBroker,
+  fleet: Fleet,
+  { count, idleSeconds }: { readonly count: number; readonly idleSeconds: number },
+  costs: Costs,
+): Promise<void> {
   const port = broker.ports.mqtt
   const devices = { first: 0, count, ports: [port], isPersistent: true, isNew: false }
   const cpuMs = (): number => processorMs([broker.processId()])
@@ -62,23 +76,22 @@ async function measure(broker: RunningBroker, fleet: Fleet, count: number, idleS
 
   const empty = { cpuMs: cpuMs(), memoryKib: memoryKib() }
   await fleet.connect({ ...devices, filter: 'own', isNew: true })
-  const createUs = ((cpuMs() - empty.cpuMs) * 1000) / count
+  costs.createUs = ((cpuMs() - empty.cpuMs) * 1000) / count
   await sleep(idleSeconds * 1000)
-  const grownKib = memoryKib() - empty.memoryKib
+  costs.memoryKib = (memoryKib() - empty.memoryKib) / count
 
   await fleet.order({ action: 'disconnect' })
   await sleep(1000)
   const beforeStopMs = childrenProcessorMs() + cpuMs()
   await broker.restart()
   const stopMs = Math.max(0, childrenProcessorMs() - beforeStopMs)
-  const startMs = cpuMs()
+  costs.startMs = cpuMs()
   await fleet.connect({ ...devices, filter: 'none' })
-  const restartMs = stopMs + cpuMs()
+  costs.restartMs = stopMs + cpuMs()
   if (fleet.lostSessions > 0) throw new Error(`${broker.name} lost ${fleet.lostSessions} sessions in a restart`)
 
   await fleet.connect({ ...devices, filter: 'broadcast' })
-  const persistentUs = await broadcastUs()
+  costs.persistentUs = await broadcastUs()
   await fleet.connect({ ...devices, isPersistent: false, filter: 'broadcast', isNew: true })
-  const cleanUs = await broadcastUs()
-  return { memoryKib: grownKib / count, createUs, restartMs, startMs, persistentUs, cleanUs }
+  costs.cleanUs = await broadcastUs()
 }
