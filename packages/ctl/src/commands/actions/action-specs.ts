@@ -2,7 +2,7 @@
 import { assert } from '@warren/kernel'
 import type { Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'
-import type { CommandDeclaration, Invocation, Result } from '../../spec/command-spec.ts'
+import type { ArgumentSpec, CommandDeclaration, Invocation, Result } from '../../spec/command-spec.ts'
 import { type ActionCommand, indented, list, named } from '../../spec/spec-parts.ts'
 import { ACTION_COMMANDS } from '../generated/action-commands.ts'
 
@@ -15,39 +15,42 @@ export function adapted(name: string, parts: Partial<CommandDeclaration>): Comma
   return { ...declared, ...parts }
 }
 
+type Fill = (template: string, invocation: Invocation, value?: Json) => string
+
 function specOf({ sentAs, banner, refusesEmpty, output, ...parts }: ActionCommand): CommandDeclaration {
+  const fill: Fill = (template, invocation, value) => filled(template, parts.arguments ?? [], invocation, value)
   const spec = {
     ...parts,
     ...(sentAs !== undefined && { requestName: () => sentAs }),
-    ...(banner !== undefined && { banner: (invocation: Invocation) => filled(banner, invocation) }),
+    ...(banner !== undefined && { banner: (invocation: Invocation) => fill(banner, invocation) }),
     ...(refusesEmpty !== undefined && { check: named(refusesEmpty) }),
   }
-  if (output?.kind !== 'list') return { ...spec, result: resultOf(output) }
+  if (output?.kind !== 'list') return { ...spec, result: resultOf(output, fill) }
   const { kind: _, ...columns } = output
   return { ...list({ ...spec, ...columns }), section: spec.section }
 }
 
-function resultOf(output: Exclude<ActionCommand['output'], { kind: 'list' }>): Result {
+function resultOf(output: Exclude<ActionCommand['output'], { kind: 'list' }>, fill: Fill): Result {
   if (output === undefined) return { kind: 'done' }
   if (output.kind === 'text') {
-    return { ...output, kind: 'done', text: (value, { invocation }) => filled(output.text, invocation, value) }
+    return { ...output, kind: 'done', text: (value, { invocation }) => fill(output.text, invocation, value) }
   }
   const { text } = output
   return {
     kind: 'facts',
-    text: (value, { invocation }) => (text === undefined ? indented(value) : `${filled(text, invocation, value)}\n`),
+    text: (value, { invocation }) => (text === undefined ? indented(value) : `${fill(text, invocation, value)}\n`),
   }
 }
 
 /** One pass, so that a value which looks like a placeholder is printed as it is. */
-function filled(template: string, invocation: Invocation, value?: Json): string {
+function filled(template: string, declared: readonly ArgumentSpec[], invocation: Invocation, value?: Json): string {
   const placeholder = /<([^<>]+)>|\{(vhost|node|value)(?:\.(\w+))?\}/g
   return template.replace(placeholder, (whole, argument?: string, name?: string, field?: string) => {
     if (name === 'vhost' || name === 'node') return invocation[name]
     if (name === 'value') return String(field !== undefined && isFacts(value) ? value[field] : value)
-    const { spec, arguments: given } = invocation
-    const at = spec.arguments.findIndex((one) => one.name === argument)
+    const given = invocation.arguments
+    const at = declared.findIndex((one) => one.name === argument)
     if (at < 0) return whole
-    return spec.arguments[at]?.isVariadic === true ? given.slice(at).join(', ') : (given[at] ?? '')
+    return declared[at]?.isVariadic === true ? given.slice(at).join(', ') : (given[at] ?? '')
   })
 }
