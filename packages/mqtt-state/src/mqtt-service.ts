@@ -6,7 +6,6 @@
  */
 
 import {
-  BatchedRequest,
   RetainedBodies,
   RetainedLeader,
   RouteCache,
@@ -14,6 +13,7 @@ import {
   serveSessionNotes,
   WILL_FENCE_MS,
 } from '@warren/broker'
+import { BatchedRequest } from '@warren/cluster'
 import type { ExchangeName, NodeId, Timer, UserName } from '@warren/kernel'
 import { MQTT_WILL_FENCING } from '@warren/model'
 import { type BrokerContext, type BrokerExtension, whenAll } from '@warren/session'

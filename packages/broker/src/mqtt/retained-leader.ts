@@ -1,11 +1,11 @@
 /** Answers questions about the retained MQTT messages whose queue this node leads, and removes replaced and expired ones. */
+import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
 import type { Clock, Log, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { memoryRefusalText } from '../memory/memory-uses.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
-import { type Answered, BatchedRequest, type RequestDependencies } from './batched-request.ts'
 import { longTopicBytes, type RetainedFacts, RetainedIndex } from './retained-index.ts'
 
 /** The most indexes in one answer; 64 such answers take about 3 MB. */

@@ -9,11 +9,11 @@
  * SESSION-4 An outgoing packet id is recorded only for a message that the queue holds. The message is removed before
  * PUBREL is sent, so a recorded id needs a PUBLISH while its message is held, and a PUBREL afterwards.
  */
+import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
-import { type Answered, BatchedRequest, type RequestDependencies } from './batched-request.ts'
 
 /** The text is `generation sequence owner`. */
 const OWNER = 'mqtt owner'

@@ -15,7 +15,8 @@
  * it.
  */
 
-import { BatchedRequest, type Principal, UNRESTRICTED } from '@warren/broker'
+import { type Principal, UNRESTRICTED } from '@warren/broker'
+import { BatchedRequest } from '@warren/cluster'
 import { withMqttOrigin } from '@warren/codec'
 import type { NodeId, Timer, UserName } from '@warren/kernel'
 import { type MemberRecord, MQTT_WILL_FENCING } from '@warren/model'

@@ -2,9 +2,10 @@
  * One kind of question between nodes. The questions of a turn travel to their node together, as a JSON array, so that
  * thousands of clients that connect at once cause few requests.
  */
-import type { MetadataAccess } from '@warren/cluster'
+
 import { type NodeId, ok, type QueueUid, type Timers } from '@warren/kernel'
 import { parseJson } from '@warren/model'
+import type { MetadataAccess } from '../interfaces/metadata-access.ts'
 
 export interface RequestDependencies {
   readonly metadata: MetadataAccess
