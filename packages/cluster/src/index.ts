@@ -50,4 +50,13 @@ export { effectiveHandling, type PartitionHandling } from './partition/partition
 export type { PartitionEvent } from './partition/partition-notifier.ts'
 export { type Answered, BatchedRequest, type RequestDependencies } from './peers/batched-request.ts'
 export type { Superseded } from './protocol/partition-messages.ts'
+export {
+  answerPeers,
+  askPeer,
+  BYTES_PAYLOAD,
+  jsonObject,
+  jsonPayload,
+  NO_PAYLOAD,
+  type RequestType,
+} from './protocol/request-type.ts'
 export type { ProposalFilter } from './service-options.ts'

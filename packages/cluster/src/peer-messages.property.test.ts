@@ -1,10 +1,12 @@
 /** The decoders of requests between nodes return an error or a value that its caller can use, whatever the payload is. */
+
 import type { Result } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeBatch, decodeBatchAnswer, encodeBatch } from './consensus/proposals/proposal-forwarder.ts'
 import * as membership from './protocol/membership-messages.ts'
 import * as partition from './protocol/partition-messages.ts'
+import { encodeJson } from './protocol/request-type.ts'
 
 const PEER = { id: 'a', name: 'n@a', host: 'a', clusterPort: 1 }
 const UNAVAILABLE = { kind: 'unavailable', text: 'no leader' }
@@ -15,31 +17,31 @@ type Decoder = (payload: Uint8Array) => Result<object, string>
 const DECODERS: readonly (readonly [name: string, decode: Decoder, valid: readonly object[]])[] = [
   [
     'join question',
-    membership.decodeJoinQuestion,
+    membership.JOIN.question.decode,
     [{ ...PEER, formerId: 'b', role: 'disc', featureFlags: ['x'], joined: { lineage: 1, index: 2 } }],
   ],
-  ['leave question', membership.decodeLeaveQuestion, [{ id: 'a', isForget: true }]],
-  ['stopping question', membership.decodeStoppingQuestion, [{ id: 'a', incarnation: 1 }]],
-  ['membership question', membership.decodeMembershipQuestion, [{ id: 'a' }]],
+  ['leave question', membership.LEAVE.question.decode, [{ id: 'a', isForget: true }]],
+  ['stopping question', membership.STOPPING.question.decode, [{ id: 'a', incarnation: 1 }]],
+  ['membership question', membership.MEMBERSHIP.question.decode, [{ id: 'a' }]],
   [
     'join answer',
-    membership.decodeJoinAnswer,
+    membership.JOIN.answer.decode,
     [{ kind: 'joined', members: [PEER], lineage: 1 }, { kind: 'refused', refusal: { kind: 'notMember' } }, UNAVAILABLE],
   ],
   [
     'leave answer',
-    membership.decodeLeaveAnswer,
+    membership.LEAVE.answer.decode,
     [{ kind: 'left' }, { kind: 'refused', refusal: { kind: 'notMember' } }, UNAVAILABLE],
   ],
-  ['membership answer', membership.decodeMembershipAnswer, [{ kind: 'member', members: [PEER] }]],
-  ['position answer', partition.decodePositionAnswer, [{ lineage: 1, isCutOff: true, term: 2, index: 3 }]],
-  ['side answer', partition.decodeSideAnswer, [{ lineage: 1, connections: 2, nodes: 3, firstName: 'n@a' }]],
-  ['yield question', partition.decodeYieldQuestion, [{ to: 1 }]],
-  ['yield answer', partition.decodeYieldAnswer, [{ isRefused: true }]],
-  ['rejoin question', partition.decodeRejoinQuestion, [{ id: 'a' }]],
+  ['membership answer', membership.MEMBERSHIP.answer.decode, [{ kind: 'member', members: [PEER] }]],
+  ['position answer', partition.POSITION.answer.decode, [{ lineage: 1, isCutOff: true, term: 2, index: 3 }]],
+  ['side answer', partition.SIDE.answer.decode, [{ lineage: 1, connections: 2, nodes: 3, firstName: 'n@a' }]],
+  ['yield question', partition.YIELD.question.decode, [{ to: 1 }]],
+  ['yield answer', partition.YIELD.answer.decode, [{ isRefused: true }]],
+  ['rejoin question', partition.REJOIN.question.decode, [{ id: 'a' }]],
   [
     'rejoin answer',
-    partition.decodeRejoinAnswer,
+    partition.REJOIN.answer.decode,
     [{ kind: 'come', lineage: 1, members: [PEER] }, { kind: 'stranger' }, UNAVAILABLE],
   ],
 ]
@@ -67,7 +69,7 @@ function withWrongType(value: unknown): fc.Arbitrary<unknown> {
 
 test.each(DECODERS)('a %s with a field of the wrong type is refused', (_name, decode, valid) => {
   for (const message of valid) {
-    expect(decode(membership.encodeJson(message))).toEqual({ ok: true, value: message })
+    expect(decode(encodeJson(message))).toEqual({ ok: true, value: message })
     const refuses = (changed: unknown): void => {
       expect(shapeOf(changed)).not.toEqual(shapeOf(message))
       expect(decode(Buffer.from(JSON.stringify(changed))).ok).toBe(false)

@@ -2,15 +2,20 @@
  * Requests between nodes whose question and answer may have any size. They share the control lane with heartbeats, so
  * they travel in parts, one at a time.
  */
-import type { MetadataAccess } from '@warren/cluster'
+import { answerPeers, askPeer, BYTES_PAYLOAD, type MetadataAccess, type RequestType } from '@warren/cluster'
 import { errorMessage, fail, type NodeId, ok, type Result, type Timer, type Timers } from '@warren/kernel'
 import { decodeRecord, encodeRecord, NO_DATA } from '../format/records.ts'
 
-const REQUEST_NAME = 'backup'
 /** A page of messages fits into one part. */
 const PART_BYTES = 393_216
 /** Long enough for a sync of the slowest disk. The caller repeats the request. */
 const TIMEOUT_MS = 10_000
+const PART: RequestType<Buffer, Buffer> = {
+  name: 'backup',
+  question: BYTES_PAYLOAD,
+  answer: BYTES_PAYLOAD,
+  timeoutMs: TIMEOUT_MS,
+}
 
 /** Sends the part of the question at `at`, or, without `questionBytes`, asks for the part of the answer at `at`. */
 interface PartHead {
@@ -41,8 +46,8 @@ export class LargeRequests {
   constructor(dependencies: LargeRequestDependencies, answer: (question: Buffer) => Promise<Buffer>) {
     this.#dependencies = dependencies
     this.#answer = answer
-    dependencies.metadata.handle(REQUEST_NAME, (_from, payload, respond) => {
-      this.#receive(Buffer.from(payload)).then(
+    answerPeers(dependencies.metadata, PART, (payload, respond) => {
+      this.#receive(payload).then(
         (bytes) => respond(ok(bytes)),
         (error: unknown) => respond(fail(errorMessage(error))),
       )
@@ -74,12 +79,8 @@ export class LargeRequests {
 
   #request(node: NodeId, payload: Buffer): Promise<Result<Buffer, string>> {
     return new Promise((resolve) => {
-      this.#dependencies.metadata.request(
-        node,
-        REQUEST_NAME,
-        payload,
-        (response) => resolve(response.ok ? ok(Buffer.from(response.value)) : fail(response.error.text)),
-        TIMEOUT_MS,
+      askPeer(this.#dependencies.metadata, node, PART, payload, (part) =>
+        resolve(part.ok ? part : fail(part.error.text)),
       )
     })
   }

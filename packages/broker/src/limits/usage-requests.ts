@@ -1,11 +1,22 @@
 /** Asks all other reachable nodes for their usage of limits, and answers their questions. */
 
-import type { MetadataAccess } from '@warren/cluster'
-import type { NodeId } from '@warren/kernel'
-import { parseJson } from '@warren/model'
+import { answerPeers, askPeer, jsonPayload, type MetadataAccess, type RequestType } from '@warren/cluster'
+import { type NodeId, ok } from '@warren/kernel'
 
 /** A node that does not answer within this time counts as using nothing, so that clients do not wait long. */
 const ANSWER_MS = 1_000
+const ITEMS = jsonPayload<readonly string[]>(
+  (list) => Array.isArray(list) && list.every((item) => typeof item === 'string'),
+)
+/** A malformed question gets an empty answer. */
+const QUESTION: typeof ITEMS = {
+  encode: ITEMS.encode,
+  decode: (payload) => {
+    const items = ITEMS.decode(payload)
+    return items.ok ? items : ok([])
+  },
+}
+const COUNTS = jsonPayload<MemberAnswer['list']>((list) => Array.isArray(list) && list.every(isCounts))
 
 export interface MemberAnswer {
   readonly node: NodeId
@@ -25,18 +36,11 @@ export function askUsage(
   )
   const answers: MemberAnswer[] = []
   if (others.length === 0) done(answers)
-  const payload = Buffer.from(JSON.stringify(question))
   for (const { id: node } of others) {
-    metadata.request(
-      node,
-      name,
-      payload,
-      (response) => {
-        answers.push({ node, list: response.ok ? parseList(response.value, isCounts) : [] })
-        if (answers.length === others.length) done(answers)
-      },
-      ANSWER_MS,
-    )
+    askPeer(metadata, node, usageRequest(name), question, (answer) => {
+      answers.push({ node, list: answer.ok ? answer.value : [] })
+      if (answers.length === others.length) done(answers)
+    })
   }
 }
 
@@ -46,16 +50,13 @@ export function answerUsage(
   name: string,
   answerTo: (item: string, from: NodeId) => readonly number[],
 ): void {
-  metadata.handle(name, (from, payload, answer) => {
-    const answers = parseList(payload, (item) => typeof item === 'string').map((item) => answerTo(item, from))
-    answer({ ok: true, value: Buffer.from(JSON.stringify(answers)) })
-  })
+  answerPeers(metadata, usageRequest(name), (items, respond, from) =>
+    respond(ok(items.map((item) => answerTo(item, from)))),
+  )
 }
 
-/** Empty unless the payload is a JSON array of valid items. */
-function parseList<Item>(payload: Uint8Array, isItem: (item: unknown) => item is Item): readonly Item[] {
-  const list = parseJson(Buffer.from(payload).toString())
-  return Array.isArray(list) && list.every(isItem) ? list : []
+function usageRequest(name: string): RequestType<readonly string[], MemberAnswer['list']> {
+  return { name, question: QUESTION, answer: COUNTS, timeoutMs: ANSWER_MS }
 }
 
 function isCounts(item: unknown): item is readonly number[] {

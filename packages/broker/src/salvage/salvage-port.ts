@@ -1,6 +1,6 @@
 /** The services of the node that salvage uses. */
 
-import type { LogIndex, MessageRef, NodeId, QueueUid } from '@warren/kernel'
+import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
@@ -53,10 +53,4 @@ export class DirectorySalvagePort implements SalvagePort {
   holds(uid: QueueUid, index: LogIndex): boolean | undefined {
     return this.#directory.localQueue(uid)?.holds(index)
   }
-}
-
-/** Sends the questions of salvage-question.ts to other nodes. */
-export interface SalvagePeers {
-  /** Resolves to undefined if the node does not answer. */
-  ask(node: NodeId, question: object): Promise<Uint8Array | undefined>
 }

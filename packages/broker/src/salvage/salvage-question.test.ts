@@ -1,8 +1,8 @@
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import type { Runs } from './salvage-file-facts.ts'
-import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
-import { answerStored, askPublished, askStored, parseQuestion } from './salvage-question.ts'
+import type { SalvagePort } from './salvage-port.ts'
+import { answerStored, askPublished, askStored, SALVAGE_REQUEST, type SalvagePeers } from './salvage-question.ts'
 
 const UID = 9 as QueueUid
 const NODE = 'one' as NodeId
@@ -22,14 +22,22 @@ function queueWith(holds: (index: LogIndex) => boolean | undefined, isSafe = tru
 }
 
 /** Asks `port`, and counts. */
+function parseQuestion(payload: Uint8Array) {
+  return SALVAGE_REQUEST.question.decode(payload).value
+}
+
+function parseAnswer(payload: Uint8Array | undefined) {
+  return payload && SALVAGE_REQUEST.answer.decode(payload).value
+}
+
 function peersOf(port: SalvagePort): SalvagePeers & { asked: number } {
   const peers = {
     asked: 0,
-    async ask(_node: NodeId, asked: object): Promise<Uint8Array | undefined> {
+    async ask(_node: NodeId, asked: object) {
       peers.asked += 1
       const question = parseQuestion(json(asked))
       if (question?.kind !== 'held') return undefined
-      return new Promise((resolve) => answerStored(question, port, (answer) => resolve(json(answer))))
+      return new Promise((resolve) => answerStored(question, port, (answer) => resolve(parseAnswer(json(answer)))))
     },
   }
   return peers
@@ -37,7 +45,7 @@ function peersOf(port: SalvagePort): SalvagePeers & { asked: number } {
 
 /** Answers everything with this. */
 function answering(payload: Uint8Array | undefined): SalvagePeers {
-  return { ask: async () => payload }
+  return { ask: async () => parseAnswer(payload) }
 }
 
 function ask(peers: SalvagePeers, runs: Runs): Promise<Runs | undefined> {

@@ -2,10 +2,11 @@
  * The questions that nodes ask each other during salvage, as JSON over the control lanes. A malformed question is
  * refused, and a malformed answer counts as no answer.
  */
+import { jsonObject, type RequestType } from '@warren/cluster'
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
-import { isCount, isRuns, parseObject, type Runs } from './salvage-file-facts.ts'
-import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
+import { isCount, isRuns, type Runs } from './salvage-file-facts.ts'
+import type { SalvagePort } from './salvage-port.ts'
 
 /** The most indexes in one question. Looking them up takes a few milliseconds. */
 const INDEXES_MAX = 16_384
@@ -18,7 +19,7 @@ const RUNS_MAX = 1_000
  * Only a node with the given `lineage` may answer. In another history the indexes may name other messages, and a node
  * that has not left the lost history yet does not know what it will save.
  */
-type SalvageQuestion =
+export type SalvageQuestion =
   | { readonly kind: 'held'; readonly lineage: number; readonly uid: QueueUid; readonly runs: Runs }
   | { readonly kind: 'published'; readonly lineage: number; readonly of: number; readonly uid: QueueUid }
 
@@ -37,13 +38,25 @@ export interface PublishedAnswer {
 
 type Published = 'yes' | 'no' | 'unknown'
 
-/** Undefined for a malformed question. */
-export function parseQuestion(payload: Uint8Array): SalvageQuestion | undefined {
-  const { kind, lineage, uid, runs, of } = parseObject(payload) ?? {}
-  if (!isCount(lineage) || !isCount(uid)) return undefined
-  if (kind === 'published' && isCount(of)) return { kind, lineage, uid: uid as QueueUid, of }
-  if (kind !== 'held' || !isRuns(runs) || runs.length > RUNS_MAX) return undefined
-  return countOf(runs) <= INDEXES_MAX ? { kind, lineage, uid: uid as QueueUid, runs } : undefined
+/** The asking node checks an answer's fields against its question. */
+export type SalvageAnswer = { readonly held?: unknown; readonly published?: unknown }
+
+export const SALVAGE_REQUEST: RequestType<SalvageQuestion, SalvageAnswer> = {
+  name: 'salvage',
+  question: jsonObject<SalvageQuestion & { readonly runs?: Runs; readonly of?: number }>(
+    ({ kind, lineage, uid, runs, of }) => {
+      if (!isCount(lineage) || !isCount(uid)) return false
+      if (kind === 'published') return isCount(of)
+      return kind === 'held' && isRuns(runs) && runs.length <= RUNS_MAX && countOf(runs) <= INDEXES_MAX
+    },
+  ),
+  answer: jsonObject(() => true),
+  timeoutMs: 5_000,
+}
+
+export interface SalvagePeers {
+  /** Resolves to undefined if the node does not answer. */
+  ask(node: NodeId, question: SalvageQuestion): Promise<SalvageAnswer | undefined>
 }
 
 /**
@@ -85,7 +98,7 @@ export async function askPublished(
   asked: { readonly lineage: number; readonly uid: QueueUid; readonly of: number },
 ): Promise<Published | undefined> {
   const question: SalvageQuestion = { kind: 'published', ...asked }
-  const { published } = parseObject((await peers.ask(leader, question)) ?? new Uint8Array(0)) ?? {}
+  const { published } = (await peers.ask(leader, question)) ?? {}
   return published === 'yes' || published === 'no' || published === 'unknown' ? published : undefined
 }
 
@@ -97,8 +110,8 @@ export function toIndexRuns(runs: Runs): IndexRuns {
 }
 
 /** Undefined unless the answer is a subset of `asked`. */
-function parseStored(payload: Uint8Array | undefined, asked: Runs): Runs | undefined {
-  const { held } = payload === undefined ? {} : (parseObject(payload) ?? {})
+function parseStored(answer: SalvageAnswer | undefined, asked: Runs): Runs | undefined {
+  const held = answer?.held
   if (!isRuns(held)) return undefined
   return toIndexRuns(held).without(toIndexRuns(asked)).size === 0 ? held : undefined
 }

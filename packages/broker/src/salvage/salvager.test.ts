@@ -394,7 +394,9 @@ test('who follows another history is told nothing, nor who asks nothing that is 
   expect(dependencies.ask({ kind: 'published', lineage: LOST, of: LOST, uid: 9 })).toBe(
     'this node follows another history',
   )
-  expect(dependencies.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 1e12]] })).toBe('not a question')
+  expect(dependencies.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 1e12]] })).toBe(
+    'not a message of this kind',
+  )
   expect(dependencies.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 2]] })).toEqual({ held: [[1, 2]] })
 })
 

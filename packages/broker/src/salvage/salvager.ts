@@ -10,16 +10,25 @@
  * SALVAGE-4 A file that cannot be republished stays. It is retried with a backoff of up to five minutes, and when its
  * queue is declared or changed.
  */
-import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluster'
-import { type Clock, fail, type Log, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
+import { answerPeers, askPeer, type MetadataAccess } from '@warren/cluster'
+import { type Clock, fail, type Log, type NodeId, ok, type Result, type Timer, type Timers } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { stricterLimit } from './drop-limits.ts'
 import { type PublishOutcome, republishFile } from './republish-file.ts'
 import { DamagedSalvageFileError } from './salvage-file.ts'
 import type { SalvageFileFacts } from './salvage-file-facts.ts'
-import type { SalvagePeers, SalvagePort } from './salvage-port.ts'
-import { answerStored, askPublished, askStored, type PublishedAnswer, parseQuestion } from './salvage-question.ts'
+import type { SalvagePort } from './salvage-port.ts'
+import {
+  answerStored,
+  askPublished,
+  askStored,
+  type PublishedAnswer,
+  SALVAGE_REQUEST,
+  type SalvageAnswer,
+  type SalvagePeers,
+  type SalvageQuestion,
+} from './salvage-question.ts'
 import type { SalvageEntry, SalvageStore } from './salvage-store.ts'
 import { SalvageWindow } from './salvage-window.ts'
 
@@ -60,11 +69,9 @@ interface TrackedFile {
 /** The contents of `kept-aside/` at startup. */
 type Found = Awaited<ReturnType<SalvageStore['entries']>> & { readonly led: Awaited<ReturnType<SalvageStore['led']>> }
 
-const REQUEST = 'salvage'
 const TICK_MS = 500
 const WAIT_MS_MIN = 1_000
 const WAIT_MS_MAX = 300_000
-const ASK_TIMEOUT_MS = 5_000
 
 export class Salvager implements SalvagePeers {
   readonly #options: SalvagerOptions
@@ -85,7 +92,7 @@ export class Salvager implements SalvagePeers {
     this.#hasUnreadable = found.unreadable.length > 0
     for (const entry of found.entries) this.#add(entry)
     const { metadata } = options
-    metadata.handle(REQUEST, (from, payload, answer) => this.#answer(from, payload, answer))
+    answerPeers(metadata, SALVAGE_REQUEST, (question, answer, from) => this.#answer(from, question, answer))
     this.#unsubscribe = metadata.onEvents((events) => {
       if (this.#byQueue.size > 0) for (const event of events) this.#onEvent(event)
     })
@@ -127,13 +134,11 @@ export class Salvager implements SalvagePeers {
     }))
   }
 
-  ask(node: NodeId, question: object): Promise<Uint8Array | undefined> {
+  ask(node: NodeId, question: SalvageQuestion): Promise<SalvageAnswer | undefined> {
     const { metadata } = this.#options
     if (!metadata.reachable(node)) return Promise.resolve(undefined)
     return new Promise((resolve) => {
-      const payload = Buffer.from(JSON.stringify(question))
-      const answered: RequestDone = (response) => resolve(response.ok ? response.value : undefined)
-      metadata.request(node, REQUEST, payload, answered, ASK_TIMEOUT_MS)
+      askPeer(metadata, node, SALVAGE_REQUEST, question, (answer) => resolve(answer.ok ? answer.value : undefined))
     })
   }
 
@@ -151,11 +156,9 @@ export class Salvager implements SalvagePeers {
     }
   }
 
-  #answer(from: NodeId, payload: Uint8Array, answer: Parameters<RequestHandler>[2]): void {
-    const question = parseQuestion(payload)
-    const tell = (json: object): void => answer(ok(Buffer.from(JSON.stringify(json))))
-    if (question === undefined) answer(fail('not a question'))
-    else if (question.lineage !== this.#lineage) answer(fail('this node follows another history'))
+  #answer(from: NodeId, question: SalvageQuestion, answer: (result: Result<SalvageAnswer, string>) => void): void {
+    const tell = (given: SalvageAnswer): void => answer(ok(given))
+    if (question.lineage !== this.#lineage) answer(fail('this node follows another history'))
     else if (question.kind === 'held') answerStored(question, this.#options.port, tell)
     else tell({ published: this.#published(question.of, question.uid, from) } satisfies PublishedAnswer)
   }

@@ -1,10 +1,12 @@
 /** The view of the node that membership and partition handling share: the replica, the peers and the node's ports. */
-import type { Clock, Lineage, Log, NodeId, Random, Result, Timers } from '@warren/kernel'
+
+import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
 import type { NodeIncarnation } from '@warren/model'
 import type { MetadataReplica } from '../consensus/metadata-replica.ts'
 import type { ControlLanes, PeerVitals } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import type { PeerWatch } from '../peers/peer-watch.ts'
+import { askPeer, type RequestType } from '../protocol/request-type.ts'
 
 interface HostParts {
   readonly self: LocalMember
@@ -24,14 +26,6 @@ interface HostParts {
   isYielding(): boolean
   /** Whether members of another lineage are reachable. A node that is unknown here may belong to that lineage. */
   isPartitioned(): boolean
-}
-
-interface Query<Answer> {
-  readonly name: string
-  /** Default: empty. */
-  readonly payload?: Uint8Array
-  readonly decode: (payload: Uint8Array) => Result<Answer, string>
-  readonly timeoutMs?: number
 }
 
 export type ClusterHost = Readonly<ReturnType<typeof makeClusterHost>>
@@ -94,13 +88,13 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
       return leader !== undefined && watch.isReachable(leader)
     },
     /** Sends a request to a peer. The answer is undefined if the request fails or the response is malformed. */
-    query<Answer>(node: NodeId, query: Query<Answer>, done: (answer: Answer | undefined) => void): void {
-      const { name, payload = new Uint8Array(0), decode, timeoutMs } = query
-      const onResponse = (response: Result<Uint8Array, unknown>): void => {
-        const answer = response.ok ? decode(response.value) : undefined
-        done(answer?.ok ? answer.value : undefined)
-      }
-      watch.requests.request(node, name, payload, onResponse, timeoutMs)
+    query<Question, Answer>(
+      node: NodeId,
+      type: RequestType<Question, Answer>,
+      question: NoInfer<Question>,
+      done: (answer: Answer | undefined) => void,
+    ): void {
+      askPeer(watch.requests, node, type, question, (answer) => done(answer.ok ? answer.value : undefined))
     },
   }
 }

@@ -5,7 +5,7 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'
-import { encodeJson, STOPPING, type StoppingQuestion } from '../protocol/membership-messages.ts'
+import { STOPPING, type StoppingQuestion } from '../protocol/membership-messages.ts'
 
 const STEP_TIMEOUT_MS = 3000
 const POLL_MS = 20
@@ -38,7 +38,7 @@ export function stopGracefully(host: ClusterHost, done: () => void): void {
 }
 
 function leave(host: ClusterHost, done: () => void): void {
-  const { node, self, requests } = host
+  const { node, self } = host
   const declareDown = () => {
     const declared = () => (node.role === 'leader' ? host.timers.after(COMMIT_NOTICE_MS, done) : done())
     withDeadline(host, declared, (finished) => {
@@ -51,7 +51,7 @@ function leave(host: ClusterHost, done: () => void): void {
     declareDown()
     return
   }
-  requests.request(leader, STOPPING, encodeJson(question), declareDown, STEP_TIMEOUT_MS)
+  host.query(leader, STOPPING, question, declareDown)
 }
 
 /** The running voter that lags least. */

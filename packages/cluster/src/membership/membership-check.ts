@@ -6,10 +6,10 @@
 
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
-import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/membership-messages.ts'
+import { MEMBERSHIP } from '../protocol/membership-messages.ts'
+import { nonMemberQuestion } from '../protocol/request-type.ts'
 
 const ASK_AGAIN_MS = 2000
-const ASK_TIMEOUT_MS = 5000
 
 export class MembershipCheck {
   readonly #host: ClusterHost
@@ -38,11 +38,11 @@ export class MembershipCheck {
 
   #ask(peer: Peer): void {
     const { self, lanes } = this.#host
-    const payload = encodeJson({ id: self.id })
-    lanes.ask(peer, { name: MEMBERSHIP, payload, timeoutMs: ASK_TIMEOUT_MS }, (response) => {
+    const question = nonMemberQuestion(MEMBERSHIP, { id: self.id })
+    lanes.ask(peer, question, (response) => {
       // A different node at the member's address cannot speak for this cluster.
       if (!this.#isUnconfirmed || !response.ok || response.value.from.id !== peer.id) return
-      const answer = decodeMembershipAnswer(response.value.payload)
+      const answer = MEMBERSHIP.answer.decode(response.value.payload)
       if (!answer.ok || answer.value.kind === 'unknown') return
       if (this.#host.isInOtherCluster(peer.id)) return
       // Between two sides that have leaders, `PartitionMerge` decides whether the removed side stops.

@@ -1,6 +1,7 @@
 /**
  * The requests that join, leave and list a cluster, and that remove a member. `membership-coordinator.ts` answers them.
  */
+
 import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
@@ -8,10 +9,6 @@ import type { AskError, ControlLanes, Peer, PeerAddress } from '../interfaces/co
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
 import {
-  decodeJoinAnswer,
-  decodeLeaveAnswer,
-  decodeMembershipAnswer,
-  encodeJson,
   JOIN,
   type JoinQuestion,
   type JoinRefusal,
@@ -20,6 +17,7 @@ import {
   type LeaveRefusal,
   MEMBERSHIP,
 } from '../protocol/membership-messages.ts'
+import { askPeer, nonMemberQuestion } from '../protocol/request-type.ts'
 
 export type JoinError =
   | AskError
@@ -33,8 +31,6 @@ export interface Joined {
   /** The lineage to follow: `MetadataServiceOptions.lineage` for later starts. */
   readonly lineage: Lineage
 }
-
-const JOIN_TIMEOUT_MS = 10_000
 
 /**
  * Asks the seed to add this node, whose application is stopped. `self.id` is the new identity for this cluster, and
@@ -54,32 +50,26 @@ export function joinCluster(
   const { id, name, role, host, clusterPort, featureFlags = FEATURE_FLAG_NAMES } = options.self
   const where = { host, clusterPort, featureFlags }
   const question: JoinQuestion = { id, formerId: options.formerId, name, role, ...where }
-  options.lanes.ask(
-    options.seed,
-    { name: JOIN, payload: encodeJson(question), timeoutMs: JOIN_TIMEOUT_MS, expectedId: options.seed.id },
-    (response) => {
-      if (!response.ok) return done(response)
-      const answer = decodeJoinAnswer(response.value.payload)
-      if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
-      switch (answer.value.kind) {
-        case 'joined':
-        case 'alreadyMember':
-          return done(ok({ kind: answer.value.kind, members: answer.value.members, lineage: answer.value.lineage }))
-        case 'refused':
-          return done(fail({ kind: 'joinRefused', refusal: answer.value.refusal }))
-        case 'unavailable':
-          return done(fail({ kind: 'unavailable', text: answer.value.text }))
-      }
-    },
-  )
+  options.lanes.ask(options.seed, { ...nonMemberQuestion(JOIN, question), expectedId: options.seed.id }, (response) => {
+    if (!response.ok) return done(response)
+    const answer = JOIN.answer.decode(response.value.payload)
+    if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
+    switch (answer.value.kind) {
+      case 'joined':
+      case 'alreadyMember':
+        return done(ok({ kind: answer.value.kind, members: answer.value.members, lineage: answer.value.lineage }))
+      case 'refused':
+        return done(fail({ kind: 'joinRefused', refusal: answer.value.refusal }))
+      case 'unavailable':
+        return done(fail({ kind: 'unavailable', text: answer.value.text }))
+    }
+  })
 }
 
 export type LeaveError =
   | { readonly kind: 'leaveRefused'; readonly refusal: LeaveRefusal }
   /** No other member answered, or none could commit it. */
   | { readonly kind: 'noRunningClusterNodes'; readonly text: string }
-
-const LEAVE_TIMEOUT_MS = 10_000
 
 /**
  * Asks one contact after another to remove this node, for `reset`. The answer "not a member" counts as success, unless
@@ -90,7 +80,6 @@ export function leaveCluster(
   done: (left: Result<undefined, LeaveError>) => void,
 ): void {
   const question: LeaveQuestion = { id: options.id, isForget: false }
-  const payload = encodeJson(question)
   const contacts = options.contacts.filter((contact) => contact.id !== options.id)
   const askFrom = (i: number, text: string): void => {
     const contact = contacts[i]
@@ -98,9 +87,9 @@ export function leaveCluster(
       done(fail({ kind: 'noRunningClusterNodes', text }))
       return
     }
-    options.lanes.ask(contact, { name: LEAVE, payload, timeoutMs: LEAVE_TIMEOUT_MS }, (response) => {
+    options.lanes.ask(contact, nonMemberQuestion(LEAVE, question), (response) => {
       if (!response.ok) return askFrom(i + 1, response.error.kind)
-      const answer = decodeLeaveAnswer(response.value.payload)
+      const answer = LEAVE.answer.decode(response.value.payload)
       if (!answer.ok) return askFrom(i + 1, answer.error)
       if (answer.value.kind === 'left') return done(ok(undefined))
       if (answer.value.kind === 'unavailable') return askFrom(i + 1, answer.value.text)
@@ -130,10 +119,10 @@ export function askMembers(
   options: { readonly lanes: Pick<ControlLanes, 'ask'>; readonly id: NodeId; readonly seed: PeerAddress },
   done: (members: Result<readonly Peer[], AskMembersError>) => void,
 ): void {
-  const question = { name: MEMBERSHIP, payload: encodeJson({ id: options.id }), timeoutMs: ASK_MS }
+  const question = nonMemberQuestion({ ...MEMBERSHIP, timeoutMs: ASK_MS }, { id: options.id })
   options.lanes.ask(options.seed, question, (response) => {
     if (!response.ok) return done(response)
-    const answer = decodeMembershipAnswer(response.value.payload)
+    const answer = MEMBERSHIP.answer.decode(response.value.payload)
     if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
     switch (answer.value.kind) {
       case 'member':
@@ -150,8 +139,6 @@ export function askMembers(
 
 export type ForgetError = LeaveRefusal | { readonly kind: 'unavailable'; readonly text: string }
 
-const FORGET_TIMEOUT_MS = 10_000
-
 /** Removes a member that will not come back (forget_cluster_node). */
 export function forgetMember(
   host: { readonly self: { readonly id: NodeId }; readonly node: RaftNode; readonly requests: PeerRequests },
@@ -160,17 +147,9 @@ export function forgetMember(
 ): void {
   const question: LeaveQuestion = { id, isForget: true }
   // The request goes to this node's own coordinator, which forwards it to the leader.
-  host.requests.request(
-    host.self.id,
-    LEAVE,
-    encodeJson(question),
-    (response) => {
-      if (!response.ok) return done(fail({ kind: 'unavailable', text: response.error.text }))
-      const answer = decodeLeaveAnswer(response.value)
-      if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
-      if (answer.value.kind === 'left') return done(ok(undefined))
-      done(fail(answer.value.kind === 'refused' ? answer.value.refusal : answer.value))
-    },
-    FORGET_TIMEOUT_MS,
-  )
+  askPeer(host.requests, host.self.id, LEAVE, question, (answer) => {
+    if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error.text }))
+    if (answer.value.kind === 'left') return done(ok(undefined))
+    done(fail(answer.value.kind === 'refused' ? answer.value.refusal : answer.value))
+  })
 }

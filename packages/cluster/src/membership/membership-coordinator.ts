@@ -2,17 +2,13 @@
  * Handles requests to join, leave, rejoin and stop. The leader decides and commits one configuration change at a time;
  * other members forward the request to it. A change that Raft cannot accept yet is retried at each tick.
  */
+
 import { type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
 import { type Command, missingFeatureFlags } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import type { RequestDone } from '../interfaces/metadata-access.ts'
 import {
-  decodeJoinQuestion,
-  decodeLeaveQuestion,
-  decodeMembershipQuestion,
-  decodeStoppingQuestion,
-  encodeJson,
   JOIN,
   type JoinAnswer,
   type JoinQuestion,
@@ -25,7 +21,8 @@ import {
   type StoppingAnswer,
   type StoppingQuestion,
 } from '../protocol/membership-messages.ts'
-import { decodeRejoinQuestion, REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/partition-messages.ts'
+import { REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/partition-messages.ts'
+import { answerPeers, encodeJson, type RequestType } from '../protocol/request-type.ts'
 import { checkJoin, checkLeave, demotionsBeforeStop, hasQuorumWithout } from './membership-rules.ts'
 
 type Answer = (response: Result<Uint8Array, string>) => void
@@ -46,11 +43,11 @@ export class MembershipCoordinator {
 
   constructor(host: ClusterHost) {
     this.#host = host
-    this.#handleAtLeader(JOIN, decodeJoinQuestion, (question, answer) => this.#join(question, answer))
-    this.#handleAtLeader(LEAVE, decodeLeaveQuestion, (question, answer) => this.#leave(question, answer))
-    this.#handleAtLeader(STOPPING, decodeStoppingQuestion, (question, answer) => this.#stopping(question, answer))
-    this.#handleAtLeader(REJOIN, decodeRejoinQuestion, (question, answer) => this.#rejoin(question, answer))
-    host.requests.handle(MEMBERSHIP, (_from, payload, answer) => this.#membership(payload, answer))
+    this.#handleAtLeader(JOIN, (question, answer) => this.#join(question, answer))
+    this.#handleAtLeader(LEAVE, (question, answer) => this.#leave(question, answer))
+    this.#handleAtLeader(STOPPING, (question, answer) => this.#stopping(question, answer))
+    this.#handleAtLeader(REJOIN, (question, answer) => this.#rejoin(question, answer))
+    answerPeers(host.requests, MEMBERSHIP, ({ id }, answer) => this.#membership(id, answer))
   }
 
   isStopping(node: NodeId, incarnation: number): boolean {
@@ -67,23 +64,22 @@ export class MembershipCoordinator {
     }
   }
 
-  /** Registers a request that the leader decides and every other member forwards. */
-  #handleAtLeader<Question>(
-    name: string,
-    decode: (payload: Uint8Array) => Result<Question, string>,
+  /** Registers a request that the leader decides and every other member forwards unchanged. */
+  #handleAtLeader<Question, Reply>(
+    type: RequestType<Question, Reply>,
     decide: (question: Question, answer: Answer) => void,
   ): void {
     const { node, requests, self } = this.#host
-    requests.handle(name, (_from, payload, answer) => {
+    requests.handle(type.name, (_from, payload, answer) => {
       const leader = node.leader as NodeId | undefined
       if (leader === undefined) return unavailable(answer, 'the cluster has no leader at the moment')
       if (leader === self.id) {
-        const question = decode(payload)
+        const question = type.question.decode(payload)
         return question.ok ? decide(question.value, answer) : answer(question)
       }
       const relay: RequestDone = (response) =>
         response.ok ? answer(response) : unavailable(answer, response.error.text)
-      return requests.request(leader, name, payload, relay, FORWARD_TIMEOUT_MS)
+      return requests.request(leader, type.name, payload, relay, FORWARD_TIMEOUT_MS)
     })
   }
 
@@ -177,15 +173,10 @@ export class MembershipCoordinator {
     })
   }
 
-  #membership(payload: Uint8Array, answer: Answer): void {
-    const question = decodeMembershipQuestion(payload)
-    if (!question.ok) {
-      answer(question)
-      return
-    }
+  #membership(id: NodeId, answer: (reply: Result<MembershipAnswer, string>) => void): void {
     this.#host.barrier((error) => {
-      const kind = error === undefined ? this.#kindOf(question.value.id) : 'unknown'
-      this.#reply<MembershipAnswer>(answer, { kind, members: this.#members() })
+      const kind = error === undefined ? this.#kindOf(id) : 'unknown'
+      answer(ok({ kind, members: this.#members() }))
     })
   }
 

@@ -1,8 +1,8 @@
 import type { NodeId } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
-import { encodeJson } from '../protocol/membership-messages.ts'
-import { decodeRejoinAnswer, REJOIN } from '../protocol/partition-messages.ts'
+import { REJOIN } from '../protocol/partition-messages.ts'
+import { encodeJson } from '../protocol/request-type.ts'
 import { askMembers } from './membership-client.ts'
 
 type Pair = readonly [TestNode, TestNode]
@@ -381,8 +381,8 @@ test('who has joined one side of a partition is not taken for thrown out by the 
   askMembers({ lanes: cluster.network.open(c.self, c.port), id: c.id, seed: b.peer }, (members) => {
     answers.push(members.ok ? 'member' : members.error.kind)
   })
-  a.service.request(b.id, REJOIN, encodeJson({ id: c.id }), (response) => {
-    const answer = response.ok ? decodeRejoinAnswer(response.value) : undefined
+  a.service.request(b.id, REJOIN.name, encodeJson({ id: c.id }), (response) => {
+    const answer = response.ok ? REJOIN.answer.decode(response.value) : undefined
     answers.push(answer?.ok === true ? answer.value.kind : undefined)
   })
   cluster.until(() => answers.length === 2, 'b answers both')

@@ -2,11 +2,13 @@
  * Waits until the local replica has everything that was committed before the start, and checks that this node is still
  * a member. A node that was removed while stopped would never catch up, so it also asks its peers.
  */
+
 import { fail, type NodeId, type NodeName, ok, type Result, type Timer } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Answer, Peer } from '../interfaces/control.ts'
-import { decodeMembershipAnswer, encodeJson, MEMBERSHIP } from '../protocol/membership-messages.ts'
+import { MEMBERSHIP } from '../protocol/membership-messages.ts'
 import type { Superseded } from '../protocol/partition-messages.ts'
+import { nonMemberQuestion } from '../protocol/request-type.ts'
 
 export type StartRefusal =
   /** `remote` reports that this node is not a member of its cluster. The node must be reset and join again. */
@@ -20,7 +22,6 @@ export type StartRefusal =
 /** Delays the requests until the lanes have been dialled, because the first streams take milliseconds each to open. */
 const ASK_MS = 10
 const ASK_AGAIN_MS = 2000
-const ASK_TIMEOUT_MS = 5000
 
 export class StartUp {
   readonly #host: ClusterHost
@@ -80,9 +81,9 @@ export class StartUp {
 
   #ask(): void {
     const { self, lanes, timers, peers } = this.#host
-    const payload = encodeJson({ id: self.id })
+    const question = nonMemberQuestion(MEMBERSHIP, { id: self.id })
     for (const peer of peers()) {
-      lanes.ask(peer, { name: MEMBERSHIP, payload, timeoutMs: ASK_TIMEOUT_MS }, (response) => {
+      lanes.ask(peer, question, (response) => {
         if (this.#isOver) return
         if (response.ok) this.#handleAnswer(peer, response.value)
         this.#unanswered.delete(peer.id)
@@ -97,7 +98,7 @@ export class StartUp {
   }
 
   #handleAnswer(peer: Peer, { from, payload }: Answer): void {
-    const answer = decodeMembershipAnswer(payload)
+    const answer = MEMBERSHIP.answer.decode(payload)
     if (!answer.ok) return
     if (answer.value.kind === 'member') {
       this.#unanswered.clear()

@@ -14,25 +14,15 @@
  * A node never joins a lineage that lacks changes which the node has forgotten, because they could not be merged
  * (MERGE-1 in the model's prepare-merge.ts). Every way into another lineage passes that check in `#askToJoin`.
  */
-import type { Lineage, NodeId } from '@warren/kernel'
+
+import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, forkIndex } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
-import type { ControlResponse, Peer } from '../interfaces/control.ts'
+import type { Peer } from '../interfaces/control.ts'
+import { JOIN, type JoinQuestion, MEMBERSHIP, type MembershipQuestion } from '../protocol/membership-messages.ts'
 import {
-  decodeJoinAnswer,
-  decodeMembershipAnswer,
-  encodeJson,
-  JOIN,
-  type JoinQuestion,
-  MEMBERSHIP,
-  type MembershipQuestion,
-} from '../protocol/membership-messages.ts'
-import {
-  decodeRejoinAnswer,
-  decodeSideAnswer,
-  decodeYieldAnswer,
-  decodeYieldQuestion,
   REJOIN,
+  REJOIN_TIMEOUT_MS,
   type RejoinAnswer,
   type RejoinQuestion,
   SIDE,
@@ -40,9 +30,9 @@ import {
   type Superseded,
   winsOver,
   YIELD,
-  type YieldAnswer,
   type YieldQuestion,
 } from '../protocol/partition-messages.ts'
+import { answerPeers, askPeer } from '../protocol/request-type.ts'
 
 export interface PartitionMergeEvents {
   /** Called once when the node must stop, discard its Raft state and start in another lineage. */
@@ -60,8 +50,6 @@ const WINNER_UNREACHABLE_MS = 700
 const MINORITY_MS = 500
 /** How long a leader waits for the other leader to compare the sides. It allows for one lost attempt. */
 const COMPARISON_WAIT_MS = 10_000
-const ASK_TIMEOUT_MS = 3000
-const REJOIN_TIMEOUT_MS = 9000
 
 export class PartitionMerge {
   readonly #host: ClusterHost
@@ -84,17 +72,15 @@ export class PartitionMerge {
   constructor(host: ClusterHost, events: PartitionMergeEvents) {
     this.#host = host
     this.#events = events
-    host.requests.handle(SIDE, (_from, _payload, answer) => this.#tellSide(answer))
-    host.requests.handle(YIELD, (from, payload, answer) => {
-      const question = decodeYieldQuestion(payload)
-      if (!question.ok) return answer(question)
+    answerPeers(host.requests, SIDE, (_question, answer) => this.#tellSide(answer))
+    answerPeers(host.requests, YIELD, ({ to }, answer, from) => {
       const respond = (isRefused: boolean | undefined) => {
         if (isRefused === undefined) return answer({ ok: false, error: 'the winning side did not respond' })
-        if (!isRefused) this.#mustYield(question.value.to)
-        answer({ ok: true, value: encodeJson({ isRefused } satisfies YieldAnswer) })
+        if (!isRefused) this.#mustYield(to)
+        answer(ok({ isRefused }))
       }
       // A node of this side forwards the request only after its own check.
-      if (this.#apartFrom.has(question.value.to)) respond(true)
+      if (this.#apartFrom.has(to)) respond(true)
       else if (host.canReach(from)) respond(false)
       else if (host.isApplyingMembers()) answer({ ok: false, error: 'a membership change is being applied' })
       else this.#checkRemoved(from, respond)
@@ -112,7 +98,7 @@ export class PartitionMerge {
       done(false)
       return
     }
-    host.query(peer, { name: SIDE, decode: decodeSideAnswer, timeoutMs: ASK_TIMEOUT_MS }, (theirs) => {
+    host.query(peer, SIDE, undefined, (theirs) => {
       const isRemoved = theirs && isRemovedSide(host, theirs)
       if (theirs !== undefined && isRemoved && !this.#refused.has(theirs.lineage)) {
         this.#refused.add(theirs.lineage)
@@ -125,19 +111,14 @@ export class PartitionMerge {
   }
 
   /** Describes this side. The request is forwarded to the leader, because a new member knows little about its side. */
-  #tellSide(answer: (response: ControlResponse) => void): void {
+  #tellSide(answer: (side: Result<SideAnswer, string>) => void): void {
     const { node, requests, hasLeader } = this.#host
     if (node.role === 'leader' || !hasLeader()) {
-      answer({ ok: true, value: encodeJson(this.#ownSide()) })
+      answer(ok(this.#ownSide()))
       return
     }
-    requests.request(
-      node.leader as NodeId, // Defined, because `hasLeader` is true.
-      SIDE,
-      new Uint8Array(0),
-      (response) => answer(response.ok ? response : { ok: false, error: response.error.text }),
-      ASK_TIMEOUT_MS,
-    )
+    const leader = node.leader as NodeId // Defined, because `hasLeader` is true.
+    askPeer(requests, leader, SIDE, undefined, (side) => answer(side.ok ? side : fail(side.error.text)))
   }
 
   /** Whether this side has lost, so that no node may join it. */
@@ -204,8 +185,7 @@ export class PartitionMerge {
     if (other === undefined || nowMs - this.#awaitsComparisonSinceMs < COMPARISON_WAIT_MS) return
     this.#awaitsComparisonSinceMs = undefined
     const question: MembershipQuestion = { id: host.self.id }
-    const query = { name: MEMBERSHIP, payload: encodeJson(question), decode: decodeMembershipAnswer }
-    host.query(other.id, query, (answer) => {
+    host.query(other.id, MEMBERSHIP, question, (answer) => {
       if (answer?.kind !== 'stranger' || this.#isOver || this.#yield !== undefined) return
       if (host.vitals(other.id)?.lineage === host.lineage) return // The peer has joined this side meanwhile.
       if (!this.#isAsking) this.#compare([other])
@@ -218,7 +198,7 @@ export class PartitionMerge {
     if (other === undefined) return
     const { lineage } = host
     this.#isAsking = true
-    host.query(other.id, { name: SIDE, decode: decodeSideAnswer, timeoutMs: ASK_TIMEOUT_MS }, (theirs) => {
+    host.query(other.id, SIDE, undefined, (theirs) => {
       this.#isAsking = false
       if (theirs === undefined || this.#isOver || host.lineage !== lineage || host.node.role !== 'leader') return
       this.#decide(theirs, other.id)
@@ -253,10 +233,9 @@ export class PartitionMerge {
       return
     }
     const question: YieldQuestion = { to: ours.lineage }
-    const query = { name: YIELD, payload: encodeJson(question), decode: decodeYieldAnswer, timeoutMs: ASK_TIMEOUT_MS }
     // The asked node forwards the decision, because its leader may have joined after the partition and be unknown here.
     for (const id of new Set([asked, theirs.leader])) {
-      host.query(id, query, (answer) => {
+      host.query(id, YIELD, question, (answer) => {
         if (answer?.isRefused === true) this.#continueSeparately(theirs.lineage)
       })
     }
@@ -286,7 +265,7 @@ export class PartitionMerge {
   }
 
   #tellToYield(id: NodeId, question: YieldQuestion): void {
-    this.#host.requests.request(id, YIELD, encodeJson(question), () => undefined, ASK_TIMEOUT_MS)
+    this.#host.query(id, YIELD, question, () => {})
   }
 
   #joinUnlessRemoved(others: readonly Peer[]): void {
@@ -305,13 +284,7 @@ export class PartitionMerge {
     if (other === undefined) return
     const question: RejoinQuestion = { id: host.self.id }
     this.#isAsking = true
-    const query = {
-      name: REJOIN,
-      payload: encodeJson(question),
-      decode: decodeRejoinAnswer,
-      timeoutMs: REJOIN_TIMEOUT_MS,
-    }
-    host.query(other.id, query, (answer) => {
+    host.query(other.id, REJOIN, question, (answer) => {
       this.#isAsking = false
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind === 'come' && answer.lineage === host.lineage) return
@@ -362,8 +335,7 @@ export class PartitionMerge {
     const where = { host: address, clusterPort, featureFlags, joined }
     const question: JoinQuestion = { id, formerId: id, name, role, ...where }
     this.#isAsking = true
-    const query = { name: JOIN, payload: encodeJson(question), decode: decodeJoinAnswer, timeoutMs: REJOIN_TIMEOUT_MS }
-    host.query(asked, query, (answer) => {
+    host.query(asked, { ...JOIN, timeoutMs: REJOIN_TIMEOUT_MS }, question, (answer) => {
       this.#isAsking = false
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind !== 'refused') {

@@ -5,8 +5,7 @@
  */
 import type { NodeId, NodeName } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'
-import { encodeJson } from '../protocol/membership-messages.ts'
-import { decodePositionAnswer, POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
+import { POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
 
 /** Elections and the start of a new lineage take less than this. */
 const STUCK_MS = 5_000
@@ -54,8 +53,7 @@ export class QuorumLossAdvice {
     for (const { id, name, role } of metadata.members()) {
       if (role !== 'disc' || id === self.id || !this.#host.canReach(id)) continue
       missing += 1
-      const query = { name: POSITION, payload: encodeJson({}), decode: decodePositionAnswer, timeoutMs: ASK_TIMEOUT_MS }
-      this.#host.query(id, query, (position) => {
+      this.#host.query(id, { ...POSITION, timeoutMs: ASK_TIMEOUT_MS }, undefined, (position) => {
         if (position?.lineage === own.lineage) candidates.push({ ...position, name })
         answered()
       })

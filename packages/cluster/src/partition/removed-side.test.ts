@@ -1,8 +1,9 @@
 // Removing a node is final: a side never joins a side that it has removed (decision 0018).
+
 import { describe, expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
-import { encodeJson } from '../protocol/membership-messages.ts'
 import { REJOIN, SIDE } from '../protocol/partition-messages.ts'
+import { encodeJson } from '../protocol/request-type.ts'
 
 const MEETING_MS = 25_000 // A leader with the lower lineage compares the sides twice in this time.
 
@@ -187,7 +188,7 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
     const { cluster, busy, idle, shared } = sharedNodeAndForgottenChange()
     const value = encodeJson({ kind: 'come', lineage: lineageOf(busy), members: [busy.peer, idle.peer, shared.peer] })
     for (const { service } of [busy, shared])
-      service.handle(REJOIN, (_from, _body, answer) => answer({ ok: true, value }))
+      service.handle(REJOIN.name, (_from, _body, answer) => answer({ ok: true, value }))
     meet(cluster)
     expectUndisturbed(busy, idle)
   })
@@ -248,7 +249,7 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
   test('a removed side of an older version, which sends no member list, is not joined', () => {
     const { cluster, busy, idle } = twoSides()
     const side = { lineage: lineageOf(busy), leader: busy.id, connections: 9, nodes: 1, firstName: busy.name }
-    busy.service.handle(SIDE, (_from, _payload, answer) => answer({ ok: true, value: encodeJson(side) }))
+    busy.service.handle(SIDE.name, (_from, _payload, answer) => answer({ ok: true, value: encodeJson(side) }))
     forget(cluster, idle, busy)
     meet(cluster)
     expectUndisturbed(idle)

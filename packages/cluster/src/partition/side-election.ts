@@ -3,13 +3,13 @@
  * lowest name. All reachable disc nodes must report that they are cut off too. If their views differ, two nodes may
  * each start a lineage; those are merged later.
  */
-import type { Lineage, NodeId, NodeName } from '@warren/kernel'
+
+import { type Lineage, type NodeId, type NodeName, ok } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'
-import { encodeJson } from '../protocol/membership-messages.ts'
-import { decodePositionAnswer, POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
+import { POSITION, type PositionAnswer } from '../protocol/partition-messages.ts'
+import { answerPeers } from '../protocol/request-type.ts'
 
 const ASK_AGAIN_MS = 500
-const ASK_TIMEOUT_MS = 1000
 
 type Candidate = PositionAnswer & { readonly name: NodeName }
 
@@ -23,9 +23,7 @@ export class SideElection {
     this.#host = host
     this.#isCutOff = isCutOff
     this.#onElected = onElected
-    host.requests.handle(POSITION, (_from, _payload, answer) => {
-      answer({ ok: true, value: encodeJson(this.position()) })
-    })
+    answerPeers(host.requests, POSITION, (_question, answer) => answer(ok(this.position())))
   }
 
   position(): PositionAnswer {
@@ -58,7 +56,7 @@ export class SideElection {
     let missing = others.length
     let isBest = true
     for (const { id, name } of others) {
-      this.#host.query(id, { name: POSITION, decode: decodePositionAnswer, timeoutMs: ASK_TIMEOUT_MS }, (position) => {
+      this.#host.query(id, POSITION, undefined, (position) => {
         missing -= 1
         if (position === undefined || !isBehind({ ...position, name }, own, lineage)) isBest = false
         if (missing === 0 && isBest && this.#host.lineage === lineage && node.term === term) this.#onElected()

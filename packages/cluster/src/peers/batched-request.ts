@@ -4,8 +4,8 @@
  */
 
 import { type NodeId, ok, type QueueUid, type Timers } from '@warren/kernel'
-import { parseJson } from '@warren/model'
 import type { MetadataAccess } from '../interfaces/metadata-access.ts'
+import { answerPeers, askPeer, jsonPayload, type PayloadCodec, type RequestType } from '../protocol/request-type.ts'
 
 export interface RequestDependencies {
   readonly metadata: MetadataAccess
@@ -25,9 +25,15 @@ const BATCH_BYTES_MAX = 262_144
 /** A little longer than the failure detection that a stalled answer usually waits for. */
 const TIMEOUT_MS = 3_000
 
+/** A question is encoded when it is asked, which gives its size. The asked node decodes the array as a whole. */
+const ENCODED_QUESTIONS: PayloadCodec<readonly string[]> = {
+  ...jsonPayload(Array.isArray),
+  encode: (texts) => Buffer.from(`[${texts.join()}]`),
+}
+
 export class BatchedRequest<Question, Answer> {
   readonly #dependencies: RequestDependencies
-  readonly #name: string
+  readonly #type: RequestType<readonly string[], readonly (Answer | null | undefined)[]>
   readonly #batchMax: number
   readonly #batches = new Map<NodeId, { readonly asked: Asked<Answer>[]; bytes: number }>()
 
@@ -38,17 +44,18 @@ export class BatchedRequest<Question, Answer> {
     answer: (question: Question, done: Answered<Answer>) => void,
   ) {
     this.#dependencies = dependencies
-    this.#name = name
+    const answers = jsonPayload<readonly (Answer | null | undefined)[]>(Array.isArray)
+    this.#type = { name, question: ENCODED_QUESTIONS, answer: answers, timeoutMs: TIMEOUT_MS }
     this.#batchMax = batchMax
-    dependencies.metadata.handle(name, (_from, payload, respond) => {
-      const questions = parseList<Question>(payload)
-      const answers: (Answer | undefined)[] = []
+    const served = { ...this.#type, question: jsonPayload<readonly Question[]>(Array.isArray) }
+    answerPeers(dependencies.metadata, served, (questions, respond) => {
+      const given: (Answer | undefined)[] = []
       let left = questions.length
       for (const [i, question] of questions.entries()) {
         answer(question, (value) => {
-          answers[i] = value
+          given[i] = value
           left -= 1
-          if (left === 0) respond(ok(Buffer.from(JSON.stringify(answers))))
+          if (left === 0) respond(ok(given))
         })
       }
     })
@@ -79,21 +86,9 @@ export class BatchedRequest<Question, Answer> {
     const asked = this.#batches.get(node)?.asked
     if (asked === undefined) return
     this.#batches.delete(node)
-    const payload = Buffer.from(`[${asked.map(({ text }) => text).join()}]`)
-    this.#dependencies.metadata.request(
-      node,
-      this.#name,
-      payload,
-      (response) => {
-        const answers = response.ok ? parseList<Answer | null>(response.value) : []
-        for (const [i, { done }] of asked.entries()) done(answers[i] ?? undefined)
-      },
-      TIMEOUT_MS,
-    )
+    const texts = asked.map(({ text }) => text)
+    askPeer(this.#dependencies.metadata, node, this.#type, texts, (answers) => {
+      for (const [i, { done }] of asked.entries()) done(answers.ok ? (answers.value[i] ?? undefined) : undefined)
+    })
   }
-}
-
-function parseList<Item>(payload: Uint8Array): readonly Item[] {
-  const list = parseJson(Buffer.from(payload).toString())
-  return Array.isArray(list) ? (list as Item[]) : [] // Only authenticated members of the cluster send these.
 }

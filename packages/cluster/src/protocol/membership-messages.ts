@@ -1,15 +1,9 @@
 /** Membership requests and responses. They are rare and small, so they are JSON in a control message's payload. */
-import { fail, type Lineage, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
+
+import type { Lineage, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole, PlaceInHistory } from '@warren/model'
 import type { Peer } from '../interfaces/control.ts'
-
-export const JOIN = 'cluster.join'
-export const LEAVE = 'cluster.leave'
-export const MEMBERSHIP = 'cluster.membership'
-export const STOPPING = 'cluster.stopping'
-
-/** The requests that a non-member may send. */
-export const NON_MEMBER_REQUESTS: readonly string[] = [JOIN, LEAVE, MEMBERSHIP]
+import { jsonObject, type RequestType } from './request-type.ts'
 
 export interface JoinQuestion {
   readonly id: NodeId
@@ -56,26 +50,10 @@ export interface StoppingQuestion {
 }
 export type StoppingAnswer = { readonly kind: 'done' } | { readonly kind: 'unavailable'; readonly text: string }
 
-export function encodeJson(value: object): Uint8Array {
-  return Buffer.from(JSON.stringify(value))
-}
-
-/** Decodes and validates a message. The sender is authenticated, but may run another version. */
-export function decodeJson<Value extends object>(
-  payload: Uint8Array,
-  fits: (value: Partial<Record<keyof Value, unknown>>) => boolean,
-): Result<Value, string> {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(payload).toString())
-    if (typeof value === 'object' && value !== null && fits(value)) return ok(value as Value)
-    return fail('not a message of this kind')
-  } catch (error) {
-    return fail(error instanceof Error ? error.message : 'malformed')
-  }
-}
-
-export function decodeJoinQuestion(payload: Uint8Array): Result<JoinQuestion, string> {
-  return decodeJson<JoinQuestion>(payload, (question) => {
+/** Asks the leader, through any member, to add the sender. */
+export const JOIN: RequestType<JoinQuestion, JoinAnswer> = {
+  name: 'cluster.join',
+  question: jsonObject((question) => {
     const { id, formerId, name, host, role, featureFlags = [] } = question
     const hasFlags = Array.isArray(featureFlags) && featureFlags.every(isText)
     return (
@@ -85,46 +63,48 @@ export function decodeJoinQuestion(payload: Uint8Array): Result<JoinQuestion, st
       hasFlags &&
       hasValidJoin(question)
     )
-  })
+  }),
+  answer: jsonObject((answer) =>
+    isOneOf(answer, ['joined', 'alreadyMember'])
+      ? hasMembersAndLineage(answer)
+      : isRefused(answer) || isUnavailable(answer),
+  ),
+  timeoutMs: 10_000,
 }
+
+/** Asks the leader, through any member, to remove a member. */
+export const LEAVE: RequestType<LeaveQuestion, LeaveAnswer> = {
+  name: 'cluster.leave',
+  question: jsonObject(({ id, isForget }) => isText(id) && typeof isForget === 'boolean'),
+  answer: jsonObject((answer) => answer.kind === 'left' || isRefused(answer) || isUnavailable(answer)),
+  timeoutMs: 10_000,
+}
+
+/** Asks whether a node is a member. */
+export const MEMBERSHIP: RequestType<MembershipQuestion, MembershipAnswer> = {
+  name: 'cluster.membership',
+  question: jsonObject(({ id }) => isText(id)),
+  answer: jsonObject((answer) => {
+    return isOneOf(answer, ['member', 'stranger', 'unknown']) && arePeers(answer.members)
+  }),
+  timeoutMs: 5000,
+}
+
+/** Announces a planned stop to the leader. */
+export const STOPPING: RequestType<StoppingQuestion, StoppingAnswer> = {
+  name: 'cluster.stopping',
+  question: jsonObject(({ id, incarnation }) => isText(id) && isNumber(incarnation)),
+  answer: jsonObject((answer) => answer.kind === 'done' || isUnavailable(answer)),
+  timeoutMs: 3000,
+}
+
+/** The requests that a non-member may send. */
+export const NON_MEMBER_REQUESTS: readonly string[] = [JOIN.name, LEAVE.name, MEMBERSHIP.name]
 
 /** Whether the field `joined` is absent or a place in the history. */
 export function hasValidJoin(value: unknown): boolean {
   const joined = fieldOf(value, 'joined')
   return joined === undefined || (isNumber(fieldOf(joined, 'lineage')) && isNumber(fieldOf(joined, 'index')))
-}
-
-export function decodeLeaveQuestion(payload: Uint8Array): Result<LeaveQuestion, string> {
-  return decodeJson<LeaveQuestion>(payload, ({ id, isForget }) => isText(id) && typeof isForget === 'boolean')
-}
-
-export function decodeStoppingQuestion(payload: Uint8Array): Result<StoppingQuestion, string> {
-  return decodeJson<StoppingQuestion>(payload, ({ id, incarnation }) => isText(id) && isNumber(incarnation))
-}
-
-export function decodeMembershipQuestion(payload: Uint8Array): Result<MembershipQuestion, string> {
-  return decodeJson<MembershipQuestion>(payload, ({ id }) => isText(id))
-}
-
-export function decodeJoinAnswer(payload: Uint8Array): Result<JoinAnswer, string> {
-  return decodeJson<JoinAnswer>(payload, (answer) =>
-    isOneOf(answer, ['joined', 'alreadyMember'])
-      ? hasMembersAndLineage(answer)
-      : isRefused(answer) || isUnavailable(answer),
-  )
-}
-
-export function decodeLeaveAnswer(payload: Uint8Array): Result<LeaveAnswer, string> {
-  return decodeJson<LeaveAnswer>(
-    payload,
-    (answer) => answer.kind === 'left' || isRefused(answer) || isUnavailable(answer),
-  )
-}
-
-export function decodeMembershipAnswer(payload: Uint8Array): Result<MembershipAnswer, string> {
-  return decodeJson<MembershipAnswer>(payload, (answer) => {
-    return isOneOf(answer, ['member', 'stranger', 'unknown']) && arePeers(answer.members)
-  })
 }
 
 export function hasMembersAndLineage(answer: object): boolean {

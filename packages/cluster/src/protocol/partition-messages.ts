@@ -2,19 +2,13 @@
  * Requests between the sides of a partition. They are rare and small, so they are JSON in a control message's payload.
  */
 
-import type { Lineage, NodeId, NodeName, Result } from '@warren/kernel'
+import type { Lineage, NodeId, NodeName } from '@warren/kernel'
 import type { LineageStart, PlaceInHistory } from '@warren/model'
 import type { Peer } from '../interfaces/control.ts'
-import { decodeJson, hasMembersAndLineage, hasValidJoin, isUnavailable } from './membership-messages.ts'
+import { hasMembersAndLineage, hasValidJoin, isUnavailable } from './membership-messages.ts'
+import { jsonObject, NO_PAYLOAD, type RequestType } from './request-type.ts'
 
-/** Asks a disc node of the same lineage for its log position. */
-export const POSITION = 'cluster.position'
-/** Asks a member of another lineage to describe its side. */
-export const SIDE = 'cluster.side'
-/** Tells the losing side to join the other lineage. Its leader forwards the request to its members. */
-export const YIELD = 'cluster.yield'
-/** Asks a member of another lineage to readmit the sender, which will discard its Raft state. */
-export const REJOIN = 'cluster.rejoin'
+export const REJOIN_TIMEOUT_MS = 9000
 
 export interface PositionAnswer {
   readonly lineage: Lineage
@@ -63,38 +57,46 @@ export type RejoinAnswer = (
   readonly lineages?: readonly LineageStart[]
 }
 
-export function decodePositionAnswer(payload: Uint8Array): Result<PositionAnswer, string> {
-  return decodeJson<PositionAnswer>(payload, ({ lineage, isCutOff, term, index }) => {
+/** Asks a disc node of the same lineage for its log position. */
+export const POSITION: RequestType<undefined, PositionAnswer> = {
+  name: 'cluster.position',
+  question: NO_PAYLOAD,
+  answer: jsonObject(({ lineage, isCutOff, term, index }) => {
     return [lineage, term, index].every(Number.isInteger) && typeof isCutOff === 'boolean'
-  })
+  }),
+  timeoutMs: 1000,
 }
 
-export function decodeSideAnswer(payload: Uint8Array): Result<SideAnswer, string> {
-  return decodeJson<SideAnswer>(payload, ({ lineage, connections, nodes, firstName, members = [], apartFrom = [] }) => {
+/** Asks a member of another lineage to describe its side. */
+export const SIDE: RequestType<undefined, SideAnswer> = {
+  name: 'cluster.side',
+  question: NO_PAYLOAD,
+  answer: jsonObject(({ lineage, connections, nodes, firstName, members = [], apartFrom = [] }) => {
     if (!Array.isArray(apartFrom)) return false
     if (!Array.isArray(members) || !members.every((one) => typeof one?.id === 'string' && hasValidJoin(one)))
       return false
     return [lineage, connections, nodes].every(Number.isInteger) && typeof firstName === 'string'
-  })
+  }),
+  timeoutMs: 3000,
 }
 
-export function decodeYieldQuestion(payload: Uint8Array): Result<YieldQuestion, string> {
-  return decodeJson<YieldQuestion>(payload, ({ to }) => Number.isInteger(to))
+/** Tells the losing side to join the other lineage. Its leader forwards the request to its members. */
+export const YIELD: RequestType<YieldQuestion, YieldAnswer> = {
+  name: 'cluster.yield',
+  question: jsonObject(({ to }) => Number.isInteger(to)),
+  answer: jsonObject(({ isRefused = false }) => typeof isRefused === 'boolean'),
+  timeoutMs: 3000,
 }
 
-export function decodeYieldAnswer(payload: Uint8Array): Result<YieldAnswer, string> {
-  return decodeJson<YieldAnswer>(payload, ({ isRefused = false }) => typeof isRefused === 'boolean')
-}
-
-export function decodeRejoinQuestion(payload: Uint8Array): Result<RejoinQuestion, string> {
-  return decodeJson<RejoinQuestion>(payload, ({ id }) => typeof id === 'string' && id !== '')
-}
-
-export function decodeRejoinAnswer(payload: Uint8Array): Result<RejoinAnswer, string> {
-  return decodeJson<RejoinAnswer>(payload, (answer) => {
+/** Asks a member of another lineage to readmit the sender, which will discard its Raft state. */
+export const REJOIN: RequestType<RejoinQuestion, RejoinAnswer> = {
+  name: 'cluster.rejoin',
+  question: jsonObject(({ id }) => typeof id === 'string' && id !== ''),
+  answer: jsonObject((answer) => {
     if (answer.lineages !== undefined && !areLineages(answer.lineages)) return false
     return answer.kind === 'come' ? hasMembersAndLineage(answer) : answer.kind === 'stranger' || isUnavailable(answer)
-  })
+  }),
+  timeoutMs: REJOIN_TIMEOUT_MS,
 }
 
 export function areLineages(value: unknown): value is readonly LineageStart[] {

@@ -14,7 +14,15 @@ import {
   type QueueStatistics,
   type StreamDamageFacts,
 } from '@warren/broker'
-import type { ForgetError, Peer, Unavailable } from '@warren/cluster'
+import {
+  answerPeers,
+  askPeer,
+  type ForgetError,
+  jsonPayload,
+  type Peer,
+  type RequestType,
+  type Unavailable,
+} from '@warren/cluster'
 import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
@@ -42,7 +50,9 @@ import { nodeTotals } from './node-totals.ts'
 import { scrapedFacts } from './scraped-facts.ts'
 
 /** The request type of ctl queries between members. */
-const CTL_REQUEST = 'ctl'
+const ANY_JSON = jsonPayload<Json>(() => true)
+/** Each action has a timeout of its own, which replaces this one. */
+const CTL_REQUEST: RequestType<Json, Json> = { name: 'ctl', question: ANY_JSON, answer: ANY_JSON, timeoutMs: 5_000 }
 const BARRIER_MS = 2_000
 
 interface RunningAppOptions {
@@ -85,13 +95,10 @@ export class RunningApp implements AppControl {
       if (isReachable) this.#unreachableSinceMs.delete(node)
       else if (!this.#unreachableSinceMs.has(node)) this.#unreachableSinceMs.set(node, Date.now())
     })
-    application.metadata.handle(CTL_REQUEST, (_from, payload, answer) => {
-      // Parsing the query, answering it and encoding a very large answer may all throw.
-      const asked = async () => JSON.stringify(await answerPeer(JSON.parse(Buffer.from(payload).toString()) as Json))
-      asked().then(
-        (json) => answer(ok(Buffer.from(json))),
-        (error: unknown) => answer(fail(error instanceof Error ? error.message : String(error))),
-      )
+    answerPeers(application.metadata, CTL_REQUEST, (query, answer) => {
+      // Answering the query and encoding a very large answer may both throw.
+      const respond = async () => answer(ok(await answerPeer(query)))
+      respond().catch((error: unknown) => answer(fail(error instanceof Error ? error.message : String(error))))
     })
   }
 
@@ -168,17 +175,9 @@ export class RunningApp implements AppControl {
   }
 
   askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>> {
-    const payload = Buffer.from(JSON.stringify(query))
     return new Promise((resolve) => {
-      this.#application.metadata.request(
-        id,
-        CTL_REQUEST,
-        payload,
-        (response) => {
-          if (!response.ok) return resolve(fail({ kind: 'unavailable', text: response.error.text }))
-          resolve(ok(JSON.parse(Buffer.from(response.value).toString()) as Json))
-        },
-        timeoutMs,
+      askPeer(this.#application.metadata, id, { ...CTL_REQUEST, timeoutMs }, query, (answer) =>
+        resolve(answer.ok ? answer : fail({ kind: 'unavailable', text: answer.error.text })),
       )
     })
   }

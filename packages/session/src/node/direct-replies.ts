@@ -5,16 +5,23 @@
  */
 
 import { REPLY_NAME_PREFIX } from '@warren/broker'
-import type { MetadataAccess } from '@warren/cluster'
-import type { Brand, Log, MessageRef, NodeId, Secrets } from '@warren/kernel'
+import { answerPeers, askPeer, BYTES_PAYLOAD, type MetadataAccess, NO_PAYLOAD, type RequestType } from '@warren/cluster'
+import { type Brand, fail, type Log, type MessageRef, type NodeId, ok, type Secrets } from '@warren/kernel'
 import { copyContent, STABLE_CONTENT_BYTES_MIN } from './copy-content.ts'
 import { randomName } from './random-name.ts'
 
 /** Replies to another node use the control lane, where a large one would delay heartbeats. */
 const REMOTE_BYTES_MAX = 1_048_576
-const DELIVER_REQUEST = 'directReply'
-const EXISTS_REQUEST = 'directReplyExists'
-const NO_BYTES = Buffer.alloc(0)
+const TIMEOUT_MS = 5_000
+/** The question is the length of the address, the address and the content. */
+const DELIVER: RequestType<Buffer, undefined> = {
+  name: 'directReply',
+  question: BYTES_PAYLOAD,
+  answer: NO_PAYLOAD,
+  timeoutMs: TIMEOUT_MS,
+}
+/** The question is the address. It is refused if the requester is gone. */
+const EXISTS: RequestType<Buffer, undefined> = { ...DELIVER, name: 'directReplyExists' }
 
 /** A client's message that has passed the checks of a publish (`special-message.ts`). */
 export type CheckedMessage = Brand<MessageRef, 'CheckedMessage'>
@@ -39,17 +46,16 @@ export class DirectReplies {
     this.#metadata = options.metadata
     this.#secrets = options.secrets
     this.#log = options.log
-    this.#metadata.handle(DELIVER_REQUEST, (_from, payload, answer) => {
+    answerPeers(this.#metadata, DELIVER, (payload, answer) => {
       const contentStart = 1 + (payload[0] ?? 0)
-      const name = Buffer.from(payload.subarray(1, contentStart)).toString()
-      const content = copyContent(Buffer.from(payload), contentStart, payload.length)
+      const name = payload.toString('utf8', 1, contentStart)
+      const content = copyContent(payload, contentStart, payload.length)
       this.#sinks.get(name)?.(content, 0, content.length)
-      answer({ ok: true, value: NO_BYTES })
+      answer(ok(undefined))
     })
-    this.#metadata.handle(EXISTS_REQUEST, (_from, payload, answer) => {
-      const exists = this.#sinks.has(Buffer.from(payload).toString())
-      answer(exists ? { ok: true, value: NO_BYTES } : { ok: false, error: 'gone' })
-    })
+    answerPeers(this.#metadata, EXISTS, (name, answer) =>
+      answer(this.#sinks.has(name.toString()) ? ok(undefined) : fail('gone')),
+    )
   }
 
   /** Creates an address under which every node can reach `sink`. */
@@ -83,14 +89,14 @@ export class DirectReplies {
       Buffer.from(name),
       source.subarray(contentStart, contentEnd),
     ])
-    this.#metadata.request(node, DELIVER_REQUEST, payload, () => {}) // At most once: a lost reply is not reported.
+    askPeer(this.#metadata, node, DELIVER, payload, () => {}) // At most once: a lost reply is not reported.
   }
 
   /** Whether the requester with that name is still connected. */
   ask(name: string, done: (exists: boolean) => void): void {
     const node = nodeOf(name)
     if (this.#sinks.has(name) || node === undefined || node === this.#nodeId) done(this.#sinks.has(name))
-    else this.#metadata.request(node, EXISTS_REQUEST, Buffer.from(name), (response) => done(response.ok))
+    else askPeer(this.#metadata, node, EXISTS, Buffer.from(name), (response) => done(response.ok))
   }
 }
 
