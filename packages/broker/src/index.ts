@@ -84,7 +84,7 @@ export type { MessageDispatcher, QueueHandle } from './queues/message-dispatcher
 export { forgetLost, type LostMessages, lostMessages } from './queues/notes/damage-notes.ts'
 export { QueueDirectory } from './queues/queue-directory.ts'
 export { isAnyDelaying, publishDelayed } from './routing/delayed-publish.ts'
-export { isReplyName, REPLY_NAME_PREFIX, REPLY_QUEUE } from './routing/reply-names.ts'
+export { isReplyName, REPLY_NAME_PREFIX } from './routing/reply-names.ts'
 export { isHistoryOnly, isNoneUp, type Route, RouteCache } from './routing/route-cache.ts'
 export { type PartedMirror, rememberHistory } from './salvage/lost-history.ts'
 export { parseSalvageFileFacts } from './salvage/salvage-file-facts.ts'

@@ -14,12 +14,12 @@ import {
   secondChannelOpen,
   unimplementedMethod,
 } from '@warren/codec'
-import { stripLineBreaks } from '@warren/model'
+import { REPLY_QUEUE, stripLineBreaks } from '@warren/model'
 import type { SessionChannel } from '@warren/session'
 import type { ChannelWriter } from './channel-writer.ts'
 
 /** The direct reply-to pseudo-queue and the reply addresses; declaring one does not make it the last queue. */
-const REPLY_PREFIX = 'amq.rabbitmq.reply-to'
+const REPLY_PREFIX = REPLY_QUEUE
 
 /** Sends the response, unless the method has no-wait set. */
 type Reply = (response: Method) => void

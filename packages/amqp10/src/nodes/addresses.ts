@@ -1,4 +1,5 @@
 /** RabbitMQ's two address formats, and the bare names of JMS. */
+import { DEFAULT_EXCHANGE_RESOURCE } from '@warren/model'
 import { LinkError } from '../frames/errors.ts'
 
 const TOPIC_EXCHANGE = 'amq.topic'
@@ -69,7 +70,7 @@ function parsePath(text: string): Address | undefined {
   if (kind === 'queues' || kind === 'exchanges') return parseCurrent(kind, parts.map(percentDecoded))
   const [first, second, third] = parts.map(unescaped)
   if (first === undefined || third !== undefined) return undefined
-  if (kind === 'exchange') return legacy(first === 'amq.default' ? '' : first, second)
+  if (kind === 'exchange') return legacy(first === DEFAULT_EXCHANGE_RESOURCE ? '' : first, second)
   if (kind === 'amq' && first === 'queue') return legacy('', second)
   if (second !== undefined) return undefined
   if (kind === 'topic') return legacy(TOPIC_EXCHANGE, first)
@@ -80,7 +81,7 @@ function parseCurrent(kind: 'queues' | 'exchanges', parts: readonly string[]): A
   const [name = '', routingKey = ''] = parts
   const flags = { isDeclared: false, isLegacy: false }
   if (kind === 'queues') return parts.length === 1 ? { exchange: '', routingKey: name, ...flags } : undefined
-  return parts.length > 2 || name === '' || name === 'amq.default'
+  return parts.length > 2 || name === '' || name === DEFAULT_EXCHANGE_RESOURCE
     ? undefined
     : { exchange: name, routingKey, ...flags }
 }

@@ -4,7 +4,14 @@
  * tries the operation once more.
  */
 import type { ExchangeName, UserName, VhostName } from '@warren/kernel'
-import { type Access, isScheduleName, type Metadata, roleOf, servedResource } from '@warren/model'
+import {
+  type Access,
+  DEFAULT_EXCHANGE_RESOURCE,
+  isScheduleName,
+  type Metadata,
+  roleOf,
+  servedResource,
+} from '@warren/model'
 
 export type ResourceKind = 'queue' | 'exchange'
 
@@ -130,5 +137,5 @@ export function whenSettled<Outcome extends { readonly ok: boolean }>(
 
 function checkedResource(resource: Omit<RequiredPermission, 'access'>): Omit<RequiredPermission, 'access'> {
   const { kind, name } = (resource.kind === 'queue' ? servedResource(resource.name) : undefined) ?? resource
-  return { kind, name: name === '' ? 'amq.default' : name }
+  return { kind, name: name === '' ? DEFAULT_EXCHANGE_RESOURCE : name }
 }

@@ -19,7 +19,7 @@ import {
   FILTER_VALUE_BYTES_MAX,
   TRAILER_FIXED_BYTES,
 } from '@warren/codec'
-import { parseJson } from '@warren/model'
+import { INTERNAL_STREAM_STATES, parseJson } from '@warren/model'
 import { z } from 'zod'
 import { GROUP_STATE_PREFIX } from '../streams/groups/group-store.ts'
 import type { LeaderService } from '../streams/leader/leader-service.ts'
@@ -27,7 +27,7 @@ import type { RestoreTarget } from './queue-restore.ts'
 import type { StreamState } from './stream-backup.ts'
 
 /** The state's value is the source offset up to which the stream is restored, `same` or `moved`, and `end` at the end. */
-const PROGRESS_STATE = 'amq.restore.'
+const PROGRESS_STATE = INTERNAL_STREAM_STATES.restoreProgress
 
 /** The member that held a group belongs to the cluster of the backup, so it is dropped. */
 const GROUP_STATE = z.object({

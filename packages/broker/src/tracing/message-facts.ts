@@ -1,6 +1,6 @@
 /** The span names and attributes of a message, following OpenTelemetry's conventions for messaging and RabbitMQ. */
 import { contentBodyBytes, contentExchange, contentRoutingKey, readContentProperties } from '@warren/codec'
-import type { QueueRecord } from '@warren/model'
+import { DEFAULT_EXCHANGE_RESOURCE, type QueueRecord } from '@warren/model'
 import type { Attributes } from './span.ts'
 
 /** `source` holds the content in wire form. `queue` is undefined for a publish. */
@@ -43,5 +43,5 @@ export function queueSpanName(operation: 'publish' | 'wait' | 'deliver', queue: 
 /** Joins the parts as the conventions require, omitting empty and repeated ones. */
 function destination(exchange: string, routingKey: string, queue: string | undefined): string {
   const parts = [exchange, routingKey, queue === routingKey ? '' : (queue ?? '')].filter((part) => part !== '')
-  return parts.length === 0 ? 'amq.default' : parts.join(':')
+  return parts.length === 0 ? DEFAULT_EXCHANGE_RESOURCE : parts.join(':')
 }

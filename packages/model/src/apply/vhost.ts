@@ -1,6 +1,8 @@
 /** Virtual hosts. Each is created with the predeclared exchanges, and deleted with everything in it. */
+
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { AddVhost, DeleteVhost } from '../schema/command.ts'
+import { TRACE_EXCHANGE } from '../schema/names.ts'
 import type { ExchangeType } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, refuse } from '../state/decision.ts'
@@ -19,7 +21,7 @@ const PREDECLARED_EXCHANGES: readonly Predeclared[] = [
   { name: 'amq.fanout', type: 'fanout' },
   { name: 'amq.headers', type: 'headers' },
   { name: 'amq.match', type: 'headers' },
-  { name: 'amq.rabbitmq.trace', type: 'topic', internal: true },
+  { name: TRACE_EXCHANGE, type: 'topic', internal: true },
   { name: 'amq.topic', type: 'topic' },
 ]
 

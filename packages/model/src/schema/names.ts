@@ -6,6 +6,8 @@ import type { ExchangeRecord, ExchangeType } from './record.ts'
 export const NAME_BYTES_MAX = 255
 const RESERVED_PREFIX = 'amq.'
 export const DEFAULT_EXCHANGE = '' as ExchangeName
+/** RabbitMQ's name for the default exchange in permissions, URLs and traces. */
+export const DEFAULT_EXCHANGE_RESOURCE = 'amq.default'
 
 /** RabbitMQ drops carriage returns and line feeds from names on declare, delete and bind. */
 export function stripLineBreaks(name: string): string {
@@ -84,6 +86,16 @@ export const INTERNAL_PUBLISHERS = {
   migration: 'warren-migration',
 } as const
 
+/** The names, or their prefixes, of the states that the broker itself stores in a stream. */
+export const INTERNAL_STREAM_STATES = {
+  restoreProgress: `${RESERVED_PREFIX}restore.`,
+  nameAllowance: `${RESERVED_PREFIX}names.`,
+  producer: `${RESERVED_PREFIX}producer.`,
+  publisherIds: `${RESERVED_PREFIX}publisher-ids`,
+  salvagedRange: `${RESERVED_PREFIX}salvaged.`,
+  salvagedChecksums: `${RESERVED_PREFIX}checksums.`,
+} as const
+
 /** The prefix `amq.` is reserved for predeclared exchanges, server-generated names, and the names above. */
 export function isReservedName(name: string): boolean {
   return name.startsWith(RESERVED_PREFIX)
@@ -99,6 +111,12 @@ export function roleOf(queue: string): NameRole {
   return ORDINARY
 }
 
+/** The prefix of server-named queues. */
+export const SERVER_NAMED_PREFIX = 'amq.gen-'
+/** The pseudo-queue of direct reply-to. A client consumes from it, and names it as the reply address of its requests. */
+export const REPLY_QUEUE = 'amq.rabbitmq.reply-to'
+/** Receives the messages of the firehose tracer. */
+export const TRACE_EXCHANGE = 'amq.rabbitmq.trace' as ExchangeName
 /** Receives broker events while it is enabled. */
 export const EVENT_EXCHANGE = 'amq.rabbitmq.event' as ExchangeName
 /** The component and the name of the parameter that enables the event exchange in a vhost. */

@@ -2,9 +2,11 @@
  * Permission checks, following RabbitMQ's Access Control guide. Decisions and compiled patterns are cached. A decision
  * is stale once the permission generation changes.
  */
+
 import { assertNever, type ExchangeName, type UserName, type VhostName } from '@warren/kernel'
 import { LRUCache } from 'lru-cache'
 import { compilePattern, escapePattern, type Pattern } from '../patterns/pattern.ts'
+import { DEFAULT_EXCHANGE_RESOURCE } from '../schema/names.ts'
 import type { PermissionRecord, TopicPermissionRecord } from '../schema/record.ts'
 
 export type Access = 'configure' | 'write' | 'read'
@@ -19,8 +21,6 @@ interface PermissionSource {
 const DECISIONS_MAX = 8192
 const PATTERNS_MAX = 1024
 const NOTHING: Pattern = { matches: () => false, isBeyondRe2: false }
-/** The name that stands for the default exchange in a permission. */
-const DEFAULT_EXCHANGE_RESOURCE = 'amq.default'
 
 interface Decision {
   readonly generation: number

@@ -1,18 +1,17 @@
 /** The consumers of one channel: subscribing, cancelling, polling and prefetch limits, with RabbitMQ 3.10's checks. */
 
-import {
-  type CancelReason,
-  type ConsumeOptions,
-  type ConsumerHandle,
-  type GotMessage,
-  type MemoryRefusal,
-  type QueueError,
-  type QueueHandle,
-  REPLY_QUEUE,
+import type {
+  CancelReason,
+  ConsumeOptions,
+  ConsumerHandle,
+  GotMessage,
+  MemoryRefusal,
+  QueueError,
+  QueueHandle,
 } from '@warren/broker'
 import { fieldInteger, tableLookup } from '@warren/codec'
 import { type LogIndex, NO_TTL, type Result } from '@warren/kernel'
-import { MESSAGE_SELECTORS, QUEUE_TYPES, type QueueRecord, roleOf, SELECTOR_ARGUMENT } from '@warren/model'
+import { MESSAGE_SELECTORS, QUEUE_TYPES, type QueueRecord, REPLY_QUEUE, roleOf, SELECTOR_ARGUMENT } from '@warren/model'
 import { heapBytesOf } from '../node/heap-bytes.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { whenAll } from '../node/when-all.ts'

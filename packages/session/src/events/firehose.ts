@@ -4,10 +4,10 @@
  */
 import type { QueueHandle } from '@warren/broker'
 import { ByteWriter, contentExchange } from '@warren/codec'
-import type { ExchangeName, VhostName } from '@warren/kernel'
-import { type MetadataEvent, TRACING } from '@warren/model'
+import type { VhostName } from '@warren/kernel'
+import { type MetadataEvent, TRACE_EXCHANGE, TRACING } from '@warren/model'
 import { DeferredPublisher, type DeferredPublisherOptions } from './deferred-publisher.ts'
-import { TRACE_EXCHANGE, type Traced, type TracedStep, writeTrace } from './trace.ts'
+import { type Traced, type TracedStep, writeTrace } from './trace.ts'
 
 interface FirehoseOptions extends DeferredPublisherOptions {
   readonly nodeName: string
@@ -22,7 +22,7 @@ export class Firehose {
 
   constructor(options: FirehoseOptions) {
     this.#options = options
-    this.#publisher = new DeferredPublisher(options, TRACE_EXCHANGE as ExchangeName) // Each vhost has it.
+    this.#publisher = new DeferredPublisher(options, TRACE_EXCHANGE) // Each vhost has it.
     const { metadata } = options
     this.#read()
     metadata.onEvents((events) => {

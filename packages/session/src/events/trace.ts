@@ -1,4 +1,5 @@
 /** Encodes a firehose trace: a copy of a message with RabbitMQ's trace headers. */
+
 import {
   type BasicProperties,
   type ByteWriter,
@@ -12,8 +13,7 @@ import {
   readContentProperties,
   tableLookup,
 } from '@warren/codec'
-
-export const TRACE_EXCHANGE = 'amq.rabbitmq.trace'
+import { TRACE_EXCHANGE } from '@warren/model'
 
 /** The client that published or received the message. */
 export interface Traced {

@@ -1,5 +1,6 @@
 /** Checks on the size and properties of a published message. */
-import { type Principal, REPLY_QUEUE } from '@warren/broker'
+
+import type { Principal } from '@warren/broker'
 import {
   type BasicProperties,
   erlangBinary,
@@ -9,6 +10,7 @@ import {
   tableLookup,
 } from '@warren/codec'
 import type { UserName } from '@warren/kernel'
+import { REPLY_QUEUE } from '@warren/model'
 import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
 
 const TTL_MS_MAX = 315_360_000_000 // RabbitMQ's ?MAX_EXPIRY_TIMER: ten years.

@@ -12,7 +12,7 @@
 import { type Account, type FlowGate, type Principal, type RouteCache, SETTLE_ROUNDS_MAX } from '@warren/broker'
 import type { ProposeOutcome } from '@warren/cluster'
 import { assert, type UserName, type VhostName } from '@warren/kernel'
-import type { Command, CommandOk } from '@warren/model'
+import { type Command, type CommandOk, SERVER_NAMED_PREFIX } from '@warren/model'
 import { ChannelTap } from '../events/channel-tap.ts'
 import type { BrokerContext } from '../node/broker-context.ts'
 import type { ProtocolCounters } from '../node/broker-counters.ts'
@@ -126,7 +126,7 @@ export class ChannelScope {
    * (REQUEST-3).
    */
   generatedQueueName(): string {
-    this.#generatedName ??= randomName('amq.gen-', this.broker.secrets)
+    this.#generatedName ??= randomName(SERVER_NAMED_PREFIX, this.broker.secrets)
     return this.#generatedName
   }
 

@@ -14,11 +14,14 @@ import {
   type TopologyCommand,
 } from '@warren/broker'
 import { type Brand, fail, ok, type Result, type VhostName } from '@warren/kernel'
-import { type Access, type Command, declareScheduleExchange, type Metadata } from '@warren/model'
+import {
+  type Access,
+  type Command,
+  DEFAULT_EXCHANGE_RESOURCE,
+  declareScheduleExchange,
+  type Metadata,
+} from '@warren/model'
 import { Refusal, type SessionError } from '../node/session-error.ts'
-
-/** RabbitMQ's name for the default exchange in permissions. */
-export const DEFAULT_EXCHANGE_RESOURCE = 'amq.default'
 
 /** A permission that the session's user had when it was checked. */
 export type Grant<Granted extends Permission = Permission> = Brand<Granted, 'Grant'>

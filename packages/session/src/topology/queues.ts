@@ -1,6 +1,6 @@
 /** Declares, deletes and purges queues, with the checks in RabbitMQ 3.10's order. */
 import { parseJmsSelector, selectorBytes } from '@warren/amqp10-codec'
-import { isReplyName, REPLY_QUEUE, type TopologyCommand } from '@warren/broker'
+import { isReplyName, type TopologyCommand } from '@warren/broker'
 import { type FieldTable, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import {
@@ -9,6 +9,7 @@ import {
   isReservedName,
   QUEUE_TYPES,
   queueTypeOf,
+  REPLY_QUEUE,
   roleOf,
   SELECTOR_ARGUMENT,
   stripLineBreaks,

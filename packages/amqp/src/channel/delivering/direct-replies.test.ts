@@ -1,9 +1,8 @@
 import { type FieldValue, longstr } from '@warren/codec'
+import { REPLY_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { closeText, consumeOf, publishFrames, queueDeclare } from '../../../test-support/test-client.ts'
-
-const REPLY_QUEUE = 'amq.rabbitmq.reply-to'
 
 function array(...value: readonly FieldValue[]): FieldValue {
   return { type: 'array', value }

@@ -1,4 +1,5 @@
-import { type AuthBackend, CachedPermissions, type Question, REPLY_QUEUE } from '@warren/broker'
+import { type AuthBackend, CachedPermissions, type Question } from '@warren/broker'
+import { REPLY_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { closeText, consumeOf, type TestClient } from '../../../test-support/test-client.ts'

@@ -19,7 +19,7 @@ import {
   type TrackingEntry,
 } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
-import { INTERNAL_PUBLISHERS } from '@warren/model'
+import { INTERNAL_PUBLISHERS, INTERNAL_STREAM_STATES } from '@warren/model'
 import type { StreamTracking } from '@warren/storage'
 import type { Account } from '../../memory/account.ts'
 import { memoryRefusalText } from '../../memory/memory-uses.ts'
@@ -40,11 +40,11 @@ const USER_NAMES_MAX = 1_024
 /** Bounds the allowances of all users together. A group takes two names. */
 const ALL_NAMES_MAX = 262_144
 /** The states with this prefix hold the used part of a user's allowance. */
-const ALLOWANCE_PREFIX = 'amq.names.'
+const ALLOWANCE_PREFIX = INTERNAL_STREAM_STATES.nameAllowance
 /** The name of a user from a token can be longer than that of a state. */
 const USER_LENGTH_MAX = 255
 /** The states with this prefix hold `incarnation sequence` of each node's last batch. */
-const PRODUCER_PREFIX = 'amq.producer.'
+const PRODUCER_PREFIX = INTERNAL_STREAM_STATES.producer
 
 export class ChunkIntake {
   /** The messages that were appended in this epoch. */

@@ -4,9 +4,9 @@
  * trailer, which older versions store without reading it. Compaction removes it.
  */
 import { type ChunkCrc32, chunkTracking, type EntryCursor, type TrackingEntry } from '@warren/codec'
-import { parseJson } from '@warren/model'
+import { INTERNAL_STREAM_STATES, parseJson } from '@warren/model'
 
-const STATE = 'amq.publisher-ids'
+const STATE = INTERNAL_STREAM_STATES.publisherIds
 export const ID_BYTES = 8
 
 /**

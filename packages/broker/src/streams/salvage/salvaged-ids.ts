@@ -8,13 +8,15 @@
  * The states are written in the chunk of the entries that they describe, and are deleted when the publisher's own ids
  * have reached its sequence.
  */
+
 import { type ChunkCrc32, EntryCursor, type TrackingEntry } from '@warren/codec'
+import { INTERNAL_STREAM_STATES } from '@warren/model'
 import { entryChecksum, ID_BYTES, lastId } from './publisher-ids.ts'
 
 /** Followed by the publisher's name. The value is a `Range`. */
-const RANGE_PREFIX = 'amq.salvaged.'
+const RANGE_PREFIX = INTERNAL_STREAM_STATES.salvagedRange
 /** Followed by a page number and the publisher's name. The value is base64 of pairs of a u64 id and a u32 checksum. */
-const PAGE_PREFIX = 'amq.checksums.'
+const PAGE_PREFIX = INTERNAL_STREAM_STATES.salvagedChecksums
 const RECORD_BYTES = ID_BYTES + 4
 /** Each batch rewrites the last page, so pages are small. */
 const PAGE_BYTES = 128 * RECORD_BYTES
