@@ -1,13 +1,5 @@
 /** Derives the fields of a message's head from its properties, for content that has no head. */
-import {
-  contentBodyOffset,
-  contentHeaderOffset,
-  EMPTY_TABLE,
-  type FieldTable,
-  FRAME_HEAD_BYTES,
-  PropertyScan,
-  readContentProperties,
-} from '@warren/codec'
+import { contentBodyOffset, contentHeaderOffset, EMPTY_TABLE, type FieldTable, FRAME_HEAD_BYTES, PropertyScan, readContentHeaders, readContentProperties } from '@warren/codec'
 import { type MessageRef, NO_TTL } from '@warren/kernel'
 import { type HeadersSource, routingProperties } from '@warren/model'
 
@@ -42,4 +34,15 @@ export function routingPart(
   const properties = readContentProperties(source, start)
   // Malformed properties are reported when the headers are read.
   return properties.ok ? routingProperties(properties.value) : EMPTY_TABLE
+}
+
+/** The headers of the content at `start` of `source`. Empty if they are malformed. */
+export function contentHeaders(source: Buffer, start: number): FieldTable {
+  const headers = readContentHeaders(source, start)
+  return headers.ok ? headers.value : EMPTY_TABLE
+}
+
+/** What exchanges route one of the broker's own publishes by. `headers` defaults to those of the content. */
+export function routingSource(source: Buffer, start: number, headers = (): FieldTable => contentHeaders(source, start)): HeadersSource {
+  return (part) => (part === undefined ? headers() : routingPart(source, start, part))
 }

@@ -16,11 +16,11 @@ import {
   type Timers,
   type VhostName,
 } from '@warren/kernel'
-import { type HeadersSource, isDelayQueue, type QueueRecord } from '@warren/model'
+import { isDelayQueue, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../confirm-parts.ts'
 import type { FlowGate, GateWaiter } from '../flow-gate.ts'
-import { routingPart, takeContent } from '../take-content.ts'
+import { routingSource, takeContent } from '../take-content.ts'
 
 /** The routing of a message, and the callbacks for its outcome. */
 export interface OutgoingMessage {
@@ -121,7 +121,7 @@ export class InternalPublisher<Message extends OutgoingMessage = OutgoingMessage
     const { vhost, exchange, routingKey, headers, extraKeys } = message
     const { router } = this.#options.metadata.metadata
     const extra = extraKeys.length === 0 ? undefined : extraKeys
-    const partOf: HeadersSource = (part) => (part === undefined ? headers : routingPart(source, start, part))
+    const partOf = routingSource(source, start, () => headers)
     const outcome = router.routeInternally(
       vhost,
       exchange,

@@ -1,4 +1,5 @@
 /** Reads and routes the messages in the internal queue of a transactional exchange. */
+import { routingSource } from '../take-content.ts'
 import {
   contentRoutingKey,
   type FieldTable,
@@ -8,19 +9,12 @@ import {
   readContentHeaders,
 } from '@warren/codec'
 import { type ExchangeName, headHiddenKeys, type LogIndex, type QueueName } from '@warren/kernel'
-import {
-  type HeadersSource,
-  isTransactionQueue,
-  type QueueRecord,
-  type TransactionOutcome,
-  type TransactionSettings,
-} from '@warren/model'
+import { isTransactionQueue, type QueueRecord, type TransactionOutcome, type TransactionSettings } from '@warren/model'
 import { keysOf } from '../dead-letters/dead-letter.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
-import { routingPart } from '../take-content.ts'
 import { RESTORED_TARGETS_NOTE } from './release-plan.ts'
 
 export interface TransactionDependencies extends PublishingDependencies {
@@ -112,8 +106,7 @@ export class TransactionMessages {
     const newKey = outcome === 'commit' ? undefined : deadLetterRoutingKey
     const extraKeys =
       newKey === undefined ? [...(hasCopies ? keysOf(headersOf(message), 'CC') : []), ...hiddenKeysOf(message)] : []
-    const partOf: HeadersSource = (part) =>
-      part === undefined ? headersOf(message) : routingPart(source, contentStart, part)
+    const partOf = routingSource(source, contentStart, () => headersOf(message))
     const key = newKey ?? contentRoutingKey(source, contentStart)
     const { router } = this.dependencies.metadata.metadata
     const { vhost } = this.queue.record

@@ -1,17 +1,7 @@
 /** Publishes that need no open connection: retained messages to their store, wills, and a closed connection's last messages. */
 
-import { EXPIRES_AT_HEADER, SinglePublish, takeContent } from '@warren/broker'
-import {
-  ByteWriter,
-  contentBodyBytes,
-  contentRoutingKey,
-  type FieldTable,
-  MqttContent,
-  mqttTopicOf,
-  plainToTable,
-  readContentHeaders,
-  rewriteContent,
-} from '@warren/codec'
+import { contentHeaders, EXPIRES_AT_HEADER, routingSource, SinglePublish, takeContent } from '@warren/broker'
+import { ByteWriter, contentBodyBytes, contentRoutingKey, type FieldTable, MqttContent, mqttTopicOf, plainToTable, rewriteContent } from '@warren/codec'
 import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
 import { isDelayQueue, MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import { type BrokerContext, whenAll } from '@warren/session'
@@ -132,14 +122,14 @@ export class NodePublisher {
     const records: QueueRecord[] = []
     const { router } = this.#broker.metadata.metadata
     const topic = mqttTopicOf(content, 0, content.length) ?? '' // The will of an older node is not marked.
-    router.route(vhost, exchange, contentRoutingKey(content, 0), () => headersOf(content), records, undefined, topic)
+    router.route(vhost, exchange, contentRoutingKey(content, 0), routingSource(content, 0), records, undefined, topic)
     return records
   }
 
   #send(queue: QueueRecord, content: Buffer, done: (isSafe: boolean) => void): void {
     const { dispatcher, directory } = this.#broker
     takeContent(this.#message, content, 0, content.length)
-    if (isDelayQueue(queue.name)) this.#message.limitTo(dispatcher.delayFor(headersOf(content)))
+    if (isDelayQueue(queue.name)) this.#message.limitTo(dispatcher.delayFor(contentHeaders(content, 0)))
     dispatcher.publish([directory.get(queue)], 1, this.#message, new SinglePublish(done), 0)
     this.#message.dropSource()
   }
@@ -156,13 +146,8 @@ export function withHeaders(content: Buffer, added: FieldTable, isWithoutExpirat
     content,
     0,
     content.length,
-    { headers: [...added, ...headersOf(content)], isWithoutExpiration },
+    { headers: [...added, ...contentHeaders(content, 0)], isWithoutExpiration },
     writer,
   )
   return writer.buffer.subarray(0, writer.length)
-}
-
-function headersOf(content: Buffer): FieldTable {
-  const headers = readContentHeaders(content, 0)
-  return headers.ok ? headers.value : []
 }

@@ -2,9 +2,8 @@
  * Publishes the broker's own notifications (traces, events) without confirms. They go out after the current work, because
  * a queue may be in the middle of a delivery. A queue that is unavailable misses them.
  */
-import { type MessageDispatcher, type QueueDirectory, takeContent } from '@warren/broker'
+import { type MessageDispatcher, type QueueDirectory, routingSource, takeContent } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
-import { type FieldTable, readContentHeaders } from '@warren/codec'
 import { type ExchangeName, type Log, MessageRef, type Timers, type VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 
@@ -60,10 +59,7 @@ export class DeferredPublisher {
     const exchange = this.#exchange
     const records: QueueRecord[] = []
     for (const { vhost, routingKey, content } of waiting) {
-      const headers = (): FieldTable => {
-        const read = readContentHeaders(content, 0)
-        return read.ok ? read.value : []
-      }
+      const headers = routingSource(content, 0)
       if (metadata.metadata.router.routeInternally(vhost, exchange, routingKey, headers, records) !== 'routed') continue
       takeContent(this.#message, content, 0, content.length)
       const targets = records.map((record) => directory.get(record))
