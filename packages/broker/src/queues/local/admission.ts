@@ -69,7 +69,12 @@ export interface DeduplicationFacts {
 
 interface AdmittingQueue extends DeduplicatingQueue {
   readonly mirrors: { readonly cannotForm: boolean } | undefined
-  readonly machine: { isFullFor(bodyBytes: number, count: number): boolean }
+  readonly machine: {
+    readonly readyCount: number
+    readonly readyBytes: number
+    readonly withheldCount: number
+    isFullFor(bodyBytes: number, count: number): boolean
+  }
   /** Makes pending deliveries, after which the queue may no longer be full. */
   deliverNow(): void
 }
@@ -252,7 +257,8 @@ export class Admission {
   #askDeduplication(message: MessageRef): Admittance {
     this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
     if (this.#deduplication.isDuplicate(message)) return 'duplicate'
-    const admittance = this.guard?.(message) === false ? 'refused' : this.#checkLengths(message.bodyBytes)
+    const { bodyBytes, isCommitted } = message
+    const admittance = this.guard?.(message) === false ? 'refused' : this.#checkLengths(bodyBytes, 1, isCommitted)
     if (admittance !== 'taken') this.#deduplication.refused()
     return admittance
   }
@@ -265,13 +271,21 @@ export class Admission {
     this.#dependencies.judgeOf(record.uid)?.written(nextIndex, this.#dependencies.time.wallMs)
   }
 
-  #checkLengths(bodyBytes: number, count = 1): Admittance {
+  #checkLengths(bodyBytes: number, count = 1, isCommitted = false): Admittance {
     if (this.isAdmitted) return 'taken'
     if (this.#lengthLimits.isOn && !this.#lengthLimits.takes(this.#vhost, this.#declaredBy, bodyBytes)) return 'refused'
     if (!this.#isLimited || !this.#isFullFor(bodyBytes, count)) return 'taken'
     this.#queue.deliverNow()
     if (!this.#isFullFor(bodyBytes, count)) return 'taken'
+    if (isCommitted && this.#fitsBehindWithheld(bodyBytes)) return 'taken'
     return this.#deadLettersRefused ? 'refusedAndDeadLettered' : 'refused'
+  }
+
+  /** Committed messages that consumers have credit for only wait to be safe, so they count as delivered, at the mean size. */
+  #fitsBehindWithheld(bodyBytes: number): boolean {
+    const { readyCount, readyBytes, withheldCount } = this.#queue.machine
+    const leaving = Math.min(withheldCount, readyCount)
+    return leaving > 0 && !this.#isFullFor(bodyBytes - (readyBytes * leaving) / readyCount, 1 - leaving)
   }
 
   #isFullFor(bodyBytes: number, count: number): boolean {
