@@ -22,7 +22,7 @@ test('a muted finding is hidden on every node, after a restart too, until it is 
   expect(await api('GET', 'queues/%2F/archive/diagnosis')).toMatchObject([{ code: 'no_consumers', muted: true }])
   expect(await api('GET', 'queues?columns=findings')).toEqual([
     { findings: [] },
-    { findings: [{ code: 'no_consumers', severity: 'warning' }] },
+    { findings: [{ type: 'no_consumers', code: 'no_consumers', severity: 'warning' }] },
   ])
   expect(JSON.stringify(await api('GET', 'global-parameters'))).not.toContain('archive')
 

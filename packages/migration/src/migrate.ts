@@ -26,11 +26,12 @@ import {
   UNROUTED,
 } from './state/migration-exchanges.ts'
 import {
+  type Direction,
+  directionOf,
   type MigrationRecord,
   migrationOf,
   NO_MIGRATION,
   NO_QUORUM,
-  type Side,
   storeMigration,
 } from './state/migration-record.ts'
 import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './state/migration-request.ts'
@@ -38,10 +39,9 @@ import { copiedStreams, streamWarnings } from './streams/migrated-streams.ts'
 import { DELAYED_MESSAGES, verifyMigration } from './verify-migration.ts'
 
 /** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */
-type StartedMigration = { readonly plan: MigrationPlan; readonly goal: Side; readonly queues: number }
+type StartedMigration = Direction & { readonly plan: MigrationPlan; readonly queues: number }
 
-type FinishedMigration = {
-  readonly goal: Side
+type FinishedMigration = Direction & {
   readonly queues: number
   /** The number of messages moved, if all are known to have arrived; otherwise null. */
   readonly carried: number | null
@@ -126,7 +126,7 @@ export async function startMigration(
   const prepared = await prepareMigration(place, request)
   if (!prepared.ok) return prepared
   const { plan, document, returned, record, rabbitmq, carried, isKnown } = prepared.value
-  if (plan.obstacles.length > 0) return ok({ plan, goal, queues: 0 })
+  if (plan.obstacles.length > 0) return ok({ plan, ...directionOf(goal), queues: 0 })
   const { app } = place
   // A repeated step adds new definitions only, so that it does not undo changes made on Warren since.
   const isFirst = !isKnown && goal === 'here'
@@ -147,7 +147,7 @@ export async function startMigration(
   if (!(await clearShovels(app, exclusionBy(record.rules)))) return fail(`${NO_QUORUM}; run the command again`)
   const set = await setShovels(place, { record, rabbitmq }, carried)
   if (!set.ok) return set
-  return ok({ plan, goal, queues: carriedQueues(app.metadata).length + copiedStreams(record).length })
+  return ok({ plan, ...directionOf(goal), queues: carriedQueues(app.metadata).length + copiedStreams(record).length })
 }
 
 /**
@@ -201,14 +201,19 @@ export async function finishMigration(
   if (!(await storeMigration(app, undefined)).ok) return fail(`${NO_QUORUM}; run finish again`)
   await clearLosses(app)
   const unverified = unknown.map((text) => `could not verify ${text}`)
-  return ok({ goal: record.goal, queues, carried: carriedIn(proof), warnings: [...unverified, ...warnings.value] })
+  return ok({
+    ...directionOf(record.goal),
+    queues,
+    carried: carriedIn(proof),
+    warnings: [...unverified, ...warnings.value],
+  })
 }
 
 function carriedIn(proof: Awaited<ReturnType<typeof verifyMigration>> | undefined): number | null {
   if (proof?.ok !== true || proof.value.missing.length > 0) return null
   // Uncounted delayed messages were never moved, so they do not affect the count of moved messages.
   if (proof.value.unknown.some((text) => !text.startsWith(DELAYED_MESSAGES))) return null
-  return proof.value.totals.carried_here + proof.value.totals.carried_there
+  return proof.value.totals.moved_to_warren + proof.value.totals.moved_to_rabbitmq
 }
 
 /** Queues of a running RabbitMQ keep their types. Those of a file get the default type, as in any other import. */

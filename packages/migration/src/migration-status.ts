@@ -12,31 +12,66 @@ import {
 } from './carrying/carried-queue.ts'
 import { RabbitmqApi, type RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
 import { keyOf, type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
-import { type MigrationRecord, migrationOf, NO_MIGRATION, type Side } from './state/migration-record.ts'
+import {
+  BROKER_OF,
+  type BrokerName,
+  type Direction,
+  directionOf,
+  type MigrationRecord,
+  migrationOf,
+  NO_MIGRATION,
+  type Side,
+} from './state/migration-record.ts'
 import { exclusionBy } from './state/migration-request.ts'
 import { type MigratedStream, newStreams, visitStreams } from './streams/migrated-streams.ts'
 
-export type MigratedQueue = NamedQueue & {
-  /** Where the queue's shovel moves messages; null when the queue has no shovel. */
+/** The former names of fields, which responses have too. */
+const FORMER_NAMES = {
+  messages_on_warren: 'messages_here',
+  messages_delayed_on_warren: 'messages_delayed_here',
+  messages_on_rabbitmq: 'messages_there',
+  consumers_on_warren: 'consumers_here',
+  consumers_on_rabbitmq: 'consumers_there',
+  publish_rate_on_rabbitmq: 'published_there',
+  moved_to_warren: 'carried_here',
+  moved_to_rabbitmq: 'carried_there',
+} as const
+
+export type WithFormerNames<Fields> = Fields & {
+  readonly [Name in keyof Fields & keyof typeof FORMER_NAMES as (typeof FORMER_NAMES)[Name]]: number
+}
+
+export function withFormerNames<Fields extends object>(fields: Fields): WithFormerNames<Fields> {
+  const present = Object.entries(FORMER_NAMES).filter(([name]) => name in fields)
+  const former = present.map(([name, formerName]) => [formerName, fields[name as keyof Fields]])
+  return { ...fields, ...Object.fromEntries(former) }
+}
+
+/** The fields that end in _here (Warren) and _there (RabbitMQ) are the former names of others. */
+export type MigratedQueue = NamedQueue & WithFormerNames<QueueProgress>
+
+type QueueProgress = {
+  /** The broker to which the queue's shovel moves messages; null when the queue has no shovel. */
+  readonly moves_to: BrokerName | null
+  /** The former form of `moves_to`. */
   readonly to: Side | null
   readonly excluded: boolean
   /** The queue's messages stay until they expire and are dead-lettered. */
   readonly wait_queue: boolean
-  readonly messages_here: number
-  /** The part of `messages_here` that is in retry delay. */
-  readonly messages_delayed_here: number
-  readonly messages_there: number
-  readonly consumers_here: number
-  readonly consumers_there: number
+  readonly messages_on_warren: number
+  /** The part of `messages_on_warren` that is in retry delay. */
+  readonly messages_delayed_on_warren: number
+  readonly messages_on_rabbitmq: number
+  readonly consumers_on_warren: number
+  readonly consumers_on_rabbitmq: number
   /** Messages per second published to the queue on RabbitMQ. */
-  readonly published_there: number
+  readonly publish_rate_on_rabbitmq: number
   /** Why the shovel is not running; null when it is. */
   readonly problem: string | null
 }
 
-export type MigrationStatus = {
+export type MigrationStatus = Direction & {
   readonly from: string
-  readonly goal: Side
   readonly since: number
   readonly queues: readonly MigratedQueue[]
   readonly streams: readonly MigratedStream[]
@@ -85,7 +120,7 @@ export async function migrationStatus(place: Place): Promise<Result<MigrationSta
     )
   const status = {
     from: rabbitmq.address.shown,
-    goal,
+    ...directionOf(goal),
     since: record.sinceMs,
     queues: await queueRows(place, record, { theirs: theirs.value, consumers: consumers.value, warnings }),
     streams: [...(await visitStreams({ place, record, rabbitmq })), ...newStreams(record, theirs.value)],
@@ -117,34 +152,36 @@ async function queueRows(
     const { here, there } = consumers(vhost, name)
     const own = metadata.queue(vhost as VhostName, name as QueueName) // The casts are only for a lookup.
     const counts = own && numbers.get(own.uid)
-    return {
+    const to = carried.get(keyOf(vhost, name)) ?? null
+    return withFormerNames({
       vhost,
       name,
-      to: carried.get(keyOf(vhost, name)) ?? null,
+      moves_to: to && BROKER_OF[to],
+      to,
       excluded: isExcluded(name),
       wait_queue: own !== undefined && isWaitQueue(own) && here + there === 0 && record.restartsTtl !== true,
-      messages_here: counts === undefined ? 0 : messagesIn(counts),
-      messages_delayed_here: counts?.messagesDelayed ?? 0,
-      messages_there: queue?.messages ?? 0,
-      consumers_here: here,
-      consumers_there: there,
-      published_there: queue?.published ?? 0,
+      messages_on_warren: counts === undefined ? 0 : messagesIn(counts),
+      messages_delayed_on_warren: counts?.messagesDelayed ?? 0,
+      messages_on_rabbitmq: queue?.messages ?? 0,
+      consumers_on_warren: here,
+      consumers_on_rabbitmq: there,
+      publish_rate_on_rabbitmq: queue?.published ?? 0,
       problem: problems.get(keyOf(vhost, shovelName(name))) ?? null,
-    }
+    })
   }
   const known = new Set(theirs.map(({ vhost, name }) => keyOf(vhost, name)))
   const onlyHere = records.filter(({ vhost, name }) => !known.has(keyOf(vhost, name)))
   return [
     ...theirs.filter(({ type }) => type !== 'stream').map((queue) => row(queue.vhost, queue.name, queue)),
     ...(record.goal === 'here' ? [] : onlyHere.map(({ vhost, name }) => row(vhost, name, undefined))),
-  ].filter((queue) => queue.name !== UNROUTED || queue.messages_here + queue.messages_there > 0)
+  ].filter((queue) => queue.name !== UNROUTED || queue.messages_on_warren + queue.messages_on_rabbitmq > 0)
 }
 
 /** One sentence for each reason why the migration cannot be finished yet. */
 function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[] {
   const { queues, clients, goal, warnings } = status
   const [source, side] =
-    goal === 'here' ? (['RabbitMQ', 'messages_there'] as const) : (['Warren', 'messages_here'] as const)
+    goal === 'here' ? (['RabbitMQ', 'messages_on_rabbitmq'] as const) : (['Warren', 'messages_on_warren'] as const)
   const left = [...warnings, ...remainingOfStreams(status.streams)]
   const report = <Item extends NamedQueue>(
     items: readonly Item[],
@@ -155,7 +192,7 @@ function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[]
     const count = found.reduce((sum, item) => sum + countOf(item), 0)
     if (count > 0) left.push(`${count} ${count === 1 ? 'message' : 'messages'} ${text}: ${namesOf(found)}`)
   }
-  const inRetryDelay = (queue: MigratedQueue): number => (goal === 'here' ? 0 : queue.messages_delayed_here)
+  const inRetryDelay = (queue: MigratedQueue): number => (goal === 'here' ? 0 : queue.messages_delayed_on_warren)
   const byReason = grouped(
     queues.filter(({ name }) => name !== UNROUTED),
     (queue) => whyNotMoved(queue, goal),
@@ -173,7 +210,7 @@ function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[]
   const unrouted = queues.filter(({ name }) => name === UNROUTED)
   report(
     unrouted,
-    (queue) => queue.messages_here + queue.messages_there,
+    (queue) => queue.messages_on_warren + queue.messages_on_rabbitmq,
     'saved after the destination queue was deleted',
   )
   return left

@@ -11,17 +11,27 @@
 
 import { ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { type Place, queueNumbers } from '@warren/operations'
-import { type MigratedQueue, type MigrationStatus, migrationAt, migrationStatus } from './migration-status.ts'
+import {
+  type MigratedQueue,
+  type MigrationStatus,
+  migrationAt,
+  migrationStatus,
+  type WithFormerNames,
+  withFormerNames,
+} from './migration-status.ts'
 import type { RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
 import { keyOf } from './state/migration-exchanges.ts'
-import type { MigrationRecord, Side } from './state/migration-record.ts'
+import { directionOf, type MigrationRecord, type Side } from './state/migration-record.ts'
 import { type Arrivals, arrivalsOf, type CarriedSum, carriedSums } from './verifying/carried-sums.ts'
 import { type SoughtSamples, soughtSamples } from './verifying/find-bodies.ts'
 
-type VerifiedQueue = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_here' | 'messages_there'> & {
+/** The fields that end in _here (Warren) and _there (RabbitMQ) are the former names of others. */
+type VerifiedQueue = WithFormerNames<QueueCounts>
+
+type QueueCounts = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_on_warren' | 'messages_on_rabbitmq'> & {
   /** Messages that the receiving broker has confirmed to the shovels. */
-  readonly carried_here: number
-  readonly carried_there: number
+  readonly moved_to_warren: number
+  readonly moved_to_rabbitmq: number
   /** Messages that are in flight now. */
   readonly under_way: number
   /** An upper bound on the number of duplicates. */
@@ -36,10 +46,10 @@ type VerifiedQueue = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_here' | 'm
 }
 
 const NUMBERS = [
-  'messages_here',
-  'messages_there',
-  'carried_here',
-  'carried_there',
+  'messages_on_warren',
+  'messages_on_rabbitmq',
+  'moved_to_warren',
+  'moved_to_rabbitmq',
   'under_way',
   'twice',
   'consumed_on_source',
@@ -49,11 +59,13 @@ const NUMBERS = [
   'found',
 ] as const
 
-export type MigrationProof = Pick<MigrationStatus, 'from' | 'goal' | 'left'> & {
+type Totals = { readonly [name in (typeof NUMBERS)[number]]: number }
+
+export type MigrationProof = Pick<MigrationStatus, 'from' | 'target' | 'goal' | 'left'> & {
   /** Messages moved before this time are not counted. */
   readonly since: number
   readonly queues: readonly VerifiedQueue[]
-  readonly totals: { readonly [name in (typeof NUMBERS)[number]]: number }
+  readonly totals: WithFormerNames<Totals>
   /** Messages that are still on the source broker, delayed ones included. They are not missing. */
   readonly not_moved: number
   readonly missing: readonly string[]
@@ -86,17 +98,17 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
   const total = (name: (typeof NUMBERS)[number]): number => queues.reduce((sum, queue) => sum + queue[name], 0)
   return ok({
     from,
-    goal,
+    ...directionOf(goal),
     left,
     since: carried.sinceMs,
     queues,
     missing,
     not_moved: status.value.delayed_exchanges.reduce(
       (sum, { messages }) => sum + messages,
-      total(goal === 'here' ? 'messages_there' : 'messages_here'),
+      total(goal === 'here' ? 'messages_on_rabbitmq' : 'messages_on_warren'),
     ),
     // `NUMBERS` lists every key.
-    totals: Object.fromEntries(NUMBERS.map((name) => [name, total(name)])) as MigrationProof['totals'],
+    totals: withFormerNames(Object.fromEntries(NUMBERS.map((name) => [name, total(name)])) as Totals),
     unknown: [
       ...carried.missing.map((node) => `messages moved by node ${node}: the node does not respond`),
       ...Object.entries(arrivals.problems).map(
@@ -104,7 +116,10 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
       ),
       // Only a running shovel notices that its last messages were dropped.
       ...rows
-        .filter((row) => row.problem !== null && row[row.to === 'there' ? 'messages_here' : 'messages_there'] === 0)
+        .filter(
+          (row) =>
+            row.problem !== null && row[row.to === 'there' ? 'messages_on_warren' : 'messages_on_rabbitmq'] === 0,
+        )
         .map(
           ({ vhost, name, problem }) =>
             `messages of queue "${name}" in vhost "${vhost}": its shovel has failed: ${problem}`,
@@ -128,7 +143,7 @@ function verifiedQueue(
   { sums, samples, arrivals, fetched }: Evidence,
   missing: string[],
 ): VerifiedQueue {
-  const { vhost, name, messages_here, messages_there } = row
+  const { vhost, name, messages_on_warren, messages_on_rabbitmq } = row
   const [here, there] = (['here', 'there'] as const).map((to) => sums.get(keyOf(vhost, name, to)))
   const content = samples.get(keyOf(vhost, name)) ?? NO_SAMPLES
   const lacks = [here, there].flatMap((sum) => lackOf(sum, arrivals))
@@ -148,13 +163,13 @@ function verifiedQueue(
     missing.push(
       `queue "${name}" in vhost "${vhost}": ${lost(sum)} messages left the queue on ${SOURCES[sum.to]} without being moved or consumed (dropped at the delivery limit, purged, or lost in a restart)`,
     )
-  return {
+  return withFormerNames({
     vhost,
     name,
-    messages_here,
-    messages_there,
-    carried_here: here?.confirmed ?? 0,
-    carried_there: there?.confirmed ?? 0,
+    messages_on_warren,
+    messages_on_rabbitmq,
+    moved_to_warren: here?.confirmed ?? 0,
+    moved_to_rabbitmq: there?.confirmed ?? 0,
     under_way: (here?.open ?? 0) + (there?.open ?? 0),
     twice: (here?.doubtful ?? 0) + (there?.doubtful ?? 0),
     consumed_on_source: added((sum) => sum.consumed + polled(sum)),
@@ -167,7 +182,7 @@ function verifiedQueue(
       ),
     sought: content.sought,
     found: content.found,
-  }
+  })
 }
 
 /** For each sum with vanished messages, how many clients have fetched with basic.get, which a shovel cannot see. */

@@ -6,7 +6,7 @@
 import type { Access, Json, PermissionRecord, QueueType, TopicPermissionRecord } from '@warren/model'
 import type { Consumer } from './client-responses.ts'
 import type { policyDefinition, userDefinition } from './definitions/export-definitions.ts'
-import type { Finding } from './findings/finding.ts'
+import type { ListedFinding } from './findings/diagnosis.ts'
 import type { MessageView } from './messages/message-view.ts'
 import type { ListenerSnapshot } from './node/node-reports.ts'
 import type { JsonObject } from './registry/fields.ts'
@@ -80,7 +80,7 @@ export type Queue = ObjectName &
     readonly consumers?: number
     readonly consumer_details?: readonly Consumer[]
     /** Only in lists, and only if `columns` names it. */
-    readonly findings?: readonly Pick<Finding, 'code' | 'severity'>[]
+    readonly findings?: readonly Pick<ListedFinding, 'type' | 'code' | 'severity'>[]
     readonly oldest_message_age_seconds?: number | null
     readonly message_stats?: Counted
   }

@@ -31,6 +31,17 @@ test('a finding can be muted and unmuted by a former name of its queue', async (
   expect(await must('attention', [], { muted: true })).toEqual([])
 })
 
+test('a finding has a type beside its code, and a mute under either name is the same mute', async () => {
+  declareQueue(node, 'q', { leader: 'b' })
+  stopB()
+  const finding = { type: 'queue_unavailable', code: 'not_served' }
+  expect(await must('diagnosis', ['q'])).toMatchObject([finding])
+  await must('mute_finding', ['queue_unavailable', 'q'])
+  expect(await must('attention', [], { muted: true })).toMatchObject([finding])
+  await must('unmute_finding', ['not_served', 'q'])
+  expect(await must('attention', [], { muted: true })).toEqual([])
+})
+
 test.each([false, true])('many missing replicas (muted: %s) do not hide an unavailable queue', async (isMuted) => {
   mirrorAll(node, '^mirrored')
   for (let number = 0; number < 510; number += 1) declareQueue(node, `mirrored-${number}`, { mirrors: ['b'] })

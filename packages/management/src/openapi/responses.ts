@@ -111,7 +111,7 @@ export interface Responses {
   'DELETE /migration': Value<typeof migration.finishMigration>
   '409 DELETE /migration': api.ApiError
   'POST /migration/plan': migration.MigrationPlan
-  'GET /migration/proof': migration.MigrationProof
+  'GET /migration/verification /migration/proof': migration.MigrationProof
 
   'GET /queues/:vhost/:name/publishers': api.QueuePublisher[]
   'POST /policy-preview/:vhost': Output<typeof api.previewPolicy>

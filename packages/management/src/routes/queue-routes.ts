@@ -196,7 +196,9 @@ async function ownerDetails(call: Call, records: readonly QueueRecord[]): Promis
 async function findingFields(call: Call): Promise<(view: QueueView) => JsonObject> {
   if (call.query.get('columns')?.split(',').includes('findings') !== true) return () => ({})
   const findingsOf = await findingsByQueue(call)
-  return ({ record }) => ({ findings: findingsOf(record).map(({ code, severity }) => ({ code, severity })) })
+  return ({ record }) => ({
+    findings: findingsOf(record).map(({ type, code, severity }) => ({ type, code, severity })),
+  })
 }
 
 async function ordered(

@@ -5,6 +5,22 @@ import { type AppControl, isJsonObject } from '@warren/operations'
 /** `here` is Warren, `there` is RabbitMQ. */
 export type Side = 'here' | 'there'
 
+/** The name of each side in requests and responses. The fields `goal` and `to` have the side itself, as do stored records. */
+export const BROKER_OF = { here: 'warren', there: 'rabbitmq' } as const
+export type BrokerName = (typeof BROKER_OF)[Side]
+
+/** The direction of a migration in a response. */
+export type Direction = {
+  /** The broker that receives the messages. */
+  readonly target: BrokerName
+  /** The former form of `target`: here is Warren, and there is RabbitMQ. */
+  readonly goal: Side
+}
+
+export function directionOf(goal: Side): Direction {
+  return { target: BROKER_OF[goal], goal }
+}
+
 export const NO_MIGRATION = 'no migration is in progress'
 export const NO_QUORUM = 'the cluster cannot accept metadata changes right now'
 

@@ -19,6 +19,8 @@ export type ClusterMember = {
   readonly maintenance: boolean
   readonly queues_led: number
   readonly mirrors: number
+  readonly mirrors_in_sync: number
+  /** The former name of `mirrors_in_sync`. */
   readonly mirrors_in_step: number
   /** The queues that would become unavailable, or stop confirming, if this node stopped. */
   readonly queues_stopping: number
@@ -84,6 +86,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
         maintenance: member.isDraining,
         queues_led: led,
         mirrors,
+        mirrors_in_sync: inSync,
         mirrors_in_step: inSync,
         queues_stopping: stopping,
         sessions_to_move: sessions,

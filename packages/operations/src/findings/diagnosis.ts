@@ -1,6 +1,6 @@
 /** Collects the findings of one queue or of the whole cluster, and mutes them. */
 
-import { grouped, ok, type QueueName, type VhostName } from '@warren/kernel'
+import { grouped, ok, present, type QueueName, type VhostName } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import { NO_VHOST } from '@warren/shovel'
 import { z } from 'zod'
@@ -16,7 +16,7 @@ import { MONITORING } from '../registry/entry-points.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
 import { memberNamed, membersOf, proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { listFederationLinks, listShovels } from '../shovels/cluster-shovels.ts'
-import { type Finding, type FindingCode, findingOf, worstFirst } from './finding.ts'
+import { type Finding, type FindingCode, type FindingType, findingOf, findingType, worstFirst } from './finding.ts'
 import {
   domainFindings,
   eachLedQueue,
@@ -56,7 +56,8 @@ const MUTE_SUBJECTS: Partial<Record<FindingCode, MuteSubject>> = {
   zone_critical: 'zone',
 }
 
-export type ListedFinding = Finding & { readonly muted?: true }
+/** `type` names the problem. `code` is the same, except where it keeps a former name. */
+export type ListedFinding = Finding & { readonly type: FindingType; readonly muted?: true }
 
 /** The first finding is the main cause. `seesUser`: whether the caller may see that user's connections. */
 export async function diagnoseQueue(
@@ -121,7 +122,7 @@ export async function clusterAttention(
   // The nodes count what they omit in all vhosts.
   const byNodes = isWhole ? reported.reduce((sum, { facts }) => sum + Number(facts['omitted'] ?? 0), 0) : 0
   const muted = includesMuted ? (byMuted.get(true) ?? []).map(asMuted) : []
-  return [...limited(unmuted, FINDINGS_MAX, replicas.omitted + byNodes), ...muted].slice(0, FINDINGS_MAX)
+  return [...limited(unmuted, FINDINGS_MAX, replicas.omitted + byNodes).map(listed), ...muted].slice(0, FINDINGS_MAX)
 }
 
 /** A static shovel belongs to no vhost. */
@@ -145,7 +146,7 @@ function withOmitted(finding: Finding, omitted: number): Finding {
  * Returns a lookup of a queue's errors and warnings, for lists. Findings from the metadata are complete; each leader reports the
  * others only for its `QUEUES_MAX` longest queues per code.
  */
-export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord) => readonly Finding[]> {
+export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord) => readonly ListedFinding[]> {
   const members = membersOf(place)
   const keyOf = ({ vhost, name }: { readonly vhost?: string; readonly name: string }) => JSON.stringify([vhost, name])
   const { answers } = await runOnAllNodes(place, findingsOnNode, {})
@@ -155,13 +156,13 @@ export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord
   )
   const isMuted = mutedTest(place.app.metadata)
   return (queue) =>
-    worstFirst([...stateFindings(queue, members), ...(fromLeaders.get(keyOf(queue)) ?? [])]).filter(
-      (finding) => !isMuted(finding),
-    )
+    worstFirst([...stateFindings(queue, members), ...(fromLeaders.get(keyOf(queue)) ?? [])])
+      .filter((finding) => !isMuted(finding))
+      .map(listed)
 }
 
 const FINDING_ARGUMENTS = [
-  { name: 'code', text: 'Code of the finding, as shown by list_findings' },
+  { name: 'code', text: 'Type or code of the finding, as shown by list_findings' },
   { name: 'name', text: 'Name of the queue, node, zone, shovel or federation link, as shown by list_findings' },
 ] as const
 
@@ -174,7 +175,7 @@ export const diagnosis = defineQueueAction({
   async run(context, _input, queue): Promise<Outcome<readonly ListedFinding[]>> {
     const found = await diagnoseQueue(context, queue, (user) => seesUser(context, user))
     const isMuted = mutedTest(context.app.metadata)
-    return found.ok ? ok(found.value.map((finding) => (isMuted(finding) ? asMuted(finding) : finding))) : found
+    return found.ok ? ok(found.value.map((finding) => (isMuted(finding) ? asMuted(finding) : listed(finding)))) : found
   },
   route: { at: 'GET /queues/:vhost/:name/diagnosis', section: 'Troubleshooting', responds: 'json' },
   commands: [
@@ -183,7 +184,7 @@ export const diagnosis = defineQueueAction({
       section: MONITORING,
       summary: 'Explains why a queue is growing, with supporting figures; the first row is the main cause',
       banner: "Diagnosing queue '<queue>' in vhost '{vhost}' ...",
-      output: { kind: 'list', preset: 'severity code since facts' },
+      output: { kind: 'list', preset: 'severity code since facts type' },
     },
   ],
 })
@@ -254,7 +255,7 @@ export const attention = defineAction({
       usage: '[--muted]',
       options: [{ flags: '--muted', text: 'lists the muted findings instead', field: 'includesMuted' }],
       banner: 'Listing findings ...',
-      output: { kind: 'list', preset: 'severity code object since facts' },
+      output: { kind: 'list', preset: 'severity code object since facts type' },
       catchesUp: true,
     },
   ],
@@ -264,15 +265,17 @@ export const muteFinding = defineAction({
   name: 'muteFinding',
   summary: 'Mute or unmute a finding',
   input: z.object({
-    code: z.enum(MUTABLE_CODES),
+    code: z.enum([...MUTABLE_CODES, ...MUTABLE_CODES.map(findingType)]).describe('The type or the code of the finding'),
     name: z.string().describe('The name of the queue, node, zone, shovel or federation link that the finding is about'),
     vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, shovel or federation link'),
     muted: z.boolean(),
   }),
   permission: { tag: 'policymaker' },
   runsOn: 'thisNode',
-  async run(context, { code, name, vhost, muted }) {
+  async run(context, { code: given, name, vhost, muted }) {
     const { app, user } = context
+    // Nodes of every version look a mute up by its code.
+    const code = present(MUTABLE_CODES.find((one) => one === given || findingType(one) === given))
     const subject = MUTE_SUBJECTS[code] ?? 'queue'
     const hasVhost = subject !== 'node' && subject !== 'zone'
     const seesSubject = user === undefined || subject === 'queue' || user.isMonitor
@@ -334,8 +337,12 @@ async function objectNamed(
   return running.find((one) => one.vhost === vhost && one.name === name)
 }
 
+function listed(finding: Finding): ListedFinding {
+  return { ...finding, type: findingType(finding.code) }
+}
+
 function asMuted(finding: Finding): ListedFinding {
-  return { ...finding, muted: true }
+  return { ...listed(finding), muted: true }
 }
 
 /** The main error or warning of each queue that this node leads, the longest queues first. */

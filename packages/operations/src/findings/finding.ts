@@ -51,6 +51,20 @@ export const NODE_FINDINGS = {
 /** `steady` is the diagnosis of a queue without a problem. */
 export type FindingCode = keyof typeof CLUSTER_FINDINGS | keyof typeof NODE_FINDINGS | 'steady'
 
+/** The standard names of the codes that were released under another name. Programs match the codes, so those stay. */
+const TYPE_OF_CODE = {
+  not_served: 'queue_unavailable',
+  in_circles: 'redelivery_loop',
+  one_works: 'single_active_consumer',
+} as const satisfies Partial<Record<FindingCode, string>>
+
+type Renamed = keyof typeof TYPE_OF_CODE
+export type FindingType = Exclude<FindingCode, Renamed> | (typeof TYPE_OF_CODE)[Renamed]
+
+export function findingType(code: FindingCode): FindingType {
+  return Object.hasOwn(TYPE_OF_CODE, code) ? TYPE_OF_CODE[code as Renamed] : (code as FindingType)
+}
+
 const SEVERITY_OF: Readonly<Record<FindingCode, Severity>> = { ...CLUSTER_FINDINGS, ...NODE_FINDINGS, steady: 'info' }
 
 /** A finding with the usual severity of its code. */

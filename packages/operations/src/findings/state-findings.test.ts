@@ -26,7 +26,7 @@ test.each([
 
 test('a replica that is out of sync names the repair only if its node is running', () => {
   const factsIn = (members) => stateFindings(...queueIn(members, MIRRORED, 'abc', 'ab'))[0].facts
-  const counts = { mirrors_in_step: 1, mirrors_wanted: 2, at_risk: false }
+  const counts = { mirrors_in_sync: 1, mirrors_in_step: 1, mirrors_wanted: 2, at_risk: false }
   expect(factsIn('abc')).toEqual({ ...counts, missing: [], repair: REPAIR })
   expect(factsIn('abC')).toEqual({ ...counts, missing: ['c'] })
 })
@@ -63,5 +63,8 @@ test('a converted queue is not served while too few of its new replicas are runn
     return stateFindings({ ...record, parted: [], isForming: true }, members)[0]
   }
   expect(findingIn('abC').code).toBe('lacks_replicas')
-  expect(findingIn('aBC')).toMatchObject({ code: 'not_served', facts: { state: 'minority', in_step: 1, needed: 2 } })
+  expect(findingIn('aBC')).toMatchObject({
+    code: 'not_served',
+    facts: { state: 'minority', in_sync: 1, in_step: 1, needed: 2 },
+  })
 })

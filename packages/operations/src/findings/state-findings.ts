@@ -60,7 +60,9 @@ function shortfalls(record: QueueRecord, members: Members, wanted: number): read
   }
   if (isInMinority(record, members)) {
     const needed = record.isForming ? initialMajority(record) : replicasMin(record)
-    const facts = { state: 'minority', in_step: record.syncSet.length, needed, missing }
+    const { length } = record.syncSet
+    // `in_step` and `mirrors_in_step` are former names, which programs may still read.
+    const facts = { state: 'minority', in_sync: length, in_step: length, needed, missing }
     return [findingOf('not_served', object, facts)]
   }
   const found: Finding[] = []
@@ -69,7 +71,13 @@ function shortfalls(record: QueueRecord, members: Members, wanted: number): read
   const replicas = isGroup ? replicaCount(record) : wanted
   const inSync = synchronisedMirrors(record).length
   if (inSync < replicas - 1) {
-    const facts = { mirrors_in_step: inSync, mirrors_wanted: replicas - 1, missing, at_risk: isAtRisk(record, members) }
+    const facts = {
+      mirrors_in_sync: inSync,
+      mirrors_in_step: inSync,
+      mirrors_wanted: replicas - 1,
+      missing,
+      at_risk: isAtRisk(record, members),
+    }
     found.push(findingOf('lacks_replicas', object, missing.length === 0 ? { ...facts, repair: REPAIR } : facts))
   }
   if (replicas < wanted) {

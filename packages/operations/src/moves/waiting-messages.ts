@@ -85,7 +85,12 @@ export const endRetryDelays = defineQueueAction({
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run: ({ app }, _input, uid) => ok(app.leaderQueue(uid)?.endRetryDelays() ?? 0),
-  route: { at: 'DELETE /queues/:vhost/:name/pauses', section: 'Messages', responds: 'json', wrapIn: 'messages' },
+  route: {
+    at: 'DELETE /queues/:vhost/:name/retry-delays /queues/:vhost/:name/pauses',
+    section: 'Messages',
+    responds: 'json',
+    wrapIn: 'messages',
+  },
   commands: [
     {
       name: 'end_retry_delays',

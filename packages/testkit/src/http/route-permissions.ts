@@ -252,6 +252,7 @@ const BY_TAG: readonly Row[] = [
     GET /mqtt/retained
     GET /mqtt/retained/:vhost
     GET DELETE /mqtt/retained/:vhost/:name
+    GET /migration/verification
     GET /migration/proof
     GET /limits/users
     GET /limits/users/:user
@@ -327,6 +328,7 @@ const BY_PERMISSION: readonly Row[] = [
   ownNeeds(`GET ${QUEUE}/messages`, 'read q'),
   ownNeeds(`GET ${QUEUE}/messages`, 'read y', { parameters: { name: 'amq.delayed.y' } }),
   ownNeeds(`GET ${QUEUE}/messages/:index`, 'read q'),
+  ownNeeds(`DELETE ${QUEUE}/retry-delays`, 'read q'),
   ownNeeds(`DELETE ${QUEUE}/pauses`, 'read q'),
   ownNeeds('DELETE /damaged-messages/:vhost/:name', 'read q'),
   ownNeeds(`POST ${QUEUE}/messages/move`, 'read q', { body: { select: 'all', to: { nowhere: true } } }),

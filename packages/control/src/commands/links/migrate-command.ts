@@ -2,6 +2,7 @@
 
 import {
   AMQP10_CHOICES,
+  directionOf,
   finishMigration,
   type MigrationRequest,
   migrationStatus,
@@ -93,7 +94,7 @@ async function migrate(context: AppContext): Promise<ControlReply> {
 async function plan(context: AppContext, goal: Side): Promise<Outcome> {
   const prepared = await prepareMigration(context, requestOf(context.request, goal))
   if (!prepared.ok) return prepared
-  return { ok: true, value: { plan: prepared.value.plan, ...(goal === 'there' ? { goal } : {}) } }
+  return { ok: true, value: { plan: prepared.value.plan, ...(goal === 'there' ? directionOf(goal) : {}) } }
 }
 
 async function takeFile(context: AppContext, isDryRun: boolean): Promise<Outcome> {

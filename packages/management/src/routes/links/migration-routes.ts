@@ -11,6 +11,7 @@ import {
   migrationOf,
   migrationStatus,
   prepareMigration,
+  type Side,
   startMigration,
   takeDefinitions,
   verifyMigration,
@@ -31,20 +32,34 @@ const BODY = z
     exclude: z.string().optional(),
     include: z.string().optional(),
     restart_ttl: z.boolean().optional(),
-    goal: z.enum(['here', 'there']).optional().describe('here: migrate to Warren; there: back to RabbitMQ'),
+    target: z
+      .enum(['warren', 'rabbitmq'])
+      .optional()
+      .describe('The broker that receives the messages; warren by default'),
+    goal: z.enum(['here', 'there']).optional().describe('The former form of target: here is Warren, there is RabbitMQ'),
     definitions: FREE_OBJECT.optional(),
     vhost: z.string().optional(),
   })
   .refine(
-    ({ definitions, vhost: _vhost, goal, ...others }) =>
-      definitions === undefined || (Object.keys(others).length === 0 && goal !== 'there'),
-    '"definitions" cannot be combined with "address", "amqp", "amqp10", "exclude", "include", "restart_ttl" or the goal "there"',
+    ({ target, goal }) => target === undefined || goal === undefined || goal === goalOf({ target }),
+    '"target" and "goal" name different brokers',
+  )
+  .refine(
+    ({ definitions, vhost: _vhost, target, goal, ...others }) =>
+      definitions === undefined || (Object.keys(others).length === 0 && goalOf({ target, goal }) === 'here'),
+    '"definitions" cannot be combined with "address", "amqp", "amqp10", "exclude", "include", "restart_ttl" or the target "rabbitmq"',
   )
   .refine(
     ({ definitions, vhost }) => vhost === undefined || definitions !== undefined,
     '"vhost" requires "definitions"',
   )
 type Body = z.infer<typeof BODY>
+
+const VERIFICATION = {
+  GET: strictEndpoint('administrator', 'Verify the migration', async (call) =>
+    json(known(call, await verifyMigration(call))),
+  ),
+}
 
 export const MIGRATION_ROUTES: Resources = {
   '/migration': {
@@ -60,11 +75,8 @@ export const MIGRATION_ROUTES: Resources = {
   '/migration/plan': {
     POST: strictEndpoint('administrator', 'Plan a migration without starting it', plan, { body: BODY }),
   },
-  '/migration/proof': {
-    GET: strictEndpoint('administrator', 'Verify the migration', async (call) =>
-      json(known(call, await verifyMigration(call))),
-    ),
-  },
+  '/migration/verification': VERIFICATION,
+  '/migration/proof': VERIFICATION, // The former name.
 }
 
 const CONFLICT = 409
@@ -122,13 +134,13 @@ function requireMigration({ app }: Call): void {
 
 function requestOf(
   call: Call,
-  { address, amqp = [], goal = 'here', exclude, include, restart_ttl, amqp10 }: Body,
+  { address, amqp = [], target, goal, exclude, include, restart_ttl, amqp10 }: Body,
 ): MigrationRequest {
   const given = typeof amqp === 'string' ? amqp.split(',') : amqp
   return {
     api: address,
     amqp: given.map((one) => one.trim()).filter((one) => one !== ''),
-    goal,
+    goal: goalOf({ target, goal }),
     exclude,
     include,
     restartsTtl: restart_ttl,
@@ -136,4 +148,8 @@ function requestOf(
     user: call.caller.user,
     refusalOf: importRefusals(call),
   }
+}
+
+function goalOf({ target, goal }: { target?: string | undefined; goal?: Side | undefined }): Side {
+  return goal ?? (target === 'rabbitmq' ? 'there' : 'here')
 }

@@ -186,7 +186,9 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
 }
 
 const LABELS = new Map<string, string>([
+  ['not_served', 'unavailable'],
   ['in_circles', 'redelivery loop'],
+  ['one_works', 'single active consumer'],
   ['lacks_replicas', 'replica missing'],
   ['under_replicated', 'too few replicas'],
   ['too_slow', 'slow consumers'],

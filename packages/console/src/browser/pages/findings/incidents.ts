@@ -1,5 +1,5 @@
 /** Groups findings by their cause, so that a node that is down appears once, with the affected queues inside. */
-import type { Finding } from '@warren/operations/types'
+import type { ListedFinding as Finding } from '@warren/operations/types'
 
 export interface Incident {
   readonly cause: Finding
@@ -16,6 +16,7 @@ export function incidentsOf(findings: readonly Finding[]): readonly Incident[] {
     const consequences = findings.filter((finding) => missingNodes(finding).includes(name))
     // Users without the monitoring tag get no node findings, but their queues' findings name the node.
     const down = downs.get(name) ?? {
+      type: 'node_down',
       code: 'node_down',
       severity: 'warning',
       object: { kind: 'node', name },
