@@ -328,6 +328,18 @@ test('a node that starts joins a history in which it knows nobody', () => {
   cluster.until(() => reunited([b, c]), 'b joins c')
 })
 
+test('a node that is cut off before it has received the winning log does not advise a forced start', () => {
+  const { cluster, nodes } = clusterOf(3, { kind: 'autoheal' })
+  const [a, b, c] = nodes
+  split(cluster, [a, b], [c])
+  cluster.until(() => c.service.isLeader, 'c continues alone')
+  cluster.network.heal()
+  cluster.until(() => c.partition.includes('superseded'), 'c has lost')
+  split(cluster, [a, b], [c])
+  cluster.run(20_000)
+  expect(c.service.status()).toMatchObject({ voters: [], quorumAdvice: undefined })
+})
+
 test('a node that crashes with the first part of a history in its log still follows that history', () => {
   const { cluster, nodes } = clusterOf(3, { kind: 'autoheal' })
   const [a, b, c] = nodes

@@ -72,7 +72,8 @@ export class QuorumLossAdvice {
       .filter((id) => this.#host.isOfOtherVersion(id))
       .map((id) => metadata.member(id)?.name ?? id)
     const help = others.length > 0 ? sameVersionText(others) : quorumLossAdviceText(names, needed, survivor?.name)
-    const text = needed > 0 ? help : undefined
+    // A node that is joining or rejoining has no voters until it receives a log, and cannot be forced to start.
+    const text = voters.length > 0 && needed > 0 ? help : undefined
     if (text !== undefined && text !== this.#text)
       log.warn('no metadata quorum: declarations and other changes will fail', { help: text })
     this.#text = text
