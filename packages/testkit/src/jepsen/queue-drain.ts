@@ -12,16 +12,18 @@ interface QueueDrainOptions {
   readonly nodes: readonly ClientNode[]
   readonly queues: readonly string[]
   readonly ledger: QueueLedger
+  /** Counts from the last message that was dequeued for the first time. */
   readonly timeoutMs: number
 }
 
 /** Returns undefined once all queues are empty on all nodes. At the deadline it returns the last obstacle. */
 export async function drainQueues(options: QueueDrainOptions): Promise<string | undefined> {
   const drains = options.nodes.map((node) => new NodeDrain(node, options))
-  const deadlineMs = performance.now() + options.timeoutMs
+  const startMs = performance.now()
+  const isOverdue = (): boolean => performance.now() > Math.max(startMs, options.ledger.progressMs) + options.timeoutMs
   let emptyPasses = 0
-  while (emptyPasses < EMPTY_PASSES && performance.now() < deadlineMs) {
-    const taken = await Promise.all(drains.map((drain) => drain.pass(deadlineMs)))
+  while (emptyPasses < EMPTY_PASSES && !isOverdue()) {
+    const taken = await Promise.all(drains.map((drain) => drain.pass(isOverdue)))
     emptyPasses = taken.every((count) => count === 0) ? emptyPasses + 1 : 0
     await pause(BETWEEN_PASSES_MS)
   }
@@ -44,7 +46,7 @@ class NodeDrain {
   }
 
   /** Returns the number of messages taken, or undefined if a queue could not be read. */
-  async pass(deadlineMs: number): Promise<number | undefined> {
+  async pass(isOverdue: () => boolean): Promise<number | undefined> {
     let taken = 0
     let queue = ''
     try {
@@ -52,7 +54,7 @@ class NodeDrain {
       for (queue of this.#options.queues) {
         while (await dequeueOne(this.#session, queue, this.#options.ledger, this.#stream)) {
           taken += 1
-          if (performance.now() > deadlineMs) throw new Error('there is always more')
+          if (isOverdue()) throw new Error('there is always more')
         }
       }
       this.problem = undefined

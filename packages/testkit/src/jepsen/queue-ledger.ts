@@ -60,6 +60,8 @@ export class QueueLedger {
   readonly #missed = new Set<Enqueued>()
   readonly #misordered: Enqueued[] = []
   round = 0
+  /** The time at which a message was last dequeued for the first time. */
+  progressMs = 0
 
   /** Returns the id of a new publishing channel. */
   beginLife(): number {
@@ -91,7 +93,10 @@ export class QueueLedger {
   /** Records that a consumer has sent the acknowledgement. */
   dequeued(message: Enqueued): void {
     if (message.isSettled) this.#counts.duplicates += 1
-    else message.dequeuedIn = this.round
+    else {
+      message.dequeuedIn = this.round
+      this.progressMs = performance.now()
+    }
     message.isSettled = true
     if (message.dequeuedIn < this.round) {
       this.#counts.returned += 1

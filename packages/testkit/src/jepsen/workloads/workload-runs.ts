@@ -128,13 +128,13 @@ export class WorkloadRun {
     const violations: string[] = []
     clients.isPiling = false
     const before = history.confirmed
-    if (!(await poll(async () => history.confirmed > before)))
+    if (!(await poll(async () => (history.confirmed > before ? 0 : 1))))
       violations.push(`no confirm after the recovery (last error: ${clients.lastError})`)
     clients.isPublishing = false
     let found: Anomaly[] | undefined
     await poll(async () => {
       found = (await this.#newViolations()) ?? found
-      return found !== undefined && !found.some(isPending)
+      return found?.filter(isPending).length ?? Number.POSITIVE_INFINITY
     })
     if (found === undefined) violations.push(`cannot be read (last error: ${clients.lastError})`)
     for (const [kind, anomalies] of Map.groupBy(found ?? [], (anomaly) => anomaly.kind)) {
@@ -164,12 +164,16 @@ function keyOf({ kind, text }: Anomaly): string {
   return `${kind}: ${text}`
 }
 
-/** Returns false at the deadline. */
-async function poll(isDone: () => Promise<boolean>): Promise<boolean> {
-  const deadlineMs = performance.now() + DEADLINE_MS
+/** Waits until nothing remains. Progress extends the deadline, so that a slow machine does not look like a loss. */
+async function poll(countRemaining: () => Promise<number>): Promise<boolean> {
+  let deadlineMs = performance.now() + DEADLINE_MS
+  let fewest = Number.POSITIVE_INFINITY
   while (performance.now() < deadlineMs) {
     await pause(POLL_INTERVAL_MS)
-    if (await isDone()) return true
+    const remaining = await countRemaining()
+    if (remaining === 0) return true
+    if (remaining < fewest) deadlineMs = performance.now() + DEADLINE_MS
+    fewest = Math.min(fewest, remaining)
   }
   return false
 }
