@@ -13,11 +13,9 @@ import {
   exactArguments,
 } from './adapter/command.ts'
 import { internalError, processRuns, unknownCommand, wrongState } from './adapter/failures.ts'
-import { USER_COMMANDS } from './commands/access/user-commands.ts'
-import { VHOST_COMMANDS } from './commands/access/vhost-commands.ts'
+import { USER_COMMANDS, VHOST_COMMANDS } from './commands/access-commands.ts'
 import { BACKUP_COMMANDS } from './commands/cluster/backup-commands.ts'
-import { CLUSTER_COMMANDS } from './commands/cluster/cluster-commands.ts'
-import { DEFINITION_COMMANDS } from './commands/cluster/definition-commands.ts'
+import { CLUSTER_COMMANDS, DEFINITION_COMMANDS } from './commands/cluster/cluster-commands.ts'
 import { LIFECYCLE_COMMANDS } from './commands/cluster/lifecycle-commands.ts'
 import { INSIGHT_COMMANDS } from './commands/insight-commands.ts'
 import { LINK_COMMANDS } from './commands/links/link-commands.ts'

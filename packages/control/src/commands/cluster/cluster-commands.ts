@@ -1,24 +1,30 @@
-/** The commands on the cluster's status, name, feature flags, members and Erlang cookie. */
+/** The commands on the cluster's status, feature flags, members, Erlang cookie and definitions. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ForgetError } from '@warren/cluster'
 import { assertNever, type NodeName, withoutPort } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import {
+  type ActionInput,
   actionErrorText,
   type CookieStep,
+  definitionDocument,
   deletedQueueText,
   enableFeatureFlag,
   failureDomains,
+  importDocument,
   memberNamed,
   type NodeSnapshot,
+  parseDefinitions,
   runOnNode,
   snapshotsOf,
   takeCookieStep,
   watchRemoval,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
-import { actionCommand } from '../../adapter/action-command.ts'
+import { actionCommand, warningsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
+  argument,
   type CommandContext,
   CommandRefusal,
   type ControlCommandTable,
@@ -30,6 +36,7 @@ import {
 } from '../../adapter/command.ts'
 import {
   badArgument,
+  EXIT_BAD_DATA,
   EXIT_SOFTWARE,
   EXIT_USAGE,
   type Failure,
@@ -201,4 +208,39 @@ async function rotateCookie({ node, app, log }: AppContext): Promise<ControlRepl
   }
   log.info('Erlang cookie rotated', { nodes: members.length })
   return DONE
+}
+
+/** ctl reads and writes the files. */
+export const DEFINITION_COMMANDS: ControlCommandTable = {
+  export_definitions: { needs: 'running', run: exportDefinitions },
+  import_definitions: actionCommand(importDocument, {
+    input: documentArgument,
+    reply: warningsReply,
+    refused: (error) => (error.kind === 'rejected' ? refused(error.text, EXIT_BAD_DATA) : undefined),
+  }),
+}
+
+/** Characters in one row. */
+const PART_LENGTH = 65_536
+
+/** Rows are the parts of one JSON text. */
+async function exportDefinitions({ app, node, emitRow }: AppContext): Promise<ControlReply> {
+  await app.barrier()
+  let part = ''
+  for (const piece of definitionDocument(app.metadata, node.snapshot())) {
+    part += piece
+    if (part.length < PART_LENGTH) continue
+    emitRow({ part })
+    part = ''
+    await nextTurn()
+  }
+  emitRow({ part })
+  return DONE
+}
+
+/** A whole file, or one part of a large one. */
+function documentArgument({ request }: AppContext): ActionInput<typeof importDocument> {
+  const document = parseDefinitions(argument(request, 0))
+  if (document.ok) return { document: document.value }
+  throw new CommandRefusal(refused(`Failed to deserialise input (format: JSON): ${document.error}`, EXIT_BAD_DATA))
 }

@@ -1,27 +1,46 @@
-/** Browsing the messages of a queue without consuming or changing them. */
+/** Browsing the messages of a queue, retained MQTT messages and MQTT sessions, without changing them. */
+
 import { Readable } from 'node:stream'
 import type { QueueRecord } from '@warren/model'
 import {
   type ActionInput,
   browseMessages,
   browseScheduled,
+  listMqttSessions,
   readMessageBody,
   runOnQueue,
   showMessage,
+  showMqttRetained,
 } from '@warren/operations'
 import { z } from 'zod'
-import { accepted, perform, permittedSubject, strictAdapterEndpoint } from '../../endpoint/action-endpoint.ts'
+import {
+  accepted,
+  perform,
+  permittedSubject,
+  strictAdapterEndpoint,
+  withWarnings,
+} from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
-import { type Endpoint, QUERY_NUMBER, QUERY_TEXT, type QueryShape, type Resources } from '../../endpoint/endpoint.ts'
+import {
+  type Endpoint,
+  PAGE_QUERY,
+  QUERY_FLAG,
+  QUERY_NUMBER,
+  QUERY_TEXT,
+  type QueryShape,
+  type Resources,
+} from '../../endpoint/endpoint.ts'
+import { vhostsOf } from '../../endpoint/lookups.ts'
 import { badRequest, existing, notFound } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
+import { pageOf, pageReply, selected, slicePage, sorted, sortPath, withColumns } from '../../views/selection.ts'
 import { decompress } from './decompress.ts'
 
 const PAYLOAD_QUERY: QueryShape = {
   truncate: QUERY_NUMBER.describe('The maximum number of bytes shown of a payload'),
   encoding: z.enum(['auto', 'base64']),
 }
-export const MESSAGE_QUERY: QueryShape = {
+const MESSAGE_QUERY: QueryShape = {
   ...PAYLOAD_QUERY,
   raw: QUERY_TEXT.describe('Download the payload'),
   unpack: QUERY_TEXT.describe('With raw: decompress gzip, deflate, br or zstd'),
@@ -78,7 +97,7 @@ async function getMessage(call: Call): Promise<Reply> {
 }
 
 /** The payload is always an attachment: a browser that displayed it could run its scripts with the user's session. */
-export async function rawBody(call: Call, record: QueueRecord, index: number): Promise<Reply> {
+async function rawBody(call: Call, record: QueueRecord, index: number): Promise<Reply> {
   const partFrom = async (from: number): Promise<{ readonly bodyBytes: number; readonly part: Buffer } | undefined> => {
     const body = accepted(await runOnQueue(call, readMessageBody, record, { index, from }))
     return body === null ? undefined : { bodyBytes: body.bodyBytes, part: Buffer.from(body.base64, 'base64') }
@@ -107,7 +126,7 @@ export async function rawBody(call: Call, record: QueueRecord, index: number): P
   return { kind: 'binary', bytes: first.bodyBytes, parts: parts(), headers }
 }
 
-export function payloadForm(query: URLSearchParams): {
+function payloadForm(query: URLSearchParams): {
   readonly truncate: number | undefined
   readonly isBase64: boolean
 } {
@@ -119,4 +138,42 @@ function numberOf(query: URLSearchParams, name: string): number | undefined {
   if (text === '') return undefined
   if (!/^\d{1,15}$/.test(text)) throw badRequest(['not_integer', name])
   return Number(text)
+}
+
+const SESSIONS = {
+  GET: strictAdapterEndpoint(listMqttSessions, sessions, {
+    query: {
+      ...PAGE_QUERY,
+      ended: QUERY_FLAG.describe('Include sessions that have ended, while a node remembers their disconnect'),
+    },
+  }),
+}
+export const MQTT_ROUTES: Resources = {
+  '/mqtt/sessions': SESSIONS,
+  '/mqtt/sessions/:vhost': SESSIONS,
+  '/mqtt/retained/:vhost/:name': {
+    GET: strictAdapterEndpoint(showMqttRetained, retainedMessage, { query: MESSAGE_QUERY }),
+  },
+}
+
+/** For a page in the default order, the nodes search by name and return only the rows up to that page. */
+async function sessions(call: Call): Promise<Reply> {
+  const { query } = call
+  const page = pageOf(query)
+  const input = { vhosts: vhostsOf(call), includesEnded: query.get('ended') === 'true' }
+  if (page === undefined || query.get('use_regex') === 'true') {
+    const { rows, warnings } = await perform(call, listMqttSessions, input)
+    return withWarnings(call, selected(rows, query, true), warnings)
+  }
+  const isInOrder = sortPath(query).length === 0 && query.get('sort_reverse') !== 'true'
+  const search = { contains: query.get('name') ?? undefined, limit: isInOrder ? page.number * page.size : undefined }
+  const { rows, total, matches, warnings } = await perform(call, listMqttSessions, { ...input, ...search })
+  const items = slicePage(page, sorted([...rows], query)).map(withColumns(query))
+  return withWarnings(call, pageReply(page, items, { filtered: matches, total }), warnings)
+}
+
+async function retainedMessage(call: Call): Promise<Reply> {
+  const input = { vhost: call.vhost, topic: parameter(call, 'name'), ...payloadForm(call.query) }
+  const { message, queue, index } = await perform(call, showMqttRetained, input)
+  return call.query.has('raw') ? rawBody(call, queue, index) : json(message)
 }
