@@ -9,7 +9,7 @@ import { parseCommandLine } from './command-line/command-line.ts'
 import { completions } from './command-line/completions.ts'
 import { commandHelp, generalHelp } from './command-line/help-text.ts'
 import { reportParts } from './commands/command-table.ts'
-import { type Caller, diagnosticsText, unreachableFrom } from './output/diagnostics.ts'
+import { type CtlProcess, diagnosticsText, unreachableFrom } from './output/diagnostics.ts'
 import { factList, isFacts } from './output/facts.ts'
 import { terminalSafe } from './output/terminal-safe.ts'
 import { runPlugins } from './plugins/run-plugins.ts'
@@ -159,7 +159,7 @@ async function runWait(invocation: Invocation, run: CtlRun): Promise<number> {
     : showFailure(outcome.error, { ...ending, isAccepted: false })
 }
 
-async function callerWith(cookie: Uint8Array, run: CtlRun): Promise<Caller> {
+async function callerWith(cookie: Uint8Array, run: CtlRun): Promise<CtlProcess> {
   const { homeDirectory } = run
   return { clientName: clientName(run), homeDirectory, cookie, localNodes: await run.localNodes() }
 }

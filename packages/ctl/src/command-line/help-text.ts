@@ -4,7 +4,7 @@ import { commandsOf } from '../commands/command-table.ts'
 import type { Program } from '../invocation/program.ts'
 import { heading, type TextStyle } from '../output/heading.ts'
 import type { CommandSpec } from '../spec/command-spec.ts'
-import { SECTIONS } from '../spec/command-spec.ts'
+import { HELP_SECTIONS } from '../spec/command-spec.ts'
 
 const GENERAL_USAGE = '[--node <node>] [--timeout <timeout>] [--longnames] [--quiet] <command> [<command options>]'
 
@@ -36,7 +36,7 @@ short            | long          | description
 export function generalHelp(style: TextStyle, program: Program = 'ctl'): string {
   const commands = commandsOf(program)
   const width = Math.max(...[...commands.keys()].map((name) => name.length))
-  const parts = SECTIONS.flatMap((section) => {
+  const parts = HELP_SECTIONS.flatMap((section) => {
     const specs = [...commands.values()].filter((spec) => spec.section === section)
     if (specs.length === 0) return []
     const lines = specs

@@ -1,7 +1,7 @@
 /** Every command of `ctl`. */
 
 import type { Program } from '../invocation/program.ts'
-import { type CommandDeclaration, type CommandSpec, type Invocation, specsByName } from '../spec/command-spec.ts'
+import { type CommandSpec, type Invocation, type PartialSpec, specsByName } from '../spec/command-spec.ts'
 import { ACTION_SPECS } from './actions/action-specs.ts'
 import { CLUSTER_SPECS } from './cluster-specs.ts'
 import { DEFINITION_SPECS } from './definition-specs.ts'
@@ -20,7 +20,7 @@ import { PLUGIN_SPECS } from './runtime/plugin-specs.ts'
 import { SETTING_SPECS } from './runtime/setting-specs.ts'
 import { PERMISSION_SPECS, USER_SPECS, VHOST_SPECS } from './user-specs.ts'
 
-const HELP: CommandDeclaration = {
+const HELP: PartialSpec = {
   name: 'help',
   section: 'Help',
   summary: 'Displays usage information for a command',
@@ -29,7 +29,7 @@ const HELP: CommandDeclaration = {
   needs: 'nothing',
 }
 
-const AUTOCOMPLETE: CommandDeclaration = {
+const AUTOCOMPLETE: PartialSpec = {
   name: 'autocomplete',
   section: 'Help',
   summary: 'Prints a shell completion script: source <(ctl autocomplete bash)',
@@ -38,7 +38,7 @@ const AUTOCOMPLETE: CommandDeclaration = {
   needs: 'nothing',
 }
 
-const VERSION: CommandDeclaration = {
+const VERSION: PartialSpec = {
   name: 'version',
   section: 'Help',
   summary: 'Displays the version of ctl',

@@ -3,7 +3,7 @@ import { withoutPort } from '@warren/kernel'
 import { factsTerm, showTerm } from '../output/erlang-term.ts'
 import { factText, isFacts } from '../output/facts.ts'
 import { clusterStatusTerm, clusterStatusText, statusText, UNITS, type Unit } from '../output/status-text.ts'
-import { badArgument, type Invocation, inSection, MONITORING, type Refusal } from '../spec/command-spec.ts'
+import { badArgument, type Invocation, inSection, MONITORING, type UsageError } from '../spec/command-spec.ts'
 import { EXIT_USAGE } from '../spec/exit-code.ts'
 
 const STATUS_TIMEOUT_SECONDS = 60
@@ -179,7 +179,7 @@ export const NODE_SPECS = inSection('Nodes', [
 ])
 
 /** ctl can wait only for a local process. */
-function isLocalOrNotAwaited({ node, options }: Invocation, hostName: string): Refusal | undefined {
+function isLocalOrNotAwaited({ node, options }: Invocation, hostName: string): UsageError | undefined {
   const remote = node.slice(node.indexOf('@') + 1)
   const isLocal = ['localhost', hostName, hostName.split('.')[0]].includes(remote)
   if (isLocal || options['wait'] === false) return undefined

@@ -4,7 +4,7 @@ import { Cookie } from '@warren/rpc/client'
 import { type Facts, factNumber, factText } from './facts.ts'
 
 /** The details of ctl's side, shown for comparison with the node's. */
-export interface Caller {
+export interface CtlProcess {
   readonly clientName: string
   readonly homeDirectory: string | undefined
   readonly cookie: Uint8Array
@@ -39,7 +39,7 @@ export function unreachableFrom(facts: Facts): Unreachable {
   return { node: factText(facts, 'node'), host: factText(facts, 'host'), port: factNumber(facts, 'port'), reason }
 }
 
-export function diagnosticsText(unreachable: Unreachable, caller: Caller): string {
+export function diagnosticsText(unreachable: Unreachable, caller: CtlProcess): string {
   const { node } = unreachable
   return `Error: unable to perform an operation on node '${node}'. Please see diagnostics information and suggestions below.
 
@@ -72,7 +72,7 @@ Current node details:
 `
 }
 
-function findings({ node, host, port, reason, text }: Unreachable, { localNodes }: Caller): readonly string[] {
+function findings({ node, host, port, reason, text }: Unreachable, { localNodes }: CtlProcess): readonly string[] {
   const others = localNodes.filter((name) => name !== node)
   const connected = [`connected to port ${port} on ${host}`]
   switch (reason) {

@@ -4,7 +4,7 @@ import type { ControlFailure } from '@warren/rpc/client'
 import type { Misuse } from '../command-line/command-line.ts'
 import { generalHelp, usageTail } from '../command-line/help-text.ts'
 import { insteadOf } from '../commands/absent-commands.ts'
-import { type Caller, diagnosticsText } from '../output/diagnostics.ts'
+import { type CtlProcess, diagnosticsText } from '../output/diagnostics.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_SOFTWARE, EXIT_TIMEOUT, EXIT_UNAVAILABLE, EXIT_USAGE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
@@ -14,7 +14,7 @@ import { limitSeconds } from './node-request.ts'
 export interface Ending {
   readonly invocation: Invocation
   readonly run: CtlRun
-  readonly caller: Caller
+  readonly caller: CtlProcess
   readonly watched: number | undefined
 }
 

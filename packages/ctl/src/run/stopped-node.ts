@@ -8,7 +8,7 @@ import { resolve } from 'node:path'
 import { parseNodeName, type Result, withoutPort } from '@warren/kernel'
 import type { BootIntent, StoppedNode, StoppedNodeError } from '@warren/node-files'
 import { usageTail } from '../command-line/help-text.ts'
-import type { Invocation, Refusal } from '../spec/command-spec.ts'
+import type { Invocation, UsageError } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
 
@@ -49,7 +49,7 @@ export async function runWhileDown(invocation: Invocation, run: DownRun): Promis
   return refusal.exitCode
 }
 
-async function writeIntent(invocation: Invocation, run: DownRun): Promise<Refusal | undefined> {
+async function writeIntent(invocation: Invocation, run: DownRun): Promise<UsageError | undefined> {
   const pairs = invocation.spec.name === 'rename_cluster_node' ? inPairs(invocation.arguments) : []
   const bad = invocation.arguments.find((name) => !parseNodeName(name).ok)
   if (bad !== undefined) return { exitCode: EXIT_BAD_DATA, text: `Unsupported node name: ${bad}` }
@@ -78,7 +78,7 @@ async function forget(
   member: string,
   directory: string,
   run: DownRun,
-): Promise<Refusal | undefined> {
+): Promise<UsageError | undefined> {
   if (!node.others.some((other) => withoutPort(other) === member)) {
     return unavailable("{:not_a_cluster_node, 'The node selected is not in the cluster.'}")
   }
@@ -101,7 +101,12 @@ async function forget(
   return undefined
 }
 
-async function rename(node: StoppedNode, pairs: Pairs, directory: string, run: DownRun): Promise<Refusal | undefined> {
+async function rename(
+  node: StoppedNode,
+  pairs: Pairs,
+  directory: string,
+  run: DownRun,
+): Promise<UsageError | undefined> {
   const members = [node.name, ...node.others.map(withoutPort)]
   const from = pairs.map(([old]) => old)
   const to = pairs.map(([, name]) => name)
@@ -123,7 +128,7 @@ function directoryOf(name: string, { options }: Invocation, { environment, stopp
   return resolve(stoppedNodes.workingDirectory, directory)
 }
 
-function directoryRefusal(error: StoppedNodeError, name: string, directory: string): Refusal {
+function directoryRefusal(error: StoppedNodeError, name: string, directory: string): UsageError {
   switch (error.kind) {
     case 'notThere':
       return unavailable(
@@ -142,11 +147,11 @@ function inPairs(names: readonly string[]): Pairs {
   return pairs
 }
 
-function unavailable(text: string): Refusal {
+function unavailable(text: string): UsageError {
   return { exitCode: EXIT_UNAVAILABLE, text }
 }
 
-function renameFailed(why: string): Refusal {
+function renameFailed(why: string): UsageError {
   return unavailable(`{:rename_failed, ${why}}`)
 }
 

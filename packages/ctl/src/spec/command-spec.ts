@@ -8,7 +8,7 @@ import type { Formatter } from '../output/list-writer.ts'
 import { EXIT_BAD_DATA } from './exit-code.ts'
 
 export const MONITORING = 'Monitoring, observability and health checks'
-export const SECTIONS = [
+export const HELP_SECTIONS = [
   'Help',
   'Nodes',
   'Cluster',
@@ -26,7 +26,7 @@ export const SECTIONS = [
   'Feature flags',
   'Plugins',
 ] as const
-export type Section = (typeof SECTIONS)[number]
+export type HelpSection = (typeof HELP_SECTIONS)[number]
 
 export interface ArgumentSpec {
   readonly name: string
@@ -84,7 +84,7 @@ export interface CommandSpec {
   readonly aliases?: readonly string[]
   /** The command name that is sent to the node, if it differs from `name`. */
   readonly requestName?: (invocation: Invocation) => string
-  readonly section: Section
+  readonly section: HelpSection
   readonly summary: string
   /** Options and arguments as in RabbitMQ's usage lines, without the general options before the command. */
   readonly usage: string
@@ -103,7 +103,7 @@ export interface CommandSpec {
   /** One line, or any number of lines. */
   readonly banner?: (invocation: Invocation) => string | readonly string[]
   /** Validates the arguments and options together. */
-  readonly check?: (invocation: Invocation, hostName: string) => Refusal | undefined
+  readonly check?: (invocation: Invocation, hostName: string) => UsageError | undefined
   /** Reads an omitted last argument from standard input. `what` is its label; the default is "Password". */
   readonly asksPassword?: { readonly missingExitCode: number; readonly what?: string }
   /** With `--formatter json`, errors are printed as JSON too. */
@@ -121,16 +121,16 @@ const DEFAULTS = { arguments: [], options: [], needs: 'app', result: { kind: 'do
  * By default a command takes no arguments or options, needs the running application and prints no result. The default
  * usage line lists the arguments.
  */
-export type CommandDeclaration = Omit<CommandSpec, keyof typeof DEFAULTS | 'usage'> & Partial<CommandSpec>
+export type PartialSpec = Omit<CommandSpec, keyof typeof DEFAULTS | 'usage'> & Partial<CommandSpec>
 
-export type SectionEntry = Omit<CommandDeclaration, 'section'> & Partial<CommandSpec>
+export type SectionEntry = Omit<PartialSpec, 'section'> & Partial<CommandSpec>
 
 /** Declares commands that are in the given help section unless they name another. */
-export function inSection(section: Section, declarations: readonly SectionEntry[]): readonly CommandDeclaration[] {
+export function inSection(section: HelpSection, declarations: readonly SectionEntry[]): readonly PartialSpec[] {
   return declarations.map((declaration) => ({ section, ...declaration }))
 }
 
-export function specsByName(declarations: readonly CommandDeclaration[]): ReadonlyMap<string, CommandSpec> {
+export function specsByName(declarations: readonly PartialSpec[]): ReadonlyMap<string, CommandSpec> {
   return new Map(
     declarations.map((declaration) => {
       const words = declaration.arguments?.map(({ name, isOptional }) => (isOptional ? `[<${name}>]` : `<${name}>`))
@@ -139,7 +139,7 @@ export function specsByName(declarations: readonly CommandDeclaration[]): Readon
   )
 }
 
-export interface Refusal {
+export interface UsageError {
   readonly exitCode: number
   readonly text: string
 }
@@ -172,7 +172,7 @@ export interface Invocation {
   readonly options: Readonly<Record<string, string | number | boolean>>
 }
 
-export function badArgument(text: string): Refusal {
+export function badArgument(text: string): UsageError {
   return { exitCode: EXIT_BAD_DATA, text: `Bad argument: ${text}` }
 }
 

@@ -5,11 +5,11 @@ import type { CellKind } from '../output/cell.ts'
 import {
   type ArgumentSpec,
   badArgument,
-  type CommandDeclaration,
   type CommandSpec,
   type Invocation,
-  type Refusal,
+  type PartialSpec,
   type SectionEntry,
+  type UsageError,
 } from './command-spec.ts'
 
 export const LIST_TIMEOUT_SECONDS = 60
@@ -50,7 +50,7 @@ export function named(role: string): NonNullable<CommandSpec['check']> {
   return ({ arguments: [name] }) => (name === '' ? badArgument(`${role} cannot be an empty string`) : undefined)
 }
 
-export function positiveInteger({ arguments: [text = ''] }: Invocation): Refusal | undefined {
+export function positiveInteger({ arguments: [text = ''] }: Invocation): UsageError | undefined {
   return /^\d{1,9}$/.test(text) && Number(text) > 0 ? undefined : badArgument('Argument must be a positive integer')
 }
 
@@ -68,7 +68,7 @@ export const ON_QUEUE = {
 /** A command that an operator action declares. `registry/entry-points.ts` in `@warren/operations` explains the fields. */
 export interface ActionCommand
   extends Pick<
-    CommandDeclaration,
+    PartialSpec,
     'name' | 'aliases' | 'section' | 'summary' | 'usage' | 'arguments' | 'options' | 'hasJsonErrors'
   > {
   readonly sentAs?: string

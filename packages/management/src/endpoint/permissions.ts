@@ -57,7 +57,7 @@ async function settled<Refusal>({ caller }: Call, check: () => Refusal | undefin
 }
 
 /** A user sees their own connections, channels and consumers; the `monitoring` tag shows those of all users. */
-export function seesUser({ caller }: Pick<Call, 'caller'>): (user: unknown) => boolean {
+export function userFilter({ caller }: Pick<Call, 'caller'>): (user: unknown) => boolean {
   const seesAll = hasTag(caller, 'monitoring')
   return (user) => seesAll || user === caller.user.name
 }

@@ -60,7 +60,7 @@ export function getMessage(session: HttpSession, queue: string, noAck: boolean):
 }
 
 /** Copies ready messages in the order of their arrival, without delivering them. Stops past `bytesMax` or when `hold` fails. */
-export async function browseMessages(
+export async function peekMessages(
   session: HttpSession,
   queue: string,
   count: number,

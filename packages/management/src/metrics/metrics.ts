@@ -306,9 +306,9 @@ async function queueSubjects(
   app: AppControl,
   { vhosts = [], contents }: { readonly vhosts?: readonly string[]; readonly contents: boolean },
 ): Promise<Subjects<StatisticsJson>> {
-  const isWanted = ({ leader, state, vhost }: QueueRecord): boolean =>
+  const hasColumn = ({ leader, state, vhost }: QueueRecord): boolean =>
     leader === node.id && state === 'running' && (vhosts.length === 0 || vhosts.includes(vhost))
-  const records = [...app.metadata.queues()].filter(isWanted)
+  const records = [...app.metadata.queues()].filter(hasColumn)
   const subjects: { labels: string; subject: StatisticsJson }[] = []
   for (let at = 0; at < records.length; at += QUEUES_AT_ONCE) {
     if (at > 0) await nextTurn()

@@ -60,9 +60,9 @@ interface StreamMetricsOptions {
 /** A metric without a subject is omitted, so a node without streams adds nothing. */
 export async function streamLines(place: Place, options: StreamMetricsOptions): Promise<readonly string[]> {
   const { prefix, isPerObject, families = STREAM_FAMILIES, vhosts = [] } = options
-  const isWanted = (vhost: string): boolean => vhosts.length === 0 || vhosts.includes(vhost)
+  const hasColumn = (vhost: string): boolean => vhosts.length === 0 || vhosts.includes(vhost)
   const led = [...place.app.metadata.queues()].filter(
-    (queue) => isStream(queue) && queue.leader === place.node.id && queue.state === 'running' && isWanted(queue.vhost),
+    (queue) => isStream(queue) && queue.leader === place.node.id && queue.state === 'running' && hasColumn(queue.vhost),
   )
   const subjects = <Subject>(
     all: Labelled<Subject>,
@@ -85,7 +85,7 @@ export async function streamLines(place: Place, options: StreamMetricsOptions): 
   })
   const clients = families.includes('stream_consumer_metrics') ? localStreamClients(place) : []
   const consumers = clients.flatMap(({ facts: { vhost }, consumers: own }) =>
-    isWanted(vhost) ? own.map(({ stream, offsetLag }) => [{ vhost, queue: stream }, offsetLag] as const) : [],
+    hasColumn(vhost) ? own.map(({ stream, offsetLag }) => [{ vhost, queue: stream }, offsetLag] as const) : [],
   )
   const groups = await groupLags(place, families.includes('stream_group_metrics') ? led : [])
   const lags = groups.map((one) => [{ vhost: one.vhost, queue: one.stream, group: one.group }, one] as const)

@@ -35,7 +35,7 @@ import {
   strictEndpoint,
 } from '../endpoint/endpoint.ts'
 import { consumerTimeouts, vhostsOf } from '../endpoint/lookups.ts'
-import { seesUser } from '../endpoint/permissions.ts'
+import { userFilter } from '../endpoint/permissions.ts'
 import { badRequest, existing, notAuthorised, notFound } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
@@ -161,7 +161,7 @@ async function rowsOf(
   asked: Pick<ListQuery, 'columns' | 'pids'> = { columns: COLUMNS[what] },
 ): Promise<readonly Row[]> {
   const { rows } = await gatherRows(call, { what, ...asked })
-  const isVisible = seesUser(call)
+  const isVisible = userFilter(call)
   const isMeant = what === 'connections' ? applicationFilter(call.query) : () => true
   return rows.filter(
     (row) => isVisible(row['user']) && (call.vhost === '' || row['vhost'] === call.vhost) && isMeant(row),
@@ -182,7 +182,7 @@ async function listConsumers(call: Call): Promise<Items> {
   const channels = await gatherRows(call, { what: 'channels', columns: ['name', 'user'] })
   const users = new Map<string, Json>(channels.rows.map((row) => [String(row['name']), row['user'] ?? '']))
   const vhosts = new Set<unknown>(vhostsOf(call))
-  const isVisible = seesUser(call)
+  const isVisible = userFilter(call)
   const isShown = (row: Row): boolean => isVisible(users.get(String(row['channel_name']))) && vhosts.has(row['vhost'])
   const queue = call.query.get('queue')
   const rows = consumers.rows.filter((row) => (queue === null || row['queue_name'] === queue) && isShown(row))

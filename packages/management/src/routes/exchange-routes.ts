@@ -24,7 +24,7 @@ import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/http-session.ts'
 import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../views/binding-json.ts'
-import { isWanted, mapped, selected, withColumns } from '../views/selection.ts'
+import { hasColumn, mapped, selected, withColumns } from '../views/selection.ts'
 
 const EXCHANGE_BODY = z.object({
   type: z.string().default('direct'),
@@ -97,7 +97,7 @@ function exchangeJson(exchange: ExchangeRecord): Exchange {
 /** The `message_stats` of exchanges, summed over all nodes. */
 async function exchangeCounts(call: Call): Promise<(exchange: ExchangeRecord) => JsonObject> {
   const { query, growthOf } = call
-  if (!isWanted(query, /message_stats/) || query.get('disable_stats') === 'true') return () => ({})
+  if (!hasColumn(query, /message_stats/) || query.get('disable_stats') === 'true') return () => ({})
   const { rows } = await gatherRows(call, { what: 'exchanges', columns: Object.keys(EXCHANGE_COLUMNS) })
   const sums = new Map<string, { publish_in: number; publish_out: number }>()
   for (const row of rows) {

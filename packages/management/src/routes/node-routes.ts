@@ -35,7 +35,7 @@ import {
   strictEndpoint,
 } from '../endpoint/endpoint.ts'
 import { exchangeOf, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
-import { seesUser } from '../endpoint/permissions.ts'
+import { userFilter } from '../endpoint/permissions.ts'
 import { badRequest, existing, notFound } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
@@ -197,7 +197,7 @@ async function overview(call: Call): Promise<Reply> {
 /** Without the monitoring tag, only the caller's own are counted. */
 async function visibleCount(call: Call, what: 'channels' | 'connections'): Promise<number> {
   const { rows } = await gatherRows(call, { what, columns: ['user', 'vhost'] })
-  const isVisible = seesUser(call)
+  const isVisible = userFilter(call)
   return rows.filter(({ user, vhost }) => isVisible(user) && (call.vhost === '' || vhost === call.vhost)).length
 }
 

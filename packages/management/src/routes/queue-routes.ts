@@ -58,7 +58,7 @@ import { queueConsumerJson } from '../views/live-json.ts'
 import { queueJson, queueLengths, queueWithoutStatistics } from '../views/queue-json.ts'
 import { inOrder, type QueueOrder, queueOrder } from '../views/queue-order.ts'
 import {
-  isWanted,
+  hasColumn,
   mapInBatches,
   mapped,
   nameFilter,
@@ -147,7 +147,7 @@ async function listQueues(call: Call): Promise<Reply> {
     if (!isPlain) return { ...queueJson(view, growthOf), ...ownerOf(view), ...findingsOf(view) }
     return { ...(hasTotals ? withTotals(view) : queueWithoutStatistics(view)), ...findingsOf(view) }
   }
-  const contents = !isPlain && isWanted(query, CONTENTS_KEYS)
+  const contents = !isPlain && hasColumn(query, CONTENTS_KEYS)
   const options = { statistics: !isPlain || hasTotals, contents }
   const page = pageOf(query)
   const field = sortPath(query).join('.')
@@ -179,7 +179,7 @@ function isDeclaredByUser({ name, arguments: table }: QueueRecord): boolean {
 
 /** The connection that owns an exclusive queue. Connections are gathered only if the response can show one. */
 async function ownerDetails(call: Call, records: readonly QueueRecord[]): Promise<(view: QueueView) => JsonObject> {
-  if (!isWanted(call.query, /owner_pid_details/)) return () => ({})
+  if (!hasColumn(call.query, /owner_pid_details/)) return () => ({})
   const members = membersOf(call)
   const pids = [...new Set(records.flatMap((record) => queueOwner(record, members) ?? []))]
   if (pids.length === 0) return () => ({})

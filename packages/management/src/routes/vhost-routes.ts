@@ -28,7 +28,7 @@ import { CREATED, json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { addTo } from '../views/node-json.ts'
 import { hasActivity, queueCounters, queueLengths } from '../views/queue-json.ts'
-import { isWanted } from '../views/selection.ts'
+import { hasColumn } from '../views/selection.ts'
 
 const VHOST_BODY = z.object({
   description: z.string().optional(),
@@ -84,7 +84,7 @@ async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<Vhos
   )
   const records = names.flatMap((name) => app.metadata.vhost(name) ?? [])
   const counted = query.get('disable_stats') === 'true' ? undefined : await messageCounts(call, names)
-  const traffic = counted !== undefined && isWanted(query, /_oct/) ? await trafficOf(call) : undefined
+  const traffic = counted !== undefined && hasColumn(query, /_oct/) ? await trafficOf(call) : undefined
   return vhostFacts(app.metadata, records).map(({ name, description, tags, isTraced, isProtected }) => ({
     cluster_state,
     default_queue_type: app.metadata.defaultQueueType(name) ?? 'undefined',
@@ -121,7 +121,7 @@ async function messageCounts(call: Call, names: readonly VhostName[]): Promise<R
     addTo(sum.counters, queueCounters(statistics))
     sums.set(vhost, sum)
   }
-  if (isWanted(call.query, /message_stats/)) {
+  if (hasColumn(call.query, /message_stats/)) {
     const columns = ['vhost', 'confirmed', 'returned', 'dropped']
     for (const row of (await gatherRows(call, { what: 'exchanges', columns })).rows) {
       const count = (name: string): number => Number(row[name] ?? 0) // Nodes of an older release do not count these.

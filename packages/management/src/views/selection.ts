@@ -88,7 +88,7 @@ export function withColumns(query: URLSearchParams): (item: JsonObject) => JsonO
 }
 
 /** Whether the response shows, or is sorted by, a field that matches: costly fields are computed only then. */
-export function isWanted(query: URLSearchParams, fields: RegExp): boolean {
+export function hasColumn(query: URLSearchParams, fields: RegExp): boolean {
   const columns = query.get('columns') ?? ''
   return columns === '' || fields.test(`${columns} ${query.get('sort') ?? ''}`)
 }

@@ -22,7 +22,7 @@ export function definitionParts(metadata: Metadata, selection: BackupSelection):
       const parts = { early: [] as string[], late: [] as string[] }
       let length = 0
       for (const item of items) {
-        if (!isWanted(metadata, selection, name, item)) continue
+        if (!matchesFilter(metadata, selection, name, item)) continue
         const text = stringifyJson(item)
         parts[name === 'parameters' && isLink(item) ? 'late' : 'early'].push(text)
         length += text.length
@@ -47,7 +47,7 @@ export function isLink({ component }: JsonObject): boolean {
   return component !== OPERATOR_POLICY && component !== VHOST_LIMITS
 }
 
-function isWanted(
+function matchesFilter(
   metadata: Metadata,
   { vhosts, isSelected }: BackupSelection,
   section: string,

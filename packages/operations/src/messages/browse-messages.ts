@@ -13,7 +13,7 @@ import { runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { peekStream, scanStream } from './browse-stream.ts'
 import { BROWSE_OPTIONS, BROWSE_USAGE, MESSAGE_COLUMNS, PAYLOAD_OPTIONS } from './message-options.ts'
 import { MESSAGES_QUERY, type MessagesPage, type MessagesQuery, PAGE_BYTES_MAX, SEARCH_MS } from './message-page.ts'
-import { isWanted, MESSAGE_FILTER, type MessageHolder, type MessageView, messageView } from './message-view.ts'
+import { MESSAGE_FILTER, type MessageHolder, type MessageView, matchesFilter, messageView } from './message-view.ts'
 
 const SLICE_MS = 4
 const INDEXES_AT_ONCE = 256
@@ -35,7 +35,7 @@ async function scanMessages(peek: MessagePeek, query: MessagesQuery): Promise<Me
       if (items.length === count || payloads > PAGE_BYTES_MAX || isOver)
         return { items, next: index, scanned, end: false }
       const view = await peekMessage(peek, index, (message) =>
-        isWanted(message, query) ? messageView(message, query) : undefined,
+        matchesFilter(message, query) ? messageView(message, query) : undefined,
       )
       scanned += 1
       if (view !== undefined) {

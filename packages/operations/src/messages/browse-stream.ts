@@ -7,7 +7,7 @@ import { type Outcome, unavailable } from '../registry/action.ts'
 import { askStream } from '../streams/stream-access.ts'
 import { streamMessages } from '../streams/stream-messages.ts'
 import { type MessagesPage, type MessagesQuery, PAGE_BYTES_MAX, SEARCH_MS } from './message-page.ts'
-import { isWanted, type MessageView, messageView } from './message-view.ts'
+import { type MessageView, matchesFilter, messageView } from './message-view.ts'
 
 /** A stream is read only forwards, so a backward search reads ranges of offsets that double up to this size. */
 const RANGE_MAX = 16_384
@@ -75,7 +75,7 @@ async function scanForwards(messages: AsyncIterable<PeekedMessage>, query: Messa
     if (items.length === query.count || payloads > PAGE_BYTES_MAX || (scanned > 0 && performance.now() > endMs))
       return { items, next: message.index, scanned, end: false }
     scanned += 1
-    if (!isWanted(message, query)) continue
+    if (!matchesFilter(message, query)) continue
     const view = messageView(message, query)
     items.push(view)
     payloads += view.payload.length
@@ -93,7 +93,7 @@ async function scanBackwards(read: Read, first: number, end: number, query: Mess
     from = Math.max(first, rangeEnd - Math.min(range, RANGE_MAX))
     for await (const message of read(from, rangeEnd)) {
       scanned += 1
-      if (!isWanted(message, query)) continue
+      if (!matchesFilter(message, query)) continue
       const view = messageView(message, query)
       found.push(view)
       payloads += view.payload.length

@@ -108,7 +108,7 @@ function payloadJson(body: Buffer, isBase64: boolean): Pick<MessageView, 'payloa
   return { payload: body.toString('base64'), payload_encoding: 'base64' }
 }
 
-export function isWanted({ source, contentStart, contentEnd }: PeekedMessage, filter: MessageFilter): boolean {
+export function matchesFilter({ source, contentStart, contentEnd }: PeekedMessage, filter: MessageFilter): boolean {
   const { contains, routingKey, headers } = filter
   if (routingKey !== undefined && contentRoutingKey(source, contentStart) !== routingKey) return false
   if (headers !== undefined && !hasHeaders(source, contentStart, headers)) return false

@@ -29,7 +29,7 @@ import {
   type QueueRecord,
   routedHeaders,
 } from '@warren/model'
-import { isWanted, stringsIn } from '../messages/message-view.ts'
+import { matchesFilter, stringsIn } from '../messages/message-view.ts'
 import type { Job, JobFacts, JobState, MoveDestination, MoveObstacle, SkipReason } from '../node/jobs.ts'
 import type { AppControl } from '../node/node-control.ts'
 import type { MoveForecast, MoveOrder } from './move-order.ts'
@@ -195,7 +195,7 @@ function planOf(
   message: PeekedMessage,
 ): MovePlan | MoveObstacle | 'not_matched' {
   const filter = 'filter' in order.select ? order.select.filter : undefined
-  if (filter !== undefined && !isWanted(message, filter)) return 'not_matched'
+  if (filter !== undefined && !matchesFilter(message, filter)) return 'not_matched'
   return planMove(metadata, record, order, message, Date.now())
 }
 

@@ -65,9 +65,9 @@ export const rebalanceQueues = defineAction({
     }
     const matches = queueMatcher(patterns)
     if (!matches.ok) return matches
-    const isWanted = (queue: QueueRecord): boolean =>
+    const matchesFilter = (queue: QueueRecord): boolean =>
       queue.settings.mirroring !== undefined && (type === 'all' || queue.settings.type === type) && matches.value(queue)
-    return rebalance(context, isWanted, repair)
+    return rebalance(context, matchesFilter, repair)
   },
   commands: [
     {
@@ -99,12 +99,12 @@ export const rebalanceQueues = defineAction({
 
 async function rebalance(
   context: ActionContext,
-  isWanted: (queue: QueueRecord) => boolean,
+  matchesFilter: (queue: QueueRecord) => boolean,
   repairs: boolean,
 ): Promise<Outcome<readonly LeaderCount[]>> {
   const { app, log } = context
   await app.barrier() // Best effort.
-  const selected = () => [...app.metadata.queues()].filter(isWanted)
+  const selected = () => [...app.metadata.queues()].filter(matchesFilter)
   const queuesNow = () => selected().filter(({ state }) => state === 'running')
   const repaired = await repairReplicas(context, repairs ? queuesNow() : [])
   if (!repaired.ok) return repaired
@@ -315,8 +315,8 @@ export const growQueues = defineAction({
     const node = runningNodeNamed(place, input.node)
     if (node === undefined) return NO_NODE
     return changeReplicas(place.app, 'addReplica', node, (queue, replicas) => {
-      const isWanted = (strategy === 'all' || replicas.length % 2 === 0) && matches.value(queue)
-      return isWanted && queue.state === 'running' && !replicas.includes(node)
+      const matchesFilter = (strategy === 'all' || replicas.length % 2 === 0) && matches.value(queue)
+      return matchesFilter && queue.state === 'running' && !replicas.includes(node)
     })
   },
   commands: [

@@ -35,8 +35,8 @@ export interface RouteDeclaration<InputField = string, ResultField = string> {
 }
 
 /** Converts the text of an argument or option. `invalid` and `rejected` have the meaning that they have for an action. */
-export type Parse = (text: string) => Parsed
-export type Parsed = Result<unknown, { readonly kind: 'invalid' | 'rejected'; readonly text: string }>
+export type Parse = (text: string) => ParsedText
+export type ParsedText = Result<unknown, { readonly kind: 'invalid' | 'rejected'; readonly text: string }>
 
 export interface CommandArgument<InputField = string> {
   readonly name: string

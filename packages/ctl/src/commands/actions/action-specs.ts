@@ -2,14 +2,14 @@
 import { assert } from '@warren/kernel'
 import type { Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'
-import type { ArgumentSpec, CommandDeclaration, Invocation, Result } from '../../spec/command-spec.ts'
+import type { ArgumentSpec, Invocation, PartialSpec, Result } from '../../spec/command-spec.ts'
 import { type ActionCommand, indented, list, named } from '../../spec/spec-parts.ts'
 import { ACTION_COMMANDS } from '../generated/action-commands.ts'
 
-export const ACTION_SPECS: readonly CommandDeclaration[] = ACTION_COMMANDS.map(specOf)
+export const ACTION_SPECS: readonly PartialSpec[] = ACTION_COMMANDS.map(specOf)
 
 /** A command of an action, with the parts that its declaration cannot express, such as RabbitMQ's tables. */
-export function adapted(name: string, parts: Partial<CommandDeclaration>): CommandDeclaration {
+export function adapted(name: string, parts: Partial<PartialSpec>): PartialSpec {
   const declared = ACTION_SPECS.find((spec) => spec.name === name)
   assert(declared !== undefined, `no action declares the command ${name}`)
   return { ...declared, ...parts }
@@ -17,7 +17,7 @@ export function adapted(name: string, parts: Partial<CommandDeclaration>): Comma
 
 type Fill = (template: string, invocation: Invocation, value?: Json) => string
 
-function specOf({ sentAs, banner, refusesEmpty, output, ...parts }: ActionCommand): CommandDeclaration {
+function specOf({ sentAs, banner, refusesEmpty, output, ...parts }: ActionCommand): PartialSpec {
   const fill: Fill = (template, invocation, value) => filled(template, parts.arguments ?? [], invocation, value)
   const spec = {
     ...parts,

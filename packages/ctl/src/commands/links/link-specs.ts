@@ -3,7 +3,7 @@
 import type { Json } from '@warren/rpc/client'
 import { type Facts, factList, factNumber, factsBelow, isFacts } from '../../output/facts.ts'
 import { prettyTable } from '../../output/list-writer.ts'
-import { type CommandDeclaration, inSection, MONITORING } from '../../spec/command-spec.ts'
+import { inSection, MONITORING, type PartialSpec } from '../../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
 import { list } from '../../spec/spec-parts.ts'
 
@@ -16,7 +16,7 @@ const BANNERS: ReadonlyMap<string, string> = new Map([
   ['finish', 'Finishing the migration ...'],
 ])
 
-export const MIGRATE_SPEC: CommandDeclaration = {
+export const MIGRATE_SPEC: PartialSpec = {
   name: 'migrate',
   section: 'Operations',
   summary: 'Migrates definitions and messages from a running RabbitMQ, or back to it',

@@ -6,8 +6,8 @@ import {
   type Invocation,
   inSection,
   MONITORING,
-  type Refusal,
   type SectionEntry,
+  type UsageError,
 } from '../../spec/command-spec.ts'
 import { EXIT_USAGE } from '../../spec/exit-code.ts'
 
@@ -162,7 +162,7 @@ function loginsText(value: Facts, { node, options, hasHeader }: Invocation): str
   return [...(hasHeader ? [LOGIN_COLUMNS] : []), ...shown].map((cells) => `${cells.join('\t')}\n`).join('')
 }
 
-function unitRefusal(unit: string, known: readonly string[]): Refusal | undefined {
+function unitRefusal(unit: string, known: readonly string[]): UsageError | undefined {
   if (known.includes(unit)) return undefined
   return { exitCode: EXIT_USAGE, text: `"unit '${unit}' is not supported. Please use one of: ${known.join(', ')}"` }
 }

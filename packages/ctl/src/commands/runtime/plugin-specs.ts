@@ -2,7 +2,7 @@
  * The commands of rabbitmq-plugins. All plugins are built in, and only the event exchange and the protocols are optional.
  */
 
-import { badArgument, type CommandDeclaration, type Invocation, type Refusal } from '../../spec/command-spec.ts'
+import { badArgument, type Invocation, type PartialSpec, type UsageError } from '../../spec/command-spec.ts'
 import { EXIT_USAGE } from '../../spec/exit-code.ts'
 
 const PLUGINS = {
@@ -23,7 +23,7 @@ const PLAIN = {
   isPlugin: true,
 } as const
 
-export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
+export const PLUGIN_SPECS: readonly PartialSpec[] = [
   {
     ...PLAIN,
     name: 'list',
@@ -86,12 +86,12 @@ export const PLUGIN_SPECS: readonly CommandDeclaration[] = [
   },
 ]
 
-function onlyOneOf({ options }: Invocation): Refusal | undefined {
+function onlyOneOf({ options }: Invocation): UsageError | undefined {
   const isBoth = options['offline'] === true && options['online'] === true
   return isBoth ? badArgument('Cannot set both online and offline') : undefined
 }
 
-function requirePlugins(invocation: Invocation): Refusal | undefined {
+function requirePlugins(invocation: Invocation): UsageError | undefined {
   const { arguments: names, options } = invocation
   if (names.length === 0 && options['all'] !== true) return { exitCode: EXIT_USAGE, text: 'not enough arguments.' }
   return onlyOneOf(invocation)

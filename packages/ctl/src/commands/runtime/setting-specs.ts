@@ -1,7 +1,7 @@
 /** Settings of a running node: memory, disk, log, listeners. */
 
 import { factText, isFacts } from '../../output/facts.ts'
-import { badArgument, type Invocation, inSection, type Refusal } from '../../spec/command-spec.ts'
+import { badArgument, type Invocation, inSection, type UsageError } from '../../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_USAGE } from '../../spec/exit-code.ts'
 
 const SETTINGS = 'Configuration and Environment'
@@ -91,7 +91,7 @@ export const SETTING_SPECS = inSection('Operations', [
 
 const AMOUNT = /^\d{1,15}\s*([kmgtp]i?b?)?$/i
 
-function isMemoryAmount({ arguments: [first = '', second] }: Invocation): Refusal | undefined {
+function isMemoryAmount({ arguments: [first = '', second] }: Invocation): UsageError | undefined {
   if (first === 'absolute') return amountRefusal(second)
   if (second !== undefined) return { exitCode: EXIT_USAGE, text: 'too many arguments.' }
   if (isNumber(first) && Number(first) <= 1) return undefined
@@ -99,7 +99,7 @@ function isMemoryAmount({ arguments: [first = '', second] }: Invocation): Refusa
   return badArgument('The threshold should be a fraction between 0.0 and 1.0')
 }
 
-function isDiskAmount({ arguments: [first = '', second] }: Invocation): Refusal | undefined {
+function isDiskAmount({ arguments: [first = '', second] }: Invocation): UsageError | undefined {
   if (first !== 'mem_relative') {
     return second === undefined ? amountRefusal(first) : { exitCode: EXIT_USAGE, text: 'too many arguments.' }
   }
@@ -107,7 +107,7 @@ function isDiskAmount({ arguments: [first = '', second] }: Invocation): Refusal 
   return isNumber(second) ? undefined : { exitCode: EXIT_BAD_DATA, text: 'Bad argument.' }
 }
 
-function amountRefusal(amount: string | undefined): Refusal | undefined {
+function amountRefusal(amount: string | undefined): UsageError | undefined {
   if (amount === undefined) return { exitCode: EXIT_USAGE, text: 'not enough arguments.' }
   return AMOUNT.test(amount) ? undefined : { exitCode: EXIT_BAD_DATA, text: 'Bad argument.' }
 }

@@ -38,7 +38,7 @@ import {
   openSession,
 } from '../../messaging/http-session.ts'
 import { publishBatch } from '../../messaging/publish-batch.ts'
-import { browseMessages, getMessage, type Received, takeMessages, UnackedBatch } from '../../messaging/take-messages.ts'
+import { getMessage, peekMessages, type Received, takeMessages, UnackedBatch } from '../../messaging/take-messages.ts'
 
 const ACK_MODES = z.enum(['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false'])
 const PUBLISH_BODY = z.object({
@@ -187,7 +187,7 @@ async function getMessages(call: Call, body: JsonObject): Promise<Reply> {
     call,
     (session) =>
       isBrowsing
-        ? browseMessages(session, queue, wanted, RESPONSE_BYTES_MAX, call.holdResponse)
+        ? peekMessages(session, queue, wanted, RESPONSE_BYTES_MAX, call.holdResponse)
         : take(session, call, wanted, String(mode)),
     ({ code, message: text }) => (code === NOT_FOUND ? missing(text) : badRequest(text)),
   )

@@ -10,7 +10,7 @@ import {
   type Resources,
 } from '../../endpoint/endpoint.ts'
 import { vhostsOf } from '../../endpoint/lookups.ts'
-import { seesUser } from '../../endpoint/permissions.ts'
+import { userFilter } from '../../endpoint/permissions.ts'
 import { existing } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
 import type { JsonObject } from '../../http/request-body.ts'
@@ -49,7 +49,7 @@ async function rowsOf(call: Call, what: StreamClientKind): Promise<readonly Row[
   if (name !== undefined && what !== 'connections') await namedConnection(call)
   const { rows } = await gatherStreamClients(call, what)
   const vhosts = new Set<unknown>(vhostsOf(call))
-  const isVisible = seesUser(call)
+  const isVisible = userFilter(call)
   return rows.filter(
     (row) =>
       isVisible(row['user']) &&
