@@ -59,7 +59,7 @@ export function actionEndpoint<Schema extends z.ZodObject, Output>(
 export type Declared = { readonly name: string; readonly summary: string; readonly permission: Permission }
 type AdapterSpec<Schema> = EndpointSpec<Schema> & { readonly summary?: string }
 
-/** One of RabbitMQ's routes with the action's tag and documentation. `run` calls `perform`. */
+/** One of RabbitMQ's routes with the action's tag and documentation. `run` checks the rest, usually with `perform`. */
 export function adapterEndpoint(action: Declared, run: Run, spec: AdapterSpec<z.ZodObject> = {}): Endpoint {
   return endpoint(action.permission.tag, spec.summary ?? action.summary, run, { ...spec, ...documented(action) })
 }

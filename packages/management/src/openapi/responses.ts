@@ -1,5 +1,5 @@
 /**
- * The type of each JSON response of a hand-written route. `node scripts/generate/generate-responses.ts` turns the types
+ * The type of each JSON response of a hand-written route. `node scripts/generate/generate-actions.ts` turns the types
  * and their comments into the schemas of the OpenAPI document.
  *
  * A key is a status other than 200 if needed, a method, and one or more routes. `*` ends a prefix of routes, and applies

@@ -1,6 +1,6 @@
 // The real responses of every operation, in a cluster that has one of everything, against the OpenAPI document.
 import { once } from 'node:events'
-import { type ApiClient, apiClient } from '@warren/testkit/http'
+import { type ApiClient, apiClient, ROWS } from '@warren/testkit/http'
 import { until } from '@warren/testkit/nodes'
 import { TestIdentityProvider } from '@warren/testkit/services'
 import { StreamClient, u8 } from '@warren/testkit/streams'
@@ -279,6 +279,15 @@ test('alarms and failed health checks respond as documented', async () => {
   for (const path of ['/alarms', '/attention', '/health/checks/alarms']) {
     const { status, json } = await ask('GET', path)
     validate(`GET ${path}`, status, json)
+  }
+})
+
+test('the other operations respond as documented to the request in their row of permissions', async () => {
+  for (const { route, body } of ROWS) {
+    const key = route.replace(/:(\w+)/g, '{$1}')
+    const operation = operations.get(key)
+    if (operation === undefined || validated.has(key) || jsonSchemaOf(document, operation, 200) === undefined) continue
+    await check(key, {}, body)
   }
 })
 
