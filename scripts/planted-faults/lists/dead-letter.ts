@@ -49,9 +49,9 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'dead-letter/full-target-dead-letters-each-retry',
-    file: 'packages/broker/src/queues/local/local-queue.ts',
-    original: "this.#refusesNext && (message.isDeadLetter || message.isCommitted) ? 'taken' : admittance",
-    faulty: 'admittance',
+    file: 'packages/broker/src/queues/local/admission.ts',
+    original: ' && !message.isDeadLetter && !message.isCommitted',
+    faulty: '',
     test: 'packages/broker/src/queues/local/queue-arguments.test.ts',
   },
   {

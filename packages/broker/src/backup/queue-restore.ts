@@ -171,7 +171,7 @@ export class QueueRestore {
     if (message.priority > NORMAL_PRIORITY_MAX) queue.notePriorities()
     const isMarked = isRedelivered && !roleOf(queue.record.name).isInternal
     if (isMarked) queue.markNextRedelivered()
-    directory.enqueueRestored(queue, message, isMarked ? MESSAGE_REDELIVERED : 0)
+    directory.enqueueRestored(queue.admission.waive(), message, isMarked ? MESSAGE_REDELIVERED : 0)
     this.#restoreState(index, details)
   }
 

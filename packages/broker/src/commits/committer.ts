@@ -15,7 +15,7 @@ import { ATOMIC_COMMITS, isBelowMinimum, isTransactionQueue, QUEUE_TYPES } from 
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
-import type { Demand } from '../queues/local/admission.ts'
+import { Admission, type Demand } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
@@ -205,13 +205,14 @@ export class Committer {
   #publish({ publishes, client }: Commit, demands: Demands, tracker: ConfirmParts): void {
     const message = this.#message
     const parts = new SplitPublish(tracker, 0, publishes.length + 1) // The extra part delays the outcome until the end.
-    for (const target of demands.keys()) if (target.kind === 'local') target.admission.isAdmitted = true
-    for (const [place, publish] of publishes.entries()) {
-      readPublish(publish, message)
-      const gate = publishDelayed(this.#directory.dispatcher, publish.targets, message, publish.delayMs, parts, place)
-      if (gate !== undefined && client.isOpen) client.host.waitAtGate(gate)
-    }
-    for (const target of demands.keys()) if (target.kind === 'local') target.admission.isAdmitted = false
+    const admissions = [...demands.keys()].flatMap((target) => (target.kind === 'local' ? [target.admission] : []))
+    Admission.writeAdmitted(admissions, () => {
+      for (const [place, publish] of publishes.entries()) {
+        readPublish(publish, message)
+        const gate = publishDelayed(this.#directory.dispatcher, publish.targets, message, publish.delayMs, parts, place)
+        if (gate !== undefined && client.isOpen) client.host.waitAtGate(gate)
+      }
+    })
     message.dropSource()
     parts.expect(publishes.length, 0)
   }

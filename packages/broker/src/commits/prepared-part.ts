@@ -8,7 +8,7 @@
  */
 import { type LogIndex, MessageRef } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
-import { type Demand, isWritten } from '../queues/local/admission.ts'
+import { Admission, type Demand } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import { CHUNK_NOTE, COMMIT_NOTE, type CommitHead, commitHeads } from '../queues/notes/commit-notes.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
@@ -190,16 +190,16 @@ export class PreparedPart {
     })
     this.update({ indexes })
     this.#withhold(indexes)
-    queue.admission.isAdmitted = true
-    readMessages(this.#directory, part, (message, place) => {
-      if (indexes[place] === queue.nextIndex && isWritten(queue.admit(message, false))) {
+    const write = (message: MessageRef, place: number): void => {
+      const admitted = indexes[place] === queue.nextIndex ? queue.admit(message, false) : 'duplicate'
+      if (typeof admitted === 'object') {
         // A restart loses a transient message, and may lose the deletion of the part that preceded its delivery.
         const isRedelivered = before !== undefined && !message.isPersistent
         if (isRedelivered) queue.markNextRedelivered()
-        this.#directory.enqueueRestored(queue, message, isRedelivered ? MESSAGE_REDELIVERED : 0)
+        this.#directory.enqueueRestored(admitted, message, isRedelivered ? MESSAGE_REDELIVERED : 0)
       } else queue.machine.skipIndex()
-    })
-    queue.admission.isAdmitted = false
+    }
+    Admission.writeAdmitted([queue.admission], () => readMessages(this.#directory, part, write))
   }
 
   /** PART-3 */

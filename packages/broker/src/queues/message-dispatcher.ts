@@ -5,9 +5,8 @@ import { delayOf, QUEUE_TYPES } from '@warren/model'
 import { type ConfirmParts, SplitPublish } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
 import type { Stream } from '../stream-operations.ts'
-import { isWritten } from './local/admission.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
-import type { LocalQueue } from './local/local-queue.ts'
+import type { AdmittedMessage, LocalQueue } from './local/local-queue.ts'
 import type { PeerClient } from './peers/client/peer-client.ts'
 import type { RemoteQueue } from './remote-queue.ts'
 import type { ResendBuffer } from './resend/resend-buffer.ts'
@@ -21,7 +20,7 @@ const TARGETS_MAX = 65_535
 export class MessageDispatcher {
   readonly #publisher: LocalPublisher
   /** The targets of the current publish. Reused, because this is the hot path. */
-  readonly #localQueues: LocalQueue[] = []
+  readonly #admitted: AdmittedMessage[] = []
   readonly #clients: PeerClient[] = []
   /** The targets that buffer a publish themselves until it is answered. */
   readonly #resendBuffers: (ResendBuffer | Stream)[] = []
@@ -87,13 +86,15 @@ export class MessageDispatcher {
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
       if (target.kind === 'local') {
-        const admittance = target.admit(message, tracker !== undefined)
-        if (admittance === 'duplicate') this.#duplicates[duplicateCount++] = target
-        else if (admittance !== 'taken') isAnyRefused = true
-        if (admittance === 'unsafe') isAnyUnavailable = true
-        if (!isWritten(admittance)) continue
-        this.#localQueues[localCount] = target
-        localCount += 1
+        const admitted = target.admit(message, tracker !== undefined)
+        if (typeof admitted === 'object') {
+          this.#admitted[localCount++] = admitted
+          if (admitted.isNacked) isAnyRefused = true
+        } else if (admitted === 'duplicate') this.#duplicates[duplicateCount++] = target
+        else {
+          isAnyRefused = true
+          if (admitted === 'unsafe') isAnyUnavailable = true
+        }
         continue
       }
       const resendBuffer = target.kind === 'stream' ? target : target.resendBuffer
@@ -117,7 +118,7 @@ export class MessageDispatcher {
       return refuse(tracker, seqNo)
     }
     const publisher = this.#publisher
-    let parts = publisher.publish(this.#localQueues, localCount, message)
+    let parts = publisher.publish(this.#admitted, localCount, message)
     if (duplicateCount > 0) parts = publisher.join(this.#duplicates, duplicateCount, message.isPersistent)
     if (tracker !== undefined) {
       tracker.expect(seqNo, parts + clientCount + resendCount + (isAnyRefused ? 1 : 0))

@@ -25,7 +25,7 @@ import { DeliveryClaims } from './delivery-claims.ts'
 import { GroupHolders } from './group-holders.ts'
 import type { TransactionJudge } from './local/admission.ts'
 import { LocalPublisher } from './local/local-publisher.ts'
-import type { LocalQueue } from './local/local-queue.ts'
+import type { AdmittedMessage, LocalQueue } from './local/local-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
 import type { WatchEndings } from './local/pump/machine-host.ts'
 import { MessageDispatcher, type QueueHandle } from './message-dispatcher.ts'
@@ -276,9 +276,9 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.whenSafe(queue, done)
   }
 
-  /** Enqueues a message of a backup or a commit without asking for its admission. `flags` are those of message-meta.ts. */
-  enqueueRestored(queue: LocalQueue, message: MessageRef, flags: number): void {
-    this.#publisher.publish([queue], 1, message, undefined, 0, flags)
+  /** Enqueues a message of a backup or a commit, which needs no confirm. `flags` are those of message-meta.ts. */
+  enqueueRestored(admitted: AdmittedMessage, message: MessageRef, flags: number): void {
+    this.#publisher.publish([admitted], 1, message, undefined, 0, flags)
   }
 
   /** Each is called for every message that leaves a queue of this node. */

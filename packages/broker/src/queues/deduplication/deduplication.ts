@@ -34,8 +34,6 @@ export interface DeduplicationDependencies {
   readonly deduplicating: DeduplicatingExchanges
   readonly time: TurnTime
   readonly idBudget: IdBudget
-  /** Has the publisher call `Admission.noteId` before it writes the next message. */
-  awaitId(): void
 }
 
 /** `exchange` is the deduplicating exchange, or empty for an id of the queue itself. */
@@ -122,8 +120,12 @@ export class Deduplication {
     this.#id = id
     this.#ttlMs = ofMqtt?.ttlMs ?? idTtlMs(headers.value)
     this.#isTransient = !message.isPersistent
-    this.#dependencies.awaitId()
     return false
+  }
+
+  /** Whether `note` has an id to record. */
+  get hasId(): boolean {
+    return this.#id !== undefined
   }
 
   refused(): void {

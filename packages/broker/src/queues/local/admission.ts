@@ -1,6 +1,6 @@
 /** Decides whether a queue accepts a message. Every publish comes through here before anything is written. */
 
-import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
+import type { Brand, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { isBelowMinimum, isTransactionQueue, type QueueRecord, type TransactionHeaders } from '@warren/model'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
 import { CommittedSequences } from '../deduplication/committed-sequences.ts'
@@ -21,8 +21,26 @@ import { PublishFilter, type SelectorDependencies } from './selectors.ts'
  */
 export type Admittance = 'taken' | 'duplicate' | 'refused' | 'refusedAndDeadLettered' | 'unsafe'
 
-/** Whether the message is written to the queue. Hot. */
-export function isWritten(admittance: Admittance): boolean {
+/**
+ * The permission to write one message to a queue, which `LocalPublisher` requires. Only `Admission` creates it. A queue
+ * reuses one object, so it is valid until that queue is asked again.
+ */
+export type Admitted<Queue> = Brand<Readonly<AdmittedFields<Queue>>, 'Admitted'>
+
+interface AdmittedFields<Queue> {
+  readonly queue: Queue
+  /** The queue is full, and enqueues the message only to dead-letter it. */
+  isOverflow: boolean
+  /** The publisher gets a nack, although the message is written. */
+  isNacked: boolean
+  /** The message has a deduplication id or belongs to a transaction, which `noteId` records before the write. */
+  hasId: boolean
+}
+
+/** Why a message is not written. */
+export type NotAdmitted = Exclude<Admittance, 'taken' | 'refusedAndDeadLettered'>
+
+function isWritten(admittance: Admittance): admittance is Exclude<Admittance, NotAdmitted> {
   return admittance === 'taken' || admittance === 'refusedAndDeadLettered'
 }
 
@@ -79,13 +97,14 @@ interface AdmittingQueue extends DeduplicatingQueue {
   deliverNow(): void
 }
 
-export class Admission {
+export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   /** The queue belongs to a transactional exchange. */
   readonly isTransactional: boolean
   /** A further condition of a deduplicating queue. The queue of retained MQTT messages has one. */
   guard: ((message: MessageRef) => boolean) | undefined = undefined
-  /** Set while a commit writes messages that `askAll` has admitted. The length limits do not apply again. */
-  isAdmitted = false
+  /** Set during `writeAdmitted`. */
+  #isAdmitted = false
+  readonly #admitted: AdmittedFields<Queue>
   readonly #queue: AdmittingQueue
   readonly #dependencies: AdmissionDependencies
   readonly #lengthLimits: LengthLimiter
@@ -105,11 +124,19 @@ export class Admission {
   /** The decisions of prepared commits by their ids, which no contrary decision may overtake. */
   #reservedDecisions: Map<string, { readonly outcome: string; count: number }> | undefined = undefined
 
-  constructor(queue: AdmittingQueue, dependencies: AdmissionDependencies) {
+  constructor(queue: Queue, dependencies: AdmissionDependencies) {
+    this.#admitted = { queue, isOverflow: false, isNacked: false, hasId: false }
     this.#queue = queue
     this.#dependencies = dependencies
     this.#lengthLimits = dependencies.lengthLimits
     this.isTransactional = isTransactionQueue(queue.record.name)
+  }
+
+  /** Runs `write` for the messages of a commit that `askAll` has admitted. The length limits do not apply again. */
+  static writeAdmitted(admissions: readonly Admission[], write: () => void): void {
+    for (const admission of admissions) admission.#isAdmitted = true
+    write()
+    for (const admission of admissions) admission.#isAdmitted = false
   }
 
   /** Restores the deduplication ids when the queue is opened. */
@@ -168,10 +195,28 @@ export class Admission {
   }
 
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
-  ask(message: MessageRef, isConfirmed: boolean): Admittance {
+  ask(message: MessageRef, isConfirmed: boolean): Admitted<Queue> | NotAdmitted {
     const isAccepted = this.#filter === undefined || this.#filter.accepts(message)
     if (!isAccepted || this.#dependencies.willFences.discards(this.#vhost, message)) return 'duplicate'
-    return message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
+    const admittance = message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
+    if (!isWritten(admittance)) return admittance
+    const isOverflow = admittance === 'refusedAndDeadLettered'
+    // This queue dead-letters such a message in turn, so its source must not retry.
+    const isNacked = isOverflow && !message.isDeadLetter && !message.isCommitted
+    return this.#admit(isOverflow, isNacked, this.isTransactional || this.#deduplication?.hasId === true)
+  }
+
+  /** Admits a message of a backup without any check, because the queue has accepted it once. */
+  waive(): Admitted<Queue> {
+    return this.#admit(false, false, false)
+  }
+
+  #admit(isOverflow: boolean, isNacked: boolean, hasId: boolean): Admitted<Queue> {
+    const admitted = this.#admitted
+    admitted.isOverflow = isOverflow
+    admitted.isNacked = isNacked
+    admitted.hasId = hasId
+    return admitted as Admitted<Queue>
   }
 
   /** Whether the queue accepts all messages of a commit. Duplicates and filtered messages count like any other. */
@@ -232,11 +277,10 @@ export class Admission {
   /** A decision is exempt from the length limits, because it makes room. */
   #askJudge(message: MessageRef): Admittance {
     const judge = this.#dependencies.judgeOf(this.#queue.record.uid)
-    const admittance = judge?.judge(message, this.isAdmitted) ?? 'unsafe'
+    const admittance = judge?.judge(message, this.#isAdmitted) ?? 'unsafe'
     if (admittance !== 'taken') return admittance
     const decision = judge?.decision
     if (decision !== undefined && this.#isContraryToReserved(decision)) return 'refused'
-    this.#dependencies.awaitId()
     return decision !== undefined ? 'taken' : this.#checkLengths(message.bodyBytes)
   }
 
@@ -263,7 +307,7 @@ export class Admission {
     return admittance
   }
 
-  /** Records the deduplication id of the last admitted message. Must precede the write of that message. */
+  /** For `LocalPublisher`: see `Admitted.hasId`. */
   noteId(): void {
     this.#deduplication?.note()
     if (!this.isTransactional) return
@@ -272,7 +316,7 @@ export class Admission {
   }
 
   #checkLengths(bodyBytes: number, count = 1, isCommitted = false): Admittance {
-    if (this.isAdmitted) return 'taken'
+    if (this.#isAdmitted) return 'taken'
     if (this.#lengthLimits.isOn && !this.#lengthLimits.takes(this.#vhost, this.#declaredBy, bodyBytes)) return 'refused'
     if (!this.#isLimited || !this.#isFullFor(bodyBytes, count)) return 'taken'
     this.#queue.deliverNow()

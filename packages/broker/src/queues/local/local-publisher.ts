@@ -15,7 +15,7 @@ import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import { PendingParts } from '../../pending-parts.ts'
 import type { Turn } from '../../turn.ts'
 import { TurnTime } from '../../turn.ts'
-import type { LocalQueue } from './local-queue.ts'
+import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
 
 export class LocalPublisher {
   /** Shut while the log has too many unsynced bytes. */
@@ -35,8 +35,7 @@ export class LocalPublisher {
   /** The queues from this position in `#mirrored` on already had the message. */
   #joinedFrom = Number.POSITIVE_INFINITY
   #fullMirror: FlowGate | undefined = undefined
-  /** Set by a queue that admitted the message and must record its deduplication id first. */
-  hasId = false
+  readonly #onlyAdmitted: AdmittedMessage[] = []
   readonly #only: LocalQueue[] = []
 
   constructor(messageLog: MessageLog, turn: Turn, clock: Clock, unsyncedBytesMax: number) {
@@ -47,11 +46,11 @@ export class LocalPublisher {
   }
 
   /**
-   * Hot. Enqueues the message in the first `count` of `queues`, and returns the number of parts. `producer` and
+   * Hot. Enqueues the message in the queues of the first `count` of `admitted`, and returns the number of parts. `producer` and
    * `sequence` identify a publish that may be sent again; `flags` are those of message-meta.ts.
    */
   publish(
-    queues: readonly LocalQueue[],
+    admitted: readonly AdmittedMessage[],
     count: number,
     message: MessageRef,
     producer?: Producer,
@@ -62,10 +61,11 @@ export class LocalPublisher {
     this.#mirroredCount = 0
     if (count === 0) return 0
     const { recordBytes, isPersistent: persistent, source, contentEnd } = message
-    if (this.hasId) this.#noteIds(queues, count)
     let durableCount = 0
-    if (persistent) {
-      for (let i = 0; i < count; i += 1) if ((queues[i] as LocalQueue).isDurable) durableCount += 1 // i < count.
+    for (let i = 0; i < count; i += 1) {
+      const { queue, hasId } = admitted[i] as AdmittedMessage // i < count.
+      if (hasId) queue.admission.noteId() // DEDUP-1
+      if (persistent && queue.isDurable) durableCount += 1
     }
     const messageLog = this.#messageLog
     const isNumbered = producer !== undefined
@@ -82,7 +82,7 @@ export class LocalPublisher {
     if (durableCount > 0) {
       let target = 0
       for (let i = 0; i < count; i += 1) {
-        const queue = queues[i] as LocalQueue // i < count.
+        const { queue } = admitted[i] as AdmittedMessage // i < count.
         if (!queue.isDurable) continue
         messageLog.setTarget(target, queue.uid, queue.epoch, queue.nextIndex as LogIndex)
         target += 1
@@ -93,8 +93,8 @@ export class LocalPublisher {
     this.#joinedFrom = Number.POSITIVE_INFINITY
     this.#fullMirror = undefined
     for (let i = 0; i < count; i += 1) {
-      const queue = queues[i] as LocalQueue // i < count.
-      queue.enqueue(position, message, (persistent && queue.isDurable ? MESSAGE_LOGGED : 0) | flags)
+      const { queue, isOverflow } = admitted[i] as AdmittedMessage // i < count.
+      queue.enqueue(position, message, (persistent && queue.isDurable ? MESSAGE_LOGGED : 0) | flags, isOverflow)
       const { mirrors } = queue
       if (mirrors === undefined) continue
       this.#mirrored[this.#mirroredCount++] = queue
@@ -120,11 +120,25 @@ export class LocalPublisher {
    * Publishes a numbered message to one queue, which then remembers the number, as its mirrors do. `redelivered`: the
    * previous leader may have delivered it.
    */
-  produce(queue: LocalQueue, producer: Producer, sequence: number, message: MessageRef, redelivered: boolean): number {
+  produce(
+    admitted: AdmittedMessage,
+    producer: Producer,
+    sequence: number,
+    message: MessageRef,
+    redelivered: boolean,
+  ): number {
+    const { queue } = admitted
     producer.take(sequence, message.isPersistent && queue.isDurable)
-    this.#only[0] = queue
+    this.#onlyAdmitted[0] = admitted
     if (redelivered) queue.markNextRedelivered()
-    const parts = this.publish(this.#only, 1, message, producer, sequence, redelivered ? MESSAGE_REDELIVERED : 0)
+    const parts = this.publish(
+      this.#onlyAdmitted,
+      1,
+      message,
+      producer,
+      sequence,
+      redelivered ? MESSAGE_REDELIVERED : 0,
+    )
     queue.notes.mark()
     return parts
   }
@@ -167,11 +181,6 @@ export class LocalPublisher {
     tracker.expect(0, this.repeat(queue, true) + 1)
     this.awaitParts(tracker, 0)
     tracker.partDone()
-  }
-
-  #noteIds(queues: readonly LocalQueue[], count: number): void {
-    this.hasId = false
-    for (let i = 0; i < count; i += 1) (queues[i] as LocalQueue).admission.noteId() // i < count.
   }
 
   /** Reports to `tracker` once the log has synced `sequence`. */

@@ -52,7 +52,7 @@ import { AnnotationNotes } from '../notes/annotation-notes.ts'
 import { noteOf, QueueNotes } from '../notes/queue-notes.ts'
 import { returnsNote } from '../notes/return-notes.ts'
 import type { TtlEras } from '../notes/ttl-eras.ts'
-import { Admission, type AdmissionDependencies, type Admittance, type Demand } from './admission.ts'
+import { Admission, type AdmissionDependencies, type Admitted, type Demand, type NotAdmitted } from './admission.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
 import { hasLedSince, Inheritance } from './inheritance.ts'
 import { MessageMover } from './message-mover.ts'
@@ -78,6 +78,8 @@ export interface LocalQueueDependencies
   lead(queue: LocalQueue): MirrorLeader
 }
 
+export type AdmittedMessage = Admitted<LocalQueue>
+
 export class LocalQueue implements QueueOperations {
   readonly kind = 'local'
   readonly isDown = false
@@ -89,7 +91,7 @@ export class LocalQueue implements QueueOperations {
   readonly annotations: AnnotationNotes
   readonly machine: QueueMachine<LocalRequest>
   readonly pump: QueuePump
-  readonly admission: Admission
+  readonly admission: Admission<LocalQueue>
   readonly consumerRegistry: ConsumerRegistry
   /**
    * Publishes without an epoch are accepted (`PeerServer`, PEERSERVER-6): no other node has led the queue, or it has
@@ -104,8 +106,6 @@ export class LocalQueue implements QueueOperations {
   readonly #deletion: QueueDeletion
   #mover: MessageMover | undefined = undefined
   #closedWith: QueueError | undefined = undefined
-  /** The message that was admitted last is refused, and is enqueued only to be dead-lettered. */
-  #refusesNext = false
   #readyWhenClosed = 0
   #hasDroppedAnnotations = false
 
@@ -127,7 +127,7 @@ export class LocalQueue implements QueueOperations {
     this.consumerRegistry = new ConsumerRegistry(this, this.#host, this.#deletion, dependencies)
     this.#host.applyRules(record)
     this.machine.isPaused = record.pausedAtMs !== undefined
-    this.admission = new Admission(this, dependencies)
+    this.admission = new Admission<LocalQueue>(this, dependencies)
     this.admission.update(record)
     const notes = recovered === undefined ? replica?.notes : undefined
     this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, dependencies, new ProducerTable(record.epoch))
@@ -255,11 +255,9 @@ export class LocalQueue implements QueueOperations {
   }
 
   /** Hot. Whether the queue accepts the message. Called before anything is written. */
-  admit(message: MessageRef, isConfirmed: boolean): Admittance {
+  admit(message: MessageRef, isConfirmed: boolean): AdmittedMessage | NotAdmitted {
     if (message.priority > NORMAL_PRIORITY_MAX) this.notePriorities()
-    const admittance = this.admission.ask(message, isConfirmed && this.mirrors?.awaitsFormerLeader !== true)
-    this.#refusesNext = admittance === 'refusedAndDeadLettered'
-    return this.#refusesNext && (message.isDeadLetter || message.isCommitted) ? 'taken' : admittance // This queue dead-letters it in turn, so its source must not retry.
+    return this.admission.ask(message, isConfirmed && this.mirrors?.awaitsFormerLeader !== true)
   }
 
   /** As `admit`, for all messages of a commit. */
@@ -278,15 +276,14 @@ export class LocalQueue implements QueueOperations {
   }
 
   /** Hot. Takes over one reference to the message at `position`, under the index that `nextIndex` had. `flags` of message-meta.ts. */
-  enqueue(position: Position, message: MessageRef, flags: number): void {
+  enqueue(position: Position, message: MessageRef, flags: number, isOverflow: boolean): void {
     if (this.#closedWith !== undefined) {
       // The publisher used a route from before the deletion. Act as if the deletion had come a moment later.
       this.#dependencies.messageLog.release(position)
       return
     }
     const { bodyBytes, priority, ttlMs } = message
-    if (this.#refusesNext) {
-      this.#refusesNext = false
+    if (isOverflow) {
       this.machine.enqueueRefused(position, bodyBytes, flags)
     } else if (
       (ttlMs === NO_TTL || this.admission.isTransactional) &&

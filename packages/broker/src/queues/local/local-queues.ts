@@ -194,10 +194,6 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     this.#options.publisher.awaitDurable(sequence, tracker, seqNo)
   }
 
-  awaitId(): void {
-    this.#options.publisher.hasId = true
-  }
-
   #idBytes(): number {
     let bytes = this.#options.mirroredIdBytes()
     for (const queue of this.#queues.values()) bytes += queue.notes.idBytes

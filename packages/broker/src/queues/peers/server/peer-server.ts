@@ -31,10 +31,9 @@ import { SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import type { GateWaiter } from '../../../flow-gate.ts'
 import type { CancelReason, Claim, GotMessage, QueueError } from '../../../queue-operations.ts'
-import { isWritten } from '../../local/admission.ts'
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
-import type { LocalQueue } from '../../local/local-queue.ts'
+import type { AdmittedMessage, LocalQueue } from '../../local/local-queue.ts'
 import { writeCancelled, writeSettled } from '../../wire/outgoing-settles.ts'
 import {
   DELETE_IF_EMPTY,
@@ -115,7 +114,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #answers: PeerReplies
   readonly #parts = new PublishParts()
   /** The target queues of the current publish. Reused, because this is the hot path. */
-  readonly #targets: LocalQueue[] = []
+  readonly #targets: AdmittedMessage[] = []
   /** The targets for which the current publish is a duplicate. */
   readonly #duplicates: LocalQueue[] = []
   readonly #message = new MessageRef()
@@ -223,11 +222,15 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       const uid = readU64(buffer, at) as QueueUid
       const queue = this.#served.localQueue(uid)
       if (queue !== undefined) {
-        const admittance = queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe' // PEERSERVER-6
-        if (admittance === 'duplicate') this.#duplicates[duplicateCount++] = queue
-        else if (admittance !== 'taken') isRefused = true
-        if (admittance === 'unsafe') isUnavailable = true
-        if (isWritten(admittance)) this.#targets[count++] = queue
+        const admitted = queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe' // PEERSERVER-6
+        if (typeof admitted === 'object') {
+          this.#targets[count++] = admitted
+          if (admitted.isNacked) isRefused = true
+        } else if (admitted === 'duplicate') this.#duplicates[duplicateCount++] = queue
+        else {
+          isRefused = true
+          if (admitted === 'unsafe') isUnavailable = true
+        }
       } else if (this.#served.isNotAppliedYet(uid)) return false
       else if (this.#served.isKnown(uid)) isUnavailable = true // The queue has another leader.
     }

@@ -6,7 +6,6 @@
 import type { MessageRef } from '@warren/kernel'
 import type { Producer, SequenceFate } from '@warren/queue'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
-import { isWritten } from '../../local/admission.ts'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_LATE, PRODUCE_REDELIVERED } from '../../wire/resend-codec.ts'
@@ -50,21 +49,22 @@ export class ProducerIntake implements ConfirmParts {
     }
     const isLate = (flags & PRODUCE_LATE) !== 0 // hand-on.ts, FORWARD-3
     const isConfirmed = (flags & PRODUCE_CONFIRMED) !== 0
-    const admittance = fate === 'unknown' || isLate ? 'refused' : queue.admit(message, isConfirmed)
-    if (admittance === 'duplicate') {
+    const admitted = fate === 'unknown' || isLate ? 'refused' : queue.admit(message, isConfirmed)
+    if (admitted === 'duplicate') {
       this.#parts.await(this, sequence, this.#publisher, this.#publisher.repeat(queue, isPersistent))
       return
     }
-    if (admittance !== 'taken') this.#answer(sequence, true)
-    if (!isWritten(admittance)) return
+    const isNacked = typeof admitted !== 'object' || admitted.isNacked
+    if (isNacked) this.#answer(sequence, true)
+    if (typeof admitted !== 'object') return
     const publisher = this.#publisher
     // An earlier leader may have delivered the message before any mirror had it. If that leader forwards the message
     // itself, it says whether it did.
     const isHad = (flags & PRODUCE_HAD) !== 0
     const wasDelivered = isHad ? (flags & PRODUCE_REDELIVERED) !== 0 : firstEpoch < queue.epoch
     const producer = this.#producer
-    const parts = publisher.produce(queue, producer, sequence, message, wasDelivered)
-    if (admittance === 'taken') this.#parts.await(this, sequence, publisher, parts)
+    const parts = publisher.produce(admitted, producer, sequence, message, wasDelivered)
+    if (!isNacked) this.#parts.await(this, sequence, publisher, parts)
   }
 
   #fateOf(sequence: number, firstEpoch: number, flags: number, origin: number): SequenceFate {
