@@ -108,12 +108,12 @@ export class QueueRestore {
     if (isOutdated === undefined) return undefined
     const batch = missing.map((entry) => (entry.record !== undefined && isOutdated(entry.record) ? NO_ENTRY : entry))
     const outdated = batch.filter((entry) => entry === NO_ENTRY).length
-    queue.pump.notes.beginRestoredBatch() // RESTORE-4
+    const hold = queue.pump.notes.withholdRestoredBatch() // RESTORE-4
     try {
       this.#addBatch(done, batch)
       return (await this.#finishBatch()) ? { skipped, outdated } : undefined
     } finally {
-      queue.pump.notes.endRestoredBatch()
+      hold.release()
     }
   }
 

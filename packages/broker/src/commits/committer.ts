@@ -10,6 +10,7 @@
  * COMMIT-5 Any other commit is a `TwoPhaseCommit`, if `#isTwoPhase` allows it. The rest are published like confirmed
  * messages, and settled afterwards: a failure can then leave a part of their messages, but loses none.
  */
+
 import { MessageRef, type Timer } from '@warren/kernel'
 import { ATOMIC_COMMITS, isBelowMinimum, isTransactionQueue, QUEUE_TYPES } from '@warren/model'
 import { GROUP_BYTES_MAX } from '@warren/storage'
@@ -17,6 +18,7 @@ import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
 import { Admission, type Demand } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { publishDelayed } from '../routing/delayed-publish.ts'
@@ -160,12 +162,10 @@ export class Committer {
       return
     }
     const withheld = isSinglePublish(commit) ? [] : [...demands.keys()].filter(isOnlyLocal)
-    for (const { pump, nextIndex } of withheld) {
-      pump.notes.beginCommit()
-      pump.notes.withholdFrom(nextIndex)
-    }
+    const holds: DeliveryHold[] = []
+    for (const { pump, nextIndex } of withheld) holds.push(pump.notes.withholdFrom(nextIndex))
     const tracker = new SinglePublish((isSafe) => {
-      for (const { pump } of withheld) pump.notes.endCommit()
+      for (const hold of holds) hold.release()
       done(isSafe ? COMMITTED : UNCONFIRMED)
     })
     const halves = new SplitPublish(tracker, 0, 2)

@@ -6,10 +6,12 @@
  * PART-3 The part is deleted once its messages are safe, and they are delivered only after that (`DeliveryNotes`,
  * DELIVERY-8). So a message that is missing was never consumed.
  */
+
 import { type LogIndex, MessageRef } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
 import { Admission, type Demand } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
 import { CHUNK_NOTE, COMMIT_NOTE, type CommitHead, commitHeads } from '../queues/notes/commit-notes.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { addDemand, type Obstacle } from './commit.ts'
@@ -48,7 +50,7 @@ export class PreparedPart {
   #work: Work | undefined
   #locked: LogIndex[] = []
   #isReserved = false
-  #isWithholding = false
+  readonly #holds: DeliveryHold[] = []
   /** Defined while the applied messages are not safe yet. */
   #waiting: ((isApplied: boolean) => void)[] | undefined = undefined
 
@@ -150,8 +152,7 @@ export class PreparedPart {
   /** Releases the memory, the reservation and the locks. The notes stay. */
   release(): void {
     this.#unlock()
-    if (this.#isWithholding) this.queue.pump.notes.endCommit()
-    this.#isWithholding = false
+    for (const hold of this.#holds.splice(0)) hold.release()
     this.#directory.account.release('transaction', this.#work?.heapBytes ?? 0)
     this.#work = undefined
   }
@@ -206,9 +207,8 @@ export class PreparedPart {
   #withhold(indexes: readonly LogIndex[]): void {
     if (indexes.length === 0) return
     const { notes } = this.queue.pump
-    if (!this.#isWithholding) notes.beginCommit()
-    this.#isWithholding = true
-    notes.withholdFrom(indexes.reduce((lowest, index) => Math.min(lowest, index), Number.POSITIVE_INFINITY))
+    const first = indexes.reduce((lowest, index) => Math.min(lowest, index), Number.POSITIVE_INFINITY)
+    this.#holds.push(notes.withholdFrom(first))
   }
 
   #applied(isSafe: boolean): void {

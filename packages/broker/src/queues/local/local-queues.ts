@@ -127,13 +127,11 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   }
 
   #withhold(queue: LocalQueue): void {
-    const { notes } = queue.pump
     this.#withholding.add(queue.uid)
-    notes.beginCommit()
-    notes.withholdFrom(queue.nextIndex)
+    const hold = queue.pump.notes.withholdFrom(queue.nextIndex)
     const flush = (): void => {
       this.#withholding.delete(queue.uid)
-      if (!queue.isClosed && !this.#isStopped) this.#options.publisher.whenSafe(queue, () => notes.endCommit())
+      if (!queue.isClosed && !this.#isStopped) this.#options.publisher.whenSafe(queue, () => hold.release())
     }
     this.turn.queueDirty({ marked: false, flush })
   }

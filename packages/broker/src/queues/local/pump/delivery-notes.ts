@@ -24,7 +24,7 @@
  * Exclusive queues, and transient messages in queues without mirrors, need no watermark, because they are never
  * recovered. Transient mirrored queues have none either: after a leader change all their messages count as delivered.
  */
-import type { Clock, LogIndex, Timers } from '@warren/kernel'
+import type { Clock, LogIndex, Timer, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
@@ -56,9 +56,46 @@ interface NotedPump {
   writeSettlements(): void
 }
 
+/** A watermark that is written and not safe yet (DELIVERY-1). */
 interface Extension {
-  readonly index: number
-  readonly priority: number
+  awaits: 'logAndMirrors' | 'log' | 'mirrors'
+  /** The index that orders the watermark among the messages that are sent to the mirrors. */
+  index: number
+  /** The delivery limit that applies once the watermark is safe. Undefined for no limit. */
+  readonly limit: { readonly index: number; readonly priority: number } | undefined
+}
+
+/** Keeps messages from being delivered. Release it once, whatever the outcome of their commit or restore. */
+export interface DeliveryHold {
+  release(): void
+}
+
+/** Measures the rate of deliveries, from which follows how far the watermark runs ahead (DELIVERY-4). */
+class DeliveryPace {
+  /** The messages by which the watermark runs ahead of the consumers' credit. */
+  ahead = 0
+  /** The queue's deliveries and gets, as of its last pump. */
+  count = 0
+  #countedAtMs = Number.NEGATIVE_INFINITY
+  #extendedAtMs = Number.NEGATIVE_INFINITY
+  /** The count at the end of the last pause. */
+  #streakStart = 0
+
+  pumped(count: number, nowMs: number): void {
+    if (count === this.count) return
+    this.count = count
+    this.#countedAtMs = nowMs
+  }
+
+  /** Sets `ahead` for a new extension: frequent extensions double it, and rare ones halve it. */
+  extending(nowMs: number): void {
+    const sinceMs = nowMs - this.#extendedAtMs
+    this.#extendedAtMs = nowMs
+    if (nowMs - this.#countedAtMs > PAUSE_MS) this.#streakStart = this.count
+    const most = Math.min(AHEAD_MAX, (this.count - this.#streakStart) >> AHEAD_SHIFT)
+    const factor = sinceMs < PAUSE_MS ? 2 : sinceMs > PAUSE_MS * 4 ? 0.5 : 1
+    this.ahead = Math.min(most, Math.max(1, Math.floor(this.ahead * factor)))
+  }
 }
 
 export class DeliveryNotes implements ConfirmParts {
@@ -68,25 +105,21 @@ export class DeliveryNotes implements ConfirmParts {
   readonly #dependencies: NotedDependencies
   /** The text of the watermark, without its epoch. Undefined if there is no watermark. */
   #watermarkText: string | undefined = undefined
-  /** The delivery limit that applies once the pending watermark is safe. Undefined for no limit. */
+  /** Undefined while the watermark is safe. */
   #extension: Extension | undefined = undefined
-  /** The index that orders the pending watermark among the messages that are sent to the mirrors. */
-  #awaitedIndex = 0
+  /** Numbers the extensions, so that the answer for an abandoned one is ignored. */
   #attempt = 0
-  #awaitsLog = false
-  #awaitsMirrors = false
-  #hasExtended = false
+  /** `mayBeOlder` lasts from a leader change until a watermark of this leader is safe. */
+  #mirrorsWatermark: 'current' | 'mayBeOlder' = 'current'
+  /** The callers that wait for an extension. */
   #waiting: (() => void)[] = []
+  /** The `basic.get` requests among them. */
   #getsWaiting = 0
-  #ahead = 0
-  #handedOut = 0
-  #handedOutAtMs = Number.NEGATIVE_INFINITY
-  #extendedAtMs = Number.NEGATIVE_INFINITY
-  /** The delivery count at the end of the last pause. */
-  #streakStart = 0
-  #isWatching = false
-  /** A mirror may have an older watermark than this node: see `holdUntilMirrorsHaveWatermark`. */
-  #isDoubtful = false
+  /** An extension has ended, so the next pump calls them. */
+  #areWaitersDue = false
+  readonly #pace = new DeliveryPace()
+  /** The next `#check`, if one is scheduled. */
+  #checkTimer: Timer | undefined = undefined
   /** The batches of restores that are not safe yet (DELIVERY-7). */
   #restoredBatches = 0
   /** The commits whose messages are not safe yet (DELIVERY-8). */
@@ -101,7 +134,7 @@ export class DeliveryNotes implements ConfirmParts {
   }
 
   get isExtending(): boolean {
-    return this.#awaitsLog || this.#awaitsMirrors
+    return this.#extension !== undefined
   }
 
   /** False for a transient queue, whose deliveries would otherwise wait behind all traffic to the mirrors. */
@@ -146,8 +179,9 @@ export class DeliveryNotes implements ConfirmParts {
 
   /** A mirror may have an older watermark, so a new one must be safe before any first delivery. */
   holdUntilMirrorsHaveWatermark(): void {
-    this.#isDoubtful = this.#machine.readyCount > 0
-    if (this.#isDoubtful) this.#machine.reach.holdAll()
+    if (this.#machine.readyCount === 0) return
+    this.#mirrorsWatermark = 'mayBeOlder'
+    this.#machine.reach.holdAll()
   }
 
   /** DELIVERY-6. The queue's settings or mirrors may have changed. */
@@ -159,35 +193,35 @@ export class DeliveryNotes implements ConfirmParts {
     else if (reach.ceiling === Number.POSITIVE_INFINITY) reach.ceiling = 0
   }
 
-  /** DELIVERY-7. Call before the batch's first message, and call `endRestoredBatch` whatever its outcome. */
-  beginRestoredBatch(): void {
+  /** DELIVERY-7. Withholds the messages that are enqueued from now on. */
+  withholdRestoredBatch(): DeliveryHold {
+    this.#beginRestoredBatch()
+    return { release: () => this.#endRestoredBatch() }
+  }
+
+  #beginRestoredBatch(): void {
     const { reach, lastIndex } = this.#machine
     this.#restoredBatches += 1
     if (this.#queue.record.mirrors.length > 0) reach.ceiling = Math.min(reach.ceiling, lastIndex)
   }
 
-  endRestoredBatch(): void {
+  #endRestoredBatch(): void {
     this.#restoredBatches -= 1
     if (this.#isClosed) return
     this.update()
     this.#pump.mark()
   }
 
-  /** DELIVERY-8. Call before `withholdFrom`, and call `endCommit` whatever the commit's outcome. */
-  beginCommit(): void {
-    this.#commits += 1
-  }
-
-  /**
-   * DELIVERY-8. The messages from `index` on wait for `endCommit`, or for a watermark that is written after this call.
-   */
-  withholdFrom(index: number): void {
+  /** DELIVERY-8. The messages from `index` on wait for the release, or for a watermark that is written after this call. */
+  withholdFrom(index: number): DeliveryHold {
     const { reach } = this.#machine
+    this.#commits += 1
     reach.ceiling = Math.min(reach.ceiling, index - 1)
-    this.#awaitedIndex = Math.min(this.#awaitedIndex, index - 1)
+    if (this.#extension !== undefined) this.#extension.index = Math.min(this.#extension.index, index - 1)
+    return { release: () => this.#endCommit() }
   }
 
-  endCommit(): void {
+  #endCommit(): void {
     this.#commits -= 1
     if (this.#isClosed) return
     this.update()
@@ -198,11 +232,8 @@ export class DeliveryNotes implements ConfirmParts {
   pumped(nowMs: number): boolean {
     const machine = this.#machine
     const { delivered, got } = machine.counts
-    if (delivered + got !== this.#handedOut) {
-      this.#handedOut = delivered + got
-      this.#handedOutAtMs = nowMs
-    }
-    if (this.#hasExtended) this.#callWaiters()
+    this.#pace.pumped(delivered + got, nowMs)
+    if (this.#areWaitersDue) this.#callWaiters()
     if (this.isExtending) return false
     const { reach } = machine
     if (machine.withheldCount > 0) {
@@ -212,7 +243,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (!machine.mayLeaveUndelivered(this.#isForMirrors)) this.deleteWatermark()
     else if (this.#isForGets) this.#watch()
     else if (machine.consumerCount === 0) this.#makeExact()
-    else if (reach.isLimited && this.#ahead > 0 && reach.left(machine.firstPriority) < this.#ahead / 2) {
+    else if (reach.isLimited && this.#pace.ahead > 0 && reach.left(machine.firstPriority) < this.#pace.ahead / 2) {
       this.#extend(0, nowMs) // Before a consumer has to wait for it.
     } else if (!reach.isLimited || reach.hasGaps || this.#watermarkText !== reach.exactText()) this.#watch()
     return false
@@ -236,8 +267,7 @@ export class DeliveryNotes implements ConfirmParts {
   /** This node no longer leads the queue. */
   close(): void {
     this.#isClosed = true
-    this.#awaitsLog = false
-    this.#awaitsMirrors = false
+    this.#extension = undefined
     this.#callWaiters()
   }
 
@@ -245,8 +275,7 @@ export class DeliveryNotes implements ConfirmParts {
   resetToExact(): void {
     if (this.#isClosed) return
     this.#attempt += 1
-    this.#awaitsLog = false
-    this.#awaitsMirrors = false
+    this.#extension = undefined
     if (this.#machine.mayLeaveUndelivered(this.#isForMirrors)) this.#makeExact()
   }
 
@@ -256,23 +285,26 @@ export class DeliveryNotes implements ConfirmParts {
     if (!this.#machine.reach.isLimited && !this.isExtending) return
     this.resetToExact()
     if (!this.#machine.mayLeaveUndelivered(this.#isForMirrors)) this.deleteWatermark()
-    this.#hasExtended = true
+    this.#areWaitersDue = true
   }
 
   expect(): void {}
 
   /** `part` is twice the attempt for the log, and one more for the mirrors. */
   partDone(part: number): void {
-    if (Math.floor(part / 2) !== this.#attempt || !this.isExtending) return
-    if ((part & 1) === 0) this.#awaitsLog = false
-    else this.#awaitsMirrors = false
-    if (this.isExtending) return
+    const extension = this.#extension
+    if (Math.floor(part / 2) !== this.#attempt || extension === undefined) return
+    const isLog = (part & 1) === 0
+    if (extension.awaits === 'logAndMirrors') extension.awaits = isLog ? 'mirrors' : 'log'
+    if (extension.awaits !== (isLog ? 'log' : 'mirrors')) return
+    this.#extension = undefined
     const { reach } = this.#machine
-    if (this.#extension === undefined) reach.free()
-    else reach.limitTo(this.#extension.index, this.#extension.priority)
-    if (reach.ceiling < this.#awaitedIndex) reach.ceiling = this.#awaitedIndex
-    this.#isDoubtful = false
-    this.#hasExtended = true
+    const { limit, index } = extension
+    if (limit === undefined) reach.free()
+    else reach.limitTo(limit.index, limit.priority)
+    if (reach.ceiling < index) reach.ceiling = index
+    this.#mirrorsWatermark = 'current'
+    this.#areWaitersDue = true
     this.#pump.mark()
   }
 
@@ -281,7 +313,7 @@ export class DeliveryNotes implements ConfirmParts {
 
   /** Calls the waiters, after the deliveries that the new watermark allows. */
   #callWaiters(): void {
-    this.#hasExtended = false
+    this.#areWaitersDue = false
     const waiting = this.#waiting
     this.#waiting = []
     for (const act of waiting) act()
@@ -289,37 +321,25 @@ export class DeliveryNotes implements ConfirmParts {
 
   #extend(wanted: number, nowMs: number): void {
     const machine = this.#machine
-    this.#setAhead(nowMs)
-    const count = wanted + this.#getsWaiting + this.#pump.contents.waitingCount + this.#ahead
+    this.#pace.extending(nowMs)
+    const count = wanted + this.#getsWaiting + this.#pump.contents.waitingCount + this.#pace.ahead
     const isAll = machine.freshCount <= count
-    const extension = { index: this.#indexAfter(count), priority: machine.firstPriority }
-    this.#extension = isAll ? undefined : extension
-    this.#watermarkText = isAll ? undefined : machine.reach.textWith(extension.index, extension.priority)
-    this.#await()
-  }
-
-  /** DELIVERY-4 */
-  #setAhead(nowMs: number): void {
-    const sinceMs = nowMs - this.#extendedAtMs
-    this.#extendedAtMs = nowMs
-    if (nowMs - this.#handedOutAtMs > PAUSE_MS) this.#streakStart = this.#handedOut
-    const most = Math.min(AHEAD_MAX, (this.#handedOut - this.#streakStart) >> AHEAD_SHIFT)
-    const pace = sinceMs < PAUSE_MS ? 2 : sinceMs > PAUSE_MS * 4 ? 0.5 : 1
-    this.#ahead = Math.min(most, Math.max(1, Math.floor(this.#ahead * pace)))
+    const limit = { index: this.#indexAfter(count), priority: machine.firstPriority }
+    this.#watermarkText = isAll ? undefined : machine.reach.textWith(limit.index, limit.priority)
+    this.#await(isAll ? undefined : limit)
   }
 
   /** DELIVERY-1 */
-  #await(): void {
+  #await(limit: Extension['limit']): void {
     const { messageLog, turn } = this.#dependencies
     const { mirrors, isDurable } = this.#queue
     this.#attempt += 1
     const part = this.#attempt * 2
     const index = mirrors === undefined ? undefined : this.#machine.skipIndex()
-    this.#awaitedIndex = index ?? this.#machine.lastIndex
     this.#write(index)
     const sequence = messageLog.appendedSequence
-    this.#awaitsLog = true
-    this.#awaitsMirrors = mirrors !== undefined
+    const awaits = mirrors === undefined ? 'log' : 'logAndMirrors'
+    this.#extension = { awaits, index: index ?? this.#machine.lastIndex, limit }
     if (sequence > messageLog.durableSequence && (this.#commits > 0 || (isDurable && !this.#maySkipLog()))) {
       turn.logDirty()
       this.#dependencies.awaitDurable(sequence, this, part)
@@ -343,7 +363,7 @@ export class DeliveryNotes implements ConfirmParts {
   deleteWatermark(): void {
     if (!this.#machine.reach.isLimited) return
     this.#machine.reach.free()
-    this.#isDoubtful = false
+    this.#mirrorsWatermark = 'current'
     this.#watermarkText = undefined
     this.#write(undefined)
   }
@@ -355,7 +375,7 @@ export class DeliveryNotes implements ConfirmParts {
     if (this.#machine.uncoverSkipped()) this.#pump.writeSettlements()
     const text = reach.exactText()
     const isNews = !reach.isLimited || text !== this.#watermarkText
-    if (!this.#isDoubtful) reach.hold()
+    if (this.#mirrorsWatermark === 'current') reach.hold()
     this.#watermarkText = text
     if (isNews) this.#write(undefined)
   }
@@ -368,21 +388,21 @@ export class DeliveryNotes implements ConfirmParts {
   }
 
   #watch(): void {
-    if (this.#isWatching) return
-    this.#isWatching = true
-    const before = this.#handedOut
-    this.#dependencies.timers.after(PAUSE_MS, () => {
-      this.#isWatching = false
-      if (!this.#isClosed) this.#check(this.#handedOut - before)
+    if (this.#checkTimer !== undefined) return
+    const before = this.#pace.count
+    this.#checkTimer = this.#dependencies.timers.after(PAUSE_MS, () => {
+      this.#checkTimer = undefined
+      if (!this.#isClosed) this.#check(this.#pace.count - before)
     })
   }
 
   /** `count` is the number of deliveries since the previous check. */
   #check(count: number): void {
     const machine = this.#machine
-    if (this.isExtending) {
-      if (this.#awaitsLog && this.#maySkipLog()) {
-        if (this.#commits > 0) this.#awaitedIndex = 0 // DELIVERY-8: only the earlier messages go ahead.
+    const extension = this.#extension
+    if (extension !== undefined) {
+      if (extension.awaits !== 'mirrors' && this.#maySkipLog()) {
+        if (this.#commits > 0) extension.index = 0 // DELIVERY-8: only the earlier messages go ahead.
         this.partDone(this.#attempt * 2)
       } else this.#watch()
       return
@@ -405,7 +425,7 @@ export class DeliveryNotes implements ConfirmParts {
     const machine = this.#machine
     const { firstPriority } = machine
     const index = this.#indexAfter(ahead)
-    this.#ahead = ahead
+    this.#pace.ahead = ahead
     this.#watermarkText = machine.reach.textWith(index, firstPriority)
     machine.reach.limitTo(index, firstPriority)
     this.#write(undefined)
