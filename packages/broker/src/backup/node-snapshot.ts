@@ -7,9 +7,11 @@
  * SNAPSHOT-2 From its seal on, a queue's snapshot retains every message that leaves before it is read. So it survives
  * consumers, a purge, the deletion of the queue and a leader change. It does not survive this node.
  */
+
 import type { Clock, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { WatchEndings } from '../queues/local/pump/machine-host.ts'
+import type { DepartureListener } from '../queues/local/pump/machine-host.ts'
+import { SnapshotSource } from '../queues/local/queue-views.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { QueueSnapshot, type SealedQueue } from './queue-snapshot.ts'
 
@@ -34,7 +36,7 @@ export class NodeSnapshot {
     if (this.#directory.isIdle(record)) return EMPTY
     const queue = this.#directory.localQueue(record.uid)
     if (queue?.epoch !== epoch || queue.isClosed) return undefined
-    const sealed = this.#of(record.uid).seal(queue, this.#clock.wallMs())
+    const sealed = this.#of(record.uid).seal(new SnapshotSource(queue), this.#clock.wallMs())
     if (!sealed.isEmpty) this.#wanted.add(record.uid)
     return sealed
   }
@@ -60,9 +62,9 @@ export class NodeSnapshot {
     this.endSealing()
   }
 
-  readonly #left: WatchEndings = (queue, index, position, ending) => {
+  readonly #left: DepartureListener = (queue, index, position, ending, isDeadLettering) => {
     const snapshot = this.#isSealed ? this.#queues.get(queue.uid) : this.#of(queue.uid)
-    snapshot?.left(queue, index, position, ending)
+    snapshot?.left(queue, index, position, ending, isDeadLettering)
   }
 
   #of(uid: QueueUid): QueueSnapshot {

@@ -2,29 +2,29 @@
  * Writes the entries of a backup to a queue that this node leads. They bypass admission, because the queue has accepted
  * them once: deduplication or a length limit would lose them. `restore-notes.ts` has the invariants.
  */
+
 import {
   type Clock,
   HEAD_ARRIVED,
   headArrival,
   headFlags,
   headTtlMs,
-  type LogIndex,
   MessageRef,
   NO_TTL,
   writeArrival,
 } from '@warren/kernel'
 import { isBelowMinimum, QUEUE_TYPES, roleOf } from '@warren/model'
-import { type DeadEnding, MESSAGE_REDELIVERED, NORMAL_PRIORITY_MAX } from '@warren/queue'
+import { MESSAGE_REDELIVERED, NORMAL_PRIORITY_MAX } from '@warren/queue'
 import type { RetainedIndex } from '../mqtt/retained-index.ts'
 import { hasSessionOwner } from '../mqtt/session-notes.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
+import { type QueueSafety, RestoreSink } from '../queues/local/queue-views.ts'
 import { RESTORE_NOTE } from '../queues/notes/queue-notes.ts'
 import { parseProgress, progressText } from '../queues/notes/restore-notes.ts'
-import { returnsNote, returnsText } from '../queues/notes/return-notes.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import type { ExchangeTransactions } from '../transactions/exchange-transactions.ts'
 import { RESTORED_TARGETS_NOTE } from '../transactions/release-plan.ts'
-import type { EntryDetails, MessageEntry } from './message-entry.ts'
+import type { MessageEntry } from './message-entry.ts'
 import { RetainedMerge } from './retained-merge.ts'
 
 export interface RestoreTarget {
@@ -46,7 +46,7 @@ export interface QueueWrite {
 }
 
 interface RestoreDependencies {
-  readonly directory: QueueDirectory
+  readonly directory: QueueSafety & Pick<QueueDirectory, 'enqueueRestored'>
   readonly clock: Clock
   /** Defined for the queue of a transactional exchange. */
   readonly transactions: ExchangeTransactions | undefined
@@ -57,24 +57,25 @@ interface RestoreDependencies {
 const NO_ENTRY: MessageEntry = { record: undefined, isRedelivered: false, queueTtlMs: 0, details: {} }
 
 export class QueueRestore {
-  readonly #queue: LocalQueue
+  readonly #sink: RestoreSink
+  readonly #queue: RestoreSink['queue']
   readonly #key: string
   readonly #dependencies: RestoreDependencies
   readonly #merge: RetainedMerge | undefined
   readonly #message = new MessageRef()
 
   constructor(queue: LocalQueue, restoreId: string, dependencies: RestoreDependencies) {
-    this.#queue = queue
+    this.#sink = new RestoreSink(queue, dependencies.clock)
+    this.#queue = this.#sink.queue
     this.#key = RESTORE_NOTE + restoreId
     this.#dependencies = dependencies
     this.#merge = dependencies.retained && new RetainedMerge(dependencies.retained, restoreId)
   }
 
   get target(): RestoreTarget {
-    const { machine, storedBytes, notes } = this.#queue
-    const messages = machine.readyCount + machine.unackedCount + machine.delayed.size + machine.endings.table.size
+    const { storedBytes, notes } = this.#queue
     return {
-      messages,
+      messages: this.#sink.messageCount,
       bytes: storedBytes,
       isClaimed: notes.get(this.#key) !== undefined,
       merges: this.#merge !== undefined,
@@ -108,7 +109,7 @@ export class QueueRestore {
     if (isOutdated === undefined) return undefined
     const batch = missing.map((entry) => (entry.record !== undefined && isOutdated(entry.record) ? NO_ENTRY : entry))
     const outdated = batch.filter((entry) => entry === NO_ENTRY).length
-    const hold = queue.pump.notes.withholdRestoredBatch() // RESTORE-4
+    const hold = this.#sink.withholdBatch() // RESTORE-4
     try {
       this.#addBatch(done, batch)
       return (await this.#finishBatch()) ? { skipped, outdated } : undefined
@@ -159,10 +160,10 @@ export class QueueRestore {
     for (const { exchange, id, leftMs } of details.ids ?? []) {
       const untilMs = leftMs === null ? Number.POSITIVE_INFINITY : leftMs && wallMs + leftMs
       const isTransient = message?.isPersistent === false
-      queue.admission.restoreId(exchange, { id, index, untilMs, isTransient, isSure: message === undefined })
+      this.#sink.restoreId(exchange, { id, index, untilMs, isTransient, isSure: message === undefined })
     }
     if (message === undefined || transactions?.restore(message, index) === false) {
-      queue.machine.skipIndex()
+      this.#sink.skipIndex()
       return
     }
     if (transactions !== undefined && details.targets !== undefined) {
@@ -171,8 +172,9 @@ export class QueueRestore {
     if (message.priority > NORMAL_PRIORITY_MAX) queue.notePriorities()
     const isMarked = isRedelivered && !roleOf(queue.record.name).isInternal
     if (isMarked) queue.markNextRedelivered()
-    directory.enqueueRestored(queue.admission.waive(), message, isMarked ? MESSAGE_REDELIVERED : 0)
-    this.#restoreState(index, details)
+    directory.enqueueRestored(this.#sink.admit(), message, isMarked ? MESSAGE_REDELIVERED : 0)
+    if (details.annotations !== undefined) queue.annotate(index, Buffer.from(details.annotations, 'base64'))
+    this.#sink.restoreHistory(index, details)
   }
 
   /** Gives the message the TTL that it had left, as far as the queue's present TTL allows. */
@@ -190,31 +192,5 @@ export class QueueRestore {
     if (formerTtlMs < presentTtlMs) message.limitTo(formerTtlMs)
     if (QUEUE_TYPES[settings.type].isAlwaysDurable) message.persist()
     return message
-  }
-
-  #restoreState(index: LogIndex, { returns = 0, delay, ending, annotations }: EntryDetails): void {
-    const queue = this.#queue
-    const { machine } = queue
-    const { clock } = this.#dependencies
-    if (annotations !== undefined) queue.annotate(index, Buffer.from(annotations, 'base64'))
-    const delayMs = Math.min(delay?.ms ?? 0, machine.returns.longestMs)
-    if (returns > 0) {
-      machine.returns.recall(index, returns)
-      queue.note(returnsNote(index), returnsText(returns, delayMs && clock.wallMs() + delayMs, delay?.group ?? 0))
-    }
-    // Without a dead-letter target the message would be dropped, so it stays ready.
-    if (ending !== undefined && machine.endings.isDeadLettering) {
-      const reason = ending === 'unknown' ? this.#likelyEnding(index, returns) : ending
-      if (machine.stored.takeOut(index))
-        machine.endings.end(index, machine.stored.foundPosition, machine.stored.foundMeta, reason)
-      queue.pump.mark()
-    } else if (delayMs > 0) machine.restoreDelay(index, clock.nowMs() + delayMs, delay?.group ?? 0)
-  }
-
-  #likelyEnding(index: LogIndex, returns: number): DeadEnding {
-    const { machine } = this.#queue
-    if (returns > (machine.returns.max ?? returns)) return 'deliveryLimit'
-    const deadlineMs = machine.stored.peek(index)?.deadlineMs ?? Number.POSITIVE_INFINITY
-    return deadlineMs <= this.#dependencies.clock.nowMs() ? 'expired' : 'rejected'
   }
 }

@@ -2,6 +2,7 @@
  * The messages that one queue had when its snapshot was sealed. Nothing is copied: a message is read from the queue, or,
  * if it has left meanwhile, through a reference that keeps it in the message log until it has been read.
  */
+
 import { ByteWriter } from '@warren/codec'
 import {
   fail,
@@ -14,9 +15,9 @@ import {
   type Result,
 } from '@warren/kernel'
 import { isDelayQueue, isTransactionQueue, type Metadata } from '@warren/model'
-import { type DeadEnding, type Ending, isDeadEnding, MESSAGE_REDELIVERED } from '@warren/queue'
+import { type DeadEnding, type Ending, isDeadEnding } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { NotingQueue, SnapshotSource } from '../queues/local/queue-views.ts'
 import type { TtlEras } from '../queues/notes/ttl-eras.ts'
 import { RESTORED_TARGETS_NOTE } from '../transactions/release-plan.ts'
 import { type EntryDetails, writeEntry } from './message-entry.ts'
@@ -56,7 +57,7 @@ export interface QueuePage {
 }
 
 interface Sealed {
-  readonly queue: LocalQueue
+  readonly source: SnapshotSource
   readonly wallMs: number
   readonly notes: SnapshotNotes
   readonly eras: TtlEras
@@ -87,15 +88,16 @@ export class QueueSnapshot {
 
   /** A message has left the queue, and is about to be released. */
   left(
-    queue: Pick<LocalQueue, 'uid' | 'record' | 'notes' | 'machine'>,
+    queue: Pick<NotingQueue, 'uid' | 'record' | 'notes'>,
     index: LogIndex,
     at: Position,
     ending: Ending,
+    isDeadLettering: boolean,
   ): void {
     if (index <= this.#after || index > this.#last || ending === 'damaged' || this.#retained.has(index)) return
     if (this.#sealed === undefined) {
       // Before the seal, only a message that may have moved to another queue matters.
-      if (isDeadEnding(ending) && queue.machine.endings.isDeadLettering) this.#endings.set(index, ending)
+      if (isDeadEnding(ending) && isDeadLettering) this.#endings.set(index, ending)
       else if (ending !== 'acknowledged') return
     }
     if (isTransactionQueue(queue.record.name) && !this.#released.has(index)) this.#released.readPlans(queue, this.#last)
@@ -103,17 +105,17 @@ export class QueueSnapshot {
     this.#retained.set(index, at, 0)
   }
 
-  seal(queue: LocalQueue, wallMs: number): SealedQueue {
-    const { machine } = queue
-    const notes = new SnapshotNotes(queue, wallMs)
+  seal(source: SnapshotSource, wallMs: number): SealedQueue {
+    const { queue } = source
+    const notes = new SnapshotNotes(source, wallMs)
     const targets = new Map(queue.notes.startingWith(RESTORED_TARGETS_NOTE))
-    this.#sealed = { queue, wallMs, notes, eras: queue.ttlEras, targets }
+    this.#sealed = { source, wallMs, notes, eras: queue.ttlEras, targets }
     this.#last = queue.lastIndex
     // A queue that leaves this node deletes its notes before it releases its messages.
     if (isTransactionQueue(queue.record.name)) this.#released.readPlans(queue, this.#last)
-    let ready = machine.readyCount + machine.unackedCount + machine.delayed.size
+    let ready = source.liveCount
     let readyBytes = queue.storedBytes
-    const messages = ready + machine.endings.table.size + this.#retained.size
+    const messages = ready + source.deadLetterCount + this.#retained.size
     this.#retained.forEach((index, position) => {
       const ending = this.#endings.get(index)
       if (ending !== undefined) {
@@ -131,7 +133,8 @@ export class QueueSnapshot {
     const sealed = this.#sealed
     if (sealed === undefined || after < this.#after) return fail('its snapshot no longer has these messages')
     this.releaseUpTo(after)
-    const { queue, notes } = sealed
+    const { notes } = sealed
+    const { queue } = sealed.source
     if (isTransactionQueue(queue.record.name)) this.#released.readPlans(queue, this.#last)
     const indexes = this.#indexesAfter(sealed, after)
     this.#pass ??= this.#messageLog.paging.singlePass()
@@ -184,15 +187,15 @@ export class QueueSnapshot {
     return headBodyBytes(this.#messageLog.located.buffer, this.#messageLog.located.recordStart)
   }
 
-  #indexesAfter({ queue, notes }: Sealed, after: number): readonly LogIndex[] {
+  #indexesAfter({ source, notes }: Sealed, after: number): readonly LogIndex[] {
     const max = this.#entriesPerPage
-    const stored = queue.machine.stored.near(after + 1, false, max)
+    const stored = source.indexesFrom(after + 1, max)
     const others = [...this.#retained.near(after + 1, false, max), ...notes.idIndexes(after + 1, max)]
     const all = others.length === 0 ? stored : [...new Set([...stored, ...others])].sort((a, b) => a - b).slice(0, max)
     return all.filter((index) => index <= this.#last) as LogIndex[] // The queue has assigned them.
   }
 
-  #positionOf(queue: LocalQueue, index: LogIndex): Position | undefined {
+  #positionOf(queue: SnapshotSource['queue'], index: LogIndex): Position | undefined {
     return this.#retained.find(index) ? (this.#retained.takenPosition as Position) : queue.positionOf(index)
   }
 
@@ -211,16 +214,14 @@ export class QueueSnapshot {
   }
 
   #write(writer: ByteWriter, sealed: Sealed, index: LogIndex, at: Position, details: EntryDetails | undefined): void {
-    const { queue, wallMs, notes, eras } = sealed
-    const { stored } = queue.machine
-    const isRedelivered =
-      !stored.find(index) || (stored.foundMeta & MESSAGE_REDELIVERED) !== 0 || notes.wasDelivered(index)
+    const { source, wallMs, notes, eras } = sealed
+    const isRedelivered = !source.isUndelivered(index) || notes.wasDelivered(index)
     this.#messageLog.locate(at)
     const { buffer, recordStart, contentEnd } = this.#messageLog.located
     const message = this.#message
     message.read(buffer, recordStart, contentEnd)
     // A delayed message keeps its due time. Any other keeps its age, so that no TTL passes while it is in the backup.
-    if (!isDelayQueue(queue.record.name)) message.depart(wallMs)
+    if (!isDelayQueue(source.queue.record.name)) message.depart(wallMs)
     writeEntry(writer, message, isRedelivered, eras.ttlOf(index), details)
     message.dropSource()
     this.#pass?.visit(at)

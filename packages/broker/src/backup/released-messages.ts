@@ -2,11 +2,12 @@
  * Finds the messages in the snapshot of a transactional exchange that the snapshots of their targets have too. A target
  * remembers the sequences that it has received, and the exchange's plans give each message its sequence.
  */
+
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { FLOOR_NOTE, SEQUENCE_SCOPE } from '../queues/deduplication/committed-sequences.ts'
 import { idNotes, idOfNote } from '../queues/deduplication/remembered-ids.ts'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { NotingQueue } from '../queues/local/queue-views.ts'
 import { PLAN_NOTE, readPlan } from '../transactions/release-plan.ts'
 
 /** By sender: a target has every sequence below `floor`, and those in `above`. */
@@ -20,7 +21,7 @@ interface Release {
   readonly targets: readonly QueueUid[]
 }
 
-export function receivedSequences(queue: LocalQueue): ReceivedSequences {
+export function receivedSequences(queue: NotingQueue): ReceivedSequences {
   const floors = queue.notes.startingWith(FLOOR_NOTE)
   const scopes = floors.length === 0 ? undefined : idNotes(queue)
   return Object.fromEntries(
@@ -40,7 +41,7 @@ export class ReleasedMessages {
    * Remembers the queue's present plans for the messages up to `last`. A plan outlasts its messages (`Releaser`,
    * RELEASE-3).
    */
-  readPlans({ uid, notes }: Pick<LocalQueue, 'uid' | 'notes'>, last: number): void {
+  readPlans({ uid, notes }: Pick<NotingQueue, 'uid' | 'notes'>, last: number): void {
     for (const note of notes.startingWith(PLAN_NOTE)) {
       if (this.#plans.has(note[0])) continue
       this.#plans.add(note[0])

@@ -1,6 +1,7 @@
 /** What the notes of a queue say about its messages at one moment: requeues, annotations and deduplication ids. */
+
 import type { LogIndex } from '@warren/kernel'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { SnapshotSource } from '../queues/local/queue-views.ts'
 import { ANNOTATIONS_NOTE } from '../queues/notes/annotation-notes.ts'
 import { RETURNS_NOTE } from '../queues/notes/return-notes.ts'
 import type { EntryDetails } from './message-entry.ts'
@@ -13,7 +14,8 @@ export class SnapshotNotes {
   readonly #returned = new Set<number>()
 
   /** O(notes + waiting dead letters). */
-  constructor(queue: LocalQueue, wallMs: number) {
+  constructor(source: SnapshotSource, wallMs: number) {
+    const { queue } = source
     for (const [key, text] of queue.notes.startingWith(RETURNS_NOTE)) {
       const index = Number(key.slice(RETURNS_NOTE.length))
       const [returns = 0, untilMs = 0, group = 0] = text.split(' ').map(Number)
@@ -24,12 +26,10 @@ export class SnapshotNotes {
     for (const [key, text] of queue.notes.startingWith(ANNOTATIONS_NOTE)) {
       this.#of(Number(key.slice(ANNOTATIONS_NOTE.length))).annotations = text
     }
-    const { endings } = queue.machine
-    // The reason of a dead letter that is on its way is not known here. `QueueRestore` tells an expiry from a rejection.
-    for (const index of endings.table.sortedIndexes()) this.setEnding(index, 'unknown')
-    endings.forEachWaiting((index, ending) => this.setEnding(index, ending))
+    // The reason of a dead letter that is on its way is not known here. `RestoreSink` tells an expiry from a rejection.
+    source.forEachDeadLetter((index, ending) => this.setEnding(index, ending))
     const gone = new Set<number>()
-    for (const { exchange, id, index, untilMs } of queue.admission.standingIds()) {
+    for (const { exchange, id, index, untilMs } of source.standingIds()) {
       const leftMs = Number.isFinite(untilMs) ? Math.max(0, Math.ceil(untilMs - wallMs)) : null
       const details = this.#of(index)
       details.ids = [...(details.ids ?? []), { exchange, id, leftMs }]

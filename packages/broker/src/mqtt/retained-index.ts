@@ -6,13 +6,13 @@
  * RETAINED-2 A message is indexed, and its predecessor removed, only once it is safe. So no failover loses both.
  * RETAINED-3 A lookup follows `catchUp`, and so includes every message that was confirmed before.
  */
+
 import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
 import type { LogIndex, MessageRef, Timers } from '@warren/kernel'
 import { isBelowMinimum, NAME_BYTES_MAX, TopicTree } from '@warren/model'
 import { LRUCache } from 'lru-cache'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
-import type { QueueDirectory } from '../queues/queue-directory.ts'
+import type { QueueSafety, RetainedQueue } from '../queues/local/queue-views.ts'
 
 /** The wall time at which a retained message expires. The queue must not expire it itself, because of RETAINED-1. */
 export const EXPIRES_AT_HEADER = 'x-mqtt-expires-at'
@@ -39,10 +39,10 @@ export function longTopicBytes(topicLength: number): number {
 type CaughtUp = (isCurrent: boolean) => void
 
 export class RetainedIndex {
-  readonly queue: LocalQueue
+  readonly queue: RetainedQueue
   /** The sum of `longTopicBytes` for the indexed topics. */
   extraBytes = 0
-  readonly #directory: QueueDirectory
+  readonly #directory: QueueSafety
   readonly #timers: Timers
   readonly #content = new MqttContent()
   readonly #tree = new TopicTree<RetainedFacts>()
@@ -55,7 +55,7 @@ export class RetainedIndex {
   /** The callers that wait for the next round. Undefined while no round runs. */
   #waiting: CaughtUp[] | undefined = undefined
 
-  constructor(queue: LocalQueue, directory: QueueDirectory) {
+  constructor(queue: RetainedQueue, directory: QueueSafety & { readonly timers: Timers }) {
     this.queue = queue
     this.#directory = directory
     this.#timers = directory.timers

@@ -1,10 +1,11 @@
 /** Answers questions about the retained MQTT messages whose queue this node leads, and removes replaced and expired ones. */
+
 import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
 import type { Clock, Log, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { memoryRefusalText } from '../memory/memory-uses.ts'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
+import type { QueueSafety, RetainedQueue } from '../queues/local/queue-views.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { longTopicBytes, type RetainedFacts, RetainedIndex } from './retained-index.ts'
 
@@ -77,8 +78,8 @@ export class RetainedLeader {
   /** Returns the contents of the first indexes in base64; the empty text for a message that is gone. */
   readonly #parts: BatchedRequest<ReadQuestion, readonly string[]>
   readonly #dependencies: LeaderDependencies
-  readonly #directory: QueueDirectory
-  readonly #indexes = new WeakMap<LocalQueue, RetainedIndex>()
+  readonly #directory: QueueSafety & Pick<QueueDirectory, 'localQueue' | 'replicaSize' | 'account' | 'timers'>
+  readonly #indexes = new WeakMap<RetainedQueue, RetainedIndex>()
   #lookups: (() => void)[] = []
   #expiryCheckedAtMs = 0
   #chargedBytes = 0
@@ -154,7 +155,7 @@ export class RetainedLeader {
     if (known !== undefined) return known
     const index = new RetainedIndex(queue, this.#directory)
     this.#indexes.set(queue, index)
-    queue.admission.guard = (message) => this.#admits(index, message)
+    queue.guardAdmission((message) => this.#admits(index, message))
     return index
   }
 

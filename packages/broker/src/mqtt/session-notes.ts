@@ -9,10 +9,11 @@
  * SESSION-4 An outgoing packet id is recorded only for a message that the queue holds. The message is removed before
  * PUBREL is sent, so a recorded id needs a PUBLISH while its message is held, and a PUBREL afterwards.
  */
+
 import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
+import type { NotingQueue, QueueSafety } from '../queues/local/queue-views.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 
 /** The text is `generation sequence owner`. */
@@ -57,18 +58,18 @@ export function serveSessionNotes(dependencies: RequestDependencies, directory: 
 }
 
 /** Whether a client has connected to the session since its queue was declared. */
-export function hasSessionOwner(queue: LocalQueue): boolean {
+export function hasSessionOwner(queue: NotingQueue): boolean {
   return queue.notes.get(OWNER) !== undefined
 }
 
 /** The owner id of the connection that claimed the session last. */
-export function sessionOwner(queue: LocalQueue): string | undefined {
+export function sessionOwner(queue: NotingQueue): string | undefined {
   return queue.notes.get(OWNER)?.split(' ')[2]
 }
 
 function answer(
-  directory: QueueDirectory,
-  queue: LocalQueue,
+  directory: QueueSafety,
+  queue: NotingQueue,
   question: SessionQuestion,
   done: Answered<SessionAnswer>,
 ): void {
@@ -90,7 +91,7 @@ function answer(
 }
 
 /** Returns the index of a message that is missing. */
-function apply(queue: LocalQueue, change: SessionChange): number | undefined {
+function apply(queue: NotingQueue, change: SessionChange): number | undefined {
   if (change.kind === 'incoming') queue.note(INCOMING + change.packetId, change.text)
   else if (change.kind === 'completed') queue.note(OUTGOING + change.packetId, '')
   else if (change.kind === 'received') queue.remove(change.index as LogIndex)
@@ -99,7 +100,7 @@ function apply(queue: LocalQueue, change: SessionChange): number | undefined {
   return undefined
 }
 
-function stateOf(queue: LocalQueue): SessionState {
+function stateOf(queue: NotingQueue): SessionState {
   const byPacketId = (prefix: string): (readonly [number, string])[] =>
     queue.notes.startingWith(prefix).map(([key, text]) => [Number(key.slice(prefix.length)), text])
   const outgoing = byPacketId(OUTGOING)

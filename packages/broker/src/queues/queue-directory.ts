@@ -27,7 +27,7 @@ import type { TransactionJudge } from './local/admission.ts'
 import { LocalPublisher } from './local/local-publisher.ts'
 import type { AdmittedMessage, LocalQueue } from './local/local-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
-import type { WatchEndings } from './local/pump/machine-host.ts'
+import type { DepartureListener, WatchEndings } from './local/pump/machine-host.ts'
 import { MessageDispatcher, type QueueHandle } from './message-dispatcher.ts'
 import type { Replica } from './mirror/replica.ts'
 import { MirrorRegistry } from './mirror-registry.ts'
@@ -282,7 +282,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   /** Each is called for every message that leaves a queue of this node. */
-  get departureListeners(): WatchEndings[] {
+  get departureListeners(): DepartureListener[] {
     return this.#local.departureListeners
   }
 

@@ -116,7 +116,7 @@ export class ExchangeTransactions implements TransactionJudge {
 
   /** Publishes a decision as a client would. `done` receives whether it was confirmed. */
   decide(id: string, outcome: TransactionOutcome, done: (isConfirmed: boolean) => void): void {
-    const { queue, exchange, dependencies } = this.stored
+    const { target, exchange, dependencies } = this.stored
     const headers = [
       { name: TRANSACTION_ID, value: longstr(id) },
       { name: TRANSACTION_OUTCOME, value: longstr(outcome) },
@@ -126,7 +126,7 @@ export class ExchangeTransactions implements TransactionJudge {
     const message = new MessageRef()
     takeContent(message, content.buffer, 0, content.length)
     this.#isOwnDecision = true
-    dependencies.directory.dispatcher.publish([queue], 1, message, new SinglePublish(done), 0)
+    dependencies.directory.dispatcher.publish([target], 1, message, new SinglePublish(done), 0)
     this.#isOwnDecision = false
   }
 

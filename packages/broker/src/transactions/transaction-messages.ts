@@ -1,5 +1,5 @@
 /** Reads and routes the messages in the internal queue of a transactional exchange. */
-import { routingSource } from '../take-content.ts'
+
 import {
   contentRoutingKey,
   type FieldTable,
@@ -12,31 +12,36 @@ import { type ExchangeName, headHiddenKeys, type LogIndex, type QueueName } from
 import { isTransactionQueue, type QueueRecord, type TransactionOutcome, type TransactionSettings } from '@warren/model'
 import { keysOf } from '../dead-letters/dead-letter.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
+import type { QueueSafety, TransactionQueue } from '../queues/local/queue-views.ts'
+import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { routingSource } from '../take-content.ts'
 import { RESTORED_TARGETS_NOTE } from './release-plan.ts'
 
 export interface TransactionDependencies extends PublishingDependencies {
-  readonly directory: QueueDirectory
+  readonly directory: QueueSafety & Pick<QueueDirectory, 'localQueue' | 'localQueues' | 'get' | 'dispatcher'>
 }
 
 type StoredContent = Pick<PeekedMessage, 'source' | 'contentStart'>
 
 export class TransactionMessages {
-  readonly queue: LocalQueue
+  readonly queue: TransactionQueue
+  /** The same queue, as the target of a publish. */
+  readonly target: QueueHandle
   readonly exchange: ExchangeName
   readonly settings: TransactionSettings
   readonly dependencies: TransactionDependencies
   #isStopped = false
 
   constructor(
-    queue: LocalQueue,
+    queue: TransactionQueue & QueueHandle,
     exchange: ExchangeName,
     settings: TransactionSettings,
     dependencies: TransactionDependencies,
   ) {
     this.queue = queue
+    this.target = queue
     this.exchange = exchange
     this.settings = settings
     this.dependencies = dependencies

@@ -227,7 +227,7 @@ interface IdNote {
 }
 
 /** The notes of ids, by scope. */
-export function idNotes(queue: RememberingQueue): ReadonlyMap<string, readonly IdNote[]> {
+export function idNotes(queue: Pick<RememberingQueue, 'notes'>): ReadonlyMap<string, readonly IdNote[]> {
   const scopes = new Map<string, IdNote[]>()
   for (const [key, text] of queue.notes.startingWith(PREFIX)) {
     const [, slot, scope = ''] = key.split(' ')

@@ -171,6 +171,9 @@ export class LocalQueue implements QueueOperations {
   get readyCount(): number {
     return this.machine.readyCount
   }
+  get consumerCount(): number {
+    return this.machine.consumerCount
+  }
   /** The mean size of the ready messages. */
   estimateNextBytes(): number {
     return this.machine.readyBytes / Math.max(1, this.machine.readyCount)
@@ -258,6 +261,11 @@ export class LocalQueue implements QueueOperations {
   admit(message: MessageRef, isConfirmed: boolean): AdmittedMessage | NotAdmitted {
     if (message.priority > NORMAL_PRIORITY_MAX) this.notePriorities()
     return this.admission.ask(message, isConfirmed && this.mirrors?.awaitsFormerLeader !== true)
+  }
+
+  /** See `Admission.guard`. */
+  guardAdmission(guard: (message: MessageRef) => boolean): void {
+    this.admission.guard = guard
   }
 
   /** As `admit`, for all messages of a commit. */

@@ -22,7 +22,7 @@ import type { Replica } from '../mirror/replica.ts'
 import type { LengthLimiter, TransactionJudge } from './admission.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueDependencies } from './local-queue.ts'
-import type { WatchEndings } from './pump/machine-host.ts'
+import type { DepartureListener, WatchEndings } from './pump/machine-host.ts'
 import { QueueTimes, type TimedQueues } from './pump/queue-times.ts'
 import type { DeletionCause } from './queue-deletion.ts'
 import { conditionsOf, deletionResult } from './queue-deletion.ts'
@@ -80,7 +80,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly #queues = new Map<QueueUid, LocalQueue>()
   /** The queues that withhold the messages of this turn. */
   readonly #withholding = new Set<QueueUid>()
-  readonly departureListeners: WatchEndings[] = []
+  readonly departureListeners: DepartureListener[] = []
   readonly counts = new NodeCounts()
   #isStopped = false
 

@@ -21,14 +21,23 @@ export interface HostDependencies extends WaitDependencies {
   readonly turn: Turn
   readonly clock: Clock
   /** The running backups. They also learn of the messages that leave with a closed queue. */
-  readonly departureListeners: readonly WatchEndings[]
+  readonly departureListeners: readonly DepartureListener[]
   readonly watchEndings?: WatchEndings | undefined
   /** Undefined if spans are not exported. */
   readonly tracer?: Tracer | undefined
 }
 
-/** For backups and the simulator's checks: a message has left its queue for good. `position` is valid during the call. */
+/** For the simulator's checks: a message has left its queue for good. `position` is valid during the call. */
 export type WatchEndings = (queue: PumpedQueue, index: LogIndex, position: Position, ending: Ending) => void
+
+/** As `WatchEndings`, for backups. `isDeadLettering`: the queue has a dead-letter target. */
+export type DepartureListener = (
+  queue: Pick<PumpedQueue, 'uid' | 'record' | 'notes'>,
+  index: LogIndex,
+  position: Position,
+  ending: Ending,
+  isDeadLettering: boolean,
+) => void
 
 /**
  * Why the queue is closed on this node. `deleted`: pending dead letters are still published, unless the node fails.
@@ -130,7 +139,8 @@ export class MachineHost implements QueueHost<LocalRequest> {
   /** Hot. */
   gone(index: LogIndex, position: Position, logged: boolean, ending: Ending): void {
     const { counts, messageLog, watchEndings, departureListeners } = this.#dependencies
-    for (let i = 0; i < departureListeners.length; i += 1) departureListeners[i]?.(this.#queue, index, position, ending)
+    for (let i = 0; i < departureListeners.length; i += 1)
+      departureListeners[i]?.(this.#queue, index, position, ending, this.machine.endings.isDeadLettering)
     if (ending !== 'acknowledged') counts.ended(this.record.settings.type, ending, this.machine.endings.isDeadLettering)
     if (this.end === undefined || this.end === 'deleted') {
       this.traces?.ended(index, position, ending)
@@ -159,7 +169,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
   /** As `QueueMachine.takeReady`. A running backup must retain each message first, which takes O(n) in one turn. */
   takeReady(): MessageFeed {
     for (const listener of this.#dependencies.departureListeners) {
-      this.machine.stored.forEachMessage((index, position) => listener(this.#queue, index, position, 'deleted'))
+      this.machine.stored.forEachMessage((index, position) => listener(this.#queue, index, position, 'deleted', this.machine.endings.isDeadLettering))
     }
     return this.machine.takeReady()
   }

@@ -1,0 +1,144 @@
+/**
+ * The parts of a `LocalQueue` that MQTT, transactional exchanges and backups use. They do not see its machine, pump or
+ * admission, so a change to those concerns only this folder.
+ */
+import type { Clock, LogIndex } from '@warren/kernel'
+import { type DeadEnding, MESSAGE_REDELIVERED } from '@warren/queue'
+import type { ScopedId } from '../deduplication/deduplication.ts'
+import type { RememberedId } from '../deduplication/remembered-ids.ts'
+import type { Note, QueueNotes } from '../notes/queue-notes.ts'
+import { returnsNote, returnsText } from '../notes/return-notes.ts'
+import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
+import type { DeliveryHold } from './pump/delivery-notes.ts'
+
+/** A queue whose notes hold the state of its user, such as an MQTT session. */
+export interface NotingQueue extends Pick<LocalQueue, 'uid' | 'record' | 'isClosed' | 'note' | 'holds' | 'remove'> {
+  readonly notes: Pick<QueueNotes, 'get' | 'startingWith'>
+}
+
+/** The queue of a vhost's retained MQTT messages. */
+export type RetainedQueue = NotingQueue & Pick<LocalQueue, 'lastIndex' | 'readyCount' | 'peek'>
+
+/** The queue of a transactional exchange. */
+export type TransactionQueue = NotingQueue & Pick<LocalQueue, 'epoch' | 'closedWith' | 'peek' | 'positionOf'>
+
+/** The methods of `QueueDirectory` that wait until a queue is safe. The queue must be one that the directory returned. */
+export interface QueueSafety {
+  whenSafe(queue: NotingQueue, done: (isSafe: boolean) => void): void
+  noteSafely(queue: NotingQueue, note: Note, done: (isSafe: boolean) => void): void
+}
+
+/** Reads a queue for a backup. */
+export class SnapshotSource {
+  readonly queue: NotingQueue & Pick<LocalQueue, 'lastIndex' | 'storedBytes' | 'ttlEras' | 'positionOf'>
+  readonly #local: LocalQueue
+
+  constructor(queue: LocalQueue) {
+    this.queue = queue
+    this.#local = queue
+  }
+
+  /** The ready, unacknowledged and delayed messages. */
+  get liveCount(): number {
+    return liveCountOf(this.#local)
+  }
+
+  get deadLetterCount(): number {
+    return this.#local.machine.endings.table.size
+  }
+
+  /** Up to `max` indexes of stored messages, ascending from `from`. */
+  indexesFrom(from: number, max: number): readonly number[] {
+    return this.#local.machine.stored.near(from, false, max)
+  }
+
+  /** Whether the queue still has the message, and it is not marked as redelivered. */
+  isUndelivered(index: LogIndex): boolean {
+    const { stored } = this.#local.machine
+    return stored.find(index) && (stored.foundMeta & MESSAGE_REDELIVERED) === 0
+  }
+
+  /** Visits each pending dead letter as `unknown`, and again with its reason if it has not been published yet. */
+  forEachDeadLetter(take: (index: number, ending: DeadEnding | 'unknown') => void): void {
+    const { endings } = this.#local.machine
+    for (const index of endings.table.sortedIndexes()) take(index, 'unknown')
+    endings.forEachWaiting((index, ending) => take(index, ending))
+  }
+
+  standingIds(): Iterable<ScopedId> {
+    return this.#local.admission.standingIds()
+  }
+}
+
+/** What had happened to a message in its queue when it was backed up. */
+interface MessageHistory {
+  readonly returns?: number | undefined
+  readonly delay?: { readonly ms: number; readonly group: number } | undefined
+  readonly ending?: DeadEnding | 'unknown' | undefined
+}
+
+/** Writes the entries of a backup to a queue. */
+export class RestoreSink {
+  readonly queue: NotingQueue &
+    Pick<LocalQueue, 'nextIndex' | 'storedBytes' | 'renewLease' | 'notePriorities' | 'annotate' | 'markNextRedelivered'>
+  readonly #local: LocalQueue
+  readonly #clock: Clock
+
+  constructor(queue: LocalQueue, clock: Clock) {
+    this.queue = queue
+    this.#local = queue
+    this.#clock = clock
+  }
+
+  /** All messages, including pending dead letters. */
+  get messageCount(): number {
+    return liveCountOf(this.#local) + this.#local.machine.endings.table.size
+  }
+
+  withholdBatch(): DeliveryHold {
+    return this.#local.pump.notes.withholdRestoredBatch()
+  }
+
+  restoreId(exchange: string, id: RememberedId): void {
+    this.#local.admission.restoreId(exchange, id)
+  }
+
+  skipIndex(): void {
+    this.#local.machine.skipIndex()
+  }
+
+  /** For `QueueDirectory.enqueueRestored`. */
+  admit(): AdmittedMessage {
+    return this.#local.admission.waive()
+  }
+
+  /** Follows the enqueue of the message. */
+  restoreHistory(index: LogIndex, { returns = 0, delay, ending }: MessageHistory): void {
+    const queue = this.#local
+    const { machine } = queue
+    const clock = this.#clock
+    const delayMs = Math.min(delay?.ms ?? 0, machine.returns.longestMs)
+    if (returns > 0) {
+      machine.returns.recall(index, returns)
+      queue.note(returnsNote(index), returnsText(returns, delayMs && clock.wallMs() + delayMs, delay?.group ?? 0))
+    }
+    // Without a dead-letter target the message would be dropped, so it stays ready.
+    if (ending !== undefined && machine.endings.isDeadLettering) {
+      const reason = ending === 'unknown' ? this.#likelyEnding(index, returns) : ending
+      if (machine.stored.takeOut(index))
+        machine.endings.end(index, machine.stored.foundPosition, machine.stored.foundMeta, reason)
+      queue.pump.mark()
+    } else if (delayMs > 0) machine.restoreDelay(index, clock.nowMs() + delayMs, delay?.group ?? 0)
+  }
+
+  #likelyEnding(index: LogIndex, returns: number): DeadEnding {
+    const { machine } = this.#local
+    if (returns > (machine.returns.max ?? returns)) return 'deliveryLimit'
+    const deadlineMs = machine.stored.peek(index)?.deadlineMs ?? Number.POSITIVE_INFINITY
+    return deadlineMs <= this.#clock.nowMs() ? 'expired' : 'rejected'
+  }
+}
+
+function liveCountOf({ machine }: LocalQueue): number {
+  return machine.readyCount + machine.unackedCount + machine.delayed.size
+}
