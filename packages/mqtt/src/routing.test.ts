@@ -411,3 +411,27 @@ test.each(['a', 'b'])('the events of a connection end before those of its succes
   const events = (await watcher.all()).map(({ method }) => method.routingKey)
   expect(events).toEqual(['connection.created', 'connection.closed', 'connection.created'])
 })
+
+test('an exchange that hashes a property places a will like a publish with the same value', async () => {
+  const world = await open()
+  const flags = { durable: true, autoDelete: false, internal: false }
+  const byProperty = plainToTable({ 'hash-property': 'correlation_id' })
+  await commit(world, { kind: 'declareExchange', name: 'hash', type: 'x-consistent-hash', arguments: byProperty, ...flags })
+  const destination = { kind: 'exchange', name: 'hash' }
+  await commit(world, { kind: 'bind', source: 'amq.topic', destination, routingKey: '#', arguments: [] })
+  const names = ['q1', 'q2', 'q3']
+  for (const name of names) await bindQueue(world, name, 'hash', '1')
+  const { broker, metadata } = world.cluster.node('a')
+  const counts = () => names.map((name) => broker.directory.localQueue(metadata.metadata.queue('/', name).uid)?.readyCount ?? 0)
+  const properties = Array.from({ length: 12 }, (_, i) => ({ correlationData: Buffer.from(`device ${i}`) }))
+  const publisher = await world.connect()
+  for (const each of properties) await codeOf(publisher, 'status', { properties: each })
+  const published = counts()
+  expect(published.filter((count) => count > 0).length).toBeGreaterThan(1)
+  for (const each of properties) {
+    const device = await world.connect({ will: { topic: 'status', payload: 'offline', qos: 1, properties: each } })
+    await device.vanish()
+  }
+  await world.cluster.pass(2_000)
+  expect(counts()).toEqual(published.map((count) => 2 * count))
+})
