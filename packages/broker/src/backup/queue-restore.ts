@@ -19,11 +19,10 @@ import type { RetainedIndex } from '../mqtt/retained-index.ts'
 import { hasSessionOwner } from '../mqtt/session-notes.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import { type QueueSafety, RestoreSink } from '../queues/local/queue-views.ts'
-import { RESTORE_NOTE } from '../queues/notes/queue-notes.ts'
+import { NOTES } from '../queues/notes/note-kinds.ts'
 import { parseProgress, progressText } from '../queues/notes/restore-notes.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import type { ExchangeTransactions } from '../transactions/exchange-transactions.ts'
-import { RESTORED_TARGETS_NOTE } from '../transactions/release-plan.ts'
 import type { MessageEntry } from './message-entry.ts'
 import { RetainedMerge } from './retained-merge.ts'
 
@@ -67,7 +66,7 @@ export class QueueRestore {
   constructor(queue: LocalQueue, restoreId: string, dependencies: RestoreDependencies) {
     this.#sink = new RestoreSink(queue, dependencies.clock)
     this.#queue = this.#sink.queue
-    this.#key = RESTORE_NOTE + restoreId
+    this.#key = NOTES.restoreProgress + restoreId
     this.#dependencies = dependencies
     this.#merge = dependencies.retained && new RetainedMerge(dependencies.retained, restoreId)
   }
@@ -167,7 +166,7 @@ export class QueueRestore {
       return
     }
     if (transactions !== undefined && details.targets !== undefined) {
-      queue.note(RESTORED_TARGETS_NOTE + index, JSON.stringify(details.targets))
+      queue.note(NOTES.restoredTargets + index, JSON.stringify(details.targets))
     }
     if (message.priority > NORMAL_PRIORITY_MAX) queue.notePriorities()
     const isMarked = isRedelivered && !roleOf(queue.record.name).isInternal

@@ -18,8 +18,8 @@ import { isDelayQueue, isTransactionQueue, type Metadata } from '@warren/model'
 import { type DeadEnding, type Ending, isDeadEnding } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { NotingQueue, SnapshotSource } from '../queues/local/queue-views.ts'
+import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { TtlEras } from '../queues/notes/ttl-eras.ts'
-import { RESTORED_TARGETS_NOTE } from '../transactions/release-plan.ts'
 import { type EntryDetails, writeEntry } from './message-entry.ts'
 import {
   type ReceivedByTargets,
@@ -108,7 +108,7 @@ export class QueueSnapshot {
   seal(source: SnapshotSource, wallMs: number): SealedQueue {
     const { queue } = source
     const notes = new SnapshotNotes(source, wallMs)
-    const targets = new Map(queue.notes.startingWith(RESTORED_TARGETS_NOTE))
+    const targets = new Map(queue.notes.startingWith(NOTES.restoredTargets))
     this.#sealed = { source, wallMs, notes, eras: queue.ttlEras, targets }
     this.#last = queue.lastIndex
     // A queue that leaves this node deletes its notes before it releases its messages.
@@ -206,7 +206,7 @@ export class QueueSnapshot {
     metadata: Metadata,
   ): EntryDetails | undefined {
     const details = sealed.notes.detailsOf(index)
-    const fixed = sealed.targets.size === 0 ? undefined : sealed.targets.get(RESTORED_TARGETS_NOTE + index)
+    const fixed = sealed.targets.size === 0 ? undefined : sealed.targets.get(NOTES.restoredTargets + index)
     // The restore has written the note.
     const targets =
       this.#released.missingTargets(index, received, metadata) ?? (fixed && (JSON.parse(fixed) as string[]))

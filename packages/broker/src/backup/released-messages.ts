@@ -5,10 +5,11 @@
 
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import { FLOOR_NOTE, SEQUENCE_SCOPE } from '../queues/deduplication/committed-sequences.ts'
+import { SEQUENCE_SCOPE } from '../queues/deduplication/committed-sequences.ts'
 import { idNotes, idOfNote } from '../queues/deduplication/remembered-ids.ts'
 import type { NotingQueue } from '../queues/local/queue-views.ts'
-import { PLAN_NOTE, readPlan } from '../transactions/release-plan.ts'
+import { NOTES } from '../queues/notes/note-kinds.ts'
+import { readPlan } from '../transactions/release-plan.ts'
 
 /** By sender: a target has every sequence below `floor`, and those in `above`. */
 export type ReceivedSequences = Readonly<Record<string, { readonly floor: number; readonly above: readonly number[] }>>
@@ -22,12 +23,14 @@ interface Release {
 }
 
 export function receivedSequences(queue: NotingQueue): ReceivedSequences {
-  const floors = queue.notes.startingWith(FLOOR_NOTE)
+  const floors = queue.notes.startingWith(NOTES.floor)
   const scopes = floors.length === 0 ? undefined : idNotes(queue)
   return Object.fromEntries(
     floors.map(([key, floor]) => {
-      const sender = key.slice(FLOOR_NOTE.length)
-      const above = (scopes?.get(SEQUENCE_SCOPE + sender) ?? []).map(({ text }) => Number(idOfNote(['id ', text])?.id))
+      const sender = key.slice(NOTES.floor.length)
+      const above = (scopes?.get(SEQUENCE_SCOPE + sender) ?? []).map(({ text }) =>
+        Number(idOfNote([NOTES.id, text])?.id),
+      )
       return [sender, { floor: Number(floor), above }]
     }),
   )
@@ -42,7 +45,7 @@ export class ReleasedMessages {
    * RELEASE-3).
    */
   readPlans({ uid, notes }: Pick<NotingQueue, 'uid' | 'notes'>, last: number): void {
-    for (const note of notes.startingWith(PLAN_NOTE)) {
+    for (const note of notes.startingWith(NOTES.releasePlan)) {
       if (this.#plans.has(note[0])) continue
       this.#plans.add(note[0])
       const { first, lineage, entries } = readPlan(note)

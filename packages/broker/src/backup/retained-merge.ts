@@ -5,12 +5,11 @@
  * A backup can have several messages of one topic, because a replaced message is removed a moment later. They must
  * replace each other in the same order, so notes record the indexes that the restore has written.
  */
+
 import { MqttContent } from '@warren/codec'
 import { contentStartOf } from '@warren/kernel'
 import type { RetainedIndex } from '../mqtt/retained-index.ts'
-
-/** The id of the restore and the first index of a run follow in the key. The text is the index after the run. */
-const WRITTEN_NOTE = 'restored '
+import { NOTES } from '../queues/notes/note-kinds.ts'
 
 export class RetainedMerge {
   readonly #index: RetainedIndex
@@ -19,7 +18,7 @@ export class RetainedMerge {
 
   constructor(index: RetainedIndex, restoreId: string) {
     this.#index = index
-    this.#prefix = `${WRITTEN_NOTE}${restoreId} `
+    this.#prefix = `${NOTES.restoredRun}${restoreId} `
   }
 
   /** Resolves to false if the queue cannot be indexed now. */

@@ -2,8 +2,7 @@
 
 import type { LogIndex } from '@warren/kernel'
 import type { SnapshotSource } from '../queues/local/queue-views.ts'
-import { ANNOTATIONS_NOTE } from '../queues/notes/annotation-notes.ts'
-import { RETURNS_NOTE } from '../queues/notes/return-notes.ts'
+import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { EntryDetails } from './message-entry.ts'
 
 export class SnapshotNotes {
@@ -16,15 +15,15 @@ export class SnapshotNotes {
   /** O(notes + waiting dead letters). */
   constructor(source: SnapshotSource, wallMs: number) {
     const { queue } = source
-    for (const [key, text] of queue.notes.startingWith(RETURNS_NOTE)) {
-      const index = Number(key.slice(RETURNS_NOTE.length))
+    for (const [key, text] of queue.notes.startingWith(NOTES.returns)) {
+      const index = Number(key.slice(NOTES.returns.length))
       const [returns = 0, untilMs = 0, group = 0] = text.split(' ').map(Number)
       this.#returned.add(index)
       if (returns > 0) this.#of(index).returns = returns
       if (untilMs > wallMs) this.#of(index).delay = { ms: Math.ceil(untilMs - wallMs), group }
     }
-    for (const [key, text] of queue.notes.startingWith(ANNOTATIONS_NOTE)) {
-      this.#of(Number(key.slice(ANNOTATIONS_NOTE.length))).annotations = text
+    for (const [key, text] of queue.notes.startingWith(NOTES.annotations)) {
+      this.#of(Number(key.slice(NOTES.annotations.length))).annotations = text
     }
     // The reason of a dead letter that is on its way is not known here. `RestoreSink` tells an expiry from a rejection.
     source.forEachDeadLetter((index, ending) => this.setEnding(index, ending))

@@ -12,15 +12,14 @@ import { MESSAGE_REDELIVERED } from '@warren/queue'
 import { Admission, type Demand } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
-import { CHUNK_NOTE, COMMIT_NOTE, type CommitHead, commitHeads } from '../queues/notes/commit-notes.ts'
+import { type CommitHead, commitHeads } from '../queues/notes/commit-notes.ts'
+import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { addDemand, type Obstacle } from './commit.ts'
 import { type Part, withBuffer } from './commit-protocol.ts'
 
 /** Far below the size at which a log entry needs a block of its own. */
 const CHUNK_CHARACTERS = 512 * 1024
-/** Mirrors sync everything that precedes it. It stays, so that they also sync the notes of each new replication session. */
-const BARRIER_NOTE = 'transaction barrier'
 
 /** Calls `done` once the queue's notes, settlements and messages are safe, which proves that this node still leads it. */
 export function whenStored(directory: QueueDirectory, queue: LocalQueue, done: (isSafe: boolean) => void): void {
@@ -28,7 +27,7 @@ export function whenStored(directory: QueueDirectory, queue: LocalQueue, done: (
     done(false)
     return
   }
-  if (queue.mirrors !== undefined) queue.note(BARRIER_NOTE, '1', queue.machine.skipIndex())
+  if (queue.mirrors !== undefined) queue.note(NOTES.commitBarrier, '1', queue.machine.skipIndex())
   directory.whenSafe(queue, done)
 }
 
@@ -89,7 +88,7 @@ export class PreparedPart {
 
   /** The parts that earlier leaders have left. Call it before the queue delivers anything. */
   static recall(directory: QueueDirectory, queue: LocalQueue): readonly PreparedPart[] {
-    const orphans = new Set(queue.notes.startingWith(CHUNK_NOTE).map(([key]) => key))
+    const orphans = new Set(queue.notes.startingWith(NOTES.commitChunk).map(([key]) => key))
     const parts = commitHeads(queue.notes).map(([id, head]) => {
       const keys = chunkKeys(id, head)
       // A replica can crash between the deletion of a chunk and that of its head. The part had ended then.
@@ -122,7 +121,7 @@ export class PreparedPart {
 
   update(change: Partial<CommitHead>): void {
     this.#head = { ...this.#head, ...change }
-    if (!this.queue.isClosed) this.queue.note(COMMIT_NOTE + this.id, JSON.stringify(this.#head))
+    if (!this.queue.isClosed) this.queue.note(NOTES.commitHead + this.id, JSON.stringify(this.#head))
   }
 
   /** Call only once the decision is safe. `done` receives false if the caller must try again. */
@@ -143,7 +142,7 @@ export class PreparedPart {
   /** Deletes the notes. A part that was not applied is aborted. */
   delete(): void {
     if (!this.queue.isClosed) {
-      this.queue.note(COMMIT_NOTE + this.id, '')
+      this.queue.note(NOTES.commitHead + this.id, '')
       for (const key of chunkKeys(this.id, this.#head)) this.queue.note(key, '')
     }
     this.release()
@@ -226,7 +225,7 @@ export class PreparedPart {
 }
 
 function chunkKeys(id: string, { chunks }: CommitHead): readonly string[] {
-  return Array.from({ length: chunks }, (_, place) => `${CHUNK_NOTE}${id} ${place}`)
+  return Array.from({ length: chunks }, (_, place) => `${NOTES.commitChunk}${id} ${place}`)
 }
 
 /** A client can receive a message twice, and settle both deliveries. */

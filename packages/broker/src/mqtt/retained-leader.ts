@@ -6,6 +6,7 @@ import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { memoryRefusalText } from '../memory/memory-uses.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueSafety, RetainedQueue } from '../queues/local/queue-views.ts'
+import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { longTopicBytes, type RetainedFacts, RetainedIndex } from './retained-index.ts'
 
@@ -25,8 +26,6 @@ const LOOKUP_SLICE_MS = 5
 const TOPIC_BYTES = 1_280
 const EXPIRY_CHECK_MS = 60_000
 const REFUSAL_LOG_MS = 60_000
-/** A note whose only purpose is to make earlier removals safe. */
-const DELETED_NOTE = 'mqtt deleted'
 
 interface MatchQuestion {
   readonly uid: QueueUid
@@ -237,7 +236,7 @@ export class RetainedLeader {
       return
     }
     for (const facts of found) index.remove(facts)
-    this.#directory.noteSafely(index.queue, [DELETED_NOTE, '1'], (isSafe) =>
+    this.#directory.noteSafely(index.queue, [NOTES.mqttDeleted, '1'], (isSafe) =>
       done(isSafe ? { total: found.length, messages: [] } : undefined),
     )
   }

@@ -14,14 +14,8 @@ import { type Answered, BatchedRequest, type RequestDependencies } from '@warren
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
 import type { NotingQueue, QueueSafety } from '../queues/local/queue-views.ts'
+import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
-
-/** The text is `generation sequence owner`. */
-const OWNER = 'mqtt owner'
-/** The packet id follows in the key. The text is the deduplication id of the client's message. */
-const INCOMING = 'mqtt in '
-/** The packet id follows in the key. The text is the message's index, or 0 if the message is not from this queue. */
-const OUTGOING = 'mqtt out '
 
 export type SessionChange =
   /** An empty text forgets the packet id. */
@@ -59,12 +53,12 @@ export function serveSessionNotes(dependencies: RequestDependencies, directory: 
 
 /** Whether a client has connected to the session since its queue was declared. */
 export function hasSessionOwner(queue: NotingQueue): boolean {
-  return queue.notes.get(OWNER) !== undefined
+  return queue.notes.get(NOTES.mqttOwner) !== undefined
 }
 
 /** The owner id of the connection that claimed the session last. */
 export function sessionOwner(queue: NotingQueue): string | undefined {
-  return queue.notes.get(OWNER)?.split(' ')[2]
+  return queue.notes.get(NOTES.mqttOwner)?.split(' ')[2]
 }
 
 function answer(
@@ -73,10 +67,12 @@ function answer(
   question: SessionQuestion,
   done: Answered<SessionAnswer>,
 ): void {
-  const [generationText = 0, sequenceText = 0, owner] = queue.notes.get(OWNER)?.split(' ') ?? []
+  const [generationText = 0, sequenceText = 0, owner] = queue.notes.get(NOTES.mqttOwner)?.split(' ') ?? []
   const [generation, sequence] = [Number(generationText), Number(sequenceText)]
   const record = (text: string, result: SessionAnswer): void =>
-    directory.noteSafely(queue, [OWNER, `${text} ${question.owner}`], (isSafe) => done(isSafe ? result : undefined)) // SESSION-3
+    directory.noteSafely(queue, [NOTES.mqttOwner, `${text} ${question.owner}`], (isSafe) =>
+      done(isSafe ? result : undefined),
+    ) // SESSION-3
   const isOwner = owner === question.owner
   if (!isOwner && (question.kind === 'write' || question.generation !== generation)) {
     done({ kind: 'otherOwner', generation }) // SESSION-1
@@ -92,20 +88,20 @@ function answer(
 
 /** Returns the index of a message that is missing. */
 function apply(queue: NotingQueue, change: SessionChange): number | undefined {
-  if (change.kind === 'incoming') queue.note(INCOMING + change.packetId, change.text)
-  else if (change.kind === 'completed') queue.note(OUTGOING + change.packetId, '')
+  if (change.kind === 'incoming') queue.note(NOTES.mqttIncoming + change.packetId, change.text)
+  else if (change.kind === 'completed') queue.note(NOTES.mqttOutgoing + change.packetId, '')
   else if (change.kind === 'received') queue.remove(change.index as LogIndex)
   else if (change.index !== 0 && !queue.holds(change.index as LogIndex)) return change.index
-  else queue.note(OUTGOING + change.packetId, String(change.index))
+  else queue.note(NOTES.mqttOutgoing + change.packetId, String(change.index))
   return undefined
 }
 
 function stateOf(queue: NotingQueue): SessionState {
   const byPacketId = (prefix: string): (readonly [number, string])[] =>
     queue.notes.startingWith(prefix).map(([key, text]) => [Number(key.slice(prefix.length)), text])
-  const outgoing = byPacketId(OUTGOING)
+  const outgoing = byPacketId(NOTES.mqttOutgoing)
     .map(([packetId, text]) => [packetId, Number(text) as LogIndex] as const)
     .sort(([, one], [, other]) => one - other)
     .map(([packetId, index]) => [packetId, index !== 0 && queue.holds(index) ? index : 0] as const)
-  return { incoming: byPacketId(INCOMING), outgoing }
+  return { incoming: byPacketId(NOTES.mqttIncoming), outgoing }
 }

@@ -31,7 +31,7 @@ import type { DepartureListener, WatchEndings } from './local/pump/machine-host.
 import { MessageDispatcher, type QueueHandle } from './message-dispatcher.ts'
 import type { Replica } from './mirror/replica.ts'
 import { MirrorRegistry } from './mirror-registry.ts'
-import type { Note } from './notes/queue-notes.ts'
+import type { Note } from './notes/note-kinds.ts'
 import { OwnLeadership } from './own-leadership.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
 import type { CommitService, ServedQueues } from './peers/server/peer-server.ts'

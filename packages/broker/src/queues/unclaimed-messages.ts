@@ -6,6 +6,7 @@
  * that this node is in sync. The leader must also be connected: during a partition, a restarted node on either side can
  * be told that a node on the other side leads.
  */
+
 import type { MetadataAccess } from '@warren/cluster'
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
@@ -13,7 +14,7 @@ import { IndexRuns, readProducerNote } from '@warren/queue'
 import type { MessageLog, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import type { Turn } from '../turn.ts'
 import { recoveredFeed, releaseInSlices } from './mirror/recover-messages.ts'
-import { DELIVERED_NOTE } from './notes/queue-notes.ts'
+import { NOTES } from './notes/note-kinds.ts'
 
 export class UnclaimedMessages {
   readonly #messageLog: MessageLog
@@ -41,8 +42,8 @@ export class UnclaimedMessages {
   #dropWatermarks(): void {
     for (const [uid, recovered] of this.#queues) {
       const notes = new Map(recovered.notes)
-      if (!notes.delete(DELIVERED_NOTE)) continue
-      this.#forget(uid, DELIVERED_NOTE)
+      if (!notes.delete(NOTES.delivered)) continue
+      this.#forget(uid, NOTES.delivered)
       this.#queues.set(uid, { ...recovered, notes })
     }
     this.#messageLog.lag.mark(this.#messageLog.appendedSequence)

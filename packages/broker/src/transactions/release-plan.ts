@@ -1,13 +1,8 @@
 /** A plan fixes the targets and the sequences of some decided messages. It is stored as a note of the internal queue. */
+
 import type { LogIndex, QueueUid } from '@warren/kernel'
-import type { Note } from '../queues/notes/queue-notes.ts'
+import { NOTES, type Note } from '../queues/notes/note-kinds.ts'
 import type { DecidedMessage } from './transaction-table.ts'
-
-/** The plan's first sequence and its lineage follow in the key. */
-export const PLAN_NOTE = 'transaction plan '
-
-/** A message's index follows in the key. The text lists the queues that lacked the message when it was backed up. */
-export const RESTORED_TARGETS_NOTE = 'transaction targets '
 
 export interface PlannedMessage extends DecidedMessage {
   readonly plan: ReleasePlan
@@ -34,7 +29,7 @@ export class ReleasePlan {
   }
 
   get key(): string {
-    return `${PLAN_NOTE}${this.first} ${this.lineage}`
+    return `${NOTES.releasePlan}${this.first} ${this.lineage}`
   }
 
   /** Only for a plan whose sequences have no gaps. */
@@ -60,7 +55,7 @@ export function readPlan([key, text]: Note): {
   readonly lineage: number
   readonly entries: readonly (readonly [LogIndex, ...QueueUid[]])[]
 } {
-  const [first = 0, lineage = 0] = key.slice(PLAN_NOTE.length).split(' ').map(Number)
+  const [first = 0, lineage = 0] = key.slice(NOTES.releasePlan.length).split(' ').map(Number)
   return { first, lineage, entries: JSON.parse(text) as [LogIndex, ...QueueUid[]][] } // As `ReleasePlan.text` wrote it.
 }
 

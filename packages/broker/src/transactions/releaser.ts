@@ -9,16 +9,16 @@
  * RELEASE-4 Sequences ascend across leaders. The two sides of a partition count independently, so a target compares
  * only the sequences of one lineage.
  */
+
 import { EPOCH_INDEXES, type QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
-import { PLAN_NOTE, type PlannedMessage, ReleasePlan, restorePlan } from './release-plan.ts'
+import { NOTES } from '../queues/notes/note-kinds.ts'
+import { type PlannedMessage, ReleasePlan, restorePlan } from './release-plan.ts'
 import { ReleaseWriter, TargetFeed } from './target-feed.ts'
 import type { TransactionMessages } from './transaction-messages.ts'
 import type { DecidedMessage, Decision, TransactionTable } from './transaction-table.ts'
 
-/** The next sequence. Each round writes this note, and waits until it is safe. */
-const SEQUENCE_NOTE = 'transaction sequence'
 /** A round takes about ten milliseconds, and its plan about 100 KB. */
 const ROUND_MESSAGES_MAX = 4_096
 const ROUND_TARGETS_MAX = 8_192
@@ -69,7 +69,7 @@ export class Releaser {
   resume(): void {
     const { queue } = this.#stored
     const decided = new Map(this.#table.decided.map((message) => [message.index, message]))
-    for (const note of queue.notes.startingWith(PLAN_NOTE)) {
+    for (const note of queue.notes.startingWith(NOTES.releasePlan)) {
       const { plan, text } = restorePlan(note, decided, (index) => queue.holds(index))
       if (text !== note[1]) queue.note(plan.key, text)
       this.#planned += plan.left
@@ -130,7 +130,7 @@ export class Releaser {
   /** `routes` has the targets of the first messages; undefined for one that is to be discarded. */
   #plan(messages: readonly DecidedMessage[], routes: readonly (readonly QueueUid[] | undefined)[]): void {
     const { queue, dependencies } = this.#stored
-    const first = Math.max(Number(queue.notes.get(SEQUENCE_NOTE) ?? 1), queue.epoch * EPOCH_INDEXES) // RELEASE-4
+    const first = Math.max(Number(queue.notes.get(NOTES.releaseSequence) ?? 1), queue.epoch * EPOCH_INDEXES) // RELEASE-4
     const plan = new ReleasePlan(first, dependencies.metadata.metadata.lineage)
     this.#table.decided.splice(0, routes.length)
     for (const [at, targets] of routes.entries()) {
@@ -145,7 +145,7 @@ export class Releaser {
       this.#planned += plan.left
     }
     const [finished, removed] = [this.#finished.splice(0), this.#removed.splice(0)]
-    dependencies.directory.noteSafely(queue, [SEQUENCE_NOTE, String(first + plan.left)], (isSafe) =>
+    dependencies.directory.noteSafely(queue, [NOTES.releaseSequence, String(first + plan.left)], (isSafe) =>
       this.#stored.later(() => this.#endRound(isSafe, finished, removed)),
     )
   }

@@ -15,9 +15,9 @@ import type { PublishingDependencies } from '../publishing/internal-publisher.ts
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueSafety, TransactionQueue } from '../queues/local/queue-views.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { routingSource } from '../take-content.ts'
-import { RESTORED_TARGETS_NOTE } from './release-plan.ts'
 
 export interface TransactionDependencies extends PublishingDependencies {
   readonly directory: QueueSafety & Pick<QueueDirectory, 'localQueue' | 'localQueues' | 'get' | 'dispatcher'>
@@ -123,12 +123,12 @@ export class TransactionMessages {
   /** Removes a message whose targets all have it. */
   remove(index: LogIndex): void {
     this.queue.remove(index)
-    if (this.#restoredTargets(index) !== undefined) this.queue.note(RESTORED_TARGETS_NOTE + index, '')
+    if (this.#restoredTargets(index) !== undefined) this.queue.note(NOTES.restoredTargets + index, '')
   }
 
   /** For a restored message that some of its targets had received when it was backed up: the other targets. */
   #restoredTargets(index: LogIndex): readonly QueueRecord[] | undefined {
-    const text = this.queue.notes.get(RESTORED_TARGETS_NOTE + index)
+    const text = this.queue.notes.get(NOTES.restoredTargets + index)
     if (text === undefined) return undefined
     const names = JSON.parse(text) as QueueName[] // The restore has written the note.
     return names.flatMap((name) => this.dependencies.metadata.metadata.queue(this.queue.record.vhost, name) ?? [])

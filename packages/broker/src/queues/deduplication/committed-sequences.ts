@@ -4,8 +4,10 @@
  * sequences above it as deduplication ids, which are as durable as their messages. So its memory is one batch for each
  * exchange, however long a repetition is delayed.
  */
+
 import { type FieldEntry, longstr, readContentHeader } from '@warren/codec'
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
+import { NOTES } from '../notes/note-kinds.ts'
 import {
   FOR_EVER,
   idNotes,
@@ -19,7 +21,6 @@ import {
 export const SEQUENCE_HEADER = 'x-transaction-sequence'
 /** The source follows in the scope of the ids, and in the key of the floor. */
 export const SEQUENCE_SCOPE = 'transactions-'
-export const FLOOR_NOTE = 'floor '
 
 /** `source` is the uid of the exchange's internal queue, a dot, and a lineage. */
 export function sequenceHeader(source: string, sequence: number, floor: number): FieldEntry {
@@ -50,16 +51,16 @@ export class CommittedSequences {
 
   /** Restores the sequences when the queue is opened. Undefined if there are none. */
   static recall(queue: SequencedQueue, known: KnownQueues, before: OpenedState): CommittedSequences | undefined {
-    const floors = queue.notes.startingWith(FLOOR_NOTE)
+    const floors = queue.notes.startingWith(NOTES.floor)
     if (floors.length === 0) return undefined
     const sequences = new CommittedSequences(queue, known)
     const scopes = idNotes(queue)
     for (const [key, floor] of floors) {
-      const name = key.slice(FLOOR_NOTE.length)
+      const name = key.slice(NOTES.floor.length)
       const source = sequences.#add(name, Number(floor))
       const notes = scopes.get(SEQUENCE_SCOPE + name) ?? []
       source.ids.recall(notes, before)
-      for (const { text } of notes) source.highest = Math.max(source.highest, Number(idOfNote(['id ', text])?.id))
+      for (const { text } of notes) source.highest = Math.max(source.highest, Number(idOfNote([NOTES.id, text])?.id))
     }
     return sequences
   }
@@ -73,7 +74,7 @@ export class CommittedSequences {
     const source = this.#sources.get(name) ?? this.#addNew(name)
     if (Number(floor) > source.floor) {
       source.floor = Number(floor)
-      this.#queue.note(FLOOR_NOTE + name, floor)
+      this.#queue.note(NOTES.floor + name, floor)
       if (source.highest < source.floor) source.ids.recycle()
     }
     this.#source = source
@@ -94,7 +95,7 @@ export class CommittedSequences {
     for (const [known, { ids }] of this.#sources) {
       if (!this.#known.isDeleted(Number.parseInt(known, 10) as QueueUid)) continue
       ids.clear()
-      this.#queue.note(FLOOR_NOTE + known, '')
+      this.#queue.note(NOTES.floor + known, '')
       this.#sources.delete(known)
     }
     return this.#add(name, 0)

@@ -13,12 +13,11 @@
  * DEDUP-4 After a purge, an older id counts only while its message is still in the queue. One note records the purged
  * index.
  */
+
 import { type Log, type LogIndex, NumberRing } from '@warren/kernel'
 import type { Account } from '../../memory/account.ts'
-import { type Note, ID_NOTE as PREFIX } from '../notes/queue-notes.ts'
+import { NOTES, type Note } from '../notes/note-kinds.ts'
 
-/** The key of the note for DEDUP-4. */
-const VOID = 'ids-void'
 /** Each id takes about 400 bytes of memory, plus twice its length. */
 const IDS_MAX = 1_000_000
 /** The expiry time of an id that is remembered until the limit evicts it. */
@@ -88,7 +87,7 @@ export class RememberedIds {
    */
   recall(notes: readonly IdNote[], { lastIndex, isRestart }: OpenedState): void {
     const slots = new Set<number>()
-    this.#voidTo = this.#isWhileStored ? Number(this.#queue.notes.get(VOID) ?? 0) : 0
+    this.#voidTo = this.#isWhileStored ? Number(this.#queue.notes.get(NOTES.idsVoid) ?? 0) : 0
     for (const { slot, text } of notes.toSorted(
       (one, other) => parseIdNote(one.text).index - parseIdNote(other.text).index,
     )) {
@@ -131,7 +130,7 @@ export class RememberedIds {
     if (this.#order.size === 0) return
     this.#voidTo = index
     this.#voidCount = this.#order.size
-    this.#queue.note(VOID, String(index))
+    this.#queue.note(NOTES.idsVoid, String(index))
   }
 
   /**
@@ -162,7 +161,7 @@ export class RememberedIds {
 
   clear(): void {
     this.#deleteRecycled()
-    if (this.#voidTo > 0) this.#queue.note(VOID, '')
+    if (this.#voidTo > 0) this.#queue.note(NOTES.idsVoid, '')
     this.#voidTo = 0
     this.#voidCount = 0
     while (this.#order.size > 0) this.#queue.note(this.#key(this.#order.shift()), '')
@@ -215,7 +214,7 @@ export class RememberedIds {
   }
 
   #key(slot: number): string {
-    const key = this.#keys[slot] ?? `${PREFIX}${slot} ${this.#scope}`
+    const key = this.#keys[slot] ?? `${NOTES.id}${slot} ${this.#scope}`
     if (slot === this.#keys.length && slot < CACHED_KEYS_MAX) this.#keys.push(key)
     return key
   }
@@ -229,7 +228,7 @@ interface IdNote {
 /** The notes of ids, by scope. */
 export function idNotes(queue: Pick<RememberingQueue, 'notes'>): ReadonlyMap<string, readonly IdNote[]> {
   const scopes = new Map<string, IdNote[]>()
-  for (const [key, text] of queue.notes.startingWith(PREFIX)) {
+  for (const [key, text] of queue.notes.startingWith(NOTES.id)) {
     const [, slot, scope = ''] = key.split(' ')
     const notes = scopes.get(scope)
     const note = { slot: Number(slot), text }
@@ -242,17 +241,17 @@ export function idNotes(queue: Pick<RememberingQueue, 'notes'>): ReadonlyMap<str
 /** Marks an id as sure for the start of a replication session (DEDUP-1). Other notes are returned unchanged. */
 export function sureNote(note: Note): Note {
   const [key, text] = note
-  return !key.startsWith(PREFIX) || text.startsWith(SURE) ? note : [key, SURE + text]
+  return !key.startsWith(NOTES.id) || text.startsWith(SURE) ? note : [key, SURE + text]
 }
 
 /** Undefined for a note that is not an id. */
 export function idOfNote([key, text]: Note): RememberedId | undefined {
-  return key.startsWith(PREFIX) && text !== '' ? parseIdNote(text) : undefined
+  return key.startsWith(NOTES.id) && text !== '' ? parseIdNote(text) : undefined
 }
 
 /** The keys of the ids that a restart invalidates (DEDUP-2). */
 export function transientIdKeys(notes: RememberingQueue['notes']): readonly string[] {
-  return notes.startingWith(PREFIX).flatMap(([key, text]) => (parseIdNote(text).isTransient ? [key] : []))
+  return notes.startingWith(NOTES.id).flatMap(([key, text]) => (parseIdNote(text).isTransient ? [key] : []))
 }
 
 function parseIdNote(text: string): RememberedId & { readonly isSure: boolean } {

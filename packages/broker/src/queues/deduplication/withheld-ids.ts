@@ -3,8 +3,10 @@
  * until the message has arrived or was settled. Otherwise the mirror could be promoted with the id but without the
  * message, and would confirm and discard the publisher's retry (DEDUP-1 in remembered-ids.ts).
  */
+
 import type { IndexRuns } from '@warren/queue'
-import type { Note, QueueNotes } from '../notes/queue-notes.ts'
+import type { Note } from '../notes/note-kinds.ts'
+import type { QueueNotes } from '../notes/queue-notes.ts'
 import { idOfNote } from './remembered-ids.ts'
 
 /** Shared by all replicas that withhold nothing. */

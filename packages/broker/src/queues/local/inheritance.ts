@@ -2,6 +2,7 @@
  * Loads a queue's messages when it opens on its leader, from the log or from this node's replica. Also records the TTL
  * eras that the next leader will need.
  */
+
 import type { LogIndex } from '@warren/kernel'
 import { NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord, queueSettings } from '@warren/model'
@@ -12,12 +13,12 @@ import type { LocalRequest } from '../../queue-operations.ts'
 import type { Turn, TurnTime } from '../../turn.ts'
 import { recoveredFeed } from '../mirror/recover-messages.ts'
 import type { Replica } from '../mirror/replica.ts'
-import { DELIVERED_NOTE, type QueueNotes } from '../notes/queue-notes.ts'
+import { NOTES } from '../notes/note-kinds.ts'
+import type { QueueNotes } from '../notes/queue-notes.ts'
 import { recallRestores } from '../notes/restore-notes.ts'
 import { deliveredIndexes, recallReturns } from '../notes/return-notes.ts'
-import { TTL_NOTE, TtlEras } from '../notes/ttl-eras.ts'
+import { TtlEras } from '../notes/ttl-eras.ts'
 import { ofThisOrder } from './pump/delivery-notes.ts'
-import { PRIORITIES_NOTE } from './pump/machine-settings.ts'
 
 interface InheritingQueue {
   readonly record: QueueRecord
@@ -36,7 +37,7 @@ export class Inheritance {
     // No policy removes a declared TTL, so most queues need not parse their arguments again.
     const hasNone = former === undefined && settings.messageTtlMs === undefined
     const declaredMs = hasNone ? undefined : queueSettings(former?.original ?? declared, undefined, false).messageTtlMs
-    this.eras = new TtlEras(declaredMs ?? Number.POSITIVE_INFINITY, queue.notes.get(TTL_NOTE))
+    this.eras = new TtlEras(declaredMs ?? Number.POSITIVE_INFINITY, queue.notes.get(NOTES.ttl))
   }
 
   /**
@@ -51,8 +52,8 @@ export class Inheritance {
   ): string | undefined {
     const { messageLog, time, turn } = dependencies
     const { record, notes } = this.#queue
-    const hasPriorities = record.settings.priorityMax !== undefined || notes.get(PRIORITIES_NOTE) !== undefined
-    const inherited = recovered === undefined ? replica?.watermark : ownWatermark(notes.get(DELIVERED_NOTE), record)
+    const hasPriorities = record.settings.priorityMax !== undefined || notes.get(NOTES.priorities) !== undefined
+    const inherited = recovered === undefined ? replica?.watermark : ownWatermark(notes.get(NOTES.delivered), record)
     const watermark = ofThisOrder(inherited, record)
     if (watermark !== undefined) machine.reach.read(watermark)
     const delivered = watermark === undefined ? undefined : deliveredIndexes(notes)
@@ -71,7 +72,7 @@ export class Inheritance {
   beginEra(): void {
     const { record, nextIndex } = this.#queue
     const news = this.eras.begin(nextIndex, record.settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
-    if (news !== undefined) this.#queue.note(TTL_NOTE, news)
+    if (news !== undefined) this.#queue.note(NOTES.ttl, news)
   }
 }
 

@@ -49,6 +49,7 @@ import { isSyncedAutomatically } from '../mirror/mirror-fill.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { AnnotationNotes } from '../notes/annotation-notes.ts'
+import { NOTES } from '../notes/note-kinds.ts'
 import { noteOf, QueueNotes } from '../notes/queue-notes.ts'
 import { returnsNote } from '../notes/return-notes.ts'
 import type { TtlEras } from '../notes/ttl-eras.ts'
@@ -58,7 +59,6 @@ import { hasLedSince, Inheritance } from './inheritance.ts'
 import { MessageMover } from './message-mover.ts'
 import { MessagePeek } from './message-peek.ts'
 import { type HostDependencies, MachineHost } from './pump/machine-host.ts'
-import { PRIORITIES_NOTE } from './pump/machine-settings.ts'
 import type { MessageWaits } from './pump/message-waits.ts'
 import { type PumpDependencies, QueuePump } from './pump/queue-pump.ts'
 import { type DeletionDependencies, obstacleTo, QueueDeletion } from './queue-deletion.ts'
@@ -479,8 +479,8 @@ export class LocalQueue implements QueueOperations {
   /** Must precede a high-priority message, or the next leader of a quorum queue ignores its priority. */
   notePriorities(): void {
     const isNews =
-      QUEUE_TYPES[this.#record.settings.type].hasBuiltInPriorities && this.notes.get(PRIORITIES_NOTE) === undefined
-    if (isNews) this.note(PRIORITIES_NOTE, '1')
+      QUEUE_TYPES[this.#record.settings.type].hasBuiltInPriorities && this.notes.get(NOTES.priorities) === undefined
+    if (isNews) this.note(NOTES.priorities, '1')
   }
 
   /** An index is never reused, because its high part is the epoch in which it was assigned. */

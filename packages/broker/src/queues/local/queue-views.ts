@@ -2,11 +2,13 @@
  * The parts of a `LocalQueue` that MQTT, transactional exchanges and backups use. They do not see its machine, pump or
  * admission, so a change to those concerns only this folder.
  */
+
 import type { Clock, LogIndex } from '@warren/kernel'
 import { type DeadEnding, MESSAGE_REDELIVERED } from '@warren/queue'
 import type { ScopedId } from '../deduplication/deduplication.ts'
 import type { RememberedId } from '../deduplication/remembered-ids.ts'
-import type { Note, QueueNotes } from '../notes/queue-notes.ts'
+import type { Note } from '../notes/note-kinds.ts'
+import type { QueueNotes } from '../notes/queue-notes.ts'
 import { returnsNote, returnsText } from '../notes/return-notes.ts'
 import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
 import type { DeliveryHold } from './pump/delivery-notes.ts'

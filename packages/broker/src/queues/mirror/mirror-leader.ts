@@ -30,7 +30,7 @@ import { type IndexRuns, MirrorProgress, type Producer, SettleRanges } from '@wa
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SafeIndex } from '../../pending-parts.ts'
 import { sureNote } from '../deduplication/remembered-ids.ts'
-import type { Note } from '../notes/queue-notes.ts'
+import type { Note } from '../notes/note-kinds.ts'
 import {
   KIND_MIRROR_SETTLE,
   writeMirrorMessage,

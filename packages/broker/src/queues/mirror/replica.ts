@@ -19,6 +19,7 @@
  * After a crash the replica is recovered from the log, without its transient messages and the watermark. The next
  * replication session drops the messages that the leader no longer has, and sends the missing ones.
  */
+
 import {
   type Epoch,
   HEAD_PERSISTENT,
@@ -44,7 +45,8 @@ import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import { transientIdKeys } from '../deduplication/remembered-ids.ts'
 import { WithheldIds } from '../deduplication/withheld-ids.ts'
-import { DELIVERED_NOTE, isSyncedNote, type Note, QueueNotes, takeProducer } from '../notes/queue-notes.ts'
+import { isSyncedNote, NOTES, type Note } from '../notes/note-kinds.ts'
+import { QueueNotes, takeProducer } from '../notes/queue-notes.ts'
 import { inMirrorTime } from '../notes/return-notes.ts'
 import type { MirrorOpen } from '../wire/mirror-codec.ts'
 import { metaOf, recoveredFeed, releaseInSlices } from './recover-messages.ts'
@@ -159,7 +161,7 @@ export class Replica implements TurnMember {
   /** Loads the messages and notes that the log recovered at startup. */
   recover(recovered: RecoveredQueue): void {
     this.notes.recover(recovered.notes)
-    this.notes.set(DELIVERED_NOTE, '') // REPLICA-4: a logged watermark dates from when this node led.
+    this.notes.set(NOTES.delivered, '') // REPLICA-4: a logged watermark dates from when this node led.
     for (const key of transientIdKeys(this.notes)) this.notes.set(key, '') // REPLICA-5
     this.#receive(recoveredFeed(recovered))
     this.#lastIndex = Math.max(this.#lastIndex, recovered.lastIndex, recovered.indexes.at(-1) ?? 0)
@@ -170,7 +172,7 @@ export class Replica implements TurnMember {
     this.#receive(ready)
     this.notes = notes
     this.#lastIndex = Math.max(this.#lastIndex, lastIndex)
-    notes.set(DELIVERED_NOTE, '')
+    notes.set(NOTES.delivered, '')
     this.#leaderProducers = undefined
     this.#producersEpoch = 0
   }
@@ -190,9 +192,9 @@ export class Replica implements TurnMember {
     const stored = this.#runs()
     const storable = this.#withheldIds.withhold(notes, alive.without(stored)) // REPLICA-5
     this.notes.takeAll(
-      storable.filter(([key]) => key !== DELIVERED_NOTE).map((note) => inMirrorTime(note, this.#aheadMs)),
+      storable.filter(([key]) => key !== NOTES.delivered).map((note) => inMirrorTime(note, this.#aheadMs)),
     )
-    this.#watermark = notes.find(([key]) => key === DELIVERED_NOTE)?.[1]
+    this.#watermark = notes.find(([key]) => key === NOTES.delivered)?.[1]
     const producers = new ProducerTable(producersSince)
     for (const note of notes) takeProducer(note, producers)
     // A new leader may lack a publish that an earlier one accepted, or have it under another index. The log must forget
@@ -227,7 +229,7 @@ export class Replica implements TurnMember {
       this.#streamed = index
       this.#mark()
     }
-    if (note[0] === DELIVERED_NOTE) {
+    if (note[0] === NOTES.delivered) {
       this.#watermark = note[1]
       return
     }

@@ -2,13 +2,13 @@
  * The annotations that AMQP 1.0 consumers have added to the messages of one queue. A stored message never changes, so
  * they are kept in a note, and applied whenever the message is delivered again or dead-lettered.
  */
+
 import { mergeAnnotations, withAnnotations } from '@warren/amqp10-codec'
 import type { LogIndex } from '@warren/kernel'
 import type { Account } from '../../memory/account.ts'
+import { NOTES } from './note-kinds.ts'
 import type { QueueNotes } from './queue-notes.ts'
 
-/** The key continues with the message's index. The text is the encoded map in base64. */
-export const ANNOTATIONS_NOTE = 'annotations '
 /** Notes are never paged out. */
 const QUEUE_BYTES_MAX = 33_554_432
 /** The heap memory of a note besides its text. */
@@ -35,8 +35,8 @@ export class AnnotationNotes {
   /** Counts the notes of an earlier leader, and deletes those of messages that are gone. */
   recall(): void {
     const { notes } = this.#queue
-    for (const [key, text] of notes.startingWith(ANNOTATIONS_NOTE)) {
-      const index = Number(key.slice(ANNOTATIONS_NOTE.length)) as LogIndex // `add` has written it.
+    for (const [key, text] of notes.startingWith(NOTES.annotations)) {
+      const index = Number(key.slice(NOTES.annotations.length)) as LogIndex // `add` has written it.
       if (this.#queue.holds(index)) this.#charge(bytesOf(text))
       else notes.set(key, '')
     }
@@ -52,7 +52,7 @@ export class AnnotationNotes {
     if (bytes > 0 && (this.#bytes + bytes > QUEUE_BYTES_MAX || this.#account.check('annotations', bytes) !== undefined))
       return false
     this.#charge(bytes)
-    this.#queue.note(ANNOTATIONS_NOTE + index, text)
+    this.#queue.note(NOTES.annotations + index, text)
     return true
   }
 
@@ -68,7 +68,7 @@ export class AnnotationNotes {
     const text = this.#text(index)
     if (text === '') return
     this.#charge(-bytesOf(text))
-    this.#queue.note(ANNOTATIONS_NOTE + index, '')
+    this.#queue.note(NOTES.annotations + index, '')
   }
 
   close(): void {
@@ -82,7 +82,7 @@ export class AnnotationNotes {
   }
 
   #text(index: LogIndex): string {
-    return this.#bytes === 0 ? '' : (this.#queue.notes.get(ANNOTATIONS_NOTE + index) ?? '')
+    return this.#bytes === 0 ? '' : (this.#queue.notes.get(NOTES.annotations + index) ?? '')
   }
 }
 

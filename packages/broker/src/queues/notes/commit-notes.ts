@@ -2,13 +2,10 @@
  * The notes in which a queue stores its part of a two-phase commit (decision 0053): a head, and the text of the part in
  * chunks. The chunks are written before the head and deleted after it.
  */
-import type { LogIndex, QueueUid } from '@warren/kernel'
-import type { QueueNotes } from './queue-notes.ts'
 
-/** The commit's id follows in the key of a head. Mirrors sync both kinds of note (`isSyncedNote`). */
-export const COMMIT_NOTE = 'transaction commit '
-/** The commit's id and the chunk's number follow in the key. */
-export const CHUNK_NOTE = 'transaction chunk '
+import type { LogIndex, QueueUid } from '@warren/kernel'
+import { NOTES } from './note-kinds.ts'
+import type { QueueNotes } from './queue-notes.ts'
 
 export interface CommitHead {
   readonly attempt: number
@@ -23,8 +20,8 @@ export interface CommitHead {
 }
 
 export function commitHeads(notes: QueueNotes): readonly (readonly [id: string, head: CommitHead])[] {
-  return notes.startingWith(COMMIT_NOTE).map(([key, text]) => {
-    return [key.slice(COMMIT_NOTE.length), JSON.parse(text) as CommitHead] // As `PreparedPart` wrote it.
+  return notes.startingWith(NOTES.commitHead).map(([key, text]) => {
+    return [key.slice(NOTES.commitHead.length), JSON.parse(text) as CommitHead] // As `PreparedPart` wrote it.
   })
 }
 

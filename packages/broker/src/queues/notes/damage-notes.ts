@@ -1,8 +1,8 @@
 /** The notes that record messages lost to disk damage, until an operator dismisses them. */
-import type { LogIndex } from '@warren/kernel'
-import type { QueueNotes } from './queue-notes.ts'
 
-const DAMAGED_NOTE = 'damaged '
+import type { LogIndex } from '@warren/kernel'
+import { NOTES } from './note-kinds.ts'
+import type { QueueNotes } from './queue-notes.ts'
 
 /** A run of lost messages with consecutive indexes. */
 export interface LostMessages {
@@ -17,13 +17,13 @@ export interface LostMessages {
 }
 
 export function lostNote({ first, ...facts }: LostMessages): readonly [key: string, text: string] {
-  return [DAMAGED_NOTE + first, JSON.stringify(facts)]
+  return [NOTES.damaged + first, JSON.stringify(facts)]
 }
 
 /** The queue's lost messages, in index order. */
 export function lostMessages(notes: QueueNotes): readonly LostMessages[] {
-  const lost = notes.startingWith(DAMAGED_NOTE).map(([key, text]) => {
-    const first = Number(key.slice(DAMAGED_NOTE.length)) as LogIndex
+  const lost = notes.startingWith(NOTES.damaged).map(([key, text]) => {
+    const first = Number(key.slice(NOTES.damaged.length)) as LogIndex
     return { first, ...(JSON.parse(text) as Omit<LostMessages, 'first'>) } // Written by `lostNote`.
   })
   return lost.sort((a, b) => a.first - b.first)

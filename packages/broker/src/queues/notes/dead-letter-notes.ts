@@ -15,13 +15,13 @@
  *
  * No client waits for a note. If a crash loses one, its messages are ready again, as after a lost rejection.
  */
+
 import { type LogIndex, present } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { DeadEnding, DeadMessage, QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../queue-operations.ts'
+import { NOTES } from './note-kinds.ts'
 import type { QueueNotes } from './queue-notes.ts'
-
-export const DEAD_NOTE = 'dead '
 
 /** The last note is written again whenever it grows, so it should stay below a kilobyte. */
 const NOTE_MESSAGES_MAX = 256
@@ -75,9 +75,9 @@ export class DeadLetterNotes {
   /** Finds the notes of an earlier leader. Call it before the queue assigns an index (DEADNOTE-3). */
   recall(): void {
     const { notes, record } = this.#queue
-    for (const [key, text] of notes.startingWith(DEAD_NOTE)) {
+    for (const [key, text] of notes.startingWith(NOTES.dead)) {
       if (isOfLostHistory(text, record)) notes.set(key, '')
-      else this.#inherited.push(Number(key.slice(DEAD_NOTE.length)))
+      else this.#inherited.push(Number(key.slice(NOTES.dead.length)))
     }
     this.#inherited.sort((a, b) => b - a)
   }
@@ -100,7 +100,7 @@ export class DeadLetterNotes {
       this.lastTurn = message.turn
       this.#tail.push(message)
       if (this.#tail.length === NOTE_MESSAGES_MAX || message === messages.at(-1)) {
-        this.#queue.note(DEAD_NOTE + batch.number, noteText(this.#tail, this.#queue.record))
+        this.#queue.note(NOTES.dead + batch.number, noteText(this.#tail, this.#queue.record))
       }
     }
   }
@@ -118,7 +118,7 @@ export class DeadLetterNotes {
     if (batch.leavingCount > 0) return
     this.#batches.splice(place, 1)
     if (place === this.#batches.length) this.#tail = []
-    this.#queue.note(DEAD_NOTE + batch.number, '')
+    this.#queue.note(NOTES.dead + batch.number, '')
   }
 
   #beginNote(): void {
@@ -128,7 +128,7 @@ export class DeadLetterNotes {
 
   #replayNote(machine: QueueMachine<LocalRequest>, number: number): void {
     const restored: DeadMessage[] = []
-    const words = (this.#queue.notes.get(DEAD_NOTE + number) ?? '').split(' ').slice(2)
+    const words = (this.#queue.notes.get(NOTES.dead + number) ?? '').split(' ').slice(2)
     let index = 0 as LogIndex
     for (const word of words) {
       index = (index + Number(word.slice(1))) as LogIndex // `noteText` has written it.
@@ -138,7 +138,7 @@ export class DeadLetterNotes {
       restored.push({ index, ending, turn: this.lastTurn })
     }
     // A message that was not restored may die again, and must not be in two notes then (DEADNOTE-1).
-    if (restored.length < words.length) this.#queue.note(DEAD_NOTE + number, noteText(restored, this.#queue.record))
+    if (restored.length < words.length) this.#queue.note(NOTES.dead + number, noteText(restored, this.#queue.record))
     if (restored.length === 0) return
     this.#batches.push({ number, lastTurn: this.lastTurn, leavingCount: restored.length })
     this.#tail = restored

@@ -3,32 +3,15 @@
  * a key counts. The leader writes the notes, and the mirrors receive them in order with the messages. Each replica
  * appends a note to its log after everything that preceded it.
  */
+
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import { type ProducerNote, type ProducerTable, producerKey, producerText, readProducerNote } from '@warren/queue'
 import type { MessageLog, Notes } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
+import { NOTES, type Note } from './note-kinds.ts'
 
-/**
- * The key of the delivery watermark (delivery-notes.ts). Its text is the leader's epoch and the text of
- * `DeliveryReach`.
- */
-export const DELIVERED_NOTE = 'delivered'
-
-/** The slot of a deduplication id follows in the key (remembered-ids.ts). */
-export const ID_NOTE = 'id '
 /** The heap memory of an id besides its text, in the notes, the queue's index and the message log. */
 const ID_BYTES = 360
-
-/** The id of a restore follows in the key (restore-notes.ts). */
-export const RESTORE_NOTE = 'restore '
-
-/** Whether a mirror syncs the note, and everything before it, before it acknowledges the note's index. */
-export function isSyncedNote([key]: Note): boolean {
-  return key.startsWith('mqtt ') || key.startsWith('transaction ') || key.startsWith(RESTORE_NOTE)
-}
-
-/** An empty text deletes the key. */
-export type Note = readonly [key: string, text: string]
 
 interface NoteDependencies {
   readonly messageLog: MessageLog
@@ -81,7 +64,7 @@ export class QueueNotes implements TurnMember {
   }
 
   #store(key: string, text: string): void {
-    if (key.startsWith(ID_NOTE)) this.idBytes += idBytesOf(text) - idBytesOf(this.#texts.get(key) ?? '')
+    if (key.startsWith(NOTES.id)) this.idBytes += idBytesOf(text) - idBytesOf(this.#texts.get(key) ?? '')
     if (text === '') this.#texts.delete(key)
     else this.#texts.set(key, text)
   }

@@ -8,10 +8,12 @@
  * RESTORE-4 Consumers receive a restored message only once the sync set has it, or they would receive it again after
  * RESTORE-3.
  */
+
 import type { LogIndex } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../queue-operations.ts'
-import { type QueueNotes, RESTORE_NOTE } from './queue-notes.ts'
+import { NOTES } from './note-kinds.ts'
+import type { QueueNotes } from './queue-notes.ts'
 
 interface RestoreProgress {
   /** The number of entries that are safe. */
@@ -32,7 +34,7 @@ export function parseProgress(text = ''): RestoreProgress {
 
 /** Cuts each unsafe batch to the part that this leader has (RESTORE-1). Call it before the queue assigns an index. */
 export function recallRestores(machine: QueueMachine<LocalRequest>, notes: QueueNotes, isReplicated: boolean): void {
-  for (const [key, text] of notes.startingWith(RESTORE_NOTE)) {
+  for (const [key, text] of notes.startingWith(NOTES.restoreProgress)) {
     const { done, first, count } = parseProgress(text)
     if (count === 0) continue
     const last = first + count - 1
@@ -45,6 +47,6 @@ export function recallRestores(machine: QueueMachine<LocalRequest>, notes: Queue
 
 /** Returns a test for the messages of unsafe batches (RESTORE-3). */
 export function unsafelyRestored(notes: QueueNotes): (index: LogIndex) => boolean {
-  const batches = notes.startingWith(RESTORE_NOTE).map(([, text]) => parseProgress(text))
+  const batches = notes.startingWith(NOTES.restoreProgress).map(([, text]) => parseProgress(text))
   return (index) => batches.some(({ first, count }) => index >= first && index < first + count)
 }

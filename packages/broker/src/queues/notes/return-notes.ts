@@ -1,15 +1,15 @@
 /** The notes that record how often a message has been requeued, and when its retry delay ends. */
+
 import type { LogIndex } from '@warren/kernel'
 import { impliedOutcomes, type QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../queue-operations.ts'
 import type { TurnTime } from '../../turn.ts'
-import type { Note, QueueNotes } from './queue-notes.ts'
-
-export const RETURNS_NOTE = 'returns '
+import { NOTES, type Note } from './note-kinds.ts'
+import type { QueueNotes } from './queue-notes.ts'
 
 /** The key of the note that counts the requeues of a message. */
 export function returnsNote(index: LogIndex): string {
-  return RETURNS_NOTE + index
+  return NOTES.returns + index
 }
 
 /**
@@ -31,14 +31,14 @@ export function returnsText(
 /** The leader's note for a mirror whose clock is `aheadMs` ahead: a retry delay ends at the same moment on both. */
 export function inMirrorTime(note: Note, aheadMs: number): Note {
   const [key, text] = note
-  if (aheadMs === 0 || !key.startsWith(RETURNS_NOTE)) return note
+  if (aheadMs === 0 || !key.startsWith(NOTES.returns)) return note
   const [returns = 0, untilMs = 0, group = 0, releases, outcomes] = text.split(' ').map(Number)
   return untilMs === 0 ? note : [key, returnsText(returns, untilMs + aheadMs, group, releases, outcomes)]
 }
 
 /** The messages that were requeued, or that an earlier leader may have delivered. */
 export function deliveredIndexes(notes: QueueNotes): ReadonlySet<number> {
-  return new Set(notes.startingWith(RETURNS_NOTE).map(([key]) => Number(key.slice(RETURNS_NOTE.length))))
+  return new Set(notes.startingWith(NOTES.returns).map(([key]) => Number(key.slice(NOTES.returns.length))))
 }
 
 /**
@@ -47,8 +47,8 @@ export function deliveredIndexes(notes: QueueNotes): ReadonlySet<number> {
  */
 export function recallReturns(machine: QueueMachine<LocalRequest>, notes: QueueNotes, time: TurnTime): void {
   const { nowMs, wallMs } = time
-  for (const [key, text] of notes.startingWith(RETURNS_NOTE)) {
-    const index = Number(key.slice(RETURNS_NOTE.length)) as LogIndex
+  for (const [key, text] of notes.startingWith(NOTES.returns)) {
+    const index = Number(key.slice(NOTES.returns.length)) as LogIndex
     if (!machine.stored.has(index)) {
       notes.set(key, '')
       continue

@@ -5,8 +5,6 @@
  */
 import type { LogIndex } from '@warren/kernel'
 
-/** The key of the note that lists the eras. */
-export const TTL_NOTE = 'ttl'
 const NO_TTL_TEXT = '-'
 /** Older eras are forgotten, and their messages get the TTL of the oldest remaining era. */
 const ERAS_MAX = 32

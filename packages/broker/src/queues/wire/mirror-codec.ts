@@ -21,10 +21,11 @@
  * runs = u32 count | count x (u64 first, u32 length)
  * note = longstr key | longstr text
  */
+
 import { ByteReader, ByteWriter, readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
-import type { Note } from '../notes/queue-notes.ts'
+import type { Note } from '../notes/note-kinds.ts'
 import type { BatchWriter } from './batch-writer.ts'
 
 export const KIND_MIRROR_NOTE = 31

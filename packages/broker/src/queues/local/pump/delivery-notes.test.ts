@@ -1,9 +1,10 @@
 /** What is marked redelivered after a restart and after a failover: all that somebody may have seen, and nothing else. */
+
 import type { Epoch, Incarnation, NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { consume, get, QueueCluster, TestSink, VHOST } from '../../../../test-support/queue-cluster.ts'
-import { DELIVERED_NOTE } from '../../notes/queue-notes.ts'
+import { NOTES } from '../../notes/note-kinds.ts'
 
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
@@ -103,7 +104,7 @@ test('a leader that was replaced, and hears of it only when it leads again, take
   const third = { epoch: 3 as Epoch, begunAt: 99, leader: a }
   queue?.update({ ...queue.record, epoch: third.epoch, epochs: [second, third] })
   await pass(cluster, 20)
-  expect(queue?.notes.get(DELIVERED_NOTE)).toBeUndefined() // DELIVERY-2
+  expect(queue?.notes.get(NOTES.delivered)).toBeUndefined() // DELIVERY-2
 })
 
 test('whenever the process dies, what has gone out is marked (DELIVERY-1)', async () => {

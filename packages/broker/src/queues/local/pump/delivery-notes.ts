@@ -24,6 +24,7 @@
  * Exclusive queues, and transient messages in queues without mirrors, need no watermark, because they are never
  * recovered. Transient mirrored queues have none either: after a leader change all their messages count as delivered.
  */
+
 import type { Clock, LogIndex, Timer, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
@@ -31,7 +32,7 @@ import type { MessageLog } from '@warren/storage'
 import { type ConfirmParts, RepeatedPublish } from '../../../confirm-parts.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import type { Turn } from '../../../turn.ts'
-import { DELIVERED_NOTE } from '../../notes/queue-notes.ts'
+import { NOTES } from '../../notes/note-kinds.ts'
 import type { PumpedQueue } from './pumped-queue.ts'
 
 /** After a pause of this length in deliveries, the watermark is made exact. */
@@ -384,7 +385,7 @@ export class DeliveryNotes implements ConfirmParts {
   #write(index: LogIndex | undefined): void {
     const { epoch, record } = this.#queue
     const text = this.#watermarkText === undefined ? '' : `${epoch} ${this.#watermarkText}${orderSuffix(record)}`
-    this.#queue.note(DELIVERED_NOTE, text, index)
+    this.#queue.note(NOTES.delivered, text, index)
   }
 
   #watch(): void {

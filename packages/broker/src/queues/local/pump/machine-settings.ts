@@ -14,9 +14,6 @@ import {
 import type { OrderOptions, QueueRules } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 
-/** The key of the note that a quorum queue has had high-priority messages: only then are heads read when it opens. */
-export const PRIORITIES_NOTE = 'priorities'
-
 export function orderOf({ name, settings }: QueueRecord, messageLog: MessageLog): OrderOptions {
   const { groupKey, priorityMax, singleActiveConsumer, type } = settings
   const groupOf = groupKey === undefined ? undefined : groupBy(groupKey, messageLog)

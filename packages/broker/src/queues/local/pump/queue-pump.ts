@@ -15,7 +15,8 @@ import type { PublishingDependencies } from '../../../publishing/internal-publis
 import type { LocalRequest } from '../../../queue-operations.ts'
 import type { TurnMember } from '../../../turn.ts'
 import { releaseInSlices } from '../../mirror/recover-messages.ts'
-import { DEAD_NOTE, DeadLetterNotes } from '../../notes/dead-letter-notes.ts'
+import { DeadLetterNotes } from '../../notes/dead-letter-notes.ts'
+import { NOTES } from '../../notes/note-kinds.ts'
 import { ContentFetcher } from './content-fetcher.ts'
 import { DeliveryNotes, type NotedDependencies } from './delivery-notes.ts'
 import type { MachineHost, QueueEnd } from './machine-host.ts'
@@ -97,7 +98,7 @@ export class QueuePump implements TurnMember {
   loadInSlices(): void {
     const { stored } = this.#machine
     const { turn } = this.#dependencies
-    if (this.#queue.notes.startingWith(DEAD_NOTE).length > 0) {
+    if (this.#queue.notes.startingWith(NOTES.dead).length > 0) {
       this.#deadLetterNotes = new DeadLetterNotes(this.#queue)
       this.#deadLetterNotes.recall()
     }
