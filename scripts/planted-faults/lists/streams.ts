@@ -80,8 +80,8 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     name: 'stream/commits-without-the-replicas',
     rules: ['STREAM-2'],
     file: `${BROKER}/leader/stream-leader.ts`,
-    original: 'safe = Math.min(safe, feed.acknowledged)',
-    faulty: 'void feed',
+    original: 'Math.min(this.log.syncedIndex, this.#changes.lowestIndex(this))',
+    faulty: 'this.log.syncedIndex',
     test: SIMULATION,
   },
   {

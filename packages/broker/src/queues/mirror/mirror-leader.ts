@@ -41,7 +41,7 @@ import {
 } from '../wire/mirror-codec.ts'
 import { fillSlice, isSyncedAutomatically } from './mirror-fill.ts'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
-import { ackTimeoutMs, SyncSetChanges } from './sync-set-changes.ts'
+import { ackTimeoutMs, keepsProgress, SyncSetChanges } from './sync-set-changes.ts'
 
 export class MirrorLeader {
   /** MIRROR-6 */
@@ -89,12 +89,11 @@ export class MirrorLeader {
   /** The metadata of the queue changed. */
   update(): void {
     const { mirrors, syncSet, mirrorsChangedAt } = this.#queue.record
-    const isChanged = mirrorsChangedAt !== this.#mirrorsChangedAt
+    const changedAtBefore = this.#mirrorsChangedAt
     this.#mirrorsChangedAt = mirrorsChangedAt
     const before = new Map(this.#mirrors)
     for (const node of before.keys()) {
-      // MIRROR-4: the replica may have been dropped and recreated, or its node may have restarted.
-      if (mirrors.includes(node) && (!isChanged || syncSet.includes(node))) continue
+      if (keepsProgress(this.#queue.record, changedAtBefore, node)) continue // MIRROR-4
       const incarnation = this.#incarnations.get(node) ?? 0
       this.#parted ??= new Map()
       if (this.#inSync.includes(node)) this.#parted.set(node, { index: this.reachedBy(node), incarnation })
@@ -203,14 +202,14 @@ export class MirrorLeader {
       if (!progress.isStreaming) continue
       const lane = this.#host.lane(node)
       if (lane === undefined) continue
-      if (lane.isCongested && !this.#isAwaited(node)) {
+      if (lane.isCongested && !this.#changes.isAwaited(node)) {
         progress.closed() // No confirm waits for this mirror. A later tick starts a new session with it.
         continue
       }
       if (producer === undefined) writeMirrorMessage(lane.writer, this.#queue, index, 0, source, start, end)
       else writeNumberedMessage(lane.writer, this.#queue, index, 0, source, start, end, producer.number, sequence)
       lane.mark()
-      if (lane.isCongested && this.#isAwaited(node)) full = node
+      if (lane.isCongested && this.#changes.isAwaited(node)) full = node
     }
     return full
   }
@@ -262,7 +261,7 @@ export class MirrorLeader {
     // An awaited mirror is always synchronised. For the others an operator's command decides. Without one, a returning
     // mirror is synchronised, and a new mirror only if the policy says so.
     const isAutomatic = isSyncedAutomatically(this.#queue.record)
-    const shouldSync = this.#isAwaited(node) || (progress?.isWanted ?? (have.total > 0 || isAutomatic))
+    const shouldSync = this.#changes.isAwaited(node) || (progress?.isWanted ?? (have.total > 0 || isAutomatic))
     progress?.compared(this.#queue.storedRuns().without(have), shouldSync)
     this.#host.mark()
   }
@@ -275,7 +274,7 @@ export class MirrorLeader {
 
   /** `cancel_sync_queue`: returns the number of mirrors whose synchronisation was stopped. */
   cancelSync(): number {
-    const optional = Array.from(this.#mirrors).filter(([node]) => !this.#isAwaited(node))
+    const optional = Array.from(this.#mirrors).filter(([node]) => !this.#changes.isAwaited(node))
     const filling = optional.filter(([, { phase }]) => phase === 'filling')
     for (const [, progress] of optional) progress.setFilling(false)
     return filling.length
@@ -322,11 +321,9 @@ export class MirrorLeader {
       if (progress.phase === 'closed' && this.#host.lane(node)?.isCongested === false) this.opened(node)
       if (progress.drain((index) => this.#queue.holds(index as LogIndex))) this.#host.mark()
       const timeoutMs = ackTimeoutMs(record, node)
-      const isOverdue = this.#isAwaited(node) && progress.isOverdue(this.#queue.lastIndex, nowMs, timeoutMs)
+      const isOverdue = this.#changes.isAwaited(node) && progress.isOverdue(this.#queue.lastIndex, nowMs, timeoutMs)
       if (isOverdue) this.#changes.stopJoining(node)
-      if (this.#changes.isInDoubt(node)) this.#changes.shrink(node)
-      else if (!record.syncSet.includes(node)) this.#changes.grow(node, progress)
-      else if (isOverdue) this.#changes.shrink(node)
+      this.#changes.review(node, progress, { mayStay: !isOverdue, mayJoin: true })
     }
   }
 
@@ -340,24 +337,25 @@ export class MirrorLeader {
   #advance(): void {
     const { record } = this.#queue
     if (this.#isClosed) return
-    let safe = Number.POSITIVE_INFINITY
-    for (const node of record.syncSet) safe = Math.min(safe, this.reachedBy(node))
-    for (const node of this.#changes.coming()) safe = Math.min(safe, this.reachedBy(node))
+    const safe = this.#changes.lowestIndex(this)
     this.known.advance(safe)
     // MIRROR-5. The index is infinite if the queue had no mirror in sync before it became a quorum queue.
     this.#safe.advance(mayConfirm(record) ? safe : Math.min(this.#safe.value, this.#queue.lastIndex))
-  }
-
-  /** Whether confirms wait for this mirror. */
-  #isAwaited(node: NodeId): boolean {
-    return this.#changes.isComing(node) || this.#queue.record.syncSet.includes(node)
   }
 
   #fill(node: NodeId, progress: MirrorProgress): void {
     const lane = this.#host.lane(node)
     if (lane === undefined) return
     const { messageLog, clock, mark } = this.#host
-    const goesOn = fillSlice(this.#queue, progress, lane, messageLog, this.#isAwaited(node), clock.nowMs(), mark)
+    const goesOn = fillSlice(
+      this.#queue,
+      progress,
+      lane,
+      messageLog,
+      this.#changes.isAwaited(node),
+      clock.nowMs(),
+      mark,
+    )
     if (goesOn) this.#host.mark()
     lane.mark()
   }

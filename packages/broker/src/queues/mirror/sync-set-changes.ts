@@ -1,6 +1,7 @@
 /**
- * The pending changes to a queue's sync set, as its leader proposes them. Confirms wait for a mirror that is being
- * added as if it were a member already (`MirrorLeader`, MIRROR-1).
+ * The sync set of a queue or a stream, as its leader sees it: which replicas a confirm waits for, and when to propose
+ * adding or removing one. Confirms wait for a replica that is being added as if it were a member already (MIRROR-1,
+ * STREAM-2).
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
@@ -13,6 +14,8 @@ import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
  * `unknown`: the outcome of the proposal is unknown until a later proposal has one.
  */
 type Growing = { readonly kind: 'joining'; readonly index: number } | { readonly kind: 'proposed' | 'unknown' }
+
+type ReplicaProgress = Pick<MirrorProgress, 'isInSync' | 'acknowledged'>
 
 const NOT_GROWING = new Map<NodeId, Growing>()
 
@@ -36,13 +39,17 @@ export class SyncSetChanges {
     this.#changed = changed
   }
 
-  /** The mirrors that are being added. */
-  coming(): Iterable<NodeId> {
-    return this.#growing.keys()
+  /** Whether confirms wait for this replica. */
+  isAwaited(node: NodeId): boolean {
+    return this.#growing.has(node) || this.#queue.record.syncSet.includes(node)
   }
 
-  isComing(node: NodeId): boolean {
-    return this.#growing.has(node)
+  /** The lowest index that the awaited replicas have reached, the leader's included. */
+  lowestIndex(replicas: { reachedBy(node: NodeId): number }): number {
+    let safe = Number.POSITIVE_INFINITY
+    for (const node of this.#queue.record.syncSet) safe = Math.min(safe, replicas.reachedBy(node))
+    for (const node of this.#growing.keys()) safe = Math.min(safe, replicas.reachedBy(node))
+    return safe
   }
 
   /** Whether the mirror is still catching up with earlier confirms, and has not been proposed yet. */
@@ -50,9 +57,16 @@ export class SyncSetChanges {
     return this.#growing.get(node)?.kind === 'joining'
   }
 
-  /** Whether the mirror was proposed, and the outcome is unknown. */
-  isInDoubt(node: NodeId): boolean {
-    return this.#growing.get(node)?.kind === 'unknown'
+  /**
+   * Called periodically for each replica. `mayStay`: a member remains in the sync set. `mayJoin`: any other replica is added
+   * once it has caught up. A replica whose addition has an unknown outcome is removed, which settles that outcome.
+   */
+  review(node: NodeId, progress: ReplicaProgress, { mayStay, mayJoin }: { mayStay: boolean; mayJoin: boolean }): void {
+    if (this.#growing.get(node)?.kind === 'unknown') this.#shrink(node)
+    else if (this.#queue.record.syncSet.includes(node)) {
+      if (!mayStay) this.#shrink(node)
+    } else if (mayJoin) this.grow(node, progress)
+    else this.stopJoining(node)
   }
 
   /** The node has joined the sync set, or is no longer a mirror. */
@@ -64,7 +78,7 @@ export class SyncSetChanges {
    * MIRROR-3: confirms start to wait for the mirror, it catches up with all earlier confirms, and only then is it
    * proposed.
    */
-  grow(node: NodeId, progress: Pick<MirrorProgress, 'isInSync' | 'acknowledged'>): void {
+  grow(node: NodeId, progress: ReplicaProgress): void {
     if (!progress.isInSync || this.#isClosed || this.#queue.record.syncSet.includes(node)) return
     const growing = this.#growing.get(node) ?? { kind: 'joining', index: this.#queue.lastIndex }
     if (growing.kind !== 'joining') return
@@ -90,7 +104,7 @@ export class SyncSetChanges {
     this.#changed()
   }
 
-  shrink(node: NodeId): void {
+  #shrink(node: NodeId): void {
     this.#shrinking ??= new Set()
     if (this.#shrinking.has(node) || this.#isClosed) return
     this.#shrinking.add(node)
@@ -119,6 +133,19 @@ export function proposeWith(metadata: Pick<MetadataAccess, 'propose'>): MirrorLe
     })
   }
 }
+
+/**
+ * Whether a replica's acknowledgements still count after the record has changed from one with `mirrorsChangedAt`. Outside
+ * the sync set, the replica may have been dropped and recreated, or its node may have restarted (MIRROR-4).
+ */
+export function keepsProgress(record: QueueRecord, mirrorsChangedAt: number, node: NodeId): boolean {
+  return (
+    record.mirrors.includes(node) && (record.mirrorsChangedAt === mirrorsChangedAt || record.syncSet.includes(node))
+  )
+}
+
+/** Failure detection takes up to five seconds, and a promotion about one. Well beyond that, an error is more useful. */
+export const LEADERLESS_MS_MAX = 15_000
 
 const TIMEOUT_MS = 3000
 /** A quorum queue needs only a majority, so a slow minority delays its confirms for no longer than this. */

@@ -22,19 +22,19 @@
  * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. The buffer is in
  * memory only: if this node crashes, none of its publishes was confirmed.
  */
+
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
 import { MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate } from '../../flow-gate.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
+import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { ProducerIntake } from '../peers/server/producer-intake.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, writeProduce } from '../wire/resend-codec.ts'
 import type { ResendBuffers } from './resend-buffers.ts'
 import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
-/** Failure detection takes up to five seconds, and a promotion about one. Well beyond that, a nack is more useful. */
-const LEADERLESS_MS_MAX = 15_000
 const EXIT_CHECK_MS = 100
 
 /** The current destination: a session with the leader, or the queue itself if this node leads it. */

@@ -2,15 +2,14 @@
  * This node's connection to the current leader of one stream, which may be this node. A connection ends with the epoch or
  * with the session of the lane. Questions outlive it, and are asked again, in order, on the next.
  */
+
 import { fail, type NodeId } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { QueueError } from '../../queue-operations.ts'
+import { LEADERLESS_MS_MAX } from '../../queues/mirror/sync-set-changes.ts'
 import type { LeaderQuestion, StreamAddress, ToLeader } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
-
-/** Failure detection takes up to five seconds, and a promotion about one. Well beyond that, an error is more useful. */
-export const LEADERLESS_MS_MAX = 15_000
 
 interface Connection extends StreamAddress {
   readonly leader: NodeId

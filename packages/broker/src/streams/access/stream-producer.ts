@@ -11,6 +11,7 @@
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
+
 import {
   ByteWriter,
   ChunkBuilder,
@@ -27,10 +28,11 @@ import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate } from '../../flow-gate.ts'
 import { PendingParts } from '../../pending-parts.ts'
 import type { QueueError } from '../../queue-operations.ts'
+import { LEADERLESS_MS_MAX } from '../../queues/mirror/sync-set-changes.ts'
 import type { StreamDone } from '../../stream-operations.ts'
 import type { Batch } from '../protocol/stream-messages.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
-import { LEADERLESS_MS_MAX, type LeaderLink } from './leader-link.ts'
+import type { LeaderLink } from './leader-link.ts'
 import type { ProducerPool } from './producer-pool.ts'
 
 /** Four batches fit a chunk. */

@@ -28,7 +28,7 @@ import type { ChunkBuilder } from '@warren/codec'
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { completeReplicas, isBelowMinimum, type QueueRecord } from '@warren/model'
 import type { StreamDamage, StreamLog } from '@warren/storage'
-import { ackTimeoutMs, proposeWith, SyncSetChanges } from '../../queues/mirror/sync-set-changes.ts'
+import { ackTimeoutMs, keepsProgress, proposeWith, SyncSetChanges } from '../../queues/mirror/sync-set-changes.ts'
 import type { CommitPoint } from '../../stream-operations.ts'
 import type { ToLeader } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
@@ -83,6 +83,11 @@ export class StreamLeader {
     return this.log.endIndex as LogIndex
   }
 
+  /** For `SyncSetChanges`: the index up to which the node's replica is synced. The local log is awaited separately. */
+  reachedBy(node: NodeId): number {
+    return node === this.record.leader ? Number.POSITIVE_INFINITY : (this.#feeds.get(node)?.acknowledged ?? 0)
+  }
+
   /** STREAM-9. The replicas of an empty log create their files before they report. */
   get mayAppend(): boolean {
     if (this.log.endIndex > 0) return true
@@ -92,12 +97,11 @@ export class StreamLeader {
 
   /** The metadata of the stream has changed within this epoch. */
   update(record: QueueRecord): void {
-    const { mirrors, syncSet, mirrorsChangedAt } = record
-    const isChanged = mirrorsChangedAt !== this.record.mirrorsChangedAt
+    const { mirrors, syncSet } = record
+    const changedAtBefore = this.record.mirrorsChangedAt
     this.record = record
     for (const [node, feed] of this.#feeds) {
-      // The replica may have been removed and created again, so its acknowledgements no longer count.
-      if (mirrors.includes(node) && (!isChanged || syncSet.includes(node))) continue
+      if (keepsProgress(record, changedAtBefore, node)) continue
       feed.close()
       this.#feeds.delete(node)
       this.#changes.end(node)
@@ -170,11 +174,7 @@ export class StreamLeader {
       const isOverdue = feed.isOverdue(nowMs, ackTimeoutMs(record, node), isAppendWaiting)
       // A member that has lost its disk must not be promoted.
       const hasLostData = feed.isPartial || (feed.hasReported && feed.acknowledged < this.log.commitIndex)
-      if (this.#changes.isInDoubt(node)) this.#changes.shrink(node)
-      else if (record.syncSet.includes(node)) {
-        if (isOverdue || hasLostData) this.#changes.shrink(node)
-      } else if (isOverdue) this.#changes.stopJoining(node)
-      else this.#changes.grow(node, feed)
+      this.#changes.review(node, feed, { mayStay: !isOverdue && !hasLostData, mayJoin: !isOverdue })
     }
   }
 
@@ -227,10 +227,7 @@ export class StreamLeader {
     if (this.#isClosed) return
     this.onReplicasChanged()
     if (isBelowMinimum(this.record)) return
-    let safe = this.log.syncedIndex
-    for (const [node, feed] of this.#feeds) {
-      if (this.record.syncSet.includes(node) || this.#changes.isComing(node)) safe = Math.min(safe, feed.acknowledged)
-    }
+    const safe = Math.min(this.log.syncedIndex, this.#changes.lowestIndex(this))
     const firstUnsafe = this.#uncommitted.findIndex(({ point }) => point.index > safe)
     const committed = this.#uncommitted.splice(0, firstUnsafe < 0 ? this.#uncommitted.length : firstUnsafe)
     const point = committed.at(-1)?.point
