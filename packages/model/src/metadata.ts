@@ -31,7 +31,7 @@ import { decide } from './decide.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
-import { includes, mayComeYet, type PlaceInHistory, placeOf } from './history/lineage.ts'
+import { includes, mayBeDeclaredLater, type PlaceInHistory, placeOf } from './history/lineage.ts'
 import { withoutKnownDeletions } from './history/recreated-users.ts'
 import { type MergeOrigin, mergeOriginOf, type PreparedMerge, prepareMerge } from './merge/prepare-merge.ts'
 import { changesReplacement, currentDefinition, noteDefinition } from './merge-definition.ts'
@@ -392,8 +392,8 @@ export class Metadata {
   }
 
   /** True if an unknown queue may be missing only because this replica lags. */
-  mayComeYet(uid: QueueUid): boolean {
-    return mayComeYet(this.#state, uid)
+  mayBeDeclaredLater(uid: QueueUid): boolean {
+    return mayBeDeclaredLater(this.#state, uid)
   }
 
   members(): Iterable<MemberRecord> {

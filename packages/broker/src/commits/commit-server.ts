@@ -52,7 +52,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
     const answered: Answered = (answer) => this.later(() => done(answer))
     const record = metadata.queueByUid(uid)
     const queue = record && this.directory.get(record)
-    if (queue === undefined) answered(metadata.mayComeYet(uid) ? UNSENT : DELETED)
+    if (queue === undefined) answered(metadata.mayBeDeclaredLater(uid) ? UNSENT : DELETED)
     else if (queue.kind === 'local') this.#handle(queue, request, answered)
     else if (queue.kind === 'stream' || queue.isDown) answered(UNSENT)
     else {
@@ -153,7 +153,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
 
   #isDeleted(uid: QueueUid): boolean {
     const { metadata } = this.#dependencies.metadata
-    return metadata.queueByUid(uid) === undefined && !metadata.mayComeYet(uid)
+    return metadata.queueByUid(uid) === undefined && !metadata.mayBeDeclaredLater(uid)
   }
 
   /** SERVE-2 */

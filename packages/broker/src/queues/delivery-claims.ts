@@ -121,7 +121,7 @@ export class DeliveryClaims {
   answer(uid: QueueUid, epoch: number): readonly Claim[] | undefined {
     const { metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
-    if (record === undefined) return metadata.mayComeYet(uid) ? undefined : []
+    if (record === undefined) return metadata.mayBeDeclaredLater(uid) ? undefined : []
     if (record.epoch !== epoch) return record.epoch < epoch ? undefined : []
     const queue = this.#options.handleOf(record)
     return queue.record.epoch < epoch ? undefined : this.#claim(queue)

@@ -282,7 +282,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   #open(from: NodeId, uid: QueueUid, epoch: Epoch, buffer: Buffer, body: number, end: number): boolean {
     const { metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
-    if (record === undefined) return !metadata.mayComeYet(uid)
+    if (record === undefined) return !metadata.mayBeDeclaredLater(uid)
     // Metadata that this node has not applied yet may remove the replica or name another leader.
     if (metadata.appliedIndex < readU64(buffer, body)) return false
     // The queue is still open here. When one command moves several queues, their events arrive one at a time.

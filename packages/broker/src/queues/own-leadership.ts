@@ -27,7 +27,7 @@ export class OwnLeadership {
   /** As `LedQueues.epochState`. */
   epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
     const { metadata } = this.#metadata
-    if (metadata.mayComeYet(uid)) return 'toCome'
+    if (metadata.mayBeDeclaredLater(uid)) return 'toCome'
     const record = metadata.queueByUid(uid)
     if (record === undefined) return 'deleted'
     // When one command gives this node several queues, their events arrive one at a time.

@@ -325,7 +325,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   isNotAppliedYet(uid: QueueUid): boolean {
-    return this.#metadata.metadata.mayComeYet(uid)
+    return this.#metadata.metadata.mayBeDeclaredLater(uid)
   }
 
   /** The application stops. Closes the peer sessions and stops listening. Queues stay as they are in the log. */

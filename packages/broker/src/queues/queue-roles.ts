@@ -281,7 +281,8 @@ export class QueueRoles {
     const { metadata, mirrors, unclaimed } = this.#parts
     for (const uid of this.#inUse()) if (!this.#isKnown(uid)) this.#remove(uid, isLost)
     const others = [...unclaimed.uids(), ...mirrors.uids()]
-    for (const uid of others) if (!this.#isKnown(uid) && !metadata.metadata.mayComeYet(uid)) this.#remove(uid, isLost)
+    for (const uid of others)
+      if (!this.#isKnown(uid) && !metadata.metadata.mayBeDeclaredLater(uid)) this.#remove(uid, isLost)
   }
 
   #inUse(): readonly QueueUid[] {

@@ -46,7 +46,7 @@ test.each([
   const metadata = {
     lineage: 5,
     queueByUid: () => undefined,
-    mayComeYet: () => true,
+    mayBeDeclaredLater: () => true,
     includes: () => false,
   } as unknown as Metadata
   const options = {

@@ -79,7 +79,7 @@ async function saveQueues(
     if (lost === undefined && found === undefined) {
       // Neither side has the queue: these may be the remains of a regular deletion.
       if (history.isComplete) dropped.push({ uid, from: 0 })
-      if (history.isComplete || !metadata.mayComeYet(uid)) continue
+      if (history.isComplete || !metadata.mayBeDeclaredLater(uid)) continue
     }
     let plan = planSalvage({ ...history, isThere }, lost, found, self)
     if (found !== undefined && stricterLimit(protectingLimits(history, lost, metadata), found.settings) !== undefined) {

@@ -233,7 +233,7 @@ export class StreamDirectory implements StreamPlugin {
     if (record === undefined) {
       const name = diverged.nameOf(uid)
       if (name !== undefined) this.#release(hosted, () => replica.save(name, 0))
-      else if (!metadata.metadata.mayComeYet(uid)) this.#release(hosted)
+      else if (!metadata.metadata.mayBeDeclaredLater(uid)) this.#release(hosted)
     } else if (network.isOpen(record.leader)) {
       this.#release(hosted, diverged.isMarked(uid) ? () => this.#saveDiverged(hosted, record) : undefined)
     }
@@ -267,7 +267,7 @@ export class StreamDirectory implements StreamPlugin {
     if (epoch === 0) return false
     const { metadata } = this.#node.metadata
     const record = metadata.queueByUid(uid)
-    if (record === undefined) return metadata.mayComeYet(uid)
+    if (record === undefined) return metadata.mayBeDeclaredLater(uid)
     return record.epoch < epoch || (body.kind === 'open' && metadata.appliedIndex < body.mirrorsChangedAt)
   }
 

@@ -134,7 +134,8 @@ export class TargetFeed {
     const { metadata } = this.#stored.dependencies.metadata
     const record = metadata.queueByUid(this.#uid)
     if (record !== undefined) this.#sendBatch(record)
-    else if (!metadata.mayComeYet(this.#uid)) for (const message of this.#waiting.splice(0)) this.#delivered(message)
+    else if (!metadata.mayBeDeclaredLater(this.#uid))
+      for (const message of this.#waiting.splice(0)) this.#delivered(message)
   }
 
   #sendBatch(record: QueueRecord): void {

@@ -41,17 +41,17 @@ describe('a forced configuration', () => {
   test('knows which queues may still be declared', () => {
     const replica = clusterOf(hare, mole)
     const old = (index: number) => index as QueueUid
-    expect(replica.metadata.mayComeYet(old(replica.index + 1))).toBe(true)
-    expect(replica.metadata.mayComeYet(old(replica.index))).toBe(false)
+    expect(replica.metadata.mayBeDeclaredLater(old(replica.index + 1))).toBe(true)
+    expect(replica.metadata.mayBeDeclaredLater(old(replica.index))).toBe(false)
     const ofSeven = forked(replica)
     ofSeven.do(start(7, hare))
     const declared = ofSeven.declareQueue('q').uid
-    expect(replica.metadata.mayComeYet(declared)).toBe(true)
+    expect(replica.metadata.mayBeDeclaredLater(declared)).toBe(true)
     replica.do(start(7, hare))
-    expect(replica.metadata.mayComeYet(declared)).toBe(true)
-    expect(replica.metadata.mayComeYet(old(replica.index + 1))).toBe(false)
+    expect(replica.metadata.mayBeDeclaredLater(declared)).toBe(true)
+    expect(replica.metadata.mayBeDeclaredLater(old(replica.index + 1))).toBe(false)
     replica.declareQueue('other')
-    expect(replica.metadata.mayComeYet(declared)).toBe(false)
+    expect(replica.metadata.mayBeDeclaredLater(declared)).toBe(false)
   })
 
   test('takes forgotten members out, the last other disc node too', () => {

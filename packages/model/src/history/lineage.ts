@@ -60,7 +60,7 @@ export function forkIndex(one: readonly LineageStart[], other: readonly LineageS
  * True if an entry that `state` has not applied yet may declare this queue. That is impossible for an earlier lineage
  * of this history, but an unknown lineage may be the one that the state is about to enter.
  */
-export function mayComeYet(
+export function mayBeDeclaredLater(
   state: { readonly lineage: Lineage; readonly lineages: readonly LineageRecord[]; readonly appliedIndex: number },
   uid: QueueUid,
 ): boolean {

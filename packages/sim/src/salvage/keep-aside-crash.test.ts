@@ -21,7 +21,11 @@ type Found = Partial<Pick<QueueRecord, 'uid' | 'leader' | 'epoch' | 'epochs' | '
 function metadataWith(found: readonly Found[]): Metadata {
   const alone = ({ leader = SELF }: Found) => ({ leader, syncSet: [leader], quorum: [], mirrors: [], parted: [] })
   const queues = found.map((queue) => ({ epoch: 1, epochs: [], settings: {}, ...alone(queue), ...queue }))
-  const of = { lineage: 5, mayComeYet: () => false, queueByUid: (uid: QueueUid) => queues.find((q) => q.uid === uid) }
+  const of = {
+    lineage: 5,
+    mayBeDeclaredLater: () => false,
+    queueByUid: (uid: QueueUid) => queues.find((q) => q.uid === uid),
+  }
   return { ...of, includes: () => false } as unknown as Metadata
 }
 

@@ -118,7 +118,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
 
   isDeleted(uid: QueueUid): boolean {
     const { metadata } = this.#options.metadata
-    return metadata.queueByUid(uid) === undefined && !metadata.mayComeYet(uid)
+    return metadata.queueByUid(uid) === undefined && !metadata.mayBeDeclaredLater(uid)
   }
 
   withholdUntilSafe(uid: QueueUid): void {
