@@ -416,13 +416,20 @@ test('an exchange that hashes a property places a will like a publish with the s
   const world = await open()
   const flags = { durable: true, autoDelete: false, internal: false }
   const byProperty = plainToTable({ 'hash-property': 'correlation_id' })
-  await commit(world, { kind: 'declareExchange', name: 'hash', type: 'x-consistent-hash', arguments: byProperty, ...flags })
+  await commit(world, {
+    kind: 'declareExchange',
+    name: 'hash',
+    type: 'x-consistent-hash',
+    arguments: byProperty,
+    ...flags,
+  })
   const destination = { kind: 'exchange', name: 'hash' }
   await commit(world, { kind: 'bind', source: 'amq.topic', destination, routingKey: '#', arguments: [] })
   const names = ['q1', 'q2', 'q3']
   for (const name of names) await bindQueue(world, name, 'hash', '1')
   const { broker, metadata } = world.cluster.node('a')
-  const counts = () => names.map((name) => broker.directory.localQueue(metadata.metadata.queue('/', name).uid)?.readyCount ?? 0)
+  const counts = () =>
+    names.map((name) => broker.directory.localQueue(metadata.metadata.queue('/', name).uid)?.readyCount ?? 0)
   const properties = Array.from({ length: 12 }, (_, i) => ({ correlationData: Buffer.from(`device ${i}`) }))
   const publisher = await world.connect()
   for (const each of properties) await codeOf(publisher, 'status', { properties: each })

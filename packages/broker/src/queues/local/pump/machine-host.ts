@@ -169,7 +169,9 @@ export class MachineHost implements QueueHost<LocalRequest> {
   /** As `QueueMachine.takeReady`. A running backup must retain each message first, which takes O(n) in one turn. */
   takeReady(): MessageFeed {
     for (const listener of this.#dependencies.departureListeners) {
-      this.machine.stored.forEachMessage((index, position) => listener(this.#queue, index, position, 'deleted', this.machine.endings.isDeadLettering))
+      this.machine.stored.forEachMessage((index, position) =>
+        listener(this.#queue, index, position, 'deleted', this.machine.endings.isDeadLettering),
+      )
     }
     return this.machine.takeReady()
   }
