@@ -45,7 +45,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mqtt/forgets-outgoing-packet-ids',
     file: 'packages/broker/src/mqtt/session-notes.ts',
-    original: 'else queue.note(OUTGOING + change.packetId, String(change.index))',
+    original: 'else queue.note(NOTES.mqttOutgoing + change.packetId, String(change.index))',
     faulty: '',
     test: SIMULATION,
   },

@@ -10,7 +10,7 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
     name: 'backup/misses-a-message-that-leaves',
     rules: ['SNAPSHOT-2'],
     file: `${FOLDER}/node-snapshot.ts`,
-    original: 'snapshot?.left(queue, index, position, ending)',
+    original: 'snapshot?.left(queue, index, position, ending, isDeadLettering)',
     faulty: '',
     test: SCRIPTED,
   },

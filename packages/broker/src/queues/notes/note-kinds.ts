@@ -43,7 +43,7 @@ const UNSYNCED_NOTES = {
   delivered: 'delivered',
   /** Followed by an index: the message's requeues and retry delay (return-notes.ts). A backup has them. */
   returns: 'returns ',
-  /** Followed by an index: the annotations that consumers have added (annotation-notes.ts). A backup has them. */
+  /** Followed by an index: the consumers' annotations, an encoded map in base64 (annotation-notes.ts). A backup has them. */
   annotations: 'annotations ',
   /** Followed by a slot and a scope: a deduplication id (remembered-ids.ts). A backup has the ids that still count. */
   id: 'id ',
