@@ -581,6 +581,16 @@ describe('a merge restores no access (MERGE-2)', () => {
     })
   })
 
+  test.each([
+    ['winning', false],
+    ['losing', true],
+  ])('a user that the %s side has deleted and added again gets only the permissions of that side', (_, isGranted) => {
+    for (const command of [deleteUser, addUser('new')]) (isGranted ? lost : won).do(command)
+    lost.do({ kind: 'setPermissions', user, vhost, configure: '', write: '', read: '.*' })
+    merge()
+    expect(won.metadata.access.mayAccess(user, vhost, 'read', 'old')).toBe(isGranted)
+  })
+
   test('a node that was only behind restores nothing', () => {
     lost.metadata = Metadata.restore(won.metadata.snapshot())
     won.do(deleteUser)

@@ -13,7 +13,7 @@ import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recrea
 import type { MergeDefinition } from '../schema/command.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import type { MetadataState } from '../state/state.ts'
-import { asRevocation, liftsRestriction } from './revoked-access.ts'
+import { asRevocation, grantsToAnotherUser, liftsRestriction } from './revoked-access.ts'
 
 /** The history in which the losing side's definitions were changed. */
 export interface MergeOrigin {
@@ -52,6 +52,7 @@ export function prepareMerge(
   const isOutdated = recent.sharedUpTo >= fork
   const formerPasswords = new Map(origin?.formerPasswords)
   const known = definitions.filter((definition) => recent.hasLastChangeOf(definition))
+  const userChanges = new Set(definitions.flatMap(({ command, seen }) => (command.kind === 'addUser' ? seen : [])))
   const proposed: MergeDefinition[] = []
   const revocations: MergeDefinition[] = []
   const skipped: MergeDefinition[] = []
@@ -63,7 +64,9 @@ export function prepareMerge(
     const hasSameTags = hashes.length === lost.seen.length
     const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags }
     const revocation = isConflict || isOutdated ? asRevocation(state, merged, user) : undefined
-    const isSafe = !isOutdated && !liftsRestriction(state, command, fork)
+    const widensAccess =
+      liftsRestriction(state, command, fork) || grantsToAnotherUser(state, command, fork, userChanges)
+    const isSafe = !isOutdated && !widensAccess
     if (revocation !== undefined) revocations.push(revocation)
     if (revocation !== undefined || isSafe) proposed.push(revocation ?? merged)
     else if (!recent.hasLastChangeOf(merged)) skipped.push(merged)

@@ -65,6 +65,20 @@ export function liftsRestriction(
   })
 }
 
+/**
+ * True if the command grants permissions to a user that the winning side has deleted and added again, at or after the
+ * index `since`. `userChanges` are the changes to users that the losing side knows.
+ */
+export function grantsToAnotherUser(
+  { recent }: MetadataState,
+  command: Command,
+  since: number,
+  userChanges: ReadonlySet<string>,
+): boolean {
+  const deletion = command.kind === 'setPermissions' ? recent.get(keyOf('user', command.user))?.deletion : undefined
+  return deletion !== undefined && since <= deletion.changedAt && !userChanges.has(deletion.id)
+}
+
 /** Returns the command that leaves only what both `command` and the winning side allow, unless it would change nothing. */
 function restrictedPermissions(state: MetadataState, command: Command): Command | undefined {
   if (command.kind === 'clearPermissions') return state.permission(command.user, command.vhost) && command
