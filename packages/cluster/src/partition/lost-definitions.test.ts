@@ -136,6 +136,28 @@ test.each(['Policy', 'OperatorPolicy'])('a merge clears a %s only after it has s
   expect(kinds).toEqual([`set${kind}`, `clear${kind}`])
 })
 
+test('a merge renames a queue between the same policy changes as the losing side did', () => {
+  const { cluster, nodes } = parted()
+  const [a, b] = nodes
+  const policy = { kind: 'setPolicy', vhost: '/', applyTo: 'queues', priority: 0, definition: '{"max-length":1}' }
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+  a.commit({ kind: 'declareQueue', vhost: '/', name: 'old', ...flags, arguments: [], leader: a.id, mirrors: [] })
+  a.commit({ ...policy, name: 'cleared', pattern: '^new$' })
+  a.commit({ kind: 'clearPolicy', vhost: '/', name: 'cleared' })
+  const { uid } = a.service.metadata.queue('/', 'old')
+  a.commit({ kind: 'changeQueue', uid, name: 'new', arguments: [], forgets: false })
+  a.commit({ ...policy, name: 'set', pattern: '^old$' })
+  const propose = vi.spyOn(b.service, 'propose')
+  const bytes = encodeLostDefinitions(a.service.metadata)
+  mergeLostDefinitions(
+    { access: b.service, bytes, timers: cluster.time, log: SILENT_LOG, isOver: () => false },
+    () => {},
+  )
+  cluster.run(1000)
+  const kinds = propose.mock.calls.flatMap(([{ command }]) => command?.kind ?? [])
+  expect(kinds).toEqual(['addVhost', 'clearPolicy', 'changeQueue', 'setPolicy', 'changeQueue'])
+})
+
 test('a node continues alone although the changes of clients have reached their limit', () => {
   const cluster = new TestCluster({ settings: { proposalsMax: 4, deadlineMs: 60_000 } })
   const [a, b] = cluster.running('a', 'b') as Pair

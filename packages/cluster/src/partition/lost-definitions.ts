@@ -109,7 +109,7 @@ export function mergeLostDefinitions(options: MergeOptions, done: (result: Merge
       help: 'check these definitions, and repeat the changes that are missing',
     })
   }
-  const waves = WAVES.map((wave) => proposed.filter(({ command }) => waveOf(command) === wave))
+  const waves = WAVES.map((wave) => proposed.filter(({ command }) => isInWave(command, wave)))
   let changed = 0
   let rechecks = 0
   const finish = (result: MergeResult): void => {
@@ -184,7 +184,7 @@ function describe(command: Command): { readonly kind: string; readonly name: str
 const WAVES = [
   'removals',
   'vhosts',
-  'queue changes',
+  'policies and queue changes',
   'queue changes',
   'unbinds',
   'rules',
@@ -193,11 +193,16 @@ const WAVES = [
   'pauses',
 ] as const
 
+function isInWave(command: Command, wave: (typeof WAVES)[number]): boolean {
+  const own = waveOf(command)
+  return own === wave || (own === 'queue changes' && wave === 'policies and queue changes')
+}
+
 function waveOf(command: Command): (typeof WAVES)[number] {
   const { kind } = command
   if (kind === 'changeQueue') return command.result === undefined ? 'removals' : 'queue changes'
-  // Policies keep their order. Clearing one before its replacement is set would apply the limits of a shadowed policy.
-  if (kind === 'clearPolicy' || kind === 'clearOperatorPolicy') return 'rules'
+  // In any order but the original one, a queue could briefly get the limits of a policy that never applied to it.
+  if (kind.endsWith('Policy')) return 'policies and queue changes'
   if (kind.startsWith('delete') || kind.startsWith('clear')) return 'removals'
   if (kind === 'addVhost') return 'vhosts'
   if (kind === 'setQueuePaused') return 'pauses'
