@@ -33,8 +33,8 @@ const PAUSE_MS = 1_000
 /** Freezes range from barely noticed to long enough for the node to be declared down. */
 const FREEZE_MS = 8_000
 const CONFIRMS = 50
-/** A slow consumer may need this long to catch up with its publisher. */
-const DELIVERED_MS = 60_000
+/** A consumer may need minutes to catch up with its publisher, so the run ends only after this long without a delivery. */
+const STALLED_MS = 60_000
 
 interface MovesOptions {
   readonly moves: number
@@ -216,7 +216,10 @@ class QueueMoves {
 /** Stops publisher and consumer once all confirmed messages are delivered. Returns the violations. */
 async function settle({ queue, load, consumer }: Flow): Promise<string[]> {
   await load.stop()
-  await until('', () => consumer.missing(load.confirmed) === 0, DELIVERED_MS).catch(() => undefined) // Reported below.
+  for (let count = -1; consumer.delivered.size > count; ) {
+    count = consumer.delivered.size
+    await until('', () => consumer.missing(load.confirmed) === 0, STALLED_MS).catch(() => undefined) // Reported below.
+  }
   await consumer.stop()
   const missing = consumer.missing(load.confirmed)
   return [
