@@ -3,7 +3,13 @@
  * are entries in the node's hub. A shared subscription also consumes the queue of its group.
  */
 
-import { memoryRefusalText } from '@warren/broker'
+import {
+  type Claim,
+  type DeliveryHolder,
+  memoryRefusalText,
+  type QueueHandle,
+  type UnackedSource,
+} from '@warren/broker'
 import { contentExchange } from '@warren/codec'
 import {
   type Command,
@@ -22,9 +28,8 @@ import { SessionBindings } from './cluster/session-bindings.ts'
 import { groupCommand } from './cluster/shared-groups.ts'
 import type { Hub } from './delivery/hub.ts'
 import { type OfferedMessage, type Terms, termsOf } from './delivery/offered-message.ts'
-import { QueueSource } from './delivery/queue-source.ts'
+import { CONSUMER_TAG, QueueSource, type SourceClient } from './delivery/queue-source.ts'
 import { RetainedReplay } from './delivery/retained-replay.ts'
-import { SharedDeliveries } from './delivery/shared-deliveries.ts'
 import { type GrantedSubscription, permittedSubscriptions, sessionBindings } from './open-session.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
 import { isLongFilter, isShared, sessionQueueName, sharedQueueName, topicFilterOf } from './rules/names.ts'
@@ -375,5 +380,33 @@ export class Subscriptions {
       }
       step(false)
     })
+  }
+}
+
+/**
+ * The unacknowledged deliveries of one MQTT connection from shared subscriptions, whose queues can have message groups
+ * through a policy. A session's own queue needs no claims, because it has only one consumer.
+ */
+class SharedDeliveries implements DeliveryHolder {
+  readonly #client: SourceClient
+
+  constructor(client: SourceClient) {
+    this.#client = client
+  }
+
+  claim(queue: QueueHandle, claims: Claim[]): void {
+    if (queue.record.settings.groupKey === undefined) return
+    const { session, outbound } = this.#client
+    const indexes = outbound.flights.claimShared(queue)
+    if (indexes.length === 0) return
+    claims.push({ connectionId: session.ownerId, channelName: session.name, consumerTag: CONSUMER_TAG, indexes })
+  }
+
+  unackedSources(): readonly UnackedSource[] {
+    return Array.from(this.#client.outbound.flights.sharedQueues(), (queue) => ({ queue, isMoved: false }))
+  }
+
+  groupsLost(queue: QueueRecord): void {
+    this.#client.end({ kind: 'groupsReassigned', queue })
   }
 }
