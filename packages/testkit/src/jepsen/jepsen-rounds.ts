@@ -99,7 +99,7 @@ export interface JepsenResult extends Pick<JepsenOptions, 'system' | 'mode' | 'n
 
 export function startUnderTest(
   system: System,
-  options: { mode: Mode; nodes: number; ticktimeSeconds: number },
+  options: Pick<JepsenOptions, 'mode' | 'nodes' | 'ticktimeSeconds' | 'workloads'>,
 ): Promise<ClusterUnderTest> {
   return system === 'warren' ? WarrenUnderTest.start(options) : RabbitmqUnderTest.start(options)
 }

@@ -9,6 +9,7 @@ import type { LocalNode } from '../nodes/index.ts'
 import type { ClusterUnderTest, QueuePlaces } from './cluster-under-test.ts'
 
 const ASK_MS = 5_000
+/** The queue workload alone needs only AMQP 0-9-1. */
 const PORTS = { mqtt: 1883, stomp: 61_613, stream: 5552 }
 const NOTHING_CUT = { kind: 'split', text: '', sides: undefined, victim: undefined, isLost: () => false } as const
 
@@ -19,14 +20,19 @@ export class WarrenUnderTest implements ClusterUnderTest {
     this.#cluster = cluster
   }
 
-  static async start(options: { mode: Mode; nodes: number; ticktimeSeconds: number }): Promise<WarrenUnderTest> {
-    const { mode, nodes, ticktimeSeconds } = options
+  static async start(options: {
+    mode: Mode
+    nodes: number
+    ticktimeSeconds: number
+    workloads?: readonly string[]
+  }): Promise<WarrenUnderTest> {
+    const { mode, nodes, ticktimeSeconds, workloads = [] } = options
     const settings = settingsOf(mode, (number) => `rabbit@warren${number}`)
     return new WarrenUnderTest(
       await NetworkCluster.start({
         count: nodes,
         settings: [...settings, `net_ticktime = ${ticktimeSeconds}`],
-        ports: PORTS,
+        ports: workloads.length > 0 ? PORTS : {},
         flags: ['--log-format', 'json'],
       }),
     )
