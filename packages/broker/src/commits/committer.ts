@@ -165,6 +165,9 @@ export class Committer {
     const holds: DeliveryHold[] = []
     for (const { pump, nextIndex } of withheld) holds.push(pump.notes.withholdFrom(nextIndex))
     const tracker = new SinglePublish((isSafe) => {
+      // A commit of transient messages can end before earlier commits are synced.
+      if (isSafe && messageLog.durableSequence >= appended)
+        for (const [place, { pump }] of withheld.entries()) pump.notes.safeUpTo(lastIndexes[place] ?? 0)
       for (const hold of holds) hold.release()
       done(isSafe ? COMMITTED : UNCONFIRMED)
     })
@@ -177,7 +180,9 @@ export class Committer {
       queue.pump.writeSettlements()
     }
     messageLog.endGroup()
-    const awaitsLog = messageLog.appendedSequence > published && !messageLog.isDiskFull
+    const appended = messageLog.appendedSequence
+    const lastIndexes = withheld.map(({ lastIndex }) => lastIndex)
+    const awaitsLog = appended > published && !messageLog.isDiskFull
     halves.expect(1, awaitsLog ? 1 : 0)
     if (awaitsLog) this.#awaitSettlements(() => halves.partDone(1))
   }

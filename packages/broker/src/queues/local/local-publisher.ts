@@ -177,7 +177,12 @@ export class LocalPublisher {
 
   /** Calls `done` once the queue's present messages are safe, or with false if this node stops leading it first. */
   whenSafe(queue: LocalQueue, done: (isSafe: boolean) => void): void {
-    const tracker = new SinglePublish((isSafe) => done(isSafe && !queue.isClosed))
+    const { lastIndex } = queue
+    const tracker = new SinglePublish((isSafe) => {
+      // A transient queue does not wait for the log, which has the rest of its commits.
+      if (isSafe && !queue.isClosed && queue.isDurable) queue.pump.notes.safeUpTo(lastIndex)
+      done(isSafe && !queue.isClosed)
+    })
     tracker.expect(0, this.repeat(queue, true) + 1)
     this.awaitParts(tracker, 0)
     tracker.partDone()

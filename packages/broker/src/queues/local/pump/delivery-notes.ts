@@ -222,6 +222,15 @@ export class DeliveryNotes implements ConfirmParts {
     return { release: () => this.#endCommit() }
   }
 
+  /**
+   * DELIVERY-8. The messages up to `index` are safe, and so are their commits. Overlapping commits would otherwise withhold
+   * them until a watermark is safe, which a full disk prevents.
+   */
+  safeUpTo(index: number): void {
+    const { reach } = this.#machine
+    if (this.#commits > 0 && reach.ceiling < index) reach.ceiling = index
+  }
+
   #endCommit(): void {
     this.#commits -= 1
     if (this.#isClosed) return
