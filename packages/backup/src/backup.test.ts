@@ -139,6 +139,31 @@ test('a snapshot keeps the messages of a queue whose leader moves meanwhile', as
   expect(await target.bodies('q')).toEqual(['1', '2'])
 })
 
+test('a message that moves to a sealed queue before its own queue is sealed is in the backup (SNAPSHOT-1)', async () => {
+  const queues = { dead: {}, q: { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead' } }
+  const source = await site(queues, ['a', 'b'])
+  const { cluster, client } = source
+  await cluster.commit({ kind: 'moveQueue', uid: source.record('q').uid, node: 'b' })
+  await cluster.pass(3_000)
+  await source.publish('q', ['moved'])
+  await client.call(1, { kind: 'basic.get', queue: 'q', noAck: false })
+  const { ask } = BackupService.prototype
+  const delayed = vi.spyOn(BackupService.prototype, 'ask').mockImplementation(async function (node, kind, ...more) {
+    if (node === 'b' && kind === 'seal') {
+      client.send(1, { kind: 'basic.reject', deliveryTag: 1, requeue: false })
+      await new Promise((resolve) => cluster.time.after(1_000, resolve))
+    }
+    return ask.call(this, node, kind, ...more)
+  })
+  const records = await source.backUp().finally(() => delayed.mockRestore())
+  const target = await site(queues)
+  await target.restore(records)
+  expect([await source.bodies('dead'), await target.bodies('q'), await target.bodies('dead')].flat()).toEqual([
+    'moved',
+    'moved',
+  ])
+})
+
 test('a backup fails if a message of its snapshot is lost before it is read', async () => {
   const source = await site({ q: {} })
   await source.publish('q', ['1', '2'])
@@ -328,6 +353,24 @@ test('a restore into a new stream waits for an unreachable replica only until it
   target.cluster.network.break('a', 'c')
   expect(await target.restore(await source.backUp())).toMatchObject({ value: { messages: 2 } })
   expect(target.record('s').syncSet.toSorted()).toEqual(['a', 'b'])
+})
+
+test('a restore succeeds only once the replicas of a stream have its stored offsets', async () => {
+  const source = await site({ s: STREAM })
+  await source.publish('s', ['1', '2'])
+  source.handle('s').track([{ kind: 'offset', name: 'reader', value: 1n }])
+  await source.cluster.quiet()
+  const records = await source.backUp()
+  const target = await site({ s: STREAM }, ['a', 'b', 'c'])
+  const { cluster } = target
+  const ended = vi.fn()
+  const restoring = target.startRestore(records).finally(ended)
+  while (target.handle('s').committed.endOffset < 2) await cluster.step()
+  for (const node of 'bc') cluster.network.port('a').hold(node)
+  await cluster.pass(500)
+  expect(ended).not.toHaveBeenCalled()
+  for (const node of 'bc') cluster.network.port('a').release(node)
+  expect((await target.finish(restoring)).ok).toBe(true)
 })
 
 test('a compacted stream is restored with its offsets, times and tracking entries, and survives a restart', async () => {

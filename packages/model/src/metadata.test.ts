@@ -1,3 +1,4 @@
+import { deserialize, serialize } from 'node:v8'
 import type { Incarnation } from '@warren/kernel'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -57,6 +58,22 @@ describe('replication', () => {
         const damaged = Buffer.from(isCut ? bytes.subarray(0, at) : bytes)
         if (!isCut) damaged[at] = byte
         expect(decodeProposal(damaged).ok).toBeTypeOf('boolean')
+      }),
+    )
+  })
+
+  test('no command changes a record that was read before it (MODEL-4)', () => {
+    fc.assert(
+      fc.property(fc.array(anyCommand, { maxLength: 40 }), (commands) => {
+        const metadata = new Metadata()
+        for (const [i, command] of [...start, ...commands].entries()) {
+          const records = [metadata.queues(), metadata.exchanges(), metadata.members(), metadata.users()].flatMap(
+            (table) => [...table],
+          )
+          const before = serialize(records)
+          applyAll(metadata, [command], i)
+          expect(deserialize(serialize(records))).toEqual(deserialize(before))
+        }
       }),
     )
   })

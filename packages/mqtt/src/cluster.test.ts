@@ -1,5 +1,6 @@
 /** The session state of MQTT across the nodes of a cluster, as clients and operators see it. */
 
+import { WILL_FENCE_MS } from '@warren/broker'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import { describe, expect, test, vi } from 'vitest'
@@ -272,6 +273,23 @@ describe('retained messages', () => {
     expect(world.cluster.node(leader).broker.directory.localQueue(uid).readyCount).toBe(1)
   })
 
+  test('are routed, and replace their predecessor, only once they are safe (INBOUND-1, RETAINED-2)', async () => {
+    const world = await open()
+    await world.publish('t', 'old', RETAIN)
+    const [subscriber, publisher] = [await world.subscriber('t'), await world.connect()]
+    await world.cluster.pass(2_000)
+    expect(await subscriber.messages()).toEqual(['t old'])
+    const { uid } = metadataOf(world).queue('/', 'amq.mqtt.retained')
+    const store = world.cluster.node('a').broker.directory.localQueue(uid)
+    for (const node of 'bc') world.cluster.network.port('a').hold(node)
+    publisher.publish('t', 'new', RETAIN)
+    await world.cluster.pass(2_000)
+    expect([await subscriber.messages(), store.readyCount]).toEqual([[], 2])
+    for (const node of 'bc') world.cluster.network.port('a').release(node)
+    await world.cluster.pass(2_000)
+    expect([await subscriber.messages(), store.readyCount]).toEqual([['t new'], 1])
+  })
+
   test('of a client that disconnects at once do not replace a later message', async () => {
     const world = await open()
     await world.publish('t', 'first', RETAIN)
@@ -383,6 +401,46 @@ describe('wills', () => {
     await world.connect({ ...withWill('back'), node: 'c' })
     await world.cluster.pass(10_000)
     expect(await watcher.messages()).toEqual(['status/delayed offline'])
+  })
+
+  test('are discarded by the backup if the client reconnects long before its first node fails (WILL-1)', async () => {
+    const world = await open()
+    const watcher = await world.subscriber('status/+', 0, { node: 'c' })
+    await world.connect({ clientId: 'device', will: { topic: 'status/device', payload: 'offline', qos: 1 } })
+    world.cluster.node('c').metadata.reachable = (node) => node !== 'a'
+    await (await world.connect({ clientId: 'device', node: 'c' })).disconnect()
+    await world.cluster.pass(2 * WILL_FENCE_MS + 5_000)
+    await failNodeA(world.cluster)
+    expect(await watcher.messages()).toEqual([])
+  })
+
+  test('are not published from a copy that reaches the backup after the client has reconnected (WILL-1)', async () => {
+    const world = await open()
+    const watcher = await world.subscriber('status/+', 0, { node: 'c' })
+    const { metadata } = world.cluster.node('a')
+    const request = metadata.request.bind(metadata)
+    const delayed = []
+    metadata.request = (...args) => (args[1] === 'mqtt.will' ? delayed.push(args) : request(...args))
+    await world.connect({ clientId: 'device', will: { topic: 'status/device', payload: 'offline', qos: 1 } })
+    await world.cluster.pass(100)
+    world.cluster.node('c').metadata.reachable = (node) => node !== 'a'
+    await (await world.connect({ clientId: 'device', node: 'c' })).disconnect()
+    request(...delayed[0])
+    await world.cluster.quiet()
+    const published = vi.spyOn(world.cluster.node('b').broker.directory.dispatcher, 'publish')
+    await failNodeA(world.cluster)
+    expect([await watcher.messages(), published.mock.calls.length]).toEqual([[], 0])
+  })
+
+  test('are published by the backup if their node fails while it publishes them (WILL-2)', async () => {
+    const world = await open()
+    const watcher = await world.subscriber('status/+', 1, { node: 'c' })
+    const client = await world.connect({ will: { topic: 'status/device', payload: 'offline', qos: 1 } })
+    world.cluster.network.port('a').hold('c')
+    await client.vanish()
+    expect(await watcher.messages()).toEqual([])
+    await failNodeA(world.cluster)
+    expect(await watcher.messages()).toEqual(['status/device offline'])
   })
 
   test('that a full queue rejects do not keep their client from reconnecting', async () => {

@@ -137,4 +137,20 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     faulty: 'false',
     test: 'packages/model/src/apply/policy.test.ts',
   },
+  {
+    name: 'cluster/sends-raft-messages-before-the-sync',
+    rules: ['DRIVER-2'],
+    file: 'packages/cluster/src/consensus/raft-driver.ts',
+    original: 'if (!isToBeWritten(ready)) this.#send(ready.messages)',
+    faulty: 'this.#send(ready.messages)',
+    test: 'packages/cluster/src/consensus/raft-driver.test.ts',
+  },
+  {
+    name: 'cluster/declares-a-node-down-during-its-lease',
+    rules: ['VISIBLE-5'],
+    file: 'packages/cluster/src/membership/leader-duties.ts',
+    original: 'this.#host.isLeased(id) || ',
+    faulty: '',
+    test: 'packages/cluster/src/consensus/visibility/visibility.test.ts',
+  },
 ]

@@ -300,4 +300,28 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     faulty: 'const isWhole',
     test: 'packages/broker/src/queues/mirror/sliced-moves.test.ts',
   },
+  {
+    name: 'mirror/accepts-a-batch-for-another-session',
+    rules: ['PEERLANE-1', 'PEERLANE-2'],
+    file: 'packages/broker/src/queues/wire/peer-lane.ts',
+    original: ' || to !== this.#session',
+    faulty: '',
+    test: 'packages/broker/src/queues/wire/peer-lane.test.ts',
+  },
+  {
+    name: 'mirror/counts-an-answer-of-the-former-leader',
+    rules: ['RESEND-3'],
+    file: 'packages/broker/src/queues/resend/resend-buffer.ts',
+    original: 'if (this.#target?.epoch !== epoch) return // RESEND-3',
+    faulty: '',
+    test: 'packages/broker/src/queues/resend/resend.test.ts',
+  },
+  {
+    name: 'mirror/watermark-runs-far-ahead',
+    rules: ['DELIVERY-4'],
+    file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
+    original: 'waitingCount + this.#ahead',
+    faulty: 'waitingCount + AHEAD_MAX',
+    test: 'packages/broker/src/queues/local/pump/delivery-notes.test.ts',
+  },
 ]

@@ -124,4 +124,20 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
     faulty: '',
     test: 'packages/storage/src/messages/upkeep/compaction.test.ts',
   },
+  {
+    name: 'storage/pages-out-what-a-reader-waits-for',
+    rules: ['PAGING-2'],
+    file: 'packages/storage/src/messages/paging/memory-budget.ts',
+    original: ' && page.awaited === 0',
+    faulty: '',
+    test: 'packages/storage/src/messages/paging/paging.test.ts',
+  },
+  {
+    name: 'storage/writes-a-summary-before-the-sync',
+    rules: ['SUMMARY-1'],
+    file: 'packages/storage/src/messages/upkeep/summaries.ts',
+    original: 'if (this.#options.durableSequence() < barrier) return',
+    faulty: '',
+    test: 'packages/sim/src/disk/message-log-crash.test.ts',
+  },
 ]

@@ -60,7 +60,7 @@ function taken(queue: string, count: number): Promise<readonly string[]> {
   })
 }
 
-test('neither it nor those behind it use up a delivery limit, and then many go at a time again', async () => {
+test('neither it nor those behind it use up a delivery limit, and then many go at a time again (SHOVEL-5)', async () => {
   await stuckShovel('endless')
   const reason = async () => ((await brokers.ask('GET', '/shovels/vhost/%2F/endless')).value as Facts)['reason']
   await until('it says why', async () => /^destination: PRECONDITION_FAILED - user_id/.test(`${await reason()}`))

@@ -136,28 +136,31 @@ test('messages that the other side refuses stay, and go when it takes them; a qu
 test.each([
   ['without end', {}],
   ['with an end', { 'src-delete-after': 'queue-length' }],
-])('what is refused again and again is not used up by the delivery limit of its queue, %s', async (what, more) => {
-  const { here, there } = brokers
-  const name = `limited-${what.split(' ')[0]}`
-  const bodies = Array.from({ length: 8 }, (_, number) => String(number))
-  const full = { 'x-max-length': 1, 'x-overflow': 'reject-publish' }
-  await withChannel(there, (channel) => channel.assertQueue(name, { arguments: full }))
-  await withChannel(here, async (channel) => {
-    await channel.assertQueue(name, { arguments: { 'x-queue-type': 'quorum', 'x-delivery-limit': 1 } })
-    for (const body of bodies) channel.sendToQueue(name, Buffer.from(body))
-    await channel.waitForConfirms()
-  })
-  const ends = { 'src-uri': 'amqp://', 'src-queue': name, 'dest-uri': there.url, 'dest-queue': name }
-  await define(name, { ...ends, ...more, 'reconnect-delay': 0.1 })
-  // One fits at a time, so that the last one is refused seven times.
-  const seen: string[] = []
-  await withChannel(there, async (remote) => {
-    while (seen.length < bodies.length) seen.push((await take(remote, name)).content.toString())
-  })
-  expect(seen.sort()).toEqual(bodies)
-  const left = async () => ((await brokers.ask('GET', `/queues/%2F/${name}`)).value as Facts)['messages']
-  await until('all are acknowledged', async () => (await left()) === 0)
-})
+])(
+  'what is refused again and again is not used up by the delivery limit of its queue, %s (SHOVEL-4)',
+  async (what, more) => {
+    const { here, there } = brokers
+    const name = `limited-${what.split(' ')[0]}`
+    const bodies = Array.from({ length: 8 }, (_, number) => String(number))
+    const full = { 'x-max-length': 1, 'x-overflow': 'reject-publish' }
+    await withChannel(there, (channel) => channel.assertQueue(name, { arguments: full }))
+    await withChannel(here, async (channel) => {
+      await channel.assertQueue(name, { arguments: { 'x-queue-type': 'quorum', 'x-delivery-limit': 1 } })
+      for (const body of bodies) channel.sendToQueue(name, Buffer.from(body))
+      await channel.waitForConfirms()
+    })
+    const ends = { 'src-uri': 'amqp://', 'src-queue': name, 'dest-uri': there.url, 'dest-queue': name }
+    await define(name, { ...ends, ...more, 'reconnect-delay': 0.1 })
+    // One fits at a time, so that the last one is refused seven times.
+    const seen: string[] = []
+    await withChannel(there, async (remote) => {
+      while (seen.length < bodies.length) seen.push((await take(remote, name)).content.toString())
+    })
+    expect(seen.sort()).toEqual(bodies)
+    const left = async () => ((await brokers.ask('GET', `/queues/%2F/${name}`)).value as Facts)['messages']
+    await until('all are acknowledged', async () => (await left()) === 0)
+  },
+)
 
 test('nothing is taken from its queue as long as the exchange that it is for is not there', async () => {
   const { here, there } = brokers

@@ -237,6 +237,15 @@ test('a client without a sign of life for two timeouts is dropped without a word
   expect(cluster.node().logLines.join('\n')).toContain('missed heartbeats from client')
 })
 
+test('missed heartbeats do not close a connection that the broker does not read (AMQP-4)', async () => {
+  const { cluster, client, broker } = await running({ heartbeat: 2 })
+  await client.channel(1)
+  broker.setAlarm('memory', true)
+  client.publish(1, 'q', 'blocked')
+  await cluster.pass(10_000)
+  expect([client.transport.isPaused, client.isClosed]).toEqual([true, false])
+})
+
 test('a client is not taken for dead because this process stood still', async () => {
   const { cluster, client } = await running({ heartbeat: 2 })
   cluster.time.advance(0)

@@ -1,7 +1,10 @@
 /** The invariants of `StreamLeader`, through failovers, catching up, damage and lost histories. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { StreamCluster } from '../../test-support/stream-cluster.ts'
-import { rememberHistory } from '../salvage/lost-history.ts'
+import { forgetHistory, rememberHistory } from '../salvage/lost-history.ts'
+import { ReplicaFeed } from './leader/replica-feed.ts'
+import { StreamLeader } from './leader/stream-leader.ts'
+import { DivergedStreams } from './salvage/diverged-streams.ts'
 
 test('a confirm and every reader wait for the sync of each replica in the sync set (STREAM-2, STREAM-3)', async () => {
   const cluster = await StreamCluster.open('abc')
@@ -35,6 +38,54 @@ test('a slow minority leaves the sync set, and returns once it has caught up', a
   await cluster.release('a', 'c')
   await cluster.seconds(1)
   expect([cluster.syncSet('a'), await cluster.read('c')]).toEqual(['abc', '0:x'])
+})
+
+test('a confirm waits for a replica that has joined the sync set before the leader knows it (STREAM-2)', async () => {
+  const cluster = await StreamCluster.open('abc')
+  cluster.hold('a', 'c')
+  await cluster.publish('a', 'x')
+  await cluster.seconds(2)
+  cluster.queues.node('a').metadata.isLagging = true
+  await cluster.release('a', 'c')
+  await cluster.seconds(1)
+  cluster.hold('a', 'c')
+  await cluster.publish('a', 'y')
+  expect([cluster.syncSet('a'), cluster.syncSet('c'), cluster.tracker.state]).toEqual(['ab', 'abc', 'aw'])
+  await cluster.release('a', 'c')
+  expect(cluster.tracker.state).toBe('aa')
+})
+
+test('a replica that has lost its log leaves the sync set at the next tick, before it is overdue', async () => {
+  const cluster = await StreamCluster.open('abc')
+  await cluster.publish('a', 'x')
+  const { directory, streams } = cluster.queues.node('c')
+  for (const node of 'ab') cluster.queues.network.break(node, 'c')
+  directory.close()
+  await streams.store.close()
+  const acknowledge = vi.spyOn(ReplicaFeed.prototype, 'acknowledge').mockReturnValue() // The new copy is slow.
+  onTestFinished(() => acknowledge.mockRestore())
+  await cluster.queues.boot('c')
+  cluster.queues.network.connect('a', 'c')
+  await cluster.queues.quiet()
+  cluster.queues.node('a').metadata.isLagging = true // The leader would add the replica again at once.
+  await cluster.seconds(1)
+  expect(cluster.syncSet('b')).toBe('ab')
+})
+
+test('an acknowledgement of an earlier replication session confirms nothing', async () => {
+  const cluster = await StreamCluster.open('ab')
+  const receive = vi.spyOn(StreamLeader.prototype, 'receive')
+  onTestFinished(() => receive.mockRestore())
+  await cluster.publish('a', 'x')
+  const [leader, [, earlier]] = [receive.mock.contexts.at(-1), receive.mock.lastCall]
+  cluster.queues.network.break('a', 'b')
+  cluster.queues.network.connect('a', 'b')
+  await cluster.queues.quiet()
+  cluster.hold('a', 'b')
+  await cluster.publish('a', 'y')
+  leader.receive('b', { ...earlier, syncedIndex: leader.log.endIndex })
+  await cluster.queues.quiet()
+  expect([earlier.kind, cluster.tracker.state]).toEqual(['ack', 'aw'])
 })
 
 test('without a majority nothing is confirmed or read, and publishes are refused after a while (PRODUCER-2)', async () => {
@@ -316,7 +367,7 @@ async function loseHistory(cluster: StreamCluster, name: string): Promise<void> 
   await rememberHistory(await disk.subdirectory('data'), history)
 }
 
-test('messages that only a lost history confirmed are republished once (6) (DIVERGED-2)', async () => {
+test('messages that only a lost history confirmed are republished once (STREAM-6, DIVERGED-2)', async () => {
   const cluster = await StreamCluster.open('abcde')
   await cluster.publish('a', 'x')
   for (const node of 'bcd') cluster.hold('a', node)
@@ -342,4 +393,32 @@ test('a stream that only the lost history had is republished into the stream of 
   cluster.uid = await cluster.queues.declare('s', 'b', { arguments: { 'x-queue-type': 'stream' } })
   await cluster.seconds(2)
   expect(await cluster.read('b')).toBe('0:lost')
+})
+
+test('a log stays marked if the node crashes just after it has forgotten the lost history (DIVERGED-1)', async () => {
+  const cluster = await StreamCluster.open('a')
+  await loseHistory(cluster, 'a')
+  const data = await cluster.queues.node('a').disk.subdirectory('data')
+  await DivergedStreams.open(data, [cluster.uid])
+  await forgetHistory(data)
+  expect((await DivergedStreams.open(data, [cluster.uid])).isMarked(cluster.uid)).toBe(true)
+})
+
+test('saved chunks stay on disk if their republishing fails (DIVERGED-3)', async () => {
+  const cluster = await StreamCluster.open('abc')
+  await cluster.publish('a', 'x')
+  for (const node of 'bc') cluster.hold('a', node)
+  await cluster.publish('a', 'lost')
+  await cluster.crash('a')
+  await cluster.publish('b', 'y')
+  await loseHistory(cluster, 'a')
+  await cluster.restart('a')
+  const confirm = vi.spyOn(cluster.stream('a'), 'confirm')
+  confirm.mockImplementation((tracker, seqNo) => tracker.partFailed(seqNo))
+  await cluster.seconds(2)
+  const { diverged } = cluster.queues.node('a').streams
+  expect([confirm.mock.calls.length > 0, diverged.files().length]).toEqual([true, 1])
+  confirm.mockRestore()
+  await cluster.seconds(2)
+  expect([await cluster.read('b'), diverged.files()]).toEqual(['0:x 1:y 2:lost', []])
 })

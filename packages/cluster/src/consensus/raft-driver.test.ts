@@ -1,6 +1,6 @@
 import { type Message, RaftNode } from '@warren/raft'
 import { ManualTime } from '@warren/testkit/fakes'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { RaftStore } from '../interfaces/raft-store.ts'
 import { MemoryRaftStore } from '../interfaces/raft-store.ts'
 import { RaftDriver, type RaftDriverHost } from './raft-driver.ts'
@@ -219,4 +219,41 @@ test('a driver that is stopped between two turns applies no more', () => {
   driver.stop()
   time.advance(10)
   expect(turns.length).toBe(2)
+})
+
+/** A driver whose node has the given Ready, and whose store finishes a write only when the test says so. */
+function scriptedDriver(ready: object, host: Partial<RaftDriverHost>) {
+  const time = new ManualTime({ startMs: 0, soonIsTimer: true })
+  const empty = { entries: [], committed: [], messages: [], messagesNow: [] }
+  const node = {
+    ready: vi.fn().mockReturnValueOnce({ ...empty, ...ready }),
+    advance: vi.fn(),
+    setDiskFirst() {},
+    takeMessagesNow: () => [],
+  }
+  const persist = vi.fn()
+  const limits = { snapshotBytes: 0, snapshotLogBytes: 1_000_000, turnChangesMax: TURN_CHANGES_MAX }
+  const parts = { node, store: { persist }, host: { ...QUIET_HOST, ...host } }
+  new RaftDriver({ ...parts, ...limits, clock: time, timers: time }).run()
+  return { time, node, finishWrite: () => persist.mock.calls[0][1]() }
+}
+
+test('the messages of a Ready wait for its write, and the urgent ones do not (DRIVER-2)', () => {
+  const sent = []
+  const ready = { mustSync: true, messages: ['vote'], messagesNow: ['heartbeat'] }
+  const { time, finishWrite } = scriptedDriver(ready, { send: (message) => sent.push(message) })
+  time.advance(10)
+  expect(sent).toEqual(['heartbeat'])
+  finishWrite()
+  expect(sent).toEqual(['heartbeat', 'vote'])
+})
+
+test('a snapshot is restored over several turns, and its Ready ends with the last step (DRIVER-5)', () => {
+  let steps = 0
+  const beginRestore = () => ({ step: () => ++steps === 3 })
+  const { time, node, finishWrite } = scriptedDriver({ snapshot: { index: 9 } }, { beginRestore })
+  finishWrite()
+  expect([steps, node.advance.mock.calls.length]).toEqual([1, 0])
+  time.advance(10)
+  expect([steps, node.advance.mock.calls.length]).toEqual([3, 1])
 })

@@ -172,7 +172,7 @@ class Disks {
   }
 }
 
-test('whoever leads a quorum queue has all that was confirmed, and any majority of the disks is enough', () => {
+test('whoever leads a quorum queue has all that was confirmed, and any majority of the disks is enough (QUORUM-3)', () => {
   const node = fc.constantFrom(...NODES)
   const step: fc.Arbitrary<Step> = fc.tuple(fc.constantFrom('confirm', 'turn', 'turn', 'grow', 'shrink'), node)
   fc.assert(

@@ -120,3 +120,14 @@ test('whatever passes is decoded, applied and restored from a snapshot (VALIDATE
   fc.assert(property, { numRuns: 2000, seed: 1 })
   expect(passed).toBeGreaterThan(200)
 })
+
+test('a command whose vhost does not exist passes, because only applying reads the metadata (VALIDATE-2)', () => {
+  const declaration = command('declareExchange', { vhost: 'missing' })
+  expect([validateCommand(declaration).ok, new Metadata().evaluate(declaration)?.ok]).toEqual([true, false])
+})
+
+test('a committed command is applied although it exceeds a limit (VALIDATE-3)', () => {
+  const added = command('addVhost', { name: 'v'.repeat(1_000) })
+  expect(validateCommand(added).ok).toBe(false)
+  expect(new Metadata().apply(1, { proposer: 'test', sequence: 1, floor: 0, command: added }).outcome.ok).toBe(true)
+})

@@ -287,3 +287,13 @@ test('a client that does not read its responses is not read either, until it cat
   client.transport.unstick()
   expect(client.transport.isPaused).toBe(false)
 })
+
+test.each([
+  ['a DISCONNECT', raw(0xe0)],
+  ['a malformed packet', raw(0xf0)],
+])('no packet is processed after %s (MQTTCONN-2)', async (_, last) => {
+  const world = await MqttWorld.open(4)
+  const [subscriber, client] = [await world.subscriber('t'), await world.connect()]
+  client.bytes([...raw(0x30, 't', 0x31), ...last, ...raw(0x30, 't', 0x32), ...raw(0xc0)])
+  expect([await subscriber.messages(), await client.all()]).toEqual([['t 1'], []])
+})

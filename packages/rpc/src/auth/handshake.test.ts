@@ -86,15 +86,14 @@ test("a dialer's own proof sent back does not pass for the listener's", () => {
 })
 
 test('a change to any byte of the hello on its way breaks the handshake (HANDSHAKE-2)', () => {
-  const here = dialer()
-  for (let i = 0; i < here.hello.length; i++) {
+  for (let i = 0; i < dialer().hello.length; i++) {
+    const here = dialer()
     const changed = Buffer.from(here.hello)
     changed[i] = (changed[i] ?? 0) ^ 1
     const there = listener()
     const challenge = there.step(changed)
     if (!challenge.ok) continue
-    const fresh = new DialerHandshake({ cookie: right, purpose: 'control', self: hare, nonce: randomBytes(32) })
-    const proof = message(fresh.step(message(challenge)))
+    const proof = message(here.step(message(challenge)))
     expect(there.step(proof).ok, `byte ${i}`).toBe(false)
   }
 })

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { batchOf, DataRecorder, LogRecorder } from '../../test-support/endpoints.ts'
 import { warren } from '../generated/peer.js'
 import type { ByteStream, ByteStreamListener } from '../streams/byte-stream.ts'
+import { UNSENT_BYTES_MAX } from './batch-flow.ts'
 import { encodeBatch } from './batch-message.ts'
 import { DataLink } from './data-link.ts'
 
@@ -69,4 +70,30 @@ test.each([
   outward.listener?.onMessage(message)
   expect(data.events).toEqual(['up id-b', 'down id-b'])
   expect(outward.aborted).toBe('the peer broke the data protocol')
+})
+
+test('the lane is not up while the peer names another stream (DATALINK-1)', () => {
+  const { link, inward, outward, answer } = openLink()
+  link.close('a test')
+  link.openInward(inward, '33'.repeat(16))
+  link.openOutward(outward, OUTWARD)
+  answer({ pairedStream: Buffer.from(INWARD, 'hex') })
+  expect(link.isUp).toBe(false)
+  answer({ pairedStream: Buffer.from('33'.repeat(16), 'hex') })
+  expect(link.isUp).toBe(true)
+})
+
+test('a new stream from the peer ends the session (DATALINK-3)', () => {
+  const { link, data, inward } = openLink()
+  link.openOutward(new FakeStream(), '33'.repeat(16))
+  expect([data.events, inward.aborted]).toEqual([['up id-b', 'down id-b'], 'the peer dialled again'])
+})
+
+test('the listener is not called inside a send, even one that ends the session (LANE-4)', async () => {
+  const { link, data } = openLink()
+  const batch = batchOf(Buffer.alloc(1_000_000))
+  for (let bytes = 0; bytes < 1.1 * UNSENT_BYTES_MAX; bytes += batch.length) link.send(batch)
+  expect(data.events).toEqual(['up id-b'])
+  await new Promise((resolve) => setImmediate(resolve))
+  expect(data.events).toEqual(['up id-b', 'down id-b'])
 })

@@ -16,7 +16,7 @@ afterEach(async () => {
   await Promise.all(opened.splice(0).map(({ endpoint }) => endpoint.close()))
 })
 
-test('batches arrive whole, in order and unchanged, both ways at once', async () => {
+test('batches arrive whole, in order and unchanged, both ways at once (LANE-1)', async () => {
   const [a, b] = await pair()
   const sent = Array.from({ length: 200 }, (_, i) => randomBytes(1 + ((i * 7919) % 70_000)))
   for (const batch of sent) {

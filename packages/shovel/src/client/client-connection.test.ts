@@ -88,7 +88,7 @@ test.each<[CarrierOptions['ackMode'], number, PublishRules['rewrite']]>([
   ['on-publish', 200_000, undefined],
   ['on-confirm', 10, ({ headers }) => (headers === undefined ? {} : headersOf(200_000))],
 ])(
-  '%s: a message whose properties exceed frame_max stays at the source, and the others move (%#) (SHOVEL-6)',
+  '%s: a message whose properties exceed frame_max stays at the source, and the others move (%#) (SHOVEL-1, SHOVEL-6)',
   (ackMode, bytes, rewrite) => {
     const { source, destination, tally, events } = shovel({ ackMode }, rewrite)
     source.send(Buffer.concat([delivery(1), delivery(2, headersOf(bytes)), delivery(3)]))

@@ -53,7 +53,9 @@ export class MetadataSafety {
 
   barrierPassed(node: string, floor: number, appliedIndex: number): void {
     if (appliedIndex < floor) {
-      this.#world.fail(`a barrier on ${node} passed at ${appliedIndex}, but ${floor} was applied before it began`)
+      this.#world.fail(
+        `METADATA-5: a barrier on ${node} passed at ${appliedIndex}, but ${floor} was applied before it began`,
+      )
     }
   }
 }

@@ -82,7 +82,7 @@ export class RaftSafety {
       const digest = digestEntry(entry)
       if (known === undefined) this.#placed.set(key, { digest, previousTerm })
       else if (known.digest !== digest || known.previousTerm !== previousTerm) {
-        this.#world.fail(`${node} appended another entry at index ${entry.index}, term ${entry.term}`)
+        this.#world.fail(`RAFT-3: ${node} appended another entry at index ${entry.index}, term ${entry.term}`)
       }
       previousTerm = entry.term
     }
@@ -96,7 +96,7 @@ export class RaftSafety {
       this.#committed[entry.index] = { term: entry.term, digest, knownInTerm: nodeTerm }
       this.#lastCommitted = Math.max(this.#lastCommitted, entry.index)
     } else if (known.term !== entry.term || known.digest !== digest) {
-      this.#world.fail(`${node} applied another entry at ${entry.index}: term ${entry.term}, not ${known.term}`)
+      this.#world.fail(`RAFT-5: ${node} applied another entry at ${entry.index}: term ${entry.term}, not ${known.term}`)
     }
   }
 

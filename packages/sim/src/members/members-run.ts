@@ -202,7 +202,8 @@ export class MembersRun {
     const [node] = this.#members()
     const missing = new Set(salvaged.map(({ queue }) => queue as QueueName))
     for (const { name } of node?.service?.metadata.queues() ?? []) missing.delete(name)
-    if (missing.has('' as QueueName)) this.#world.fail('salvaged messages belong to a queue whose name is unknown')
+    if (missing.has('' as QueueName))
+      this.#world.fail('SIM-MEMBER-2: salvaged messages belong to a queue whose name is unknown')
     await this.#declare([...missing])
     await this.#until('all queues run', CALM_MS_MAX, () => {
       return [...(node?.service?.metadata.queues() ?? [])].every(({ state }) => state === 'running')
@@ -219,7 +220,7 @@ export class MembersRun {
     }
     for (const { queue, id } of this.#ledger.lost()) {
       const where = await this.#givenUp.survivors(id, queue)
-      if (where !== undefined) this.#world.fail(`queue ${queue} has lost ${id}, which was ${where}`)
+      if (where !== undefined) this.#world.fail(`SIM-MEMBER-1: queue ${queue} has lost ${id}, which was ${where}`)
     }
   }
 

@@ -94,4 +94,19 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
     faulty: '',
     test: SCRIPTED,
   },
+  {
+    name: 'backup/succeeds-before-the-offsets-are-safe',
+    file: 'packages/broker/src/backup/stream-restore.ts',
+    original: 'await this.#committed()\n    return { skipped: 0',
+    faulty: 'return { skipped: 0',
+    test: 'packages/backup/src/backup.test.ts',
+  },
+  {
+    name: 'backup/retains-nothing-before-the-seal',
+    rules: ['SNAPSHOT-1'],
+    file: 'packages/broker/src/backup/node-snapshot.ts',
+    original: 'this.#isSealed ? this.#queues.get(queue.uid) : this.#of(queue.uid)',
+    faulty: 'this.#queues.get(queue.uid)',
+    test: 'packages/backup/src/backup.test.ts',
+  },
 ]

@@ -30,4 +30,12 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('links', 'packages/migration/src/verify-migration.ts', AMQP10, {
     'ignores-vanished-messages': ['sum.vanished - polled(sum)', '0 * sum.vanished', 'VERIFY-3'],
   }),
+  {
+    name: 'links/ignores-the-returns-of-a-quorum-queue',
+    rules: ['INSPECT-4'],
+    file: 'packages/shovel/src/amqp10/inspecting-source.ts',
+    original: 'return rotation.isActive || (deliveryLimit',
+    faulty: 'return false && (deliveryLimit',
+    test: 'packages/shovel/src/amqp10/inspecting-source.test.ts',
+  },
 ]

@@ -62,4 +62,20 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
       'id > sequence',
     ],
   }),
+  {
+    name: 'merge/drops-messages-before-their-files-are-recorded',
+    rules: ['SAVE-1'],
+    file: 'packages/broker/src/salvage/save-for-salvage.ts',
+    original: 'if (history.dropped === undefined) await writeHistory(disk, { ...history, dropped })',
+    faulty: '',
+    test: 'packages/sim/src/salvage/keep-aside-crash.test.ts',
+  },
+  {
+    name: 'merge/forgets-the-history-before-the-log-is-synced',
+    rules: ['SAVE-2'],
+    file: 'packages/broker/src/salvage/save-for-salvage.ts',
+    original: 'await durable(messageLog)\n',
+    faulty: '\n',
+    test: 'packages/sim/src/salvage/keep-aside-crash.test.ts',
+  },
 ]

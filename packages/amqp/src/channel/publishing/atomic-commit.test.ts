@@ -1,6 +1,6 @@
 import { type Method, plainToTable } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { closeText, type TestClient } from '../../../test-support/test-client.ts'
 
@@ -332,4 +332,47 @@ test('a single message above the limit of its vhost is reported as rolled back b
   await put('out', 'filler')
   await cluster.pass(2_000)
   expect(await (await begin(undefined, ['out'])).refusal(1, COMMIT)).toBe(ROLLED_BACK)
+})
+
+test('a coordinator reports that it has no decision only once its mirror agrees (SERVE-2)', async () => {
+  const { cluster, uidOf } = await open({ q: 'ab' })
+  const answers: string[] = []
+  cluster.network.port('a').hold('b')
+  const { directory } = cluster.node().broker
+  const inquiry = JSON.stringify({ kind: 'inquire', id: 'id', attempt: 1 })
+  directory.commits.answer(directory.localQueue(uidOf('q')), inquiry, (text) => answers.push(JSON.parse(text).kind))
+  await cluster.quiet()
+  expect(answers).toEqual([])
+  cluster.network.port('a').release('b')
+  await cluster.quiet()
+  expect(answers).toEqual(['refused'])
+})
+
+test('an attempt that was sent to an earlier epoch of the coordinator does not begin (SERVE-3)', async () => {
+  const { cluster, begin, uidOf } = await open({ first: 'bc', second: 'bc' })
+  const client = await begin(undefined, ['first', 'second'])
+  const delayed = vi.spyOn(cluster.node('b').broker.directory.commits, 'answer').mockReturnValue()
+  client.send(1, COMMIT)
+  await cluster.quiet()
+  const [{ uid }, request] = delayed.mock.calls[0]
+  for (const name of ['first', 'second']) await cluster.commit({ kind: 'transferLeader', uid: uidOf(name), to: 'c' })
+  const { directory } = cluster.node('c').broker
+  const answers: string[] = []
+  directory.commits.answer(directory.localQueue(uid), request, (text) => answers.push(JSON.parse(text).kind))
+  expect([JSON.parse(request).kind, answers]).toEqual(['commit', ['unsent']])
+})
+
+test('the messages of a part are not delivered before their mirror has them (PART-3)', async () => {
+  const { cluster, begin, drain, uidOf } = await open({ first: 'a', second: 'bc' })
+  const client = await begin(undefined, ['first', 'second'])
+  const queue = cluster.node('b').broker.directory.localQueue(uidOf('second'))
+  client.send(1, COMMIT)
+  while (queue.readyCount === 0) await cluster.step()
+  cluster.node('c').disk.hold()
+  const taken = vi.fn()
+  queue.get(true, taken)
+  await cluster.quiet()
+  expect(taken.mock.calls.filter(([{ value }]) => value !== undefined)).toEqual([])
+  cluster.node('c').disk.proceed()
+  expect([await client.kinds(), await drain('first')]).toEqual([['tx.commit-ok'], ['first: result']])
 })

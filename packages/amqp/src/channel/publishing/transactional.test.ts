@@ -181,6 +181,59 @@ test('a committed message that is safe can be consumed on a full disk', async ()
   expect(await consumer.kinds()).toEqual(['basic.deliver'])
 })
 
+test('a decision outlasts x-decision-ttl while a full queue refuses its message (TRANSACTION-3, RELEASE-3)', async () => {
+  const { cluster, client, prepare, decide } = await open({ 'x-decision-ttl': 1_000 })
+  const limits = plainToTable({ 'x-max-length': 1, 'x-overflow': 'reject-publish' })
+  await client.call(1, queueDeclare('small', { durable: true, arguments: limits }))
+  await client.call(1, bindOf('small', 'tx', '#'))
+  for (const body of ['first', 'second']) await prepare('a', body)
+  await decide('a', 'commit')
+  await cluster.pass(5_000)
+  await cluster.restart()
+  const { bodies } = await connect(cluster)
+  expect(await bodies('small')).toEqual(['first'])
+  await cluster.pass(3_000)
+  expect([await bodies('small'), await bodies('q')]).toEqual([['second'], ['first', 'second']])
+})
+
+test('a message that fits into its queue does not overtake one that the queue has refused (TARGET-2)', async () => {
+  const { cluster, client, prepare, decide, bodies } = await open()
+  const limits = plainToTable({ 'x-max-length-bytes': 10, 'x-overflow': 'reject-publish' })
+  await client.call(1, queueDeclare('small', { durable: true, arguments: limits }))
+  await client.call(1, bindOf('small', 'tx', '#'))
+  for (const body of ['first', 'second', '3']) await prepare('a', body)
+  await decide('a', 'commit')
+  expect(await bodies('small')).toEqual(['first'])
+  await cluster.pass(3_000)
+  expect(await bodies('small')).toEqual(['second', '3'])
+})
+
+test("a leader that lacks its predecessor's last sequence still uses higher ones (RELEASE-4)", async () => {
+  const { cluster, prepare, decide } = await open()
+  for (const id of ['a', 'b']) {
+    await prepare(id, id)
+    await decide(id, 'commit')
+  }
+  await cluster.pass(3_000)
+  const { broker, metadata } = cluster.node()
+  broker.directory.localQueue(metadata.metadata.queue('/', PENDING).uid).note('transaction sequence', '')
+  await cluster.restart()
+  await cluster.pass(1_000)
+  const again = await connect(cluster)
+  await again.prepare('c', 'c')
+  await again.decide('c', 'commit')
+  expect(await again.bodies('q')).toEqual(['a', 'b', 'c'])
+})
+
+test('a commit reaches a binding that the leader of the exchange has not applied yet', async () => {
+  const { cluster, prepare, decide, bodies } = await open()
+  await prepare('a', 'kept', {}, 'late')
+  cluster.node().metadata.isLagging = true
+  const destination = { kind: 'queue', name: 'q' }
+  await cluster.commit({ kind: 'bind', vhost: '/', source: 'tx', destination, routingKey: 'late', arguments: [] })
+  expect([await decide('a', 'commit'), await bodies('q')]).toEqual(['ack', ['kept']])
+})
+
 test('a queue keeps the sequences of only its last batches', async () => {
   const { cluster, prepare, decide, bodies } = await open()
   for (const batch of ['aaaa', 'b', 'c']) {

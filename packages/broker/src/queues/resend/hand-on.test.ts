@@ -1,6 +1,6 @@
 /** A leader that passes its queue on while clients of its own node publish, over whole brokers in memory. */
 import type { NodeId, PolicyName, QueueName, QueueUid, VhostName } from '@warren/kernel'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf, type Received, type TestClient } from '../../../../amqp/test-support/test-client.ts'
 import { DirectorySalvagePort } from '../../salvage/salvage-port.ts'
@@ -96,6 +96,23 @@ describe('a leader that passes its queue on', () => {
     expect(answers.at(-1)).toBe(isConfirming ? 'ack 5' : undefined)
     expect(answers).not.toContain('basic.nack')
     expect(await contents(cluster)).toEqual(['one', 'two', 'three', 'four', 'five'])
+  })
+
+  test('forwards a paged-out message in its place, once it has been read (FORWARD-4)', async () => {
+    const opened = await open()
+    const { cluster, pass } = opened
+    for (const mirror of [b, c]) cluster.network.port(a).hold(mirror)
+    await publishUnsafe(opened, 'one', 'two')
+    const { messageLog } = cluster.node('a')
+    vi.spyOn(messageLog, 'isInMemory').mockReturnValueOnce(false)
+    const fetch = vi.spyOn(messageLog, 'fetch').mockReturnValueOnce()
+    pass(b)
+    await cluster.quiet()
+    await release(opened)
+    expect(await contents(cluster)).toEqual([])
+    fetch.mock.calls[0][1]()
+    await cluster.quiet()
+    expect(await contents(cluster)).toEqual(['one', 'two'])
   })
 
   test('says of what it has handed out that it has', async () => {

@@ -314,3 +314,19 @@ function uidOf(cluster: BrokerCluster) {
   if (record === undefined) throw new Error('no queue')
   return record.uid
 }
+
+test('a late confirm from the former leader does not count, because its successor may lack the message (RESEND-3)', async () => {
+  const { cluster, client } = await open()
+  const { uid } = cluster.node('c').metadata.metadata.queue(vhost, name)
+  for (const [from, to] of [
+    [a, c],
+    [b, c],
+  ])
+    cluster.network.port(from).hold(to)
+  await publish(client, 'one')
+  await cluster.commit({ kind: 'transferLeader', uid, to: b })
+  cluster.network.port(a).release(c)
+  expect(await client.all()).toEqual([])
+  cluster.network.port(b).release(c)
+  expect(answers(await client.all())).toBe('ack 1')
+})

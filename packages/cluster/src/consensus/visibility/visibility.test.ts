@@ -1,7 +1,8 @@
 import { FEATURE_FLAG_NAMES, VISIBLE_CHANGES_FLAG } from '@warren/model'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../../test-support/test-cluster.ts'
 import type { ControlMessage } from '../../interfaces/control.ts'
+import { LeaseBook } from './lease-book.ts'
 
 /** Of these tests: two heartbeats. */
 const LEASE_MS = 1000
@@ -140,4 +141,19 @@ test('while a member may be of older software nobody is waited for', () => {
   cluster.run(50)
   expect(outcome()?.ok).toBe(true)
   expect([shows(deaf, 'at once'), mayServe({ cluster }, deaf)]).toEqual([false, true])
+})
+
+test('an unreachable member is declared down only when its lease has ended (VISIBLE-5)', () => {
+  const { cluster, nodes } = threeNodes()
+  const [leader, , cutOff] = nodes
+  const isRunning = () => leader.service.metadata.member(cutOff.id)?.running
+  // A lease is normally shorter than the time until a node counts as unreachable.
+  const isLeased = vi.spyOn(LeaseBook.prototype, 'isLeased').mockReturnValue(true)
+  onTestFinished(() => isLeased.mockRestore())
+  cluster.network.isolate(cutOff.id)
+  cluster.run(10_000)
+  expect(isRunning()).toBe(true)
+  isLeased.mockRestore()
+  cluster.run(2_000)
+  expect(isRunning()).toBe(false)
 })

@@ -399,7 +399,7 @@ test('what was carried and has not come is missing, and the exit code tells; wha
   const late = proof()
   const hurry = setInterval(() => vi.advanceTimersByTime(60_000), 50)
   const missing = ['queue "q" in vhost "/": 2 of 7 messages that Warren confirmed are not in its publish count']
-  expect(await late).toMatchObject({ value: { missing, totals: { missing: 2 } } })
+  expect(await late).toMatchObject({ value: { missing, totals: { missing: 2 } } }) // VERIFY-1
   running.carriedReport = { sinceMs: 0, links: [{ ...link, isInward: false, confirmed: 7 }] }
   expect(await proof()).toMatchObject({
     value: { missing: [], unknown: [expect.stringContaining('messages moved to RabbitMQ')] },

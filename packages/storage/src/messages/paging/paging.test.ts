@@ -245,3 +245,16 @@ test('a single pass pages out the pages behind it, except those of which it read
   }
   await log.close()
 })
+
+test('a page that was read back stays in memory until its reader has accessed it (PAGING-2)', async () => {
+  const { log } = await open(new MemoryDisk(), 0)
+  const [first] = await fill(log, 1, 100)
+  await settled(log, PAGE_BYTES)
+  await new Promise<void>((resolve) => log.fetch(first, resolve))
+  await fill(log, 100, 200)
+  expect(log.isInMemory(first)).toBe(true)
+  log.locate(first)
+  await settled(log, PAGE_BYTES)
+  expect(log.isInMemory(first)).toBe(false)
+  await log.close()
+})

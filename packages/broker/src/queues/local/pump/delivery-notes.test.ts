@@ -259,3 +259,18 @@ describe('a mirrored queue', () => {
     expect(got.text).toBe('m0')
   })
 })
+
+test('a crash during deliveries marks few messages that were never delivered (DELIVERY-4)', async () => {
+  const { cluster, uid, queue } = await open()
+  await publish(cluster, uid, 200)
+  const sink = new TestSink(0)
+  consume(queue, sink)
+  for (let i = 0; i < 4; i += 1) {
+    sink.give(10)
+    await cluster.quiet()
+  }
+  await restart(cluster, leftBehind(cluster.node(a).disk))
+  const marked = (await cluster.texts(cluster.handle(a, uid), 60)).filter((text) => text.endsWith('*'))
+  expect(sink.seen).toHaveLength(40)
+  expect(marked.length).toBeLessThanOrEqual(40 + 10 + 40 / 8)
+})
