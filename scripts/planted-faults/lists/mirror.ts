@@ -320,7 +320,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     name: 'mirror/watermark-runs-far-ahead',
     rules: ['DELIVERY-4'],
     file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
-    original: 'waitingCount + this.#ahead',
+    original: 'waitingCount + this.#pace.ahead',
     faulty: 'waitingCount + AHEAD_MAX',
     test: 'packages/broker/src/queues/local/pump/delivery-notes.test.ts',
   },

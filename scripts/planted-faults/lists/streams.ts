@@ -274,16 +274,16 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/commits-without-a-joining-replica',
     rules: ['STREAM-2'],
-    file: 'packages/broker/src/streams/leader/stream-leader.ts',
-    original: ' || this.#changes.isComing(node)',
+    file: 'packages/broker/src/queues/mirror/sync-set-changes.ts',
+    original: 'for (const node of this.#growing.keys()) safe = Math.min(safe, replicas.reachedBy(node))',
     faulty: '',
     test: 'packages/broker/src/streams/stream-replication.test.ts',
   },
   {
     name: 'stream/replica-without-its-log-stays-in-sync',
     file: 'packages/broker/src/streams/leader/stream-leader.ts',
-    original: 'isOverdue || hasLostData',
-    faulty: 'isOverdue',
+    original: ' && !hasLostData',
+    faulty: '',
     test: 'packages/broker/src/streams/stream-replication.test.ts',
   },
   {
