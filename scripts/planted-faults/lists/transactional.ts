@@ -25,6 +25,14 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   {
+    name: 'transactional/forgets-a-decision-with-open-messages',
+    rules: ['TRANSACTION-3'],
+    file: `${FOLDER}/transaction-table.ts`,
+    original: 'if (decision.open > 0) this.#order.push(id)',
+    faulty: 'if (decision.open < 0) this.#order.push(id)',
+    test: SIMULATION,
+  },
+  {
     name: 'transactional/routes-again-after-a-failover',
     rules: ['RELEASE-2'],
     file: `${FOLDER}/releaser.ts`,

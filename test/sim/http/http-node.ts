@@ -4,12 +4,11 @@
  */
 
 import { EventEmitter } from 'node:events'
-import { fail, type NodeId, type NodeName, ok, type Timers } from '@warren/kernel'
+import { fail, type NodeId, type NodeName, ok } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { MqttService } from '@warren/mqtt-state'
 import { type ActionInput, type AppControl, type settleTakenBatch, TakenMessages } from '@warren/operations'
-import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
-import type { MirrorNode, QueueParts } from '@warren/sim'
+import type { Broker } from '@warren/session'
+import type { SimBroker } from '@warren/sim'
 import type { Call } from '../../../packages/management/src/endpoint/call.ts'
 import { HttpError } from '../../../packages/management/src/http/http-error.ts'
 import { MESSAGE_ROUTES } from '../../../packages/management/src/routes/messages/message-routes.ts'
@@ -41,28 +40,17 @@ export class HttpNode {
   serving = 0
   readonly #id: NodeId
   readonly #name: NodeName
-  readonly #metadata: QueueParts['metadata']
+  readonly #metadata: SimBroker['service']
   readonly #app: Pick<AppControl, 'timers' | 'taken' | 'servingBroker' | 'metadata' | 'askPeer'>
-  #isOver = false
+  readonly #host: SimBroker
 
-  constructor({ id, incarnation, process }: MirrorNode, parts: QueueParts) {
-    const { metadata, random, unsyncedBytesMax } = parts
+  constructor(host: SimBroker) {
+    const { id, service: metadata, timers } = host
+    this.#host = host
     this.#id = id
     this.#name = `rabbit@${id}` as NodeName
     this.#metadata = metadata
-    this.broker = new Broker({
-      extensions: [MqttService],
-      ...parts,
-      incarnation,
-      nodeName: this.#name,
-      config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax },
-      secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
-      hash: { verify: () => false },
-    })
-    const timers: Timers = {
-      after: (delayMs, callback) => process.after(delayMs, () => this.#isOver || callback()),
-      soon: (callback) => process.soon(() => this.#isOver || callback()),
-    }
+    this.broker = host.broker
     const taken = new TakenMessages(timers)
     this.#app = {
       timers,
@@ -82,12 +70,7 @@ export class HttpNode {
   }
 
   get isOver(): boolean {
-    return this.#isOver
-  }
-
-  /** Its application has ended: nothing that it was about goes on. */
-  end(): void {
-    this.#isOver = true
+    return this.#host.isEnded
   }
 
   serve({ method, path, parameters, body, user }: Request): Served {
@@ -121,7 +104,7 @@ export class HttpNode {
 
   #askPeer(peer: NodeId, query: { readonly kind: string }, timeoutMs: number): ReturnType<AppControl['askPeer']> {
     return new Promise((resolve) => {
-      const done: Parameters<QueueParts['metadata']['request']>[3] = (response) => {
+      const done: Parameters<SimBroker['service']['request']>[3] = (response) => {
         if (response.ok) resolve(ok(JSON.parse(Buffer.from(response.value).toString()) as Json))
         else resolve(fail({ kind: 'unavailable', text: response.error.text }))
       }

@@ -1,6 +1,6 @@
 /** Programs outside the cluster that have HTTP alone. Each request goes to any node; they answer in parts, at once, late, twice or never. */
 import type { QueueName, VhostName } from '@warren/kernel'
-import type { MirrorCluster, MirrorNode, World } from '@warren/sim'
+import type { SimCluster, SimNode, World } from '@warren/sim'
 import type { Delivery, HttpLedger } from './http-ledger.ts'
 import type { HttpNode, Request, Response } from './http-node.ts'
 
@@ -15,10 +15,10 @@ const PATIENCE_MS = 3_000
 
 export interface Dependencies {
   readonly world: World
-  readonly cluster: MirrorCluster
+  readonly cluster: SimCluster
   readonly ledger: HttpLedger
   readonly isFaultless: boolean
-  httpOf(node: MirrorNode): HttpNode | undefined
+  httpOf(node: SimNode): HttpNode | undefined
 }
 
 interface Taken {
@@ -36,7 +36,7 @@ interface Batch {
 
 type Tagged = readonly (readonly [tag: number, delivery: Delivery])[]
 /** Where a request goes, and how long it is on its way. */
-type Way = { readonly node: MirrorNode; readonly ms: number }
+type Way = { readonly node: SimNode; readonly ms: number }
 
 export class HttpPrograms {
   /** `draining`: nothing is published, and all is acknowledged. */
@@ -90,7 +90,7 @@ export class HttpPrograms {
     const { token, messages } = response.value as Taken
     if (isFaultless && token === null && world.nowMs < asked.atMs + waitMs) world.fail('a take has not waited')
     if (messages.length > body.count) world.fail('a take has more than was asked for')
-    const came = { atMs: world.nowMs, epoch: cluster.consensus.truth.queue(VHOST, queue)?.epoch ?? 0 }
+    const came = { atMs: world.nowMs, epoch: cluster.metadata.committed.queue(VHOST, queue)?.epoch ?? 0 }
     const knownUntilMs = came.atMs - WAY_MS_MAX + returnMs
     const tagged = messages.map(({ tag, payload, redelivered: isRedelivered }) => {
       const delivery = { id: payload.trim(), isRedelivered, asked, came, heldUntilMs: knownUntilMs }
@@ -177,7 +177,7 @@ export class HttpPrograms {
 
   #way(): Way {
     const { world, cluster } = this.#dependencies
-    return { node: world.pick([...cluster.nodes.values()]) as MirrorNode, ms: world.between(0.1, WAY_MS_MAX) } // There are two at least.
+    return { node: world.pick([...cluster.nodes.values()]) as SimNode, ms: world.between(0.1, WAY_MS_MAX) } // There are two at least.
   }
 
   /** Undefined: no response has come. */

@@ -4,8 +4,7 @@
  */
 import { plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { MirrorCluster, MirrorFaults, RequestFabric, World } from '@warren/sim'
+import { SimCluster, World } from '@warren/sim'
 import { HttpLedger } from './http-ledger.ts'
 import { HttpNode } from './http-node.ts'
 import { HttpPrograms, QUEUES, RETURN_MS_MAX, VHOST } from './http-programs.ts'
@@ -15,8 +14,7 @@ const RECOVERY_MS_MAX = 60_000
 
 export class HttpRun {
   readonly #world: World
-  readonly #cluster: MirrorCluster
-  readonly #faults: MirrorFaults
+  readonly #cluster: SimCluster
   readonly #isFaultless: boolean
   readonly #ledger: HttpLedger
   readonly #https = new Map<NodeId, HttpNode>()
@@ -24,20 +22,19 @@ export class HttpRun {
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#cluster = new MirrorCluster(world)
-    this.#cluster.settleEvents = 1
-    const { network, fabric, nodes } = this.#cluster
-    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.#cluster = new SimCluster(world)
     this.#isFaultless = world.chance(0.2)
     this.#ledger = new HttpLedger(world, this.#isFaultless)
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, ledger, isFaultless] = [this.#world, this.#cluster, this.#ledger, this.#isFaultless]
-    this.#found()
-    await cluster.until('the nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    await cluster.form({
+      onServing: (host) => this.#https.set(host.id, new HttpNode(host)),
+      onEnded: ({ id }) => this.#https.delete(id),
+    })
     this.#define()
-    await cluster.until('the queues run', RECOVERY_MS_MAX, () => this.#areQueuesKnown())
+    await cluster.settle('the queues run')
     const programs = new HttpPrograms({
       world,
       cluster,
@@ -46,59 +43,29 @@ export class HttpRun {
       httpOf: (node) => (node.isServing ? this.#https.get(node.id) : undefined),
     })
     programs.begin()
-    if (!isFaultless) {
-      this.#faults.begin()
-      cluster.detect(world.between(200, 1_500))
-    }
+    cluster.faults.begin(isFaultless ? 'none' : 'all-faults')
     await cluster.pass(FAULT_MS)
-    cluster.isHealed = true
-    this.#faults.heal()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing() && cluster.areInSync())
+    await cluster.heal()
     programs.phase = 'draining'
     await this.#drain()
     programs.phase = 'over'
     await cluster.until('each request has its response, and each client inside has gone', RECOVERY_MS_MAX, () =>
       [...this.#https.values()].every(({ serving, broker }) => serving + broker.connectionCount === 0),
     )
-    const { crashes, stops, cuts } = this.#faults
+    const { crashes, stops, cuts } = this.#cluster.faults
     return { events: world.ran, ...ledger.counts, crashes, stops, cuts }
   }
 
-  #found(): void {
-    const { network, nodes } = this.#cluster
-    const requests = new RequestFabric(this.#world, network, nodes)
-    this.#cluster.found({
-      featureFlags: FEATURE_FLAG_NAMES,
-      onServing: () => {},
-      requests: (node) => requests.port(node),
-      open: (node, parts) => {
-        const http = new HttpNode(node, parts)
-        this.#https.set(node.id, http)
-        return http.broker
-      },
-      onEnded: ({ id }) => {
-        requests.ended(id)
-        this.#https.get(id)?.end()
-        this.#https.delete(id)
-      },
-    })
-  }
-
   #define(): void {
-    const { consensus, nodes } = this.#cluster
+    const { metadata, nodes } = this.#cluster
     const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
     const policy = { vhost: VHOST, name: 'all' as PolicyName, pattern: '.*', applyTo: 'queues', priority: 0 } as const
-    consensus.decide({ kind: 'setPolicy', ...policy, definition })
+    metadata.propose({ kind: 'setPolicy', ...policy, definition })
     for (const name of QUEUES) {
       const table = plainToTable(this.#world.chance(0.5) ? { 'x-queue-type': 'quorum' } : {})
       const leader = this.#world.pick([...nodes.keys()]) as NodeId // There are two at least.
-      consensus.declareQueue({ vhost: VHOST, name, durable: true, arguments: table, leader })
+      metadata.declareQueue({ vhost: VHOST, name, durable: true, arguments: table, leader })
     }
-  }
-
-  #areQueuesKnown(): boolean {
-    const { nodes, consensus } = this.#cluster
-    return this.#cluster.areInSync() && [...nodes.values()].every((node) => node.appliedIndex === consensus.length)
   }
 
   /** Until all has come that is owed, and nothing is left anywhere. */

@@ -1,6 +1,13 @@
 /** The start, stop and restart of a node's application. This folder performs no I/O of its own, so the simulator runs it. */
-export { ApplicationRunner } from './application-runner.ts'
-export { Fence } from './fence.ts'
-export { type Identity, readAnyIdentity, writeIdentity } from './identity-file.ts'
+export { ApplicationRunner, type StartOptions } from './application-runner.ts'
+export type { Fence } from './fence.ts'
+export { type Identity, readAnyIdentity } from './identity-file.ts'
 export { IdentityStore } from './identity-store.ts'
-export { type ApplicationCore, type CoreOptions, type StoredParts, startInOrder } from './start-order.ts'
+export {
+  type ApplicationCore,
+  type ApplicationRefusal,
+  type CoreOptions,
+  type OnStop,
+  type StoredParts,
+  startInOrder,
+} from './start-order.ts'

@@ -1,8 +1,8 @@
 /** The clients of the backup workload: a publisher on each node, and a reader that lists all queues at the end. */
 import { type BasicProperties, type Method, plainToTable, tableToPlain } from '@warren/codec'
-import type { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { AmqpClient } from '../combined/amqp-client.ts'
-import type { SimBroker } from '../combined/sim-broker.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import type { World } from '../world/world.ts'
 import {
@@ -32,7 +32,7 @@ export class BackupPublisher {
   constructor(host: SimBroker, world: World, ledger: BackupLedger) {
     this.#world = world
     this.#ledger = ledger
-    this.#client = new AmqpClient(host.broker, host.timers, {
+    this.#client = new AmqpClient(host, {
       opened: () => {
         this.#client.send(1, { kind: 'channel.open' })
         this.#client.send(1, { kind: 'confirm.select', noWait: false })
@@ -90,7 +90,7 @@ export class BackupPublisher {
 /** Receives all messages, and acknowledges none. */
 export async function readContents(
   host: SimBroker,
-  cluster: MirrorCluster,
+  cluster: SimCluster,
   world: World,
   others: readonly string[],
 ): Promise<Contents> {
@@ -98,7 +98,7 @@ export async function readContents(
     [...DIRECT_QUEUES, DEAD_QUEUE, ...COMMIT_QUEUES, ...others].map((name): [string, string[]] => [name, []]),
   )
   let [count, isDone] = [0, false]
-  const client: AmqpClient = new AmqpClient(host.broker, host.timers, {
+  const client: AmqpClient = new AmqpClient(host, {
     opened: () => {
       client.send(1, { kind: 'channel.open' })
       client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 10_000, global: false })

@@ -7,14 +7,12 @@
 
 import { BackupService, type QueueAddress, restoreBackup, takeBackup } from '@warren/backup'
 import { type ExchangeName, type NodeId, ok, type QueueName, type Result } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, transactionQueueName } from '@warren/model'
+import { transactionQueueName } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
-import { MirrorCluster } from '../cluster/mirror-cluster.ts'
-import { MirrorFaults } from '../cluster/mirror-faults.ts'
-import type { FaultMode } from '../combined/disturbances.ts'
+import type { FaultMode } from '../cluster/cluster-faults.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import { SimCluster } from '../cluster/sim-cluster.ts'
 import { VHOST } from '../combined/queue-plan.ts'
-import { SimBroker } from '../combined/sim-broker.ts'
-import { RequestFabric } from '../salvage/request-fabric.ts'
 import { World } from '../world/world.ts'
 import { BackupPublisher, readContents } from './backup-clients.ts'
 import {
@@ -45,76 +43,61 @@ interface Host {
 export class BackupRun {
   readonly faultMode: FaultMode
   readonly #world: World
-  readonly #cluster: MirrorCluster
+  readonly #cluster: SimCluster
   readonly #ledger: BackupLedger
   readonly #hosts = new Map<NodeId, Host>()
-  readonly #faults: MirrorFaults[] = []
   #isPublishing = false
 
   constructor(seed: number, traceEvents?: number) {
     this.#world = new World(seed, traceEvents)
-    this.#cluster = new MirrorCluster(this.#world)
-    this.#cluster.settleEvents = 1
+    this.#cluster = new SimCluster(this.#world)
     this.#ledger = new BackupLedger(this.#world)
     this.faultMode = this.#world.pick<FaultMode>(['none', 'crashes', 'crashes', 'all-faults']) ?? 'none'
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster] = [this.#world, this.#cluster]
-    this.#found()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
-    cluster.isHealed = true
-    cluster.detect(world.between(200, 1_000))
+    await this.#form()
     declareTopology(cluster, world)
-    await cluster.until('all nodes know the queues', RECOVERY_MS_MAX, () => this.#isSettled())
+    await cluster.settle('all nodes know the queues')
     this.#isPublishing = true
     await cluster.pass(TRAFFIC_MS)
     const records = await this.#underFaults('the backup', (host) => this.#backUp(host))
     const original = await this.#readAll()
     deleteTopology(cluster)
+    await cluster.settle('the queues are deleted')
     declareTopology(cluster, world)
-    await cluster.until('all nodes know the new queues', RECOVERY_MS_MAX, () => this.#isSettled())
+    await cluster.settle('all nodes know the new queues')
     await this.#underFaults('the restore', (host) => this.#restore(host, records))
     const restored = await this.#readAll()
     this.#ledger.check(original, restored)
     declareCopies(cluster, world)
-    await cluster.until('all nodes know the copies', RECOVERY_MS_MAX, () => this.#isSettled())
+    await cluster.settle('all nodes know the copies')
     for (const [step, source] of COPIED_QUEUES.entries()) {
       const names = new Map([[source as string, COPY_QUEUE], ...(step === 0 ? [['stream', COPY_STREAM] as const] : [])])
       await this.#underFaults(`the restore of ${source}`, (host) => this.#restore(host, records, names))
     }
     this.#ledger.checkCopies(restored, await this.#readAll([COPY_QUEUE, COPY_STREAM]))
-    const crashes = this.#faults.reduce((sum, faults) => sum + faults.crashes, 0)
+    const crashes = cluster.faults.crashes
     return { seed: world.seed, events: world.ran, ...this.#ledger.counts, crashes }
   }
 
-  #found(): void {
-    const { network, nodes } = this.#cluster
-    const requests = new RequestFabric(this.#world, network, nodes, () => !this.#cluster.isHealed)
-    this.#cluster.found({
-      requests: (node) => requests.port(node),
-      featureFlags: FEATURE_FLAG_NAMES,
-      onStreamStore: () => {},
-      open: (node, parts) => {
-        const sim = new SimBroker(node, parts)
-        const { broker, timers } = sim
+  #form(): Promise<void> {
+    return this.#cluster.form({
+      onServing: (sim) => {
+        const { id: nodeId, incarnation, service: metadata, broker, process: clock, timers } = sim
         const { retained } = broker.extension(MqttService)
-        const service = new BackupService({ ...parts, incarnation: node.incarnation, broker, retained, timers })
-        this.#hosts.set(node.id, { sim, service })
-        return broker
+        const service = new BackupService({ nodeId, incarnation, metadata, broker, retained, clock, timers })
+        this.#hosts.set(nodeId, { sim, service })
+        this.#publishOn(sim)
       },
-      onServing: ({ id }) => this.#publishOn(this.#hosts.get(id)?.sim),
-      onEnded: ({ id }) => {
-        this.#hosts.get(id)?.sim.end()
-        this.#hosts.delete(id)
-        requests.ended(id)
-      },
+      onEnded: ({ id }) => this.#hosts.delete(id),
     })
   }
 
-  #publishOn(host: SimBroker | undefined): void {
+  #publishOn(host: SimBroker): void {
     let publisher: BackupPublisher | undefined
-    host?.repeat(PUBLISH_GAP_MS_MAX, () => {
+    host.repeat(PUBLISH_GAP_MS_MAX, () => {
       if (!this.#isPublishing) return
       if (publisher?.isClosed !== false) publisher = new BackupPublisher(host, this.#world, this.#ledger)
       else publisher.publishAny()
@@ -200,17 +183,14 @@ export class BackupRun {
   /** Returns the function that ends them. */
   #beginFaults(): () => void {
     const [world, cluster] = [this.#world, this.#cluster]
-    const faults = new MirrorFaults(world, cluster.network, cluster.fabric, () => [...cluster.nodes.values()])
     let isOver = false
-    this.#faults.push(faults)
-    cluster.isHealed = this.faultMode !== 'all-faults'
-    if (this.faultMode !== 'none') faults.begin(this.faultMode === 'crashes' ? 'crashes' : 'all')
+    cluster.faults.begin(this.faultMode)
     const moveLeader = (): void => {
       if (isOver) return
-      const queue = world.pick([...cluster.consensus.truth.queues()])
+      const queue = world.pick([...cluster.metadata.committed.queues()])
       const to = world.pick(queue?.syncSet ?? [])
       if (queue !== undefined && to !== undefined)
-        cluster.consensus.decide({ kind: 'transferLeader', uid: queue.uid, to })
+        cluster.metadata.propose({ kind: 'transferLeader', uid: queue.uid, to })
       world.schedule(world.between(1, TRANSFER_GAP_MS_MAX), moveLeader)
     }
     moveLeader()
@@ -218,24 +198,15 @@ export class BackupRun {
       if (isOver) return
       isOver = true
       this.#isPublishing = false
-      cluster.isHealed = true
-      faults.heal()
+      cluster.faults.heal()
     }
-  }
-
-  #isSettled(): boolean {
-    const cluster = this.#cluster
-    const isApplied = [...cluster.nodes.values()].every(
-      (node) => node.metadata?.appliedIndex === cluster.consensus.length,
-    )
-    return isApplied && cluster.areServing() && cluster.areInSync()
   }
 
   /** Whether all messages have reached the queues in which they stay. */
   #hasArrived(): boolean {
-    const { truth } = this.#cluster.consensus
-    const waiting = truth.queue(VHOST, WAITING_QUEUE as QueueName)
-    const pending = truth.queue(VHOST, transactionQueueName(EXCHANGE as ExchangeName))
+    const { committed } = this.#cluster.metadata
+    const waiting = committed.queue(VHOST, WAITING_QUEUE as QueueName)
+    const pending = committed.queue(VHOST, transactionQueueName(EXCHANGE as ExchangeName))
     const queue = waiting && this.#hosts.get(waiting.leader)?.sim.broker.directory.localQueue(waiting.uid)
     const transactions = pending && this.#hosts.get(pending.leader)?.sim.broker.transactions.of(pending.uid)
     const isDrained = queue !== undefined && queue.machine.stored.first() === undefined
@@ -244,11 +215,10 @@ export class BackupRun {
 
   async #readAll(others: readonly string[] = []): Promise<Contents> {
     const cluster = this.#cluster
-    const isQuiet = (): boolean => this.#isSettled() && this.#hasArrived()
     do {
-      await cluster.until('all messages have arrived', RECOVERY_MS_MAX, isQuiet)
+      await cluster.settle('all messages have arrived', () => this.#hasArrived())
       await cluster.pass(500)
-    } while (!isQuiet())
+    } while (!cluster.isSettled() || !this.#hasArrived())
     const host = this.#world.pick([...this.#hosts.values()]) as Host // All nodes serve.
     return readContents(host.sim, cluster, this.#world, others)
   }

@@ -12,7 +12,7 @@ import {
 import { ByteWriter, copyBody, EMPTY_TABLE, encodeContent, plainToTable } from '@warren/codec'
 import { type ExchangeName, type LogIndex, MessageRef, NO_TTL, type QueueName, type VhostName } from '@warren/kernel'
 import { delayQueueName, type QueueRecord } from '@warren/model'
-import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
 import type { World } from '../world/world.ts'
 import type { CarriedLedger } from './carried-ledger.ts'
@@ -38,15 +38,13 @@ export interface CarriedDependencies {
 }
 
 export class CarriedClients implements ConfirmParts {
-  readonly #node: MirrorNode
-  readonly #application: Application
+  readonly #application: SimBroker
   readonly #dependencies: CarriedDependencies
   /** The outstanding confirms by sequence number. A failed publish is removed. */
   readonly #awaited = new Map<number, number>()
   #sequence = 0
 
-  constructor(node: MirrorNode, application: Application, dependencies: CarriedDependencies) {
-    this.#node = node
+  constructor(application: SimBroker, dependencies: CarriedDependencies) {
     this.#application = application
     this.#dependencies = dependencies
   }
@@ -158,11 +156,11 @@ export class CarriedClients implements ConfirmParts {
   }
 
   #queue(name: QueueName): QueueRecord | undefined {
-    return this.#application.metadata.metadata.queue(VHOST, name)
+    return this.#application.metadata().queue(VHOST, name)
   }
 
   #idOf(sequence: number): string {
-    return `${this.#node.id}${this.#node.incarnation}:${sequence}`
+    return `${this.#application.id}${this.#application.incarnation}:${sequence}`
   }
 
   #again(gapMsMax: number, act: () => void): void {
@@ -173,8 +171,9 @@ export class CarriedClients implements ConfirmParts {
   }
 
   #after(msMax: number, act: () => void): void {
-    this.#node.process.after(this.#dependencies.world.between(1, msMax), () => {
-      if (this.#node.application === this.#application) act()
+    this.#application.timers.after(this.#dependencies.world.between(1, msMax), () => {
+      if (this.#application.takesRequests) act()
+      else this.#after(msMax, act)
     })
   }
 }

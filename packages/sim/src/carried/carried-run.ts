@@ -4,10 +4,9 @@
  * `CarriedLedger` lists the invariants.
  */
 import { EMPTY_TABLE, plainToTable } from '@warren/codec'
-import type { NodeId, PolicyName, QueueName, RoutingKey } from '@warren/kernel'
-import { delayQueueName, FEATURE_FLAG_NAMES } from '@warren/model'
-import { MirrorCluster } from '../cluster/mirror-cluster.ts'
-import { MirrorFaults } from '../cluster/mirror-faults.ts'
+import type { PolicyName, QueueName, RoutingKey } from '@warren/kernel'
+import { delayQueueName } from '@warren/model'
+import { SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import {
   CarriedClients,
@@ -26,55 +25,44 @@ const RECOVERY_MS_MAX = 60_000
 
 export class CarriedRun {
   readonly #world: World
-  readonly #cluster: MirrorCluster
-  readonly #faults: MirrorFaults
+  readonly #cluster: SimCluster
   readonly #isFaultless: boolean
   readonly #dependencies: CarriedDependencies
 
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#cluster = new MirrorCluster(world)
-    const { network, fabric, nodes } = this.#cluster
-    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.#cluster = new SimCluster(world)
     this.#isFaultless = world.chance(0.2)
-    const ledger = new CarriedLedger(world, { isFaultless: this.#isFaultless, jumpedMs: () => this.#faults.jumpedMs })
+    const ledger = new CarriedLedger(world, {
+      isFaultless: this.#isFaultless,
+      jumpedMs: () => this.#cluster.faults.jumpedMs,
+    })
     this.#dependencies = { world, ledger, isEnding: false }
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger }] = [this.#world, this.#cluster, this.#dependencies]
-    cluster.found({
-      featureFlags: FEATURE_FLAG_NAMES,
-      onEnded: () => {},
-      onServing: (node) => node.application && new CarriedClients(node, node.application, this.#dependencies).begin(),
-    })
-    await cluster.until('the nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    await cluster.form({ onServing: (host) => new CarriedClients(host, this.#dependencies).begin() })
     this.#define()
-    if (!this.#isFaultless) {
-      this.#faults.begin()
-      cluster.detect(world.between(200, 1_500))
-    }
+    await cluster.settle('all nodes know the queues')
+    cluster.faults.begin(this.#isFaultless ? 'none' : 'all-faults')
     await cluster.pass(FAULT_MS)
-    const healedMs = world.nowMs
-    cluster.isHealed = true
-    this.#faults.heal()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing() && cluster.areInSync())
-    const recoveryMs = world.nowMs - healedMs
+    const recoveryMs = await cluster.heal()
     this.#dependencies.isEnding = true
     await this.#empty()
-    const { crashes, stops, cuts } = this.#faults
+    const { crashes, stops, cuts } = this.#cluster.faults
     return { seed: world.seed, events: world.ran, ...ledger.counts, crashes, stops, cuts, recoveryMs }
   }
 
   #define(): void {
-    const { consensus } = this.#cluster
+    const { metadata } = this.#cluster
     const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
     const policy = { vhost: VHOST, name: 'all' as PolicyName, pattern: '.*', applyTo: 'queues', priority: 0 } as const
-    consensus.decide({ kind: 'setPolicy', ...policy, definition })
+    metadata.propose({ kind: 'setPolicy', ...policy, definition })
     for (const name of [DUE, PARKED]) this.#declare(name, this.#world.chance(0.5) ? { 'x-queue-type': 'quorum' } : {})
     this.#declare(FULL, { 'x-max-length': 0, 'x-overflow': 'reject-publish' })
-    consensus.decide({
+    metadata.propose({
       kind: 'declareExchange',
       vhost: VHOST,
       name: LATER,
@@ -84,7 +72,7 @@ export class CarriedRun {
       internal: false,
       arguments: plainToTable({ 'x-delayed-type': 'direct' }),
     })
-    consensus.decide({
+    metadata.propose({
       kind: 'bind',
       vhost: VHOST,
       source: LATER,
@@ -92,14 +80,14 @@ export class CarriedRun {
       arguments: EMPTY_TABLE,
       destination: { kind: 'queue', name: DUE },
     })
-    consensus.onCommitted = () => {
-      this.#dependencies.ledger.leaders = 1 + (consensus.truth.queue(VHOST, delayQueueName(LATER))?.epoch ?? 0)
-    }
+    metadata.onCommitted(() => {
+      this.#dependencies.ledger.leaders = 1 + (metadata.committed.queue(VHOST, delayQueueName(LATER))?.epoch ?? 0)
+    })
   }
 
   #declare(name: QueueName, table: Readonly<Record<string, string | number>>): void {
-    const leader = this.#world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are at least two nodes.
-    this.#cluster.consensus.declareQueue({ vhost: VHOST, name, durable: true, arguments: plainToTable(table), leader })
+    const leader = this.#cluster.pickNode()
+    this.#cluster.metadata.declareQueue({ vhost: VHOST, name, durable: true, arguments: plainToTable(table), leader })
   }
 
   /** Runs until all owed messages have arrived and all queues are empty. */
@@ -109,11 +97,13 @@ export class CarriedRun {
       await this.#cluster.pass(DELAY_MS_MAX)
       if (ledger.owed().length === 0 && this.#left() === 0) return
     }
-    this.#world.fail(`${this.#left()} messages are left, and these have never come: ${ledger.owed().slice(0, 20)}`)
+    this.#world.fail(
+      `SIM-SHOVEL-2: ${this.#left()} messages are left, and these have never come: ${ledger.owed().slice(0, 20)}`,
+    )
   }
 
   #left(): number {
-    const directories = [...this.#cluster.nodes.values()].flatMap(({ application }) => application?.directory ?? [])
+    const directories = this.#cluster.hosts.map(({ directory }) => directory)
     return directories
       .flatMap((each) => [...each.localQueues()])
       .reduce((sum, queue) => sum + queue.storedRuns().total, 0)

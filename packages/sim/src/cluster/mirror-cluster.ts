@@ -1,12 +1,13 @@
 /**
  * A cluster of real queue layers over unreliable lanes and a modelled consensus, with membership and failure detection.
  */
-import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
+import { type Incarnation, type NodeId, type NodeName, ok } from '@warren/kernel'
 import { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 import { LaneFabric } from './lane-fabric.ts'
 import { MirrorNode, type MirrorNodeHooks } from './mirror-node.ts'
 import { ModelledConsensus } from './modelled-consensus.ts'
+import type { OperatedCluster } from './sim-cluster.ts'
 
 const DETECT_INTERVAL_MS = 70
 const WRONG_DETECTION = 0.002
@@ -23,11 +24,11 @@ export class MirrorCluster {
   readonly network: SimNetwork
   readonly fabric: LaneFabric
   readonly consensus: ModelledConsensus
+  /** The consensus, as the operators that this cluster shares with `SimCluster` use it. */
+  readonly metadata: OperatedCluster['metadata']
   readonly nodes = new Map<NodeId, MirrorNode>()
   /** Healthy nodes are no longer declared down by mistake. */
   isHealed = false
-  /** A workload that depends on promises sets this to 1. */
-  settleEvents = SETTLE_EVENTS
   /** Runs after each event. */
   check: () => void = () => {}
   readonly #world: World
@@ -38,7 +39,22 @@ export class MirrorCluster {
     this.#world = world
     this.network = new SimNetwork(world)
     this.fabric = new LaneFabric(world, this.network)
-    this.consensus = new ModelledConsensus(world)
+    const consensus = new ModelledConsensus(world)
+    this.consensus = consensus
+    this.metadata = {
+      committed: consensus.truth,
+      propose: (command, done) => {
+        consensus.decide(command)
+        done?.(ok({ kind: 'done', changed: false }))
+      },
+      onCommitted: (listener) => {
+        const { onCommitted } = consensus
+        consensus.onCommitted = (command, events) => {
+          onCommitted(command, events)
+          listener(command, events)
+        }
+      },
+    }
   }
 
   /** Forms a cluster of two to five nodes, or of `size`. */
@@ -110,7 +126,7 @@ export class MirrorCluster {
       events += 1
       this.check()
       isEnded = isDone()
-      return isEnded || events % this.settleEvents === 0 || this.#isSomeoneStarting() || this.#isSomeoneReading()
+      return isEnded || events % SETTLE_EVENTS === 0 || this.#isSomeoneStarting() || this.#isSomeoneReading()
     }
     while (this.#world.run(untilMs, perEvent)) {
       await new Promise((resolve) => setImmediate(resolve))

@@ -11,7 +11,7 @@ import {
   Turn,
   type WatchEndings,
 } from '@warren/broker'
-import { DiskFullError, type Incarnation, type NodeId, type Random, SILENT_LOG } from '@warren/kernel'
+import { DiskFullError, type Incarnation, type NodeId, SILENT_LOG } from '@warren/kernel'
 import { Metadata, type Proposal } from '@warren/model'
 import { MessageLog, type RecoveredQueues, type StreamStore } from '@warren/storage'
 import { SimDisk } from '../disk/sim-disk.ts'
@@ -20,14 +20,9 @@ import type { World } from '../world/world.ts'
 import { checksum } from './checksum.ts'
 import type { LaneFabric, LanePort } from './lane-fabric.ts'
 import { ConsensusReplica, type ConsensusReplicaOptions, type ModelledConsensus } from './modelled-consensus.ts'
+import { lowerSlices, messageLogSizes, STREAM_SIZES, UNSYNCED_BYTES_MAX } from './storage-sizes.ts'
 
-const SEGMENT_BYTES = 32_768
-const PAGE_BYTES = 8_192
-/** Two of three starts get a memory budget so small that messages are paged out constantly. */
-const MEMORY_BYTES = [0, 3 * PAGE_BYTES, Number.POSITIVE_INFINITY]
-/** So small that readers often go to disk, and compaction needs several passes. */
-const STREAM_SIZES = { cacheBytes: 3_000, indexIntervalBytes: 600, readBytes: 2_048, compactionKeyBytes: 400 }
-const UNSYNCED_BYTES_MAX = 16_384
+const CALM_LAG_MS = 4
 const ANNOUNCE_RETRY_MS = 50
 const CLIENTS_AFTER_MS_MAX = 150
 
@@ -48,11 +43,9 @@ export interface MirrorNodeHooks {
   readonly recovered?: (node: MirrorNode, found: FoundAtStart) => Promise<RecoveredQueues>
   /** Called with the stream store before the queues open. Without this hook the node has no store. */
   readonly onStreamStore?: (store: StreamStore) => void
-  /** Opens the queues as part of a whole broker. By default the node has only queues. */
-  readonly open?: (node: MirrorNode, parts: QueueParts) => Pick<Application, 'turn' | 'directory'>
 }
 
-export type QueueParts = Omit<ConstructorParameters<typeof QueueDirectory>[0], 'turn'>
+type QueueParts = Omit<ConstructorParameters<typeof QueueDirectory>[0], 'turn'>
 
 interface FoundAtStart {
   readonly metadata: Metadata
@@ -87,7 +80,7 @@ export class MirrorNode {
   streams: StreamOptions | undefined = undefined
   isServing = false
   /** The maximum delay with which its metadata replica applies an entry. */
-  lagMsMax = 4
+  lagMsMax = CALM_LAG_MS
   readonly #world: World
   #consensus: ModelledConsensus
   readonly #lanes: LanePort
@@ -193,7 +186,7 @@ export class MirrorNode {
     this.#disk.fault = () => undefined
   }
 
-  setLag(lagMsMax: number): void {
+  setLag(lagMsMax = CALM_LAG_MS): void {
     this.lagMsMax = lagMsMax
     if (this.#replica !== undefined) this.#replica.lagMsMax = lagMsMax
   }
@@ -291,7 +284,7 @@ export class MirrorNode {
       unsyncedBytesMax: UNSYNCED_BYTES_MAX,
       watchEndings: (...gone) => this.#hooks.onGone?.(this, opened.log, ...gone),
     }
-    const { turn, directory } = this.#hooks.open?.(this, parts) ?? openQueues(parts, this.streams)
+    const { turn, directory } = openQueues(parts, this.streams)
     this.application = { metadata: replica, turn, messageLog: opened.log, directory }
     this.#announce(replica)
   }
@@ -325,11 +318,7 @@ export class MirrorNode {
       log: SILENT_LOG,
       nodeId: this.id,
       salt,
-      segmentBytes: SEGMENT_BYTES,
-      pageBytes: PAGE_BYTES,
-      memoryBytes: MEMORY_BYTES[salt % MEMORY_BYTES.length] as number,
-      diskSlackBytes: 2 * SEGMENT_BYTES,
-      memorySlackBytes: 4 * PAGE_BYTES,
+      ...messageLogSizes(salt),
       onFailure: (error) => this.#failed(error),
     })
   }
@@ -423,9 +412,4 @@ function openQueues(parts: QueueParts, streams: StreamOptions | undefined): Pick
   })
   directory.open()
   return { turn, directory }
-}
-
-/** Makes the short queues of a run take many turns to open, move or drop, as a backlog of millions does. */
-export function lowerSlices(turn: Turn, random: Random): void {
-  turn.sliceMessages = [1, 1, 7, turn.sliceMessages][random.below(4)] ?? 1
 }

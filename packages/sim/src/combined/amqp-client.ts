@@ -19,7 +19,8 @@ import {
   readU64,
 } from '@warren/codec'
 import { assert, type Timers } from '@warren/kernel'
-import type { Broker, ProtocolConnection, Transport } from '@warren/session'
+import type { ProtocolConnection, Transport } from '@warren/session'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 
 const FRAME_BYTES_MAX = 131_072
 /** A content header starts with the class (2 bytes), the weight (2) and the body size (8); the properties follow. */
@@ -49,9 +50,10 @@ interface PartialContent {
 
 export class AmqpClient implements Transport {
   readonly facts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 5672 }
+  readonly #host: SimBroker
   readonly #timers: Timers
   readonly #listener: ClientListener
-  readonly #connection: ProtocolConnection
+  readonly #connection: ProtocolConnection | undefined
   readonly #scanner = new FrameScanner(FRAME_BYTES_MAX)
   readonly #unsent: Buffer[] = []
   #content: PartialContent | undefined = undefined
@@ -59,10 +61,12 @@ export class AmqpClient implements Transport {
   #isFlushScheduled = false
   #isDestroyed = false
 
-  constructor(broker: Broker, timers: Timers, listener: ClientListener) {
-    this.#timers = timers
+  constructor(host: SimBroker, listener: ClientListener) {
+    this.#host = host
+    this.#timers = host.timers
     this.#listener = listener
-    this.#connection = AMQP_0_9_1.accept(this, broker)
+    if (host.listeners.isClosed) this.#timers.soon(() => this.#close('connection refused'))
+    else this.#connection = AMQP_0_9_1.accept(this, host.broker)
     this.#enqueue(Buffer.from('AMQP\0\0\x09\x01', 'latin1'))
   }
 
@@ -82,6 +86,10 @@ export class AmqpClient implements Transport {
   }
 
   write(buffer: Buffer, done: () => void): void {
+    this.#host.output(() => this.#write(buffer, done), done)
+  }
+
+  #write(buffer: Buffer, done: () => void): void {
     this.#timers.soon(() => {
       const bytes = Buffer.from(buffer)
       done()
@@ -114,7 +122,7 @@ export class AmqpClient implements Transport {
     if (this.#isDestroyed) return
     this.#isDestroyed = true
     this.#listener.closed(reason)
-    this.#timers.soon(() => this.#connection.transportClosed(undefined))
+    this.#timers.soon(() => this.#connection?.transportClosed(undefined))
   }
 
   #enqueue(bytes: Buffer): void {
@@ -129,7 +137,7 @@ export class AmqpClient implements Transport {
       this.#isFlushScheduled = false
       if (this.#isPaused || this.#isDestroyed || this.#unsent.length === 0) return
       const bytes = Buffer.concat(this.#unsent.splice(0))
-      this.#connection.receive(bytes, bytes.length)
+      this.#host.input(() => this.#isDestroyed || this.#connection?.receive(bytes, bytes.length))
     })
   }
 

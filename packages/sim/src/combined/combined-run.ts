@@ -1,15 +1,14 @@
 /**
- * One seed of the combined workload: whole brokers with AMQP clients on the cluster of `mirror`, queues with random combinations
+ * One seed of the combined workload: AMQP clients on real nodes, queues with random combinations
  * of features, operator actions and faults. After the faults the queues are drained. The invariants are listed in
  * `message-ledger.ts` (loss, deduplication, timing) and `order-checker.ts`.
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { MirrorCluster } from '../cluster/mirror-cluster.ts'
-import { MirrorFaults } from '../cluster/mirror-faults.ts'
+import type { FaultMode } from '../cluster/cluster-faults.ts'
+import { SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import type { ClientContext } from './client-context.ts'
-import { Disturbances, type FaultMode } from './disturbances.ts'
+import { Disturbances } from './disturbances.ts'
 import { MessageLedger } from './message-ledger.ts'
 import { NodeClients } from './node-clients.ts'
 import { Operator } from './operator.ts'
@@ -17,7 +16,6 @@ import { OrderChecker } from './order-checker.ts'
 import { drawQueuePlans } from './queue-plan.ts'
 
 const FAULT_MS = 4_000
-const RECOVERY_MS_MAX = 60_000
 /** A full target queue accepts a few dead-lettered messages per retry, so a long backlog drains slowly. */
 const DRAIN_MS_MAX = 300_000
 const DRAIN_STEP_MS = 500
@@ -27,8 +25,7 @@ const EMPTY_MS = 3_000
 export class CombinedRun {
   readonly faultMode: FaultMode
   readonly #world: World
-  readonly #cluster: MirrorCluster
-  readonly #faults: MirrorFaults
+  readonly #cluster: SimCluster
   readonly #disturbances: Disturbances
   readonly #context: ClientContext
   readonly #clients = new Map<NodeId, NodeClients>()
@@ -39,11 +36,9 @@ export class CombinedRun {
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#cluster = new MirrorCluster(world)
-    const { network, fabric, nodes } = this.#cluster
-    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.#cluster = new SimCluster(world)
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'all-faults']) ?? 'all-faults'
-    this.#disturbances = new Disturbances(world, this.faultMode, () => this.#faults.jumpedMs)
+    this.#disturbances = new Disturbances(world, this.faultMode, () => this.#cluster.faults.jumpedMs)
     this.#context = {
       world,
       plans: drawQueuePlans(world),
@@ -56,37 +51,31 @@ export class CombinedRun {
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger, order }] = [this.#world, this.#cluster, this.#context]
     const operator = new Operator(cluster, this.#context)
-    this.#found()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    await this.#form()
     operator.declare()
-    await cluster.until('all nodes know the queues', RECOVERY_MS_MAX, () => this.#isSettled())
+    await cluster.settle('all nodes know the queues')
     this.#hasBegun = true
     for (const clients of this.#clients.values()) clients.begin()
     operator.begin()
-    this.#beginFaults()
+    cluster.faults.begin(this.faultMode)
+    if (this.faultMode === 'all-faults') cluster.faults.crashOnReconnect()
     await cluster.pass(FAULT_MS)
-    const healedMs = world.nowMs
     operator.stop()
-    cluster.isHealed = true
-    this.#faults.heal()
-    await cluster.until('the cluster has recovered', RECOVERY_MS_MAX, () => cluster.areServing() && this.#isSettled())
-    const recoveryMs = world.nowMs - healedMs
+    const recoveryMs = await cluster.heal()
     await this.#drain()
-    const { crashes, stops, cuts } = this.#faults
+    const { crashes, stops, cuts } = this.#cluster.faults
     const faults = { leaderChanges: this.#leaderChanges, crashes, stops, cuts }
     return { seed: world.seed, events: world.ran, ...ledger.counts, ...order.counts, ...faults, recoveryMs }
   }
 
-  #found(): void {
-    this.#cluster.consensus.onCommitted = () => this.#noteLeaderChanges()
-    this.#cluster.found({
-      featureFlags: FEATURE_FLAG_NAMES,
-      open: (node, parts) => {
-        const clients = new NodeClients(node, parts, this.#context)
-        this.#clients.set(node.id, clients)
-        return clients.host.broker
+  #form(): Promise<void> {
+    this.#cluster.metadata.onCommitted(() => this.#noteLeaderChanges())
+    return this.#cluster.form({
+      onServing: (host) => {
+        const clients = new NodeClients(host, this.#context)
+        this.#clients.set(host.id, clients)
+        if (this.#hasBegun) clients.begin()
       },
-      onServing: ({ id }) => this.#hasBegun && this.#clients.get(id)?.begin(),
       onEnded: ({ id }) => {
         this.#disturbances.nodeEnded()
         this.#clients.get(id)?.end()
@@ -95,32 +84,14 @@ export class CombinedRun {
     })
   }
 
-  #beginFaults(): void {
-    if (this.faultMode === 'none') return
-    if (this.faultMode === 'all-faults') {
-      this.#faults.begin()
-      this.#faults.crashOnReconnect()
-    } else {
-      this.#faults.begin('crashes')
-      this.#cluster.isHealed = true // No false failure detection.
-    }
-    this.#cluster.detect(this.#world.between(200, 1_500))
-  }
-
   #noteLeaderChanges(): void {
-    for (const { uid, name, epoch } of this.#cluster.consensus.truth.queues()) {
+    for (const { uid, name, epoch } of this.#cluster.metadata.committed.queues()) {
       if (epoch !== (this.#epochs.get(uid) ?? epoch)) {
         this.#leaderChanges += 1
         this.#disturbances.leaderChanged(name)
       }
       this.#epochs.set(uid, epoch)
     }
-  }
-
-  #isSettled(): boolean {
-    const { nodes, consensus } = this.#cluster
-    const isApplied = [...nodes.values()].every(({ metadata }) => metadata?.appliedIndex === consensus.length)
-    return isApplied && this.#cluster.areInSync()
   }
 
   /** Waits until every publish is answered and every queue is empty, then checks SIM-MESSAGE-1. */
@@ -140,7 +111,7 @@ export class CombinedRun {
   }
 
   #leftOver(): readonly string[] {
-    const left = this.#isSettled() ? [] : ['mirrors are not in sync']
+    const left = this.#cluster.isSettled() ? [] : ['mirrors are not in sync']
     for (const { host, unansweredCount } of this.#clients.values()) {
       const { id, broker } = host
       if (unansweredCount > 0) left.push(`${unansweredCount} publishes on ${id} are unanswered`)

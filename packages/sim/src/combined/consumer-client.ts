@@ -1,9 +1,10 @@
 /** A connection with one or two consumers of a queue, which acknowledge, reject, requeue and republish at random. */
 import { type FieldTable, longstr, type Method } from '@warren/codec'
 import { SELECTOR_ARGUMENT } from '@warren/model'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'
 import { AmqpClient, type ClientListener, type Content } from './amqp-client.ts'
-import type { BrokerHost, ClientContext } from './client-context.ts'
+import type { ClientContext } from './client-context.ts'
 import { type Delivery, type Outcome, type SimSelector, Subscription } from './order-checker.ts'
 import { GROUP_HEADER, type QueuePlan } from './queue-plan.ts'
 
@@ -19,7 +20,7 @@ const SELECTORS: readonly SimSelector[] = [
 interface ConsumerClientOptions {
   readonly name: string
   readonly queue: string
-  readonly host: BrokerHost
+  readonly host: SimBroker
   readonly republish: (queue: QueuePlan, headers: FieldTable) => void
 }
 
@@ -37,7 +38,7 @@ export class ConsumerClient implements ClientListener {
     this.#options = options
     this.#context = context
     this.#holdMsMax = context.world.pick([5, 40, 40, 400]) ?? 0
-    this.#client = new AmqpClient(options.host.broker, options.host.timers, this)
+    this.#client = new AmqpClient(options.host, this)
   }
 
   get queue(): string {

@@ -1,8 +1,6 @@
 /** When faults and leader changes happened. The checks use this to apply each guarantee exactly where the manual promises it. */
+import type { FaultMode } from '../cluster/cluster-faults.ts'
 import type { World } from '../world/world.ts'
-
-/** `all-faults` adds partitions, frozen processes, broken lanes, disk faults, clock jumps and false failure detection to `crashes`. */
-export type FaultMode = 'none' | 'crashes' | 'all-faults'
 
 /** A new leader treats clocks that differ by less than 20 ms as equal, and a message may see several leaders. */
 const CLOCK_TOLERANCE_MS = 65

@@ -1,11 +1,10 @@
-/** A whole broker on one simulated node, and the clients that connect to it until the application ends. */
+/** The clients that connect to one node until its application ends. */
 
 import { isDelayQueue } from '@warren/model'
-import type { MirrorNode, QueueParts } from '../cluster/mirror-node.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { ClientContext } from './client-context.ts'
 import { ConsumerClient } from './consumer-client.ts'
 import { PublisherClient } from './publisher-client.ts'
-import { SimBroker } from './sim-broker.ts'
 
 const PUBLISH_GAP_MS_MAX = 120
 const CONSUMER_GAP_MS_MAX = 250
@@ -17,8 +16,8 @@ export class NodeClients {
   #publisher: PublisherClient | undefined = undefined
   #consumers: ConsumerClient[] = []
 
-  constructor(node: MirrorNode, parts: QueueParts, context: ClientContext) {
-    this.host = new SimBroker(node, parts)
+  constructor(host: SimBroker, context: ClientContext) {
+    this.host = host
     this.#context = context
   }
 
@@ -32,7 +31,6 @@ export class NodeClients {
   }
 
   end(): void {
-    this.host.end()
     for (const client of [this.#publisher, ...this.#consumers]) client?.closed('node down')
   }
 

@@ -1,9 +1,9 @@
 /** Declares the queues of a combined run, then moves leaders, drains nodes, changes queues in place and moves messages. */
 import type { PeekedMessage } from '@warren/broker'
 import { copyBody, EMPTY_TABLE, plainToTable, readContentHeaders } from '@warren/codec'
-import { assert, type ExchangeName, type NodeId, type PolicyName, type RoutingKey } from '@warren/kernel'
+import { assert, type ExchangeName, type PolicyName, type RoutingKey } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
-import type { MirrorCluster } from '../cluster/mirror-cluster.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'
 import type { ClientContext } from './client-context.ts'
 import { DELAYED_EXCHANGE, type QueuePlan, queueArguments, VHOST } from './queue-plan.ts'
@@ -11,12 +11,12 @@ import { DELAYED_EXCHANGE, type QueuePlan, queueArguments, VHOST } from './queue
 const MOVED_AT_ONCE = 8
 
 export class Operator {
-  readonly #cluster: MirrorCluster
+  readonly #cluster: SimCluster
   readonly #context: ClientContext
   readonly #gapMsMax: number
   #isStopped = false
 
-  constructor(cluster: MirrorCluster, context: ClientContext) {
+  constructor(cluster: SimCluster, context: ClientContext) {
     this.#cluster = cluster
     this.#context = context
     this.#gapMsMax = context.world.pick([300, 800, 2_500]) ?? 0
@@ -26,24 +26,17 @@ export class Operator {
     const { world, plans } = this.#context
     const common = { vhost: VHOST, durable: true, autoDelete: false }
     const delayed = { type: 'x-delayed-message', arguments: plainToTable({ 'x-delayed-type': 'direct' }) }
-    this.#decide({ kind: 'declareExchange', ...common, name: DELAYED_EXCHANGE, internal: false, ...delayed })
+    this.#propose({ kind: 'declareExchange', ...common, name: DELAYED_EXCHANGE, internal: false, ...delayed })
     for (const plan of plans) {
       const { name } = plan
       const declared = queueArguments(plan, plan.type, false)
       world.note('declare', name, declared)
       if (world.chance(0.85)) this.#setMirrors(plan)
-      this.#decide({
-        kind: 'declareQueue',
-        ...common,
-        name,
-        exclusive: false,
-        serverNamed: false,
-        arguments: plainToTable(declared),
-        leader: this.#pickNode(),
-        mirrors: [],
-      })
-      assert(this.#cluster.consensus.truth.queue(VHOST, name) !== undefined, 'the planned arguments are valid')
-      this.#decide({
+      const queue = { vhost: VHOST, name, durable: true, arguments: plainToTable(declared) }
+      this.#cluster.metadata.declareQueue({ ...queue, leader: this.#cluster.pickNode() }, (outcome) =>
+        assert(outcome.ok, 'the planned arguments are valid'),
+      )
+      this.#propose({
         kind: 'bind',
         vhost: VHOST,
         source: DELAYED_EXCHANGE,
@@ -70,12 +63,12 @@ export class Operator {
   #act(): void {
     const { world, plans } = this.#context
     const plan = world.pick(plans) as QueuePlan // There is a queue.
-    const record = this.#cluster.consensus.truth.queue(VHOST, plan.name) ?? world.fail(`${plan.name} is gone`)
+    const record = this.#cluster.metadata.committed.queue(VHOST, plan.name) ?? world.fail(`${plan.name} is gone`)
     const isSpread = record.settings.groupKey !== undefined
     const isQuorum = record.settings.type === 'quorum'
     const choice = world.random.below(100)
     if (plan.ordering === 'spread' && world.chance(0.4)) this.#change(plan, record, isQuorum, !isSpread)
-    else if (choice < 35) this.#decide({ kind: 'transferLeader', uid: record.uid, to: this.#pickNode() })
+    else if (choice < 35) this.#propose({ kind: 'transferLeader', uid: record.uid, to: this.#cluster.pickNode() })
     else if (choice < 45) this.#drainOrRevive()
     else if (choice < 55) this.#setMirrors(plan)
     else if (choice < 65) this.#change(plan, record, !isQuorum, isSpread)
@@ -86,13 +79,13 @@ export class Operator {
   #change(plan: QueuePlan, { uid, name }: QueueRecord, isQuorum: boolean, isSpread: boolean): void {
     const declared = plainToTable(queueArguments(plan, isQuorum ? 'quorum' : 'classic', isSpread))
     this.#context.world.note('change', name, { isQuorum, isSpread })
-    this.#decide({ kind: 'changeQueue', uid, name, arguments: declared, forgets: false })
+    this.#propose({ kind: 'changeQueue', uid, name, arguments: declared, forgets: false })
   }
 
   #drainOrRevive(): void {
-    const member = this.#cluster.consensus.truth.member(this.#pickNode())
+    const member = this.#cluster.metadata.committed.member(this.#cluster.pickNode())
     if (member === undefined) return
-    this.#decide({
+    this.#propose({
       kind: 'setDraining',
       node: member.id,
       incarnation: member.incarnation,
@@ -102,7 +95,7 @@ export class Operator {
 
   #setMirrors({ name }: QueuePlan): void {
     const replicas = this.#context.world.chance(0.6) ? { 'ha-mode': 'all' } : { 'ha-mode': 'exactly', 'ha-params': 2 }
-    this.#decide({
+    this.#propose({
       kind: 'setPolicy',
       vhost: VHOST,
       name: `${name}` as PolicyName,
@@ -136,11 +129,7 @@ export class Operator {
     }
   }
 
-  #pickNode(): NodeId {
-    return this.#context.world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are at least two nodes.
-  }
-
-  #decide(command: Command): void {
-    this.#cluster.consensus.decide(command)
+  #propose(command: Command): void {
+    this.#cluster.metadata.propose(command)
   }
 }

@@ -1,8 +1,9 @@
 /** A connection that publishes with confirms, and retries unconfirmed messages where a queue deduplicates them. */
 import { type FieldTable, type Method, plainToTable } from '@warren/codec'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { bodyOf } from '../mirror/checks/message-copy.ts'
 import { AmqpClient, type ClientListener } from './amqp-client.ts'
-import type { BrokerHost, ClientContext } from './client-context.ts'
+import type { ClientContext } from './client-context.ts'
 import type { Message, Publish } from './message-ledger.ts'
 import { BODY_BYTES_MAX, DELAYED_EXCHANGE, GROUP_HEADER, type QueuePlan } from './queue-plan.ts'
 
@@ -18,10 +19,10 @@ export class PublisherClient implements ClientListener {
   #sequence = 0
   #last: Message | undefined = undefined
 
-  constructor(name: string, host: BrokerHost, context: ClientContext) {
+  constructor(name: string, host: SimBroker, context: ClientContext) {
     this.#name = name
     this.#context = context
-    this.#client = new AmqpClient(host.broker, host.timers, this)
+    this.#client = new AmqpClient(host, this)
   }
 
   get isClosed(): boolean {

@@ -1,7 +1,7 @@
 /** A worker on a transactional channel: each commit settles some of its deliveries and publishes to some queues. */
 import type { Method } from '@warren/codec'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AmqpClient, type Content } from '../combined/amqp-client.ts'
-import type { SimBroker } from '../combined/sim-broker.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import type { World } from '../world/world.ts'
 import type { CommitLedger, SimCommit, SimMessage } from './commit-ledger.ts'
@@ -22,7 +22,7 @@ export class CommitClient {
   constructor(host: SimBroker, world: World, ledger: CommitLedger) {
     this.#world = world
     this.#ledger = ledger
-    this.#client = new AmqpClient(host.broker, host.timers, {
+    this.#client = new AmqpClient(host, {
       opened: () => {
         this.#client.send(1, { kind: 'channel.open' })
         this.#client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 2, global: false })

@@ -1,17 +1,15 @@
 /**
- * One seed of the commit workload: whole brokers on the cluster of `mirror`, whose clients consume and publish in AMQP
+ * One seed of the commit workload: real nodes, whose clients consume and publish in AMQP
  * transactions. One queue is often full. Clients and nodes crash, leaders move and links break. At the end all queues
  * are read. The rules are in `commit-ledger.ts`.
  */
 import { plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName, QueueName } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { MirrorCluster } from '../cluster/mirror-cluster.ts'
-import { MirrorFaults } from '../cluster/mirror-faults.ts'
+import type { FaultMode } from '../cluster/cluster-faults.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import { SimCluster } from '../cluster/sim-cluster.ts'
 import { AmqpClient } from '../combined/amqp-client.ts'
-import type { FaultMode } from '../combined/disturbances.ts'
 import { VHOST } from '../combined/queue-plan.ts'
-import { SimBroker } from '../combined/sim-broker.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import { World } from '../world/world.ts'
 import { CommitClient, QUEUES } from './commit-client.ts'
@@ -28,20 +26,16 @@ const LINGER_MS = 1_000
 export class CommitRun {
   readonly faultMode: FaultMode
   readonly #world: World
-  readonly #cluster: MirrorCluster
-  readonly #faults: MirrorFaults
+  readonly #cluster: SimCluster
   readonly #ledger: CommitLedger
   /** All queues are classic ones on the first node, where most commits are then one block of the log. */
   readonly #isSingle: boolean
-  readonly #hosts = new Map<NodeId, SimBroker>()
   #phase: 'founding' | 'running' | 'draining' = 'founding'
 
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#cluster = new MirrorCluster(world)
-    const { network, fabric, nodes } = this.#cluster
-    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.#cluster = new SimCluster(world)
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'crashes', 'all-faults', 'all-faults']) ?? 'none'
     this.#isSingle = world.chance(0.2)
     this.#ledger = new CommitLedger(world)
@@ -49,52 +43,34 @@ export class CommitRun {
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster] = [this.#world, this.#cluster]
-    this.#found()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    await cluster.form({
+      onServing: (host) => this.#phase === 'running' && this.#serve(host),
+    })
     this.#declare()
-    await cluster.until('all nodes know the queues', RECOVERY_MS_MAX, () => this.#isSettled())
+    await cluster.settle('all nodes know the queues')
     this.#phase = 'running'
-    for (const host of this.#hosts.values()) this.#serve(host)
-    this.#beginFaults()
+    for (const host of cluster.hosts) this.#serve(host)
+    this.#moveLeaders()
+    cluster.faults.begin(this.faultMode)
+    if (this.faultMode === 'all-faults') cluster.faults.crashOnReconnect()
     await cluster.pass(FAULT_MS)
     this.#phase = 'draining'
-    cluster.isHealed = true
-    this.#faults.heal()
+    await cluster.heal()
     do {
       await cluster.until('all commits have ended', RECOVERY_MS_MAX, () => this.#isQuiet())
       await cluster.pass(LINGER_MS)
     } while (!this.#isQuiet())
     await this.#readQueues()
     this.#ledger.checkAll(this.faultMode === 'all-faults')
-    const { crashes, stops, cuts } = this.#faults
+    const { crashes, stops, cuts } = this.#cluster.faults
     return { seed: world.seed, events: world.ran, ...this.#ledger.counts, crashes, stops, cuts }
   }
 
-  #found(): void {
-    this.#cluster.found({
-      featureFlags: FEATURE_FLAG_NAMES,
-      onStreamStore: () => {},
-      open: (node, parts) => {
-        const host = new SimBroker(node, parts)
-        this.#hosts.set(node.id, host)
-        return host.broker
-      },
-      onServing: ({ id }) => {
-        const host = this.#hosts.get(id)
-        if (host !== undefined && this.#phase === 'running') this.#serve(host)
-      },
-      onEnded: ({ id }) => {
-        this.#hosts.get(id)?.end()
-        this.#hosts.delete(id)
-      },
-    })
-  }
-
   #declare(): void {
-    const { consensus, nodes } = this.#cluster
+    const { metadata, nodes } = this.#cluster
     const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' })
     const policy = { name: 'mirrored' as PolicyName, pattern: '^mirrored$', applyTo: 'queues', priority: 0 } as const
-    if (!this.#isSingle) consensus.decide({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
+    if (!this.#isSingle) metadata.propose({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
     for (const name of QUEUES) {
       const limit = name === 'limited' ? { 'x-max-length': 5, 'x-overflow': 'reject-publish' } : {}
       // Without a delivery limit, no message is dropped however often its consumers crash.
@@ -102,7 +78,7 @@ export class CommitRun {
       const leader = this.#world.pick([...nodes.keys()].slice(0, this.#isSingle ? 1 : undefined)) as NodeId // Not empty.
       const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
       const queue = { name: name as QueueName, arguments: plainToTable({ ...limit, ...type }), leader, mirrors: [] }
-      consensus.decide({ kind: 'declareQueue', vhost: VHOST, ...flags, ...queue })
+      metadata.propose({ kind: 'declareQueue', vhost: VHOST, ...flags, ...queue })
     }
   }
 
@@ -124,45 +100,27 @@ export class CommitRun {
     }
   }
 
-  #beginFaults(): void {
-    this.#moveLeaders()
-    if (this.faultMode === 'none') return
-    this.#faults.begin(this.faultMode === 'crashes' ? 'crashes' : 'all')
-    if (this.faultMode === 'crashes')
-      this.#cluster.isHealed = true // No false failure detection.
-    else this.#faults.crashOnReconnect()
-    this.#cluster.detect(this.#world.between(200, 1_000))
-  }
-
   #moveLeaders(): void {
-    const [world, { consensus }] = [this.#world, this.#cluster]
+    const [world, { metadata }] = [this.#world, this.#cluster]
     world.schedule(world.between(1, TRANSFER_GAP_MS_MAX), () => {
       if (this.#phase !== 'running') return
-      const queue = consensus.truth.queue(VHOST, world.pick(['mirrored', 'quorum']) as QueueName)
+      const queue = metadata.committed.queue(VHOST, world.pick(['mirrored', 'quorum']) as QueueName)
       const to = world.pick(queue?.syncSet ?? [])
-      if (queue !== undefined && to !== undefined) consensus.decide({ kind: 'transferLeader', uid: queue.uid, to })
+      if (queue !== undefined && to !== undefined) metadata.propose({ kind: 'transferLeader', uid: queue.uid, to })
       this.#moveLeaders()
     })
-  }
-
-  #isSettled(): boolean {
-    const cluster = this.#cluster
-    const isApplied = [...cluster.nodes.values()].every(
-      (node) => node.metadata?.appliedIndex === cluster.consensus.length,
-    )
-    return isApplied && cluster.areServing() && cluster.areInSync()
   }
 
   /** No node has a client, a part or a decision of a commit, or memory that is charged to one. */
   #isQuiet(): boolean {
     const isIdle = ({ broker }: SimBroker): boolean =>
       broker.connectionCount + broker.commits.size + broker.memory.shares.transaction.bytes === 0
-    return [...this.#hosts.values()].every(isIdle) && this.#isSettled()
+    return this.#cluster.hosts.every(isIdle) && this.#cluster.isSettled()
   }
 
   async #readQueues(): Promise<void> {
-    const host = this.#world.pick([...this.#hosts.values()]) as SimBroker // All nodes serve.
-    const client: AmqpClient = new AmqpClient(host.broker, host.timers, {
+    const host = this.#world.pick(this.#cluster.hosts) as SimBroker // All nodes serve.
+    const client: AmqpClient = new AmqpClient(host, {
       opened: () => {
         client.send(1, { kind: 'channel.open' })
         client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 10_000, global: false })

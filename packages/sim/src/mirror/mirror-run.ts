@@ -6,12 +6,12 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type MetadataEvent } from '@warren/model'
 import { changedQueues } from '../checkers/changed-queues.ts'
-import { MaintenanceOperator } from '../cluster/maintenance-operator.ts'
+import { ClusterFaults } from '../cluster/cluster-faults.ts'
 import { type MemberHooks, MirrorCluster } from '../cluster/mirror-cluster.ts'
-import { MirrorFaults } from '../cluster/mirror-faults.ts'
 import type { MirrorNode } from '../cluster/mirror-node.ts'
 import type { ModelledConsensus } from '../cluster/modelled-consensus.ts'
-import { ZONED_NODES, ZoneOperator } from '../cluster/zone-operator.ts'
+import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
+import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
 import { World } from '../world/world.ts'
 import { Drain } from './checks/drain.ts'
 import { Endings } from './checks/endings.ts'
@@ -28,6 +28,7 @@ import { RottingDisks } from './rotting-disks.ts'
 
 const OLD_FLAGS = ['policies', 'mirrored_queues', 'fenced_deletions']
 const FAULT_MS = 6_000
+const FAILING_MS = 1_000
 const RECOVERY_MS_MAX = 60_000
 /** Within this time after the last client, a former mirror has released its copy. */
 const QUIET_MS = 7_000
@@ -73,7 +74,7 @@ export class MirrorRun {
   readonly #retryDelays: RetryDelayCheck
   readonly #queues: readonly string[]
   readonly #workload: MirrorWorkload
-  readonly #faults: MirrorFaults
+  readonly #faults: ClusterFaults
   readonly #detectMs: number
   readonly #flags: readonly string[]
   #epochs = 0
@@ -121,7 +122,7 @@ export class MirrorRun {
     rules.isRepeating = isRepeating
     this.#ledger.isRepeating = isRepeating
     this.#workload = new MirrorWorkload(this.#consensus, dependencies, rules, nodes)
-    this.#faults = new MirrorFaults(world, network, fabric, nodes)
+    this.#faults = new ClusterFaults(world, network, fabric, nodes)
     fabric.onBroken = (node) => this.#ledger.laneBroke(node)
     const jumpedMs = () => this.#faults.jumpedMs
     this.#losses = new Losses(world, this.#nodes)
@@ -155,7 +156,7 @@ export class MirrorRun {
     }
     this.#workload.bindDeadLetterQueues(this.#queues.slice(0, 2))
     this.#workload.begin()
-    this.#faults.begin()
+    this.#faults.begin('all-faults')
     this.#rot?.begin()
     zones?.begin(FAULT_MS)
     maintenance?.begin(FAULT_MS)
@@ -262,6 +263,9 @@ export class MirrorRun {
   async #heal(): Promise<void> {
     this.#cluster.isHealed = true
     this.#faults.heal()
+    this.#world.schedule(FAILING_MS, () => {
+      for (const node of this.#nodes.values()) node.start() // A failing disk may have stopped the node only now.
+    })
     this.#rot?.end()
     // Older members wait for a drained mirror that alone has a damaged message.
     if (this.#rot !== undefined && this.#flags === OLD_FLAGS) this.#workload.reviveAll()

@@ -33,7 +33,7 @@ export interface DeviceOptions {
   subscribing?(): void
   subscribed?(): void
   /** Called for each CONNECT. */
-  will?(): Pick<Message, 'topic' | 'payload'>
+  will?(): Pick<Message, 'topic' | 'payload'> & { registered(): void }
   connected?(): void
   disconnected?(): void
 }
@@ -95,12 +95,14 @@ export class Device {
       this.#world.schedule(RECONNECT_MS_MAX, () => this.#connect())
       return
     }
-    this.#world.note('connect', clientId, site.node.id)
+    this.#world.note('connect', clientId, site.host.id)
+    const will = this.#options.will?.()
     this.#link = new MqttLink(this.#world, site, {
       received: (type, flags, body) => this.#received(type, flags, body),
+      connecting: () => will?.registered(),
       lost: () => this.reconnect(),
     })
-    this.#link.connect(clientId, isClean, this.#options.will?.())
+    this.#link.connect(clientId, isClean, will)
     this.#watch(this.#link)
   }
 

@@ -3,20 +3,20 @@ import { SinglePublish, takeContent } from '@warren/broker'
 import { ByteWriter, encodeContent } from '@warren/codec'
 import { type ExchangeName, MessageRef, type VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { BrokerSite } from './mqtt-link.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 
 const EXCHANGE = 'amq.topic' as ExchangeName
 
 /** Must run in the node's process. Returns whether the message was routed. */
-export function publishByKey(site: BrokerSite, routingKey: string, payload: string, confirmed: () => void): boolean {
-  const { directory } = site.broker
+export function publishByKey(host: SimBroker, routingKey: string, payload: string, confirmed: () => void): boolean {
+  const { directory } = host
   const records: QueueRecord[] = []
-  site.node.metadata?.router.route('/' as VhostName, EXCHANGE, routingKey, () => [], records)
+  host.metadata().router.route('/' as VhostName, EXCHANGE, routingKey, () => [], records)
   const writer = new ByteWriter()
   encodeContent({ exchange: EXCHANGE, routingKey, properties: { deliveryMode: 2 }, body: Buffer.from(payload) }, writer)
   const message = new MessageRef()
   takeContent(message, writer.buffer, 0, writer.length)
-  const tracker = new SinglePublish((isSafe) => isSafe && !site.isEnded && confirmed())
+  const tracker = new SinglePublish((isSafe) => isSafe && !host.isEnded && confirmed())
   const targets = records.map((record) => directory.get(record))
   if (targets.length > 0) directory.dispatcher.publish(targets, targets.length, message, tracker, 0)
   return targets.length > 0

@@ -34,7 +34,12 @@ export class MqttLedger {
   readonly #received = new Set<string>()
   /** The subscribed clean sessions, each with the payloads that were published since. */
   readonly #listeners = new Map<string, Set<string>>()
-  /** By subscriber: the highest connection number that it has seen online. */
+  /**
+   * The numbers of the connections, in the order in which brokers read their CONNECT. A node that is cut off or frozen
+   * can read an abandoned one after the next, and no broker can tell that from a new connection.
+   */
+  readonly #connections: number[] = []
+  /** By subscriber: the number of the latest connection that it has seen online. */
   readonly #online = new Map<string, number>()
   /** By the delivery that has to be repeated. */
   readonly #lateWills = new Map<string, string>()
@@ -56,7 +61,7 @@ export class MqttLedger {
     if (!isShared(message.topic)) for (const payloads of this.#listeners.values()) payloads.add(message.payload)
   }
 
-  /** Every node has the bindings of the clean session's subscriptions. */
+  /** The clean session has received its SUBACK. */
   listening(listener: string): void {
     this.#listeners.set(listener, new Set())
   }
@@ -71,19 +76,24 @@ export class MqttLedger {
     return [...this.#lateWills.values()]
   }
 
+  connectRead(number: number): void {
+    this.#connections.push(number)
+  }
+
   statusDelivered(subscriber: string, payload: string, mayLoseLeaders: boolean): void {
     const [kind, number] = payload.split(' ')
     const online = this.#online.get(subscriber) ?? 0
     const key = `${subscriber} ${payload}`
+    const isLatest = this.#connections.indexOf(Number(number)) >= this.#connections.indexOf(online)
     if (kind === 'online') {
-      this.#online.set(subscriber, Math.max(online, Number(number)))
+      if (isLatest) this.#online.set(subscriber, Number(number))
       this.#lateWills.delete(key)
       return
     }
     if (this.#received.has(key)) return // A subscriber that reconnects may receive it again.
     this.#received.add(key)
     this.counts.wills += 1
-    if (Number(number) >= online) return
+    if (isLatest) return
     const problem = `${subscriber} received ${payload} after online ${online}`
     if (!mayLoseLeaders) this.#world.fail(`SIM-MQTT-8: ${problem}`)
     this.#lateWills.set(`${subscriber} online ${online}`, problem)

@@ -1,10 +1,11 @@
 /** An MQTT 3.1.1 connection from a device to a simulated node. Packets take time, and are lost when either end fails. */
 import { ByteWriter } from '@warren/codec'
 import { DEFAULT_MQTT_CONFIG, mqttProtocol } from '@warren/mqtt'
-import type { Broker, ProtocolConnection, Transport } from '@warren/session'
-import type { MirrorNode } from '../cluster/mirror-node.ts'
+import type { ProtocolConnection, Transport } from '@warren/session'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { World } from '../world/world.ts'
 
+const CONNECT = 1
 export const CONNACK = 2
 export const PUBLISH = 3
 export const PUBACK = 4
@@ -16,10 +17,8 @@ const DELAY_MS_MAX = 4
 
 /** A broker on a node, until the node's application ends. */
 export interface BrokerSite {
-  readonly node: MirrorNode
-  readonly broker: Broker
+  readonly host: SimBroker
   readonly links: Set<MqttLink>
-  isEnded: boolean
 }
 
 export interface Message {
@@ -32,6 +31,8 @@ export interface Message {
 export interface LinkListener {
   /** `body` is the packet after its fixed header. */
   received(type: number, flags: number, body: Buffer): void
+  /** The broker reads the CONNECT now. The device may have abandoned the connection since it was sent. */
+  readonly connecting: () => void
   lost(): void
 }
 
@@ -39,6 +40,7 @@ export class MqttLink implements Transport {
   readonly facts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 1883 }
   readonly #world: World
   readonly #site: BrokerSite
+  readonly #connecting: () => void
   #listener: LinkListener | undefined
   #connection: ProtocolConnection | undefined = undefined
   readonly #unread: Buffer[] = []
@@ -52,15 +54,17 @@ export class MqttLink implements Transport {
     this.#world = world
     this.#site = site
     this.#listener = listener
+    this.#connecting = listener.connecting
     site.links.add(this)
     this.#toBroker(() => {
-      this.#connection = mqttProtocol(DEFAULT_MQTT_CONFIG).accept(this, site.broker)
+      if (site.host.listeners.isClosed) this.destroy()
+      else this.#connection = mqttProtocol(DEFAULT_MQTT_CONFIG).accept(this, site.host.broker)
     })
   }
 
   /** The will has QoS 1. */
   connect(clientId: string, isClean: boolean, will: Pick<Message, 'topic' | 'payload'> | undefined): void {
-    this.#send(0x10, (writer) => {
+    this.#send(CONNECT << 4, (writer) => {
       writeText(writer, 'MQTT')
       writer.bytes(Uint8Array.of(4, (isClean ? 2 : 0) | (will === undefined ? 0 : 12), 0, 0))
       writeText(writer, clientId)
@@ -102,9 +106,12 @@ export class MqttLink implements Transport {
   }
 
   write(buffer: Buffer, done: () => void): void {
+    const { host } = this.#site
     const bytes = Buffer.from(buffer)
-    this.#site.node.process.soon(() => this.#site.isEnded || done())
-    this.#toDevice(() => this.#read(bytes))
+    host.output(() => {
+      host.timers.soon(done)
+      this.#toDevice(() => this.#read(bytes))
+    }, done)
   }
 
   pauseReading(): void {
@@ -142,7 +149,11 @@ export class MqttLink implements Transport {
   #feed(): void {
     if (this.#isPaused || this.#isClosed || this.#unread.length === 0) return
     const bytes = Buffer.concat(this.#unread.splice(0))
-    this.#connection?.receive(bytes, bytes.length)
+    this.#site.host.input(() => {
+      if (this.#isClosed) return
+      if (bytes[0] === CONNECT << 4) this.#connecting()
+      this.#connection?.receive(bytes, bytes.length)
+    })
   }
 
   #read(bytes: Buffer): void {
@@ -156,8 +167,8 @@ export class MqttLink implements Transport {
   }
 
   #toBroker(arrive: () => void): void {
-    const site = this.#site
-    this.#travel('broker', () => site.isEnded || site.node.process.run(() => site.isEnded || arrive()))
+    const { host } = this.#site
+    this.#travel('broker', () => host.isEnded || host.process.run(() => host.isEnded || arrive()))
   }
 
   #toDevice(arrive: () => void): void {

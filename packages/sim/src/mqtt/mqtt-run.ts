@@ -1,17 +1,12 @@
 /**
- * One seed of the MQTT workload: whole brokers on the cluster of `mirror`, and devices that publish at QoS 1 and 2, subscribe,
+ * One seed of the MQTT workload: real nodes, and devices that publish at QoS 1 and 2, subscribe,
  * and move between nodes, often without closing their old connection. Clean sessions subscribe too, one
  * device has a will, and another protocol publishes in bursts. The rules are in `mqtt-ledger.ts`.
  */
 
-import type { NodeId, NodeName, Timers } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { MqttService } from '@warren/mqtt-state'
-import { Broker, DEFAULT_BROKER_CONFIG } from '@warren/session'
-import { MirrorCluster } from '../cluster/mirror-cluster.ts'
-import { MirrorFaults } from '../cluster/mirror-faults.ts'
-import type { MirrorNode, QueueParts } from '../cluster/mirror-node.ts'
-import { RequestFabric } from '../salvage/request-fabric.ts'
+import type { NodeId } from '@warren/kernel'
+import type { FaultMode } from '../cluster/cluster-faults.ts'
+import { SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import { Device, type DeviceOptions } from './device.ts'
 import { publishByKey } from './foreign-publisher.ts'
@@ -24,6 +19,8 @@ const PUBLISH_GAP_MS_MAX = 90
 const MOVE_GAP_MS_MAX = 250
 const REPORTER_GAP_MS_MAX = 400
 const TRANSFER_GAP_MS_MAX = 1_000
+const SLOW_SESSION_MS_MAX = 400
+const SESSION_WRITE_MS_MAX = 40
 const SUBSCRIBERS = ['s1', 's2']
 const LISTENERS = ['c1', 'c2']
 const FILTERS = ['data/+/value', 'state/#', 'hosts/10.0/set']
@@ -35,10 +32,9 @@ const PUBLISHERS = ['p1', 'p2']
 const LINGER_MS = 300
 
 export class MqttRun {
-  readonly faultMode: 'none' | 'crashes' | 'all-faults'
+  readonly faultMode: FaultMode
   readonly #world: World
-  readonly #cluster: MirrorCluster
-  readonly #faults: MirrorFaults
+  readonly #cluster: SimCluster
   readonly #ledger: MqttLedger
   readonly #sites = new Map<NodeId, BrokerSite>()
   readonly #devices: Device[] = []
@@ -52,17 +48,20 @@ export class MqttRun {
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#cluster = new MirrorCluster(world)
-    const { network, fabric, nodes } = this.#cluster
-    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.#cluster = new SimCluster(world)
     this.faultMode = world.pick(['none', 'crashes', 'crashes', 'all-faults', 'all-faults'] as const) ?? 'all-faults'
     this.#ledger = new MqttLedger(world, SUBSCRIBERS)
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, ledger] = [this.#world, this.#cluster, this.#ledger]
-    this.#found()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+    await cluster.form({
+      onServing: (host) => this.#sites.set(host.id, { host, links: new Set() }),
+      onEnded: ({ id }) => {
+        for (const link of this.#sites.get(id)?.links ?? []) link.break()
+        this.#sites.delete(id)
+      },
+    })
     const publishers = PUBLISHERS.map((clientId) => ({ clientId, device: this.#addDevice({ clientId }) }))
     for (const clientId of SUBSCRIBERS) this.#addSubscriber(clientId)
     await this.#settle('the sessions exist')
@@ -78,8 +77,7 @@ export class MqttRun {
     await cluster.pass(FAULT_MS)
     const healedMs = world.nowMs
     this.#isOver = true
-    cluster.isHealed = true
-    this.#faults.heal()
+    cluster.faults.heal()
     await this.#settle('the cluster has recovered')
     const recoveryMs = world.nowMs - healedMs
     await this.#drain()
@@ -92,61 +90,20 @@ export class MqttRun {
     )
     await cluster.pass(LINGER_MS)
     await this.#drain()
-    const { crashes, stops, cuts } = this.#faults
+    const { crashes, stops, cuts } = this.#cluster.faults
     const connections = this.#devices.reduce((sum, device) => sum + device.connections, 0)
     return { seed: world.seed, events: world.ran, ...ledger.counts, connections, crashes, stops, cuts, recoveryMs }
   }
 
-  #found(): void {
-    const { network, nodes } = this.#cluster
-    const requests = new RequestFabric(
-      this.#world,
-      network,
-      nodes,
-      () => this.faultMode === 'all-faults' && !this.#isOver && this.#lastPayload > PUBLISHERS.length,
-    )
-    this.#cluster.found({
-      featureFlags: FEATURE_FLAG_NAMES,
-      requests: (node) => requests.port(node),
-      open: (node, parts) => this.#openBroker(node, parts),
-      onServing: () => {},
-      onEnded: ({ id }) => {
-        const site = this.#sites.get(id)
-        requests.ended(id)
-        this.#sites.delete(id)
-        if (site === undefined) return
-        site.isEnded = true
-        for (const link of site.links) link.break()
-      },
-    })
-  }
-
-  #openBroker(node: MirrorNode, parts: QueueParts): Broker {
-    const { id, incarnation, process } = node
-    const timers: Timers = {
-      after: (delayMs, callback) => process.after(delayMs, () => site.isEnded || callback()),
-      soon: (callback) => process.soon(() => site.isEnded || callback()),
-    }
-    const broker = new Broker({
-      extensions: [MqttService],
-      ...parts,
-      timers,
-      incarnation,
-      nodeName: `rabbit@${id}` as NodeName,
-      config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax: parts.unsyncedBytesMax },
-      secrets: { fill: (bytes) => bytes.set(bytes.map(() => parts.random.below(256))) },
-      hash: { verify: (_hash, password) => password === 'guest' },
-    })
-    const site: BrokerSite = { node, broker, links: new Set(), isEnded: false }
-    this.#sites.set(id, site)
-    return broker
+  #pickSite(): BrokerSite | undefined {
+    return this.#world.pick([...this.#sites.values()].filter(({ host }) => !host.listeners.isClosed))
   }
 
   #addDevice(options: Pick<DeviceOptions, 'clientId'> & Partial<DeviceOptions>): Device {
     const device = new Device(this.#world, {
       isClean: false,
       filters: [],
-      site: () => this.#world.pick([...this.#sites.values()].filter(({ node }) => node.isServing)),
+      site: () => this.#pickSite(),
       delivered: () => {},
       acknowledged: (message) => {
         this.#retaining.delete(message.topic)
@@ -170,25 +127,13 @@ export class MqttRun {
     })
   }
 
-  /** The model of consensus answers before the other nodes have applied a change, so the ledger waits for them. */
   #addListener(clientId: string): void {
-    const { nodes, consensus } = this.#cluster
-    let ends = 0
-    const listenFrom = (index: number, connection: number): void => {
-      if (connection !== ends) return
-      if ([...nodes.values()].every(({ metadata }) => (metadata?.appliedIndex ?? index) >= index))
-        this.#ledger.listening(clientId)
-      else this.#world.schedule(10, () => listenFrom(index, connection))
-    }
     this.#addDevice({
       clientId,
       isClean: true,
       filters: FILTERS,
-      subscribed: () => listenFrom(consensus.length, ends),
-      disconnected: () => {
-        ends += 1
-        this.#ledger.left(clientId)
-      },
+      subscribed: () => this.#ledger.listening(clientId),
+      disconnected: () => this.#ledger.left(clientId),
       delivered: (message) => this.#ledger.delivered(clientId, message),
     })
   }
@@ -201,7 +146,8 @@ export class MqttRun {
       isClean: true,
       will: () => {
         connection += 1
-        return { topic: STATUS_TOPIC, payload: `will ${connection}` }
+        const number = connection
+        return { topic: STATUS_TOPIC, payload: `will ${number}`, registered: () => this.#ledger.connectRead(number) }
       },
       connected: () => {
         if (device.mayPublish)
@@ -213,12 +159,12 @@ export class MqttRun {
 
   #burst(): void {
     const world = this.#world
-    const site = world.pick([...this.#sites.values()].filter(({ node }) => node.isServing))
-    site?.node.process.run(() => {
-      for (let i = 0; i < BURST_MESSAGES && !site.isEnded; i += 1) {
+    const host = this.#pickSite()?.host
+    host?.process.run(() => {
+      for (let i = 0; i < BURST_MESSAGES && host.takesRequests; i += 1) {
         const key = world.pick(['data.foreign.value', 'hosts.10.0.set', 'data.foreign.other']) ?? ''
         const message = this.#message(key.replaceAll('.', '/'), 1, false)
-        const isRouted = publishByKey(site, key, message.payload, () => this.#ledger.acknowledged(message))
+        const isRouted = publishByKey(host, key, message.payload, () => this.#ledger.acknowledged(message))
         if (isRouted === key.endsWith('other')) world.fail(`SIM-MQTT-7: ${key} was ${isRouted ? '' : 'not '}routed`)
       }
     })
@@ -271,15 +217,23 @@ export class MqttRun {
     const [world, cluster] = [this.#world, this.#cluster]
     this.#repeat(MOVE_GAP_MS_MAX, () => world.pick(this.#devices)?.reconnect())
     this.#repeat(TRANSFER_GAP_MS_MAX, () => {
-      const queue = world.pick([...cluster.consensus.truth.queues()])
+      const queue = world.pick([...cluster.metadata.committed.queues()])
       const to = world.pick(queue?.syncSet ?? [])
       if (queue !== undefined && to !== undefined)
-        cluster.consensus.decide({ kind: 'transferLeader', uid: queue.uid, to })
+        cluster.metadata.propose({ kind: 'transferLeader', uid: queue.uid, to })
     })
-    if (this.faultMode === 'none') return
-    this.#faults.begin(this.faultMode === 'crashes' ? 'crashes' : 'all')
-    if (this.faultMode === 'crashes') cluster.isHealed = true // No false failure detection.
-    cluster.detect(world.between(200, 1_000))
+    if (world.chance(0.5)) this.#repeat(SLOW_SESSION_MS_MAX, () => this.#delaySessionWrites())
+    cluster.faults.begin(this.faultMode)
+  }
+
+  /** Slows the disk of one replica of a session, so that its packet ids become safe later than the messages of others. */
+  #delaySessionWrites(): void {
+    const [world, { metadata, nodes }] = [this.#world, this.#cluster]
+    const sessions = [...metadata.committed.queues()].filter(({ name }) => name.startsWith('mqtt-subscription-'))
+    const replica = world.pick(world.pick(sessions)?.syncSet ?? [])
+    const node = replica === undefined ? undefined : nodes.get(replica)
+    node?.slowDisk(world.between(0, SESSION_WRITE_MS_MAX))
+    world.schedule(world.between(0, SLOW_SESSION_MS_MAX), () => node?.slowDisk(0))
   }
 
   #repeat(gapMsMax: number, act: () => void): void {
@@ -290,16 +244,8 @@ export class MqttRun {
     })
   }
 
-  async #settle(what: string): Promise<void> {
-    const cluster = this.#cluster
-    const isApplied = (): boolean =>
-      [...cluster.nodes.values()].every(({ metadata }) => metadata?.appliedIndex === cluster.consensus.length)
-    const isIdle = (): boolean => this.#devices.every((device) => device.isIdle)
-    await cluster.until(
-      what,
-      RECOVERY_MS_MAX,
-      () => isIdle() && cluster.areServing() && isApplied() && cluster.areInSync(),
-    )
+  #settle(what: string): Promise<void> {
+    return this.#cluster.settle(what, () => this.#devices.every((device) => device.isIdle))
   }
 
   async #drain(): Promise<void> {

@@ -38,6 +38,8 @@ export class ControlFabric {
   onSend: (from: NodeId, to: NodeId, message: ControlMessage) => void = () => {}
   /** Sees every message that arrives. */
   onArrive: (from: NodeId, to: NodeId, message: ControlMessage) => void = () => {}
+  /** By process: the longest additional delay of the messages to it. */
+  readonly lagMsMax = new Map<string, number>()
   readonly world: World
   readonly network: SimNetwork
   readonly #endpoints = new Map<string, SimControlLanes>()
@@ -101,7 +103,9 @@ export class SimControlLanes implements ControlLanes {
     if (stream?.state !== 'open') return
     const { world, network } = this.#fabric
     stream.onTheWay.push(message)
-    stream.arrivesAtMs = Math.max(stream.arrivesAtMs, world.nowMs + network.delayMs())
+    const lagMsMax = this.#fabric.lagMsMax.get(stream.peer.host)
+    const lagMs = lagMsMax === undefined ? 0 : world.between(0, lagMsMax)
+    stream.arrivesAtMs = Math.max(stream.arrivesAtMs, world.nowMs + network.delayMs() + lagMs)
     world.schedule(stream.arrivesAtMs - world.nowMs, () => this.#arrive(stream))
     // Packet loss causes a delay, and occasionally breaks the connection.
     if (world.chance(network.conditions.lossChance / 200)) this.#break(stream)

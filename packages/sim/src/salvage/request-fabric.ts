@@ -20,10 +20,8 @@ export class RequestFabric {
   readonly #network: SimNetwork
   readonly #nodes: ReadonlyMap<NodeId, MirrorNode>
   readonly #handlers = new Map<NodeId, Handlers>()
-  readonly #isLossy: () => boolean
 
-  constructor(world: World, network: SimNetwork, nodes: ReadonlyMap<NodeId, MirrorNode>, isLossy = () => true) {
-    this.#isLossy = isLossy
+  constructor(world: World, network: SimNetwork, nodes: ReadonlyMap<NodeId, MirrorNode>) {
     this.#world = world
     this.#network = network
     this.#nodes = nodes
@@ -69,7 +67,7 @@ export class RequestFabric {
   }
 
   #travel(from: NodeId, to: NodeId, arrive: () => void): void {
-    if (this.#isLossy() && this.#world.chance(LOSS_CHANCE)) return
+    if (this.#world.chance(LOSS_CHANCE)) return
     this.#world.schedule(this.#network.delayMs(), () => {
       if (!this.#network.isCut(from, to)) arrive()
     })

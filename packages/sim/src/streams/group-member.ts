@@ -1,6 +1,6 @@
 import { fieldInteger, type Method, plainToTable, tableLookup } from '@warren/codec'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AmqpClient, type ClientListener, type Content } from '../combined/amqp-client.ts'
-import type { BrokerHost } from '../combined/client-context.ts'
 import type { Member } from './group-checker.ts'
 import { type StreamContext, SUPER_STREAM } from './stream-context.ts'
 import { idIn } from './stream-history.ts'
@@ -12,18 +12,18 @@ export class GroupMember implements ClientListener, Member {
   readonly name: string
   readonly isOnRunningNode: () => boolean
   isClosed = false
-  readonly #host: BrokerHost
+  readonly #host: SimBroker
   readonly #context: StreamContext
   readonly #client: AmqpClient
   readonly #holdMsMax: number
 
-  constructor({ name, isOnRunningNode }: Member, host: BrokerHost, context: StreamContext) {
+  constructor({ name, isOnRunningNode }: Member, host: SimBroker, context: StreamContext) {
     this.name = name
     this.isOnRunningNode = isOnRunningNode
     this.#host = host
     this.#context = context
     this.#holdMsMax = context.world.pick([5, 40, 400]) ?? 0
-    this.#client = new AmqpClient(host.broker, host.timers, this)
+    this.#client = new AmqpClient(host, this)
   }
 
   /** Drops the socket, at once or some time after cancelling. */

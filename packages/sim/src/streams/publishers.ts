@@ -1,8 +1,8 @@
 /** The two kinds of stream publishers: AMQP 0-9-1 connections, and named ones as the stream protocol has them. */
 import type { Stream } from '@warren/broker'
 import { ByteWriter, type Method, plainToTable } from '@warren/codec'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AmqpClient, type ClientListener } from '../combined/amqp-client.ts'
-import type { BrokerHost } from '../combined/client-context.ts'
 import { KEY_HEADER, type StreamContext, SUPER_STREAM } from './stream-context.ts'
 import { markedId } from './stream-history.ts'
 
@@ -22,10 +22,10 @@ export class KeyedPublisher implements ClientListener {
   readonly #lastIds = new Map<string, string>()
   #sequence = 0
 
-  constructor(name: string, host: BrokerHost, context: StreamContext) {
+  constructor(name: string, host: SimBroker, context: StreamContext) {
     this.#name = name
     this.#context = context
-    this.#client = new AmqpClient(host.broker, host.timers, this)
+    this.#client = new AmqpClient(host, this)
   }
 
   publish(): void {

@@ -1,7 +1,7 @@
 import type { Stream } from '@warren/broker'
 import type { QueueName } from '@warren/kernel'
-import type { MirrorNode, QueueParts } from '../cluster/mirror-node.ts'
-import { SimBroker } from '../combined/sim-broker.ts'
+import type { Metadata } from '@warren/model'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { GroupMember } from './group-member.ts'
 import { OffsetReader } from './offset-reader.ts'
 import { KeyedPublisher, type NamedPublisher } from './publishers.ts'
@@ -10,7 +10,7 @@ import { type StreamContext, VHOST } from './stream-context.ts'
 const PUBLISH_GAP_MS_MAX = 250
 const CHANGE_GAP_MS_MAX = 900
 
-/** A whole broker on one simulated node, and the stream clients that use it until the application ends. */
+/** The stream clients that use one node until its application ends. */
 export class StreamClients {
   readonly host: SimBroker
   readonly #context: StreamContext
@@ -19,10 +19,13 @@ export class StreamClients {
   #member: GroupMember | undefined = undefined
   #readers: OffsetReader[] = []
 
-  constructor(node: MirrorNode, parts: QueueParts, context: StreamContext) {
-    this.host = new SimBroker(node, parts)
+  constructor(host: SimBroker, context: StreamContext, committed: Metadata) {
+    this.host = host
     this.#context = context
-    this.#isOnRunningNode = () => parts.metadata.isCurrent(node.process.nowMs())
+    this.#isOnRunningNode = () => {
+      const member = committed.member(host.id)
+      return member?.running === true && member.incarnation === host.incarnation
+    }
   }
 
   begin(named: NamedPublisher): void {
@@ -32,7 +35,6 @@ export class StreamClients {
   }
 
   end(): void {
-    this.host.end()
     for (const client of [this.#publisher, this.#member]) client?.closed('node down')
   }
 

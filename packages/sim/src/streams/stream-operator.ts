@@ -2,8 +2,8 @@ import { PARENT_END_STATE, type Stream } from '@warren/broker'
 import { plainToTable } from '@warren/codec'
 import { assert, type NodeId, type QueueName, type RoutingKey } from '@warren/kernel'
 import { type Command, completeReplicas, type QueueRecord } from '@warren/model'
-import type { MirrorCluster } from '../cluster/mirror-cluster.ts'
-import type { MirrorNode } from '../cluster/mirror-node.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
 import { KEY_HEADER, type StreamContext, SUPER_STREAM, VHOST } from './stream-context.ts'
 
 const PARTITIONS_MAX = 4
@@ -14,31 +14,29 @@ const DURABLE = { vhost: VHOST, durable: true, autoDelete: false }
 
 /** Undefined while the node is not running or does not know the stream. */
 type StreamOn = (node: NodeId, name: string) => Stream | undefined
-type Crash = (nodes: readonly MirrorNode[]) => void
 
 /** Declares the super stream, then moves leaders and replicas, adds partitions, truncates, compacts and corrupts. */
 export class StreamOperator {
   readonly counts = { grown: 0, corrupted: 0, lostDirectories: 0 }
-  readonly #cluster: MirrorCluster
+  readonly #cluster: SimCluster
   readonly #context: StreamContext
   readonly #streamOn: StreamOn
-  readonly #crash: Crash
   /** Only one node's disk corrupts or loses data, so that the other replicas have intact copies. */
   #rottingNode: NodeId | undefined = undefined
   #partitions = 0
+  #isGrowing = false
 
-  constructor(cluster: MirrorCluster, context: StreamContext, streamOn: StreamOn, crash: Crash) {
+  constructor(cluster: SimCluster, context: StreamContext, streamOn: StreamOn) {
     this.#cluster = cluster
     this.#context = context
     this.#streamOn = streamOn
-    this.#crash = crash
   }
 
   declare(): void {
     const { world, ledger } = this.#context
     world.note('plan', ledger.plan)
     const exchange = { name: SUPER_STREAM, type: 'direct', arguments: plainToTable({ 'x-super-stream': true }) }
-    this.#decide({ kind: 'declareExchange', ...DURABLE, ...exchange, internal: false })
+    this.#propose({ kind: 'declareExchange', ...DURABLE, ...exchange, internal: false })
     this.#growTo(ledger.plan.partitions)
   }
 
@@ -54,18 +52,18 @@ export class StreamOperator {
   #act(): void {
     const { world, ledger } = this.#context
     const { plan } = ledger
-    const record = world.pick([...this.#cluster.consensus.truth.queues()]) as QueueRecord // There is a partition.
+    const record = world.pick([...this.#cluster.metadata.committed.queues()]) as QueueRecord // There is a partition.
     const { uid, name } = record
-    const node = this.#pickNode()
+    const node = this.#cluster.pickNode()
     const choice = world.random.below(100)
     const stream = this.#streamOn(node, name)
     world.note('operate', choice, name, node)
-    if (choice < 25) this.#decide({ kind: 'transferLeader', uid, to: node })
+    if (choice < 25) this.#propose({ kind: 'transferLeader', uid, to: node })
     else if (choice < 30) this.#growTo(this.#partitions * 2)
-    else if (choice < 40) this.#decide({ kind: 'addReplica', uid, node })
+    else if (choice < 40) this.#propose({ kind: 'addReplica', uid, node })
     else if (choice < 46 && plan.hazard === 'corruption') this.#loseDirectory(record)
     else if (choice < 65 && plan.hazard === 'corruption') this.#corrupt(record)
-    else if (choice < 65) this.#decide({ kind: choice < 55 ? 'removeReplica' : 'addReplica', uid, node })
+    else if (choice < 65) this.#propose({ kind: choice < 55 ? 'removeReplica' : 'addReplica', uid, node })
     else if (choice < 75 && plan.isTruncated)
       stream?.truncate(world.random.below(ledger.history(name).messages.length + 2), () => {})
     else if (plan.isCompacted) stream?.compact(() => {})
@@ -74,7 +72,8 @@ export class StreamOperator {
   #growTo(count: number): void {
     const { plan } = this.#context.ledger
     const before = this.#partitions
-    if (count > PARTITIONS_MAX) return
+    if (count > PARTITIONS_MAX || this.#isGrowing) return
+    this.#isGrowing = true
     const table = plainToTable({
       'x-queue-type': 'stream',
       'x-stream-max-segment-size-bytes': plan.segmentBytes,
@@ -84,49 +83,54 @@ export class StreamOperator {
       ...(plan.isCompacted ? { 'x-stream-compaction-key': KEY_HEADER } : {}),
     })
     const growth = before === 0 ? {} : { 'x-stream-partitions-before': before, 'x-stream-partitions-after': count }
-    for (let index = before; index < count; index += 1) {
+    const { metadata } = this.#cluster
+    const add = (index: number): void => {
       const name = partitionName(index)
-      const placement = { leader: this.#pickNode(), mirrors: [] }
-      this.#decide({
-        kind: 'declareQueue',
-        ...DURABLE,
-        ...placement,
-        name,
-        exclusive: false,
-        serverNamed: false,
-        arguments: table,
-      })
-      const isDeclared = this.#cluster.consensus.truth.queue(VHOST, name) !== undefined
-      assert(isDeclared || before > 0, 'the planned arguments are valid')
-      if (!isDeclared) return // The chosen leader is down. A later attempt continues.
-      this.#decide({
-        kind: 'bind',
-        vhost: VHOST,
-        source: SUPER_STREAM,
-        routingKey: String(index) as RoutingKey,
-        arguments: plainToTable({ 'x-stream-partition-order': index, ...growth }),
-        destination: { kind: 'queue', name },
+      const queue = { vhost: VHOST, name, durable: true, arguments: table, leader: this.#cluster.pickNode() }
+      metadata.declareQueue(queue, (declared) => {
+        assert(declared.ok || before > 0, 'the planned arguments are valid')
+        this.#isGrowing = declared.ok
+        if (!declared.ok) return // The chosen leader is down. A later attempt continues.
+        const order = plainToTable({ 'x-stream-partition-order': index, ...growth })
+        const binding = {
+          vhost: VHOST,
+          source: SUPER_STREAM,
+          routingKey: String(index) as RoutingKey,
+          arguments: order,
+        }
+        metadata.propose({ kind: 'bind', ...binding, destination: { kind: 'queue', name } }, () =>
+          index + 1 < count ? add(index + 1) : this.#grown(before, count),
+        )
       })
     }
+    add(before)
+  }
+
+  #grown(before: number, count: number): void {
+    this.#isGrowing = false
     this.#partitions = count
     if (before === 0) return
     this.counts.grown += 1
     for (let index = before; index < count; index += 1) {
-      this.#recordParentEnd(partitionName(index), partitionName(index % before), this.#cluster.consensus.length)
+      this.#recordParentEnd(
+        partitionName(index),
+        partitionName(index % before),
+        this.#cluster.metadata.committed.appliedIndex,
+      )
     }
   }
 
   /** The last step of adding a partition, once every node routes the new way and has flushed its earlier publishes. */
   #recordParentEnd(name: string, parent: string, boundAt: number): void {
     const nodes = [...this.#cluster.nodes.values()].filter(({ process }) => process.isAlive)
-    const parents = nodes.flatMap(({ id, appliedIndex }) =>
-      appliedIndex < boundAt ? [] : (this.#streamOn(id, parent) ?? []),
+    const parents = nodes.flatMap(({ id, metadata }) =>
+      (metadata?.appliedIndex ?? 0) < boundAt ? [] : (this.#streamOn(id, parent) ?? []),
     )
     const ends: number[] = []
     let isRecorded = false
     const record = (): void => {
       const entry = { kind: 'state', name: PARENT_END_STATE, value: String(Math.max(...ends)) } as const
-      this.#streamOn(this.#pickNode(), name)?.track([entry], ({ ok }) => {
+      this.#streamOn(this.#cluster.pickNode(), name)?.track([entry], ({ ok }) => {
         isRecorded = ok
       })
     }
@@ -151,9 +155,11 @@ export class StreamOperator {
     if (directory === undefined || file === undefined) return
     const position = bytes - 1 - world.random.below(isAtEnd ? Math.min(bytes, END_BYTES) : bytes)
     world.note('corrupt', node.id, file, position)
+    this.#cluster.streams.damaged.add(node.id)
     directory.rot(file, position)
     this.counts.corrupted += 1
-    if (isAtEnd && world.chance(0.7)) this.#crash(world.chance(0.3) ? [node] : [...this.#cluster.nodes.values()])
+    if (isAtEnd && world.chance(0.7))
+      this.#cluster.faults.crash(world.chance(0.3) ? [node] : [...this.#cluster.nodes.values()])
   }
 
   /** Removes the stream's directory while its node is down. The other nodes often crash too, so that it may lead. */
@@ -161,25 +167,22 @@ export class StreamOperator {
     const { world } = this.#context
     const node = this.#faultyNode(record)
     if (node === undefined) return
-    this.#crash(world.chance(0.3) ? [node] : [...this.#cluster.nodes.values()])
+    this.#cluster.faults.crash(world.chance(0.3) ? [node] : [...this.#cluster.nodes.values()])
     if (node.process.isAlive) return // This run has no crashes.
     world.note('lose directory', node.id, record.name)
+    this.#cluster.streams.damaged.add(node.id)
     node.disk.find('streams')?.lose(String(record.uid))
     this.counts.lostDirectories += 1
   }
 
   /** The node whose disk fails. Undefined if no other replica has all confirmed chunks. */
-  #faultyNode(record: QueueRecord): MirrorNode | undefined {
+  #faultyNode(record: QueueRecord): SimNode | undefined {
     this.#rottingNode ??= record.leader
     return completeReplicas(record).length < 2 ? undefined : this.#cluster.nodes.get(this.#rottingNode)
   }
 
-  #pickNode(): NodeId {
-    return this.#context.world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are at least two nodes.
-  }
-
-  #decide(command: Command): void {
-    this.#cluster.consensus.decide(command)
+  #propose(command: Command): void {
+    this.#cluster.metadata.propose(command)
   }
 }
 

@@ -1,16 +1,14 @@
 /**
- * One seed of the stream workload: whole brokers on the cluster of `mirror`, with one super stream, publishers, readers,
+ * One seed of the stream workload: real nodes, with one super stream, publishers, readers,
  * a consumer group, operator actions and faults. Afterwards every node reads everything, and the group catches up. The
  * rules are listed in `stream-ledger.ts` and `group-checker.ts`.
  */
-import type { NodeId, QueueUid } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
-import type { StreamStore } from '@warren/storage'
-import { MaintenanceOperator } from '../cluster/maintenance-operator.ts'
-import { type MemberHooks, MirrorCluster } from '../cluster/mirror-cluster.ts'
-import { MirrorFaults } from '../cluster/mirror-faults.ts'
-import { ZONED_NODES, ZoneOperator } from '../cluster/zone-operator.ts'
-import type { FaultMode } from '../combined/disturbances.ts'
+import type { NodeId } from '@warren/kernel'
+import type { FaultMode } from '../cluster/cluster-faults.ts'
+import { SimCluster } from '../cluster/sim-cluster.ts'
+import type { NodeHooks } from '../cluster/sim-node.ts'
+import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
+import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
 import { World } from '../world/world.ts'
 import { GroupChecker } from './group-checker.ts'
 import { NamedPublisher } from './publishers.ts'
@@ -29,8 +27,7 @@ const DRAIN_STEP_MS = 250
 export class StreamRun {
   readonly faultMode: FaultMode
   readonly #world: World
-  readonly #cluster: MirrorCluster
-  readonly #faults: MirrorFaults
+  readonly #cluster: SimCluster
   readonly #context: StreamContext
   readonly #clients = new Map<NodeId, StreamClients>()
   readonly #named: NamedPublisher
@@ -44,13 +41,11 @@ export class StreamRun {
   constructor(seed: number, traceEvents?: number, { isZoned = false, isMaintained = false } = {}) {
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#cluster = new MirrorCluster(world)
-    this.#cluster.settleEvents = 1
-    const { network, fabric, nodes } = this.#cluster
-    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.#cluster = new SimCluster(world)
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'crashes', 'all-faults', 'all-faults']) ?? 'none'
     const latestWallMs = () =>
-      Math.max(...[...nodes.values()].map(({ process }) => process.wallMs())) + this.#faults.jumpedMs
+      Math.max(...[...this.#cluster.nodes.values()].map(({ process }) => process.wallMs())) +
+      this.#cluster.faults.jumpedMs
     const drawn = drawStreamPlan(world)
     // A move could give up the only intact copy of a corrupt segment, and a stream on all nodes cannot move.
     const isMoving = (isZoned || isMaintained) && drawn.hazard !== 'corruption'
@@ -64,71 +59,47 @@ export class StreamRun {
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, { ledger, group }] = [this.#world, this.#cluster, this.#context]
     const streamOn = (node: NodeId, name: string) =>
-      cluster.nodes.get(node)?.isHealthy === true ? this.#clients.get(node)?.stream(name) : undefined
-    const operator = new StreamOperator(cluster, this.#context, streamOn, (nodes) => {
-      if (this.faultMode !== 'none') this.#faults.crash(nodes)
-    })
-    this.#found()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
+      cluster.nodes.get(node)?.isHealthy === true && cluster.nodes.get(node)?.isServing
+        ? this.#clients.get(node)?.stream(name)
+        : undefined
+    const operator = new StreamOperator(cluster, this.#context, streamOn)
+    await this.#form()
     operator.declare()
-    await cluster.until('all nodes know the streams', RECOVERY_MS_MAX, () => this.#isSettled())
+    await cluster.settle('all nodes know the streams')
     this.#hasBegun = true
     for (const clients of this.#clients.values()) clients.begin(this.#named)
     operator.begin(world.pick([300, 1_000]) ?? 0)
-    this.#beginFaults()
+    cluster.faults.begin(this.faultMode)
+    if (this.faultMode === 'all-faults') cluster.faults.crashOnReconnect()
     this.#mover?.begin(FAULT_MS)
     await cluster.pass(FAULT_MS)
     if (this.faultMode === 'crashes' && world.chance(0.2)) await this.#cutOneLink()
-    const healedMs = world.nowMs
     this.#context.isDraining = true
-    cluster.isHealed = true
-    this.#faults.heal()
-    await cluster.until('the cluster has recovered', RECOVERY_MS_MAX, () => cluster.areServing() && this.#isSettled())
-    const recoveryMs = world.nowMs - healedMs
+    const recoveryMs = await cluster.heal()
     this.#named.create(1) // The healed cluster must confirm it.
     for (const clients of this.#clients.values()) clients.readEverything()
     await this.#drain()
-    const { crashes, stops, cuts } = this.#faults
-    const leaderChanges = [...cluster.consensus.truth.queues()].reduce((sum, { epoch }) => sum + epoch - 1, 0)
+    const { crashes, stops, cuts } = this.#cluster.faults
+    const leaderChanges = [...cluster.metadata.committed.queues()].reduce((sum, { epoch }) => sum + epoch - 1, 0)
     const counts = { ...ledger.counts, ...group.counts, ...operator.counts, leaderChanges, crashes, stops, cuts }
     return { seed: world.seed, events: world.ran, ...counts, ...this.#mover?.counts, recoveryMs }
   }
 
-  #found(): void {
-    const hooks: MemberHooks = {
-      featureFlags: FEATURE_FLAG_NAMES,
-      onStreamStore: (store) => this.#observe(store),
-      open: (node, parts) => {
-        const clients = new StreamClients(node, parts, this.#context)
-        this.#clients.set(node.id, clients)
-        return clients.host.broker
+  #form(): Promise<void> {
+    const cluster = this.#cluster
+    cluster.streams.onLog = ({ name }, log) => this.#context.ledger.observe(name, log)
+    const hooks: NodeHooks = {
+      onServing: (host) => {
+        const clients = new StreamClients(host, this.#context, cluster.metadata.committed)
+        this.#clients.set(host.id, clients)
+        if (this.#hasBegun) clients.begin(this.#named)
       },
-      onServing: ({ id }) => this.#hasBegun && this.#clients.get(id)?.begin(this.#named),
       onEnded: ({ id }) => {
         this.#clients.get(id)?.end()
         this.#clients.delete(id)
       },
     }
-    this.#cluster.found(hooks, this.#mover && ZONED_NODES)
-  }
-
-  #observe(store: StreamStore): void {
-    const openLog = store.openLog.bind(store)
-    store.openLog = async (name, settings) => {
-      const log = await openLog(name, settings)
-      const record = this.#cluster.consensus.truth.queueByUid(Number(name) as QueueUid)
-      if (record !== undefined && !Object.hasOwn(log, 'commit')) this.#context.ledger.observe(record.name, log)
-      return log
-    }
-  }
-
-  #beginFaults(): void {
-    if (this.faultMode === 'none') return
-    this.#faults.begin(this.faultMode === 'crashes' ? 'crashes' : 'all')
-    if (this.faultMode === 'crashes')
-      this.#cluster.isHealed = true // No false failure detection.
-    else this.#faults.crashOnReconnect()
-    this.#cluster.detect(this.#world.between(200, 1_500))
+    return cluster.form(hooks, this.#mover && ZONED_NODES)
   }
 
   /** The healing that follows restores the link. */
@@ -141,12 +112,6 @@ export class StreamRun {
     network.cut(other, one)
     fabric.break(one, other)
     await this.#cluster.pass(LINK_CUT_MS)
-  }
-
-  #isSettled(): boolean {
-    const { nodes, consensus } = this.#cluster
-    const isApplied = [...nodes.values()].every(({ metadata }) => metadata?.appliedIndex === consensus.length)
-    return isApplied && this.#cluster.areInSync()
   }
 
   async #drain(): Promise<void> {

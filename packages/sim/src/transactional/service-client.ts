@@ -1,7 +1,7 @@
 /** One instance of the application: it runs transactions and answers checks, until it or its node crashes. */
 import { type Method, plainToTable, tableToPlain } from '@warren/codec'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AmqpClient, type Content } from '../combined/amqp-client.ts'
-import type { SimBroker } from '../combined/sim-broker.ts'
 import type { World } from '../world/world.ts'
 import type { Outcome, SimTransaction, TransactionLedger } from './transaction-ledger.ts'
 
@@ -27,7 +27,7 @@ export class ServiceClient {
   constructor(host: SimBroker, world: World, ledger: TransactionLedger) {
     this.#world = world
     this.#ledger = ledger
-    this.#client = new AmqpClient(host.broker, host.timers, {
+    this.#client = new AmqpClient(host, {
       opened: () => {
         this.#client.send(1, { kind: 'channel.open' })
         this.#client.send(1, { kind: 'confirm.select', noWait: false })
@@ -54,7 +54,7 @@ export class ServiceClient {
     if (!this.#isOpen || this.isClosed || this.#running.size >= RUNNING_MAX) return
     const transaction = this.#ledger.begin()
     this.#running.add(transaction)
-    let left = 1 + this.#world.random.below(3)
+    let left = this.#ledger.isForgetful ? 1 : 1 + this.#world.random.below(3)
     for (let count = left; count > 0; count -= 1) {
       this.#prepare(transaction, () => {
         left -= 1
@@ -71,6 +71,7 @@ export class ServiceClient {
     this.#running.delete(transaction)
     if (transaction.isForgotten || world.chance(0.15)) return
     this.#decide(transaction, outcome, (isConfirmed) => {
+      if (this.#ledger.isForgetful) return
       if (isConfirmed && world.chance(0.2)) this.#decide(transaction, outcome === 'commit' ? 'rollback' : 'commit')
       if (isConfirmed && world.chance(0.2)) this.#prepare(transaction, () => {})
     })
@@ -124,6 +125,7 @@ export class ServiceClient {
   #answer(id: string): void {
     const transaction = this.#ledger.transactions.get(id) ?? this.#world.fail(`a check names the unknown id '${id}'`)
     this.#ledger.counts.checks += 1
+    if (this.#ledger.isForgetful && transaction.confirmedOutcome !== undefined) return
     if (transaction.outcome !== undefined && !transaction.isForgotten) this.#decide(transaction, transaction.outcome)
   }
 }

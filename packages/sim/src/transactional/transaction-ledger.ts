@@ -35,11 +35,17 @@ export class TransactionLedger {
   readonly counts = { transactions: 0, decisions: 0, checks: 0, delivered: 0, deadLettered: 0, refused: 0 }
   readonly transactions = new Map<string, SimTransaction>()
   readonly #messages = new Map<string, SimMessage>()
+  /**
+   * The exchange forgets decisions early. A message or a contrary decision that arrived afterwards would begin a new
+   * transaction, so the application sends neither. It also forgets a confirmed decision, and answers no check for it.
+   */
+  readonly isForgetful: boolean
   readonly #world: World
   readonly #copies: number
 
   /** `copies`: the number of targets to which the exchange routes a message. */
-  constructor(world: World, copies: number) {
+  constructor(world: World, copies: number, isForgetful: boolean) {
+    this.isForgetful = isForgetful
     this.#world = world
     this.#copies = copies
   }

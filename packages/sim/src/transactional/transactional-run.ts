@@ -1,17 +1,16 @@
 /**
- * One seed of the transactional workload: whole brokers on the cluster of `mirror`, with a transactional exchange in front
+ * One seed of the transactional workload: real nodes, with a transactional exchange in front
  * of a classic, a mirrored and a quorum queue and a stream. Applications and nodes crash, leaders move and links break.
  * At the end all targets are read. The rules are in `transaction-ledger.ts`.
  */
 import { EMPTY_TABLE, plainToTable } from '@warren/codec'
 import type { ExchangeName, NodeId, PolicyName, QueueName, RoutingKey } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, transactionQueueName } from '@warren/model'
-import { MirrorCluster } from '../cluster/mirror-cluster.ts'
-import { MirrorFaults } from '../cluster/mirror-faults.ts'
+import { transactionQueueName } from '@warren/model'
+import type { FaultMode } from '../cluster/cluster-faults.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import { SimCluster } from '../cluster/sim-cluster.ts'
 import { AmqpClient } from '../combined/amqp-client.ts'
-import type { FaultMode } from '../combined/disturbances.ts'
 import { VHOST } from '../combined/queue-plan.ts'
-import { SimBroker } from '../combined/sim-broker.ts'
 import { World } from '../world/world.ts'
 import { CHECK_QUEUE, consumeMethod, EXCHANGE, ServiceClient } from './service-client.ts'
 import { DEAD_QUEUE, TARGETS, TransactionLedger } from './transaction-ledger.ts'
@@ -22,81 +21,60 @@ const TRANSACTION_GAP_MS_MAX = 200
 const TRANSFER_GAP_MS_MAX = 500
 /** Lets publishes arrive that are still on their way. */
 const LINGER_MS = 500
+const DECISION_TTL_MS_MAX = 300
+const FULL_POLICY = { vhost: VHOST, name: 'full' as PolicyName }
 const PENDING_QUEUE = transactionQueueName(EXCHANGE as ExchangeName)
 
 export class TransactionalRun {
   readonly faultMode: FaultMode
   readonly #world: World
-  readonly #cluster: MirrorCluster
-  readonly #faults: MirrorFaults
+  readonly #cluster: SimCluster
   readonly #ledger: TransactionLedger
   readonly #routing: 'fanout' | 'x-random'
-  readonly #hosts = new Map<NodeId, SimBroker>()
   readonly #services = new Map<NodeId, ServiceClient>()
   #phase: 'founding' | 'running' | 'draining' = 'founding'
 
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#cluster = new MirrorCluster(world)
-    const { network, fabric, nodes } = this.#cluster
-    this.#faults = new MirrorFaults(world, network, fabric, () => [...nodes.values()])
+    this.#cluster = new SimCluster(world)
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'crashes', 'all-faults', 'all-faults']) ?? 'none'
     this.#routing = world.chance(0.3) ? 'x-random' : 'fanout'
-    this.#ledger = new TransactionLedger(world, this.#routing === 'fanout' ? TARGETS.length : 1)
+    this.#ledger = new TransactionLedger(world, this.#routing === 'fanout' ? TARGETS.length : 1, world.chance(0.25))
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster] = [this.#world, this.#cluster]
-    this.#found()
-    await cluster.until('all nodes serve', RECOVERY_MS_MAX, () => cluster.areServing())
-    this.#declare()
-    await cluster.until('all nodes know the queues', RECOVERY_MS_MAX, () => this.#isSettled())
-    this.#phase = 'running'
-    for (const host of this.#hosts.values()) this.#serve(host)
-    this.#beginFaults()
-    await cluster.pass(FAULT_MS)
-    const healedMs = world.nowMs
-    this.#phase = 'draining'
-    cluster.isHealed = true
-    this.#faults.heal()
-    await cluster.until('the cluster has recovered', RECOVERY_MS_MAX, () => this.#isSettled())
-    const recoveryMs = world.nowMs - healedMs
-    do {
-      await cluster.until('all transactions have ended', RECOVERY_MS_MAX, () => this.#isDrained())
-      await cluster.pass(LINGER_MS)
-    } while (!this.#isDrained() || !this.#isSettled())
-    await this.#readTargets()
-    this.#ledger.checkAll()
-    const { crashes, stops, cuts } = this.#faults
-    const leaders = cluster.consensus.truth.queue(VHOST, PENDING_QUEUE)?.epoch ?? 0
-    return { seed: world.seed, events: world.ran, ...this.#ledger.counts, leaders, crashes, stops, cuts, recoveryMs }
-  }
-
-  #found(): void {
-    this.#cluster.found({
-      featureFlags: FEATURE_FLAG_NAMES,
-      onStreamStore: () => {},
-      open: (node, parts) => {
-        const host = new SimBroker(node, parts)
-        this.#hosts.set(node.id, host)
-        return host.broker
-      },
-      onServing: ({ id }) => {
-        const host = this.#hosts.get(id)
-        if (host !== undefined && this.#phase !== 'founding') this.#serve(host)
-      },
+    await cluster.form({
+      onServing: (host) => this.#phase !== 'founding' && this.#serve(host),
       onEnded: ({ id }) => {
-        this.#hosts.get(id)?.end()
-        this.#hosts.delete(id)
         this.#services.get(id)?.ended()
         this.#services.delete(id)
       },
     })
+    this.#declare()
+    await cluster.settle('all nodes know the queues')
+    this.#phase = 'running'
+    for (const host of cluster.hosts) this.#serve(host)
+    this.#moveLeaders()
+    cluster.faults.begin(this.faultMode)
+    await cluster.pass(FAULT_MS)
+    this.#phase = 'draining'
+    cluster.metadata.propose({ kind: 'clearPolicy', ...FULL_POLICY })
+    const recoveryMs = await cluster.heal()
+    do {
+      await cluster.until('all transactions have ended', RECOVERY_MS_MAX, () => this.#isDrained())
+      await cluster.pass(LINGER_MS)
+    } while (!this.#isDrained() || !this.#cluster.isSettled())
+    await this.#readTargets()
+    this.#ledger.checkAll()
+    const { crashes, stops, cuts } = this.#cluster.faults
+    const leaders = cluster.metadata.committed.queue(VHOST, PENDING_QUEUE)?.epoch ?? 0
+    return { seed: world.seed, events: world.ran, ...this.#ledger.counts, leaders, crashes, stops, cuts, recoveryMs }
   }
 
   #declare(): void {
-    const { consensus } = this.#cluster
+    const { metadata } = this.#cluster
     const common = { vhost: VHOST, durable: true, autoDelete: false }
     const settings = {
       'x-transactional-type': this.#routing,
@@ -104,25 +82,31 @@ export class TransactionalRun {
       'x-check-after': 100,
       'x-check-interval': 500,
       'x-check-limit': 2,
+      ...(this.#ledger.isForgetful ? { 'x-decision-ttl': 1 + this.#world.random.below(DECISION_TTL_MS_MAX) } : {}),
       'x-dead-letter-exchange': '',
       'x-dead-letter-routing-key': DEAD_QUEUE,
     }
     const source = EXCHANGE as ExchangeName
     const exchange = { name: source, type: 'x-transactional', internal: false, arguments: plainToTable(settings) }
-    consensus.decide({ kind: 'declareExchange', ...common, ...exchange })
+    metadata.propose({ kind: 'declareExchange', ...common, ...exchange })
     const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' })
     const policy = { name: 'mirrored' as PolicyName, pattern: '^mirrored$', applyTo: 'queues', priority: 0 } as const
-    consensus.decide({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
+    metadata.propose({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
+    if (this.#ledger.isForgetful) {
+      // One target refuses its messages until the faults end, which outlasts their decisions' TTL.
+      const limit = JSON.stringify({ 'max-length': 1, overflow: 'reject-publish' })
+      metadata.propose({ kind: 'setPolicy', ...policy, ...FULL_POLICY, pattern: '^classic$', definition: limit })
+    }
     for (const text of [...TARGETS, CHECK_QUEUE, DEAD_QUEUE]) {
       const name = text as QueueName
       const declared = plainToTable({ 'x-queue-type': text === 'quorum' || text === 'stream' ? text : 'classic' })
-      const leader = this.#world.pick([...this.#cluster.nodes.keys()]) as NodeId // There are at least two nodes.
+      const leader = this.#cluster.pickNode()
       const queue = { name, exclusive: false, serverNamed: false, arguments: declared, leader, mirrors: [] }
-      consensus.decide({ kind: 'declareQueue', ...common, ...queue })
+      metadata.propose({ kind: 'declareQueue', ...common, ...queue })
     }
     for (const name of TARGETS) {
       const binding = { vhost: VHOST, source, routingKey: '' as RoutingKey, arguments: EMPTY_TABLE }
-      consensus.decide({ kind: 'bind', ...binding, destination: { kind: 'queue', name: name as QueueName } })
+      metadata.propose({ kind: 'bind', ...binding, destination: { kind: 'queue', name: name as QueueName } })
     }
   }
 
@@ -138,44 +122,28 @@ export class TransactionalRun {
     })
   }
 
-  #beginFaults(): void {
-    this.#moveLeaders()
-    if (this.faultMode === 'none') return
-    this.#faults.begin(this.faultMode === 'crashes' ? 'crashes' : 'all')
-    if (this.faultMode === 'crashes') this.#cluster.isHealed = true // No false failure detection.
-    this.#cluster.detect(this.#world.between(200, 1_000))
-  }
-
   #moveLeaders(): void {
-    const [world, { consensus }] = [this.#world, this.#cluster]
+    const [world, { metadata }] = [this.#world, this.#cluster]
     world.schedule(world.between(1, TRANSFER_GAP_MS_MAX), () => {
       if (this.#phase !== 'running') return
       const name = world.chance(0.6) ? PENDING_QUEUE : (world.pick(TARGETS) as QueueName)
-      const queue = consensus.truth.queue(VHOST, name)
+      const queue = metadata.committed.queue(VHOST, name)
       const to = world.pick(queue?.syncSet ?? [])
-      if (queue !== undefined && to !== undefined) consensus.decide({ kind: 'transferLeader', uid: queue.uid, to })
+      if (queue !== undefined && to !== undefined) metadata.propose({ kind: 'transferLeader', uid: queue.uid, to })
       this.#moveLeaders()
     })
   }
 
-  #isSettled(): boolean {
-    const cluster = this.#cluster
-    const isApplied = [...cluster.nodes.values()].every(
-      (node) => node.metadata?.appliedIndex === cluster.consensus.length,
-    )
-    return isApplied && cluster.areServing() && cluster.areInSync()
-  }
-
   #isDrained(): boolean {
     if (this.#ledger.counts.transactions === 0) return false // The faults left no time, so one runs after them.
-    const queue = this.#cluster.consensus.truth.queue(VHOST, PENDING_QUEUE)
-    const transactions = queue && this.#hosts.get(queue.leader)?.broker.transactions.of(queue.uid)
+    const queue = this.#cluster.metadata.committed.queue(VHOST, PENDING_QUEUE)
+    const transactions = queue && this.#cluster.nodes.get(queue.leader)?.application?.broker.transactions.of(queue.uid)
     return transactions?.isLoaded === true && transactions.summary.pending + transactions.summary.backlog === 0
   }
 
   async #readTargets(): Promise<void> {
-    const host = this.#world.pick([...this.#hosts.values()]) as SimBroker // All nodes serve.
-    const client: AmqpClient = new AmqpClient(host.broker, host.timers, {
+    const host = this.#world.pick(this.#cluster.hosts) as SimBroker // All nodes serve.
+    const client: AmqpClient = new AmqpClient(host, {
       opened: () => {
         client.send(1, { kind: 'channel.open' })
         client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 10_000, global: false })

@@ -3,6 +3,9 @@ import { assert, SeededRandom } from '@warren/kernel'
 import { EventHeap } from './event-heap.ts'
 import { TRACE_EVENTS, Trace } from './trace.ts'
 
+/** A run lets the real event loop turn after this many events, so that a test runner stays responsive. */
+const EVENT_LOOP_EVENTS = 1_000
+
 /** A violated property. The message has the seed and the last events. */
 export class SimulationError extends Error {
   override readonly name = 'SimulationError'
@@ -66,8 +69,9 @@ export class World {
 
   /** Like `run`, but lets promises settle after each event. */
   async runSettled(untilMs: number, isDone: () => boolean = () => false): Promise<boolean> {
-    while (this.#step(untilMs)) {
-      await settled()
+    // The first wait yields to the event loop, because the caller may not be a promise.
+    for (let events = 0; this.#step(untilMs); events += 1) {
+      await settled(events % EVENT_LOOP_EVENTS === 0)
       this.throwIfAborted()
       if (isDone()) return true
     }
@@ -123,6 +127,7 @@ export class World {
   }
 }
 
-function settled(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve))
+/** Called from a promise, a tick's callback runs when no promise is ready, and costs no turn of the event loop. */
+function settled(yieldsToEventLoop: boolean): Promise<void> {
+  return new Promise((resolve) => (yieldsToEventLoop ? setImmediate(resolve) : process.nextTick(resolve)))
 }

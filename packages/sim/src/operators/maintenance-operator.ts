@@ -10,9 +10,9 @@
  */
 import type { PolicyName, QueueUid } from '@warren/kernel'
 import { type Command, type MetadataEvent, needsMajority, replicaCount } from '@warren/model'
+import type { MirrorNode } from '../cluster/mirror-node.ts'
+import type { OperatedCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
-import type { MirrorCluster } from './mirror-cluster.ts'
-import type { MirrorNode } from './mirror-node.ts'
 
 const GAP_MS_MAX = 400
 const PAUSE_MS_MAX = 800
@@ -21,18 +21,15 @@ const MOVED_MS_MAX = 60_000
 export class MaintenanceOperator {
   readonly counts = { movesRequested: 0, queuesMoved: 0, pauses: 0 }
   readonly #world: World
-  readonly #cluster: MirrorCluster
+  readonly #cluster: OperatedCluster
 
-  /** Must be created after the workload has set `onCommitted`. */
-  constructor(world: World, cluster: MirrorCluster) {
+  /** On a `MirrorCluster`, the workload must have set `onCommitted` before. */
+  constructor(world: World, cluster: OperatedCluster) {
     this.#world = world
     this.#cluster = cluster
-    const { consensus } = cluster
-    const { onCommitted } = consensus
-    consensus.onCommitted = (command, events) => {
-      onCommitted(command, events)
+    cluster.metadata.onCommitted((command, events) => {
       for (const event of events) this.#check(command, event)
-    }
+    })
   }
 
   /** Acts for `ms`. */
@@ -42,7 +39,7 @@ export class MaintenanceOperator {
 
   /** MOVE-3. Call once the cluster has healed. */
   async finish(): Promise<void> {
-    const queues = () => [...this.#cluster.consensus.truth.queues()]
+    const queues = () => [...this.#cluster.metadata.committed.queues()]
     const isOver = () => queues().every(({ move, pausedAtMs }) => move === undefined && pausedAtMs === undefined)
     await this.#cluster.until('MOVE-3: all moves and pauses have ended', MOVED_MS_MAX, isOver)
   }
@@ -57,17 +54,18 @@ export class MaintenanceOperator {
 
   #act(): void {
     const world = this.#world
-    const { consensus, nodes } = this.#cluster
-    const [node, queue] = [world.pick([...nodes.keys()]), world.pick([...consensus.truth.queues()])]
+    const { metadata, nodes } = this.#cluster
+    const [node, queue] = [world.pick([...nodes.keys()]), world.pick([...metadata.committed.queues()])]
     if (node === undefined || queue === undefined) return
     const { uid, vhost, name, policy } = queue
     const choice = world.random.below(10)
-    if (choice < 5) consensus.decide({ kind: 'moveQueue', uid, node })
-    else if (choice < 7) consensus.decide({ kind: 'clearPolicy', vhost, name: policy ?? ('' as PolicyName) })
+    if (choice < 5) metadata.propose({ kind: 'moveQueue', uid, node })
+    else if (choice < 7) metadata.propose({ kind: 'clearPolicy', vhost, name: policy ?? ('' as PolicyName) })
     else {
-      consensus.decide({ kind: 'setQueuePaused', vhost, name, pausedAtMs: Math.floor(world.nowMs) })
-      const resume = () => consensus.decide({ kind: 'setQueuePaused', vhost, name, pausedAtMs: undefined })
-      world.schedule(world.between(0, PAUSE_MS_MAX), resume)
+      const resume = () => metadata.propose({ kind: 'setQueuePaused', vhost, name, pausedAtMs: undefined })
+      metadata.propose({ kind: 'setQueuePaused', vhost, name, pausedAtMs: Math.floor(world.nowMs) }, () =>
+        world.schedule(world.between(0, PAUSE_MS_MAX), resume),
+      )
     }
   }
 

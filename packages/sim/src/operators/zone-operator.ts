@@ -7,10 +7,10 @@
  * once.
  */
 import { type ProposeDone, ReplicaRebuilder } from '@warren/cluster'
-import { ok, SILENT_LOG } from '@warren/kernel'
+import { SILENT_LOG } from '@warren/kernel'
 import { type Command, type MetadataEvent, needsMajority, type QueueRecord } from '@warren/model'
+import type { OperatedCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
-import type { MirrorCluster } from './mirror-cluster.ts'
 
 /** Enough for groups of three to have a choice of nodes. */
 export const ZONED_NODES = 5
@@ -22,27 +22,22 @@ const RESIZING: ReadonlySet<Command['kind']> = new Set(['addReplica', 'removeRep
 export class ZoneOperator {
   readonly counts = { movesStarted: 0, movesFinished: 0, rebuilds: 0 }
   readonly #world: World
-  readonly #cluster: MirrorCluster
+  readonly #cluster: OperatedCluster
   readonly #rebuilder: ReplicaRebuilder
 
-  /** Must be created after the workload has set `onCommitted`. */
-  constructor(world: World, cluster: MirrorCluster) {
+  /** On a `MirrorCluster`, the workload must have set `onCommitted` before. */
+  constructor(world: World, cluster: OperatedCluster) {
     this.#world = world
     this.#cluster = cluster
-    const { consensus } = cluster
+    const { metadata } = cluster
     const propose = (command: Command, done: ProposeDone): void => {
-      world.schedule(world.between(0, COMMIT_MS_MAX), () => {
-        consensus.decide(command)
-        done(ok({ kind: 'done', changed: false }))
-      })
+      world.schedule(world.between(0, COMMIT_MS_MAX), () => metadata.propose(command, done))
     }
     const settings = { afterMs: world.between(0, REBUILD_MS_MAX), targetGroupSize: undefined }
-    this.#rebuilder = new ReplicaRebuilder({ metadata: consensus.truth, propose }, settings, SILENT_LOG)
-    const { onCommitted } = consensus
-    consensus.onCommitted = (command, events) => {
-      onCommitted(command, events)
+    this.#rebuilder = new ReplicaRebuilder({ metadata: metadata.committed, propose }, settings, SILENT_LOG)
+    metadata.onCommitted((command, events) => {
       for (const event of events) this.#check(command, event)
-    }
+    })
   }
 
   /** Acts for `ms`. The moves that are in progress then must finish by themselves. */
@@ -55,14 +50,14 @@ export class ZoneOperator {
     const world = this.#world
     world.schedule(world.between(0, GAP_MS_MAX), () => {
       if (world.nowMs >= untilMs) return
-      const { consensus, nodes } = this.#cluster
-      const [node, queue] = [world.pick([...nodes.keys()]), world.pick([...consensus.truth.queues()])]
+      const { metadata, nodes } = this.#cluster
+      const [node, queue] = [world.pick([...nodes.keys()]), world.pick([...metadata.committed.queues()])]
       if (node !== undefined && world.chance(0.3)) this.#label(node)
-      if (queue !== undefined && world.chance(0.5)) consensus.decide({ kind: 'spreadReplicas', uid: queue.uid })
+      if (queue !== undefined && world.chance(0.5)) metadata.propose({ kind: 'spreadReplicas', uid: queue.uid })
       // Faults are mostly shorter than the rebuilder's interval, so rebuilds are also requested directly, at any time.
       const lagging = queue?.mirrors.find((mirror) => !queue.syncSet.includes(mirror))
       if (queue !== undefined && lagging !== undefined)
-        consensus.decide({ kind: 'rebuildReplica', uid: queue.uid, node: lagging })
+        metadata.propose({ kind: 'rebuildReplica', uid: queue.uid, node: lagging })
       this.#rebuilder.tick(world.nowMs, true)
       this.#actLater(untilMs)
     })
@@ -71,7 +66,7 @@ export class ZoneOperator {
   #label(node: QueueRecord['leader']): void {
     const zone = this.#world.pick(['x', 'x', 'x', 'y', 'y', 'z', undefined])
     const machine = this.#world.pick(['m', undefined])
-    this.#cluster.consensus.decide({ kind: 'setFailureDomain', node, zone, machine })
+    this.#cluster.metadata.propose({ kind: 'setFailureDomain', node, zone, machine })
   }
 
   #check({ kind }: Command, event: MetadataEvent): void {

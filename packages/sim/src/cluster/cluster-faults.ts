@@ -1,24 +1,34 @@
-/** Injects random faults into a MirrorCluster until `heal`. */
+/** Injects random faults into a cluster from `begin` until `heal`. */
 import { CALM_NETWORK, type SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 import type { LaneFabric } from './lane-fabric.ts'
-import type { MirrorNode } from './mirror-node.ts'
+import type { SimNode } from './sim-node.ts'
+
+type FaultyNode = Pick<
+  SimNode,
+  'id' | 'process' | 'isHealthy' | 'start' | 'crash' | 'setLag' | `${'slow' | 'fill' | 'fail' | 'repair'}Disk`
+>
+
+/** `all-faults` adds partitions, frozen processes, broken lanes, lagging metadata, disk faults and clock jumps to `crashes`. */
+export type FaultMode = 'none' | 'crashes' | 'all-faults'
 
 const GAP_MS_MAX = 1_400
 const LENGTH_MS_MAX = 4_000
-const FAILING_MS = 1_000
 /** About a third of all faults are crashes, so this keeps their rate when they are the only kind. */
 const CRASHES_ONLY_GAP_FACTOR = 3
 /** The greeting, the comparison and the first missing messages take about this long on a calm network. */
 const CATCH_UP_MS = 8
 
-export class MirrorFaults {
+export class ClusterFaults {
   readonly #world: World
   readonly #network: SimNetwork
   readonly #fabric: LaneFabric
-  readonly #nodes: () => readonly MirrorNode[]
+  readonly #nodes: () => readonly FaultyNode[]
   readonly #gapMsMax: number
-  #isOver = false
+  /** Counts the calls of `heal`. A fault that was scheduled before the last one does not occur. */
+  #round = 0
+  healedAtMs = Number.NEGATIVE_INFINITY
+  #isActive = false
   crashes = 0
   stops = 0
   cuts = 0
@@ -26,7 +36,7 @@ export class MirrorFaults {
   jumpedMs = 0
   readonly #areClocksSteady: boolean
 
-  constructor(world: World, network: SimNetwork, fabric: LaneFabric, nodes: () => readonly MirrorNode[]) {
+  constructor(world: World, network: SimNetwork, fabric: LaneFabric, nodes: () => readonly FaultyNode[]) {
     this.#world = world
     this.#network = network
     this.#fabric = fabric
@@ -35,12 +45,18 @@ export class MirrorFaults {
     this.#gapMsMax = world.between(GAP_MS_MAX / 6, GAP_MS_MAX)
   }
 
-  begin(kinds: 'all' | 'crashes' = 'all'): void {
+  get isActive(): boolean {
+    return this.#isActive
+  }
+
+  begin(mode: FaultMode): void {
+    if (mode === 'none') return
+    this.#isActive = true
+    const kinds = mode === 'crashes' ? 'crashes' : 'all'
     const gapMsMax = kinds === 'all' ? this.#gapMsMax : this.#gapMsMax * CRASHES_ONLY_GAP_FACTOR
-    this.#world.schedule(this.#world.between(0, gapMsMax), () => {
-      if (this.#isOver) return
+    this.#later(this.#world.between(0, gapMsMax), () => {
       this.#strike(kinds)
-      this.begin(kinds)
+      this.begin(mode)
     })
   }
 
@@ -49,26 +65,29 @@ export class MirrorFaults {
    * reconnect in which its mirrors have compared their contents with it but have not caught up.
    */
   crashOnReconnect(): void {
-    this.#world.schedule(this.#world.between(0, LENGTH_MS_MAX), () => {
+    this.#later(this.#world.between(0, LENGTH_MS_MAX), () => {
       const node = this.#world.pick(this.#nodes())
-      if (this.#isOver || node === undefined) return
+      if (node === undefined) return
       for (const other of this.#nodes()) if (other !== node) this.#fabric.break(node.id, other.id)
       this.#fabric.onConnected = (a, b) => {
         if (a !== node.id && b !== node.id) return
         this.#fabric.onConnected = () => {}
-        this.#world.schedule(this.#world.between(0, CATCH_UP_MS), () => this.#isOver || this.#crash(node))
+        this.#later(this.#world.between(0, CATCH_UP_MS), () => this.crash([node]))
       }
       this.crashOnReconnect()
     })
   }
 
-  /** Crashes the nodes now, unless the faults are over. They restart by themselves. */
-  crash(nodes: readonly MirrorNode[]): void {
-    for (const node of this.#isOver ? [] : nodes) this.#crash(node)
+  /** Crashes the nodes now, while the faults are active. They restart by themselves. */
+  crash(nodes: readonly FaultyNode[]): void {
+    for (const node of this.#isActive ? nodes : []) this.#crash(node)
   }
 
   heal(): void {
-    this.#isOver = true
+    if (!this.#isActive) return
+    this.#isActive = false
+    this.#round += 1
+    this.healedAtMs = this.#world.nowMs
     this.#world.note('heal')
     this.#network.healAll()
     this.#network.conditions = CALM_NETWORK
@@ -76,13 +95,10 @@ export class MirrorFaults {
     for (const node of this.#nodes()) {
       node.repairDisk()
       node.slowDisk(0)
-      node.setLag(4)
+      node.setLag()
       node.process.resume()
       node.start()
     }
-    this.#world.schedule(FAILING_MS, () => {
-      for (const node of this.#nodes()) node.start() // A failing disk may have stopped the node only now.
-    })
   }
 
   #strike(kinds: 'all' | 'crashes'): void {
@@ -105,7 +121,7 @@ export class MirrorFaults {
     else if (choice < 93)
       this.#forAWhile(
         () => node.setLag(this.#world.between(20, 1500)),
-        () => node.setLag(4),
+        () => node.setLag(),
       )
     else if (choice < 95)
       this.#forAWhile(
@@ -122,24 +138,22 @@ export class MirrorFaults {
   }
 
   /** A forward jump models a suspended machine, and a backward jump a clock that was set. */
-  #jump(node: MirrorNode): void {
+  #jump(node: FaultyNode): void {
     const ms = this.#world.between(-2_000, 2_000)
     this.#world.note('clock jumps', node.id, ms)
     this.jumpedMs += Math.abs(ms)
     node.process.jumpClock(ms)
   }
 
-  #crash(node: MirrorNode): void {
+  #crash(node: FaultyNode): void {
     if (!node.process.isAlive) return
     this.crashes += 1
     node.crash()
     const quick = this.#world.chance(0.4)
-    this.#world.schedule(this.#world.between(1, quick ? 60 : LENGTH_MS_MAX), () => {
-      if (!this.#isOver) node.start()
-    })
+    this.#later(this.#world.between(1, quick ? 60 : LENGTH_MS_MAX), () => node.start())
   }
 
-  #stop(node: MirrorNode): void {
+  #stop(node: FaultyNode): void {
     if (!node.isHealthy) return
     this.stops += 1
     this.#world.note('stop', node.id)
@@ -152,7 +166,7 @@ export class MirrorFaults {
     )
   }
 
-  #cutPair(node: MirrorNode): void {
+  #cutPair(node: FaultyNode): void {
     const other = this.#world.pick(this.#nodes())
     if (other === undefined || other === node) return
     const directions =
@@ -164,12 +178,12 @@ export class MirrorFaults {
     this.#cut(directions.slice(1).map((to, i) => [directions[i] ?? node, to] as const))
   }
 
-  #isolate(group: readonly MirrorNode[]): void {
+  #isolate(group: readonly FaultyNode[]): void {
     const others = this.#nodes().filter((node) => !group.includes(node))
     this.#cut(group.flatMap((a) => others.flatMap((b) => [[a, b] as const, [b, a] as const])))
   }
 
-  #cut(pairs: readonly (readonly [MirrorNode, MirrorNode])[]): void {
+  #cut(pairs: readonly (readonly [FaultyNode, FaultyNode])[]): void {
     this.cuts += 1
     for (const [a, b] of pairs) this.#world.note('cut', a.id, b.id)
     this.#forAWhile(
@@ -182,7 +196,7 @@ export class MirrorFaults {
     )
   }
 
-  #breakLane(node: MirrorNode): void {
+  #breakLane(node: FaultyNode): void {
     const other = this.#world.pick(this.#nodes())
     if (other !== undefined && other !== node) this.#fabric.break(node.id, other.id)
   }
@@ -206,8 +220,11 @@ export class MirrorFaults {
   #forAWhile(begin: () => void, end: () => void): void {
     begin()
     const short = this.#world.chance(0.5)
-    this.#world.schedule(this.#world.between(1, short ? 400 : LENGTH_MS_MAX), () => {
-      if (!this.#isOver) end()
-    })
+    this.#later(this.#world.between(1, short ? 400 : LENGTH_MS_MAX), end)
+  }
+
+  #later(delayMs: number, act: () => void): void {
+    const round = this.#round
+    this.#world.schedule(delayMs, () => round === this.#round && act())
   }
 }

@@ -1,0 +1,110 @@
+/** One start of a node's application as its clients see it: the broker behind the listeners and the fence. */
+import type { QueueDirectory } from '@warren/broker'
+import type { MetadataService } from '@warren/cluster'
+import type { Incarnation, NodeId, Random, Timers } from '@warren/kernel'
+import type { Metadata } from '@warren/model'
+import type { Fence, StoredParts } from '@warren/server/lifecycle'
+import type { Broker } from '@warren/session'
+import type { SimProcess } from '../process/sim-process.ts'
+
+type Closure = 'starting' | 'paused' | 'stopped'
+
+/** The listeners are open while no reason to close them remains. */
+class SimListeners {
+  readonly #closures = new Set<Closure>(['starting'])
+
+  get isClosed(): boolean {
+    return this.#closures.size > 0
+  }
+
+  async open(closure: Closure): Promise<void> {
+    this.#closures.delete(closure)
+  }
+
+  close(closure: Closure): void {
+    this.#closures.add(closure)
+  }
+}
+
+interface SimBrokerOptions extends Pick<StoredParts, 'metadata'> {
+  readonly id: NodeId
+  readonly incarnation: Incarnation
+  readonly process: SimProcess
+  readonly random: Random
+  readonly broker: Broker
+}
+
+export class SimBroker {
+  readonly id: NodeId
+  readonly incarnation: Incarnation
+  readonly process: SimProcess
+  readonly broker: Broker
+  readonly directory: QueueDirectory
+  readonly service: MetadataService
+  readonly listeners = new SimListeners()
+  /** For clients. These timers stop firing when the broker has stopped. */
+  readonly timers: Timers
+  /** Set before the listeners open. */
+  fence: Fence | undefined = undefined
+  readonly #random: Random
+  #clientCount = 0
+  #isEnded = false
+
+  constructor({ id, incarnation, process, random, broker, metadata }: SimBrokerOptions) {
+    this.id = id
+    this.incarnation = incarnation
+    this.process = process
+    this.broker = broker
+    this.directory = broker.directory
+    this.service = metadata
+    this.#random = random
+    this.timers = {
+      after: (delayMs, callback) => process.after(delayMs, () => this.#isEnded || callback()),
+      soon: (callback) => process.soon(() => this.#isEnded || callback()),
+    }
+  }
+
+  get isEnded(): boolean {
+    return this.#isEnded
+  }
+
+  /** Whether a client's request would be processed now. Clients that call the broker directly must check this. */
+  get takesRequests(): boolean {
+    return !this.listeners.isClosed && this.fence?.holdsInput === false
+  }
+
+  metadata(): Metadata {
+    return this.service.metadata
+  }
+
+  end(): void {
+    this.#isEnded = true
+    this.listeners.close('stopped')
+  }
+
+  /** Passes a client's input through the fence, as the server's listeners do. */
+  input(receive: () => void): void {
+    if (this.fence?.holdsInput === true) this.fence.waitWithInput(receive, () => {})
+    else receive()
+  }
+
+  /** Passes output for a client through the fence, as the server's sockets do. */
+  output(send: () => void, drop: () => void): void {
+    if (this.fence?.isShut === true) this.fence.wait(send, drop)
+    else send()
+  }
+
+  /** For example `b2c7`: on node b in its second incarnation, a client of kind `c`, the seventh client. */
+  nextName(kind: string): string {
+    this.#clientCount += 1
+    return `${this.id}${this.incarnation}${kind}${this.#clientCount}`
+  }
+
+  /** Calls `act` at random intervals, whenever the node takes requests, until the application ends. */
+  repeat(gapMsMax: number, act: () => void): void {
+    this.timers.after(1 + this.#random.next() * (gapMsMax - 1), () => {
+      if (this.takesRequests) act()
+      this.repeat(gapMsMax, act)
+    })
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * A cluster of real nodes over simulated networks, and the driver of a run: it forms the cluster, injects faults, heals
+ * it, and runs the events. The nodes use `pause_minority`, so the metadata has one history.
+ */
+import type { Peer } from '@warren/cluster'
+import type { NodeId } from '@warren/kernel'
+import { ControlFabric } from '../network/control-fabric.ts'
+import { SimNetwork } from '../network/sim-network.ts'
+import type { World } from '../world/world.ts'
+import { ClusterFaults } from './cluster-faults.ts'
+import { ClusterMetadata } from './cluster-metadata.ts'
+import { LaneFabric } from './lane-fabric.ts'
+import type { SimBroker } from './sim-broker.ts'
+import { HEARTBEAT_MS, type NodeHooks, SimNode } from './sim-node.ts'
+import { StreamSyncCheck } from './stream-sync-check.ts'
+
+const SETTLE_MS_MAX = 120_000
+/** The conditions of `until` are checked after each event, but that of `settle` only at this interval. */
+const SETTLE_POLL_MS = 20
+
+/** The part of a cluster that the operators of zones and maintenance use. */
+export interface OperatedCluster extends Pick<SimCluster, 'until'> {
+  readonly nodes: ReadonlyMap<NodeId, unknown>
+  readonly metadata: Pick<ClusterMetadata, 'committed' | 'propose' | 'onCommitted'>
+}
+
+export class SimCluster {
+  readonly network: SimNetwork
+  readonly fabric: LaneFabric
+  readonly metadata: ClusterMetadata
+  readonly faults: ClusterFaults
+  readonly streams: StreamSyncCheck
+  readonly nodes = new Map<NodeId, SimNode>()
+  readonly #world: World
+  readonly #control: ControlFabric
+
+  constructor(world: World) {
+    this.#world = world
+    this.network = new SimNetwork(world)
+    this.fabric = new LaneFabric(world, this.network)
+    this.#control = new ControlFabric(world, this.network)
+    this.metadata = new ClusterMetadata(world, this.nodes)
+    this.faults = new ClusterFaults(world, this.network, this.fabric, () => [...this.nodes.values()])
+    this.streams = new StreamSyncCheck(world, this.metadata)
+  }
+
+  /** The applications whose queues are open. */
+  get hosts(): readonly SimBroker[] {
+    return [...this.nodes.values()].flatMap(({ application }) => application ?? [])
+  }
+
+  /** Forms a cluster of two to five nodes, or of `size`. */
+  async form(hooks: NodeHooks, size?: number): Promise<void> {
+    const count = size ?? this.#world.pick([2, 3, 3, 3, 4, 5]) ?? 3
+    for (let i = 0; i < count; i += 1) this.#add(hooks)
+    await this.settle('the cluster has formed')
+  }
+
+  pickNode(): NodeId {
+    return this.#world.pick([...this.nodes.keys()]) as NodeId // A cluster has nodes.
+  }
+
+  /** Ends the faults, and waits until the cluster has recovered. Returns the time that this took. */
+  async heal(): Promise<number> {
+    const healedMs = this.#world.nowMs
+    this.faults.heal()
+    await this.settle('the cluster has recovered')
+    return this.#world.nowMs - healedMs
+  }
+
+  /**
+   * Waits until the cluster is settled and `isDone` holds. A node may be about to be declared down for an earlier fault,
+   * so the wait lasts at least two heartbeats from the end of the faults.
+   */
+  async settle(what: string, isDone: () => boolean = () => true): Promise<void> {
+    const world = this.#world
+    const untilMs = world.nowMs + SETTLE_MS_MAX
+    while (!(this.isSettled() && isDone() && world.nowMs >= this.#calmAtMs())) {
+      if (world.nowMs > untilMs) world.fail(`not within ${SETTLE_MS_MAX} ms: ${what}\n${this.#describe()}`)
+      await this.pass(SETTLE_POLL_MS)
+    }
+    world.note('now', what)
+  }
+
+  /** Whether all nodes serve with the newest metadata, all queues run, and all mirrors are in sync. */
+  isSettled(): boolean {
+    const { committed, isIdle } = this.metadata
+    for (const { metadata } of this.nodes.values()) if (metadata?.appliedIndex !== committed.appliedIndex) return false
+    for (const { state, mirrors, parted, syncSet } of committed.queues()) {
+      if (state === 'down' || syncSet.length !== mirrors.length + 1 || parted.length > 0) return false
+    }
+    return isIdle && this.areServing()
+  }
+
+  /** Whether all nodes run as their recorded incarnations, reach each other and take requests. */
+  areServing(): boolean {
+    for (const { id, application, incarnation } of this.nodes.values()) {
+      const member = this.metadata.committed.member(id)
+      if (application?.takesRequests !== true || member?.running !== true || member.incarnation !== incarnation)
+        return false
+      for (const other of this.nodes.keys()) if (!application.service.reachable(other)) return false
+    }
+    return true
+  }
+
+  /** Runs until `isDone`, and fails the seed after `ms`. */
+  async until(what: string, ms: number, isDone: () => boolean): Promise<void> {
+    if (!(await this.#run(ms, isDone))) this.#world.fail(`not within ${ms} ms: ${what}\n${this.#describe()}`)
+    this.#world.note('now', what)
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.#run(ms, () => false)
+  }
+
+  /** Starts a new node. The first one founds the cluster. */
+  #add(hooks: NodeHooks): void {
+    const name = String.fromCharCode(97 + this.nodes.size)
+    const node: SimNode = new SimNode(name, {
+      world: this.#world,
+      control: this.#control,
+      data: this.fabric,
+      hooks,
+      seed: this.nodes.size === 0 ? undefined : () => this.#seed(),
+      onMetadata: (service) => this.metadata.observe(service),
+      onStreamStore: (store) => this.streams.observe(node.id, store),
+    })
+    this.nodes.set(node.id, node)
+    node.start()
+  }
+
+  #run(ms: number, isDone: () => boolean): Promise<boolean> {
+    return this.#world.runSettled(this.#world.nowMs + ms, isDone)
+  }
+
+  #calmAtMs(): number {
+    return this.faults.healedAtMs + 2 * HEARTBEAT_MS
+  }
+
+  #seed(): Peer | undefined {
+    return this.#world.pick([...this.nodes.values()].filter(({ isServing }) => isServing))?.peer
+  }
+
+  #describe(): string {
+    const nodes = [...this.nodes.values()].map(({ id, process, application, isServing }) => {
+      const state = !process.isAlive ? 'down' : isServing ? 'serving' : 'not serving'
+      return `  node ${id}: ${state}, applied ${application?.metadata().appliedIndex}, leader ${application?.service.leaderId}`
+    })
+    const queues = [...this.metadata.committed.queues()].map(
+      ({ name, state, leader, mirrors, syncSet }) =>
+        `  queue ${name}: ${state} on ${leader}, mirrors [${mirrors}], in sync [${syncSet}]`,
+    )
+    return [...nodes, ...queues].join('\n')
+  }
+}
