@@ -116,7 +116,7 @@ export {
   type SuperStreamError,
   type SuperStreamHost,
 } from './streams/super-stream-creation.ts'
-export { expirationAt, contentHeaders, routingPart, routingSource, takeContent } from './take-content.ts'
+export { contentHeaders, expirationAt, routingPart, routingSource, takeContent } from './take-content.ts'
 export type { Attributes, AttributeValue, Span, SpanSink } from './tracing/span.ts'
 export { isAnyTraced, type TracedPublish, tracePublish } from './tracing/traced-publish.ts'
 export { Tracer } from './tracing/tracer.ts'

@@ -1,5 +1,14 @@
 /** Derives the fields of a message's head from its properties, for content that has no head. */
-import { contentBodyOffset, contentHeaderOffset, EMPTY_TABLE, type FieldTable, FRAME_HEAD_BYTES, PropertyScan, readContentHeaders, readContentProperties } from '@warren/codec'
+import {
+  contentBodyOffset,
+  contentHeaderOffset,
+  EMPTY_TABLE,
+  type FieldTable,
+  FRAME_HEAD_BYTES,
+  PropertyScan,
+  readContentHeaders,
+  readContentProperties,
+} from '@warren/codec'
 import { type MessageRef, NO_TTL } from '@warren/kernel'
 import { type HeadersSource, routingProperties } from '@warren/model'
 
@@ -43,6 +52,10 @@ export function contentHeaders(source: Buffer, start: number): FieldTable {
 }
 
 /** What exchanges route one of the broker's own publishes by. `headers` defaults to those of the content. */
-export function routingSource(source: Buffer, start: number, headers = (): FieldTable => contentHeaders(source, start)): HeadersSource {
+export function routingSource(
+  source: Buffer,
+  start: number,
+  headers = (): FieldTable => contentHeaders(source, start),
+): HeadersSource {
   return (part) => (part === undefined ? headers() : routingPart(source, start, part))
 }

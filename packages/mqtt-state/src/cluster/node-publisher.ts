@@ -1,7 +1,16 @@
 /** Publishes that need no open connection: retained messages to their store, wills, and a closed connection's last messages. */
 
 import { contentHeaders, EXPIRES_AT_HEADER, routingSource, SinglePublish, takeContent } from '@warren/broker'
-import { ByteWriter, contentBodyBytes, contentRoutingKey, type FieldTable, MqttContent, mqttTopicOf, plainToTable, rewriteContent } from '@warren/codec'
+import {
+  ByteWriter,
+  contentBodyBytes,
+  contentRoutingKey,
+  type FieldTable,
+  MqttContent,
+  mqttTopicOf,
+  plainToTable,
+  rewriteContent,
+} from '@warren/codec'
 import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
 import { isDelayQueue, MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import { type BrokerContext, whenAll } from '@warren/session'
