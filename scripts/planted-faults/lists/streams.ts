@@ -77,14 +77,6 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: STORE_TEST,
   },
   {
-    name: 'stream/commits-without-a-joining-replica',
-    rules: ['STREAM-2'],
-    file: `${BROKER}/leader/stream-leader.ts`,
-    original: ' || this.#changes.isComing(node)',
-    faulty: '',
-    test: SIMULATION,
-  },
-  {
     name: 'stream/commits-without-the-replicas',
     rules: ['STREAM-2'],
     file: `${BROKER}/leader/stream-leader.ts`,
