@@ -42,6 +42,12 @@ describe('a stream with named publishers', () => {
     expect(kinds(history)).toEqual(['(inconsistent read)', 'lost'])
   })
 
+  test('must not skip an offset for a consumer', () => {
+    const { history } = historyOf('p/1 p/2')
+    for (const offset of [0, 1, 2]) history.chunkReceived(offset, 1)
+    expect(kinds(history)).toEqual(['inconsistent read'])
+  })
+
   test('must not report a sequence below a confirmed id', () => {
     const { history, publisher } = historyOf('p/1 p/2')
     history.sequenceQueried(publisher, 2)
@@ -120,4 +126,18 @@ describe('a confirmed order with results in the queues a and b', () => {
     }
     expect(kinds(history)).toEqual(expected)
   })
+
+  test.each<[Outcome, string, string[]]>([
+    ['unknown', '', []],
+    ['unknown', 'ab', ['partial commit']],
+    ['committed', 'ab', ['partial commit']],
+  ])(
+    'and a commit to a full queue that is %s with the results "%s" has the anomalies %j',
+    (outcome, results, expected) => {
+      const history = new TransactionHistory(['a', 'b'])
+      const { id } = Object.assign(history.begin(history.publish().id, 'worker', true), { outcome })
+      for (const queue of results) history.resultDelivered(id, queue, false)
+      expect(kinds(history)).toEqual(expected)
+    },
+  )
 })

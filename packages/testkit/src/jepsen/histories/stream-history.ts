@@ -21,7 +21,7 @@ export class StreamHistory implements History {
   readonly #publishers: NamedPublisher[] = []
   /** The messages that consumers received during the faults, by offset. */
   readonly #delivered = new Map<number, Set<string>>()
-  readonly #staleSequences: Anomaly[] = []
+  readonly #recorded: Anomaly[] = []
 
   get confirmed(): number {
     return this.#publishers.reduce((sum, { confirmed }) => sum + confirmed, 0)
@@ -37,7 +37,13 @@ export class StreamHistory implements History {
   sequenceQueried({ name, confirmed }: NamedPublisher, sequence: number): void {
     if (sequence >= confirmed) return
     const text = `the sequence of ${name} was ${sequence} after ${confirmed} had been confirmed`
-    this.#staleSequences.push(unlessMerged('inconsistent read', text))
+    this.#recorded.push(unlessMerged('inconsistent read', text))
+  }
+
+  /** A chunk may begin before the offset that its consumer expects, but not after it. */
+  chunkReceived(offset: number, expected: number): void {
+    if (offset <= expected) return
+    this.#recorded.push(always('inconsistent read', `a consumer skipped from offset ${expected} to ${offset}`))
   }
 
   delivered(offset: number, message: string): void {
@@ -45,7 +51,7 @@ export class StreamHistory implements History {
   }
 
   anomalies(): Anomaly[] {
-    const anomalies = [...this.#staleSequences]
+    const anomalies = [...this.#recorded]
     const found = new Set<string>()
     const highest = new Map<NamedPublisher, number>()
     for (const [offset, message] of this.stored.entries()) {

@@ -8,6 +8,8 @@ export type Outcome = 'committed' | 'rolled back' | 'unknown'
 export interface Transaction {
   /** The body of its results. */
   readonly id: string
+  /** It also publishes to a full queue. */
+  readonly mustFail: boolean
   outcome: Outcome
   readonly results: { readonly queue: string; readonly isRedelivered: boolean }[]
 }
@@ -38,9 +40,9 @@ export class TransactionHistory implements History {
   }
 
   /** The caller sets the outcome once the broker has reported it. */
-  begin(orderId: string, worker: string): Transaction {
+  begin(orderId: string, worker: string, mustFail = false): Transaction {
     const id = `${orderId}/${worker}/${this.#transactions.size + 1}`
-    const transaction: Transaction = { id, outcome: 'unknown', results: [] }
+    const transaction: Transaction = { id, mustFail, outcome: 'unknown', results: [] }
     this.#transactions.set(id, transaction)
     const order = this.#orders.find(orderId)
     if (order === undefined) this.#unexpected.push(always('unexpected', orderId))
@@ -67,7 +69,9 @@ export class TransactionHistory implements History {
     return anomalies
   }
 
-  *#anomaliesOf({ id, outcome, results }: Transaction): Iterable<Anomaly> {
+  *#anomaliesOf({ id, mustFail, outcome, results }: Transaction): Iterable<Anomaly> {
+    if (mustFail && (outcome === 'committed' || (outcome === 'unknown' && results.length > 0)))
+      yield always('partial commit', `${id} took effect although a queue was full`)
     for (const output of this.#outputs) {
       const copies = results.filter(({ queue }) => queue === output)
       const text = `${id} in ${output}`

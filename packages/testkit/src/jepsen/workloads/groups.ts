@@ -65,7 +65,7 @@ export class Groups implements Workload {
     const { exchange, queue, keyHeader } = this.#source
     await this.#source.declare(clients)
     for (let i = 1; i <= PUBLISHERS; i += 1) {
-      clients.publishAmqp(() => {
+      clients.publishAmqp(`publisher-${i}`, () => {
         const key = `key-${i}-${clients.random.below(KEYS_PER_PUBLISHER)}`
         return { exchange, routingKey: queue, headers: { [keyHeader]: key }, message: this.history.publish(key) }
       })

@@ -72,6 +72,7 @@ export class MqttSessions implements Workload {
 
   async #publish(client: MqttClient, clientId: string): Promise<void> {
     const clients = this.#clients
+    const succeeded = clients.watch(clientId)
     let unacknowledged = 0
     while (!clients.isStopped) {
       for (let left = await clients.nextBurst(); left > 0 && client.connected && unacknowledged < WINDOW; left -= 1) {
@@ -80,6 +81,7 @@ export class MqttSessions implements Workload {
         client.publish(`data/${clientId}`, message.id, { qos: message.qos }, (error) => {
           unacknowledged -= 1
           message.isConfirmed = !error
+          if (message.isConfirmed) succeeded()
         })
       }
     }

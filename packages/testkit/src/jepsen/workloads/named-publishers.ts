@@ -29,9 +29,12 @@ export class NamedPublishers implements Workload {
     for (let i = 1; i <= PUBLISHERS; i += 1) {
       const queriesSequence = i % 2 === 0
       const publisher = this.history.addPublisher(`${queriesSequence ? 'resuming' : 'resending'}-${i}`, queriesSequence)
-      this.#clients.repeat((node, isDue) => withClient(node, (client) => this.#publish(client, publisher, isDue)))
+      const succeeded = this.#clients.watch(publisher.name)
+      this.#clients.repeat((node, isDue) =>
+        withClient(node, (client) => this.#publish(client, publisher, isDue, succeeded)),
+      )
     }
-    for (let i = 0; i < CONSUMERS; i += 1) this.#startConsumer()
+    for (let i = 1; i <= CONSUMERS; i += 1) this.#startConsumer(`consumer-${i}`)
   }
 
   readBack(): Promise<void> {
@@ -45,6 +48,7 @@ export class NamedPublishers implements Workload {
       const stored: string[] = []
       for (let isAtEnd = false; !isAtEnd; ) {
         const { offset, messages } = await nextChunk(client)
+        this.history.chunkReceived(offset, stored.length)
         if (offset !== stored.length) throw new Error(`offset ${offset} follows ${stored.length} messages`)
         stored.push(...messages)
         isAtEnd = messages.includes(streamMessage(marker, marker.sent))
@@ -53,7 +57,12 @@ export class NamedPublishers implements Workload {
     })
   }
 
-  async #publish(client: StreamClient, publisher: NamedPublisher, isDue: () => boolean): Promise<void> {
+  async #publish(
+    client: StreamClient,
+    publisher: NamedPublisher,
+    isDue: () => boolean,
+    succeeded: () => void,
+  ): Promise<void> {
     const { random } = this.#clients
     await succeed(client.request('declarePublisher', u8(0), publisher.name, STREAM))
     let next = publisher.confirmed + 1
@@ -71,19 +80,24 @@ export class NamedPublishers implements Workload {
         next += count
       }
       // A publisher that leaves without its confirms has messages to send again, also without a fault.
-      if (!isDue()) await awaitConfirms(client, publisher, next - first)
+      if (isDue()) return
+      await awaitConfirms(client, publisher, next - first)
+      if (next > first) succeeded()
     }
   }
 
-  #startConsumer(): void {
+  #startConsumer(name: string): void {
+    const succeeded = this.#clients.watch(name)
     let next = 0
     this.#clients.repeat((node, isDue) =>
       withClient(node, async (client) => {
         await succeed(client.subscribe(0, STREAM, next, CREDIT))
         while (!isDue()) {
           const { offset, messages } = await nextChunk(client)
+          this.history.chunkReceived(offset, next)
           for (const [i, message] of messages.entries()) this.history.delivered(offset + i, message)
           next = offset + messages.length
+          succeeded()
         }
       }),
     )

@@ -51,31 +51,34 @@ export class Transactions implements Workload {
     const { orders, outputs } = this.#pipeline
     for (const { name, node, settings } of [orders, ...outputs, { name: this.#fullQueue, node: 0, settings: FULL }])
       await declareQueue(clients.node(node), name, settings)
-    clients.publishAmqp(() => ({ exchange: '', routingKey: orders.name, message: this.history.publish() }))
+    clients.publishAmqp('publisher', () => ({ exchange: '', routingKey: orders.name, message: this.history.publish() }))
     for (const [protocol, worker] of WORKERS) {
+      const succeeded = clients.watch(`${protocol} worker`)
       clients.repeat((node, isDue) =>
         worker(node, orders.name, (received, isClosed) =>
-          this.#work(`${protocol} on ${node.name}`, received, () => isDue() || isClosed()),
+          this.#work(`${protocol} on ${node.name}`, received, () => isDue() || isClosed(), succeeded),
         ),
       )
     }
     for (const queue of this.#outputs) clients.repeatAmqp((session, isDue) => this.#consume(session, queue, isDue))
   }
 
-  async #work(worker: string, orders: Order[], isDue: () => boolean): Promise<void> {
+  async #work(worker: string, orders: Order[], isDue: () => boolean, succeeded: () => void): Promise<void> {
     const { random } = this.#clients
     for (;;) {
       await waitUntil(() => orders.length > 0 || isDue())
       const [order] = orders
       if (order === undefined || isDue()) return
       const end = random.below(ROLLBACK_ONE_IN) === 0 ? 'rollback' : 'commit'
-      const queues = random.below(FULL_ONE_IN) === 0 ? [...this.#outputs, this.#fullQueue] : this.#outputs
-      const transaction = this.history.begin(order.id, worker)
+      const mustFail = random.below(FULL_ONE_IN) === 0
+      const queues = mustFail ? [...this.#outputs, this.#fullQueue] : this.#outputs
+      const transaction = this.history.begin(order.id, worker, mustFail)
       transaction.outcome = await order.transact(transaction.id, queues, end)
       // After its own rollback, the worker still has the order and tries again.
       if (end === 'rollback') continue
       if (transaction.outcome !== 'committed') return
       orders.shift()
+      succeeded()
     }
   }
 

@@ -119,17 +119,19 @@ export class WorkloadRun {
   }
 
   /**
-   * Call this once the cluster has recovered. Waits for a further confirm, pauses the publishers, and waits until the
-   * consumers have received everything. Returns the round's violations.
+   * Call this once the cluster has recovered. Waits for a further success of each client, pauses the publishers, and
+   * waits until the consumers have received everything. Returns the round's violations.
    */
   async endRound(): Promise<string[]> {
-    const { name, history } = this.#workload
+    const { name } = this.#workload
     const clients = this.#clients
     const violations: string[] = []
     clients.isPiling = false
-    const before = history.confirmed
-    if (!(await poll(async () => (history.confirmed > before ? 0 : 1))))
-      violations.push(`no confirm after the recovery (last error: ${clients.lastError})`)
+    clients.expectProgress()
+    if (!(await poll(async () => clients.stalled.size)))
+      violations.push(
+        `${[...clients.stalled].join(', ')} stalled after the recovery (last error: ${clients.lastError})`,
+      )
     clients.isPublishing = false
     let found: Anomaly[] | undefined
     await poll(async () => {

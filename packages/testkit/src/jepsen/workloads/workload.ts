@@ -36,10 +36,23 @@ export class Clients {
   isStopped = false
   /** The latest failure of a client, which may explain a workload that makes no progress. */
   lastError = 'none'
+  /** The clients that have not succeeded since the last call of `expectProgress`. */
+  readonly stalled = new Set<string>()
+  readonly #watched: string[] = []
 
   constructor(nodes: readonly LocalNode[], random: SeededRandom) {
     this.nodes = nodes
     this.random = random
+  }
+
+  /** Registers a client that must succeed after each recovery. The client calls the result after each success. */
+  watch(client: string): () => void {
+    this.#watched.push(client)
+    return () => void this.stalled.delete(client)
+  }
+
+  expectProgress(): void {
+    for (const client of this.#watched) this.stalled.add(client)
   }
 
   /** Counts from 0, and wraps around. */
@@ -84,7 +97,8 @@ export class Clients {
   }
 
   /** Starts a publisher of persistent messages with confirms. It never sends a message again. */
-  publishAmqp(next: () => AmqpPublish): void {
+  publishAmqp(name: string, next: () => AmqpPublish): void {
+    const succeeded = this.watch(name)
     this.repeatAmqp(async (session, isDue) => {
       const { channel } = session
       const returned = new Set<string>()
@@ -98,6 +112,7 @@ export class Clients {
           channel.publish(exchange, routingKey, Buffer.from(message.id), options, (error) => {
             unconfirmed -= 1
             message.isConfirmed = !error && !returned.has(message.id)
+            if (message.isConfirmed) succeeded()
           })
         }
       }
