@@ -114,7 +114,7 @@ export async function jepsenRounds(options: JepsenOptions): Promise<JepsenResult
           kinds: options.workloads ?? [],
           nodes: cluster.nodes,
           seed,
-          canMerge: canFork(mode, nodes),
+          hasMergedSince: (timeMs) => canFork(mode, nodes) && cluster.hasMergedSince(timeMs),
           mirroredPrefix: PREFIX,
         })
       : []

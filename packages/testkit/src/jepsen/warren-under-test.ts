@@ -4,6 +4,7 @@ import { basename, join } from 'node:path'
 import type { Cut } from '../network/cut.ts'
 import { type Mode, settingsOf } from '../network/expectation.ts'
 import { NetworkCluster } from '../network/network-cluster.ts'
+import { readLog } from '../network/node-log.ts'
 import { logViolations } from '../network/partition-rounds.ts'
 import type { LocalNode } from '../nodes/index.ts'
 import type { ClusterUnderTest, QueuePlaces } from './cluster-under-test.ts'
@@ -11,6 +12,7 @@ import type { ClusterUnderTest, QueuePlaces } from './cluster-under-test.ts'
 const ASK_MS = 5_000
 /** The queue workload alone needs only AMQP 0-9-1. */
 const PORTS = { mqtt: 1883, stomp: 61_613, stream: 5552 }
+const MERGE_EVENT = /^(partition detected|partition healed|salvage):/
 const NOTHING_CUT = { kind: 'split', text: '', sides: undefined, victim: undefined, isLost: () => false } as const
 
 export class WarrenUnderTest implements ClusterUnderTest {
@@ -98,6 +100,13 @@ export class WarrenUnderTest implements ClusterUnderTest {
 
   logViolations(): readonly string[] {
     return logViolations(this.#cluster)
+  }
+
+  /** Whether a node has continued without the other side, rejoined it or republished messages. Takes wall-clock time. */
+  hasMergedSince(sinceMs: number): boolean {
+    return this.nodes.some((node) =>
+      readLog(node).entries.some(({ timeMs, text }) => timeMs >= sinceMs && MERGE_EVENT.test(text)),
+    )
   }
 
   keepLogs(folder: string): void {

@@ -15,7 +15,7 @@ export interface Anomaly {
   readonly kind: AnomalyKind
   /** Identifies the anomaly: every check of a history describes the same anomaly with the same text. */
   readonly text: string
-  /** The anomaly is no violation in a mode in which both sides of a partition serve and are merged later. */
+  /** The anomaly is no violation if both sides of a partition have served and were merged. */
   readonly isAllowedByMerge: boolean
 }
 

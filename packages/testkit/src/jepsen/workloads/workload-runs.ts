@@ -25,27 +25,30 @@ export interface WorkloadCounts {
   readonly confirmed: number
   /** The number of anomalies by kind that violate a guarantee. */
   readonly violations: Readonly<Record<string, number>>
-  /** The same for the anomalies that the partition handling mode allows. */
+  /** The same for the anomalies that a merge allows. */
   readonly allowed: Readonly<Record<string, number>>
 }
+
+/** Whether the sides of a partition have served separately, or were being merged, since this wall-clock time. */
+type HasMergedSince = (timeMs: number) => boolean
 
 interface WorkloadOptions {
   readonly kinds: readonly WorkloadKind[]
   readonly nodes: readonly LocalNode[]
   readonly seed: number
-  /** Both sides of a partition can serve, and are merged later. */
-  readonly canMerge: boolean
+  readonly hasMergedSince: HasMergedSince
   /** A policy mirrors the classic queues whose names begin with this. */
   readonly mirroredPrefix: string
 }
 
-export function workloadRuns({ kinds, nodes, seed, canMerge, mirroredPrefix }: WorkloadOptions): WorkloadRun[] {
+export function workloadRuns(options: WorkloadOptions): WorkloadRun[] {
+  const { kinds, nodes, seed, hasMergedSince, mirroredPrefix } = options
   const random = new SeededRandom(seed)
   return kinds
     .flatMap((kind) => workloadsOf(kind, mirroredPrefix))
     .map((create) => {
       const clients = new Clients(nodes, new SeededRandom(random.below(2 ** 32)))
-      return new WorkloadRun(create(clients), clients, canMerge)
+      return new WorkloadRun(create(clients), clients, hasMergedSince)
     })
 }
 
@@ -86,22 +89,26 @@ function workloadsOf(kind: WorkloadKind, mirrored: string): ((clients: Clients) 
 export class WorkloadRun {
   readonly #workload: Workload
   readonly #clients: Clients
-  readonly #canMerge: boolean
+  readonly #hasMergedSince: HasMergedSince
   /** The violations of earlier rounds, by kind and text. */
   readonly #reported = new Map<string, Anomaly>()
-  #allowed: readonly Anomaly[] = []
+  /** The anomalies that appeared during a merge, by kind and text. */
+  #allowed = new Map<string, Anomaly>()
+  #roundStartMs = 0
+  /** The duplicates of a merge can still be queued at the end of its round, so a merge also covers the next round. */
+  #previousStartMs = 0
 
-  constructor(workload: Workload, clients: Clients, canMerge: boolean) {
+  constructor(workload: Workload, clients: Clients, hasMergedSince: HasMergedSince) {
     this.#workload = workload
     this.#clients = clients
-    this.#canMerge = canMerge
+    this.#hasMergedSince = hasMergedSince
   }
 
   get counts(): WorkloadCounts {
     const { name, history } = this.#workload
     const count = (anomalies: Iterable<Anomaly>): Record<string, number> =>
       Object.fromEntries([...Map.groupBy(anomalies, ({ kind }) => kind)].map(([kind, { length }]) => [kind, length]))
-    const [violations, allowed] = [count(this.#reported.values()), count(this.#allowed)]
+    const [violations, allowed] = [count(this.#reported.values()), count(this.#allowed.values())]
     return { workload: name, confirmed: history.confirmed, violations, allowed }
   }
 
@@ -114,6 +121,8 @@ export class WorkloadRun {
   }
 
   beginRound(isPiling: boolean): void {
+    this.#previousStartMs = this.#roundStartMs
+    this.#roundStartMs = Date.now()
     this.#clients.isPublishing = true
     this.#clients.isPiling = isPiling
   }
@@ -155,10 +164,16 @@ export class WorkloadRun {
       this.#clients.lastError = String(error)
       return undefined
     }
-    const anomalies = this.#workload.history.anomalies()
-    const isAllowed = ({ isAllowedByMerge }: Anomaly): boolean => isAllowedByMerge && this.#canMerge
-    this.#allowed = anomalies.filter(isAllowed)
-    return anomalies.filter((anomaly) => !isAllowed(anomaly) && !this.#reported.has(keyOf(anomaly)))
+    const anomalies = this.#workload.history.anomalies().filter((anomaly) => !this.#reported.has(keyOf(anomaly)))
+    let hasMerged: boolean | undefined
+    const isAllowed = (anomaly: Anomaly): boolean => {
+      if (!anomaly.isAllowedByMerge) return false
+      if (this.#allowed.has(keyOf(anomaly))) return true
+      hasMerged ??= this.#hasMergedSince(this.#previousStartMs)
+      return hasMerged
+    }
+    this.#allowed = new Map(anomalies.filter(isAllowed).map((anomaly) => [keyOf(anomaly), anomaly]))
+    return anomalies.filter((anomaly) => !isAllowed(anomaly))
   }
 }
 

@@ -1,0 +1,41 @@
+import { SeededRandom } from '@warren/kernel'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { type Anomaly, unlessMerged } from '../histories/history.ts'
+import { Clients } from './workload.ts'
+import { WorkloadRun } from './workload-runs.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+function runOf(hasMergedSince: (timeMs: number) => boolean) {
+  const anomalies: Anomaly[] = []
+  const clients = new Clients([], new SeededRandom(1))
+  const history = { confirmed: 0, anomalies: () => anomalies }
+  const run = new WorkloadRun({ name: 'w', history, start: async () => {} }, clients, hasMergedSince)
+  const round = async (during: () => void): Promise<string[]> => {
+    run.beginRound(false)
+    const violations = run.endRound()
+    during()
+    await vi.runAllTimersAsync()
+    return violations
+  }
+  return { anomalies, clients, round }
+}
+
+test('a client that does not succeed after the recovery is a violation, although another one does', async () => {
+  const { clients, round } = runOf(() => false)
+  const succeeded = clients.watch('a')
+  clients.watch('b')()
+  expect(await round(succeeded)).toEqual(['w: b stalled after the recovery (last error: none)'])
+})
+
+test('a merge allows the anomalies of its own round and of the next one only', async () => {
+  let mergeMs = -1
+  const { anomalies, round } = runOf((timeMs) => mergeMs >= timeMs)
+  const duplicate = (text: string) => () => void anomalies.push(unlessMerged('duplicate', text))
+  expect(await round(duplicate('before'))).toEqual(['w: 1 duplicate (before)'])
+  mergeMs = Date.now()
+  expect(await round(duplicate('during'))).toEqual([])
+  expect(await round(duplicate('next'))).toEqual([])
+  expect(await round(duplicate('later'))).toEqual(['w: 1 duplicate (later)'])
+})
