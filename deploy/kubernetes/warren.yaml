@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -22,7 +22,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 data:
   enabled_plugins: |
     [rabbitmq_management,rabbitmq_prometheus].
@@ -42,7 +42,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
@@ -61,7 +61,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   type: ClusterIP
   selector:
@@ -78,7 +78,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
 spec:
   replicas: 3
   serviceName: warren-nodes
@@ -128,7 +128,7 @@ spec:
               weight: 100
       containers:
         - name: warren
-          image: "warren:0.2.0"
+          image: "warren:0.3.0"
           imagePullPolicy: IfNotPresent
           env:
             - name: POD_NAME
