@@ -61,6 +61,24 @@ describe('the handshake', () => {
     expect(client.frames.slice(2)).toMatchObject([{ name: 'saslChallenge' }, { name: 'saslOutcome', fields: [0] }])
   })
 
+  test('delays the refusal after many failed logins from an address, and accepts no second attempt', async () => {
+    const cluster = await BrokerCluster.open(['a'])
+    const saslInit = (password: string) => frameOf('saslInit', [symbol('PLAIN'), Buffer.from(`\0guest\0${password}`)])
+    let client = connectRaw(cluster)
+    for (let attempt = 0; attempt < 100; attempt += 1) {
+      client.bytes(Buffer.concat([SASL_HEADER, saslInit('wrong')]))
+      if ((await client.events()).length === 0) break
+      client = connectRaw(cluster)
+    }
+    client.bytes(saslInit('guest'))
+    await cluster.pass(2_500)
+    expect([await client.events(), client.transport.isEnded]).toEqual([[], false])
+    await cluster.pass(1_000)
+    expect([await client.events(), client.transport.isEnded]).toEqual([['login refused 1'], true])
+    await cluster.pass(4_000)
+    expect(cluster.node().broker.connectionCount).toBe(0)
+  })
+
   test('ends at a frame above the limit before the login, and at the timeout', async () => {
     const cluster = await BrokerCluster.open()
     const [large, slow] = [connectRaw(cluster), connectRaw(cluster)]
