@@ -49,9 +49,8 @@ import { awaited } from '../lifecycle/start-order.ts'
 import { nodeTotals } from './node-totals.ts'
 import { scrapedFacts } from './scraped-facts.ts'
 
-/** The request type of ctl queries between members. */
 const ANY_JSON = jsonPayload<Json>(() => true)
-/** Each action has a timeout of its own, which replaces this one. */
+/** The request type of ctl queries between members. Each action replaces the timeout with its own. */
 const CTL_REQUEST: RequestType<Json, Json> = { name: 'ctl', question: ANY_JSON, answer: ANY_JSON, timeoutMs: 5_000 }
 const BARRIER_MS = 2_000
 
