@@ -68,6 +68,23 @@ test('all messages of a queue go to one on another node, in their order', async 
   expect((await bodies('to')).slice(0, 3)).toEqual(['m0', 'm1', 'm2'])
 })
 
+test('a dry run predicts the queues of an exchange that hashes a property', async () => {
+  const queues = ['shard-a', 'shard-b', 'shard-c']
+  const client = await connect(cluster.node(1).uri)
+  const channel = await client.createConfirmChannel()
+  await channel.assertExchange('by-id', 'x-consistent-hash', { arguments: { 'hash-property': 'message_id' } })
+  for (const queue of [...queues, 'unsharded']) await channel.assertQueue(queue, { durable: true })
+  for (const queue of queues) await channel.bindQueue(queue, 'by-id', '1')
+  for (let i = 0; i < 90; i += 1) channel.sendToQueue('unsharded', Buffer.from('m'), { messageId: `order ${i}` })
+  await channel.waitForConfirms()
+  await client.close()
+  const order = { select: 'all', to: { exchange: 'by-id' } }
+  const { targets } = await move('unsharded', { ...order, dry_run: true })
+  expect(await ended(await move('unsharded', order))).toMatchObject({ done: 90 })
+  const moved = await Promise.all(queues.map(async (queue) => ({ queue, messages: await count(queue) })))
+  expect(targets).toEqual(expect.arrayContaining(moved))
+})
+
 test('some are moved by index, by text, the first ones, or copied', async () => {
   await fill('some', 10)
   await declareOn(2, 'chosen')

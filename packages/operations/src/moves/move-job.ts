@@ -9,6 +9,7 @@ import {
   mayAccess,
   type PeekedMessage,
   publishRefusal,
+  routingSource,
 } from '@warren/broker'
 import {
   contentRoutingKey,
@@ -297,7 +298,8 @@ function planMove(
   const isDue = order.to.kind === 'exchange' && from.name === delayQueueName(route.exchange)
   const newHeaders = withMove(isDue ? routedHeaders(headersAfterDelay(headers)) : headers, from.name, order.user, nowMs)
   const reached: QueueRecord[] = []
-  metadata.router.routeInternally(vhost, route.exchange, route.routingKey, () => newHeaders, reached, route.extraKeys)
+  const partOf = routingSource(source, start, () => newHeaders)
+  metadata.router.routeInternally(vhost, route.exchange, route.routingKey, partOf, reached, route.extraKeys)
   if (reached.length === 0) return 'unroutable'
   if (reached.some(({ name }) => isDelayQueue(name)) && deliverAtProblem(newHeaders) !== undefined)
     return 'invalid_deliver_at'
