@@ -42,3 +42,19 @@ test.each([
 ])('%s is sent as %s, so that an older node cannot misread the selection', async (line, command) => {
   expect(await commandSentFor(line)).toBe(command)
 })
+
+test.each([
+  ['list_findings', 'severity\tcode\tobject\tsince\tfacts'],
+  ['diagnosis q', 'severity\tcode\tsince\tfacts'],
+  ['list_findings type object', 'type\tobject'],
+  ['diagnosis q type', 'type'],
+])('%s prints the released columns, and the type only on request', async (line, header) => {
+  const { out } = await captureRun({
+    argv: [...line.split(' '), '-q', '--erlang-cookie', 'secret'],
+    executeControl: async ({ onRow }) => {
+      onRow({ type: 'redelivery_loop', code: 'in_circles' })
+      return ok(undefined)
+    },
+  })
+  expect(out.split('\n')[0]).toBe(header)
+})
