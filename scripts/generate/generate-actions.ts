@@ -53,7 +53,7 @@ ${lines.join('')}]
 `
 if (!process.argv.includes('--check')) writeFileSync(TARGET, text)
 else if (readFileSync(TARGET, 'utf8') !== text) {
-  process.stderr.write(`${TARGET} is out of date: run node scripts/generate/generate-actions.ts\n`)
+  process.stderr.write(`${TARGET} is out of date: run node scripts/bootstrap.js scripts/generate/generate-actions.ts\n`)
   process.exitCode = 1
 }
 await import('./generate-responses.ts')

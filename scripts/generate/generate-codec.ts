@@ -1,5 +1,5 @@
 /**
- * Writes packages/codec/src/generated/ from the facts in codec-table.ts: `node scripts/generate/generate-codec.ts`.
+ * Writes packages/codec/src/generated/ from the facts in codec-table.ts.
  * With `--check` it writes nothing and fails when the committed files differ.
  */
 import { spawnSync } from 'node:child_process'

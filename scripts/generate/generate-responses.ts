@@ -158,6 +158,6 @@ const text = [
 ].join('\n')
 if (!process.argv.includes('--check')) writeFileSync(TARGET, text)
 else if (readFileSync(TARGET, 'utf8') !== text) {
-  process.stderr.write(`${TARGET} is out of date: run node scripts/generate/generate-responses.ts\n`)
+  process.stderr.write(`${TARGET} is out of date: run node scripts/bootstrap.js scripts/generate/generate-actions.ts\n`)
   process.exitCode = 1
 }

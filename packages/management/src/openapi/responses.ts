@@ -1,6 +1,6 @@
 /**
- * The type of each JSON response of a hand-written route. `node scripts/generate/generate-actions.ts` turns the types
- * and their comments into the schemas of the OpenAPI document.
+ * The type of each JSON response of a hand-written route. `scripts/generate/generate-actions.ts` turns the types and
+ * their comments into the schemas of the OpenAPI document.
  *
  * A key is a status other than 200 if needed, a method, and one or more routes. `*` ends a prefix of routes, and applies
  * only if no key has the exact route. The status of an error may stand alone. A list is paged if its route takes `page`.
