@@ -26,7 +26,7 @@ export class Journal {
   readonly outcomes = new Map<number, Outcome>()
   readonly #path: string
 
-  /** `sample` identifies the drawn mutations. Without `resumes`, an existing journal is replaced. */
+  /** `sample` identifies the mutations and the tests. Without `resumes`, an existing journal is replaced. */
   constructor(path: string, sample: string, resumes: boolean) {
     this.#path = path
     if (resumes && existsSync(path)) {
@@ -34,7 +34,7 @@ export class Journal {
       const lines = readFileSync(path, 'utf8').split('\n').slice(0, -1)
       const entries = lines.map((line): Entry => JSON.parse(line))
       if (entries[0]?.kind !== 'sample' || entries[0].sample !== sample) {
-        throw new Error(`${path} belongs to other mutations, because the code has changed. Run without --resume.`)
+        throw new Error(`${path} was written for other code, tests or options. Run without --resume.`)
       }
       writeFileSync(path, `${lines.join('\n')}\n`)
       for (const entry of entries) this.#apply(entry)

@@ -21,7 +21,7 @@ const USAGE = `Usage: npm run soak -- mutations [OPTION...]
   --seconds N     the test time for one mutation in each stage: its package, other packages, the simulator (default 20)
   --tests PATH    uses only the test files whose paths start with PATH; may be repeated
   --only N        tests only the mutation with this number; may be repeated
-  --resume        continues the last run with the same seed and count
+  --resume        continues the last run with the same options, code and tests
   --list          prints the sample and runs nothing
 Exits with 1 if less than ${SCORE_PERCENT_MIN} % of the mutations are caught.`
 
@@ -54,10 +54,6 @@ else {
 }
 
 async function testSample(): Promise<ReadonlyMap<number, Outcome>> {
-  const identity = JSON.stringify([sample.map(({ file, change }) => [file, change]), flags.tests])
-  const name = `seed-${seed}-count-${count}${flags.only === undefined ? '' : '-only'}.jsonl`
-  const path = join(ROOT, 'node_modules/.cache/mutations', name)
-  const journal = new Journal(path, createHash('sha256').update(identity).digest('hex'), flags.resume)
   const copy = copyTree(ROOT)
   const runners = Array.from({ length: jobs }, (_, job) => new RunnerProcess(copy, job))
   process.once('exit', () => {
@@ -71,6 +67,7 @@ async function testSample(): Promise<ReadonlyMap<number, Outcome>> {
   }
   const files = ((await runners[0]?.files()) ?? []).filter((file) => isUsed(copy, file))
   if (files.length === 0) throw new Error(`no in-process test of the safety code is in ${flags.tests.join(' or ')}`)
+  const journal = openJournal(copy, files)
   const tester = new MutationTester(journal, files, stageMs)
   const waiting = numbers.filter((number) => !journal.outcomes.has(number))
   const work = async (runner: RunnerProcess): Promise<void> => {
@@ -84,6 +81,14 @@ async function testSample(): Promise<ReadonlyMap<number, Outcome>> {
   }
   await Promise.all(runners.map(work))
   return journal.outcomes
+}
+
+/** A journal names tests by their positions in their files, so it is valid only for the same sources and tests. */
+function openJournal(copy: string, testFiles: readonly string[]): Journal {
+  const identity = createHash('sha256').update(JSON.stringify([stageMs, ...sources]))
+  for (const file of testFiles.toSorted()) identity.update(file).update(readFileSync(join(copy, file)))
+  const name = `seed-${seed}-count-${count}${flags.only === undefined ? '' : '-only'}.jsonl`
+  return new Journal(join(ROOT, 'node_modules/.cache/mutations', name), identity.digest('hex'), flags.resume)
 }
 
 /** A package that depends on none of the mutated ones cannot reach a mutation, so its tests are not even probed. */

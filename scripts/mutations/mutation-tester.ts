@@ -127,7 +127,7 @@ export function roundsOf(source: string, tests: readonly ProbedTest[], limitMs: 
 
 /**
  * Returns undefined if the mutation survives the tests. A failure counts only if the same tests then pass without the
- * mutation, because a test may depend on one that was not selected, or time out on a busy machine.
+ * mutation and fail with it again, because a test may depend on other tests, or fail by chance on a busy machine.
  */
 async function runRound(
   runner: RunnerProcess,
@@ -137,16 +137,23 @@ async function runRound(
   if (tests.length === 0) return undefined
   const expectedMs = tests.reduce((sum, { durationMs }) => sum + durationMs, 0) + selectionsOf(tests).length * FILE_MS
   const timeoutMs = TIMEOUT_MARGIN_MS + TIMEOUT_FACTOR * expectedMs
-  const result = await runner.run(selectionsOf(tests), number, timeoutMs)
-  if (hasPassed(result)) return undefined
-  const failed = result?.tests.find(({ isPassed }) => !isPassed)
-  const suspects = tests.filter(({ file }) => failed === undefined || file === failed.file)
+  const first = await runner.run(selectionsOf(tests), number, timeoutMs)
+  if (hasPassed(first)) return undefined
+  const failedFile = first?.tests.find(({ isPassed }) => !isPassed)?.file
+  const suspects = tests.filter(({ file }) => failedFile === undefined || file === failedFile)
+  const others = tests.filter((test) => !suspects.includes(test))
   if (!hasPassed(await runner.run(selectionsOf(suspects), NO_MUTATION, timeoutMs))) {
     console.log(`WARNING ignoring tests that fail without the mutation too, in ${suspects[0]?.file}`)
-    const others = tests.filter((test) => !suspects.includes(test))
     return runRound(runner, number, others)
   }
+  const result = await runner.run(selectionsOf(suspects), number, timeoutMs)
+  if (hasPassed(result)) {
+    console.log(`WARNING ignoring a failure that did not repeat, near ${suspects[0]?.file}`)
+    return runRound(runner, number, others)
+  }
+  const failed = result?.tests.find(({ isPassed }) => !isPassed)
   if (result === undefined) return { verdict: 'timeout', detail: `no result within ${Math.round(timeoutMs / 1000)} s` }
+  if (failed === undefined && result.errors.length === 0) throw new Error(`no test ran in ${suspects[0]?.file}`)
   if (failed === undefined) return { verdict: 'caught', detail: `uncaught error: ${result.errors[0]}` }
   return { verdict: detectsFault(failed) ? 'caught' : 'timeout', detail: `${failed.file} > ${failed.test}` }
 }

@@ -1,9 +1,9 @@
 import { stripTypeScriptTypes } from 'node:module'
 import { resolve } from 'node:path'
 import { parseAst } from 'rolldown/parseAst'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { drawMutations, findMutations, instrument } from './mutation.ts'
-import { roundsOf } from './mutation-tester.ts'
+import { MutationTester, roundsOf } from './mutation-tester.ts'
 import { safetyCode } from './safety-code.ts'
 import * as switches from './switch.ts'
 
@@ -63,4 +63,23 @@ test('the nearest and then the shortest tests run first, up to the time limit', 
   ]
   const rounds = roundsOf('a/x.ts', tests, 5000)
   expect(rounds.map((round) => round.map(({ id }) => id))).toEqual([['own'], ['short', 'long']])
+})
+
+test.each([
+  ['caught', ['fails', 'passes', 'fails']],
+  ['timeout', ['hangs', 'passes', 'hangs']],
+  ['survived', ['fails', 'fails']],
+  ['survived', ['fails', 'passes', 'passes']],
+  ['survived', ['hangs', 'passes', 'passes']],
+])('the verdict is %s if, with, without and with the mutation, a test %j', async (verdict, runs) => {
+  const log = vi.spyOn(console, 'log').mockReturnValue()
+  onTestFinished(() => log.mockRestore())
+  const probed = { id: '1', file: 'a/x.test.ts', durationMs: 1, reached: [0] }
+  const results = runs.map((run) =>
+    run === 'hangs' ? undefined : { errors: [], tests: [{ ...probed, isPassed: run === 'passes', errors: [] }] },
+  )
+  const run = vi.fn(async () => results.shift())
+  const tester = new MutationTester({ probes: new Map([[probed.file, [probed]]]) }, [probed.file], 1000)
+  expect((await tester.test({ run }, 0, 'a/x.ts')).verdict).toBe(verdict)
+  expect(run.mock.calls.map(([, mutation]) => mutation)).toEqual([0, switches.NO_MUTATION, 0].slice(0, runs.length))
 })

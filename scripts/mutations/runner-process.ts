@@ -42,8 +42,11 @@ export class RunnerProcess {
     const child = this.#child
     this.#child = undefined
     child?.removeAllListeners('exit')
-    if (child?.pid !== undefined && child.exitCode === null && child.signalCode === null) {
-      process.kill(-child.pid, 'SIGKILL')
+    try {
+      // The workers of a runner that has crashed may still be running.
+      if (child?.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
     }
   }
 
@@ -76,6 +79,7 @@ export class RunnerProcess {
         [ACTIVE_FILE_VARIABLE]: this.#activeFile,
         NODE_COMPILE_CACHE: join(this.#copy, 'compiled'),
         NODE_OPTIONS: `--max-old-space-size=${HEAP_MIB_MAX}`,
+        TMPDIR: this.#copy, // A killed process cannot remove its temporary files, so they are removed with the copy.
       },
     })
   }
