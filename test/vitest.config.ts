@@ -14,6 +14,7 @@ const MOCKING = [
   'packages/control/src/commands/links/migrate-command.test.ts',
   'packages/control/src/control-commands.test.ts',
   'packages/server/src/lifecycle/fence.test.ts',
+  'packages/testkit/src/network/namespaces.test.ts',
 ]
 /** These measure the heap, which would shrink when it frees what other test files have left. */
 const HEAP = ['packages/mqtt/src/heap-charges.test.ts']

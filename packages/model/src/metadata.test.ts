@@ -78,7 +78,15 @@ describe('replication', () => {
     )
   })
 
-  test('a replica restored from a snapshot is the same, and stays the same (MODEL-1, MODEL-2)', () => {
+  test('records are listed in order of creation, also after a snapshot (MODEL-2)', () => {
+    const metadata = new Metadata()
+    applyAll(metadata, [...start, ...['b', 'c', 'a'].map((name) => declareQueue(name))])
+    for (const replica of [metadata, Metadata.restore(metadata.snapshot())]) {
+      expect([...replica.queues()].map(({ name }) => name)).toEqual(['b', 'c', 'a'])
+    }
+  })
+
+  test('a replica restored from a snapshot is the same, and stays the same (MODEL-1)', () => {
     fc.assert(
       fc.property(fc.array(anyCommand, { maxLength: 60 }), fc.array(anyCommand, { maxLength: 30 }), (before, after) => {
         const original = new Metadata()

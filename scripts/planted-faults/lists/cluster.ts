@@ -153,4 +153,12 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     faulty: '',
     test: 'packages/cluster/src/consensus/visibility/visibility.test.ts',
   },
+  {
+    name: 'cluster/follower-declares-a-node-down',
+    rules: ['METADATA-6'],
+    file: 'packages/cluster/src/membership/leader-duties.ts',
+    original: "if (node.role !== 'leader') return\n",
+    faulty: '\n',
+    test: 'packages/cluster/src/membership/leader-duties.test.ts',
+  },
 ]

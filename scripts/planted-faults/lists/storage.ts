@@ -140,4 +140,12 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
     faulty: '',
     test: 'packages/sim/src/disk/message-log-crash.test.ts',
   },
+  {
+    name: 'storage/page-spans-two-segments',
+    rules: ['LOG-1'],
+    file: 'packages/storage/src/messages/segments/message-memory.ts',
+    original: 'page.segment === segment && page.used',
+    faulty: 'page.used',
+    test: 'packages/storage/src/messages/message-log.test.ts',
+  },
 ]

@@ -325,4 +325,20 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     faulty: '',
     test: 'packages/sim/src/disk/stream-log-crash.test.ts',
   },
+  {
+    name: 'stream/deletion-is-removed-before-its-key',
+    rules: ['KEYS-2'],
+    file: 'packages/storage/src/streams/upkeep/key-compaction.ts',
+    original: ' && chunkEndIndex(buffer, at) <= this.endIndex && ',
+    faulty: ' && ',
+    test: 'packages/storage/src/streams/stream-store.test.ts',
+  },
+  {
+    name: 'stream/next-segment-precedes-the-index',
+    rules: ['STREAMLOG-3'],
+    file: 'packages/storage/src/streams/log/log-writer.ts',
+    original: '      await this.#writeIndex(last)\n    }',
+    faulty: '    }',
+    test: 'packages/storage/src/streams/stream-store.test.ts',
+  },
 ]

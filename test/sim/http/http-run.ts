@@ -74,7 +74,9 @@ export class HttpRun {
       await this.#cluster.pass(RETURN_MS_MAX)
       if (this.#ledger.owed().length === 0 && this.#left() === 0) return
     }
-    this.#world.fail(`${this.#left()} messages are left, and these are owed: ${this.#ledger.owed().slice(0, 20)}`)
+    this.#world.fail(
+      `SIM-HTTP-1, SIM-HTTP-2: ${this.#left()} messages are left, and these are owed: ${this.#ledger.owed().slice(0, 20)}`,
+    )
   }
 
   #left(): number {

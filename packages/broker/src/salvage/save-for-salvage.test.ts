@@ -3,7 +3,7 @@ import { type Lineage, type NodeId, type QueueUid, SILENT_LOG } from '@warren/ke
 import type { Metadata } from '@warren/model'
 import { MessageLog } from '@warren/storage'
 import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { rememberHistory } from './lost-history.ts'
 import { SalvageStore } from './salvage-store.ts'
 import { saveForSalvage } from './save-for-salvage.ts'
@@ -83,4 +83,30 @@ test.each([
   const { entries } = await (await SalvageStore.open(disk)).entries()
   expect(entries.map(({ facts }) => facts)).toMatchObject(files)
   await log.close()
+})
+
+test('the files of an incomplete attempt are deleted, and those of an earlier partition stay (SAVE-3)', async () => {
+  const disk = new MemoryDisk()
+  const metadata = { lineage: 5, queueByUid: () => undefined, mayBeDeclaredLater: () => true, includes: () => false }
+  async function start(changes = {}) {
+    const { log, recovered } = await openLog(disk)
+    const options = { disk, crc32, self: SELF, messageLog: log, recovered, isThere: () => true, log: SILENT_LOG }
+    await saveForSalvage({ ...options, metadata: { ...metadata, ...changes } }).finally(() => log.close())
+  }
+  async function losePartition(incarnation: number, uid: QueueUid) {
+    const { log } = await openLog(disk)
+    writeMessage(log, Buffer.alloc(40, 1), [[uid, 2 ** 32]])
+    await log.close()
+    await rememberHistory(disk, { self: SELF, lineage: 4, incarnation, partedOf: () => [], metadata: lost(false) })
+  }
+  const savedQueues = async () =>
+    (await (await SalvageStore.open(disk)).entries()).entries.map(({ facts }) => facts.uid)
+  await losePartition(1, MADE)
+  await start()
+  await losePartition(2, DELETED)
+  const crash = vi.spyOn(SalvageStore.prototype, 'addLed').mockRejectedValue(new Error('crash'))
+  await expect(start().finally(() => crash.mockRestore())).rejects.toThrow('crash')
+  expect(await savedQueues()).toEqual([MADE, DELETED])
+  await start({ mayBeDeclaredLater: () => false })
+  expect(await savedQueues()).toEqual([MADE])
 })

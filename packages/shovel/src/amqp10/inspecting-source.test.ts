@@ -24,11 +24,13 @@ interface Message {
   readonly basicBody?: string
   /** The size of the body over AMQP 1.0, if it is not the same. */
   readonly bodyBytes?: number
+  /** Whether the body is a value section, which only AMQP 1.0 has. */
+  readonly isValue?: boolean
 }
 
 const binary = (bytes: Buffer) => ({ type: 'binary', value: bytes }) as const
 
-function asAmqp10({ id, count, names = [], bodyBytes = 0 }: Message, isQuorum: boolean): Buffer {
+function asAmqp10({ id, count, names = [], bodyBytes = 0, isValue }: Message, isQuorum: boolean): Buffer {
   const writer = new ByteWriter()
   const section = (descriptor: number, value: Value): void => {
     writeDescriptor(writer, descriptor)
@@ -39,7 +41,7 @@ function asAmqp10({ id, count, names = [], bodyBytes = 0 }: Message, isQuorum: b
   section(Descriptor.PROPERTIES, { type: 'list', value: [...Array(5).fill(NULL_VALUE), binary(Buffer.of(id))] })
   const entries = names.map((name) => [stringValue(name), stringValue('v')] as const)
   section(Descriptor.APPLICATION_PROPERTIES, { type: 'map', value: entries })
-  section(Descriptor.DATA, binary(Buffer.alloc(bodyBytes || 4, 'ping')))
+  section(isValue ? Descriptor.AMQP_VALUE : Descriptor.DATA, binary(Buffer.alloc(bodyBytes || 4, 'ping')))
   return writer.toBuffer()
 }
 
@@ -140,11 +142,23 @@ async function read(messages: readonly Message[], { isQuorum = true, isContested
 
 const ids = (count: number) => Array.from({ length: count }, (_, id) => id)
 
-test('returned messages with equal bodies each keep their own properties, and few attempts are used (INSPECT-1)', async () => {
+test('returned messages with equal bodies each keep their own properties, and few attempts are used', async () => {
   const messages = ids(30).map((id) => ({ id, count: 1 }))
   const moved = (await read(messages)).toSorted((one, other) => one.acknowledged - other.acknowledged)
   expect(moved).toMatchObject(ids(30).map((id) => ({ id, acknowledged: id, isAmqp10: true })))
   expect(Math.max(...messages.map(({ count }) => count))).toBeLessThanOrEqual(3)
+})
+
+test('only messages that may be of AMQP 0-9-1 are fetched again, and all keep their order (INSPECT-1)', async () => {
+  const messages = ids(7).map((id) => ({ id, count: 0, isValue: id % 2 === 1 }))
+  expect((await read(messages, { isQuorum: false })).map(({ acknowledged }) => acknowledged)).toEqual(ids(7))
+  expect(messages.map(({ count }) => count)).toEqual([1, 0, 1, 0, 1, 0, 1])
+})
+
+test('a fetched message that was not inspected is requeued, and keeps its AMQP 1.0 form (INSPECT-2)', async () => {
+  const messages = ids(4).map((id) => ({ id, count: 0 }))
+  const moved = await read(messages, { isQuorum: false, isContested: true })
+  expect(moved.at(-1)).toMatchObject({ acknowledged: 3, isAmqp10: true })
 })
 
 test('a message that another consumer has taken does not replace the next one with the same body', async () => {

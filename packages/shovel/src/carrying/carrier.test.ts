@@ -1,13 +1,13 @@
-import { ByteWriter } from '@warren/codec'
+import { ByteWriter, encodeContentHeader } from '@warren/codec'
 import { ManualTime } from '@warren/testkit/fakes'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
-import { Carrier } from './carrier.ts'
+import { Carrier, type CarrierOptions } from './carrier.ts'
 import type { Publisher } from './publisher.ts'
 import { Tally } from './tally.ts'
 
-/** One message is on its way, and the carrier is to end. */
-function draining() {
+/** A carrier with one unconfirmed message. */
+function carrying(options: Partial<CarrierOptions> = {}) {
   const owners: ConnectionOwner[] = []
   const nothing = (): void => undefined
   const connection = () => {
@@ -39,11 +39,19 @@ function draining() {
     tally,
     skipped: nothing,
     ended: nothing,
+    ...options,
   })
   const [destination, source] = owners
-  source?.delivered(1, Buffer.alloc(0), 0, 0, 0, 0)
-  carrier.drain(nothing)
-  return { time, tally, destination }
+  const header = new ByteWriter()
+  encodeContentHeader({}, 0, 1, header)
+  source?.delivered(1, header.toBuffer(), 0, 0, 0, header.length)
+  return { carrier, time, tally, source, destination }
+}
+
+function draining() {
+  const parts = carrying()
+  parts.carrier.drain(() => undefined)
+  return parts
 }
 
 test('a confirm that has come while the process stood still is read before the carrier ends', () => {
@@ -59,4 +67,15 @@ test('a confirm that does not come is waited for a second', () => {
   const { time, tally } = draining()
   time.advance(1_000)
   expect(tally).toMatchObject({ confirmed: 0, uncertain: 1, open: 0 })
+})
+
+test('a wary carrier that loses its source ends only once its message is confirmed (RECONNECT-2)', () => {
+  const ended = vi.fn()
+  const { tally, source, destination } = carrying({ ended, wary: { stalled: undefined, sourceLost() {}, passed() {} } })
+  source?.lost('closed')
+  destination?.turnEnded()
+  expect(ended).not.toHaveBeenCalled()
+  destination?.settled(1, false, true)
+  destination?.turnEnded()
+  expect([tally.confirmed, ended.mock.calls]).toEqual([1, [['source: closed']]])
 })

@@ -222,6 +222,28 @@ test('a message in memory only has no append sequence and is gone after a restar
   expect((await open(disk)).recovered.size).toBe(0)
 })
 
+test('the messages of a page are all in one segment, or all in memory only (LOG-1)', async () => {
+  const disk = new MemoryDisk()
+  const { log } = await open(disk)
+  const positions = Array.from({ length: 400 }, (_, i) => {
+    const targets = i % 2 === 0 ? [[FIRST, i + 1] as const] : []
+    return writeMessage(log, Buffer.from(`message ${i}.`.padEnd(32)), targets).position
+  })
+  await synced(log)
+  const files = await Promise.all(
+    (await disk.list()).map(async (name) => Buffer.from((await disk.readFile(name)) ?? [])),
+  )
+  const segmentsByPage = new Map<Buffer, readonly number[]>()
+  for (const [i, position] of positions.entries()) {
+    const segments = files.flatMap((bytes, file) => (bytes.includes(`message ${i}.`) ? [file] : []))
+    expect(segments).toHaveLength(i % 2 === 0 ? 1 : 0)
+    log.locate(position)
+    expect(segments).toEqual(segmentsByPage.get(log.located.buffer) ?? segments)
+    segmentsByPage.set(log.located.buffer, segments)
+  }
+  expect(new Set([...segmentsByPage.values()].flat()).size).toBeGreaterThan(1)
+})
+
 test('releasing a message twice and reading it afterwards are bugs that are found', async () => {
   const { log } = await open(new MemoryDisk())
   const { position } = append(log, 'a', [FIRST, 1])

@@ -55,6 +55,22 @@ test('nothing becomes durable after a failed sync', async () => {
   expect([log.syncedOffset, site.failures.length]).toEqual([2, 1])
 })
 
+test('the index of a segment is written before the next segment is created (STREAMLOG-3)', async () => {
+  const { log, directory, fileNames } = await filled(1, { segmentBytes: 1 })
+  directory.hold()
+  for (const message of ['x', 'y', 'z']) append(log, [message])
+  log.flush()
+  for (let step = 0; step < 50 && log.syncedOffset < 5; step += 1) {
+    await settled()
+    for (const name of fileNames('segment').slice(0, -1)) {
+      expect(await directory.sizeOf(name.replace(/segment$/, 'index')), name).toBeGreaterThan(0)
+    }
+    directory.step()
+  }
+  expect(fileNames('segment')).toHaveLength(4)
+  directory.proceed()
+})
+
 test('on a full disk a write waits while retention frees space', async () => {
   const { site, store, log, directory } = await filled(40)
   directory.failNext = { kind: 'write', error: new DiskFullError('full') }
@@ -161,7 +177,7 @@ test('a replica refuses an invalid chunk or base', async () => {
   expect([replica.appendChunks(bytes), await replica.reset(bytes), replica.endIndex]).toEqual([false, false, 0])
 })
 
-test('compaction keeps the latest message of each key, and a deletion for a day, with little memory (KEYS-2)', async () => {
+test('compaction keeps the latest message of each key, and a deletion for a day, with little memory', async () => {
   const site = new TestStore()
   const store = await site.open({ compactionKeyBytes: 300 })
   const log = await store.openLog('s', { segmentBytes: 1000, compaction: { keyOf } })
@@ -177,6 +193,17 @@ test('compaction keeps the latest message of each key, and a deletion for a day,
   store.maintain()
   await settled()
   expect([await readAll(log), log.segmentCount]).toEqual([['1 no key', '3 c=1', '104 a=2'], 2])
+})
+
+test('an old deletion stays until a compaction has removed the earlier messages of its key (KEYS-2)', async () => {
+  const site = new TestStore()
+  const store = await site.open({ compactionKeyBytes: 1 }) // Each pass collects the keys of one chunk.
+  const log = await store.openLog('s', { segmentBytes: 1000, compaction: { keyOf } })
+  for (const message of ['a=1', 'b=1', 'a=']) append(log, [message])
+  await commit(log)
+  site.nowMs += 2 * DAY_MS
+  await log.compact()
+  expect(await readAll(log)).toEqual(['1 b=1'])
 })
 
 test('a merged segment that is truncated and compacted again does not replace the segments after it', async () => {

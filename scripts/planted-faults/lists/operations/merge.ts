@@ -78,4 +78,12 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     faulty: '\n',
     test: 'packages/sim/src/salvage/keep-aside-crash.test.ts',
   },
+  {
+    name: 'merge/keeps-the-files-of-an-incomplete-attempt',
+    rules: ['SAVE-3'],
+    file: 'packages/broker/src/salvage/save-for-salvage.ts',
+    original: 'await store.clear(prefixOf(history))',
+    faulty: '',
+    test: 'packages/broker/src/salvage/save-for-salvage.test.ts',
+  },
 ]

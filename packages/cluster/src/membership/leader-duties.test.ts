@@ -1,0 +1,33 @@
+import { SILENT_LOG } from '@warren/kernel'
+import { ManualTime } from '@warren/testkit/fakes'
+import { expect, test, vi } from 'vitest'
+import { LeaderDuties } from './leader-duties.ts'
+
+test.each([
+  ['leader', ['nodeDown', 'promoteVoter']],
+  ['follower', []],
+])('with a restarted member and a learner in sync, a %s proposes %j (METADATA-6)', (role, expected) => {
+  const members = ['restarted', 'learner'].map((id) => ({ id, role: 'disc', running: true, incarnation: 1 }))
+  const propose = vi.fn()
+  const duties = new LeaderDuties({
+    self: { id: 'self' },
+    node: {
+      role,
+      commitIndex: 1,
+      configuration: { voters: ['self'], learners: ['learner'] },
+      progress: () => ({ isActive: true, matchIndex: 1 }),
+    },
+    metadata: { members: () => members, recentChanges: { count: 0 } },
+    detector: { incarnation: (id) => (id === 'restarted' ? 2 : 1), isSuspected: () => false, isGone: () => false },
+    clock: new ManualTime(),
+    log: SILENT_LOG,
+    isInOtherLineage: () => false,
+    isStopping: () => false,
+    canReach: () => true,
+    propose,
+    changeVoters: propose,
+  })
+  duties.judgeMembers()
+  duties.tick()
+  expect(propose.mock.calls.map(([{ kind }]) => kind)).toEqual(expected)
+})
