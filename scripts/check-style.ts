@@ -4,7 +4,6 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { checkRules } from './rules/rule-labels.ts'
-import UNEXECUTED_RULES from './rules/unexecuted.json' with { type: 'json' }
 
 const LINES_MAX = 600
 const FOLDER_FILES_MAX = 12
@@ -67,7 +66,7 @@ for (const name of readdirSync(join(root, 'packages'))) {
 // The labels in scripts/rules are examples, and must not count as citations.
 const labelled = tracked.filter((file) => /\.(?:ts|md|txt)$/.test(file) && !file.startsWith('scripts/rules/'))
 const texts = labelled.map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }))
-problems.push(...checkRules(texts, UNEXECUTED_RULES))
+problems.push(...checkRules(texts))
 for (const problem of problems) console.error(problem)
 if (problems.length > 0) {
   console.error(`check-style: ${problems.length} problem(s)`)

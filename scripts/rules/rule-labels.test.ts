@@ -13,25 +13,18 @@ test.each([
   ['b.ts', '/** Upholds DEMO-1. */', [UNEXECUTED]],
   ['README.md', 'See DEMO-1.', [UNEXECUTED]],
 ])('whether %s with `%s` executes a rule', (path, text, problems) => {
-  expect(checkRules([HEADER, { path, text }], [])).toEqual(problems)
+  expect(checkRules([HEADER, { path, text }])).toEqual(problems)
 })
 
 test('a label that is stated twice, or cited but not stated, is a problem', () => {
   const files = [
     HEADER,
     { path: 'b.ts', text: ' * DEMO-1 Another rule.\n// OTHER-1, UTF-8 and MQTT-3.3.4-6' },
-    { path: 'b.test.ts', text: "test('(DEMO-2)', () => connect('WORKER-2'))" },
+    { path: 'b.test.ts', text: "test('(DEMO-1, DEMO-2)', () => connect('WORKER-2'))" },
   ]
-  expect(checkRules(files, ['DEMO-1'])).toEqual([
+  expect(checkRules(files)).toEqual([
     'b.ts: states the rule DEMO-1, which a.ts states too',
     'b.ts: cites the rule OTHER-1, which no file header states',
     'b.test.ts: cites the rule DEMO-2, which no file header states',
-  ])
-})
-
-test('a rule must leave the list of unexecuted rules once it is executed or gone', () => {
-  expect(checkRules([HEADER, { path: 'b.test.ts', text: 'DEMO-1' }], ['DEMO-1', 'DEMO-2'])).toEqual([
-    'remove DEMO-1 from scripts/rules/unexecuted.json',
-    'remove DEMO-2 from scripts/rules/unexecuted.json',
   ])
 })

@@ -40,8 +40,8 @@ function rulesExecutedBy({ path, text }: RuleFile): readonly string[] {
   })
 }
 
-/** Returns the problems. `unexecuted` lists the rules that need not be executed yet. */
-export function checkRules(files: readonly RuleFile[], unexecuted: readonly string[]): readonly string[] {
+/** Returns the problems. */
+export function checkRules(files: readonly RuleFile[]): readonly string[] {
   const problems: string[] = []
   const definitions = new Map<string, string>()
   for (const { path, text } of files.filter(({ path }) => path.endsWith('.ts'))) {
@@ -60,13 +60,9 @@ export function checkRules(files: readonly RuleFile[], unexecuted: readonly stri
   }
   const executed = new Set(files.flatMap(rulesExecutedBy))
   for (const [label, path] of definitions) {
-    if (!executed.has(label) && !unexecuted.includes(label)) {
+    if (!executed.has(label)) {
       problems.push(`${path}: no test, assertion, simulator check or planted fault cites the rule ${label}`)
     }
-  }
-  for (const label of unexecuted) {
-    if (executed.has(label) || !definitions.has(label))
-      problems.push(`remove ${label} from scripts/rules/unexecuted.json`)
   }
   return problems
 }
