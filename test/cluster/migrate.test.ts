@@ -125,7 +125,13 @@ test('a stream is copied with its sub-batches, and its consumer and publisher co
   there.send('storeOffset', 'billing', 'log', u64(3))
   await there.request('queryOffset', 'billing', 'log')
   there.destroy()
+  // Like the copier's connection before its handshake, one that has not logged in is not a client.
+  const silent = StreamClient.connect(old.port('stream'))
+  await until('the silent connection is listed', async () =>
+    (await old.mustCtl('list_connections', 'state')).includes('starting'),
+  )
   expect(await finish()).toMatchObject({ goal: 'here' })
+  silent.destroy()
   expect(await moved.request('queryOffset', 'billing', 'log')).toEqual({ code: 1, offset: 2 })
   await moved.request('declarePublisher', u8(0), 'p', 'log')
   await moved.publish(0, [

@@ -10,7 +10,7 @@ import {
   isWaitQueue,
   shovelName,
 } from './carrying/carried-queue.ts'
-import { RabbitmqApi, type RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
+import { type ListedConnection, RabbitmqApi, type RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
 import { keyOf, type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
 import {
   BROKER_OF,
@@ -252,17 +252,19 @@ async function clientsOn(
   const found = side === 'there' ? await rabbitmq.connections() : ok(await connectionsOnWarren(place))
   if (!found.ok) return found
   const counts: Record<string, number> = {}
-  for (const { client, name } of found.value)
-    if (!name.startsWith(SHOVEL_CLIENT)) counts[client] = (counts[client] ?? 0) + 1
+  for (const { user, host, name } of found.value) {
+    // A connection that has not logged in may be a health probe, or one of the migration's own that has no name yet.
+    if (user === '' || name.startsWith(SHOVEL_CLIENT)) continue
+    const client = `${user} from ${host}`
+    counts[client] = (counts[client] ?? 0) + 1
+  }
   return ok(counts)
 }
 
-async function connectionsOnWarren(
-  place: Place,
-): Promise<readonly { readonly client: string; readonly name: string }[]> {
+async function connectionsOnWarren(place: Place): Promise<readonly ListedConnection[]> {
   const columns = ['user', 'peer_host', 'client_properties']
   const { rows } = await gatherRows(place, { what: 'connections', columns })
-  return rows.map((row) => ({ client: `${row['user']} from ${row['peer_host']}`, name: connectionName(row) }))
+  return rows.map((row) => ({ user: String(row['user']), host: String(row['peer_host']), name: connectionName(row) }))
 }
 
 function connectionName({ client_properties: properties }: Row): string {

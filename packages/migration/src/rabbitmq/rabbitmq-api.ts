@@ -84,6 +84,8 @@ const NOT_RABBITMQ = "the response is not from RabbitMQ's HTTP API"
 const NO_STATISTICS =
   'statistics are disabled, so consumers cannot be listed: set management.disable_stats and management_agent.disable_metrics_collector to false on RabbitMQ during the migration'
 
+export type ListedConnection = Readonly<Record<'user' | 'host' | 'name', string>>
+
 export class RabbitmqApi {
   readonly address: ApiAddress
   readonly #client = new HttpClient(undefined, {
@@ -223,10 +225,11 @@ export class RabbitmqApi {
   }
 
   /** The user, peer host and connection name of each connection. */
-  connections(): Promise<Result<readonly { readonly client: string; readonly name: string }[], string>> {
+  connections(): Promise<Result<readonly ListedConnection[], string>> {
     return this.#list('/connections?columns=user,peer_host,client_properties.connection_name', (connections) =>
       connections.map(({ user, peer_host: host, client_properties: properties }) => ({
-        client: `${String(user)} from ${String(host)}`,
+        user: String(user),
+        host: String(host),
         name: isJsonObject(properties) ? String(properties['connection_name'] ?? '') : '',
       })),
     )
