@@ -1,5 +1,5 @@
 /** The Node.js implementations of `Clock`, `Timers`, `Random` and `Secrets`. */
-import { randomFillSync } from 'node:crypto'
+import { randomFillSync, randomInt } from 'node:crypto'
 import type { Clock, Random, Secrets, Timer, Timers } from '@warren/kernel'
 
 export const NODE_CLOCK: Clock = {
@@ -35,3 +35,8 @@ export const NODE_RANDOM: Random = {
 }
 
 export const NODE_SECRETS: Secrets = { fill: (bytes) => void randomFillSync(bytes) }
+
+/** A salt for checksums, which keeps a client from forging a log block inside a message. */
+export function randomSalt(): number {
+  return randomInt(2 ** 32)
+}

@@ -3,7 +3,6 @@
  * ports, the client listeners and the shovels. The runtime (process, lanes, control service) outlives it.
  */
 
-import { randomInt } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import { openBackends } from '@warren/auth-backends'
 import type { StreamOptions } from '@warren/broker'
@@ -21,6 +20,7 @@ import {
   NODE_SECRETS,
   NODE_TIMERS,
   poolThreads,
+  randomSalt,
 } from '@warren/platform'
 import type { Broker, BrokerOptions } from '@warren/session'
 import type { MessageLog } from '@warren/storage'
@@ -103,11 +103,6 @@ export function startApplication(options: ApplicationOptions): Promise<Result<Ap
       },
     },
   )
-}
-
-/** A salt for checksums, which keeps a client from forging a log block inside a message. */
-export function randomSalt(): number {
-  return randomInt(2 ** 32)
 }
 
 function coreOptions(options: ApplicationOptions, isHeapFull: () => boolean): CoreOptions {

@@ -4,8 +4,8 @@ import { crc32 } from 'node:zlib'
 import { endOfHistory } from '@warren/cluster'
 import type { Disk, Log, NodeId } from '@warren/kernel'
 import { Metadata } from '@warren/model'
+import { randomSalt } from '@warren/platform'
 import { RaftLog } from '@warren/storage'
-import { randomSalt } from '../application/application.ts'
 
 /** Includes changes that may not be committed. Undefined if the Raft log is unreadable, which a reset must survive. */
 export async function readStoredMetadata(disk: Disk, nodeId: NodeId, log: Log): Promise<Metadata | undefined> {
