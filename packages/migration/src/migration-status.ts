@@ -252,9 +252,9 @@ async function clientsOn(
   const found = side === 'there' ? await rabbitmq.connections() : ok(await connectionsOnWarren(place))
   if (!found.ok) return found
   const counts: Record<string, number> = {}
-  for (const { user, host, name } of found.value) {
-    // A connection that has not logged in may be a health probe, or one of the migration's own that has no name yet.
-    if (user === '' || name.startsWith(SHOVEL_CLIENT)) continue
+  for (const { user, host, vhost, name } of found.value) {
+    // A connection without a vhost may be a health probe, or one of the migration's own that has no name yet.
+    if (vhost === '' || name.startsWith(SHOVEL_CLIENT)) continue
     const client = `${user} from ${host}`
     counts[client] = (counts[client] ?? 0) + 1
   }
@@ -262,9 +262,14 @@ async function clientsOn(
 }
 
 async function connectionsOnWarren(place: Place): Promise<readonly ListedConnection[]> {
-  const columns = ['user', 'peer_host', 'client_properties']
+  const columns = ['user', 'peer_host', 'vhost', 'client_properties']
   const { rows } = await gatherRows(place, { what: 'connections', columns })
-  return rows.map((row) => ({ user: String(row['user']), host: String(row['peer_host']), name: connectionName(row) }))
+  return rows.map((row) => ({
+    user: String(row['user']),
+    host: String(row['peer_host']),
+    vhost: String(row['vhost']),
+    name: connectionName(row),
+  }))
 }
 
 function connectionName({ client_properties: properties }: Row): string {

@@ -84,7 +84,7 @@ const NOT_RABBITMQ = "the response is not from RabbitMQ's HTTP API"
 const NO_STATISTICS =
   'statistics are disabled, so consumers cannot be listed: set management.disable_stats and management_agent.disable_metrics_collector to false on RabbitMQ during the migration'
 
-export type ListedConnection = Readonly<Record<'user' | 'host' | 'name', string>>
+export type ListedConnection = Readonly<Record<'user' | 'host' | 'vhost' | 'name', string>>
 
 export class RabbitmqApi {
   readonly address: ApiAddress
@@ -226,10 +226,11 @@ export class RabbitmqApi {
 
   /** The user, peer host and connection name of each connection. */
   connections(): Promise<Result<readonly ListedConnection[], string>> {
-    return this.#list('/connections?columns=user,peer_host,client_properties.connection_name', (connections) =>
-      connections.map(({ user, peer_host: host, client_properties: properties }) => ({
+    return this.#list('/connections?columns=user,peer_host,vhost,client_properties.connection_name', (connections) =>
+      connections.map(({ user, peer_host: host, vhost, client_properties: properties }) => ({
         user: String(user),
         host: String(host),
+        vhost: String(vhost),
         name: isJsonObject(properties) ? String(properties['connection_name'] ?? '') : '',
       })),
     )
