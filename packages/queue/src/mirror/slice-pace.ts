@@ -7,7 +7,8 @@ const BYTES_MIN = 16_384
 /** Costs about a millisecond on the sending and on the receiving thread. */
 const BYTES_MAX = 262_144
 /**
- * The slice size halves after a slice that took longer than `LONG_MS`, and doubles after one faster than `SHORT_MS`.
+ * The slice size halves if a slice took `LONG_MS` longer than the latency of the network and the disk, and doubles if it
+ * took less than `SHORT_MS` longer. A smaller slice would not shorten that latency.
  */
 const LONG_MS = 8
 const SHORT_MS = 4
@@ -22,6 +23,8 @@ const PAUSE_MS_MAX = 50
 export class SlicePace {
   #bytes = BYTES_MIN
   #sentAtMs = 0
+  /** The shortest time that a slice has taken, from the last slice of the smallest size on. */
+  #latencyMs = 0
 
   /** The size of the next slice. */
   get bytes(): number {
@@ -35,8 +38,10 @@ export class SlicePace {
   /** Records that the mirror has synced the slice. Returns the pause before the next one, in milliseconds. */
   written(nowMs: number): number {
     const tookMs = nowMs - this.#sentAtMs
-    if (tookMs > LONG_MS) this.#bytes = Math.max(BYTES_MIN, this.#bytes / 2)
-    else if (tookMs < SHORT_MS) this.#bytes = Math.min(BYTES_MAX, this.#bytes * 2)
+    if (this.#bytes === BYTES_MIN || tookMs < this.#latencyMs) this.#latencyMs = tookMs
+    const addedMs = tookMs - this.#latencyMs
+    if (addedMs > LONG_MS) this.#bytes = Math.max(BYTES_MIN, this.#bytes / 2)
+    else if (addedMs < SHORT_MS) this.#bytes = Math.min(BYTES_MAX, this.#bytes * 2)
     return Math.min(PAUSE_MS_MAX, tookMs * PAUSE_FACTOR)
   }
 }
