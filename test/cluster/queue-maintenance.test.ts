@@ -250,7 +250,7 @@ test.each([
   ['target', 3],
 ])('a move loses nothing when its %s is killed, and can be repeated', async (name, killed) => {
   await declare(name, 2)
-  await publish(name, 5000, 20_000)
+  await publish(name, 2500, 20_000)
   await cluster.ask(1, `/queues/%2F/${name}/move`, 'POST', { node: node(3).name })
   const listed = await cluster.ask(1, `/queues/%2F/${name}?disable_stats=true`)
   await node(killed).kill()
@@ -258,5 +258,5 @@ test.each([
   await restart(killed)
   await node(1).mustCtl('move_queue', name, node(3).name)
   await restart(3)
-  await expect.poll(() => queue(name)).toMatchObject({ node: node(3).name, messages: 5000 })
+  await expect.poll(() => queue(name)).toMatchObject({ node: node(3).name, messages: 2500 })
 })

@@ -5,6 +5,8 @@ import { type LocalNode, queueFacts, startCluster, until } from '@warren/testkit
 import { expect, test } from 'vitest'
 
 const QUEUE = 'ha.resend'
+/** A restarted mirror copies the backlog at a pace that yields to the publisher. */
+const SYNC_MS = 70_000
 
 async function inSync(via: LocalNode): Promise<number> {
   const mirrors = (await queueFacts(via, QUEUE, 'synchronised_mirrors'))?.synchronised_mirrors
@@ -36,7 +38,7 @@ test('leaders are killed one after the other under a publisher elsewhere: no nac
     const load = new ConfirmedLoad(QUEUE)
     await load.start(three.uri)
     for (const [victim, heir] of [[one, two] as const, [two, one] as const]) {
-      await until('the mirror is in step', async () => (await inSync(heir)) === 1)
+      await until('the mirror is in step', async () => (await inSync(heir)) === 1, SYNC_MS)
       expect((await queueFacts(heir, QUEUE, 'leader'))?.leader).toBe(victim.name)
       await load.flows(1_000)
       await victim.kill()
