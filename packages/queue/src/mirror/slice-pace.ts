@@ -1,6 +1,6 @@
 /**
- * Paces the synchronisation of a mirror. A slice is as large as the mirror can write in a few milliseconds. A pause
- * follows each slice, so that live messages have the disks and the lane to themselves most of the time.
+ * Paces the synchronisation of a mirror. A slice is large enough to add a few milliseconds to a round trip.
+ * A pause follows each slice, so that live messages have the disks and the lane to themselves most of the time.
  */
 
 const BYTES_MIN = 16_384
