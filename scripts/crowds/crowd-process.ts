@@ -9,7 +9,7 @@ export type CrowdOrder =
   | { readonly kind: 'probe'; readonly uri: string }
   | { readonly kind: 'clients'; readonly uri: string; readonly authority: string; readonly count: number }
   /** `first` is the last byte of their first source address, 127.0.1.x. */
-  | { readonly kind: 'strangers'; readonly port: number; readonly count: number; readonly first: number }
+  | { readonly kind: 'unauthenticated'; readonly port: number; readonly count: number; readonly first: number }
 
 export interface CrowdReport {
   readonly opened: number
@@ -80,7 +80,7 @@ async function connectUnauthenticated({
   port,
   count,
   first,
-}: CrowdOrder & { readonly kind: 'strangers' }): Promise<void> {
+}: CrowdOrder & { readonly kind: 'unauthenticated' }): Promise<void> {
   const startMs = performance.now()
   let [opened, closed] = [0, 0]
   const arrived = Array.from({ length: count }, (_, i) => {

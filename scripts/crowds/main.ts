@@ -1,5 +1,5 @@
 // `npm run bench -- crowds`: measures how connection storms affect an existing client, on one node with default limits.
-//   npm run bench -- crowds [--tls 1000] [--strangers 50000]
+//   npm run bench -- crowds [--tls 1000] [--unauthenticated 50000]
 // First many clients log in over TLS at once. Then many connect from fifty loopback addresses and send nothing. These
 // clients run at a lower priority, because they stand for other machines. The script prints the confirm latency, the
 // event loop stalls and the node's memory.
@@ -15,7 +15,7 @@ import { readFlags, wholeNumber } from '../command-line.ts'
 import { StallWatch } from '../scale/stall-watch.ts'
 import type { CrowdOrder, CrowdReport, ProbeReport } from './crowd-process.ts'
 
-const USAGE = 'Usage: npm run bench -- crowds [--tls N] [--strangers N]'
+const USAGE = 'Usage: npm run bench -- crowds [--tls N] [--unauthenticated N]'
 const PROGRAM = join(import.meta.dirname, 'crowd-process.ts')
 const LOW = 5
 const CALM_MS = 5_000
@@ -27,9 +27,10 @@ const MEMORY_SAMPLES = 12
 
 const flags = readFlags(USAGE, {
   tls: { type: 'string', default: '1000' },
-  strangers: { type: 'string', default: '50000' },
+  unauthenticated: { type: 'string', default: '50000' },
+  strangers: { type: 'string' }, // An alias of --unauthenticated.
 })
-const [tls, strangers] = [flags.tls, flags.strangers].map((text) =>
+const [tls, unauthenticated] = [flags.tls, flags.strangers ?? flags.unauthenticated].map((text) =>
   wholeNumber(text, { min: 0, max: 100_000, usage: USAGE }),
 ) as [number, number]
 
@@ -52,7 +53,7 @@ try {
   await phase('no other clients', () => sleep(CALM_MS))
   await phase(`${tls} clients log in over TLS`, () => crowd(clientOrders(`amqps://guest:guest@localhost:${port}`)))
   await phase('no other clients', () => sleep(CALM_MS))
-  await phase(`${strangers} connect and send nothing`, () => crowd(unauthenticatedOrders(node.options.amqpPort)))
+  await phase(`${unauthenticated} connect and send nothing`, () => crowd(unauthenticatedOrders(node.options.amqpPort)))
   probe.kill() // The node is idle from here on.
   await memoryAfter(node)
 } finally {
@@ -73,9 +74,9 @@ function clientOrders(uri: string): readonly CrowdOrder[] {
 
 function unauthenticatedOrders(amqpPort: number): readonly CrowdOrder[] {
   const orders: CrowdOrder[] = []
-  for (let left = strangers; left > 0; left -= UNAUTHENTICATED_PER_PROCESS)
+  for (let left = unauthenticated; left > 0; left -= UNAUTHENTICATED_PER_PROCESS)
     orders.push({
-      kind: 'strangers',
+      kind: 'unauthenticated',
       port: amqpPort,
       count: Math.min(left, UNAUTHENTICATED_PER_PROCESS),
       first: orders.length * 13 + 2,

@@ -172,16 +172,16 @@ test('a stream moves its leader to a node without a replica', async () => {
 
 test('a moving queue keeps its policy, dead-letters rejected messages, and takes its dropped messages along', async () => {
   const definition = { 'dead-letter-exchange': '', 'dead-letter-routing-key': 'rejected' }
-  await node(1).mustCtl('set_policy', 'dlx', '^work$', JSON.stringify(definition))
-  await declare('work', 1)
+  await node(1).mustCtl('set_policy', 'dlx', '^tasks$', JSON.stringify(definition))
+  await declare('tasks', 1)
   await declare('rejected', 3)
-  await publish('work', 3000, 10_000)
-  expect((await cluster.ask(3, '/queues/%2F/work/move', 'POST', { node: node(2).name })).status).toBe(204)
+  await publish('tasks', 3000, 10_000)
+  expect((await cluster.ask(3, '/queues/%2F/tasks/move', 'POST', { node: node(2).name })).status).toBe(204)
   const channel = await channelOn(3)
   await channel.prefetch(20)
-  await channel.consume('work', (message) => message && channel.reject(message, false))
-  await node(1).mustCtl('move_queue', 'work', node(2).name)
-  await expect.poll(() => queue('work'), { timeout: 60_000 }).toMatchObject({ policy: 'dlx', messages: 0 })
+  await channel.consume('tasks', (message) => message && channel.reject(message, false))
+  await node(1).mustCtl('move_queue', 'tasks', node(2).name)
+  await expect.poll(() => queue('tasks'), { timeout: 60_000 }).toMatchObject({ policy: 'dlx', messages: 0 })
   const numbers = new Set<number>()
   await channel.consume('rejected', (message) => numbers.add(Number.parseInt(String(message?.content), 10)), {
     noAck: true,
