@@ -52,8 +52,8 @@ export class Transactions implements Workload {
     for (const { name, node, settings } of [orders, ...outputs, { name: this.#fullQueue, node: 0, settings: FULL }])
       await declareQueue(clients.node(node), name, settings)
     clients.publishAmqp('publisher', () => ({ exchange: '', routingKey: orders.name, message: this.history.publish() }))
-    for (const [protocol, worker] of WORKERS) {
-      const succeeded = clients.watch(`${protocol} worker`)
+    for (const [index, [protocol, worker]] of WORKERS.entries()) {
+      const succeeded = clients.watch(`${protocol} worker ${index + 1}`)
       clients.repeat((node, isDue) =>
         worker(node, orders.name, (received, isClosed) =>
           this.#work(`${protocol} on ${node.name}`, received, () => isDue() || isClosed(), succeeded),
