@@ -6,6 +6,7 @@ import {
   type FieldTable,
   FRAME_HEAD_BYTES,
   PropertyScan,
+  readAcceptedHeaders,
   readContentHeaders,
   readContentProperties,
 } from '@warren/codec'
@@ -48,6 +49,12 @@ export function routingPart(
 /** The headers of the content at `start` of `source`. Empty if they are malformed. */
 export function contentHeaders(source: Buffer, start: number): FieldTable {
   const headers = readContentHeaders(source, start)
+  return headers.ok ? headers.value : EMPTY_TABLE
+}
+
+/** As `contentHeaders`, but with the names that are not UTF-8, which a stored message may have. */
+export function acceptedHeaders(source: Buffer, start: number): FieldTable {
+  const headers = readContentHeaders(source, start, readAcceptedHeaders)
   return headers.ok ? headers.value : EMPTY_TABLE
 }
 

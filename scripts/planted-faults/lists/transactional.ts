@@ -71,8 +71,8 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'transactional/stream-takes-a-repetition',
     file: `${FOLDER}/target-feed.ts`,
-    original: 'INTERNAL_PUBLISHERS.transactions + sender,',
-    faulty: "INTERNAL_PUBLISHERS.transactions + sender + '.' + queue.epoch,",
+    original: 'const number = { sender,',
+    faulty: "const number = { sender: target.settings.type === 'stream' ? sender + '.' + queue.epoch : sender,",
     test: SIMULATION,
   },
   {

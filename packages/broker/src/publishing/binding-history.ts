@@ -1,7 +1,7 @@
 /**
  * Replays the history of an `x-recent-history` exchange to each new binding. The leader of the history queue does this.
  */
-import { contentRoutingKey, readContentHeaders } from '@warren/codec'
+import { contentRoutingKey } from '@warren/codec'
 import type { ExchangeName, Position, QueueUid, VhostName } from '@warren/kernel'
 import { type BindingRecord, historyQueueName, type QueueRecord } from '@warren/model'
 import { InternalPublisher, type PublishingDependencies } from './internal-publisher.ts'
@@ -23,7 +23,7 @@ export class BindingHistory {
   constructor(dependencies: PublishingDependencies, localQueue: (uid: QueueUid) => HistoryQueue | undefined) {
     this.#dependencies = dependencies
     this.#localQueue = localQueue
-    this.#publisher = new InternalPublisher({ ...dependencies, onCapacity: () => {} })
+    this.#publisher = new InternalPublisher(dependencies)
   }
 
   /** Called for every new binding. */
@@ -44,17 +44,10 @@ export class BindingHistory {
 
   #publish(vhost: VhostName, destination: BindingRecord['destination'], content: Buffer): void {
     const isToQueue = destination.kind === 'queue'
-    const headers = readContentHeaders(content, 0)
     const message = {
       vhost,
       exchange: isToQueue ? DEFAULT_EXCHANGE : destination.name,
       routingKey: isToQueue ? destination.name : contentRoutingKey(content, 0),
-      extraKeys: [],
-      hiddenKeys: [],
-      headers: headers.ok ? headers.value : [],
-      isDeadLetter: false,
-      goesTo: () => true,
-      reached: () => {},
       ended: () => {}, // A queue that is unavailable misses the history.
     }
     this.#publisher.publish(message, content, 0, content.length)

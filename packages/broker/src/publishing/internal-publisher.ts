@@ -1,12 +1,11 @@
 /**
- * Publishes on behalf of the broker: through an exchange as a client would, with confirms, and within a window. Each
- * target queue gets a publish of its own, so that the caller learns which queues have the message and retries only the
- * others.
+ * Publishes on behalf of the broker (decision 0055): through an exchange as a client would or to given queues, with
+ * confirms, and within a window. Each target queue gets a publish of its own, so that the caller learns which queues
+ * have the message and retries only the others.
  */
 
 import type { MetadataAccess } from '@warren/cluster'
-import type { FieldTable } from '@warren/codec'
-import { mqttTopicOf } from '@warren/codec'
+import { ByteWriter, type FieldTable, mqttTopicOf } from '@warren/codec'
 import {
   type Clock,
   type ExchangeName,
@@ -16,36 +15,46 @@ import {
   type Timers,
   type VhostName,
 } from '@warren/kernel'
-import { isDelayQueue, type QueueRecord } from '@warren/model'
+import { INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
-import type { ConfirmParts } from '../confirm-parts.ts'
-import type { FlowGate, GateWaiter } from '../flow-gate.ts'
-import { routingSource, takeContent } from '../take-content.ts'
+import { acceptedHeaders, routingSource, takeContent } from '../take-content.ts'
+import { type Dispatch, PublishWindow } from './publish-window.ts'
+import { type MessageNumber, writeNumbered } from './sequence-header.ts'
 
-/** The routing of a message, and the callbacks for its outcome. */
-export interface OutgoingMessage {
-  readonly vhost: VhostName
-  readonly exchange: ExchangeName
-  readonly routingKey: string
-  readonly extraKeys: readonly string[]
+/** How a message is written to its queues, and the callbacks for its outcome. */
+export interface Publication {
   /** The extra keys that consumers do not see. */
-  readonly hiddenKeys: readonly string[]
-  readonly headers: FieldTable
-  readonly isDeadLetter: boolean
+  readonly hiddenKeys?: readonly string[]
+  /** Saves decoding the headers of the content. */
+  readonly headers?: FieldTable | undefined
+  /** A target stores a numbered message once, however often it is sent. */
+  readonly number?: MessageNumber
+  readonly isDeadLetter?: boolean
   /** For a dead-lettered message: see `headRecentDeaths`. */
   readonly recentDeaths?: number
   /** A TTL for the message that consumers do not see. */
   readonly ttlMs?: number
-  /** Filters the queues to which the message is routed. */
-  goesTo(queue: QueueRecord): boolean
   /** The queue has confirmed the message. */
-  reached(queue: QueueUid): void
+  reached?(queue: QueueUid): void
   /** A queue has refused the message, or the outcome is unknown. Other queues may have yet to answer. */
   refused?(): void
   /**
    * Called once, possibly during `publish`. `isSafe`: every target has the message, which is also true without targets.
    */
   ended(isSafe: boolean): void
+}
+
+interface Address {
+  readonly vhost: VhostName
+  readonly exchange: ExchangeName
+  readonly routingKey: string
+  readonly extraKeys?: readonly string[]
+}
+
+/** A publication that an exchange routes. */
+export interface OutgoingMessage extends Publication, Address {
+  /** Filters the queues to which the message is routed. */
+  goesTo?(queue: QueueRecord): boolean
 }
 
 /** The dependencies of every component that publishes on behalf of the broker. */
@@ -55,17 +64,16 @@ export interface PublishingDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
-  /** `MessageDispatcher.publish` for this one queue. */
-  readonly publisherTo: (
-    queue: QueueRecord,
-  ) => (message: MessageRef, tracker: ConfirmParts, seqNo: number) => FlowGate | undefined
+  readonly publisherTo: (queues: readonly QueueRecord[]) => Dispatch
+  /** `Stream.publishAs`. Undefined unless the queue is a stream. */
+  readonly streamPublisherTo?: (queue: QueueRecord, publisher: string, id: number) => Dispatch | undefined
   /** As `MessageDispatcher.delayFor`. */
   readonly delayFor: (headers: FieldTable) => number
 }
 
 interface InternalPublisherOptions extends PublishingDependencies {
   /** Called when `hasCapacity` is true again. */
-  readonly onCapacity: () => void
+  readonly onCapacity?: () => void
 }
 
 /** The window. Confirms arrive with disk syncs, so this many messages can be sent between two syncs. */
@@ -81,163 +89,156 @@ interface Publish<Message> {
   hasFailed: boolean
 }
 
-/** The publish to one queue, which may answer in several parts: its log and its mirrors. */
+/** The publish to one queue. */
 interface Part<Message> {
   readonly publish: Publish<Message>
   readonly queue: QueueUid
-  readonly bytes: number
-  answers: number
-  hasFailed: boolean
 }
 
-export class InternalPublisher<Message extends OutgoingMessage = OutgoingMessage> implements ConfirmParts, GateWaiter {
+export class InternalPublisher<Message extends Publication = OutgoingMessage> {
   readonly #options: InternalPublisherOptions
+  readonly #window: PublishWindow<Part<Message>>
   readonly #message = new MessageRef()
-  readonly #parts = new Map<number, Part<Message>>()
-  /** The number of `#parts` by queue; no entry for none. */
+  #numbered: ByteWriter | undefined = undefined
+  /** The number of unconfirmed publishes by queue; no entry for none. */
   readonly #partCounts = new Map<QueueUid, number>()
-  #pendingBytes = 0
-  #lastSeqNo = 0
-  #gate: FlowGate | undefined = undefined
-  #isFull = false
   #freshUntilMs = Number.NEGATIVE_INFINITY
   /** Copies of the unroutable messages, until a barrier shows that the metadata is current. */
-  #unrouted: { readonly message: Message; readonly content: Buffer }[] = []
+  #unrouted: { readonly message: Message & OutgoingMessage; readonly content: Buffer }[] = []
 
   constructor(options: InternalPublisherOptions) {
     this.#options = options
+    this.#window = new PublishWindow({
+      publishesMax: PENDING_MAX,
+      bytesMax: PENDING_BYTES_MAX,
+      onRefusal: ({ publish }) => publish.message.refused?.(),
+      onOutcome: (part, isSafe) => this.#answered(part, isSafe),
+      onCapacity: () => options.onCapacity?.(),
+    })
   }
 
   /** Whether the window has space. After a false result, `onCapacity` is called once it has. */
   hasCapacity(): boolean {
-    const isOver = this.#parts.size + this.#unrouted.length >= PENDING_MAX || this.#pendingBytes >= PENDING_BYTES_MAX
-    this.#isFull = isOver || this.#gate !== undefined
-    return !this.#isFull
+    return this.#window.hasCapacity()
   }
 
   /** The content, in wire form, is the range `start` to `end` of `source`. It is read only during this call. */
-  publish(message: Message, source: Buffer, start: number, end: number): void {
-    const records: QueueRecord[] = []
-    const { vhost, exchange, routingKey, headers, extraKeys } = message
-    const { router } = this.#options.metadata.metadata
-    const extra = extraKeys.length === 0 ? undefined : extraKeys
-    const partOf = routingSource(source, start, () => headers)
-    const outcome = router.routeInternally(
-      vhost,
-      exchange,
-      routingKey,
-      partOf,
-      records,
-      extra,
-      mqttTopicOf(source, start, end),
-    )
-    if (outcome !== 'routed' && this.#options.clock.nowMs() >= this.#freshUntilMs) {
+  publish(message: Message & OutgoingMessage, source: Buffer, start: number, end: number): void {
+    const records = this.#route(message, message.headers, source, start, end)
+    if (records === undefined && this.#options.clock.nowMs() >= this.#freshUntilMs) {
       this.#retryAfterBarrier(message, Buffer.from(source.subarray(start, end)))
       return
     }
-    const targets = records.filter((record) => message.goesTo(record))
-    const publish = { message, left: targets.length, hasFailed: false }
-    for (const record of targets) this.#send(publish, record, source, start, end)
-    if (targets.length === 0) message.ended(true)
+    this.publishTo(records?.filter((record) => message.goesTo?.(record) !== false) ?? [], message, source, start, end)
+  }
+
+  /** As `publish`, for a caller that has chosen the queues. */
+  publishTo(queues: readonly QueueRecord[], message: Message, source: Buffer, start: number, end: number): void {
+    const publish = { message, left: queues.length, hasFailed: false }
+    for (const record of queues) this.#send(publish, record, source, start, end)
+    if (queues.length === 0) message.ended(true)
+  }
+
+  /** Writes the message once for all its queues, outside the window. A queue that is unavailable misses it. */
+  publishUnconfirmed(address: Address, content: Buffer): void {
+    const records = this.#route(address, undefined, content, 0, content.length)
+    if (records === undefined) return
+    const dispatch = this.#options.publisherTo(records)
+    takeContent(this.#message, content, 0, content.length)
+    dispatch(this.#message, undefined, 0)
+    this.#message.dropSource()
   }
 
   /** The messages whose `ended` has yet to be called. Must not be called from a message's callbacks. */
   pending(): readonly Message[] {
-    const sent = new Set(Array.from(this.#parts.values(), ({ publish }) => publish))
+    const sent = new Set(this.#window.items().map(({ publish }) => publish))
     return [...sent, ...this.#unrouted].map(({ message }) => message)
   }
 
   /** Abandons the pending publishes without calling their callbacks. */
   close(): void {
-    this.#gate?.forget(this)
-    this.#parts.clear()
+    this.#window.abandon()
     this.#partCounts.clear()
     this.#unrouted = []
   }
 
-  expect(seqNo: number, parts: number): void {
-    const part = this.#parts.get(seqNo)
-    if (part === undefined) return
-    part.answers = Math.max(parts, 1)
-    if (parts === 0) this.#answered(seqNo, true) // The message is already safe.
-  }
-
-  partDone(seqNo: number): void {
-    this.#answered(seqNo, true)
-  }
-
-  partFailed(seqNo: number): void {
-    this.#answered(seqNo, false)
-  }
-
-  gateOpened(): void {
-    this.#gate = undefined
-    this.#notifyIfWritable()
+  /** Undefined if the message is unroutable. */
+  #route(
+    { vhost, exchange, routingKey, extraKeys }: Address,
+    headers: FieldTable | undefined,
+    source: Buffer,
+    start: number,
+    end: number,
+  ): QueueRecord[] | undefined {
+    const records: QueueRecord[] = []
+    const { router } = this.#options.metadata.metadata
+    const extra = extraKeys?.length === 0 ? undefined : extraKeys
+    const partOf = routingSource(source, start, headers && (() => headers))
+    const topic = mqttTopicOf(source, start, end)
+    const outcome = router.routeInternally(vhost, exchange, routingKey, partOf, records, extra, topic)
+    return outcome === 'routed' ? records : undefined
   }
 
   #send(publish: Publish<Message>, record: QueueRecord, source: Buffer, start: number, end: number): void {
-    this.#lastSeqNo += 1
-    const seqNo = this.#lastSeqNo
-    const bytes = end - start
-    this.#parts.set(seqNo, { publish, queue: record.uid, bytes, answers: 1, hasFailed: false })
+    const { publisherTo, streamPublisherTo } = this.#options
+    const { number } = publish.message
     const unconfirmed = this.#partCounts.get(record.uid) ?? 0
     this.#partCounts.set(record.uid, unconfirmed + 1)
-    this.#pendingBytes += bytes
-    const send = this.#options.publisherTo(record)
-    takeContent(this.#message, source, start, end)
-    if (isDelayQueue(record.name)) this.#message.limitTo(this.#options.delayFor(publish.message.headers))
-    if (publish.message.ttlMs !== undefined) this.#message.limitTo(publish.message.ttlMs)
-    if (publish.message.isDeadLetter) this.#message.markAsDeadLetter(publish.message.recentDeaths)
-    if (publish.message.isDeadLetter && unconfirmed > 0) this.#message.markAsPipelined()
-    if (publish.message.hiddenKeys.length > 0) this.#message.hideKeys(publish.message.hiddenKeys)
-    const gate = send(this.#message, this, seqNo)
-    if (gate?.isShut !== true) return
-    this.#gate = gate
-    gate.wait(this)
+    const toStream =
+      number && streamPublisherTo?.(record, INTERNAL_PUBLISHERS.transactions + number.sender, number.sequence)
+    const dispatch = toStream ?? publisherTo([record])
+    if (toStream !== undefined) takeContent(this.#message, source, start, end)
+    else this.#prepareFor(record, publish.message, source, start, end)
+    if (publish.message.isDeadLetter === true && unconfirmed > 0) this.#message.markAsPipelined()
+    this.#window.send({ publish, queue: record.uid }, end - start, this.#message, dispatch)
+    this.#message.dropSource()
   }
 
-  #answered(seqNo: number, isDone: boolean): void {
-    const part = this.#parts.get(seqNo)
-    if (part === undefined) return
-    part.answers -= 1
-    part.hasFailed ||= !isDone
-    if (!isDone) part.publish.message.refused?.()
-    if (part.answers > 0) return
-    this.#parts.delete(seqNo)
-    const unconfirmed = (this.#partCounts.get(part.queue) ?? 1) - 1
-    if (unconfirmed === 0) this.#partCounts.delete(part.queue)
-    else this.#partCounts.set(part.queue, unconfirmed)
-    this.#pendingBytes -= part.bytes
-    const { publish } = part
-    if (part.hasFailed) publish.hasFailed = true
-    else publish.message.reached(part.queue)
+  /** Points `#message` at the content, with the head that it needs in this queue. */
+  #prepareFor(queue: QueueRecord, publication: Publication, source: Buffer, start: number, end: number): void {
+    const { number, headers, ttlMs, isDeadLetter, recentDeaths, hiddenKeys } = publication
+    const message = this.#message
+    if (number === undefined) takeContent(message, source, start, end)
+    else {
+      this.#numbered ??= new ByteWriter()
+      writeNumbered(source, start, end, number, this.#numbered)
+      takeContent(message, this.#numbered.buffer, 0, this.#numbered.length)
+      message.markAsCommitted()
+    }
+    if (isDelayQueue(queue.name)) message.limitTo(this.#options.delayFor(headers ?? acceptedHeaders(source, start)))
+    if (ttlMs !== undefined) message.limitTo(ttlMs)
+    if (isDeadLetter === true) message.markAsDeadLetter(recentDeaths)
+    if (hiddenKeys !== undefined && hiddenKeys.length > 0) message.hideKeys(hiddenKeys)
+  }
+
+  #answered({ publish, queue }: Part<Message>, isSafe: boolean): void {
+    const unconfirmed = (this.#partCounts.get(queue) ?? 1) - 1
+    if (unconfirmed === 0) this.#partCounts.delete(queue)
+    else this.#partCounts.set(queue, unconfirmed)
+    if (isSafe) publish.message.reached?.(queue)
+    else publish.hasFailed = true
     publish.left -= 1
     if (publish.left === 0) publish.message.ended(!publish.hasFailed)
-    this.#notifyIfWritable()
-  }
-
-  #notifyIfWritable(): void {
-    if (this.#isFull && this.hasCapacity()) this.#options.onCapacity()
   }
 
   /**
    * Retries after a barrier, because the exchange or a queue may be newer than the local metadata. Messages that arrive
    * meanwhile share the barrier.
    */
-  #retryAfterBarrier(message: Message, content: Buffer): void {
+  #retryAfterBarrier(message: Message & OutgoingMessage, content: Buffer): void {
     this.#unrouted.push({ message, content })
-    this.#pendingBytes += content.length
+    this.#window.reserve(content.length, 1)
     if (this.#unrouted.length > 1) return
     this.#options.metadata.barrier((error) => {
       const unrouted = this.#unrouted
       this.#unrouted = []
       if (error === undefined) this.#freshUntilMs = this.#options.clock.nowMs() + FRESH_MS
       for (const { message: again, content: savedContent } of unrouted) {
-        this.#pendingBytes -= savedContent.length
+        this.#window.reserve(savedContent.length, -1)
         if (error === undefined) this.publish(again, savedContent, 0, savedContent.length)
         else again.ended(false)
       }
-      this.#notifyIfWritable()
+      this.#window.notifyIfWritable()
     })
   }
 }

@@ -1,9 +1,10 @@
 /** Passes a routed message to its queues, and has each part of the publish reported to the publisher's tracker. */
 import type { FieldTable } from '@warren/codec'
 import type { MessageRef } from '@warren/kernel'
-import { delayOf, QUEUE_TYPES } from '@warren/model'
-import { type ConfirmParts, SplitPublish } from '../confirm-parts.ts'
+import { delayOf, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
+import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { Stream } from '../stream-operations.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { AdmittedMessage, LocalQueue } from './local/local-queue.ts'
@@ -154,6 +155,39 @@ export class MessageDispatcher {
       gate = this.publish(some, some.length, message, split, piece) ?? gate
     }
     return gate
+  }
+}
+
+/** Connects the broker's own publishers to the queues. */
+export function publishingThrough(
+  dispatcher: MessageDispatcher,
+  node: Omit<PublishingDependencies, 'publisherTo' | 'streamPublisherTo' | 'delayFor'> & {
+    handleOf(queue: QueueRecord): QueueHandle
+  },
+): PublishingDependencies {
+  const { metadata, messageLog, clock, timers, log, handleOf } = node
+  return {
+    metadata,
+    messageLog,
+    clock,
+    timers,
+    log,
+    delayFor: (headers) => dispatcher.delayFor(headers),
+    publisherTo: (queues) => {
+      const targets = queues.map(handleOf)
+      return (message, tracker, seqNo) => dispatcher.publish(targets, targets.length, message, tracker, seqNo)
+    },
+    streamPublisherTo: (queue, publisher, id) => {
+      const target = handleOf(queue)
+      if (target.kind !== 'stream') return undefined
+      return (message, tracker, seqNo) => {
+        const outcome = new SinglePublish((isSafe) => (isSafe ? tracker?.partDone(seqNo) : tracker?.partFailed(seqNo)))
+        tracker?.expect(seqNo, 1)
+        outcome.expect(0, 1)
+        target.publishAs(publisher, id, message, outcome)
+        return undefined
+      }
+    },
   }
 }
 

@@ -28,7 +28,7 @@ import { LocalPublisher } from './local/local-publisher.ts'
 import type { AdmittedMessage, LocalQueue } from './local/local-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
 import type { DepartureListener, WatchEndings } from './local/pump/machine-host.ts'
-import { MessageDispatcher, type QueueHandle } from './message-dispatcher.ts'
+import { MessageDispatcher, publishingThrough, type QueueHandle } from './message-dispatcher.ts'
 import type { Replica } from './mirror/replica.ts'
 import { MirrorRegistry } from './mirror-registry.ts'
 import type { Note } from './notes/note-kinds.ts'
@@ -78,6 +78,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   /** For the memory that outlives a connection. `account.node` has the node's totals. */
   readonly account: Account
   readonly dispatcher: MessageDispatcher
+  /** For an `InternalPublisher`. */
+  readonly publishing: PublishingDependencies
   readonly claims: DeliveryClaims
   readonly commits: CommitService | undefined
   readonly groupHolders: GroupHolders
@@ -138,13 +140,10 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#unclaimed = new UnclaimedMessages(recovered, messageLog, turn, metadata, isConnected)
     this.claims = new DeliveryClaims(shared)
     this.groupHolders = new GroupHolders(this.claims.holders, shared)
+    this.publishing = publishingThrough(this.dispatcher, shared)
     this.#local = new LocalQueues({
       ...shared,
-      publishing: {
-        ...shared,
-        publisherTo: (queue) => this.publisherTo(queue),
-        delayFor: (headers) => this.dispatcher.delayFor(headers),
-      },
+      publishing: this.publishing,
       willFences: this.willFences,
       mirroredIdBytes: () => this.#mirrors.idBytes,
       ledStreams: () => this.#streams.led(),
@@ -342,9 +341,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#links.close()
   }
 
-  publisherTo(queue: QueueRecord): ReturnType<PublishingDependencies['publisherTo']> {
-    const targets = [this.get(queue)]
-    return (message, tracker, seqNo) => this.dispatcher.publish(targets, 1, message, tracker, seqNo)
+  publisherTo(queues: readonly QueueRecord[]): ReturnType<PublishingDependencies['publisherTo']> {
+    return this.publishing.publisherTo(queues)
   }
 
   /** For the log's compaction: true only when the queue certainly does not hold the message any more. */

@@ -5,7 +5,7 @@
 import type { Clock, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
-import type { FlowGate, GateWaiter } from '../flow-gate.ts'
+import { PublishWindow } from '../publishing/publish-window.ts'
 import { type SalvagedMessage, SalvageFileReader } from './salvage-file.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import { toIndexRuns } from './salvage-question.ts'
@@ -62,13 +62,14 @@ export async function republishFile(options: RepublishOptions): Promise<PublishO
   return { kind: 'done' }
 }
 
-class Attempt implements GateWaiter {
+class Attempt {
   readonly #options: RepublishOptions
   readonly #reader: SalvageFileReader
   readonly #window: SalvageWindow
+  /** The offsets of the unconfirmed records. */
+  readonly #unconfirmed: PublishWindow<number>
   #entry: SalvageEntry
   #wake: () => void = () => {}
-  #gate: FlowGate | undefined = undefined
   #savedAtMs: number
   #savedPassed = 0
 
@@ -78,27 +79,28 @@ class Attempt implements GateWaiter {
     this.#entry = options.entry
     this.#savedAtMs = options.clock.nowMs()
     this.#window = options.window
-    this.#window.onAnswer = () => this.#wake()
+    this.#unconfirmed = new PublishWindow({
+      publishesMax: PENDING_MAX,
+      bytesMax: PENDING_BYTES_MAX,
+      onOutcome: (offset, isSafe) => {
+        this.#window.answered(offset, isSafe)
+        this.#wake()
+      },
+      onCapacity: () => this.#wake(),
+    })
   }
 
   async run(): Promise<PublishOutcome> {
     const stuck = await this.#sendAll()
-    const isAnswered = await this.#until(() => this.#window.pending === 0, ANSWER_TIMEOUT_MS)
+    const isAnswered = await this.#until(() => this.#unconfirmed.size === 0, ANSWER_TIMEOUT_MS)
     await this.#save()
     if (stuck !== undefined) return { kind: 'waiting', reason: stuck }
     if (!isAnswered) return { kind: 'waiting', reason: 'the queue does not answer' }
     return this.#window.failed > 0 ? { kind: 'waiting', reason: 'the queue refuses them' } : { kind: 'done' }
   }
 
-  /** Unregisters the callbacks. */
   end(): void {
-    this.#gate?.forget(this)
-    this.#window.onAnswer = () => {}
-  }
-
-  gateOpened(): void {
-    this.#gate = undefined
-    this.#wake()
+    this.#unconfirmed.end()
   }
 
   /** Returns undefined at the end of the file, or the reason for stopping earlier. */
@@ -136,11 +138,7 @@ class Attempt implements GateWaiter {
   async #send(message: SalvagedMessage): Promise<string | undefined> {
     const { port, isStopped, target } = this.#options
     const bytes = message.nextOffset - message.offset
-    const hasCapacity = (): boolean =>
-      this.#gate === undefined &&
-      this.#window.size < WINDOW_MAX &&
-      this.#window.pending < PENDING_MAX &&
-      (this.#window.pending === 0 || this.#window.pendingBytes + bytes <= PENDING_BYTES_MAX)
+    const hasCapacity = (): boolean => this.#window.size < WINDOW_MAX && this.#unconfirmed.hasCapacity(bytes)
     const isInTime = await this.#until(() => hasCapacity() || this.#window.failed > 0, ANSWER_TIMEOUT_MS)
     while (port.isBlocked && !isStopped()) await this.#pause(BLOCKED_POLL_MS)
     if (isStopped()) return 'the node is stopping'
@@ -149,10 +147,9 @@ class Attempt implements GateWaiter {
     const queue = target()
     if (typeof queue === 'string') return queue
     this.#window.send(message.offset, message.nextOffset)
-    const gate = port.publish(queue, message.message, this.#window, message.offset)
-    if (gate?.isShut !== true) return undefined
-    this.#gate = gate
-    gate.wait(this)
+    this.#unconfirmed.send(message.offset, bytes, message.message, (stored, tracker, seqNo) =>
+      port.publish(queue, stored, tracker, seqNo),
+    )
     return undefined
   }
 

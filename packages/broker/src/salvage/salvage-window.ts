@@ -2,25 +2,12 @@
  * Tracks the progress of republishing one file. Records are sent in order, and answered in any order. Every record
  * before `offset` is confirmed or skipped, so the work can resume there after a crash. Pure.
  */
-import type { ConfirmParts } from '../confirm-parts.ts'
 
-interface Sent {
-  readonly nextOffset: number
-  readonly bytes: number
-  partsLeft: number
-  isFailed: boolean
-  isDone: boolean
-}
-
-export class SalvageWindow implements ConfirmParts {
+export class SalvageWindow {
   /** The sent or skipped records that `offset` has not passed, by their offset. */
-  readonly #records = new Map<number, Sent>()
-  /** Called when a sent record is answered. */
-  onAnswer: () => void = () => {}
+  readonly #records = new Map<number, { readonly nextOffset: number; isDone: boolean }>()
   #offset: number
   #passed = 0
-  #pending = 0
-  #pendingBytes = 0
   #failed = 0
 
   constructor(offset: number) {
@@ -34,15 +21,6 @@ export class SalvageWindow implements ConfirmParts {
   /** The number of records that `offset` has passed. */
   get passed(): number {
     return this.#passed
-  }
-
-  /** The number of sent records without an answer. */
-  get pending(): number {
-    return this.#pending
-  }
-
-  get pendingBytes(): number {
-    return this.#pendingBytes
   }
 
   /** The number of sent or skipped records that `offset` has not passed. */
@@ -60,17 +38,13 @@ export class SalvageWindow implements ConfirmParts {
     return this.#records.get(offset)?.isDone === true
   }
 
-  /** The record's `offset` also serves as its publish sequence number. */
   send(offset: number, nextOffset: number): void {
-    const bytes = nextOffset - offset
-    this.#records.set(offset, { nextOffset, bytes, partsLeft: 1, isFailed: false, isDone: false })
-    this.#pending += 1
-    this.#pendingBytes += bytes
+    this.#records.set(offset, { nextOffset, isDone: false })
   }
 
   /** The queue has the message already. */
   skip(offset: number, nextOffset: number): void {
-    this.#records.set(offset, { nextOffset, bytes: 0, partsLeft: 0, isFailed: false, isDone: true })
+    this.#records.set(offset, { nextOffset, isDone: true })
     this.#advance()
   }
 
@@ -81,36 +55,13 @@ export class SalvageWindow implements ConfirmParts {
     return next
   }
 
-  expect(offset: number, parts: number): void {
+  /** The outcome of the record that was sent at `offset`. */
+  answered(offset: number, isSafe: boolean): void {
     const record = this.#records.get(offset)
     if (record === undefined) return
-    record.partsLeft = parts
-    if (parts === 0) this.#answered(record)
-  }
-
-  partDone(offset: number): void {
-    this.#part(offset, false)
-  }
-
-  partFailed(offset: number): void {
-    this.#part(offset, true)
-  }
-
-  #part(offset: number, isFailed: boolean): void {
-    const record = this.#records.get(offset)
-    if (record === undefined || record.isDone || record.partsLeft === 0) return
-    if (isFailed) record.isFailed = true
-    record.partsLeft -= 1
-    if (record.partsLeft === 0) this.#answered(record)
-  }
-
-  #answered(record: Sent): void {
-    this.#pending -= 1
-    this.#pendingBytes -= record.bytes
-    if (record.isFailed) this.#failed += 1
-    else record.isDone = true
+    if (isSafe) record.isDone = true
+    else this.#failed += 1
     this.#advance()
-    this.onAnswer()
   }
 
   #advance(): void {

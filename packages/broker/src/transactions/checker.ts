@@ -78,11 +78,7 @@ export class Checker {
       vhost: queue.record.vhost,
       exchange: DEFAULT_EXCHANGE,
       routingKey: settings.checkQueue,
-      extraKeys: [],
-      hiddenKeys: [],
       headers,
-      isDeadLetter: false,
-      goesTo: () => true,
       reached: () => {
         isAccepted = true
       },

@@ -5,17 +5,14 @@
  * TARGET-1 One batch is in flight, and it begins with the oldest unconfirmed message, whose sequence is the floor.
  * TARGET-2 A batch ends at its first failure. A stream remembers only its highest sequence, so it must see no gap.
  */
-import { ByteWriter, type FieldEntry, type FieldTable, readContentHeader, rewriteContent } from '@warren/codec'
-import { MessageRef, type QueueUid } from '@warren/kernel'
-import { INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord } from '@warren/model'
-import { SinglePublish } from '../confirm-parts.ts'
+import { ByteWriter, type FieldTable } from '@warren/codec'
+import type { QueueUid } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import { writeDeadLetter } from '../dead-letters/dead-letter.ts'
-import { SEQUENCE_HEADER, sequenceHeader } from '../queues/deduplication/committed-sequences.ts'
+import { InternalPublisher, type Publication } from '../publishing/internal-publisher.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
-import type { QueueHandle } from '../queues/message-dispatcher.ts'
-import { takeContent } from '../take-content.ts'
 import type { PlannedMessage } from './release-plan.ts'
-import { headersOf, hiddenKeysOf, type TransactionMessages } from './transaction-messages.ts'
+import { hiddenKeysOf, type TransactionMessages } from './transaction-messages.ts'
 
 /** A batch takes one sync, so these allow well over 100,000 small messages per second. */
 const BATCH_MAX = 4_096
@@ -24,48 +21,20 @@ const BATCH_BYTES_MAX = 2 * 1024 ** 2
 /** Prepares messages for their targets. The feeds of an exchange share one, because it keeps its buffers. */
 export class ReleaseWriter {
   readonly #stored: TransactionMessages
-  readonly #message = new MessageRef()
+  readonly #publisher: InternalPublisher<Publication>
   readonly #deadLetter = new ByteWriter()
-  readonly #content = new ByteWriter()
 
   constructor(stored: TransactionMessages) {
     this.#stored = stored
+    this.#publisher = new InternalPublisher(stored.dependencies.directory.publishing)
   }
 
-  send(target: QueueHandle, planned: PlannedMessage, read: PeekedMessage, floor: number, tracker: SinglePublish): void {
-    const { queue, dependencies } = this.#stored
-    const content = this.#contentOf(planned, read)
-    const { source, start, end, hiddenKeys } = content
-    const message = this.#message
+  send(target: QueueRecord, planned: PlannedMessage, read: PeekedMessage, floor: number, ended: Publication['ended']): void {
+    const { queue } = this.#stored
+    const { source, start, end, headers, hiddenKeys } = this.#contentOf(planned, read)
     const sender = `${queue.uid}.${planned.plan.lineage}` // Releaser, RELEASE-4
-    if (target.kind === 'stream') {
-      takeContent(message, source, start, end)
-      tracker.expect(0, 1)
-      target.publishAs(INTERNAL_PUBLISHERS.transactions + sender, planned.sequence, message, tracker)
-    } else {
-      this.#writeNumbered(source, start, end, sequenceHeader(sender, planned.sequence, floor))
-      takeContent(message, this.#content.buffer, 0, this.#content.length)
-      message.markAsCommitted()
-      if (hiddenKeys.length > 0) message.hideKeys(hiddenKeys)
-      if (isDelayQueue(target.record.name)) message.limitTo(dependencies.delayFor(content.headers ?? headersOf(read)))
-      dependencies.directory.dispatcher.publish([target], 1, message, tracker, 0)
-    }
-    message.dropSource()
-  }
-
-  /** A held message has at least the header with its id. One that a consumer has published again has a sequence too. */
-  #writeNumbered(source: Buffer, start: number, end: number, addedHeader: FieldEntry): void {
-    const others = (): FieldTable =>
-      headersOf({ source, contentStart: start }).filter(({ name }) => name !== SEQUENCE_HEADER)
-    const isNumbered = readContentHeader(source, start, SEQUENCE_HEADER) !== undefined
-    this.#content.reset()
-    rewriteContent(
-      source,
-      start,
-      end,
-      isNumbered ? { headers: [...others(), addedHeader] } : { addedHeader },
-      this.#content,
-    )
+    const number = { sender, sequence: planned.sequence, floor }
+    this.#publisher.publishTo([target], { number, headers, hiddenKeys, ended }, source, start, end)
   }
 
   /** `headers` is given if the message is routed by others than those of `read`. */
@@ -156,12 +125,11 @@ export class TargetFeed {
       }
       unanswered += 1
       bytes += read.contentEnd - read.contentStart
-      const tracker = new SinglePublish((isSafe) => {
+      this.#writer.send(record, planned, read, floor, (isSafe) => {
         if (isSafe) confirmed.add(planned)
         else hasFailed = true
         answered()
       })
-      this.#writer.send(stored.dependencies.directory.get(record), planned, read, floor, tracker)
       return bytes < BATCH_BYTES_MAX
     }
     this.#state = 'sending'

@@ -4,9 +4,7 @@ import {
   contentRoutingKey,
   type FieldTable,
   type FieldValue,
-  readAcceptedHeaders,
   readContentHeader,
-  readContentHeaders,
 } from '@warren/codec'
 import { type ExchangeName, headHiddenKeys, type LogIndex, type QueueName } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord, type TransactionOutcome, type TransactionSettings } from '@warren/model'
@@ -17,10 +15,10 @@ import type { QueueSafety, TransactionQueue } from '../queues/local/queue-views.
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
-import { routingSource } from '../take-content.ts'
+import { acceptedHeaders, routingSource } from '../take-content.ts'
 
 export interface TransactionDependencies extends PublishingDependencies {
-  readonly directory: QueueSafety & Pick<QueueDirectory, 'localQueue' | 'localQueues' | 'get' | 'dispatcher'>
+  readonly directory: QueueSafety & Pick<QueueDirectory, 'localQueue' | 'localQueues' | 'get' | 'dispatcher' | 'publishing'>
 }
 
 type StoredContent = Pick<PeekedMessage, 'source' | 'contentStart'>
@@ -140,8 +138,7 @@ export class TransactionMessages {
 }
 
 export function headersOf({ source, contentStart }: StoredContent): FieldTable {
-  const headers = readContentHeaders(source, contentStart, readAcceptedHeaders)
-  return headers.ok ? headers.value : []
+  return acceptedHeaders(source, contentStart)
 }
 
 export function headerLookup(message: StoredContent): (name: string) => FieldValue | undefined {

@@ -1,6 +1,6 @@
 /** Publishes that need no open connection: retained messages to their store, wills, and a closed connection's last messages. */
 
-import { contentHeaders, EXPIRES_AT_HEADER, routingSource, SinglePublish, takeContent } from '@warren/broker'
+import { contentHeaders, EXPIRES_AT_HEADER, InternalPublisher, type Publication, routingSource, takeContent } from '@warren/broker'
 import {
   ByteWriter,
   contentBodyBytes,
@@ -11,9 +11,9 @@ import {
   plainToTable,
   rewriteContent,
 } from '@warren/codec'
-import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
-import { isDelayQueue, MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
-import { type BrokerContext, whenAll } from '@warren/session'
+import { MessageRef, NO_TTL, type QueueUid, type VhostName } from '@warren/kernel'
+import { MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import type { BrokerContext } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
 import type { CheckedContent } from '../rules/permissions.ts'
 import { propose, retry } from '../rules/retry.ts'
@@ -33,6 +33,7 @@ const NO_FENCE: Fence = (decided) => decided('current')
 export class NodePublisher {
   readonly #broker: BrokerContext
   readonly #isRunning: () => boolean
+  readonly #publisher: InternalPublisher<Publication>
   readonly #message = new MessageRef()
   readonly #content = new MqttContent()
   /** The callers that wait for the retained queue of a vhost. */
@@ -41,6 +42,7 @@ export class NodePublisher {
   constructor(broker: BrokerContext, isRunning: () => boolean) {
     this.#broker = broker
     this.#isRunning = isRunning
+    this.#publisher = new InternalPublisher(broker.directory.publishing)
   }
 
   /** The largest body of a retained message. */
@@ -82,8 +84,10 @@ export class NodePublisher {
     }
     takeContent(this.#message, content, 0, content.length)
     const { ttlMs } = this.#message
+    this.#message.dropSource()
     const expiry = ttlMs === NO_TTL ? [] : plainToTable({ [EXPIRES_AT_HEADER]: this.#broker.clock.wallMs() + ttlMs })
-    this.#send(queue, expiry.length === 0 ? content : withHeaders(content, expiry, true), done)
+    const stored = expiry.length === 0 ? content : withHeaders(content, expiry, true)
+    this.#publisher.publishTo([queue], { ended: done }, stored, 0, stored.length)
   }
 
   /** A queue that does not confirm the message is tried again for a while. */
@@ -110,16 +114,11 @@ export class NodePublisher {
     }
     const route = (): void => {
       /** The queues that have not confirmed the message yet. */
-      let targets: Set<QueueRecord> | undefined
-      insist((sent) => {
-        const left = targets ?? new Set(this.#route(space, content))
-        targets = left
-        const send = (queue: QueueRecord, ended: () => void): void =>
-          this.#send(queue, content, (isSafe) => {
-            if (isSafe) left.delete(queue)
-            ended()
-          })
-        whenAll([...left], send, () => sent(left.size === 0))
+      let left: Map<QueueUid, QueueRecord> | undefined
+      const reached = (queue: QueueUid): void => void left?.delete(queue)
+      insist((ended) => {
+        left ??= new Map(this.#route(space, content).map((queue) => [queue.uid, queue]))
+        this.#publisher.publishTo([...left.values()], { reached, ended }, content, 0, content.length)
       }, done)
     }
     if (retain && !isStored && !space.discardsRetained)
@@ -133,14 +132,6 @@ export class NodePublisher {
     const topic = mqttTopicOf(content, 0, content.length) ?? '' // The will of an older node is not marked.
     router.route(vhost, exchange, contentRoutingKey(content, 0), routingSource(content, 0), records, undefined, topic)
     return records
-  }
-
-  #send(queue: QueueRecord, content: Buffer, done: (isSafe: boolean) => void): void {
-    const { dispatcher, directory } = this.#broker
-    takeContent(this.#message, content, 0, content.length)
-    if (isDelayQueue(queue.name)) this.#message.limitTo(dispatcher.delayFor(contentHeaders(content, 0)))
-    dispatcher.publish([directory.get(queue)], 1, this.#message, new SinglePublish(done), 0)
-    this.#message.dropSource()
   }
 
   #retainedQueue(vhost: VhostName): QueueRecord | undefined {

@@ -2,15 +2,13 @@
  * Publishes the broker's own notifications (traces, events) without confirms. They go out after the current work, because
  * a queue may be in the middle of a delivery. A queue that is unavailable misses them.
  */
-import { type MessageDispatcher, type QueueDirectory, routingSource, takeContent } from '@warren/broker'
+import { InternalPublisher, type QueueDirectory } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
-import { type ExchangeName, type Log, MessageRef, type Timers, type VhostName } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { type ExchangeName, type Log, type Timers, type VhostName } from '@warren/kernel'
 
 export interface DeferredPublisherOptions {
   readonly metadata: MetadataAccess
-  readonly directory: Pick<QueueDirectory, 'get'>
-  readonly dispatcher: MessageDispatcher
+  readonly directory: Pick<QueueDirectory, 'publishing'>
   readonly timers: Timers
   readonly log: Log
 }
@@ -28,7 +26,7 @@ interface Notification {
 export class DeferredPublisher {
   readonly #options: DeferredPublisherOptions
   readonly #exchange: ExchangeName
-  readonly #message = new MessageRef()
+  readonly #publisher: InternalPublisher
   #waiting: Notification[] = []
   #waitingBytes = 0
   #dropped = 0
@@ -36,6 +34,7 @@ export class DeferredPublisher {
   constructor(options: DeferredPublisherOptions, exchange: ExchangeName) {
     this.#options = options
     this.#exchange = exchange
+    this.#publisher = new InternalPublisher(options.directory.publishing)
   }
 
   /** False, and counted as dropped, if a notification of this size would exceed the limit. */
@@ -55,17 +54,10 @@ export class DeferredPublisher {
     const waiting = this.#waiting
     this.#waiting = []
     this.#waitingBytes = 0
-    const { metadata, directory, dispatcher, log } = this.#options
+    const { log } = this.#options
     const exchange = this.#exchange
-    const records: QueueRecord[] = []
-    for (const { vhost, routingKey, content } of waiting) {
-      const headers = routingSource(content, 0)
-      if (metadata.metadata.router.routeInternally(vhost, exchange, routingKey, headers, records) !== 'routed') continue
-      takeContent(this.#message, content, 0, content.length)
-      const targets = records.map((record) => directory.get(record))
-      dispatcher.publish(targets, targets.length, this.#message, undefined, 0)
-      this.#message.dropSource()
-    }
+    for (const { vhost, routingKey, content } of waiting)
+      this.#publisher.publishUnconfirmed({ vhost, exchange, routingKey }, content)
     if (this.#dropped > 0) log.warn('notifications dropped: buffer limit reached', { exchange, count: this.#dropped })
     this.#dropped = 0
   }

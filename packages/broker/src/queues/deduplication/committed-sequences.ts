@@ -5,8 +5,9 @@
  * exchange, however long a repetition is delayed.
  */
 
-import { type FieldEntry, longstr, readContentHeader } from '@warren/codec'
+import { readContentHeader } from '@warren/codec'
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
+import { SEQUENCE_HEADER } from '../../publishing/sequence-header.ts'
 import { NOTES } from '../notes/note-kinds.ts'
 import {
   FOR_EVER,
@@ -17,15 +18,8 @@ import {
   type RememberingQueue,
 } from './remembered-ids.ts'
 
-/** It counts only if the head marks the message as committed, which no client can do. */
-export const SEQUENCE_HEADER = 'x-transaction-sequence'
 /** The source follows in the scope of the ids, and in the key of the floor. */
 export const SEQUENCE_SCOPE = 'transactions-'
-
-/** `source` is the uid of the exchange's internal queue, a dot, and a lineage. */
-export function sequenceHeader(source: string, sequence: number, floor: number): FieldEntry {
-  return { name: SEQUENCE_HEADER, value: longstr(`${source} ${sequence} ${floor}`) }
-}
 
 type SequencedQueue = RememberingQueue & { readonly nextIndex: LogIndex }
 type KnownQueues = { isDeleted(uid: QueueUid): boolean }

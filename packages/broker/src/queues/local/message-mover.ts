@@ -128,9 +128,6 @@ export class MessageMover {
       ...route,
       headers,
       vhost: this.#queue.record.vhost,
-      hiddenKeys: [],
-      isDeadLetter: false,
-      goesTo: () => true,
       reached: () => {
         reached += 1
       },

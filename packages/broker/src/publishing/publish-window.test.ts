@@ -1,0 +1,85 @@
+import { MessageRef } from '@warren/kernel'
+import { expect, test } from 'vitest'
+import { FlowGate } from '../flow-gate.ts'
+import { PublishWindow } from './publish-window.ts'
+
+/** A window of three publishes and 100 bytes. Its publishes are numbered from 1. */
+function open() {
+  const events: string[] = []
+  const window = new PublishWindow<string>({
+    publishesMax: 3,
+    bytesMax: 100,
+    onRefusal: (name) => events.push(`${name} refused`),
+    onOutcome: (name, isSafe) => events.push(`${name} ${isSafe ? 'safe' : 'failed'}`),
+    onCapacity: () => events.push('capacity'),
+  })
+  const send = (name: string, { parts = 1, bytes = 10, gate = new FlowGate() } = {}): void =>
+    window.send(name, bytes, new MessageRef(), (_, tracker, seqNo) => {
+      tracker?.expect(seqNo, parts)
+      return gate
+    })
+  return { window, events, send }
+}
+
+test('a publish has its outcome with its last part, and fails if any part has failed', () => {
+  const { window, events, send } = open()
+  send('a', { parts: 2 })
+  send('b', { parts: 2 })
+  window.partDone(1)
+  window.partFailed(2)
+  expect([events, window.items()]).toEqual([['b refused'], ['a', 'b']])
+  window.partDone(2)
+  window.partDone(1)
+  expect([events, window.size]).toEqual([['b refused', 'b failed', 'a safe'], 0])
+})
+
+test('a publish without parts is safe at once, and repeated or unknown answers change nothing', () => {
+  const { window, events, send } = open()
+  send('a', { parts: 0 })
+  window.partFailed(1)
+  window.expect(1, 1)
+  window.partDone(50)
+  expect([events, window.size]).toEqual([['a safe'], 0])
+})
+
+test('sent and reserved messages fill the window, and capacity is reported once', () => {
+  const { window, events, send } = open()
+  send('a')
+  send('b')
+  window.reserve(10, 1)
+  expect(window.hasCapacity()).toBe(false)
+  window.partDone(1)
+  window.partDone(2)
+  expect(events).toEqual(['a safe', 'capacity', 'b safe'])
+})
+
+test('a message above the byte limit waits until the window is empty', () => {
+  const { window, events, send } = open()
+  send('a')
+  send('b')
+  expect([80, 81, 500].map((bytes) => window.hasCapacity(bytes))).toEqual([true, false, false])
+  window.partDone(1)
+  window.partDone(2)
+  expect(events).toEqual(['a safe', 'b safe', 'capacity'])
+})
+
+test('a shut gate takes the capacity away until it opens', () => {
+  const { window, events, send } = open()
+  const gate = new FlowGate()
+  gate.shut()
+  send('a', { parts: 0, gate })
+  expect(window.hasCapacity()).toBe(false)
+  gate.open()
+  expect(events).toEqual(['a safe', 'capacity'])
+})
+
+test('outcomes are reported after the end, but not after the window is abandoned', () => {
+  const { window, events, send } = open()
+  send('a')
+  send('b')
+  window.end()
+  window.partDone(1)
+  window.abandon()
+  window.partDone(2)
+  expect(events).toEqual(['a safe'])
+})

@@ -1,0 +1,128 @@
+/**
+ * The unconfirmed publishes of one of the broker's own publishers. It counts the parts of each publish, reports the
+ * outcome once, and has no capacity while a limit is reached or a target's gate is shut.
+ */
+import type { MessageRef } from '@warren/kernel'
+import type { ConfirmParts } from '../confirm-parts.ts'
+import type { FlowGate, GateWaiter } from '../flow-gate.ts'
+
+/** `MessageDispatcher.publish` for given targets. */
+export type Dispatch = (message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number) => FlowGate | undefined
+
+interface PublishWindowOptions<Item> {
+  readonly publishesMax: number
+  readonly bytesMax: number
+  /** One part of the publish has failed. Other parts may have yet to settle. */
+  readonly onRefusal?: (item: Item) => void
+  /** Called once for each publish, possibly during `send`. */
+  readonly onOutcome: (item: Item, isSafe: boolean) => void
+  /** Called when `hasCapacity` is true again. */
+  readonly onCapacity: () => void
+}
+
+interface Unconfirmed<Item> {
+  readonly item: Item
+  readonly bytes: number
+  parts: number
+  isSafe: boolean
+}
+
+export class PublishWindow<Item> implements ConfirmParts, GateWaiter {
+  readonly #options: PublishWindowOptions<Item>
+  readonly #unconfirmed = new Map<number, Unconfirmed<Item>>()
+  #reserved = 0
+  #bytes = 0
+  #lastSeqNo = 0
+  #gate: FlowGate | undefined = undefined
+  /** The size for which `hasCapacity` last returned false. */
+  #awaitedBytes: number | undefined = undefined
+
+  constructor(options: PublishWindowOptions<Item>) {
+    this.#options = options
+  }
+
+  /** The publishes that are sent or reserved, and have no outcome yet. */
+  get size(): number {
+    return this.#unconfirmed.size + this.#reserved
+  }
+
+  /** Whether a message of this size fits. Any size fits an empty window. After a false result, `onCapacity` follows. */
+  hasCapacity(bytes = 1): boolean {
+    const { publishesMax, bytesMax } = this.#options
+    const { size } = this
+    const fits = this.#gate === undefined && size < publishesMax && (size === 0 || this.#bytes + bytes <= bytesMax)
+    this.#awaitedBytes = fits ? undefined : bytes
+    return fits
+  }
+
+  /** Sends the message, even if the window has no capacity. */
+  send(item: Item, bytes: number, message: MessageRef, dispatch: Dispatch): void {
+    this.#lastSeqNo += 1
+    this.#unconfirmed.set(this.#lastSeqNo, { item, bytes, parts: 1, isSafe: true })
+    this.#bytes += bytes
+    const gate = dispatch(message, this, this.#lastSeqNo)
+    if (gate?.isShut !== true) return
+    this.#gate = gate
+    gate.wait(this)
+  }
+
+  /** Counts a message that cannot be sent yet, or with `sign` -1 no longer counts it. */
+  reserve(bytes: number, sign: 1 | -1): void {
+    this.#reserved += sign
+    this.#bytes += sign * bytes
+  }
+
+  /** The sent items without an outcome, oldest first. */
+  items(): Item[] {
+    return Array.from(this.#unconfirmed.values(), ({ item }) => item)
+  }
+
+  /** Calls `onCapacity` if it is awaited and due. */
+  notifyIfWritable(): void {
+    if (this.#awaitedBytes !== undefined && this.hasCapacity(this.#awaitedBytes)) this.#options.onCapacity()
+  }
+
+  /** Nothing more will be sent. The outcomes of earlier publishes are still reported. */
+  end(): void {
+    this.#gate?.forget(this)
+  }
+
+  /** As `end`, but no further outcome is reported. */
+  abandon(): void {
+    this.end()
+    this.#unconfirmed.clear()
+  }
+
+  expect(seqNo: number, parts: number): void {
+    const publish = this.#unconfirmed.get(seqNo)
+    if (publish === undefined) return
+    publish.parts = Math.max(parts, 1)
+    if (parts === 0) this.partDone(seqNo) // The message is already safe.
+  }
+
+  partDone(seqNo: number): void {
+    this.#settle(seqNo, true)
+  }
+
+  partFailed(seqNo: number): void {
+    this.#settle(seqNo, false)
+  }
+
+  gateOpened(): void {
+    this.#gate = undefined
+    this.notifyIfWritable()
+  }
+
+  #settle(seqNo: number, isDone: boolean): void {
+    const publish = this.#unconfirmed.get(seqNo)
+    if (publish === undefined) return
+    publish.parts -= 1
+    publish.isSafe &&= isDone
+    if (!isDone) this.#options.onRefusal?.(publish.item)
+    if (publish.parts > 0) return
+    this.#unconfirmed.delete(seqNo)
+    this.#bytes -= publish.bytes
+    this.#options.onOutcome(publish.item, publish.isSafe)
+    this.notifyIfWritable()
+  }
+}
