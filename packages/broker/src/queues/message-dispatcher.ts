@@ -6,8 +6,8 @@ import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts
 import type { FlowGate } from '../flow-gate.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { Stream } from '../stream-operations.ts'
-import type { LocalPublisher } from './local/local-publisher.ts'
-import type { AdmittedMessage, LocalQueue } from './local/local-queue.ts'
+import { AdmittedTargets, type LocalPublisher } from './local/local-publisher.ts'
+import type { LocalQueue } from './local/local-queue.ts'
 import type { PeerClient } from './peers/client/peer-client.ts'
 import type { RemoteQueue } from './remote-queue.ts'
 import type { ResendBuffer } from './resend/resend-buffer.ts'
@@ -20,13 +20,12 @@ const TARGETS_MAX = 65_535
 
 export class MessageDispatcher {
   readonly #publisher: LocalPublisher
-  /** The targets of the current publish. Reused, because this is the hot path. */
-  readonly #admitted: AdmittedMessage[] = []
+  /** Undefined while in use: a full queue makes its deliveries when it is asked, and these may cause another publish. */
+  #spareTargets: AdmittedTargets | undefined = new AdmittedTargets()
+  /** The other leaders of the current publish. Reused, because this is the hot path. */
   readonly #clients: PeerClient[] = []
   /** The targets that buffer a publish themselves until it is answered. */
   readonly #resendBuffers: (ResendBuffer | Stream)[] = []
-  /** The targets for which the current publish is a duplicate. */
-  readonly #duplicates: LocalQueue[] = []
   /**
    * Persistent publishes to durable queues are nacked, because no disc node is reachable to store those queues'
    * metadata.
@@ -78,24 +77,14 @@ export class MessageDispatcher {
       this.#refused += 1
       return refuse(tracker, seqNo)
     }
-    let localCount = 0
+    const local = this.#spareTargets?.emptied() ?? new AdmittedTargets()
+    this.#spareTargets = undefined
     let clientCount = 0
     let resendCount = 0
-    let duplicateCount = 0
-    let isAnyRefused = false
-    let isAnyUnavailable = false
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
       if (target.kind === 'local') {
-        const admitted = target.admit(message, tracker !== undefined)
-        if (typeof admitted === 'object') {
-          this.#admitted[localCount++] = admitted
-          if (admitted.isNacked) isAnyRefused = true
-        } else if (admitted === 'duplicate') this.#duplicates[duplicateCount++] = target
-        else {
-          isAnyRefused = true
-          if (admitted === 'unsafe') isAnyUnavailable = true
-        }
+        local.add(target, target.admit(message, tracker !== undefined))
         continue
       }
       const resendBuffer = target.kind === 'stream' ? target : target.resendBuffer
@@ -103,7 +92,7 @@ export class MessageDispatcher {
         this.#resendBuffers[resendCount] = resendBuffer
         resendCount += 1
       } else if (target.kind === 'stream' || resendBuffer !== undefined || target.isDown) {
-        isAnyUnavailable = true
+        local.addUnavailable()
         this.#refused += 1
       } else {
         const { client, uid } = target
@@ -114,17 +103,18 @@ export class MessageDispatcher {
         client.addTarget(uid)
       }
     }
-    if (isAnyUnavailable && tracker !== undefined) {
+    this.#spareTargets = local
+    const { verdict } = local
+    if (verdict === 'unavailable' && tracker !== undefined) {
       for (let i = 0; i < clientCount; i += 1) this.#clients[i]?.dropTargets()
       return refuse(tracker, seqNo)
     }
     const publisher = this.#publisher
-    let parts = publisher.publish(this.#admitted, localCount, message)
-    if (duplicateCount > 0) parts = publisher.join(this.#duplicates, duplicateCount, message.isPersistent)
+    const parts = publisher.publishTo(local, message)
     if (tracker !== undefined) {
-      tracker.expect(seqNo, parts + clientCount + resendCount + (isAnyRefused ? 1 : 0))
+      tracker.expect(seqNo, parts + clientCount + resendCount + (verdict === 'refused' ? 1 : 0))
       if (parts > 0) publisher.awaitParts(tracker, seqNo)
-      if (isAnyRefused) tracker.partFailed(seqNo)
+      if (verdict === 'refused') tracker.partFailed(seqNo)
     }
     let gate = parts > 0 ? publisher.shutGate : undefined
     for (let i = 0; i < clientCount; i += 1) {

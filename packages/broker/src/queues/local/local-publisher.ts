@@ -15,7 +15,49 @@ import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import { PendingParts } from '../../pending-parts.ts'
 import type { Turn } from '../../turn.ts'
 import { TurnTime } from '../../turn.ts'
+import type { NotAdmitted } from './admission.ts'
 import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
+
+/** Collects the answers of the local queues that are asked to admit one message. Reused, because this is the hot path. */
+export class AdmittedTargets {
+  /** The first `admittedCount` are the queues that take the message. */
+  readonly admitted: AdmittedMessage[] = []
+  admittedCount = 0
+  /** The first `duplicateCount` are the queues that already have it. */
+  readonly duplicates: LocalQueue[] = []
+  duplicateCount = 0
+  /**
+   * The worst answer. The publisher gets a nack unless it is `accepted`. After `unavailable`, no queue may get a message
+   * that is to be confirmed: the publisher will retry, and each retry would add a duplicate to the other queues.
+   */
+  verdict: 'accepted' | 'refused' | 'unavailable' = 'accepted'
+
+  /** Forgets the previous publish. */
+  emptied(): this {
+    this.admittedCount = 0
+    this.duplicateCount = 0
+    this.verdict = 'accepted'
+    return this
+  }
+
+  add(queue: LocalQueue, answer: AdmittedMessage | NotAdmitted): void {
+    if (typeof answer === 'object') {
+      this.admitted[this.admittedCount++] = answer
+      if (answer.isNacked) this.#addRefusal()
+    } else if (answer === 'duplicate') this.duplicates[this.duplicateCount++] = queue
+    else if (answer === 'unsafe') this.addUnavailable()
+    else this.#addRefusal()
+  }
+
+  /** A target, on this node or another, cannot take any message now. */
+  addUnavailable(): void {
+    this.verdict = 'unavailable'
+  }
+
+  #addRefusal(): void {
+    if (this.verdict === 'accepted') this.verdict = 'refused'
+  }
+}
 
 export class LocalPublisher {
   /** Shut while the log has too many unsynced bytes. */
@@ -43,6 +85,13 @@ export class LocalPublisher {
     this.#turn = turn
     this.time = new TurnTime(turn, clock)
     this.#unsyncedBytesMax = unsyncedBytesMax
+  }
+
+  /** Hot. Enqueues the message in the queues that take it. The parts that it returns include those of the duplicates. */
+  publishTo(targets: AdmittedTargets, message: MessageRef): number {
+    const { admitted, admittedCount, duplicates, duplicateCount } = targets
+    const parts = this.publish(admitted, admittedCount, message)
+    return duplicateCount === 0 ? parts : this.#join(duplicates, duplicateCount, message.isPersistent)
   }
 
   /**
@@ -148,11 +197,11 @@ export class LocalPublisher {
     this.#logSequence = 0
     this.#mirroredCount = 0
     this.#only[0] = queue
-    return this.join(this.#only, 1, persistent)
+    return this.#join(this.#only, 1, persistent)
   }
 
   /** Adds the first `count` of `queues`, which already have the message, to the last publish. Returns all its parts. */
-  join(queues: readonly LocalQueue[], count: number, persistent: boolean): number {
+  #join(queues: readonly LocalQueue[], count: number, persistent: boolean): number {
     const { appendedSequence, durableSequence } = this.#messageLog
     let last = this.#logSequence
     this.#joinedFrom = this.#mirroredCount

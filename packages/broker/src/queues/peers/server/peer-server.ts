@@ -32,8 +32,8 @@ import type { ConfirmParts } from '../../../confirm-parts.ts'
 import type { GateWaiter } from '../../../flow-gate.ts'
 import type { CancelReason, Claim, GotMessage, QueueError } from '../../../queue-operations.ts'
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
-import type { LocalPublisher } from '../../local/local-publisher.ts'
-import type { AdmittedMessage, LocalQueue } from '../../local/local-queue.ts'
+import { AdmittedTargets, type LocalPublisher } from '../../local/local-publisher.ts'
+import type { LocalQueue } from '../../local/local-queue.ts'
 import { writeCancelled, writeSettled } from '../../wire/outgoing-settles.ts'
 import {
   DELETE_IF_EMPTY,
@@ -113,10 +113,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #failed = new SettleRanges()
   readonly #answers: PeerReplies
   readonly #parts = new PublishParts()
-  /** The target queues of the current publish. Reused, because this is the hot path. */
-  readonly #targets: AdmittedMessage[] = []
-  /** The targets for which the current publish is a duplicate. */
-  readonly #duplicates: LocalQueue[] = []
+  readonly #targets = new AdmittedTargets()
   readonly #message = new MessageRef()
   #hasStoppedPeer = false
   #isClosed = false
@@ -214,32 +211,20 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     const record = start + PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * UID_BYTES
     const message = this.#message
     message.read(buffer, record, end)
-    let count = 0
-    let isRefused = false
-    let isUnavailable = false
-    let duplicateCount = 0
+    const targets = this.#targets.emptied()
     for (let at = start + PUBLISH_HEADER_BYTES; at < record; at += UID_BYTES) {
       const uid = readU64(buffer, at) as QueueUid
       const queue = this.#served.localQueue(uid)
       if (queue !== undefined) {
-        const admitted = queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe' // PEERSERVER-6
-        if (typeof admitted === 'object') {
-          this.#targets[count++] = admitted
-          if (admitted.isNacked) isRefused = true
-        } else if (admitted === 'duplicate') this.#duplicates[duplicateCount++] = queue
-        else {
-          isRefused = true
-          if (admitted === 'unsafe') isUnavailable = true
-        }
+        targets.add(queue, queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe') // PEERSERVER-6
       } else if (this.#served.isNotAppliedYet(uid)) return false
-      else if (this.#served.isKnown(uid)) isUnavailable = true // The queue has another leader.
+      else if (this.#served.isKnown(uid)) targets.addUnavailable() // The queue has another leader.
     }
-    if (isUnavailable && isAnswered) count = 0 // The publisher will retry: see `MessageDispatcher.publish`.
+    const { verdict } = targets
     const publisher = this.#publisher
-    let parts = publisher.publish(this.#targets, count, message)
-    if (duplicateCount > 0) parts = publisher.join(this.#duplicates, duplicateCount, message.isPersistent)
+    const parts = verdict === 'unavailable' && isAnswered ? 0 : publisher.publishTo(targets, message)
     message.dropSource()
-    if (isAnswered && (isRefused || isUnavailable)) this.partFailed(sequence)
+    if (isAnswered && verdict !== 'accepted') this.partFailed(sequence)
     else if (isAnswered) this.#parts.await(this, sequence, publisher, parts)
     this.considerFlow()
     return true
