@@ -11,7 +11,7 @@
 import type { Clock, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { DepartureListener } from '../queues/local/pump/machine-host.ts'
-import { SnapshotSource } from '../queues/local/queue-views.ts'
+import { SnapshotSource } from '../queues/local/views/backup-views.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { QueueSnapshot, type SealedQueue } from './queue-snapshot.ts'
 

@@ -7,7 +7,7 @@ import type { LogIndex, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { SEQUENCE_SCOPE } from '../queues/deduplication/committed-sequences.ts'
 import { idNotes, idOfNote } from '../queues/deduplication/remembered-ids.ts'
-import type { NotingQueue } from '../queues/local/queue-views.ts'
+import type { NotingQueue } from '../queues/local/views/noting-queue.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import { readPlan } from '../transactions/release-plan.ts'
 

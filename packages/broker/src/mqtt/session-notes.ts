@@ -13,7 +13,7 @@
 import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
-import type { NotingQueue, QueueSafety } from '../queues/local/queue-views.ts'
+import type { NotingQueue, QueueSafety } from '../queues/local/views/noting-queue.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 

@@ -11,7 +11,7 @@ import { isTransactionQueue, type QueueRecord, type TransactionOutcome, type Tra
 import { keysOf } from '../dead-letters/dead-letter.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
-import type { QueueSafety, TransactionQueue } from '../queues/local/queue-views.ts'
+import type { QueueSafety, TransactionQueue } from '../queues/local/views/noting-queue.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'

@@ -1,34 +1,13 @@
-/**
- * The parts of a `LocalQueue` that MQTT, transactional exchanges and backups use. They do not see its machine, pump or
- * admission, so a change to those concerns only this folder.
- */
+/** A `LocalQueue` as a backup reads it, and as a restore writes it. */
 
 import type { Clock, LogIndex } from '@warren/kernel'
 import { type DeadEnding, MESSAGE_REDELIVERED } from '@warren/queue'
-import type { ScopedId } from '../deduplication/deduplication.ts'
-import type { RememberedId } from '../deduplication/remembered-ids.ts'
-import type { Note } from '../notes/note-kinds.ts'
-import type { QueueNotes } from '../notes/queue-notes.ts'
-import { returnsNote, returnsText } from '../notes/return-notes.ts'
-import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
-import type { DeliveryHold } from './pump/delivery-notes.ts'
-
-/** A queue whose notes hold the state of its user, such as an MQTT session. */
-export interface NotingQueue extends Pick<LocalQueue, 'uid' | 'record' | 'isClosed' | 'note' | 'holds' | 'remove'> {
-  readonly notes: Pick<QueueNotes, 'get' | 'startingWith'>
-}
-
-/** The queue of a vhost's retained MQTT messages. */
-export type RetainedQueue = NotingQueue & Pick<LocalQueue, 'lastIndex' | 'readyCount' | 'peek'>
-
-/** The queue of a transactional exchange. */
-export type TransactionQueue = NotingQueue & Pick<LocalQueue, 'epoch' | 'closedWith' | 'peek' | 'positionOf'>
-
-/** The methods of `QueueDirectory` that wait until a queue is safe. The queue must be one that the directory returned. */
-export interface QueueSafety {
-  whenSafe(queue: NotingQueue, done: (isSafe: boolean) => void): void
-  noteSafely(queue: NotingQueue, note: Note, done: (isSafe: boolean) => void): void
-}
+import type { ScopedId } from '../../deduplication/deduplication.ts'
+import type { RememberedId } from '../../deduplication/remembered-ids.ts'
+import { returnsNote, returnsText } from '../../notes/return-notes.ts'
+import type { AdmittedMessage, LocalQueue } from '../local-queue.ts'
+import type { DeliveryHold } from '../pump/delivery-notes.ts'
+import type { NotingQueue } from './noting-queue.ts'
 
 /** Reads a queue for a backup. */
 export class SnapshotSource {
