@@ -27,6 +27,11 @@ const ALLOCATION =
   /\bBuffer\.(?:alloc\((?!0\))|allocUnsafe|concat\(|from\()|\bnew (?:ByteWriter|(?:Uint8|Uint32|Float64)Array)\(|\.toBuffer\(|\bcopy(?:Content|Body)\(/g
 const CHARGED_SOURCE =
   /^packages\/(?:amqp|amqp10|mqtt|mqtt-state|stomp|stream-protocol|session|broker)\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
+/** Other product code uses a queue's parts through the views in that folder. */
+const QUEUE_PARTS = {
+  use: /\b(?:queue|local|target)\??\.(?:machine|pump|admission|consumerRegistry)\b|\{[^{}]*\b(?:machine|pump|admission|consumerRegistry)\b[^{}]*\}(?:: LocalQueue| = queue\b| of .*[qQ]ueues\b)/,
+  forbiddenIn: /^packages\/(?!sim\/|broker\/src\/queues\/local\/)[^/]+\/src\/(?!.*\.test\.ts$)/,
+}
 const ALLOCATIONS_FILE = 'scripts/allocations.json'
 
 const root = resolve(import.meta.dirname, '..')
@@ -87,6 +92,8 @@ function checkSource(file: string): void {
   for (const { cast, source } of CHECK_RESULTS) {
     if (file !== source && cast.test(text)) problems.push(`${file}: casts to the result of a check; only ${source} may`)
   }
+  if (QUEUE_PARTS.forbiddenIn.test(file) && QUEUE_PARTS.use.test(text))
+    problems.push(`${file}: uses a part of a LocalQueue; add what it needs to a view in queues/local/views`)
   if (CHARGED_SOURCE.test(file)) checkAllocations(file, text.match(ALLOCATION)?.length ?? 0)
   for (const mark of MARKS) {
     if (mark.pattern.test(text)) problems.push(`${file}: ${mark.text}`)

@@ -168,7 +168,7 @@ test('a backup fails if a message of its snapshot is lost before it is read', as
   const source = await site({ q: {} })
   await source.publish('q', ['1', '2'])
   const queue = source.handle('q')
-  const error = await source.backUp(() => queue.lose(queue.lastIndex))
+  const error = await source.backUp(() => queue.machine.lose(queue.lastIndex))
   expect(error).toBe("1 messages of queue 'q' in vhost '/' could not be read")
 })
 

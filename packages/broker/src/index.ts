@@ -80,6 +80,13 @@ export type { WatchEndings } from './queues/local/pump/machine-host.ts'
 export type { QueueWaits } from './queues/local/pump/message-waits.ts'
 export type { PumpedQueue } from './queues/local/pump/pumped-queue.ts'
 export { IDLE_STATISTICS, type QueueContents } from './queues/local/queue-statistics.ts'
+export type { UnlistedQueue } from './queues/local/views/noting-queue.ts'
+export {
+  addToSums,
+  deduplicationFactsOf,
+  type LeaderQueue,
+  lacksConsumerCredit,
+} from './queues/local/views/operator-view.ts'
 export type { MessageDispatcher, QueueHandle } from './queues/message-dispatcher.ts'
 export { forgetLost, type LostMessages, lostMessages } from './queues/notes/damage-notes.ts'
 export { QueueDirectory } from './queues/queue-directory.ts'

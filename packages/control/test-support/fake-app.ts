@@ -4,7 +4,7 @@ import type {
   ChannelFacts,
   ConnectionFacts,
   ExchangeCount,
-  LocalQueue,
+  LeaderQueue,
   QueueConsumerFacts,
   QueueContents,
   QueueError,
@@ -166,12 +166,12 @@ export class FakeApp implements AppControl {
   readonly mirrorSyncs: string[] = []
   laggingMirrors = 0
 
-  leaderQueue(): LocalQueue {
+  leaderQueue(): LeaderQueue {
     const record = (action: string) => (): number => {
       this.mirrorSyncs.push(action)
       return this.laggingMirrors
     }
-    return { mirrors: { sync: record('sync'), cancelSync: record('cancel') } } as unknown as LocalQueue
+    return { mirrors: { sync: record('sync'), cancelSync: record('cancel') } } as unknown as LeaderQueue
   }
   ledQueue(): undefined {}
   streamDamage(): readonly never[] {

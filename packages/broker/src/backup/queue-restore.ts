@@ -14,7 +14,7 @@ import {
   writeArrival,
 } from '@warren/kernel'
 import { isBelowMinimum, QUEUE_TYPES, roleOf } from '@warren/model'
-import { MESSAGE_REDELIVERED, NORMAL_PRIORITY_MAX } from '@warren/queue'
+import { MESSAGE_REDELIVERED } from '@warren/queue'
 import type { RetainedIndex } from '../mqtt/retained-index.ts'
 import { hasSessionOwner } from '../mqtt/session-notes.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
@@ -102,7 +102,7 @@ export class QueueRestore {
     // The entries before `first` were reported as safe, although this leader may not have received the note that says so.
     const done = Math.max(parseProgress(this.#text).done, first)
     const missing = entries.slice(done - first)
-    queue.renewLease()
+    this.#sink.renewLease()
     const skipped = entries.slice(0, done - first).filter(({ record }) => record).length
     if (missing.length === 0) return { skipped }
     const isOutdated = this.#merge === undefined ? () => false : this.#merge.outdated()
@@ -169,10 +169,8 @@ export class QueueRestore {
     if (transactions !== undefined && details.targets !== undefined) {
       queue.note(NOTES.restoredTargets + index, JSON.stringify(details.targets))
     }
-    if (message.priority > NORMAL_PRIORITY_MAX) queue.notePriorities()
     const isMarked = isRedelivered && !roleOf(queue.record.name).isInternal
-    if (isMarked) queue.markNextRedelivered()
-    directory.enqueueRestored(this.#sink.admit(), message, isMarked ? MESSAGE_REDELIVERED : 0)
+    directory.enqueueRestored(this.#sink.admit(message.priority, isMarked), message, isMarked ? MESSAGE_REDELIVERED : 0)
     if (details.annotations !== undefined) queue.annotate(index, Buffer.from(details.annotations, 'base64'))
     this.#sink.restoreHistory(index, details)
   }

@@ -16,9 +16,10 @@ import { ATOMIC_COMMITS, isBelowMinimum, isTransactionQueue, QUEUE_TYPES } from 
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
-import { Admission, type Demand } from '../queues/local/admission.ts'
+import type { Demand } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
+import { CommitView } from '../queues/local/views/commit-view.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { publishDelayed } from '../routing/delayed-publish.ts'
@@ -135,7 +136,7 @@ export class Committer {
   /** COMMIT-1, as far as this node can decide it. */
   #admit(demands: Demands): CommitOutcome | undefined {
     for (const [target, demand] of demands) {
-      const admittance = target.kind === 'local' ? target.admitAll(demand) : 'taken'
+      const admittance = target.kind === 'local' ? new CommitView(target).admitAll(demand) : 'taken'
       if (admittance !== 'taken') return rolledBack(target.record, admittance)
     }
     return undefined
@@ -148,7 +149,8 @@ export class Committer {
     for (const [uid, removed] of removals) {
       const queue = this.#directory.localQueue(uid)
       if (queue === undefined || !isOnlyLocal(queue) || removed.discards.length > 0) return undefined
-      if (removed.acks.some((index) => queue.consumerRegistry.isLocked(index))) return undefined
+      const view = new CommitView(queue)
+      if (removed.acks.some((index) => view.isLocked(index))) return undefined
       sources.push([queue, removed])
     }
     return sources
@@ -157,17 +159,18 @@ export class Committer {
   #commitLocally(commit: Commit, demands: Demands, sources: readonly LocalSource[], done: CommitDone): void {
     const { messageLog } = this.#directory
     for (const [queue, { acks }] of demands.size > 0 ? sources : []) {
-      if (acks.every((index) => queue.isRemovable(index))) continue
+      const view = new CommitView(queue)
+      if (acks.every((index) => view.isRemovable(index))) continue
       done(rolledBack(queue.record, 'removed')) // COMMIT-4
       return
     }
     const withheld = isSinglePublish(commit) ? [] : [...demands.keys()].filter(isOnlyLocal)
     const holds: DeliveryHold[] = []
-    for (const { pump, nextIndex } of withheld) holds.push(pump.notes.withholdFrom(nextIndex))
+    for (const queue of withheld) holds.push(new CommitView(queue).withholdFrom(queue.nextIndex))
     const tracker = new SinglePublish((isSafe) => {
       // A commit of transient messages can end before earlier commits are synced.
       if (isSafe && messageLog.durableSequence >= appended)
-        for (const [place, { pump }] of withheld.entries()) pump.notes.safeUpTo(lastIndexes[place] ?? 0)
+        for (const [place, queue] of withheld.entries()) new CommitView(queue).safeUpTo(lastIndexes[place] ?? 0)
       for (const hold of holds) hold.release()
       done(isSafe ? COMMITTED : UNCONFIRMED)
     })
@@ -177,7 +180,7 @@ export class Committer {
     const published = messageLog.appendedSequence
     for (const [queue, { acks }] of sources) {
       for (const index of acks) queue.remove(index)
-      queue.pump.writeSettlements()
+      new CommitView(queue).writeSettlements()
     }
     messageLog.endGroup()
     const appended = messageLog.appendedSequence
@@ -210,8 +213,8 @@ export class Committer {
   #publish({ publishes, client }: Commit, demands: Demands, tracker: ConfirmParts): void {
     const message = this.#message
     const parts = new SplitPublish(tracker, 0, publishes.length + 1) // The extra part delays the outcome until the end.
-    const admissions = [...demands.keys()].flatMap((target) => (target.kind === 'local' ? [target.admission] : []))
-    Admission.writeAdmitted(admissions, () => {
+    const queues = [...demands.keys()].filter((target) => target.kind === 'local')
+    CommitView.writeAdmitted(queues, () => {
       for (const [place, publish] of publishes.entries()) {
         readPublish(publish, message)
         const gate = publishDelayed(this.#directory.dispatcher, publish.targets, message, publish.delayMs, parts, place)

@@ -9,9 +9,10 @@
 
 import { type LogIndex, MessageRef } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
-import { Admission, type Demand } from '../queues/local/admission.ts'
+import type { Demand } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
+import { CommitView } from '../queues/local/views/commit-view.ts'
 import { type CommitHead, commitHeads } from '../queues/notes/commit-notes.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
@@ -27,7 +28,7 @@ export function whenStored(directory: QueueDirectory, queue: LocalQueue, done: (
     done(false)
     return
   }
-  if (queue.mirrors !== undefined) queue.note(NOTES.commitBarrier, '1', queue.machine.skipIndex())
+  if (queue.mirrors !== undefined) queue.note(NOTES.commitBarrier, '1', new CommitView(queue).skipIndex())
   directory.whenSafe(queue, done)
 }
 
@@ -45,6 +46,7 @@ export class PreparedPart {
   ticks = 0
   #head: CommitHead
   readonly #directory: QueueDirectory
+  readonly #view: CommitView
   /** Undefined once the part is applied or aborted. */
   #work: Work | undefined
   #locked: LogIndex[] = []
@@ -56,15 +58,16 @@ export class PreparedPart {
   private constructor(directory: QueueDirectory, queue: LocalQueue, id: string, head: CommitHead, work?: Work) {
     this.#directory = directory
     this.queue = queue
+    this.#view = new CommitView(queue)
     this.id = id
     this.#head = head
     this.#work = work
     if (work === undefined) return
     directory.account.charge('transaction', work.heapBytes)
-    this.#locked = removedBy(work.part).filter((index) => queue.isRemovable(index)) // PART-1
-    for (const index of this.#locked) queue.consumerRegistry.lock(index)
+    this.#locked = removedBy(work.part).filter((index) => this.#view.isRemovable(index)) // PART-1
+    for (const index of this.#locked) this.#view.lock(index)
     this.#isReserved = true
-    queue.admission.reserve(work.demand, 1)
+    this.#view.reserve(work.demand, 1)
     if (head.indexes !== undefined) this.#withhold(head.indexes)
   }
 
@@ -78,11 +81,12 @@ export class PreparedPart {
   ): PreparedPart | Obstacle {
     if (directory.messageLog.isDiskFull) return 'diskFull'
     const work = workOf(directory, queue, text)
-    const admittance = work.part.records.length === 0 ? 'taken' : queue.admitAll(work.demand)
+    const view = new CommitView(queue)
+    const admittance = work.part.records.length === 0 ? 'taken' : view.admitAll(work.demand)
     if (admittance !== 'taken') return admittance
     const removed = removedBy(work.part)
-    if (removed.some((index) => queue.consumerRegistry.isLocked(index))) return 'busy'
-    if (work.part.isStrict && !removed.every((index) => queue.isRemovable(index))) return 'removed' // COMMIT-4
+    if (removed.some((index) => view.isLocked(index))) return 'busy'
+    if (work.part.isStrict && !removed.every((index) => view.isRemovable(index))) return 'removed' // COMMIT-4
     return new PreparedPart(directory, queue, id, { ...head, chunks: Math.ceil(text.length / CHUNK_CHARACTERS) }, work)
   }
 
@@ -130,7 +134,7 @@ export class PreparedPart {
     const work = this.#work
     if (this.#waiting !== undefined) this.#waiting.push(done)
     else if (work === undefined) whenStored(this.#directory, queue, done)
-    else if (queue.isClosed || !queue.admission.isReady) done(false)
+    else if (queue.isClosed || !this.#view.isReady) done(false)
     else {
       this.#waiting = [done]
       this.#remove(work.part)
@@ -157,8 +161,8 @@ export class PreparedPart {
   }
 
   #unlock(): void {
-    for (const index of this.#locked.splice(0)) this.queue.consumerRegistry.unlock(index)
-    if (this.#isReserved && this.#work !== undefined) this.queue.admission.reserve(this.#work.demand, -1)
+    for (const index of this.#locked.splice(0)) this.#view.unlock(index)
+    if (this.#isReserved && this.#work !== undefined) this.#view.reserve(this.#work.demand, -1)
     this.#isReserved = false
   }
 
@@ -172,11 +176,11 @@ export class PreparedPart {
           queue.annotate(index, buffer.subarray(0, buffer.write(annotations, 'base64'))),
         )
       }
-      queue.consumerRegistry.unlock(index, 'discard')
+      this.#view.unlock(index, 'discard')
     }
-    for (const index of acks) if (locked.delete(index)) queue.consumerRegistry.unlock(index, 'ack')
+    for (const index of acks) if (locked.delete(index)) this.#view.unlock(index, 'ack')
     this.#locked = []
-    queue.pump.flush() // Writes the settlements, and the notes of the dead letters.
+    this.#view.flush() // Writes the settlements, and the notes of the dead letters.
     this.#unlock()
   }
 
@@ -195,19 +199,18 @@ export class PreparedPart {
       if (typeof admitted === 'object') {
         // A restart loses a transient message, and may lose the deletion of the part that preceded its delivery.
         const isRedelivered = before !== undefined && !message.isPersistent
-        if (isRedelivered) queue.markNextRedelivered()
+        if (isRedelivered) this.#view.markNextRedelivered()
         this.#directory.enqueueRestored(admitted, message, isRedelivered ? MESSAGE_REDELIVERED : 0)
-      } else queue.machine.skipIndex()
+      } else this.#view.skipIndex()
     }
-    Admission.writeAdmitted([queue.admission], () => readMessages(this.#directory, part, write))
+    CommitView.writeAdmitted([queue], () => readMessages(this.#directory, part, write))
   }
 
   /** PART-3 */
   #withhold(indexes: readonly LogIndex[]): void {
     if (indexes.length === 0) return
-    const { notes } = this.queue.pump
     const first = indexes.reduce((lowest, index) => Math.min(lowest, index), Number.POSITIVE_INFINITY)
-    this.#holds.push(notes.withholdFrom(first))
+    this.#holds.push(this.#view.withholdFrom(first))
   }
 
   #applied(isSafe: boolean): void {

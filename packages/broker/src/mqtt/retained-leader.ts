@@ -5,7 +5,7 @@ import type { Clock, Log, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { memoryRefusalText } from '../memory/memory-uses.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
-import type { QueueSafety, RetainedQueue } from '../queues/local/views/noting-queue.ts'
+import { guardAdmission, type QueueSafety, type RetainedQueue } from '../queues/local/views/noting-queue.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { longTopicBytes, type RetainedFacts, RetainedIndex } from './retained-index.ts'
@@ -154,7 +154,7 @@ export class RetainedLeader {
     if (known !== undefined) return known
     const index = new RetainedIndex(queue, this.#directory)
     this.#indexes.set(queue, index)
-    queue.guardAdmission((message) => this.#admits(index, message))
+    guardAdmission(queue, (message) => this.#admits(index, message))
     return index
   }
 

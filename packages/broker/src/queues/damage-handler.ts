@@ -14,6 +14,7 @@ import type { Clock, Log, LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { RESCUED_MESSAGES } from '@warren/model'
 import type { DamagedMessage, DamageOccasion, MessageLog } from '@warren/storage'
 import type { LocalQueue } from './local/local-queue.ts'
+import { indexesAt, isUnacked, loseMessage } from './local/views/cluster-views.ts'
 import type { Replica } from './mirror/replica.ts'
 import { lostNote } from './notes/damage-notes.ts'
 
@@ -87,7 +88,7 @@ export class DamageHandler {
   #search(unknown: ReadonlyMap<number, DamagedMessage>, queues: Map<LocalQueue, Found[]>): void {
     const positions = new Set(unknown.keys())
     for (const queue of positions.size === 0 ? [] : this.#options.localQueues()) {
-      for (const index of queue.machine.stored.indexesAt(positions)) {
+      for (const index of indexesAt(queue, positions)) {
         const message = unknown.get(queue.positionOf(index) ?? 0)
         if (message !== undefined) add(queues, queue, { index, message })
       }
@@ -95,7 +96,7 @@ export class DamageHandler {
   }
 
   #lose(queue: LocalQueue, found: readonly Found[]): void {
-    const lost = found.filter(({ index }) => !this.#mayRecoverFromMirror(queue, index) && queue.lose(index))
+    const lost = found.filter(({ index }) => !this.#mayRecoverFromMirror(queue, index) && loseMessage(queue, index))
     lost.sort((a, b) => a.index - b.index)
     const { clock, log, metadata, nodeId } = this.#options
     const { vhost, name } = queue.record
@@ -114,7 +115,7 @@ export class DamageHandler {
   /** Whether a mirror may have the message. If one does, this proposes it as the leader. */
   #mayRecoverFromMirror(queue: LocalQueue, index: LogIndex): boolean {
     const { uid, epoch, mirrors } = queue
-    if (mirrors === undefined || queue.machine.stored.peek(index)?.state === 'unacked') return false
+    if (mirrors === undefined || isUnacked(queue, index)) return false
     const holders = mirrors.holdersOf(index)
     if (holders === 'untold') return this.#waitedMs(uid, epoch, index) < PATIENCE_MS
     const { metadata } = this.#options.metadata

@@ -24,6 +24,7 @@ import type { Clock, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/ker
 import type { QueueRecord, QueueSettings } from '@warren/model'
 import type { Claim } from '../queue-operations.ts'
 import type { LocalQueue } from './local/local-queue.ts'
+import { ClaimsView } from './local/views/cluster-views.ts'
 import type { QueueHandle } from './message-dispatcher.ts'
 import { AnsweredRequest } from './peers/client/queue-requests.ts'
 import type { PeerConnection } from './peers/peer-connection.ts'
@@ -75,25 +76,24 @@ export class DeliveryClaims {
     const { settings } = queue.record
     if (!hasExclusiveHolders(settings) && settings.retry === undefined) return
     const { nodeId, metadata, timers } = this.#options
-    const { pump, machine, consumerRegistry } = queue
+    const view = new ClaimsView(queue)
     const peers = [...metadata.metadata.members()].filter(({ id, running }) => running && id !== nodeId)
     let waitingFor = peers.length + 1
     const answered = (): void => {
       waitingFor -= 1
       if (waitingFor > 0) return
-      consumerRegistry.resumeHolders()
-      pump.sliced.unblock()
-      pump.mark()
+      view.resume()
+      hold.release()
     }
-    pump.sliced.block()
-    machine.awaitHolders()
+    const hold = view.holdQueue()
+    view.awaitHolders()
     // The caller has yet to finish opening the queue.
     timers.soon(() => {
       if (queue.isClosed || this.#isStopped) return
       for (const claim of this.#claim(queue)) {
-        consumerRegistry.noteClaim({ ...claim, indexes: claim.indexes.filter((index) => machine.claim(index)) })
+        view.add({ ...claim, indexes: claim.indexes.filter((index) => view.claim(index)) })
       }
-      for (const { id } of peers) this.#ask(queue, id, (index) => machine.claim(index), answered)
+      for (const { id } of peers) this.#ask(queue, id, (index) => view.claim(index), answered)
       answered()
     })
   }
@@ -105,14 +105,15 @@ export class DeliveryClaims {
       return
     }
     const unclaimed = new Set(indexes)
-    queue.machine.awaitHolders()
+    const view = new ClaimsView(queue)
+    view.awaitHolders()
     this.#ask(
       queue,
       node,
       (index) => unclaimed.delete(index),
       () => {
         queue.takeBack(Float64Array.from(unclaimed))
-        queue.consumerRegistry.resumeHolders()
+        view.resume()
       },
     )
   }
@@ -153,7 +154,7 @@ export class DeliveryClaims {
       for (const claim of claims) {
         const indexes = claim.indexes.filter((index) => accept(index))
         for (const index of indexes) openLane(node)?.server?.hold(queue, index)
-        queue.consumerRegistry.noteClaim({ ...claim, indexes })
+        new ClaimsView(queue).add({ ...claim, indexes })
       }
       done()
     }

@@ -12,6 +12,7 @@ import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage
 import type { Turn } from '../turn.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
+import { flushAtEndOfTurn } from './local/views/cluster-views.ts'
 import { MirrorLeader } from './mirror/mirror-leader.ts'
 import type { MirrorLane, MirrorLeaderHost } from './mirror/mirrored-queue.ts'
 import { isCountedOn, PartedReplicas } from './mirror/parted-replicas.ts'
@@ -113,7 +114,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** Starts replicating a queue that this node leads. */
   lead(queue: LocalQueue): MirrorLeader {
-    return new MirrorLeader(queue, { ...this.#leaderHost, mark: () => queue.pump.mark() })
+    return new MirrorLeader(queue, { ...this.#leaderHost, mark: () => flushAtEndOfTurn(queue) })
   }
 
   replica(uid: QueueUid): Replica | undefined {

@@ -26,6 +26,8 @@ import { GroupHolders } from './group-holders.ts'
 import type { TransactionJudge } from './local/admission.ts'
 import { LocalPublisher } from './local/local-publisher.ts'
 import type { AdmittedMessage, LocalQueue } from './local/local-queue.ts'
+import { noteInOrder } from './local/views/cluster-views.ts'
+import type { UnlistedQueue } from './local/views/noting-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
 import type { DepartureListener, WatchEndings } from './local/pump/machine-host.ts'
 import { MessageDispatcher, publishingThrough, type QueueHandle } from './message-dispatcher.ts'
@@ -248,12 +250,13 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   /** Opens a transient queue that is not in the metadata, until `closeUnlisted` or until a snapshot is restored. */
-  openUnlisted(record: QueueRecord): LocalQueue {
+  openUnlisted(record: QueueRecord): UnlistedQueue {
     return this.#local.open(record, undefined, undefined)
   }
 
-  closeUnlisted(queue: LocalQueue): void {
-    if (!queue.isClosed) this.#local.close(queue, 'queueDeleted')
+  closeUnlisted(unlisted: UnlistedQueue): void {
+    const queue = this.#local.find(unlisted.uid)
+    if (queue === unlisted && !queue.isClosed) this.#local.close(queue, 'queueDeleted')
     this.changed()
   }
 
@@ -269,9 +272,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   /** Sets a note. As `whenSafe`, which then includes the note and all earlier notes and settlements. */
-  noteSafely(queue: LocalQueue, [key, text]: Note, done: (isSafe: boolean) => void): void {
-    queue.pump.flush()
-    queue.note(key, text, queue.mirrors === undefined ? undefined : queue.machine.skipIndex())
+  noteSafely(queue: LocalQueue, note: Note, done: (isSafe: boolean) => void): void {
+    noteInOrder(queue, note)
     this.whenSafe(queue, done)
   }
 

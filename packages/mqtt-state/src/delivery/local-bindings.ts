@@ -3,7 +3,7 @@
  * the hub has its own queue, the messages pass through one that only this node knows.
  */
 
-import type { ConsumeOptions, LocalQueue } from '@warren/broker'
+import type { ConsumeOptions, UnlistedQueue } from '@warren/broker'
 import type { QueueUid } from '@warren/kernel'
 import { type Command, FilterIndex, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '@warren/session'
@@ -21,7 +21,7 @@ export class LocalBindings {
   #count = 0
   /** The hub's own queue, once the hub consumes it. */
   #listed: QueueRecord | undefined = undefined
-  #unlisted: LocalQueue | undefined = undefined
+  #unlisted: UnlistedQueue | undefined = undefined
 
   constructor(broker: BrokerContext, space: TopicSpace, declaration: Declaration, consumer: ConsumeOptions) {
     this.#broker = broker

@@ -6,7 +6,7 @@
 import type { BackupService } from '@warren/backup'
 import type {
   Credentials,
-  LocalQueue,
+  LeaderQueue,
   LoginError,
   MessagePeek,
   NodeMemory,
@@ -214,7 +214,7 @@ export interface AppControl {
   /** Connects to another broker as shovels do. */
   readonly dialer: Dialer
   /** Undefined unless this node leads the queue and has opened it. */
-  leaderQueue(uid: QueueUid): LocalQueue | undefined
+  leaderQueue(uid: QueueUid): LeaderQueue | undefined
   /** Peeks at the messages of a queue that this node leads. */
   messages(uid: QueueUid): MessagePeek | undefined
 

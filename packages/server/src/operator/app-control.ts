@@ -6,6 +6,8 @@ import {
   IDLE_STATISTICS,
   type LocalQueue,
   type LoginError,
+  deduplicationFactsOf,
+  lacksConsumerCredit,
   lostMessages,
   type MessagePeek,
   type Principal,
@@ -276,7 +278,7 @@ export class RunningApp implements AppControl {
     const recent = directory.counts.trends.recent(uid)
     // A list may cover ten thousand queues, and a spread costs several times as much as `Object.assign`.
     return Object.assign(
-      Object.assign({}, statistics.value, queue?.waits.facts(), queue?.admission.deduplicationFacts),
+      Object.assign({}, statistics.value, queue?.waits.facts(), queue && deduplicationFactsOf(queue)),
       contents ? queue?.contents() : undefined,
       syncing === undefined ? undefined : { syncing },
       queue?.mirrors?.isMovePaused === true ? { isMovePaused: true } : undefined,
@@ -360,12 +362,11 @@ function sightOf(queue: LocalQueue, { directory, transactions }: Broker): Leader
   const { record } = queue
   const numbers = queue.numbers()
   const trend = directory.counts.trends.of(queue.uid)
-  const lacksConsumerCredit = numbers.messagesReady > 0 && !queue.machine.canPump
   return {
     record,
     numbers,
     trend,
-    lacksConsumerCredit,
+    lacksConsumerCredit: lacksConsumerCredit(queue),
     isOneServed: record.settings.singleActiveConsumer,
     lost: lostMessages(queue.notes),
     transactions: transactions.of(queue.uid)?.summary,

@@ -1,5 +1,6 @@
 /** This node's totals for operators. */
 
+import { addToSums } from '@warren/broker'
 import type { NodeTotals } from '@warren/operations'
 import type { Broker } from '@warren/session'
 
@@ -46,16 +47,6 @@ function queueSums(broker: Broker) {
     diskWrites,
   }
   // The loop allocates nothing, because there may be ten thousand queues.
-  for (const { machine, blockedDeadLetterCount } of broker.directory.localQueues()) {
-    sums.messagesReady += machine.readyCount
-    sums.messagesUnacknowledged += machine.unackedCount
-    sums.messagesDelayed += machine.delayed.size
-    sums.messagesDeadLettered += blockedDeadLetterCount
-    sums.messageBytesReady += machine.readyBytes + machine.delayed.bytes
-    sums.messageBytesUnacknowledged += machine.unackedBytes
-    sums.queueConsumers += machine.consumerCount
-    sums.enqueued += machine.counts.published
-    sums.diskWrites += machine.counts.logged
-  }
+  for (const queue of broker.directory.localQueues()) addToSums(sums, queue)
   return sums
 }

@@ -91,6 +91,11 @@ export class ConsumerRegistry {
     }
   }
 
+  /** The queue is in use, so its `x-expires` period starts again. */
+  renewLease(): void {
+    this.#dependencies.renew(this.#queue.record)
+  }
+
   close(): void {
     this.#selectors?.close()
   }
@@ -118,7 +123,7 @@ export class ConsumerRegistry {
   get(noAck: boolean, done: GetDone, isWanted: () => boolean): void {
     if (this.#deletion.delays(() => this.get(noAck, done, isWanted), done)) return
     this.#pump.afterDeliveries(() => {
-      this.#dependencies.renew(this.#queue.record)
+      this.renewLease()
       this.#take(noAck, done, isWanted)
     })
   }

@@ -5,9 +5,9 @@
 
 import type { LogIndex } from '@warren/kernel'
 import { NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
-import { isTransactionQueue, type QueueRecord, queueSettings } from '@warren/model'
+import { isTransactionQueue, QUEUE_TYPES, type QueueRecord, queueSettings } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
-import { MESSAGE_REDELIVERED, MESSAGE_TIMED } from '@warren/queue'
+import { MESSAGE_REDELIVERED, MESSAGE_TIMED, NORMAL_PRIORITY_MAX } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { LocalRequest } from '../../queue-operations.ts'
 import type { Turn, TurnTime } from '../../turn.ts'
@@ -16,7 +16,7 @@ import type { Replica } from '../mirror/replica.ts'
 import { NOTES } from '../notes/note-kinds.ts'
 import type { QueueNotes } from '../notes/queue-notes.ts'
 import { recallRestores } from '../notes/restore-notes.ts'
-import { deliveredIndexes, recallReturns } from '../notes/return-notes.ts'
+import { deliveredIndexes, recallReturns, returnsNote } from '../notes/return-notes.ts'
 import { TtlEras } from '../notes/ttl-eras.ts'
 import { ofThisOrder } from './pump/delivery-notes.ts'
 
@@ -74,6 +74,19 @@ export class Inheritance {
     const news = this.eras.begin(nextIndex, record.settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
     if (news !== undefined) this.#queue.note(NOTES.ttl, news)
   }
+}
+
+/** Must precede the message's enqueue. Otherwise the next leader of a quorum queue ignores a high priority. */
+export function notePriority(queue: InheritingQueue, priority: number): void {
+  if (priority <= NORMAL_PRIORITY_MAX || !QUEUE_TYPES[queue.record.settings.type].hasBuiltInPriorities) return
+  if (queue.notes.get(NOTES.priorities) === undefined) queue.note(NOTES.priorities, '1')
+}
+
+/** The previous leader may have delivered the message that is enqueued next. */
+export function markNextRedelivered(queue: InheritingQueue & { readonly machine: QueueMachine<LocalRequest> }): void {
+  const index = queue.nextIndex
+  queue.machine.returns.recall(index, 0)
+  queue.note(returnsNote(index), '0')
 }
 
 function fromLog(recovered: RecoveredQueue): ReturnType<Replica['handOver']> {

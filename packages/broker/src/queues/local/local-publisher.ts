@@ -16,6 +16,7 @@ import { PendingParts } from '../../pending-parts.ts'
 import type { Turn } from '../../turn.ts'
 import { TurnTime } from '../../turn.ts'
 import type { NotAdmitted } from './admission.ts'
+import { markNextRedelivered } from './inheritance.ts'
 import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
 
 /** Collects the answers of the local queues that are asked to admit one message. Reused, because this is the hot path. */
@@ -179,7 +180,7 @@ export class LocalPublisher {
     const { queue } = admitted
     producer.take(sequence, message.isPersistent && queue.isDurable)
     this.#onlyAdmitted[0] = admitted
-    if (redelivered) queue.markNextRedelivered()
+    if (redelivered) markNextRedelivered(queue)
     const parts = this.publish(
       this.#onlyAdmitted,
       1,

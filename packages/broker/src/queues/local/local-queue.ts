@@ -7,6 +7,8 @@
  * - `QueuePump` decides when the machine runs.
  * - `ConsumerRegistry` has the consumers, `basic.get` and settlements.
  * - `Inheritance` loads the messages from the log or a replica; `QueueDeletion` deletes the queue.
+ *
+ * Only this folder uses those parts (check-style.ts). Commits, backups, MQTT, operators and other nodes use `views/`.
  */
 
 import {
@@ -16,19 +18,16 @@ import {
   type LogIndex,
   type MessageRef,
   NO_TTL,
-  type NodeId,
   ok,
   type Position,
   type QueueUid,
   type Result,
 } from '@warren/kernel'
-import { areOrderedAlike, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { areOrderedAlike, type QueueRecord } from '@warren/model'
 import {
   type IndexRuns,
   type MachineOutcome,
   MESSAGE_TIMED,
-  NORMAL_PRIORITY_MAX,
-  type Producer,
   ProducerTable,
   type QueueMachine,
 } from '@warren/queue'
@@ -49,13 +48,11 @@ import { isSyncedAutomatically } from '../mirror/mirror-fill.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { AnnotationNotes } from '../notes/annotation-notes.ts'
-import { NOTES } from '../notes/note-kinds.ts'
-import { noteOf, QueueNotes } from '../notes/queue-notes.ts'
-import { returnsNote } from '../notes/return-notes.ts'
+import { QueueNotes } from '../notes/queue-notes.ts'
 import type { TtlEras } from '../notes/ttl-eras.ts'
-import { Admission, type AdmissionDependencies, type Admitted, type Demand, type NotAdmitted } from './admission.ts'
+import { Admission, type AdmissionDependencies, type Admitted, type NotAdmitted } from './admission.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
-import { hasLedSince, Inheritance } from './inheritance.ts'
+import { hasLedSince, Inheritance, notePriority } from './inheritance.ts'
 import { MessageMover } from './message-mover.ts'
 import { MessagePeek } from './message-peek.ts'
 import { type HostDependencies, MachineHost } from './pump/machine-host.ts'
@@ -187,9 +184,6 @@ export class LocalQueue implements QueueOperations {
   get ttlEras(): TtlEras {
     return this.#inheritance.eras
   }
-  get blockedDeadLetterCount(): number {
-    return this.pump.blockedDeadLetterCount
-  }
 
   /** The metadata of the queue changed. */
   update(record: QueueRecord): void {
@@ -243,15 +237,6 @@ export class LocalQueue implements QueueOperations {
     this.close('leaderDown', true)
   }
 
-  /** Finds or adds a producer. The mirrors learn of a new one before its first message. */
-  admitProducer(node: NodeId, incarnation: number): Producer {
-    const known = this.producers.find(node, incarnation)
-    if (known !== undefined) return known
-    const producer = this.producers.admit(node, incarnation)
-    this.mirrors?.noted(noteOf(producer))
-    return producer
-  }
-
   /** Whether the message is ready or unacknowledged. */
   holds(index: LogIndex): boolean {
     return this.machine.stored.has(index)
@@ -259,23 +244,8 @@ export class LocalQueue implements QueueOperations {
 
   /** Hot. Whether the queue accepts the message. Called before anything is written. */
   admit(message: MessageRef, isConfirmed: boolean): AdmittedMessage | NotAdmitted {
-    if (message.priority > NORMAL_PRIORITY_MAX) this.notePriorities()
+    notePriority(this, message.priority)
     return this.admission.ask(message, isConfirmed && this.mirrors?.awaitsFormerLeader !== true)
-  }
-
-  /** See `Admission.guard`. */
-  guardAdmission(guard: (message: MessageRef) => boolean): void {
-    this.admission.guard = guard
-  }
-
-  /** As `admit`, for all messages of a commit. */
-  admitAll(demand: Demand): ReturnType<Admission['askAll']> {
-    return this.admission.askAll(demand, this.mirrors?.awaitsFormerLeader !== true)
-  }
-
-  /** Whether a commit can acknowledge or reject the message: nothing else has removed it, or is about to. */
-  isRemovable(index: LogIndex): boolean {
-    return this.holds(index) && !this.machine.endings.table.has(index)
   }
 
   note(key: string, text: string, index?: LogIndex): void {
@@ -335,8 +305,8 @@ export class LocalQueue implements QueueOperations {
     })
   }
 
-  takeBack(indexes: Float64Array): void {
-    this.consumerRegistry.takeBack(indexes)
+  takeBack(indexes: Float64Array, outcome?: MachineOutcome): void {
+    this.consumerRegistry.takeBack(indexes, outcome)
   }
 
   isSameAs(other: QueueOperations): boolean {
@@ -355,7 +325,7 @@ export class LocalQueue implements QueueOperations {
   delete(options: DeleteOptions, done: (result: Result<number, QueueError>) => void): void {
     this.pump.afterDeliveries(() => {
       const { readyCount, delayed, consumerCount } = this.machine
-      const waiting = readyCount + delayed.size + this.blockedDeadLetterCount
+      const waiting = readyCount + delayed.size + this.pump.blockedDeadLetterCount
       const obstacle = this.#closedWith ?? obstacleTo(options, waiting, consumerCount)
       const cause = options.ifUnused || options.ifEmpty ? 'unused' : 'wanted'
       if (obstacle !== undefined) done(fail(obstacle))
@@ -373,11 +343,6 @@ export class LocalQueue implements QueueOperations {
     if (this.#deletion.delays(() => this.declared(done), done)) return
     this.#dependencies.renew(this.#record)
     this.statistics(done)
-  }
-
-  /** Starts the `x-expires` period again. */
-  renewLease(): void {
-    this.#dependencies.renew(this.#record)
   }
 
   /** The queue has been unused for its `x-expires` period. It is deleted once it has no pending dead letters. */
@@ -435,24 +400,10 @@ export class LocalQueue implements QueueOperations {
     this.#mover?.close()
   }
 
-  /** The previous leader may have delivered the message that is enqueued next. */
-  markNextRedelivered(): void {
-    const index = this.machine.nextIndex
-    this.machine.returns.recall(index, 0)
-    this.note(returnsNote(index), '0')
-  }
-
   /** Acknowledges a message, whether it is ready or a consumer holds it. */
   remove(index: LogIndex): void {
     this.machine.pull(index)
     this.settle(index, 'ack')
-  }
-
-  /** Drops a message whose content cannot be read. Returns false while a client holds it. */
-  lose(index: LogIndex): boolean {
-    if (this.#host.end !== undefined || !this.machine.lose(index)) return false
-    this.pump.mark()
-    return true
   }
 
   /** Makes all messages ready that wait for a retry, and returns their number. */
@@ -474,13 +425,6 @@ export class LocalQueue implements QueueOperations {
   get mover(): MessageMover {
     this.#mover ??= new MessageMover(this, this.#dependencies.publishing)
     return this.#mover
-  }
-
-  /** Must precede a high-priority message, or the next leader of a quorum queue ignores its priority. */
-  notePriorities(): void {
-    const isNews =
-      QUEUE_TYPES[this.#record.settings.type].hasBuiltInPriorities && this.notes.get(NOTES.priorities) === undefined
-    if (isNews) this.note(NOTES.priorities, '1')
   }
 
   /** An index is never reused, because its high part is the epoch in which it was assigned. */

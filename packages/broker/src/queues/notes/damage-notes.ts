@@ -21,7 +21,7 @@ export function lostNote({ first, ...facts }: LostMessages): readonly [key: stri
 }
 
 /** The queue's lost messages, in index order. */
-export function lostMessages(notes: QueueNotes): readonly LostMessages[] {
+export function lostMessages(notes: Pick<QueueNotes, 'startingWith'>): readonly LostMessages[] {
   const lost = notes.startingWith(NOTES.damaged).map(([key, text]) => {
     const first = Number(key.slice(NOTES.damaged.length)) as LogIndex
     return { first, ...(JSON.parse(text) as Omit<LostMessages, 'first'>) } // Written by `lostNote`.
@@ -30,7 +30,7 @@ export function lostMessages(notes: QueueNotes): readonly LostMessages[] {
 }
 
 /** Deletes the notes, on the mirrors too, and returns the number of messages that they recorded. */
-export function forgetLost(queue: { readonly notes: QueueNotes; note(key: string, text: string): void }): number {
+export function forgetLost(queue: { readonly notes: Pick<QueueNotes, 'startingWith'>; note(key: string, text: string): void }): number {
   const lost = lostMessages(queue.notes)
   for (const each of lost) queue.note(lostNote(each)[0], '')
   return lost.reduce((sum, { count }) => sum + count, 0)

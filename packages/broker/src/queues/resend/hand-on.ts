@@ -20,6 +20,7 @@ import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { RepeatedPublish } from '../../confirm-parts.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
+import { remembersIds } from '../local/views/cluster-views.ts'
 import { unsafelyCommitted } from '../notes/commit-notes.ts'
 import { unsafelyRestored } from '../notes/restore-notes.ts'
 import { PeerServer } from '../peers/server/peer-server.ts'
@@ -79,7 +80,7 @@ export function handOn(
     })
   })
   // The remaining messages have been consumed. But the next leader may not know their deduplication ids.
-  const isSafe = queue.admission.idCount === 0
+  const isSafe = !remembersIds(queue)
   for (const { tracker, seqNo } of waiting.values()) {
     if (isSafe) tracker.partDone(seqNo)
     else tracker.partFailed(seqNo)

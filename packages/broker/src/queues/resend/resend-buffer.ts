@@ -28,6 +28,7 @@ import { MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate } from '../../flow-gate.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
+import { admitProducer } from '../local/views/cluster-views.ts'
 import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { ProducerIntake } from '../peers/server/producer-intake.ts'
@@ -281,7 +282,7 @@ export class ResendBuffer {
   #intakeOf(queue: LocalQueue): ProducerIntake {
     const { nodeId, incarnation, publisher } = this.#resendBuffers
     const answer = (sequence: number, isFailed: boolean): void => this.#settle(sequence, sequence + 1, isFailed)
-    const producer = queue.admitProducer(nodeId, incarnation)
+    const producer = admitProducer(queue, nodeId, incarnation)
     return new ProducerIntake({ queue, producer, publisher, answer })
   }
 

@@ -5,6 +5,7 @@ import { type DeadEnding, MESSAGE_REDELIVERED } from '@warren/queue'
 import type { ScopedId } from '../../deduplication/deduplication.ts'
 import type { RememberedId } from '../../deduplication/remembered-ids.ts'
 import { returnsNote, returnsText } from '../../notes/return-notes.ts'
+import { markNextRedelivered, notePriority } from '../inheritance.ts'
 import type { AdmittedMessage, LocalQueue } from '../local-queue.ts'
 import type { DeliveryHold } from '../pump/delivery-notes.ts'
 import type { NotingQueue } from './noting-queue.ts'
@@ -60,8 +61,7 @@ interface MessageHistory {
 
 /** Writes the entries of a backup to a queue. */
 export class RestoreSink {
-  readonly queue: NotingQueue &
-    Pick<LocalQueue, 'nextIndex' | 'storedBytes' | 'renewLease' | 'notePriorities' | 'annotate' | 'markNextRedelivered'>
+  readonly queue: NotingQueue & Pick<LocalQueue, 'nextIndex' | 'storedBytes' | 'annotate'>
   readonly #local: LocalQueue
   readonly #clock: Clock
 
@@ -74,6 +74,11 @@ export class RestoreSink {
   /** All messages, including pending dead letters. */
   get messageCount(): number {
     return liveCountOf(this.#local) + this.#local.machine.endings.table.size
+  }
+
+  /** Starts the `x-expires` period again. */
+  renewLease(): void {
+    this.#local.consumerRegistry.renewLease()
   }
 
   withholdBatch(): DeliveryHold {
@@ -89,7 +94,9 @@ export class RestoreSink {
   }
 
   /** For `QueueDirectory.enqueueRestored`. */
-  admit(): AdmittedMessage {
+  admit(priority: number, isRedelivered: boolean): AdmittedMessage {
+    notePriority(this.#local, priority)
+    if (isRedelivered) markNextRedelivered(this.#local)
     return this.#local.admission.waive()
   }
 

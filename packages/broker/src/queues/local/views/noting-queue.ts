@@ -1,5 +1,6 @@
 /** The parts of a `LocalQueue` that MQTT and transactional exchanges use. */
 
+import type { MessageRef } from '@warren/kernel'
 import type { Note } from '../../notes/note-kinds.ts'
 import type { QueueNotes } from '../../notes/queue-notes.ts'
 import type { LocalQueue } from '../local-queue.ts'
@@ -11,6 +12,14 @@ export interface NotingQueue extends Pick<LocalQueue, 'uid' | 'record' | 'isClos
 
 /** The queue of a vhost's retained MQTT messages. */
 export type RetainedQueue = NotingQueue & Pick<LocalQueue, 'lastIndex' | 'readyCount' | 'peek'>
+
+/** See `Admission.guard`. */
+export function guardAdmission(queue: LocalQueue, guard: (message: MessageRef) => boolean): void {
+  queue.admission.guard = guard
+}
+
+/** The queue of an MQTT client's QoS 0 subscriptions, which is not in the metadata. */
+export type UnlistedQueue = Pick<LocalQueue, 'uid' | 'record' | 'isClosed' | 'consume'>
 
 /** The queue of a transactional exchange. */
 export type TransactionQueue = NotingQueue & Pick<LocalQueue, 'epoch' | 'closedWith' | 'peek' | 'positionOf'>

@@ -34,6 +34,7 @@ import type { CancelReason, Claim, GotMessage, QueueError } from '../../../queue
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
 import { AdmittedTargets, type LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
+import { addPeerConsumer } from '../../local/views/cluster-views.ts'
 import { writeCancelled, writeSettled } from '../../wire/outgoing-settles.ts'
 import {
   DELETE_IF_EMPTY,
@@ -340,8 +341,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       mark: this.#mark,
       onCancelled: (gone, reason) => this.#consumerCancelled(gone, reason),
     })
-    // Even no_ack deliveries stay unacknowledged until the peer's client has them: see remote-consumer.ts.
-    const added = queue.consumerRegistry.add({ ...record, sink: consumer }, false)
+    const added = addPeerConsumer(queue, { ...record, sink: consumer })
     if (!added.ok) {
       this.#answers.status(id, added.error)
       return

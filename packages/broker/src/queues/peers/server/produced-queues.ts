@@ -12,6 +12,7 @@ import { MessageRef, type NodeId, type QueueUid } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
+import { admitProducer } from '../../local/views/cluster-views.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
 import { PRODUCE_HAD, PRODUCE_HEADER_BYTES, PRODUCE_ORIGIN_BYTES, writeProduced } from '../../wire/resend-codec.ts'
 import { ProducerIntake } from './producer-intake.ts'
@@ -118,7 +119,7 @@ export class ProducedQueues {
       else answers.done.add(sequence)
       this.#list(answers)
     }
-    const producer = queue.admitProducer(lane.peer, incarnation)
+    const producer = admitProducer(queue, lane.peer, incarnation)
     const intake = new ProducerIntake({ queue, producer, publisher, answer })
     const produced = { intake, epoch: queue.epoch, incarnation }
     this.#queues.set(queue.uid, produced)

@@ -79,7 +79,7 @@ export function takeSettles(
       taken += 1
     }
   }
-  if (returned !== undefined) unacked.queue.consumerRegistry.takeBack(returned.subarray(0, taken), outcome)
+  if (returned !== undefined) unacked.queue.takeBack(returned.subarray(0, taken), outcome)
   credit(creditedId, taken - credited)
 }
 
