@@ -47,14 +47,13 @@ export class Turn {
   readonly #later = new Map<TurnMember, boolean>()
   #logLater: 'no' | 'young' | 'old' = 'no'
   #isDeferredScheduled = false
-  #isRequested = false
+  /** `hurried`: a run is scheduled, and `hurry` has run since the last scheduled one. */
+  #request: 'none' | 'scheduled' | 'hurried' = 'none'
   #isRunning = false
   #averageBytes = 0
   /** The inputs since the last scheduled run, and their moving average. */
   #inputs = 0
   #averageInputs = 0
-  /** Whether `hurry` has run since the last scheduled run. */
-  #hasHurried = false
   #round = 0
 
   constructor(timers: Timers) {
@@ -118,11 +117,10 @@ export class Turn {
   /** Schedules `run`. Marking does this too, so few callers need it. */
   request(): void {
     // During a run, work marked for a later phase is done in that run, and `run` schedules another for the remainder.
-    if (this.#isRequested || this.#isRunning) return
-    this.#isRequested = true
+    if (this.#request !== 'none' || this.#isRunning) return
+    this.#request = 'scheduled'
     this.#timers.soon(() => {
-      this.#isRequested = false
-      this.#hasHurried = false
+      this.#request = 'none'
       this.#averageInputs += (this.#inputs - this.#averageInputs) / 8
       this.#inputs = 0
       this.run()
@@ -135,16 +133,16 @@ export class Turn {
    */
   handled(bytes: number): void {
     this.#round += 1
-    if (this.#isRequested) this.#inputs += 1
+    if (this.#request !== 'none') this.#inputs += 1
     this.#averageBytes += (bytes - this.#averageBytes) / 8
     this.hurry()
   }
 
   /** At low load, does the marked work now, because a client waits for it. */
   hurry(): void {
-    if (!this.#isRequested || this.#hasHurried) return
+    if (this.#request !== 'scheduled') return
     if (this.#averageBytes > CALM_BYTES || this.#averageInputs > CALM_INPUTS) return
-    this.#hasHurried = true
+    this.#request = 'hurried'
     this.run()
   }
 

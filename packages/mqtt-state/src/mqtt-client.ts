@@ -66,7 +66,6 @@ export class MqttClient implements MqttSession, ClientContext {
   readonly sessionQueueType: MqttOptions['sessionQueueType']
   readonly defersQueue: boolean
   expirySeconds: number
-  isOpen = true
   /** False if the user may not declare the session's queue. The client can then publish, but has no stored session. */
   mayStoreSession = true
   lacksQueue = false
@@ -84,7 +83,8 @@ export class MqttClient implements MqttSession, ClientContext {
   #source: QueueSource | undefined = undefined
   #importedSource: QueueSource | undefined = undefined
   #will: Will | undefined = undefined
-  #isTakenOver = false
+  /** `takenOver`: closed because another connection has the client id. */
+  #state: 'open' | 'closed' | 'takenOver' = 'open'
   /** The callers that wait for the end of `close`. Undefined before it begins, and `closed` afterwards. */
   #closing: (() => void)[] | 'closed' | undefined = undefined
 
@@ -128,6 +128,10 @@ export class MqttClient implements MqttSession, ClientContext {
 
   get unacknowledgedCount(): number {
     return this.#outbound?.flights.count ?? 0
+  }
+
+  get isOpen(): boolean {
+    return this.#state === 'open'
   }
 
   /** From CONNACK until the connection ends. */
@@ -235,8 +239,7 @@ export class MqttClient implements MqttSession, ClientContext {
   /** The protocol learns of it later, because a queue may be in the middle of a delivery. */
   end(reason: MqttEnd): void {
     if (!this.isOpen) return
-    this.isOpen = false
-    this.#isTakenOver = reason.kind === 'takenOver'
+    this.#state = reason.kind === 'takenOver' ? 'takenOver' : 'closed'
     this.broker.timers.soon(() => {
       this.sink.ended(reason)
       this.close(true)
@@ -257,7 +260,7 @@ export class MqttClient implements MqttSession, ClientContext {
     const waiting: (() => void)[] = []
     const isChanged = expirySeconds !== this.expirySeconds
     this.#closing = waiting
-    this.isOpen = false
+    if (this.isOpen) this.#state = 'closed'
     this.expirySeconds = expirySeconds
     const steps: ((done: () => void) => void)[] = [
       (done) => {
@@ -408,6 +411,6 @@ export class MqttClient implements MqttSession, ClientContext {
     const queue = this.#queue && metadata.metadata.queueByUid(this.#queue.uid)
     const changes = queue !== undefined && isChanged ? [changeExpiry(queue, this.expirySeconds) ?? []].flat() : []
     const commands = queue !== undefined && this.expirySeconds === 0 ? sessionQueues(this).map(deletionOf) : changes
-    whenAll(this.#isTakenOver ? [] : commands, (command, ended) => metadata.propose(command, ended), done)
+    whenAll(this.#state === 'takenOver' ? [] : commands, (command, ended) => metadata.propose(command, ended), done)
   }
 }

@@ -131,8 +131,7 @@ export class Amqp10Connection {
   #nextDeliveryId = 0
   #attached = 0
   #failure: Error | undefined
-  #isOpen = false
-  #isClosing = false
+  #state: 'opening' | 'open' | 'closing' = 'opening'
   #isPaused = false
   #heartbeat: Timer | undefined
   #silentMs = 0
@@ -221,7 +220,7 @@ export class Amqp10Connection {
     if (intervals.length > 0) this.#beat(Math.max(HEARTBEAT_MS_MIN, Math.min(...intervals, CALL_MS) / 2), idleMs)
     this.#frames.performative(0, Code.begin, [undefined, uint(0), uint(WINDOW), uint(WINDOW)])
     await this.#response(Code.begin)
-    this.#isOpen = true
+    if (this.#state === 'opening') this.#state = 'open'
   }
 
   /** Sets the receiver of events. If the connection has already failed, `lost` is called at once. */
@@ -344,11 +343,12 @@ export class Amqp10Connection {
 
   /** Closes gracefully: written frames still arrive if the broker responds within a few seconds. Idempotent. */
   close(): void {
-    if (this.#isClosing) return
-    this.#isClosing = true
+    const before = this.#state
+    if (before === 'closing') return
+    this.#state = 'closing'
     this.#owner = undefined
     const end = (): void => this.#fail(new ConnectionLost('connection closed'))
-    if (!this.#isOpen) {
+    if (before === 'opening') {
       end()
       return
     }
@@ -460,7 +460,7 @@ export class Amqp10Connection {
       if (link?.state !== 'detaching') throw new Ended('link', fields.value(2))
       link.state = 'detached'
       this.#links.delete(link.handle)
-    } else if ((code === Code.end || code === Code.close) && !this.#isClosing) {
+    } else if ((code === Code.end || code === Code.close) && this.#state !== 'closing') {
       throw new Ended(code === Code.end ? 'session' : 'connection', fields.value(0))
     } else if ((code >= Code.open && code <= Code.close) || code === Code.saslMechanisms || code === Code.saslOutcome) {
       this.#received.set(code, fields)
@@ -512,7 +512,7 @@ export class Amqp10Connection {
 
   #fail(error: Error): void {
     if (this.#failure !== undefined) return
-    if (error instanceof Ended && !this.#isClosing) {
+    if (error instanceof Ended && this.#state !== 'closing') {
       this.#frames.performative(0, Code.close, [])
       this.flush()
     }

@@ -95,9 +95,8 @@ export class ClientConnection {
   #owner: ConnectionOwner | undefined
   #out = new ByteWriter(WRITER_BYTES)
   #failure: Error | undefined
-  #isOpen = false
+  #state: 'opening' | 'open' | 'closing' = 'opening'
   #isAskingOpen = false
-  #isClosing = false
   #isPaused = false
   #heartbeat: Timer | undefined
   #hasSent = false
@@ -185,7 +184,7 @@ export class ClientConnection {
     await this.call({ kind: 'connection.open', virtualHost: vhost }, 'connection.open-ok', 0)
     if (heartbeat > 0) this.#beat((heartbeat * 1000) / 2)
     await this.call({ kind: 'channel.open' }, 'channel.open-ok')
-    this.#isOpen = true
+    if (this.#state === 'opening') this.#state = 'open'
   }
 
   /** Sets the receiver of events. If the connection has already failed, `lost` is called at once. */
@@ -229,11 +228,12 @@ export class ClientConnection {
 
   /** Closes gracefully: written frames still arrive if the broker responds within a few seconds. Idempotent. */
   close(): void {
-    if (this.#isClosing) return
-    this.#isClosing = true
+    const before = this.#state
+    if (before === 'closing') return
+    this.#state = 'closing'
     this.#owner = undefined
     this.#reader.owner = undefined
-    if (!this.#isOpen) {
+    if (before === 'opening') {
       this.#fail(new ConnectionLost('connection attempt cancelled'))
       return
     }

@@ -88,12 +88,11 @@ export class RaftLog {
   /** Whether the next write replaces the file. A snapshot from the leader requires it. */
   #rewrites: 'no' | 'ifThereIsRoom' | 'always' = 'no'
   #isDiskFull = false
-  /** Whether a write waits for space. */
-  #isBlocked = false
   /** The state of the retry that restores the reserve after the disk was full. */
   #spaceCheck: 'none' | 'later' | 'due' = 'none'
   #waiting: DiskDone[] = []
-  #isBusy = false
+  /** `blocked`: the write in progress has had to wait for space. */
+  #writeState: 'none' | 'running' | 'blocked' = 'none'
   #isClosing = false
   #failure: Error | undefined = undefined
   #idleWaiters: (() => void)[] = []
@@ -160,7 +159,7 @@ export class RaftLog {
 
   /** Whether the disk is full and the spare space is used up (RAFTLOG-5). */
   get isReserveInUse(): boolean {
-    return this.#isBlocked || (this.#isDiskFull && this.#end + this.#reserveBytes > this.#fileBytes)
+    return this.#writeState === 'blocked' || (this.#isDiskFull && this.#end + this.#reserveBytes > this.#fileBytes)
   }
 
   /** Calls `done` asynchronously once all parts are durable. Calls may overlap. */
@@ -184,7 +183,7 @@ export class RaftLog {
   async close(): Promise<void> {
     this.#isClosing = true
     this.#start()
-    while (this.#isBusy) await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
+    while (this.#writeState !== 'none') await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
     await this.#file.close()
   }
 
@@ -214,10 +213,10 @@ export class RaftLog {
   }
 
   #start(): void {
-    if (this.#isBusy || this.#failure !== undefined) return
+    if (this.#writeState !== 'none' || this.#failure !== undefined) return
     // A hard state that no caller waits for is written with the next block, or at close.
     if (this.#waiting.length === 0 && !(this.#isClosing && this.#hasNewHardState) && this.#spaceCheck !== 'due') return
-    this.#isBusy = true
+    this.#writeState = 'running'
     const waiting = this.#waiting
     this.#waiting = []
     const write = this.#rewrites === 'no' ? this.#append() : this.#rewrite()
@@ -290,7 +289,7 @@ export class RaftLog {
 
   /** Rejects instead of waiting once the log is closing. */
   #waitForSpace(missing: DiskFullError): Promise<void> {
-    this.#isBlocked = true
+    this.#writeState = 'blocked'
     return this.#isClosing ? Promise.reject(missing) : this.#disk.waitForSpace(missing)
   }
 
@@ -339,15 +338,14 @@ export class RaftLog {
   }
 
   #completed(waiting: readonly DiskDone[]): void {
-    this.#isBlocked = false
-    this.#isBusy = false
+    this.#writeState = 'none'
     this.#start()
-    if (!this.#isBusy) this.#wakeIdle()
+    if (this.#writeState === 'none') this.#wakeIdle()
     for (const done of waiting) done(undefined)
   }
 
   #failed(waiting: readonly DiskDone[], error: Error): void {
-    this.#isBusy = false
+    this.#writeState = 'none'
     this.#failure = error
     const all = [...waiting, ...this.#waiting]
     this.#waiting = []

@@ -116,8 +116,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #vhost = ''
   #declaredBy: string | undefined = undefined
   #isBelowMinimum = false
-  #isLimited = false
-  #deadLettersRefused = false
+  /** The answer to a message that does not fit. A queue that drops its head takes it. */
+  #whenFull: 'taken' | 'refused' | 'refusedAndDeadLettered' = 'taken'
   /** The messages of prepared commits, which count against the length limits before they are written. */
   #reservedCount = 0
   #reservedBytes = 0
@@ -188,10 +188,10 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     this.#vhost = vhost
     this.#declaredBy = declaredBy
     this.#isBelowMinimum = isBelowMinimum(record)
-    this.#isLimited = settings.overflow !== 'drop-head'
     if (this.#deduplicates && settings.deduplication === undefined) this.#deduplication?.prune()
     this.#deduplicates = settings.deduplication !== undefined
-    this.#deadLettersRefused = settings.overflow === 'reject-publish-dlx' && settings.deadLetterExchange !== undefined
+    const deadLetters = settings.overflow === 'reject-publish-dlx' && settings.deadLetterExchange !== undefined
+    this.#whenFull = settings.overflow === 'drop-head' ? 'taken' : deadLetters ? 'refusedAndDeadLettered' : 'refused'
   }
 
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
@@ -318,11 +318,11 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #checkLengths(bodyBytes: number, count = 1, isCommitted = false): Admittance {
     if (this.#isAdmitted) return 'taken'
     if (this.#lengthLimits.isOn && !this.#lengthLimits.takes(this.#vhost, this.#declaredBy, bodyBytes)) return 'refused'
-    if (!this.#isLimited || !this.#isFullFor(bodyBytes, count)) return 'taken'
+    if (this.#whenFull === 'taken' || !this.#isFullFor(bodyBytes, count)) return 'taken'
     this.#queue.deliverNow()
     if (!this.#isFullFor(bodyBytes, count)) return 'taken'
     if (isCommitted && this.#fitsBehindWithheld(bodyBytes)) return 'taken'
-    return this.#deadLettersRefused ? 'refusedAndDeadLettered' : 'refused'
+    return this.#whenFull
   }
 
   /** Committed messages that consumers have credit for only wait to be safe, so they count as delivered, at the mean size. */

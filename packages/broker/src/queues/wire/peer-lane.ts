@@ -79,8 +79,8 @@ export class PeerLane {
   readonly #log: Log
   readonly #listener: PeerLaneListener
   #hasWarned = false
-  #isUp = false
-  #isOpen = false
+  /** `greeting`: the transport is up, and the two ends have yet to agree on a session. */
+  #state: 'down' | 'greeting' | 'open' = 'down'
   #session = 0
   #peerSession = 0
   #isCongested = false
@@ -110,7 +110,7 @@ export class PeerLane {
   }
 
   get isOpen(): boolean {
-    return this.#isOpen
+    return this.#state === 'open'
   }
   get isCongested(): boolean {
     return this.#isCongested
@@ -124,21 +124,20 @@ export class PeerLane {
   }
 
   up(): void {
-    if (this.#isUp) this.down()
-    this.#isUp = true
+    if (this.#state !== 'down') this.down()
+    this.#state = 'greeting'
     this.#renew()
     this.#greet()
   }
 
   down(): void {
-    this.#isUp = false
     this.#peerSession = 0
-    this.#close()
+    this.#close('down')
   }
 
   /** Notifies the peer that this end closes although the process keeps running, for example after `stop_app`. */
   leave(): void {
-    if (this.#isUp) {
+    if (this.#state !== 'down') {
       this.writer.setSessions(0, this.#peerSession)
       this.#greet()
     }
@@ -159,7 +158,7 @@ export class PeerLane {
 
   /** Handles a received batch. Its bytes are read only during this call. */
   batch(batch: Buffer): void {
-    if (!this.#isUp) return
+    if (this.#state === 'down') return
     if (batch.length < BATCH_HEADER_BYTES || batch[0] !== PEER_PROTOCOL_VERSION) {
       if (!this.#hasWarned)
         this.#log.error('peer uses an unknown queue protocol version: ignoring its traffic', {
@@ -173,7 +172,7 @@ export class PeerLane {
     const to = readU32(batch, 5)
     if (from !== this.#peerSession) this.#meet(from)
     if (from === 0 || to !== this.#session) return
-    if (!this.#isOpen) {
+    if (!this.isOpen) {
       if (!this.#isOfOurHistory(batch)) return
       this.#open()
     }
@@ -198,7 +197,7 @@ export class PeerLane {
 
   /** Ends the session and starts another. Records in transit are lost, and both ends know that. */
   reset(reason: string): void {
-    if (!this.#isUp) return
+    if (this.#state === 'down') return
     this.#log.warn('peer session reset: records in transit are lost', { peer: this.peer, reason })
     this.#close()
     this.#renew()
@@ -230,11 +229,11 @@ export class PeerLane {
   }
 
   #open(): void {
-    this.#isOpen = true
+    this.#state = 'open'
     this.#listener.opened()
   }
 
-  #close(): void {
+  #close(next: 'down' | 'greeting' = 'greeting'): void {
     this.#waiting = []
     this.#waitingBytes = 0
     this.#isCongested = false
@@ -242,14 +241,15 @@ export class PeerLane {
     this.#parked = []
     this.#parkedBytes = 0
     this.#stopParkTimer()
-    if (!this.#isOpen) return
-    this.#isOpen = false
+    const before = this.#state
+    if (before !== 'down') this.#state = next
+    if (before !== 'open') return
     this.writer.setSessions(this.#session, this.#peerSession)
     this.#listener.closed()
   }
 
   #emit(batch: Buffer): void {
-    if (!this.#isUp) return
+    if (this.#state === 'down') return
     if (this.#isCongested) {
       this.#waiting.push(batch)
       this.#waitingBytes += batch.length
@@ -259,7 +259,7 @@ export class PeerLane {
   }
 
   #defer(record: DeferredRecord): void {
-    if (!this.#isUp) return
+    if (this.#state === 'down') return
     this.#waiting.push(record)
     this.#waitingBytes += record.bytesLeft()
     if (!this.#isCongested) this.#sendWaiting()
@@ -299,7 +299,7 @@ export class PeerLane {
         return
       }
       const isTaken = this.#take(buffer[at] as number, buffer, body, bodyEnd) // at < end.
-      if (this.#session !== session || !this.#isOpen) return
+      if (this.#session !== session || !this.isOpen) return
       if (!isTaken) {
         this.#park(buffer, at, end)
         return

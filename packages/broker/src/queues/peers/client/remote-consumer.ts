@@ -102,9 +102,8 @@ export class RemoteConsumer implements ConsumerHandle {
   #stashHead = 0
   #takenMessages = 0
   #takenBytes = 0
-  /** A cancel is in transit. Deliveries that the leader sent before receiving it are still accepted. */
-  #isLeaving = false
-  #isGone = false
+  /** `leaving`: a cancel is in transit. Deliveries that the leader sent before receiving it are still accepted. */
+  #state: 'active' | 'leaving' | 'gone' = 'active'
   #isPaused = false
   /** The most unsettled messages that the leader may have sent to this consumer. */
   #messagesMax: number
@@ -155,7 +154,7 @@ export class RemoteConsumer implements ConsumerHandle {
       else this.deliver(index, isRedelivered, copy, 0, copy.length, true, ttlLeftMs, failures)
       return
     }
-    if (this.#isGone) {
+    if (this.#state === 'gone') {
       this.#client.settle(this.settles, index, 'return')
       return
     }
@@ -164,7 +163,7 @@ export class RemoteConsumer implements ConsumerHandle {
     if (replicas.fetchIfPagedOut(this.settles.uid, index, this.#arrived)) {
       const expiresAtMs = this.#expiry(ttlLeftMs)
       this.#stash.push({ index, redelivered: isRedelivered, failures, content: bytes, expiresAtMs })
-      if (this.#isLeaving) this.leave() // As in `deliver`.
+      if (this.#state !== 'active') this.leave() // As in `deliver`.
       return
     }
     const located = replicas.locate(this.settles.uid, index)
@@ -186,7 +185,7 @@ export class RemoteConsumer implements ConsumerHandle {
     ttlLeftMs: number = NO_TTL,
     failures?: number,
   ): void {
-    if (this.#isGone) {
+    if (this.#state === 'gone') {
       this.#client.settle(this.settles, index, 'return')
       return
     }
@@ -194,7 +193,7 @@ export class RemoteConsumer implements ConsumerHandle {
       this.#hand(index, redelivered, source, start, end, ttlLeftMs, failures)
       return
     }
-    if (this.#isLeaving) {
+    if (this.#state !== 'active') {
       this.leave() // Later deliveries are returned too, or they would overtake this one.
       this.#client.settle(this.settles, index, 'return')
       return
@@ -225,13 +224,13 @@ export class RemoteConsumer implements ConsumerHandle {
 
   widen(prefetch: number): void {
     const messagesMax = prefetch === 0 ? UNLIMITED_MESSAGES : prefetch
-    if (this.#isGone || messagesMax <= this.#messagesMax) return
+    if (this.#state === 'gone' || messagesMax <= this.#messagesMax) return
     this.#client.sendCredit(this.id, messagesMax - this.#messagesMax, 0)
     this.#messagesMax = messagesMax
   }
 
   setCredit(credit: number): void {
-    if (this.#isGone) return
+    if (this.#state === 'gone') return
     const change = credit - this.#credit
     this.#credit = credit
     if (change > 0) this.#client.sendCredit(this.id, change, 0)
@@ -275,11 +274,11 @@ export class RemoteConsumer implements ConsumerHandle {
   }
 
   cancel(done: () => void, delaysHandOver = false): void {
-    if (this.#isGone) {
+    if (this.#state === 'gone') {
       done()
       return
     }
-    this.#isLeaving = true
+    this.#state = 'leaving'
     if (this.#stash.length > 0) this.leave()
     const cancelled = (): void => {
       this.leave()
@@ -294,7 +293,7 @@ export class RemoteConsumer implements ConsumerHandle {
 
   /** Stops all deliveries to the sink. Stashed messages and later deliveries return to the leader. */
   leave(): void {
-    this.#isGone = true
+    this.#state = 'gone'
     const left = this.#stash.slice(this.#stashHead)
     this.#stash = []
     this.#stashHead = 0
@@ -315,9 +314,10 @@ export class RemoteConsumer implements ConsumerHandle {
 
   /** The queue or its leader is gone. A consumer that was not accepted yet is refused instead of cancelled. */
   ended(reason: CancelReason): void {
-    if (this.#isGone) return
+    const before = this.#state
+    if (before === 'gone') return
     this.leave()
-    if (this.#isLeaving) return
+    if (before === 'leaving') return
     if (this.#done === undefined) this.#sink.cancelled(reason)
     else this.answered(fail({ kind: reason === 'leaderDown' ? 'leaderDown' : 'notFound' }))
   }
