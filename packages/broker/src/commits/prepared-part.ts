@@ -9,7 +9,7 @@
 
 import { type LogIndex, MessageRef } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
-import type { Demand } from '../queues/local/admission.ts'
+import type { Demand, Reservation } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
 import { CommitView } from '../queues/local/views/commit-view.ts'
@@ -50,7 +50,7 @@ export class PreparedPart {
   /** Undefined once the part is applied or aborted. */
   #work: Work | undefined
   #locked: LogIndex[] = []
-  #isReserved = false
+  #reservation: Reservation | undefined = undefined
   readonly #holds: DeliveryHold[] = []
   /** Defined while the applied messages are not safe yet. */
   #waiting: ((isApplied: boolean) => void)[] | undefined = undefined
@@ -66,8 +66,7 @@ export class PreparedPart {
     directory.account.charge('transaction', work.heapBytes)
     this.#locked = removedBy(work.part).filter((index) => this.#view.isRemovable(index)) // PART-1
     for (const index of this.#locked) this.#view.lock(index)
-    this.#isReserved = true
-    this.#view.reserve(work.demand, 1)
+    this.#reservation = this.#view.reserve(work.demand)
     if (head.indexes !== undefined) this.#withhold(head.indexes)
   }
 
@@ -162,8 +161,8 @@ export class PreparedPart {
 
   #unlock(): void {
     for (const index of this.#locked.splice(0)) this.#view.unlock(index)
-    if (this.#isReserved && this.#work !== undefined) this.#view.reserve(this.#work.demand, -1)
-    this.#isReserved = false
+    this.#reservation?.release()
+    this.#reservation = undefined
   }
 
   #remove({ acks, discards }: Part): void {

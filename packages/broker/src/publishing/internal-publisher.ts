@@ -104,7 +104,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
   readonly #partCounts = new Map<QueueUid, number>()
   #freshUntilMs = Number.NEGATIVE_INFINITY
   /** Copies of the unroutable messages, until a barrier shows that the metadata is current. */
-  #unrouted: { readonly message: Message & OutgoingMessage; readonly content: Buffer }[] = []
+  #unrouted: { readonly message: Message & OutgoingMessage; readonly content: Buffer; release(): void }[] = []
 
   constructor(options: InternalPublisherOptions) {
     this.#options = options
@@ -226,15 +226,14 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
    * meanwhile share the barrier.
    */
   #retryAfterBarrier(message: Message & OutgoingMessage, content: Buffer): void {
-    this.#unrouted.push({ message, content })
-    this.#window.reserve(content.length, 1)
+    this.#unrouted.push({ message, content, release: this.#window.reserve(content.length) })
     if (this.#unrouted.length > 1) return
     this.#options.metadata.barrier((error) => {
       const unrouted = this.#unrouted
       this.#unrouted = []
       if (error === undefined) this.#freshUntilMs = this.#options.clock.nowMs() + FRESH_MS
-      for (const { message: again, content: savedContent } of unrouted) {
-        this.#window.reserve(savedContent.length, -1)
+      for (const { message: again, content: savedContent, release } of unrouted) {
+        release()
         if (error === undefined) this.publish(again, savedContent, 0, savedContent.length)
         else again.ended(false)
       }

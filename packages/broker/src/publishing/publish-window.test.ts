@@ -46,7 +46,7 @@ test('sent and reserved messages fill the window, and capacity is reported once'
   const { window, events, send } = open()
   send('a')
   send('b')
-  window.reserve(10, 1)
+  window.reserve(10)
   expect(window.hasCapacity()).toBe(false)
   window.partDone(1)
   window.partDone(2)

@@ -66,10 +66,14 @@ export class PublishWindow<Item> implements ConfirmParts, GateWaiter {
     gate.wait(this)
   }
 
-  /** Counts a message that cannot be sent yet, or with `sign` -1 no longer counts it. */
-  reserve(bytes: number, sign: 1 | -1): void {
-    this.#reserved += sign
-    this.#bytes += sign * bytes
+  /** Counts a message that cannot be sent yet, until the returned function is called. */
+  reserve(bytes: number): () => void {
+    this.#reserved += 1
+    this.#bytes += bytes
+    return () => {
+      this.#reserved -= 1
+      this.#bytes -= bytes
+    }
   }
 
   /** The sent items without an outcome, oldest first. */

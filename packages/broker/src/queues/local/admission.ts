@@ -58,6 +58,11 @@ export interface Demand {
   entries?: TransactionHeaders[]
 }
 
+/** The space that a prepared commit needs in a queue. Release it once. */
+export interface Reservation {
+  release(): void
+}
+
 /** Decides which publishes the queue of a transactional exchange accepts. */
 export interface TransactionJudge {
   /** `isAdmitted`: `acceptsAll` has accepted the message, so the limit of pending transactions does not apply. */
@@ -228,8 +233,13 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return count === 0 || this.#checkLengths(bodyBytes, count) === 'taken' ? 'taken' : 'refused'
   }
 
-  /** Reserves the space and the decisions of an admitted demand, or releases them with `sign` -1. */
-  reserve({ count, bodyBytes, entries = [] }: Demand, sign: 1 | -1): void {
+  /** Reserves the space and the decisions of an admitted demand. */
+  reserve(demand: Demand): Reservation {
+    this.#count(demand, 1)
+    return { release: () => this.#count(demand, -1) }
+  }
+
+  #count({ count, bodyBytes, entries = [] }: Demand, sign: 1 | -1): void {
     this.#reservedCount += sign * count
     this.#reservedBytes += sign * bodyBytes
     for (const { id, outcome } of entries) {
@@ -307,8 +317,9 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return admittance
   }
 
-  /** For `LocalPublisher`: see `Admitted.hasId`. */
-  noteId(): void {
+  /** Hot. `LocalPublisher` is about to write the admitted message, so its id is recorded. */
+  noteId({ hasId }: Admitted<Queue>): void {
+    if (!hasId) return
     this.#deduplication?.note()
     if (!this.isTransactional) return
     const { record, nextIndex } = this.#queue

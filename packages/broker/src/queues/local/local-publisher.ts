@@ -113,8 +113,9 @@ export class LocalPublisher {
     const { recordBytes, isPersistent: persistent, source, contentEnd } = message
     let durableCount = 0
     for (let i = 0; i < count; i += 1) {
-      const { queue, hasId } = admitted[i] as AdmittedMessage // i < count.
-      if (hasId) queue.admission.noteId() // DEDUP-1
+      const target = admitted[i] as AdmittedMessage // i < count.
+      const { queue } = target
+      queue.admission.noteId(target) // DEDUP-1
       if (persistent && queue.isDurable) durableCount += 1
     }
     const messageLog = this.#messageLog

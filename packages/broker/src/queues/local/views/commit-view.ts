@@ -1,7 +1,7 @@
 /** A `LocalQueue` as the commit of a client's transaction changes it. */
 
 import type { LogIndex } from '@warren/kernel'
-import { Admission, type Demand } from '../admission.ts'
+import { Admission, type Demand, type Reservation } from '../admission.ts'
 import { markNextRedelivered } from '../inheritance.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import type { DeliveryHold } from '../pump/delivery-notes.ts'
@@ -31,9 +31,9 @@ export class CommitView {
     return this.#queue.admission.askAll(demand, this.#queue.mirrors?.awaitsFormerLeader !== true)
   }
 
-  /** Reserves the space and the decisions of an admitted demand, or releases them with `sign` -1. */
-  reserve(demand: Demand, sign: 1 | -1): void {
-    this.#queue.admission.reserve(demand, sign)
+  /** Reserves the space and the decisions of an admitted demand. */
+  reserve(demand: Demand): Reservation {
+    return this.#queue.admission.reserve(demand)
   }
 
   /** Whether a commit can acknowledge or reject the message: nothing else has removed it, or is about to. */
