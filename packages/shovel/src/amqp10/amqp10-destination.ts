@@ -8,7 +8,8 @@ import { ByteWriter, FRAME_BYTES_DEFAULT, readU16, readU32 } from '@warren/codec
 import { errorMessage } from '@warren/kernel'
 import type { Destination } from '../carrying/ends.ts'
 import { OpenTags } from '../carrying/open-tags.ts'
-import type { Amqp10Connection, Link } from '../client/amqp10-connection.ts'
+import type { Amqp10Connection } from '../client/amqp10-connection.ts'
+import type { Link } from '../client/amqp10-session.ts'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 
 interface Amqp10DestinationOptions {
@@ -67,10 +68,10 @@ export class Amqp10Destination implements Destination {
     const connection = this.#connection
     if (this.#links.size === LINKS_MAX) {
       await connection.until(() => this.#open.size === 0)
-      await Promise.all(Array.from(this.#links.values(), (link) => connection.detach(link)))
+      await Promise.all(Array.from(this.#links.values(), (link) => connection.session.detach(link)))
       this.#links.clear()
     }
-    this.#links.set(address, await connection.attach({ isReceiver: false, address, isPatient }))
+    this.#links.set(address, await connection.session.attach({ isReceiver: false, address, isPatient }))
   }
 
   listen(owner: ConnectionOwner): void {
@@ -114,7 +115,7 @@ export class Amqp10Destination implements Destination {
       settled: (first, last, { outcome }) => {
         if (this.#isBasic) return
         // Delivery ids wrap, and those of unsettled deliveries lie just below the next one.
-        const next = connection.nextDeliveryId
+        const next = connection.session.nextDeliveryId
         const numberOf = (id: number): number => next - (((next % ID_RANGE) - id) >>> 0) + 1 + this.#basicCount
         const from = Math.max(this.#open.low + 1, numberOf(first))
         const to = numberOf(last)
@@ -160,7 +161,7 @@ export class Amqp10Destination implements Destination {
     } else {
       const link = this.#linkTo(buffer.toString('utf8', record + 6, start))
       if (link === undefined || this.#connection === undefined) return false
-      this.#rest = this.#connection.send(link, buffer, start, Math.max(start, this.#rest), end)
+      this.#rest = this.#connection.session.send(link, buffer, start, Math.max(start, this.#rest), end)
       if (this.#rest < end) return false
       this.#rest = -1
       this.#amqp10Count += 1

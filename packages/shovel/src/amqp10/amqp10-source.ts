@@ -2,7 +2,8 @@
 import { Code } from '@warren/amqp10'
 import type { Sections } from '@warren/amqp10-codec'
 import type { Source } from '../carrying/ends.ts'
-import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-connection.ts'
+import type { Amqp10Connection } from '../client/amqp10-connection.ts'
+import type { Link, LinkOptions } from '../client/amqp10-session.ts'
 import type { Consumers } from '../client/channel-calls.ts'
 import type { ConnectionOwner } from '../client/client-connection.ts'
 import { DeliveryReporter, UnsettledIds } from './deliveries.ts'
@@ -41,7 +42,7 @@ export class Amqp10Source implements Source, Consumers {
   }
 
   get heldBytes(): number {
-    return this.#connection.heldBytes
+    return this.#connection.session.heldBytes
   }
 
   listen(owner: ConnectionOwner): void {
@@ -67,7 +68,7 @@ export class Amqp10Source implements Source, Consumers {
   async consume(consumerTag: string, prefetch: number): Promise<void> {
     this.#consumerTag = consumerTag
     this.#prefetch = prefetch || CREDIT_MAX
-    this.#link ??= await this.#connection.attach(this.#options)
+    this.#link ??= await this.#connection.session.attach(this.#options)
     this.flush()
   }
 
@@ -76,10 +77,10 @@ export class Amqp10Source implements Source, Consumers {
     const link = this.#link
     if (link === undefined || consumerTag !== this.#consumerTag) return
     this.#prefetch = 0
-    if (link.credit > 0) this.#connection.grant(link, link.credit, true)
+    if (link.credit > 0) this.#connection.session.grant(link, link.credit, true)
     await this.#connection.until(() => link.credit === 0 && this.#unsettled.size === 0)
     this.#link = undefined
-    await this.#connection.detach(link)
+    await this.#connection.session.detach(link)
   }
 
   settle(tag: number, multiple: boolean, positive: boolean): void {
@@ -89,7 +90,7 @@ export class Amqp10Source implements Source, Consumers {
   flush(): void {
     const link = this.#link
     const credit = this.#prefetch - this.#unsettled.size
-    if (link !== undefined && credit > 2 * link.credit) this.#connection.grant(link, credit)
+    if (link !== undefined && credit > 2 * link.credit) this.#connection.session.grant(link, credit)
     this.#connection.flush()
     this.#connection.wake()
   }
@@ -102,6 +103,6 @@ export class Amqp10Source implements Source, Consumers {
     this.#connection.resume()
   }
 
-  readonly #accept = (first: number, last: number): void => this.#connection.settle(first, last, Code.accepted)
-  readonly #release = (first: number, last: number): void => this.#connection.settle(first, last, Code.released)
+  readonly #accept = (first: number, last: number): void => this.#connection.session.settle(first, last, Code.accepted)
+  readonly #release = (first: number, last: number): void => this.#connection.session.settle(first, last, Code.released)
 }

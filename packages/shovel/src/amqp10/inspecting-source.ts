@@ -28,7 +28,8 @@ import {
 } from '@warren/codec'
 import { errorMessage } from '@warren/kernel'
 import type { Source } from '../carrying/ends.ts'
-import type { Amqp10Connection, Link, LinkOptions } from '../client/amqp10-connection.ts'
+import type { Amqp10Connection } from '../client/amqp10-connection.ts'
+import type { Link, LinkOptions } from '../client/amqp10-session.ts'
 import { type Consumers, PASSIVE } from '../client/channel-calls.ts'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 import { DeliveryReporter, deliveryCountOf, mayBeRedelivered, UnsettledIds } from './deliveries.ts'
@@ -106,7 +107,7 @@ export class InspectingSource implements Source, Consumers {
   }
 
   get heldBytes(): number {
-    return this.#batchBytes + this.#options.rotation.heldBytes + this.#amqp10.heldBytes + this.#basic.heldBytes
+    return this.#batchBytes + this.#options.rotation.heldBytes + this.#amqp10.session.heldBytes + this.#basic.heldBytes
   }
 
   listen(owner: ConnectionOwner): void {
@@ -166,7 +167,7 @@ export class InspectingSource implements Source, Consumers {
     this.#prefetch = prefetch || Number.POSITIVE_INFINITY
     this.#amqp10.wake()
     if (this.#reading !== undefined) return
-    const link = await this.#amqp10.attach({ ...this.#options, isReceiver: true })
+    const link = await this.#amqp10.session.attach({ ...this.#options, isReceiver: true })
     this.#reading = this.#read(link).catch((error: unknown) => this.#owner?.lost(errorMessage(error)))
   }
 
@@ -181,7 +182,7 @@ export class InspectingSource implements Source, Consumers {
   settle(tag: number, multiple: boolean, positive: boolean): void {
     this.#unsettled.take(tag, multiple, (first, last) => {
       for (let id = first; id <= Math.min(last, -1); id += 1) this.#basic.settle(-id, false, positive)
-      if (last >= 0) this.#amqp10.settle(Math.max(0, first), last, positive ? Code.accepted : Code.modified)
+      if (last >= 0) this.#amqp10.session.settle(Math.max(0, first), last, positive ? Code.accepted : Code.modified)
     })
   }
 
@@ -215,11 +216,11 @@ export class InspectingSource implements Source, Consumers {
         continue
       }
       this.#step = 'first'
-      amqp10.grant(link, 1)
+      amqp10.session.grant(link, 1)
       await amqp10.until(() => link.credit === 0 || this.#prefetch === 0)
       this.#step = 'batch'
       const more = link.credit > 0 ? 1 : (this.#isRotating() ? 1 : Math.min(size, capacity())) - 1
-      if (more > 0) amqp10.grant(link, more, true)
+      if (more > 0) amqp10.session.grant(link, more, true)
       await amqp10.until(() => link.credit === 0)
       const isRotating = this.#isRotating()
       size = isRotating ? 1 : Math.max(1, Math.min(2 * size, BATCH_MAX, Math.floor(BATCH_BYTES / this.#largestBytes)))
@@ -228,7 +229,7 @@ export class InspectingSource implements Source, Consumers {
       await this.#finishBatch(isRotating ? 0 : returned.length)
     }
     await amqp10.until(() => this.#unsettled.size === 0)
-    await amqp10.detach(link)
+    await amqp10.session.detach(link)
   }
 
   /** INSPECT-4. A first delivery at the head of a quorum queue shows that the queue has no returned messages. */
@@ -271,8 +272,8 @@ export class InspectingSource implements Source, Consumers {
     const returned = this.#batch.filter((one) => one.returned !== undefined)
     const ids = [...returned.map(({ id }) => id), ...this.#excess]
     // A quorum queue without a delivery limit would move a released message to its tail.
-    for (const id of ids) this.#amqp10.settle(id, id, Code.modified)
-    if (ids.length > 0) await this.#amqp10.echo(link)
+    for (const id of ids) this.#amqp10.session.settle(id, id, Code.modified)
+    if (ids.length > 0) await this.#amqp10.session.echo(link)
     return returned.flatMap((one) => one.returned ?? [])
   }
 
