@@ -1,6 +1,6 @@
 export { amqp10Protocol } from './connection/protocol.ts'
 export { ABSENT, type DeliveryState, Disposition, Flow, Transfer } from './frames/delivery-frames.ts'
 export { FRAME_SASL } from './frames/frame-reader.ts'
-export { FrameWriter } from './frames/frame-writer.ts'
+export { Amqp10FrameWriter } from './frames/frame-writer.ts'
 export { boolean, Code, described, type Fields, fieldsOf, readBegin, readFields, uint } from './frames/performatives.ts'
 export { STORED_CONTENT } from './nodes/queue-source.ts'

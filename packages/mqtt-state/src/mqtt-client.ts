@@ -35,7 +35,7 @@ import type {
 import type { HostSession } from './rules/host-session.ts'
 import { sessionQueueName, type TopicSpace } from './rules/names.ts'
 import { MqttPermissions } from './rules/permissions.ts'
-import { Subscriptions } from './subscriptions.ts'
+import { MqttSubscriptions } from './subscriptions.ts'
 
 export interface ClientRegistry extends MqttNode {
   readonly disconnects: DisconnectHistory
@@ -76,7 +76,7 @@ export class MqttClient implements MqttSession, ClientContext {
   #isAccepted = false
   /** These two exist once the session is open. */
   #outbound: Outbound | undefined = undefined
-  #subscriptions: Subscriptions | undefined = undefined
+  #subscriptions: MqttSubscriptions | undefined = undefined
   /** Created by the first publish, unless the session has a queue. */
   #inbound: Inbound | undefined = undefined
   #queue: QueueRecord | undefined = undefined
@@ -327,7 +327,7 @@ export class MqttClient implements MqttSession, ClientContext {
   /** Replaces the parts of a session that lacked its queue, which are still unused. */
   #createParts(claimed: ClaimedSession | undefined, done: () => void): void {
     const store = claimed && new SessionStore(this.broker, this.node.notes, claimed.queue.uid, this)
-    const subscriptions = new Subscriptions(this, claimed?.queue)
+    const subscriptions = new MqttSubscriptions(this, claimed?.queue)
     this.#outbound = new Outbound(this, store)
     this.#subscriptions = subscriptions
     this.#queue = claimed?.queue

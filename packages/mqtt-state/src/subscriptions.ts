@@ -48,7 +48,7 @@ const UNSUBSCRIBED: Terms = { qos: 1, retainAsPublished: false, subscriptionIds:
 
 type Done = (error: SessionError | undefined) => void
 
-export class Subscriptions {
+export class MqttSubscriptions {
   readonly #client: ClientContext
   /** The queue of a persistent session. */
   readonly #queue: QueueRecord | undefined

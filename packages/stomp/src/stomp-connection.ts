@@ -27,8 +27,8 @@ import {
 import type { Md5, StompConfig } from './commands/stomp-config.ts'
 import { type SessionHost, StompSession, stompErrorOf } from './commands/stomp-session.ts'
 import { type Frame, type Headers, quoted, StompError } from './frames/frame.ts'
-import { FrameReader } from './frames/frame-reader.ts'
-import { FRAME_END, FrameWriter } from './frames/frame-writer.ts'
+import { StompFrameReader } from './frames/frame-reader.ts'
+import { FRAME_END, StompFrameWriter } from './frames/frame-writer.ts'
 import {
   authenticate,
   type Heartbeats,
@@ -52,7 +52,7 @@ export function stompProtocol(config: StompConfig, md5: Md5): Protocol {
 
 class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
   readonly output: Outbox
-  readonly frames: FrameWriter
+  readonly frames: StompFrameWriter
   readonly config: StompConfig
   readonly md5: Md5
   readonly content: ByteWriter
@@ -60,7 +60,7 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
   readonly #services: Broker['services']
   readonly #transport: Transport
   readonly #client: ClientConnection
-  readonly #reader: FrameReader
+  readonly #reader: StompFrameReader
   readonly #driver: ConnectionDriver
   #heartbeats = NO_HEARTBEATS
   #state: 'starting' | 'opening' | 'running' | 'closed' = 'starting'
@@ -84,8 +84,8 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     this.#driver = new ConnectionDriver(broker, NAMES, transport, this, config.loginTimeoutMs)
     this.output = this.#driver.output
     this.#client = this.#driver.client
-    this.frames = new FrameWriter(this.output)
-    this.#reader = new FrameReader(Math.min(config.loginFrameBytesMax, config.frameBytesMax), this.#client.input)
+    this.frames = new StompFrameWriter(this.output)
+    this.#reader = new StompFrameReader(Math.min(config.loginFrameBytesMax, config.frameBytesMax), this.#client.input)
   }
 
   receive(chunk: Buffer, length: number): void {

@@ -1,7 +1,7 @@
 /** Sends spans to the collector and interprets its responses (OTLP/HTTP). */
 import type { TracingConfig } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
-import { HttpClient, HttpError, type HttpResponse } from '@warren/platform'
+import { HttpClient, HttpClientError, type HttpResponse } from '@warren/platform'
 import protobuf from 'protobufjs/minimal.js'
 
 /** `again`: the same spans may be sent again later. */
@@ -41,7 +41,7 @@ export class Collector {
       return this.#answerOf(await this.#client.request(address, { headers, body }))
     } catch (error) {
       // The status stands even if the body was cut off.
-      if (error instanceof HttpError && error.response !== undefined) return this.#answerOf(error.response)
+      if (error instanceof HttpClientError && error.response !== undefined) return this.#answerOf(error.response)
       return { kind: 'again', reason: errorMessage(error), afterMs: 0 }
     }
   }

@@ -46,7 +46,7 @@ import {
 import { Channels } from './channels.ts'
 import { ConnectionJournal } from './connection-journal.ts'
 import { FrameIntake } from './frame-intake.ts'
-import { Handshake, type HandshakeHost } from './handshake.ts'
+import { AmqpHandshake, type HandshakeHost } from './handshake.ts'
 import type { Tuning } from './tuning.ts'
 
 /** After an unreadable frame the client's close-ok is unreadable too; RabbitMQ drops the socket after this time. */
@@ -69,7 +69,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
   readonly #client: ClientConnection
   readonly #driver: ConnectionDriver
   readonly #intake: FrameIntake
-  readonly #handshake: Handshake
+  readonly #handshake: AmqpHandshake
   readonly #journal: ConnectionJournal
   #state: ConnectionState = 'header'
   /** Undefined before connection.open-ok. */
@@ -82,7 +82,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     this.#driver = new ConnectionDriver(broker, AMQP_0_9_1, transport, this, config.handshakeTimeoutMs)
     this.output = this.#driver.output
     this.#client = this.#driver.client
-    this.#handshake = new Handshake(broker, this.#client, this)
+    this.#handshake = new AmqpHandshake(broker, this.#client, this)
     this.#journal = new ConnectionJournal(log, this.#client)
     this.#intake = new FrameIntake({
       account: this.#client.account,

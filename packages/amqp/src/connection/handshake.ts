@@ -19,7 +19,7 @@ export interface HandshakeHost {
   opened(session: Session): void
 }
 
-export class Handshake {
+export class AmqpHandshake {
   state: 'starting' | 'tuning' | 'opening' | 'running' = 'starting'
   clientProperties: FieldTable = EMPTY_TABLE
   tuning: Tuning

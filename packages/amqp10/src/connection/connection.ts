@@ -24,12 +24,12 @@ import {
   type Transport,
 } from '@warren/session'
 import { ConnectionError, type Failure, failureOf } from '../frames/errors.ts'
-import { FRAME_AMQP, FRAME_HEADER_BYTES, type FrameHandler, FrameReader } from '../frames/frame-reader.ts'
-import { FrameWriter } from '../frames/frame-writer.ts'
+import { FRAME_AMQP, FRAME_HEADER_BYTES, type FrameHandler, Amqp10FrameReader } from '../frames/frame-reader.ts'
+import { Amqp10FrameWriter } from '../frames/frame-writer.ts'
 import { Code, errorValue, readFields } from '../frames/performatives.ts'
 import type { Amqp10Config, Workspace } from '../links/link-host.ts'
-import { Handshake, type HandshakeHost } from './handshake.ts'
-import { Sessions } from './sessions.ts'
+import { Amqp10Handshake, type HandshakeHost } from './handshake.ts'
+import { LinkSessions } from './sessions.ts'
 
 export const PROTOCOL_NAMES = { name: 'amqp', metricsLabel: 'amqp10' } as const
 /** How long a client may take to answer a close, or to close its socket. */
@@ -40,20 +40,20 @@ const TWO_TICKS_MS = 1_000
 /** `refusing`: the SASL outcome is delayed. `finishing`: the client has closed, and earlier frames are processed. */
 type ConnectionState = 'handshake' | 'refusing' | 'running' | 'finishing' | 'closing' | 'closed'
 
-export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost, FrameHandler {
+export class Amqp10Connection implements ProtocolConnection, DrivenSink, HandshakeHost, FrameHandler {
   readonly broker: Broker
   readonly config: Amqp10Config
   readonly client: ClientConnection
   readonly output: Outbox
-  readonly frames: FrameWriter
+  readonly frames: Amqp10FrameWriter
   readonly #workspace: Workspace
   readonly #transport: Transport
-  readonly #reader: FrameReader
+  readonly #reader: Amqp10FrameReader
   readonly #driver: ConnectionDriver
-  readonly #handshake: Handshake
+  readonly #handshake: Amqp10Handshake
   #state: ConnectionState = 'handshake'
   #session: Session | undefined = undefined
-  #sessions: Sessions | undefined = undefined
+  #sessions: LinkSessions | undefined = undefined
   #sentAtMs = 0
 
   constructor(broker: Broker, transport: Transport, config: Amqp10Config, workspace: Workspace) {
@@ -65,9 +65,9 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     this.#driver = new ConnectionDriver(broker, PROTOCOL_NAMES, transport, this, limits.handshakeTimeoutMs)
     this.output = this.#driver.output
     this.client = this.#driver.client
-    this.frames = new FrameWriter(this.output, (bytes) => this.#frameTooLarge(bytes))
-    this.#handshake = new Handshake(this)
-    this.#reader = new FrameReader(this, limits.initialFrameMax, this.client.input)
+    this.frames = new Amqp10FrameWriter(this.output, (bytes) => this.#frameTooLarge(bytes))
+    this.#handshake = new Amqp10Handshake(this)
+    this.#reader = new Amqp10FrameReader(this, limits.initialFrameMax, this.client.input)
   }
 
   alarmsChanged(): void {
@@ -141,7 +141,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
     const raise = (thrown: unknown): void => this.failed(thrown)
     this.#state = 'running'
     this.#session = session
-    this.#sessions = new Sessions({
+    this.#sessions = new LinkSessions({
       broker,
       config,
       client,

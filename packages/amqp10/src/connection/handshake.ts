@@ -5,7 +5,7 @@ import { MESSAGE_SELECTORS, PROTOCOL_EXTENSIONS } from '@warren/model'
 import type { Broker, ClientConnection, Session, SessionError } from '@warren/session'
 import { ConnectionError } from '../frames/errors.ts'
 import { FRAME_AMQP, FRAME_SASL } from '../frames/frame-reader.ts'
-import { FRAME_BYTES_MIN, type FrameWriter } from '../frames/frame-writer.ts'
+import { FRAME_BYTES_MIN, type Amqp10FrameWriter } from '../frames/frame-writer.ts'
 import { Code, type Fields, required, symbols, UINT_MAX, uint } from '../frames/performatives.ts'
 import type { Amqp10Config } from '../links/link-host.ts'
 
@@ -31,7 +31,7 @@ export interface HandshakeHost {
   readonly broker: Broker
   readonly config: Amqp10Config
   readonly client: ClientConnection
-  readonly frames: FrameWriter
+  readonly frames: Amqp10FrameWriter
   writeHeader(header: Buffer): void
   expectHeader(): void
   /** The client has asked for a protocol that is not available at this point. */
@@ -39,7 +39,7 @@ export interface HandshakeHost {
   opened(session: Session): void
 }
 
-export class Handshake {
+export class Amqp10Handshake {
   state: 'starting' | 'tuning' | 'opening' | 'running' = 'starting'
   containerId = ''
   clientProperties: FieldTable = []

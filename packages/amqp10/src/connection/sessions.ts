@@ -4,7 +4,7 @@ import { ConnectionError, failureOf } from '../frames/errors.ts'
 import { Code, errorValue, readBegin, readFields, uint } from '../frames/performatives.ts'
 import { LinkSession, type SessionOwner } from './link-session.ts'
 
-export class Sessions {
+export class LinkSessions {
   readonly #owner: SessionOwner
   readonly #sessions = new Map<number, LinkSession>()
   /** Channels whose begin was refused, until the client has sent its end. */

@@ -4,7 +4,7 @@
  */
 import type { ByteWriter } from '@warren/codec'
 import type { Backpressure, Outbox, SizeEstimate } from '@warren/session'
-import type { FrameWriter } from '../frames/frame-writer.ts'
+import type { Amqp10FrameWriter } from '../frames/frame-writer.ts'
 import { SplitMessage } from './split-message.ts'
 
 export type OutgoingMessage = Pick<ByteWriter, 'buffer' | 'length'> | SplitMessage
@@ -34,12 +34,12 @@ export class OutgoingTransfers implements Backpressure {
   /** The frames that the client still accepts. */
   window: number
   readonly #channel: number
-  readonly #frames: FrameWriter
+  readonly #frames: Amqp10FrameWriter
   readonly #output: Outbox
   #incomplete: IncompleteMessage | undefined = undefined
   #wasRefused = false
 
-  constructor(channel: number, frames: FrameWriter, output: Outbox, window: number) {
+  constructor(channel: number, frames: Amqp10FrameWriter, output: Outbox, window: number) {
     this.#channel = channel
     this.#frames = frames
     this.#output = output

@@ -6,7 +6,7 @@ import type { Value } from '@warren/amqp10-codec'
 import { type ByteWriter, contentBitsOffset, PUBLISH_MANDATORY } from '@warren/codec'
 import { type ConfirmSink, type SessionChannel, type Transaction, Unacked } from '@warren/session'
 import type { Failure } from '../frames/errors.ts'
-import type { FrameWriter } from '../frames/frame-writer.ts'
+import type { Amqp10FrameWriter } from '../frames/frame-writer.ts'
 import { boolean, Code, described, errorValue, uint } from '../frames/performatives.ts'
 
 const REFUSED: Failure = {
@@ -32,7 +32,7 @@ export class Publishes implements ConfirmSink {
   /** The links that are attached, by serial. */
   readonly #links = new Map<number, PublishingLink>()
   readonly #number: number
-  readonly #frames: FrameWriter
+  readonly #frames: Amqp10FrameWriter
   readonly #channel: SessionChannel
   /** By sequence number: the delivery id, and the link's serial. */
   readonly #unconfirmed = new Unacked()
@@ -42,7 +42,7 @@ export class Publishes implements ConfirmSink {
   /** The link whose message the channel has neither taken nor refused yet. */
   #current: PublishingLink | undefined = undefined
 
-  constructor(number: number, frames: FrameWriter, channel: SessionChannel) {
+  constructor(number: number, frames: Amqp10FrameWriter, channel: SessionChannel) {
     this.#number = number
     this.#frames = frames
     this.#channel = channel

@@ -4,7 +4,7 @@
  */
 import { type SessionChannel, type SettleOutcome, Unacked } from '@warren/session'
 import { ABSENT, type DeliveryState, type Disposition } from '../frames/delivery-frames.ts'
-import type { FrameWriter } from '../frames/frame-writer.ts'
+import type { Amqp10FrameWriter } from '../frames/frame-writer.ts'
 import { Code } from '../frames/performatives.ts'
 
 interface RetiredDelivery {
@@ -18,13 +18,13 @@ interface RetiredDelivery {
 
 export class UnsettledDeliveries {
   readonly #number: number
-  readonly #frames: FrameWriter
+  readonly #frames: Amqp10FrameWriter
   readonly #channel: SessionChannel
   /** By delivery id: the channel's delivery tag, and the link's handle. */
   readonly #deliveries = new Unacked()
   readonly #retired = new Map<number, RetiredDelivery>()
 
-  constructor(number: number, frames: FrameWriter, channel: SessionChannel) {
+  constructor(number: number, frames: Amqp10FrameWriter, channel: SessionChannel) {
     this.#number = number
     this.#frames = frames
     this.#channel = channel

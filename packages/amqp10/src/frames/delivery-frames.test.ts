@@ -8,8 +8,8 @@ import rheaMessage from 'rhea/lib/message.js'
 import { expect, test } from 'vitest'
 import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { ABSENT, Disposition, Flow, Transfer } from './delivery-frames.ts'
-import { FrameReader } from './frame-reader.ts'
-import { FrameWriter } from './frame-writer.ts'
+import { Amqp10FrameReader } from './frame-reader.ts'
+import { Amqp10FrameWriter } from './frame-writer.ts'
 import { Code } from './performatives.ts'
 
 const UINT = fc.oneof(fc.constantFrom(0, 255, 256, 0xffffffff), fc.nat(300), fc.integer({ min: 0, max: 0xffffffff }))
@@ -35,7 +35,7 @@ function written(write, frameBytesMax = 4_096) {
     },
     advance: (bytes) => (output.offset += bytes),
   }
-  write(Object.assign(new FrameWriter(output, () => {}), { frameBytesMax }))
+  write(Object.assign(new Amqp10FrameWriter(output, () => {}), { frameBytesMax }))
   const frames = []
   for (let at = 3; at < output.offset; at += frames.at(-1).length)
     frames.push(output.buffer.subarray(at, at + output.buffer.readUInt32BE(at)))
@@ -197,7 +197,7 @@ test('frames are found wherever the input is split or held', () => {
         found.push(Uint8Array.from(buffer.subarray(start, end)))
         if (buffer[start] % 3 === 0) reader.hold()
       }
-      const reader = new FrameReader(
+      const reader = new Amqp10FrameReader(
         { header() {}, frame, failed: (error) => found.push(error) },
         512,
         new InputBuffer(new NodeMemory().open()),

@@ -19,7 +19,7 @@ export interface FrameHandler {
   failed(thrown: unknown): void
 }
 
-export class FrameReader {
+export class Amqp10FrameReader {
   frameBytesMax: number
   /** The next eight bytes are a protocol header. */
   expectsHeader = true

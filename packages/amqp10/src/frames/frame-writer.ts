@@ -35,7 +35,7 @@ export interface LinkFlow {
 
 export type FrameOutput = Pick<Outbox, 'buffer' | 'offset' | 'reserve' | 'advance' | 'append'>
 
-export class FrameWriter {
+export class Amqp10FrameWriter {
   /** The largest frame that the client accepts. */
   frameBytesMax = FRAME_BYTES_MIN
   readonly #output: FrameOutput

@@ -17,7 +17,7 @@ import type { TaskQueue } from '../deliveries/task-queue.ts'
 import type { Transactions } from '../deliveries/transactions.ts'
 import type { UnsettledDeliveries } from '../deliveries/unsettled-deliveries.ts'
 import { Disposition, Flow, Transfer } from '../frames/delivery-frames.ts'
-import type { FrameWriter, LinkFlow } from '../frames/frame-writer.ts'
+import type { Amqp10FrameWriter, LinkFlow } from '../frames/frame-writer.ts'
 
 /** A buffer that has grown beyond this is not kept for the next message. */
 const CACHED_BYTES_MAX = 1_048_576
@@ -72,7 +72,7 @@ export interface ConnectionContext {
   readonly workspace: Workspace
   readonly client: ClientConnection
   readonly session: Session
-  readonly frames: FrameWriter
+  readonly frames: Amqp10FrameWriter
   readonly containerId: string
   /** The client has subscribed with the filter `no-local`. */
   hasNoLocal: boolean

@@ -2,7 +2,7 @@
  * Passes on only whole, well-formed LDAP messages. When an inner element is longer than its message, ldapts loops
  * until the process runs out of memory, or reads the missing result code as success. Pure.
  */
-import { contentRange, elementsOf, MalformedError } from '@warren/platform'
+import { contentRange, elementsOf, MalformedBerError } from '@warren/platform'
 
 /** An entry with tens of thousands of attribute values fits. */
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024
@@ -16,7 +16,8 @@ export function responseFilter(onMessage: (message: Buffer) => void): (chunk: Bu
   return (chunk) => {
     pending = Buffer.concat([pending, chunk])
     for (let range = contentRange(pending, 0); range !== undefined; range = contentRange(pending, 0)) {
-      if (range.end > MESSAGE_BYTES_MAX) throw new MalformedError(`a message is larger than ${MESSAGE_BYTES_MAX} bytes`)
+      if (range.end > MESSAGE_BYTES_MAX)
+        throw new MalformedBerError(`a message is larger than ${MESSAGE_BYTES_MAX} bytes`)
       if (range.end > pending.length) return
       const message = pending.subarray(0, range.end)
       pending = pending.subarray(range.end)
@@ -27,7 +28,7 @@ export function responseFilter(onMessage: (message: Buffer) => void): (chunk: Bu
 }
 
 function checkNesting(bytes: Buffer, depth: number): void {
-  if (depth > DEPTH_MAX) throw new MalformedError('elements are nested too deeply')
+  if (depth > DEPTH_MAX) throw new MalformedBerError('elements are nested too deeply')
   for (const { tag, content } of elementsOf(bytes)) {
     if ((tag & CONSTRUCTED) !== 0) checkNesting(content, depth + 1)
   }

@@ -1,11 +1,5 @@
 /** The header by which a queue recognises a numbered message that it already has (`CommittedSequences`). */
-import {
-  type ByteWriter,
-  type FieldTable,
-  longstr,
-  readContentHeader,
-  rewriteContent,
-} from '@warren/codec'
+import { type ByteWriter, type FieldTable, longstr, readContentHeader, rewriteContent } from '@warren/codec'
 import { acceptedHeaders } from '../take-content.ts'
 
 /** It counts only if the head marks the message as committed, which no client can do. */

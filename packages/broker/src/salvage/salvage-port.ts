@@ -11,7 +11,12 @@ export interface SalvagePort {
   /** Whether a resource alarm blocks publishers. */
   readonly isBlocked: boolean
   /** As `MessageDispatcher.publish`, to one queue. */
-  publish(queue: QueueRecord, message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): FlowGate | undefined
+  publish(
+    queue: QueueRecord,
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+  ): FlowGate | undefined
   /**
    * Calls `done`, possibly at once, when the sync set has all of the queue's current messages. False if this node does
    * not lead it.
@@ -35,7 +40,12 @@ export class DirectorySalvagePort implements SalvagePort {
     return this.#isBlocked()
   }
 
-  publish(queue: QueueRecord, message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): FlowGate | undefined {
+  publish(
+    queue: QueueRecord,
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+  ): FlowGate | undefined {
     message.unmarkAsCommitted() // The two sides of a partition give the same sequences to different messages.
     // A transactional exchange discards a void decision with this mark. Salvage would retry a refusal indefinitely.
     if (isTransactionQueue(queue.name)) message.markAsDeadLetter()

@@ -29,7 +29,13 @@ export class ReleaseWriter {
     this.#publisher = new InternalPublisher(stored.dependencies.directory.publishing)
   }
 
-  send(target: QueueRecord, planned: PlannedMessage, read: PeekedMessage, floor: number, ended: Publication['ended']): void {
+  send(
+    target: QueueRecord,
+    planned: PlannedMessage,
+    read: PeekedMessage,
+    floor: number,
+    ended: Publication['ended'],
+  ): void {
     const { queue } = this.#stored
     const { source, start, end, headers, hiddenKeys } = this.#contentOf(planned, read)
     const sender = `${queue.uid}.${planned.plan.lineage}` // Releaser, RELEASE-4

@@ -1,11 +1,6 @@
 /** Reads and routes the messages in the internal queue of a transactional exchange. */
 
-import {
-  contentRoutingKey,
-  type FieldTable,
-  type FieldValue,
-  readContentHeader,
-} from '@warren/codec'
+import { contentRoutingKey, type FieldTable, type FieldValue, readContentHeader } from '@warren/codec'
 import { type ExchangeName, headHiddenKeys, type LogIndex, type QueueName } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord, type TransactionOutcome, type TransactionSettings } from '@warren/model'
 import { keysOf } from '../dead-letters/dead-letter.ts'
@@ -18,7 +13,8 @@ import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { acceptedHeaders, routingSource } from '../take-content.ts'
 
 export interface TransactionDependencies extends PublishingDependencies {
-  readonly directory: QueueSafety & Pick<QueueDirectory, 'localQueue' | 'localQueues' | 'get' | 'dispatcher' | 'publishing'>
+  readonly directory: QueueSafety &
+    Pick<QueueDirectory, 'localQueue' | 'localQueues' | 'get' | 'dispatcher' | 'publishing'>
 }
 
 type StoredContent = Pick<PeekedMessage, 'source' | 'contentStart'>

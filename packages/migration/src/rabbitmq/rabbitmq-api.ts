@@ -3,7 +3,7 @@
 import { errorMessage, fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject, PRODUCT_NAME } from '@warren/operations'
-import { HttpClient, HttpError, NETWORK_ERRORS } from '@warren/platform'
+import { HttpClient, HttpClientError, NETWORK_ERRORS } from '@warren/platform'
 import { keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
 import type { StreamPorts } from '../state/migration-record.ts'
 import { isRelease4 } from './release.ts'
@@ -303,7 +303,7 @@ function namesOf({ vhost, name }: JsonObject): NamedQueue {
 }
 
 function reasonOf(error: unknown): string {
-  if (!(error instanceof HttpError)) return error instanceof SyntaxError ? NOT_RABBITMQ : errorMessage(error)
+  if (!(error instanceof HttpClientError)) return error instanceof SyntaxError ? NOT_RABBITMQ : errorMessage(error)
   if (error.isTimeout) return `no response within ${ANSWER_MS / 1000} seconds`
   return NETWORK_ERRORS[(error.cause as NodeJS.ErrnoException).code ?? ''] ?? error.message
 }

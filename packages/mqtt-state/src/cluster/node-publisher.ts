@@ -1,6 +1,13 @@
 /** Publishes that need no open connection: retained messages to their store, wills, and a closed connection's last messages. */
 
-import { contentHeaders, EXPIRES_AT_HEADER, InternalPublisher, type Publication, routingSource, takeContent } from '@warren/broker'
+import {
+  contentHeaders,
+  EXPIRES_AT_HEADER,
+  InternalPublisher,
+  type Publication,
+  routingSource,
+  takeContent,
+} from '@warren/broker'
 import {
   ByteWriter,
   contentBodyBytes,

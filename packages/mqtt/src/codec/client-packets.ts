@@ -1,6 +1,6 @@
 /** Decodes the packets that a client sends after CONNECT, except PUBLISH (`MessageView`). */
 import type { MqttSubscription, Qos } from '@warren/mqtt-state'
-import type { FieldReader } from './field-reader.ts'
+import type { MqttFieldReader } from './field-reader.ts'
 import { MqttError, malformed, protocolError, Reason } from './mqtt-error.ts'
 import { PUBACK, PUBREC, type Version } from './packet-types.ts'
 import { NO_PROPERTIES, readProperties } from './properties.ts'
@@ -30,7 +30,7 @@ interface DisconnectPacket {
 }
 
 /** Hot path. Reads the reason code and the properties of PUBACK, PUBREC, PUBREL or PUBCOMP. */
-export function readAckReason(first: number, reader: FieldReader, version: Version): number {
+export function readAckReason(first: number, reader: MqttFieldReader, version: Version): number {
   let reason = 0
   if (version === 5 && reader.hasMore) {
     reason = readReason(reader, first === PUBACK || first === PUBREC ? PUBLISH_RESPONSE_REASONS : RELEASE_REASONS)
@@ -40,19 +40,19 @@ export function readAckReason(first: number, reader: FieldReader, version: Versi
   return reason
 }
 
-export function readSubscribe(reader: FieldReader, version: Version): FilterPacket<MqttSubscription> {
+export function readSubscribe(reader: MqttFieldReader, version: Version): FilterPacket<MqttSubscription> {
   const packetId = reader.packetId()
   const { subscriptionId: id = 0 } = version === 5 ? readProperties(reader, 'subscribe') : NO_PROPERTIES
   return { packetId, filters: readFilters(reader, (filter) => withOptions(filter, reader.u8(), id, version)) }
 }
 
-export function readUnsubscribe(reader: FieldReader, version: Version): FilterPacket<string> {
+export function readUnsubscribe(reader: MqttFieldReader, version: Version): FilterPacket<string> {
   const packetId = reader.packetId()
   if (version === 5) readProperties(reader, 'unsubscribe')
   return { packetId, filters: readFilters(reader, (filter) => filter) }
 }
 
-export function readDisconnect(reader: FieldReader, version: Version): DisconnectPacket {
+export function readDisconnect(reader: MqttFieldReader, version: Version): DisconnectPacket {
   const reason = version === 5 && reader.hasMore ? readReason(reader, DISCONNECT_REASONS) : 0
   const { sessionExpirySeconds } =
     version === 5 && reader.hasMore ? readProperties(reader, 'disconnect') : NO_PROPERTIES
@@ -60,13 +60,13 @@ export function readDisconnect(reader: FieldReader, version: Version): Disconnec
   return { reason, sessionExpirySeconds }
 }
 
-function readReason(reader: FieldReader, valid: readonly number[]): number {
+function readReason(reader: MqttFieldReader, valid: readonly number[]): number {
   const reason = reader.u8()
   if (!valid.includes(reason)) throw protocolError(`0x${reason.toString(16)} is not a reason code of this packet`)
   return reason
 }
 
-function readFilters<Filter>(reader: FieldReader, complete: (filter: string) => Filter): readonly Filter[] {
+function readFilters<Filter>(reader: MqttFieldReader, complete: (filter: string) => Filter): readonly Filter[] {
   if (!reader.hasMore) throw protocolError('the packet has no topic filter')
   const filters: Filter[] = []
   while (reader.hasMore) {

@@ -10,7 +10,7 @@ import { ContentWriter } from '../content/content-writer.ts'
 import { DeliveryWriter } from '../content/delivery-writer.ts'
 import { readAckReason, readSubscribe, readUnsubscribe } from './client-packets.ts'
 import { readConnect, readProtocolLevel } from './connect-packet.ts'
-import { FieldReader, isText } from './field-reader.ts'
+import { MqttFieldReader, isText } from './field-reader.ts'
 import { MessageView } from './message-view.ts'
 import { PacketIntake } from './packet-intake.ts'
 import { encodeConnack, encodeFilterAck } from './server-packets.ts'
@@ -44,7 +44,7 @@ function decode(packet, protocolVersion, read, cut = 0) {
   const bytes = mqttPacket.generate(packet, { protocolVersion })
   const decoded = []
   const handler = {
-    packet: (first, buffer, start, end) => decoded.push(read(new FieldReader().begin(buffer, start, end), first)),
+    packet: (first, buffer, start, end) => decoded.push(read(new MqttFieldReader().begin(buffer, start, end), first)),
     packetBegun: () => {},
     failed: (error) => decoded.push(error),
   }

@@ -1,6 +1,6 @@
 /** Decodes CONNECT (MQTT 5.0 §3.1), in two steps, because the version decides the form of an error's response. */
 import type { Qos } from '@warren/mqtt-state'
-import type { FieldReader } from './field-reader.ts'
+import type { MqttFieldReader } from './field-reader.ts'
 import { MessageView } from './message-view.ts'
 import { MqttError, malformed, protocolError, Reason } from './mqtt-error.ts'
 import type { Version } from './packet-types.ts'
@@ -32,7 +32,7 @@ export interface ConnectPacket {
   readonly password: Buffer | undefined
 }
 
-export function readProtocolLevel(reader: FieldReader): ProtocolLevel {
+export function readProtocolLevel(reader: MqttFieldReader): ProtocolLevel {
   const name = reader.text()
   if (name !== 'MQTT' && name !== 'MQIsdp') throw malformed('the protocol name is not MQTT')
   const level = reader.u8()
@@ -44,7 +44,7 @@ export function readProtocolLevel(reader: FieldReader): ProtocolLevel {
 }
 
 /** Reads the fields after the protocol level. */
-export function readConnect(reader: FieldReader, version: Version): ConnectPacket {
+export function readConnect(reader: MqttFieldReader, version: Version): ConnectPacket {
   const flags = reader.u8()
   if ((flags & FLAG_RESERVED) !== 0) throw malformed('the reserved connect flag is set')
   if (version !== 5 && (flags & (FLAG_USER | FLAG_PASSWORD)) === FLAG_PASSWORD)
@@ -66,7 +66,7 @@ export function readConnect(reader: FieldReader, version: Version): ConnectPacke
   return packet
 }
 
-function readWill(flags: number, reader: FieldReader, version: Version): MessageView | undefined {
+function readWill(flags: number, reader: MqttFieldReader, version: Version): MessageView | undefined {
   const qos = (flags >>> 3) & 3
   const retain = (flags & FLAG_WILL_RETAIN) !== 0
   if ((flags & FLAG_WILL) === 0) {

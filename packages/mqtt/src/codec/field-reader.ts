@@ -5,7 +5,7 @@ import { malformed, protocolError } from './mqtt-error.ts'
 const NO_BYTES: Buffer = Buffer.alloc(0)
 
 /** One reader serves all connections of a listener, because a packet is decoded within one call. */
-export class FieldReader {
+export class MqttFieldReader {
   buffer: Buffer = NO_BYTES
   position = 0
   end = 0

@@ -1,6 +1,6 @@
 /** Hot path: an application message as positions in the packet that carries it. One view is reused for all messages. */
 import type { Qos } from '@warren/mqtt-state'
-import type { FieldReader } from './field-reader.ts'
+import type { MqttFieldReader } from './field-reader.ts'
 import { malformed, protocolError } from './mqtt-error.ts'
 import { FLAG_DUP, FLAG_RETAIN, type Version } from './packet-types.ts'
 import { NO_PROPERTIES, type Properties, readProperties } from './properties.ts'
@@ -23,7 +23,7 @@ export class MessageView {
   payloadEnd = 0
 
   /** Reads a PUBLISH packet. The topic is empty only if the properties have a topic alias. */
-  readPublish(first: number, reader: FieldReader, version: Version): void {
+  readPublish(first: number, reader: MqttFieldReader, version: Version): void {
     const qos = (first >>> 1) & 3
     if (qos === 3) throw malformed('the QoS is 3')
     if (qos === 0 && (first & FLAG_DUP) !== 0) throw malformed('a message of QoS 0 has the DUP flag')
@@ -40,7 +40,7 @@ export class MessageView {
   }
 
   /** Reads the will of a CONNECT packet, whose flags give the QoS and the retain flag. */
-  readWill(qos: Qos, retain: boolean, reader: FieldReader, version: Version): void {
+  readWill(qos: Qos, retain: boolean, reader: MqttFieldReader, version: Version): void {
     this.qos = qos
     this.retain = retain
     this.properties = version === 5 ? readMessageProperties(reader, 'will') : NO_PROPERTIES
@@ -51,14 +51,14 @@ export class MessageView {
     this.payloadEnd = reader.position
   }
 
-  #readTopic(reader: FieldReader): void {
+  #readTopic(reader: MqttFieldReader): void {
     this.topic = reader.buffer
     this.topicStart = reader.takeText()
     this.topicEnd = reader.position
   }
 }
 
-function readMessageProperties(reader: FieldReader, place: 'publish' | 'will'): Properties {
+function readMessageProperties(reader: MqttFieldReader, place: 'publish' | 'will'): Properties {
   const properties = readProperties(reader, place)
   const { responseTopic } = properties
   if (responseTopic === '' || responseTopic?.includes('+') || responseTopic?.includes('#'))

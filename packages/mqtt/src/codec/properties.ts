@@ -1,7 +1,7 @@
 /** The properties of MQTT 5.0 (§2.2.2), read and written from one table. */
 import type { ByteWriter } from '@warren/codec'
 import { assertNever } from '@warren/kernel'
-import type { FieldReader } from './field-reader.ts'
+import type { MqttFieldReader } from './field-reader.ts'
 import { malformed, protocolError } from './mqtt-error.ts'
 import { varintBytes, writeVarint } from './packet-types.ts'
 
@@ -74,7 +74,7 @@ const BY_ID = new Map<number, readonly [PropertyName, PropertySpec]>(
 )
 
 /** Reads the property length and the properties. */
-export function readProperties(reader: FieldReader, place: PropertyPlace): Properties {
+export function readProperties(reader: MqttFieldReader, place: PropertyPlace): Properties {
   const bytes = reader.varint()
   if (bytes === 0) return NO_PROPERTIES
   const { buffer, end } = reader
@@ -84,7 +84,7 @@ export function readProperties(reader: FieldReader, place: PropertyPlace): Prope
   return properties
 }
 
-function readPropertyList(reader: FieldReader, place: PropertyPlace): Properties {
+function readPropertyList(reader: MqttFieldReader, place: PropertyPlace): Properties {
   const properties: Partial<Record<PropertyName, PropertyValue>> = {}
   const pairs: UserProperty[] = []
   while (reader.hasMore) {

@@ -12,7 +12,7 @@ import {
 } from '@warren/mqtt-state'
 import type { Broker, Session, SessionError } from '@warren/session'
 import { readAckReason, readDisconnect, readSubscribe, readUnsubscribe } from '../codec/client-packets.ts'
-import type { FieldReader } from '../codec/field-reader.ts'
+import type { MqttFieldReader } from '../codec/field-reader.ts'
 import type { MessageView } from '../codec/message-view.ts'
 import { FAILURE_MIN, MqttError, malformed, protocolError, Reason } from '../codec/mqtt-error.ts'
 import {
@@ -92,7 +92,7 @@ export class ConnectedClient implements MqttSink, Recipient {
   }
 
   /** Hot path. `reader` is at the end of the fixed header. */
-  receive(first: number, reader: FieldReader): void {
+  receive(first: number, reader: MqttFieldReader): void {
     if ((first & TYPE_MASK) === PUBLISH) this.#publish(first, reader)
     else if (first === PUBACK || first === PUBREC || first === PUBREL || first === PUBCOMP) this.#ack(first, reader)
     else if (first === SUBSCRIBE) this.#subscribe(reader)
@@ -153,7 +153,7 @@ export class ConnectedClient implements MqttSink, Recipient {
     else this.#host.failed(error)
   }
 
-  #publish(first: number, reader: FieldReader): void {
+  #publish(first: number, reader: MqttFieldReader): void {
     const { message, contentWriter } = this.#shared
     message.readPublish(first, reader, this.version)
     const { topicAlias } = message.properties
@@ -188,7 +188,7 @@ export class ConnectedClient implements MqttSink, Recipient {
     message.topicEnd = topic.length
   }
 
-  #ack(first: number, reader: FieldReader): void {
+  #ack(first: number, reader: MqttFieldReader): void {
     const packetId = reader.packetId()
     const isError = readAckReason(first, reader, this.version) >= FAILURE_MIN
     if (first === PUBACK) this.session.acknowledged(packetId, isError)
@@ -206,7 +206,7 @@ export class ConnectedClient implements MqttSink, Recipient {
     writeAck(this.output, first, packetId, isKnown || this.version !== 5 ? Reason.success : Reason.packetIdNotFound)
   }
 
-  #subscribe(reader: FieldReader): void {
+  #subscribe(reader: MqttFieldReader): void {
     const { packetId, filters } = readSubscribe(reader, this.version)
     const { clientId, isBridge } = this.#terms
     const accepted = filters
@@ -222,7 +222,7 @@ export class ConnectedClient implements MqttSink, Recipient {
     })
   }
 
-  #unsubscribe(reader: FieldReader): void {
+  #unsubscribe(reader: MqttFieldReader): void {
     const { packetId, filters } = readUnsubscribe(reader, this.version)
     this.session.unsubscribe(filters.filter(isWithinLimits), (outcomes) => {
       // The UNSUBACK of MQTT 3 cannot report a failure.
@@ -239,7 +239,7 @@ export class ConnectedClient implements MqttSink, Recipient {
       this.#host.failed(new MqttError(Reason.packetTooLarge, "the response exceeds the client's Maximum Packet Size"))
   }
 
-  #disconnect(reader: FieldReader): void {
+  #disconnect(reader: MqttFieldReader): void {
     const { reason, sessionExpirySeconds } = readDisconnect(reader, this.version)
     if (!this.#terms.hasAskedForExpiry && (sessionExpirySeconds ?? 0) !== 0)
       throw protocolError('DISCONNECT cannot extend a session whose Session Expiry Interval was 0')

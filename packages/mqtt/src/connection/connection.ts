@@ -25,7 +25,7 @@ import {
   type Transport,
 } from '@warren/session'
 import { readConnect, readProtocolLevel } from '../codec/connect-packet.ts'
-import type { FieldReader } from '../codec/field-reader.ts'
+import type { MqttFieldReader } from '../codec/field-reader.ts'
 import { MqttError, protocolError, Reason } from '../codec/mqtt-error.ts'
 import { type PacketHandler, PacketIntake } from '../codec/packet-intake.ts'
 import { CONNECT, PUBLISH, TYPE_MASK, type Version } from '../codec/packet-types.ts'
@@ -242,7 +242,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   }
 
   /** From here to CONNACK, every wait holds the input. */
-  #connect(reader: FieldReader): void {
+  #connect(reader: MqttFieldReader): void {
     const shared = this.#shared
     const { facts } = this.#transport
     const level = readProtocolLevel(reader)

@@ -1,5 +1,5 @@
 /** The objects that all connections of the protocol share, so that an idle connection needs no buffer of its own. */
-import { FieldReader } from '../codec/field-reader.ts'
+import { MqttFieldReader } from '../codec/field-reader.ts'
 import { MessageView } from '../codec/message-view.ts'
 import { ContentWriter } from '../content/content-writer.ts'
 import { DeliveryWriter } from '../content/delivery-writer.ts'
@@ -8,7 +8,7 @@ import type { MqttConfig } from './mqtt-config.ts'
 
 export class SharedState {
   readonly config: MqttConfig
-  readonly reader = new FieldReader()
+  readonly reader = new MqttFieldReader()
   readonly message = new MessageView()
   readonly contentWriter: ContentWriter
   readonly deliveryWriter: DeliveryWriter

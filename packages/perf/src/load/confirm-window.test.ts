@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Histogram } from '../report/histogram.ts'
+import { LatencyHistogram } from '../report/histogram.ts'
 import { ConfirmWindow } from './confirm-window.ts'
 
 test('a multiple ack settles all that wait up to it, and only once', () => {
   const window = new ConfirmWindow(10)
-  const latency = new Histogram()
+  const latency = new LatencyHistogram()
   window.sent(3, 100)
   window.sent(2, 200)
   expect(window.capacity).toBe(5)
@@ -20,13 +20,13 @@ test('a multiple ack settles all that wait up to it, and only once', () => {
 test('a number that was never given settles nothing', () => {
   const window = new ConfirmWindow(10)
   window.sent(1, 0)
-  expect(window.settle(2, true, 1, new Histogram())).toBe(0)
+  expect(window.settle(2, true, 1, new LatencyHistogram())).toBe(0)
   expect(window.outstanding).toBe(1)
 })
 
 test('one that is never confirmed stops the publisher only after four windows', () => {
   const window = new ConfirmWindow(8)
-  const latency = new Histogram()
+  const latency = new LatencyHistogram()
   window.sent(1, 0)
   let tag = 1
   while (window.capacity > 0) {
@@ -57,7 +57,7 @@ test('it agrees with a plain set of numbers', () => {
         } else if (each.tag < next) {
           const settled = [...waiting].filter((tag) => (each.multiple ? tag <= each.tag : tag === each.tag))
           for (const tag of settled) waiting.delete(tag)
-          expect(window.settle(each.tag, each.multiple, 0, new Histogram())).toBe(settled.length)
+          expect(window.settle(each.tag, each.multiple, 0, new LatencyHistogram())).toBe(settled.length)
         }
         expect(window.outstanding).toBe(waiting.size)
       }

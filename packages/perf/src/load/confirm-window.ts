@@ -1,5 +1,5 @@
 /** Tracks the unconfirmed publishes and their send times in a ring, without an object per message. */
-import type { Histogram } from '../report/histogram.ts'
+import type { LatencyHistogram } from '../report/histogram.ts'
 
 const SETTLED = -1
 
@@ -36,7 +36,7 @@ export class ConfirmWindow {
   }
 
   /** Settles `tag`, or all tags up to it, records their latencies and returns their number. Ignores unknown tags. */
-  settle(tag: number, multiple: boolean, nowUs: number, latency: Histogram): number {
+  settle(tag: number, multiple: boolean, nowUs: number, latency: LatencyHistogram): number {
     if (tag >= this.#next) return 0
     let settled = 0
     for (let each = multiple ? this.#low : Math.max(tag, this.#low); each <= tag; each += 1) {

@@ -18,7 +18,7 @@ interface ConsumerOptions {
   readonly onFailed: (error: LoadError) => void
 }
 
-export class Consumer implements ConnectionListener {
+export class LoadConsumer implements ConnectionListener {
   readonly #connection: AmqpConnection
   readonly #options: ConsumerOptions
   /** The ack frames of this turn. Each write gets a new buffer, because the socket may still hold the last one. */
@@ -34,13 +34,13 @@ export class Consumer implements ConnectionListener {
     this.#options = options
   }
 
-  static async open(connection: AmqpConnection, options: ConsumerOptions): Promise<Consumer> {
+  static async open(connection: AmqpConnection, options: ConsumerOptions): Promise<LoadConsumer> {
     await connection.openChannel(CHANNEL)
     if (!options.autoAck && options.prefetch > 0) {
       const qos = { kind: 'basic.qos', prefetchSize: 0, prefetchCount: options.prefetch, global: false } as const
       await connection.call(CHANNEL, qos, 'basic.qos-ok')
     }
-    const consumer = new Consumer(connection, options)
+    const consumer = new LoadConsumer(connection, options)
     connection.listen(consumer)
     return consumer
   }

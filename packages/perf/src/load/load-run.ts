@@ -6,8 +6,8 @@ import type { AmqpUri } from '../options/amqp-uri.ts'
 import type { LoadOptions } from '../options/parse-options.ts'
 import { Measurements } from '../report/measurements.ts'
 import type { Report } from '../report/report.ts'
-import { Consumer } from './consumer.ts'
-import { Publisher } from './publisher.ts'
+import { LoadConsumer } from './consumer.ts'
+import { LoadPublisher } from './publisher.ts'
 import { Topology } from './topology.ts'
 
 const SECOND_MS = 1000
@@ -25,8 +25,8 @@ export class LoadRun {
   readonly #second = new Measurements()
   readonly #total = new Measurements()
   readonly #run = Math.floor(Math.random() * 0xffffffff)
-  #publishers: readonly Publisher[] = []
-  #consumers: readonly Consumer[] = []
+  #publishers: readonly LoadPublisher[] = []
+  #consumers: readonly LoadConsumer[] = []
   readonly #timers: NodeJS.Timeout[] = []
   /** Aborts the setup if the run is stopped before measuring begins. */
   readonly #preparation = new AbortController()
@@ -98,7 +98,7 @@ export class LoadRun {
     const { publishers, consumers, publishUris, consumeUris } = this.#options
     const onFailed = (error: LoadError): void => this.#fail(error)
     this.#consumers = await this.#opened(consumers, consumeUris, 'consumer', (connection, i) =>
-      Consumer.open(connection, {
+      LoadConsumer.open(connection, {
         queues: shareOf(this.#options.queues, i, consumers),
         autoAck: this.#options.autoAck,
         prefetch: this.#options.prefetch,
@@ -109,7 +109,7 @@ export class LoadRun {
       }),
     )
     this.#publishers = await this.#opened(publishers, publishUris, 'publisher', (connection, i) =>
-      Publisher.open(connection, {
+      LoadPublisher.open(connection, {
         exchange: this.#options.exchange,
         routingKeys: this.#routingKeys(i),
         bodyBytes: this.#options.bodyBytes,

@@ -24,7 +24,7 @@ interface PublisherOptions extends Omit<PublishRingOptions, 'channel' | 'frameBy
   readonly onFailed: (error: LoadError) => void
 }
 
-export class Publisher implements ConnectionListener {
+export class LoadPublisher implements ConnectionListener {
   readonly #connection: AmqpConnection
   readonly #options: PublisherOptions
   readonly #ring: PublishRing
@@ -46,12 +46,12 @@ export class Publisher implements ConnectionListener {
     this.#left = options.messages
   }
 
-  static async open(connection: AmqpConnection, options: PublisherOptions): Promise<Publisher> {
+  static async open(connection: AmqpConnection, options: PublisherOptions): Promise<LoadPublisher> {
     await connection.openChannel(CHANNEL)
     if (options.confirmWindow > 0) {
       await connection.call(CHANNEL, { kind: 'confirm.select', noWait: false }, 'confirm.select-ok')
     }
-    const publisher = new Publisher(connection, options)
+    const publisher = new LoadPublisher(connection, options)
     connection.listen(publisher)
     return publisher
   }

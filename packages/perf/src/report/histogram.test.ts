@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Histogram } from './histogram.ts'
+import { LatencyHistogram } from './histogram.ts'
 
-function filled(values: readonly number[]): Histogram {
-  const histogram = new Histogram()
+function filled(values: readonly number[]): LatencyHistogram {
+  const histogram = new LatencyHistogram()
   for (const value of values) histogram.record(value)
   return histogram
 }

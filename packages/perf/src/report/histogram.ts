@@ -10,7 +10,7 @@ const BUCKETS = LINEAR + DOUBLINGS * HALF
 const VALUE_MAX = 2 ** (LINEAR_BITS + DOUBLINGS) - 1
 const TWO_POW_31 = 2147483648
 
-export class Histogram {
+export class LatencyHistogram {
   readonly #counts = new Float64Array(BUCKETS)
   #count = 0
   #max = 0
@@ -42,7 +42,7 @@ export class Histogram {
     return 0
   }
 
-  addAll(other: Histogram): void {
+  addAll(other: LatencyHistogram): void {
     for (let bucket = 0; bucket < BUCKETS; bucket += 1) {
       this.#counts[bucket] = (this.#counts[bucket] as number) + (other.#counts[bucket] as number) // Same length.
     }

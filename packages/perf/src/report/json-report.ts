@@ -1,6 +1,6 @@
 /** Prints JSON lines: `{"kind":"second",...}` each second and `{"kind":"summary",...}` last. Rates are per second. */
 import type { LoadOptions } from '../options/parse-options.ts'
-import type { Histogram } from './histogram.ts'
+import type { LatencyHistogram } from './histogram.ts'
 import type { Measurements } from './measurements.ts'
 import type { Report } from './report.ts'
 
@@ -57,7 +57,7 @@ export class JsonReport implements Report {
 }
 
 /** Percentiles in milliseconds; null when nothing was measured. */
-function latency(histogram: Histogram): object | null {
+function latency(histogram: LatencyHistogram): object | null {
   if (histogram.count === 0) return null
   const ms = (percent: number): number => histogram.percentileUs(percent) / 1000
   return { count: histogram.count, p50: ms(50), p95: ms(95), p99: ms(99), p999: ms(99.9), max: histogram.maxUs / 1000 }

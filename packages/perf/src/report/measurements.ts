@@ -1,5 +1,5 @@
 /** The counters of publishers and consumers. They are plain fields because every message updates them. */
-import { Histogram } from './histogram.ts'
+import { LatencyHistogram } from './histogram.ts'
 
 export class Measurements {
   published = 0
@@ -14,8 +14,8 @@ export class Measurements {
   /** The number of connections that are currently blocked. */
   blocked = 0
   /** From the write of a publish to its delivery, or to its confirm. */
-  readonly deliverLatency = new Histogram()
-  readonly confirmLatency = new Histogram()
+  readonly deliverLatency = new LatencyHistogram()
+  readonly confirmLatency = new LatencyHistogram()
 
   addAll(other: Measurements): void {
     this.published += other.published

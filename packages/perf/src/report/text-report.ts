@@ -1,7 +1,7 @@
 /** Prints one table row per second, repeats the header every twenty rows, and ends with a summary. */
 import { addressText } from '../options/amqp-uri.ts'
 import type { LoadOptions } from '../options/parse-options.ts'
-import type { Histogram } from './histogram.ts'
+import type { LatencyHistogram } from './histogram.ts'
 import type { Measurements } from './measurements.ts'
 import type { Report } from './report.ts'
 
@@ -116,14 +116,14 @@ function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
 
-function latencyCells(histogram: Histogram): string {
+function latencyCells(histogram: LatencyHistogram): string {
   if (histogram.count === 0) return '-'.padStart(LATENCY_WIDTH).repeat(PERCENTILES.length + 1)
   return [...PERCENTILES.map((percent) => histogram.percentileUs(percent)), histogram.maxUs]
     .map((us) => milliseconds(us).padStart(LATENCY_WIDTH))
     .join('')
 }
 
-function percentiles(histogram: Histogram): string {
+function percentiles(histogram: LatencyHistogram): string {
   const cells = PERCENTILES.map((percent) => `p${percent} ${milliseconds(histogram.percentileUs(percent))}`)
   return [...cells, `max ${milliseconds(histogram.maxUs)}`].join('  ')
 }

@@ -55,7 +55,7 @@ export class HttpResponse {
   }
 }
 
-export class HttpError extends Error {
+export class HttpClientError extends Error {
   readonly isTimeout: boolean
   /** Set if the status and the headers arrived, but the body was too large, too slow or cut off. Its body is empty. */
   readonly response: HttpResponse | undefined
@@ -107,7 +107,7 @@ export class HttpClient {
       }
       throw new Error(`more than ${REDIRECTS_MAX} redirects`)
     } catch (error) {
-      throw new HttpError(error, signal.aborted ? timeoutMs : undefined, unread)
+      throw new HttpClientError(error, signal.aborted ? timeoutMs : undefined, unread)
     }
   }
 

@@ -5,7 +5,7 @@ export interface Element {
   readonly content: Buffer
 }
 
-export class MalformedError extends Error {}
+export class MalformedBerError extends Error {}
 
 /** Active Directory always writes lengths with four bytes. */
 const LENGTH_BYTES_MAX = 4
@@ -17,7 +17,7 @@ export function contentRange(bytes: Buffer, at: number): { readonly start: numbe
   const first = bytes[at + 1]
   if (first === undefined) return undefined
   const lengthBytes = Math.max(0, first - LONG_FORM)
-  if (first === LONG_FORM || lengthBytes > LENGTH_BYTES_MAX) throw new MalformedError('unsupported length encoding')
+  if (first === LONG_FORM || lengthBytes > LENGTH_BYTES_MAX) throw new MalformedBerError('unsupported length encoding')
   const start = at + 2 + lengthBytes
   if (start > bytes.length) return undefined
   return { start, end: start + (lengthBytes === 0 ? first : bytes.readUIntBE(at + 2, lengthBytes)) }
@@ -28,7 +28,7 @@ export function elementsOf(bytes: Buffer): readonly Element[] {
   const elements: Element[] = []
   for (let at = 0; at < bytes.length; ) {
     const range = contentRange(bytes, at)
-    if (range === undefined || range.end > bytes.length) throw new MalformedError('an element is truncated')
+    if (range === undefined || range.end > bytes.length) throw new MalformedBerError('an element is truncated')
     elements.push({ tag: bytes.readUInt8(at), content: bytes.subarray(range.start, range.end) })
     at = range.end
   }

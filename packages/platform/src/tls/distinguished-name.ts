@@ -3,7 +3,7 @@
  * text: `CN=client,O=example`. The names are read from the DER encoding (RFC 5280 §4.1), since Node exposes only
  * OpenSSL's names for attribute types, not their OIDs. Pure.
  */
-import { type Element, elementsOf, MalformedError } from './ber.ts'
+import { type Element, elementsOf, MalformedBerError } from './ber.ts'
 
 /** The attribute types that RabbitMQ writes by name. It writes every other type as its OID. */
 const TYPE_NAMES: Readonly<Record<string, string>> = {
@@ -43,7 +43,7 @@ export function certificateNames(der: Buffer): { readonly issuer: Name; readonly
     const [, , issuer, , subject] = fields[0]?.tag === TAG.version ? fields.slice(1) : fields
     return { issuer: nameOf(issuer), subject: nameOf(subject) }
   } catch (error) {
-    if (error instanceof MalformedError) return undefined
+    if (error instanceof MalformedBerError) return undefined
     throw error
   }
 }
@@ -73,7 +73,7 @@ function nameOf(element: Element | undefined): Name {
   return childrenOf(element).map((part) =>
     childrenOf(part).map((attribute) => {
       const [type, value] = childrenOf(attribute)
-      if (type?.tag !== TAG.objectId || value === undefined) throw new MalformedError()
+      if (type?.tag !== TAG.objectId || value === undefined) throw new MalformedBerError()
       const id = objectId(type.content)
       return { type: TYPE_NAMES[id] ?? id, value: stringOf(value) }
     }),
@@ -91,7 +91,7 @@ function objectId(content: Buffer): string {
     arc = 0n
   }
   const [first, ...rest] = arcs
-  if (first === undefined) throw new MalformedError()
+  if (first === undefined) throw new MalformedBerError()
   const root = first < 80n ? first / 40n : 2n
   return [root, first - 40n * root, ...rest].join('.')
 }
@@ -99,17 +99,17 @@ function objectId(content: Buffer): string {
 function stringOf({ tag, content }: Element): string {
   if (tag === TAG.utf8) return content.toString('utf8')
   const width = tag === TAG.universal ? 4 : tag === TAG.bmp ? 2 : 1
-  if (content.length % width !== 0) throw new MalformedError()
+  if (content.length % width !== 0) throw new MalformedBerError()
   let text = ''
   for (let at = 0; at < content.length; at += width) {
     const codePoint = content.readUIntBE(at, width)
-    if (codePoint > CODE_POINT_MAX) throw new MalformedError()
+    if (codePoint > CODE_POINT_MAX) throw new MalformedBerError()
     text += String.fromCodePoint(codePoint)
   }
   return text
 }
 
 function childrenOf(element: Element | undefined): readonly Element[] {
-  if (element === undefined) throw new MalformedError()
+  if (element === undefined) throw new MalformedBerError()
   return elementsOf(element.content)
 }

@@ -8,13 +8,13 @@ import { ByteWriter, FRAME_BYTES_DEFAULT, readU16, readU32 } from '@warren/codec
 import { errorMessage } from '@warren/kernel'
 import type { Destination } from '../carrying/ends.ts'
 import { OpenTags } from '../carrying/open-tags.ts'
-import type { Amqp10Connection } from '../client/amqp10-connection.ts'
-import type { Link } from '../client/amqp10-session.ts'
+import type { Amqp10ClientConnection } from '../client/amqp10-connection.ts'
+import type { ClientLink } from '../client/amqp10-session.ts'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 
 interface Amqp10DestinationOptions {
   /** Called when the first AMQP 1.0 message is due, or by `attach`. */
-  connect(): Promise<Amqp10Connection>
+  connect(): Promise<Amqp10ClientConnection>
   /** In confirm mode. */
   readonly basic: ClientConnection | undefined
   /** The broker has accepted this many messages over AMQP 1.0. */
@@ -28,7 +28,7 @@ const ID_RANGE = 2 ** 32
 export class Amqp10Destination implements Destination {
   out = new ByteWriter()
   readonly #options: Amqp10DestinationOptions
-  readonly #links = new Map<string, Link>()
+  readonly #links = new Map<string, ClientLink>()
   readonly #open = new OpenTags()
   /** Buffers of whole records. */
   readonly #waiting: Buffer[] = []
@@ -36,7 +36,7 @@ export class Amqp10Destination implements Destination {
   /** Offsets in the first buffer: of the next record, and of the rest of its message if a part was sent. */
   #record = 0
   #rest = -1
-  #connection: Amqp10Connection | undefined
+  #connection: Amqp10ClientConnection | undefined
   #owner: ConnectionOwner | undefined
   #isAttaching = false
   /** The protocol of the unsettled publishes. */
@@ -103,13 +103,13 @@ export class Amqp10Destination implements Destination {
     this.#connection?.flush()
   }
 
-  async #connect(): Promise<Amqp10Connection> {
+  async #connect(): Promise<Amqp10ClientConnection> {
     const connection = await this.#options.connect()
     if (this.#owner !== undefined) this.#follow(connection)
     return connection
   }
 
-  #follow(connection: Amqp10Connection): void {
+  #follow(connection: Amqp10ClientConnection): void {
     connection.listen({
       delivered: () => undefined,
       settled: (first, last, { outcome }) => {
@@ -172,7 +172,7 @@ export class Amqp10Destination implements Destination {
   }
 
   /** Undefined until the link is attached. */
-  #linkTo(address: string): Link | undefined {
+  #linkTo(address: string): ClientLink | undefined {
     if (this.#isAttaching) return undefined
     const link = this.#links.get(address)
     if (link !== undefined) return link

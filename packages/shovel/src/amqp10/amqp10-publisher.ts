@@ -24,7 +24,7 @@ import {
 } from '@warren/amqp10-codec'
 import { ByteWriter, FRAME_END, writeU16 } from '@warren/codec'
 import type { Source } from '../carrying/ends.ts'
-import type { Publisher } from '../carrying/publisher.ts'
+import type { ShovelPublisher } from '../carrying/publisher.ts'
 import type { Amqp10Target } from '../parameters/amqp10-fields.ts'
 import { emptied } from './deliveries.ts'
 
@@ -34,7 +34,11 @@ interface Amqp10Rules {
   /** Either one address for all messages, or the publisher of those that are not AMQP 1.0 messages. */
   readonly target:
     | (Amqp10Target & { stamp(): MapEntry | undefined })
-    | { readonly basic: Publisher; readonly exchange: string | undefined; readonly routingKey: string | undefined }
+    | {
+        readonly basic: ShovelPublisher
+        readonly exchange: string | undefined
+        readonly routingKey: string | undefined
+      }
   readonly source: Pick<Source, 'original'>
 }
 
@@ -42,7 +46,7 @@ const NO_CHANGES: MessageChanges = { properties: new Map(), applicationPropertie
 /** These describe the delivery from the source. The destination sets its own. */
 const DELIVERY_ANNOTATIONS = ['x-exchange', 'x-routing-key', 'x-delivery-count'].map((name) => Buffer.from(name))
 
-export class Amqp10Publisher implements Pick<Publisher, 'publish'> {
+export class Amqp10Publisher implements Pick<ShovelPublisher, 'publish'> {
   readonly #rules: Amqp10Rules
   readonly #toMessage = new ContentToMessage()
   readonly #sections = new Sections()
@@ -53,7 +57,7 @@ export class Amqp10Publisher implements Pick<Publisher, 'publish'> {
     this.#rules = rules
   }
 
-  /** See `Publisher`. */
+  /** See `ShovelPublisher`. */
   publish(
     writer: ByteWriter,
     frameBytesMax: number,

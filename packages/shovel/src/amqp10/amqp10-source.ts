@@ -2,8 +2,8 @@
 import { Code } from '@warren/amqp10'
 import type { Sections } from '@warren/amqp10-codec'
 import type { Source } from '../carrying/ends.ts'
-import type { Amqp10Connection } from '../client/amqp10-connection.ts'
-import type { Link, LinkOptions } from '../client/amqp10-session.ts'
+import type { Amqp10ClientConnection } from '../client/amqp10-connection.ts'
+import type { ClientLink, LinkOptions } from '../client/amqp10-session.ts'
 import type { Consumers } from '../client/channel-calls.ts'
 import type { ConnectionOwner } from '../client/client-connection.ts'
 import { DeliveryReporter, UnsettledIds } from './deliveries.ts'
@@ -12,18 +12,18 @@ import { DeliveryReporter, UnsettledIds } from './deliveries.ts'
 const CREDIT_MAX = 65_535
 
 export class Amqp10Source implements Source, Consumers {
-  readonly #connection: Amqp10Connection
+  readonly #connection: Amqp10ClientConnection
   readonly #options: LinkOptions
   readonly #isStored: boolean
   readonly #reporter = new DeliveryReporter()
   readonly #unsettled = new UnsettledIds()
-  #link: Link | undefined
+  #link: ClientLink | undefined
   #consumerTag = ''
   /** 0 while the link is being stopped. */
   #prefetch = 0
 
   /** With `isStored`, the link must have the property `STORED_CONTENT`. */
-  constructor(connection: Amqp10Connection, options: Omit<LinkOptions, 'isReceiver'>, isStored = false) {
+  constructor(connection: Amqp10ClientConnection, options: Omit<LinkOptions, 'isReceiver'>, isStored = false) {
     this.#connection = connection
     this.#options = { ...options, isReceiver: true }
     this.#isStored = isStored

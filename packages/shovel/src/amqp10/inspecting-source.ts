@@ -28,8 +28,8 @@ import {
 } from '@warren/codec'
 import { errorMessage } from '@warren/kernel'
 import type { Source } from '../carrying/ends.ts'
-import type { Amqp10Connection } from '../client/amqp10-connection.ts'
-import type { Link, LinkOptions } from '../client/amqp10-session.ts'
+import type { Amqp10ClientConnection } from '../client/amqp10-connection.ts'
+import type { ClientLink, LinkOptions } from '../client/amqp10-session.ts'
 import { type Consumers, PASSIVE } from '../client/channel-calls.ts'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 import { DeliveryReporter, deliveryCountOf, mayBeRedelivered, UnsettledIds } from './deliveries.ts'
@@ -67,7 +67,7 @@ export class InspectingSource implements Source, Consumers {
   original: Sections | undefined
   /** The AMQP 1.0 form of the current delivery, if its AMQP 0-9-1 form is moved. */
   #inspection: Sections | undefined
-  readonly #amqp10: Amqp10Connection
+  readonly #amqp10: Amqp10ClientConnection
   readonly #basic: ClientConnection
   readonly #options: InspectionOptions
   readonly #reporter = new DeliveryReporter()
@@ -92,7 +92,7 @@ export class InspectingSource implements Source, Consumers {
   /** What the source is waiting for. */
   #step: 'idle' | 'first' | 'batch' = 'idle'
 
-  constructor(amqp10: Amqp10Connection, basic: ClientConnection, options: InspectionOptions) {
+  constructor(amqp10: Amqp10ClientConnection, basic: ClientConnection, options: InspectionOptions) {
     this.#amqp10 = amqp10
     this.#basic = basic
     this.#options = options
@@ -203,7 +203,7 @@ export class InspectingSource implements Source, Consumers {
   }
 
   /** Reads batches until the consumer is cancelled. */
-  async #read(link: Link): Promise<void> {
+  async #read(link: ClientLink): Promise<void> {
     const amqp10 = this.#amqp10
     const capacity = (): number => this.#prefetch - this.#unsettled.size
     const { rotation } = this.#options
@@ -268,7 +268,7 @@ export class InspectingSource implements Source, Consumers {
   }
 
   /** Resolves to the messages to fetch, once the queue has them again. */
-  async #giveBack(link: Link): Promise<readonly Sections[]> {
+  async #giveBack(link: ClientLink): Promise<readonly Sections[]> {
     const returned = this.#batch.filter((one) => one.returned !== undefined)
     const ids = [...returned.map(({ id }) => id), ...this.#excess]
     // A quorum queue without a delivery limit would move a released message to its tail.

@@ -3,7 +3,7 @@ import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
 import { Carrier, type CarrierOptions } from './carrier.ts'
-import type { Publisher } from './publisher.ts'
+import type { ShovelPublisher } from './publisher.ts'
 import { Tally } from './tally.ts'
 
 /** A carrier with one unconfirmed message. */
@@ -28,7 +28,7 @@ function carrying(options: Partial<CarrierOptions> = {}) {
   const carrier = new Carrier({
     source: connection(),
     destination: connection(),
-    publisher: { publish: () => true } as unknown as Publisher,
+    publisher: { publish: () => true } as unknown as ShovelPublisher,
     ackMode: 'on-confirm',
     limit: undefined,
     prefetch: 1,

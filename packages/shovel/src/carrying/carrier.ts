@@ -24,7 +24,7 @@ import type { ConnectionOwner } from '../client/client-connection.ts'
 import type { AckMode } from '../parameters/shovel-parameter.ts'
 import type { Destination, LinkMemory, Source } from './ends.ts'
 import { OpenTags } from './open-tags.ts'
-import type { Publisher } from './publisher.ts'
+import type { ShovelPublisher } from './publisher.ts'
 import { Repeats } from './repeats.ts'
 import { type BodySample, Tally } from './tally.ts'
 
@@ -44,7 +44,7 @@ export interface WaryOwner {
 export interface CarrierOptions {
   readonly source: Source
   readonly destination: Destination
-  readonly publisher: Pick<Publisher, 'publish'>
+  readonly publisher: Pick<ShovelPublisher, 'publish'>
   readonly ackMode: AckMode
   /** The number of messages to move, or undefined for no limit. */
   readonly limit: number | undefined

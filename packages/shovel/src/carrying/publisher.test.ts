@@ -2,7 +2,7 @@ import { type BasicProperties, ByteWriter, encodeContentHeader, FRAME_BYTES_DEFA
 import { expect, test } from 'vitest'
 import { CARRYING } from '../client/client-connection.ts'
 import { withField } from '../shovels/forward-headers.ts'
-import { Publisher, type PublishRules } from './publisher.ts'
+import { ShovelPublisher, type PublishRules } from './publisher.ts'
 
 const ADDRESS = Buffer.from([0, 1, 0x6b])
 const ADDED = { name: 'added', value: longstr('yes') }
@@ -18,7 +18,7 @@ function headerFrame(properties: BasicProperties): Buffer {
 function published(frame: Buffer, rewrite: PublishRules['rewrite']): Buffer {
   const source = Buffer.concat([ADDRESS, frame])
   const writer = new ByteWriter()
-  const publisher = new Publisher({ exchange: undefined, routingKey: undefined, isMandatory: false, rewrite })
+  const publisher = new ShovelPublisher({ exchange: undefined, routingKey: undefined, isMandatory: false, rewrite })
   publisher.publish(writer, FRAME_BYTES_DEFAULT, source, 0, ADDRESS.length, ADDRESS.length, source.length)
   return writer.view().subarray(8 + writer.buffer.readUInt32BE(3))
 }

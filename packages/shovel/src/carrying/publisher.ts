@@ -35,7 +35,7 @@ const FLAGS_OFFSET = 12 // Within a content header's payload, after the class, w
 /** A publish that is confirmed but never routed, because no queue has an empty name. */
 const UNROUTABLE_PUBLISH = emptyPublish()
 
-export class Publisher {
+export class ShovelPublisher {
   readonly #rules: PublishRules
   readonly #exchange: Buffer | undefined
   readonly #routingKey: Buffer | undefined
@@ -47,7 +47,7 @@ export class Publisher {
   }
 
   /**
-   * Takes the positions that `FrameReader` reports, and always writes one publish, because confirms are counted. Returns
+   * Takes the positions that `ClientFrameReader` reports, and always writes one publish, because confirms are counted. Returns
    * false if the properties do not fit into a frame of the destination; the publish then reaches no queue.
    */
   publish(

@@ -1,5 +1,5 @@
 /** An AMQP 1.0 client connection with one `ClientSession`: login, frames, heartbeats and close (AMQP 1.0 §2.4, §5.3). */
-import { Code, type Fields, FRAME_SASL, FrameWriter, readBegin, readFields, uint } from '@warren/amqp10'
+import { Code, type Fields, FRAME_SASL, Amqp10FrameWriter, readBegin, readFields, uint } from '@warren/amqp10'
 import { type MapEntry, Reader, stringValue, symbolValue, type Value } from '@warren/amqp10-codec'
 import { ByteWriter, readU32 } from '@warren/codec'
 import { errorMessage, type Timer, type Timers } from '@warren/kernel'
@@ -30,13 +30,13 @@ interface Waiter {
   readonly reject: (error: Error) => void
 }
 
-export class Amqp10Connection {
+export class Amqp10ClientConnection {
   readonly address: BrokerAddress
   readonly session: ClientSession
   readonly #name: string
   readonly #timers: Timers
   readonly #stream: ByteStream
-  readonly #frames: FrameWriter
+  readonly #frames: Amqp10FrameWriter
   readonly #reader = new Reader()
   readonly #waiters = new Set<Waiter>()
   /** The latest performative of each kind that the handshake and `close` wait for. */
@@ -72,7 +72,7 @@ export class Amqp10Connection {
       },
       append: (bytes: Uint8Array): void => out().bytes(bytes),
     }
-    this.#frames = new FrameWriter(output, (bytes) => {
+    this.#frames = new Amqp10FrameWriter(output, (bytes) => {
       throw new ConnectionLost(`a frame of ${bytes} bytes exceeds the broker's max-frame-size`)
     })
     this.session = new ClientSession(name, this.#frames, {

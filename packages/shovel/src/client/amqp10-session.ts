@@ -8,7 +8,7 @@ import {
   described,
   type Fields,
   Flow,
-  type FrameWriter,
+  type Amqp10FrameWriter,
   fieldsOf,
   type readBegin,
   readFields,
@@ -26,7 +26,7 @@ export const CALL_MS = 30_000
 /** The terminus durability `unsettled-state`, with which RabbitMQ declares a durable queue for an old address. */
 const DURABLE = 2
 
-export class Link {
+export class ClientLink {
   readonly handle: number
   readonly name: string
   readonly isReceiver: boolean
@@ -88,13 +88,13 @@ export class Ended extends Error {
 
 export class ClientSession {
   readonly #name: string
-  readonly #frames: FrameWriter
+  readonly #frames: Amqp10FrameWriter
   readonly #connection: SessionConnection
   readonly #transfer = new Transfer()
   readonly #disposition = new Disposition()
   readonly #flow = new Flow()
   /** By handle. */
-  readonly #links = new Map<number, Link>()
+  readonly #links = new Map<number, ClientLink>()
   readonly #session = { nextIncomingId: 0, incomingWindow: WINDOW, nextOutgoingId: 0, outgoingWindow: WINDOW }
   /** The start of a message that spans frames. */
   #partialMessage: { readonly id: number; readonly bytes: ByteWriter; isSettled: boolean } | undefined
@@ -103,7 +103,7 @@ export class ClientSession {
   #nextDeliveryId = 0
   #attached = 0
 
-  constructor(name: string, frames: FrameWriter, connection: SessionConnection) {
+  constructor(name: string, frames: Amqp10FrameWriter, connection: SessionConnection) {
     this.#name = name
     this.#frames = frames
     this.#connection = connection
@@ -119,11 +119,15 @@ export class ClientSession {
     return this.#nextDeliveryId
   }
 
-  async attach({ isReceiver, address, isSettled = false, properties, isPatient }: LinkOptions): Promise<Link> {
+  async attach({ isReceiver, address, isSettled = false, properties, isPatient }: LinkOptions): Promise<ClientLink> {
     let handle = 0
     while (this.#links.has(handle)) handle += 1
     this.#attached += 1
-    const link = new Link(handle, `${this.#name} ${isReceiver ? 'receiver' : 'sender'} ${this.#attached}`, isReceiver)
+    const link = new ClientLink(
+      handle,
+      `${this.#name} ${isReceiver ? 'receiver' : 'sender'} ${this.#attached}`,
+      isReceiver,
+    )
     this.#links.set(handle, link)
     const node = [stringValue(address), uint(DURABLE)]
     this.#frames.performative(0, Code.attach, [
@@ -142,20 +146,20 @@ export class ClientSession {
   }
 
   /** The broker requeues the link's unsettled deliveries. */
-  async detach(link: Link): Promise<void> {
+  async detach(link: ClientLink): Promise<void> {
     link.state = 'detaching'
     this.#frames.performative(0, Code.detach, [uint(link.handle), boolean(true)])
     await this.#connection.until(() => link.state === 'detached')
   }
 
   /** Sets a receiver's credit. With `isDraining`, the broker gives up the credit for which it has no messages. */
-  grant(link: Link, credit: number, isDraining = false): void {
+  grant(link: ClientLink, credit: number, isDraining = false): void {
     link.limit = (link.deliveryCount + credit) >>> 0
     this.#frames.flow(0, this.#session, { handle: link.handle, deliveryCount: link.deliveryCount, credit, isDraining })
   }
 
   /** Resolves when the broker has processed everything that was sent for a receiver without credit. */
-  echo(link: Link): Promise<void> {
+  echo(link: ClientLink): Promise<void> {
     const { nextIncomingId, nextOutgoingId } = this.#session
     const { echoes } = link
     const numbers = [nextIncomingId, WINDOW, nextOutgoingId, WINDOW, link.handle, link.deliveryCount, 0]
@@ -177,7 +181,7 @@ export class ClientSession {
    * Writes as much of a message as the link's credit and the session's window allow, from `at` on. Returns the offset of
    * the rest, which is `end` if the message is complete.
    */
-  send(link: Link, buffer: Buffer, start: number, at: number, end: number): number {
+  send(link: ClientLink, buffer: Buffer, start: number, at: number, end: number): number {
     const session = this.#session
     let next = at
     while (next < end && ((this.#windowEnd - session.nextOutgoingId) | 0) > 0 && (next > start || link.credit > 0)) {
@@ -200,7 +204,8 @@ export class ClientSession {
     else if (code === Code.flow) this.#flowed(this.#flow.read(reader))
     else if (code === Code.disposition) {
       const { isFromReceiver, first, last, isSettled, state } = this.#disposition.read(reader)
-      if (isFromReceiver && (isSettled || state.outcome !== ABSENT)) this.#connection.owner()?.settled(first, last, state)
+      if (isFromReceiver && (isSettled || state.outcome !== ABSENT))
+        this.#connection.owner()?.settled(first, last, state)
     } else if (code === Code.attach) this.#attachAnswered(readFields(reader))
     else if (code === Code.detach) this.#detachAnswered(readFields(reader))
     else return false
@@ -208,19 +213,19 @@ export class ClientSession {
   }
 
   #attachAnswered(fields: Fields): void {
-      const link = [...this.#links.values()].find(({ name }) => name === fields.text(0))
-      if (link?.state !== 'attaching') throw new Error('attach of an unknown link')
-      link.remoteHandle = fields.number(1) ?? ABSENT
-      if (link.isReceiver) link.deliveryCount = link.limit = fields.number(9) ?? 0
-      // Without its terminus the link is refused, and a detach with the reason follows.
-      if (fields.value(link.isReceiver ? 5 : 6) !== undefined) link.state = 'attached'
+    const link = [...this.#links.values()].find(({ name }) => name === fields.text(0))
+    if (link?.state !== 'attaching') throw new Error('attach of an unknown link')
+    link.remoteHandle = fields.number(1) ?? ABSENT
+    if (link.isReceiver) link.deliveryCount = link.limit = fields.number(9) ?? 0
+    // Without its terminus the link is refused, and a detach with the reason follows.
+    if (fields.value(link.isReceiver ? 5 : 6) !== undefined) link.state = 'attached'
   }
 
   #detachAnswered(fields: Fields): void {
-      const link = this.#linkOf(fields.number(0) ?? ABSENT)
-      if (link?.state !== 'detaching') throw new Ended('link', fields.value(2))
-      link.state = 'detached'
-      this.#links.delete(link.handle)
+    const link = this.#linkOf(fields.number(0) ?? ABSENT)
+    if (link?.state !== 'detaching') throw new Ended('link', fields.value(2))
+    link.state = 'detached'
+    this.#links.delete(link.handle)
   }
 
   #flowed({ nextIncomingId, incomingWindow, handle, deliveryCount, linkCredit, isDrain }: Flow): void {
@@ -252,10 +257,11 @@ export class ClientSession {
     link.deliveryCount = (link.deliveryCount + 1) >>> 0
     if (isAborted) return
     if (partial === undefined) this.#connection.owner()?.delivered(deliveryId, isSettled, buffer, position, end)
-    else this.#connection.owner()?.delivered(partial.id, partial.isSettled, partial.bytes.buffer, 0, partial.bytes.length)
+    else
+      this.#connection.owner()?.delivered(partial.id, partial.isSettled, partial.bytes.buffer, 0, partial.bytes.length)
   }
 
-  #linkOf(remoteHandle: number): Link | undefined {
+  #linkOf(remoteHandle: number): ClientLink | undefined {
     const same = this.#links.get(remoteHandle)
     if (same?.remoteHandle === remoteHandle) return same
     return [...this.#links.values()].find((link) => link.remoteHandle === remoteHandle)

@@ -10,7 +10,7 @@ import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { type BrokerAddress, parseBrokerAddress } from '../addresses/broker-address.ts'
 import { Carrier, type CarrierOptions } from '../carrying/carrier.ts'
-import { Publisher, type PublishRules } from '../carrying/publisher.ts'
+import { ShovelPublisher, type PublishRules } from '../carrying/publisher.ts'
 import { Tally } from '../carrying/tally.ts'
 import type { StreamOwner } from './byte-stream.ts'
 import { CARRYING, ClientConnection } from './client-connection.ts'
@@ -67,7 +67,7 @@ function shovel(options: Partial<CarrierOptions> = {}, rewrite: PublishRules['re
   new Carrier({
     source: source.connection,
     destination: destination.connection,
-    publisher: new Publisher({ exchange: undefined, routingKey: undefined, isMandatory: false, rewrite }),
+    publisher: new ShovelPublisher({ exchange: undefined, routingKey: undefined, isMandatory: false, rewrite }),
     ackMode: 'on-confirm',
     limit: undefined,
     prefetch: 10,

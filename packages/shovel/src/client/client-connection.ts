@@ -25,7 +25,7 @@ import {
 import type { Timer, Timers } from '@warren/kernel'
 import type { BrokerAddress } from '../addresses/broker-address.ts'
 import type { ByteStream, Dialer } from './byte-stream.ts'
-import { CACHED_BYTES_MAX, FrameReader } from './frame-reader.ts'
+import { CACHED_BYTES_MAX, ClientFrameReader } from './frame-reader.ts'
 
 /** The channel for deliveries, publishes and their settlements. */
 export const CARRYING = 1
@@ -50,7 +50,7 @@ const INTERNAL_ERROR = 541
 
 /** Receives the events of a connection. */
 export interface ConnectionOwner {
-  /** See `FrameReader`. */
+  /** See `ClientFrameReader`. */
   delivered(tag: number, source: Buffer, addressStart: number, addressEnd: number, header: number, end: number): void
   /** A basic.get found no message. One that it finds is `delivered`. */
   foundEmpty?(): void
@@ -88,7 +88,7 @@ export class ClientConnection {
   readonly #name: string
   readonly #timers: Timers
   readonly #stream: ByteStream
-  readonly #reader: FrameReader
+  readonly #reader: ClientFrameReader
   readonly #calls = new Map<number, Call>()
   /** By channel. Each settles with the latest call, and never rejects. */
   readonly #answers = new Map<number, Promise<unknown>>()
@@ -106,7 +106,7 @@ export class ClientConnection {
     this.address = address
     this.#name = name
     this.#timers = timers
-    this.#reader = new FrameReader((channel, method) => this.#received(channel, method))
+    this.#reader = new ClientFrameReader((channel, method) => this.#received(channel, method))
     this.#stream = dialer.dial(address, {
       received: (buffer, bytes) => this.#read(buffer, bytes),
       drained: () => this.#owner?.drained(),

@@ -41,7 +41,7 @@ const BODY_BYTES_MAX = 512 * 1024 ** 2
 /** An idle link keeps no larger buffer for its next message. */
 export const CACHED_BYTES_MAX = 262_144
 
-export class FrameReader {
+export class ClientFrameReader {
   owner: ConnectionOwner | undefined = undefined
   /** Applies to the current `delivered` call. */
   isRedelivered = false

@@ -1,7 +1,7 @@
 /** Owns the connections of one run of a shovel or federation link, so that all of them close with it. */
 import type { Random } from '@warren/kernel'
 import { type BrokerAddress, parseBrokerAddress } from '../addresses/broker-address.ts'
-import { Amqp10Connection } from './amqp10-connection.ts'
+import { Amqp10ClientConnection } from './amqp10-connection.ts'
 import { ClientConnection, ConnectionLost, type ConnectionParts } from './client-connection.ts'
 
 type Parts = ConnectionParts & { readonly random: Random }
@@ -27,8 +27,8 @@ export class RunConnections {
     return this.#connect(ClientConnection, addresses, vhostWithout)
   }
 
-  connectAmqp10(addresses: readonly string[]): Promise<Amqp10Connection> {
-    return this.#connect(Amqp10Connection, addresses, undefined)
+  connectAmqp10(addresses: readonly string[]): Promise<Amqp10ClientConnection> {
+    return this.#connect(Amqp10ClientConnection, addresses, undefined)
   }
 
   drop(connection: Pick<Connection, 'close'>): void {

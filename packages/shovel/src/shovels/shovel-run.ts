@@ -4,7 +4,7 @@ import { Amqp10Publisher } from '../amqp10/amqp10-publisher.ts'
 import { InspectingSource } from '../amqp10/inspecting-source.ts'
 import { Rotation } from '../amqp10/rotation.ts'
 import { Carrier, type CarrierOptions, SKIPPED_TEXT, type WaryOwner } from '../carrying/carrier.ts'
-import { Publisher } from '../carrying/publisher.ts'
+import { ShovelPublisher } from '../carrying/publisher.ts'
 import { type Recovery, Subscription } from '../carrying/recovery.ts'
 import type { Tally } from '../carrying/tally.ts'
 import { countConsumers, findQueue } from '../client/channel-calls.ts'
@@ -188,7 +188,7 @@ export class ShovelRun {
     if (amqp10 !== undefined)
       return new Amqp10Publisher({ source, target: amqp10Changes(settings, amqp10, hop, wallMs) })
     const rewrite = source instanceof InspectingSource ? source.restore : propertiesRewriter(settings, hop, wallMs)
-    const basic = new Publisher({ exchange, routingKey, isMandatory: queue !== undefined, rewrite })
+    const basic = new ShovelPublisher({ exchange, routingKey, isMandatory: queue !== undefined, rewrite })
     if (settings.keepsProtocol === undefined) return basic
     return new Amqp10Publisher({ source, target: { basic, exchange, routingKey } })
   }

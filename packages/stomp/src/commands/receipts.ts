@@ -9,7 +9,7 @@
 import { NumberRing } from '@warren/kernel'
 import type { ConfirmSink } from '@warren/session'
 import { StompError } from '../frames/frame.ts'
-import type { FrameWriter } from '../frames/frame-writer.ts'
+import type { StompFrameWriter } from '../frames/frame-writer.ts'
 
 /** The number of sent receipts above which their slots are reclaimed while others still wait. */
 const SENT_SLOTS_MAX = 1024
@@ -20,7 +20,7 @@ const WAITING_LENGTH_MAX = 131_072
 const EARLY_MAX = 65_536
 
 export interface ReceiptHost {
-  readonly frames: FrameWriter
+  readonly frames: StompFrameWriter
   fail(error: StompError, receiptId: string | undefined): void
   /** Publishes have been confirmed or rejected. */
   publishesSettled(): void

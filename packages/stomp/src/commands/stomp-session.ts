@@ -21,7 +21,7 @@ import { describesQueue, sharedQueue } from './queue-headers.ts'
 import { type ReceiptHost, Receipts, rejection } from './receipts.ts'
 import { Steps } from './steps.ts'
 import type { Md5, StompConfig } from './stomp-config.ts'
-import { type MessageId, Subscriptions } from './subscriptions.ts'
+import { type MessageId, StompSubscriptions } from './subscriptions.ts'
 
 /** Spring's relay sends to a new queue for every page load, so the memory of declared queues needs a limit. */
 const DECLARED_MAX = 10_000
@@ -64,7 +64,7 @@ export class StompSession implements ChannelSink {
   readonly #channel: SessionChannel
   readonly #steps = new Steps()
   readonly #receipts: Receipts
-  readonly #subscriptions: Subscriptions
+  readonly #subscriptions: StompSubscriptions
   readonly #transactions = new Map<string, Transaction>()
   readonly #declared = new Set<string>()
   /** The `destination` header of the last SEND, and its meaning. */
@@ -82,7 +82,7 @@ export class StompSession implements ChannelSink {
     this.#session = session
     this.#channel = channel
     this.#receipts = new Receipts(host)
-    this.#subscriptions = new Subscriptions({
+    this.#subscriptions = new StompSubscriptions({
       known: session,
       channel,
       steps: this.#steps,

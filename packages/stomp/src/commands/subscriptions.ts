@@ -10,7 +10,7 @@ import {
   requiredHeader,
   StompError,
 } from '../frames/frame.ts'
-import type { FrameWriter } from '../frames/frame-writer.ts'
+import type { StompFrameWriter } from '../frames/frame-writer.ts'
 import { type KnownNames, NAME_BYTES_MAX, parseDestination } from '../messages/destination.ts'
 import { ID_SEPARATOR, MessageWriter } from '../messages/message-writer.ts'
 import { consumerArguments, durableHeader, selectorArgument, sharedQueue, subscriptionQueue } from './queue-headers.ts'
@@ -24,7 +24,7 @@ interface SubscriptionDependencies {
   readonly known: KnownNames
   readonly channel: SessionChannel
   readonly steps: Steps
-  readonly frames: FrameWriter
+  readonly frames: StompFrameWriter
   readonly sessionId: string
   readonly config: StompConfig
   readonly md5: Md5
@@ -36,7 +36,7 @@ export interface MessageId {
   readonly tag: number
 }
 
-export class Subscriptions {
+export class StompSubscriptions {
   readonly #dependencies: SubscriptionDependencies
   /** By consumer tag: the queue that was declared for the subscription alone, if any. */
   readonly #active = new Map<string, string | undefined>()

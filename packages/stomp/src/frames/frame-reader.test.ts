@@ -3,12 +3,12 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { escapeValue, StompError, type Version } from './frame.ts'
-import { FrameReader, HEAD_BYTES_MAX, HEADERS_MAX } from './frame-reader.ts'
+import { StompFrameReader, HEAD_BYTES_MAX, HEADERS_MAX } from './frame-reader.ts'
 
 /** The frames of `input`, read in chunks of the given sizes, and then the error if there is one. */
 function read(input: string | Buffer, { version = '1.2' as Version, sizes = [1e9], max = 1e6 } = {}): unknown[] {
   const [reader, bytes, found] = [
-    new FrameReader(max, new InputBuffer(new NodeMemory().open())),
+    new StompFrameReader(max, new InputBuffer(new NodeMemory().open())),
     Buffer.from(input),
     [] as unknown[],
   ]

@@ -22,7 +22,7 @@ interface Head {
   readonly bodyBytes: number | undefined
 }
 
-export class FrameReader {
+export class StompFrameReader {
   frameBytesMax: number
   /** Decides how headers are unescaped. */
   version: Version = '1.0'

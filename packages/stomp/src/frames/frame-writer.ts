@@ -7,7 +7,7 @@ export const FRAME_END = '\0\n'
 /** A UTF-16 code unit takes at most three bytes of UTF-8. */
 const BYTES_PER_UNIT_MAX = 3
 
-export class FrameWriter {
+export class StompFrameWriter {
   version: Version = '1.0'
   readonly outbox: Outbox
 

@@ -14,7 +14,7 @@ import {
 } from '@warren/codec'
 import { STABLE_CONTENT_BYTES_MIN } from '@warren/session'
 import { escapeValue, headerLine } from '../frames/frame.ts'
-import { FRAME_END, type FrameWriter } from '../frames/frame-writer.ts'
+import { FRAME_END, type StompFrameWriter } from '../frames/frame-writer.ts'
 import { destinationOf } from './destination.ts'
 import { propertyLines } from './message-properties.ts'
 
@@ -31,7 +31,7 @@ interface MessageWriterOptions {
 }
 
 export class MessageWriter {
-  readonly #frames: FrameWriter
+  readonly #frames: StompFrameWriter
   readonly #topicExchange: string
   readonly #start: string
   /** A message id without its delivery tag. */
@@ -41,7 +41,7 @@ export class MessageWriter {
   #lastAddress: Buffer = Buffer.alloc(0)
   #destinationLine = ''
 
-  constructor(frames: FrameWriter, { id, consumerTag, sessionId, needsAck, topicExchange }: MessageWriterOptions) {
+  constructor(frames: StompFrameWriter, { id, consumerTag, sessionId, needsAck, topicExchange }: MessageWriterOptions) {
     const { version } = frames
     this.#frames = frames
     this.#topicExchange = topicExchange

@@ -6,14 +6,14 @@ import { CorruptLogError } from '../corrupt-log-error.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, type FileHeader, ownerOf, parseFileHeader } from '../file-header.ts'
 import type { Pause } from '../pause.ts'
 import { decodeRecords, encodeEntry, encodeHardState, encodeSnapshot } from './raft-record.ts'
-import { RaftState } from './raft-state.ts'
+import { StoredRaftState } from './raft-state.ts'
 
 export const FILE_NAME = 'raft.log'
 /** The number of records recovered between two pauses. */
 const STEP_RECORDS = 250
 
 export interface Recovered {
-  readonly state: RaftState
+  readonly state: StoredRaftState
   readonly header: FileHeader
   readonly end: number
   readonly lastBlockAt: number
@@ -30,7 +30,7 @@ export async function recover(bytes: Buffer, nodeId: string, crc32: Crc32, pause
     throw new CorruptLogError(FILE_NAME, 0, `belongs to node ${header.nodeId}, not to ${nodeId}`)
   }
   const owner = ownerOf('raft', header, crc32)
-  const state = new RaftState()
+  const state = new StoredRaftState()
   let at = FILE_HEADER_BYTES
   let lastBlockAt = at
   let blockSequence = 0
@@ -58,7 +58,7 @@ export async function recover(bytes: Buffer, nodeId: string, crc32: Crc32, pause
 }
 
 /** Encodes a file with the whole state in one block. The snapshot, which is the largest part, is not copied. */
-export function encodeFile(header: FileHeader, state: RaftState, crc32: Crc32): readonly Buffer[] {
+export function encodeFile(header: FileHeader, state: StoredRaftState, crc32: Crc32): readonly Buffer[] {
   const snapshot = state.snapshot === undefined ? [] : encodeSnapshot(state.snapshot)
   const rest = Buffer.concat([encodeHardState(state.hardState), ...state.entries.map(encodeEntry)])
   const records = [...snapshot, rest]

@@ -26,7 +26,7 @@ import {
   type RaftHardState,
   type RaftSnapshot,
 } from './raft-record.ts'
-import { RaftState } from './raft-state.ts'
+import { StoredRaftState } from './raft-state.ts'
 
 /**
  * The minimum reserve after the last block, enough for about ten thousand elections. The file grows by at least this
@@ -73,7 +73,7 @@ export class RaftLog {
   readonly #salt: number
   readonly #reserveBytes: number
   readonly #spareBytes: number
-  readonly #state: RaftState
+  readonly #state: StoredRaftState
   #file: DiskFile
   #fileBytes: number
   #header: FileHeader
@@ -104,7 +104,7 @@ export class RaftLog {
     let contents = await disk.readFile(FILE_NAME)
     if (contents === undefined) {
       const header = { id: 1, nodeId, salt }
-      contents = Buffer.concat(encodeFile(header, new RaftState(), crc32))
+      contents = Buffer.concat(encodeFile(header, new StoredRaftState(), crc32))
       await disk.replaceFile(FILE_NAME, contents)
     }
     const bytes = asBuffer(contents)

@@ -2,7 +2,7 @@
 import { assert } from '@warren/kernel'
 import type { RaftEntry, RaftHardState, RaftRecord, RaftSnapshot } from './raft-record.ts'
 
-export class RaftState {
+export class StoredRaftState {
   hardState: RaftHardState = { term: 0, votedFor: undefined, commitIndex: 0 }
   snapshot: RaftSnapshot | undefined = undefined
   /** Contiguous, starting after the snapshot. */

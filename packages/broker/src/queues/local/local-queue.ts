@@ -24,13 +24,7 @@ import {
   type Result,
 } from '@warren/kernel'
 import { areOrderedAlike, type QueueRecord } from '@warren/model'
-import {
-  type IndexRuns,
-  type MachineOutcome,
-  MESSAGE_TIMED,
-  ProducerTable,
-  type QueueMachine,
-} from '@warren/queue'
+import { type IndexRuns, type MachineOutcome, MESSAGE_TIMED, ProducerTable, type QueueMachine } from '@warren/queue'
 import type { RecoveredQueue } from '@warren/storage'
 import type {
   BrowsedPage,

@@ -28,7 +28,7 @@ const ADDED_AT_MS = 6
 const FIELDS = 7
 
 /** The memory of one large record, or of several small ones. */
-export class Slab {
+export class ResendSlab {
   readonly buffer: Buffer
   used = 0
   /** The number of unsettled messages in the slab. */
@@ -40,16 +40,16 @@ export class Slab {
 }
 
 /** The placeholder slab of messages that are still being read from disk. */
-const PAGED_OUT = new Slab(Buffer.alloc(0))
+const PAGED_OUT = new ResendSlab(Buffer.alloc(0))
 
 export class UnconfirmedPublishes {
   // The length stays a power of two, so that a mask replaces the modulo.
-  #slabs: (Slab | undefined)[] = new Array<Slab | undefined>(SLOTS_INITIAL).fill(undefined)
+  #slabs: (ResendSlab | undefined)[] = new Array<ResendSlab | undefined>(SLOTS_INITIAL).fill(undefined)
   #trackers: (ConfirmParts | undefined)[] = new Array<ConfirmParts | undefined>(SLOTS_INITIAL).fill(undefined)
   #numbers = new Float64Array(SLOTS_INITIAL * FIELDS)
   readonly #pool: SlabPool
   /** The slab that is being filled. */
-  #slab: Slab | undefined = undefined
+  #slab: ResendSlab | undefined = undefined
   #oldest = 1
   #next = 1
   /** The publish that `find` found. */
@@ -194,7 +194,7 @@ export class UnconfirmedPublishes {
     this.#resize(SLOTS_INITIAL)
   }
 
-  #slabFor(bytes: number): Slab {
+  #slabFor(bytes: number): ResendSlab {
     const current = this.#slab
     if (current !== undefined && current.used + bytes <= current.buffer.length) return current
     const slab = this.#pool.take(bytes, current)
@@ -203,14 +203,14 @@ export class UnconfirmedPublishes {
     return slab
   }
 
-  #release(slab: Slab): void {
+  #release(slab: ResendSlab): void {
     if (slab === this.#slab) slab.used = 0
     else this.#pool.give(slab)
   }
 
   #resize(length: number): void {
     const [slabs, trackers, numbers] = [this.#slabs, this.#trackers, this.#numbers]
-    this.#slabs = new Array<Slab | undefined>(length).fill(undefined)
+    this.#slabs = new Array<ResendSlab | undefined>(length).fill(undefined)
     this.#trackers = new Array<ConfirmParts | undefined>(length).fill(undefined)
     this.#numbers = new Float64Array(length * FIELDS)
     for (let sequence = this.#oldest; sequence < this.#next; sequence += 1) {
@@ -234,19 +234,19 @@ export class SlabPool {
    * Returns a shared slab for at least `bytes`. Each slab is twice as large as the full one before it (`last`), up to the
    * limit.
    */
-  take(bytes: number, last: Slab | undefined): Slab {
+  take(bytes: number, last: ResendSlab | undefined): ResendSlab {
     const length = last === undefined ? SLAB_BYTES_MIN : Math.min(SLAB_BYTES_MAX, last.buffer.length * 2)
-    if (length < SLAB_BYTES_MAX) return new Slab(Buffer.allocUnsafeSlow(Math.max(length, bytes * 4)))
-    return new Slab(this.#buffers.take(SLAB_BYTES_MAX))
+    if (length < SLAB_BYTES_MAX) return new ResendSlab(Buffer.allocUnsafeSlow(Math.max(length, bytes * 4)))
+    return new ResendSlab(this.#buffers.take(SLAB_BYTES_MAX))
   }
 
   /** Returns a slab for the record of this message alone. */
-  adopt({ source, contentEnd, recordBytes }: MessageRef): Slab {
-    return new Slab(this.#buffers.adopt(source, contentEnd, recordBytes))
+  adopt({ source, contentEnd, recordBytes }: MessageRef): ResendSlab {
+    return new ResendSlab(this.#buffers.adopt(source, contentEnd, recordBytes))
   }
 
   /** Takes back a slab that has no unsettled message. */
-  give(slab: Slab): void {
+  give(slab: ResendSlab): void {
     this.#buffers.unpin(slab.buffer)
   }
 }

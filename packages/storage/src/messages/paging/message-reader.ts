@@ -18,7 +18,7 @@ import type { PageReader } from './page-reader.ts'
 /** Most messages are smaller than this. A larger one needs a second read. */
 const FIRST_BYTES = 4096
 
-export class MessageReader {
+export class StoredMessageReader {
   readonly #memory: MessageMemory
   readonly #reader: PageReader
 

@@ -13,7 +13,7 @@ import type { DiskPlace, LocatedMessage, MessageMemory } from '../segments/messa
 import type { SegmentFiles } from '../segments/segment-files.ts'
 import { SpillFiles } from '../segments/spill-files.ts'
 import { MemoryBudget } from './memory-budget.ts'
-import { MessageReader } from './message-reader.ts'
+import { StoredMessageReader } from './message-reader.ts'
 import { PageReader } from './page-reader.ts'
 import { SinglePass } from './single-pass.ts'
 
@@ -40,7 +40,7 @@ export class Paging {
   readonly #memory: MessageMemory
   readonly #damage: DamagedMessages
   readonly #reader: PageReader
-  readonly #messageReader: MessageReader
+  readonly #messageReader: StoredMessageReader
   readonly #spill: SpillFiles
   readonly #budget: MemoryBudget
   readonly #aheadMax: number
@@ -53,7 +53,7 @@ export class Paging {
     this.#memory = memory
     this.#damage = damage
     this.#reader = new PageReader({ files, memory, damage, log, onPagedIn: () => this.#budget.step(), onFailure })
-    this.#messageReader = new MessageReader(memory, this.#reader)
+    this.#messageReader = new StoredMessageReader(memory, this.#reader)
     this.#spill = new SpillFiles({ files, written: (page) => memory.written(page), onFailure })
     this.#budget = new MemoryBudget(memory.pages, this.#spill, memoryBytes)
     this.#aheadMax = Math.min(READ_AHEAD_PAGES_MAX, Math.floor((memoryBytes * AHEAD_SHARE) / memory.pages.pageBytes))

@@ -1,7 +1,7 @@
 import { type Disk, type DiskFile, present } from '@warren/kernel'
 import type { SharedResources } from '../shared/shared-resources.ts'
 import { firstPast, type IsPast } from './mark.ts'
-import { Segment, segmentHeader } from './segment.ts'
+import { StreamSegment, segmentHeader } from './segment.ts'
 import { encodeMarks, MARK_BYTES, SegmentIndex } from './segment-index.ts'
 import { StreamState } from './stream-state.ts'
 
@@ -19,7 +19,7 @@ export class LogDirectory {
   readonly name: string
   readonly shared: SharedResources
   /** Oldest first. Each starts where the previous one ends. */
-  readonly segments: Segment[] = []
+  readonly segments: StreamSegment[] = []
   /** Increases when chunks are removed from the end, which invalidates every position that a reader remembers. */
   truncations = 0
   /** Those of `UNVERIFIED_FILES` that exist. */
@@ -53,12 +53,12 @@ export class LogDirectory {
   }
 
   /** The first segment whose end is past. */
-  segmentFor(isPast: IsPast): Segment | undefined {
+  segmentFor(isPast: IsPast): StreamSegment | undefined {
     const { segments } = this
-    return segments[firstPast(0, segments.length, (n) => isPast((segments[n] as Segment).end))]
+    return segments[firstPast(0, segments.length, (n) => isPast((segments[n] as StreamSegment).end))]
   }
 
-  use<T>(segment: Segment, action: (file: DiskFile) => Promise<T>): Promise<T> {
+  use<T>(segment: StreamSegment, action: (file: DiskFile) => Promise<T>): Promise<T> {
     return this.shared.files.use(segment, () => this.disk.open(segment.fileName('segment'), 'existing'), action)
   }
 
@@ -72,13 +72,13 @@ export class LogDirectory {
     }
   }
 
-  read(segment: Segment, target: Buffer, position: number): Promise<number> {
+  read(segment: StreamSegment, target: Buffer, position: number): Promise<number> {
     return this.shared.reads.run(async () => {
       return segment.isGone ? 0 : this.use(segment, (file) => file.read(target, position))
     })
   }
 
-  async readIndex(segment: Segment): Promise<SegmentIndex> {
+  async readIndex(segment: StreamSegment): Promise<SegmentIndex> {
     const { crc32 } = this.shared
     const { finalSlots } = segment
     const unwritten = encodeMarks(segment.unwrittenMarks, crc32)
@@ -91,7 +91,7 @@ export class LogDirectory {
   }
 
   /** Returns undefined if the file is missing or both copies are damaged. */
-  async readState(segment: Segment, kind: 'state' | 'checkpoint'): Promise<StreamState | undefined> {
+  async readState(segment: StreamSegment, kind: 'state' | 'checkpoint'): Promise<StreamState | undefined> {
     if (kind === 'state' && segment.start.index === 0) return new StreamState()
     const { crc32 } = this.shared
     const file = await this.#readOptional(segment.fileName(kind))
@@ -99,15 +99,15 @@ export class LogDirectory {
     return StreamState.decode(file.subarray(0, half), crc32) ?? StreamState.decode(file.subarray(half), crc32)
   }
 
-  writeState(segment: Segment, kind: 'state' | 'checkpoint', state: StreamState): Promise<void> {
+  writeState(segment: StreamSegment, kind: 'state' | 'checkpoint', state: StreamState): Promise<void> {
     const bytes = state.encode(this.shared.crc32)
     return this.disk.replaceFile(segment.fileName(kind), bytes, bytes)
   }
 
   /** Adds a last segment that starts at `state`. The segment file comes last, so its presence implies the others. */
-  async addSegment(state: StreamState): Promise<Segment> {
+  async addSegment(state: StreamState): Promise<StreamSegment> {
     await this.open()
-    const segment = new Segment(state, this.segments.at(-1)?.generation ?? 0)
+    const segment = new StreamSegment(state, this.segments.at(-1)?.generation ?? 0)
     if (state.index > 0) await this.writeState(segment, 'state', state)
     await this.disk.replaceFile(segment.fileName('index'))
     await this.disk.replaceFile(segment.fileName('segment'), segmentHeader(this.shared.crc32))
@@ -117,7 +117,7 @@ export class LogDirectory {
   }
 
   /** Durably removes a segment. Removing them one at a time from either end never leaves a gap after a crash. */
-  async removeSegment(segment: Segment, keepsState = false): Promise<void> {
+  async removeSegment(segment: StreamSegment, keepsState = false): Promise<void> {
     segment.isGone = true
     const at = this.segments.indexOf(segment)
     if (at >= 0) this.segments.splice(at, 1)

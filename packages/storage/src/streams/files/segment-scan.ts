@@ -9,7 +9,7 @@ import {
 } from '@warren/codec'
 import type { LogDirectory } from './log-directory.ts'
 import { type IsPast, type Mark, markAfter } from './mark.ts'
-import type { Segment } from './segment.ts'
+import type { StreamSegment } from './segment.ts'
 
 /** Consecutive valid chunks. If `bytes` is empty, the range from `start` to `end` is damaged instead. */
 export interface Run {
@@ -30,7 +30,7 @@ export function isDamage(run: Run): boolean {
  */
 export async function readValid(
   directory: LogDirectory,
-  segment: Segment,
+  segment: StreamSegment,
   { start, limit }: { readonly start: Mark; readonly limit: number },
   target: Buffer,
 ): Promise<Run> {
@@ -52,7 +52,12 @@ export async function readValid(
 }
 
 /** Reads the chunks or the damaged range that follows `start`, which is before the segment's end. */
-export async function readRun(directory: LogDirectory, segment: Segment, start: Mark, target: Buffer): Promise<Run> {
+export async function readRun(
+  directory: LogDirectory,
+  segment: StreamSegment,
+  start: Mark,
+  target: Buffer,
+): Promise<Run> {
   const range = { start, limit: segment.end.position }
   // After a read error the first chunk is tried alone, because the unreadable sector may lie beyond it.
   const run = await readValid(directory, segment, range, target).catch(() => readOne(directory, segment, start))
@@ -60,7 +65,7 @@ export async function readRun(directory: LogDirectory, segment: Segment, start: 
   return { bytes: target.subarray(0, 0), start, end: await damageEnd(directory, segment, start) }
 }
 
-function readOne(directory: LogDirectory, segment: Segment, start: Mark): Promise<Run | undefined> {
+function readOne(directory: LogDirectory, segment: StreamSegment, start: Mark): Promise<Run | undefined> {
   const range = { start, limit: segment.end.position }
   return readValid(directory, segment, range, Buffer.alloc(CHUNK_HEADER_BYTES)).catch(() => undefined)
 }
@@ -69,7 +74,7 @@ function readOne(directory: LogDirectory, segment: Segment, start: Mark): Promis
  * The damage ends at the next chunk if the damaged chunk's length leads to one, and otherwise at the next mark of the
  * index. The file is never searched for a chunk, because a message could contain a forged one.
  */
-async function damageEnd(directory: LogDirectory, segment: Segment, start: Mark): Promise<Mark> {
+async function damageEnd(directory: LogDirectory, segment: StreamSegment, start: Mark): Promise<Mark> {
   const index = await directory.readIndex(segment)
   const bound = index.from(index.slotsBefore((mark) => mark.index > start.index)) ?? segment.end
   const header = Buffer.alloc(CHUNK_HEADER_BYTES)
@@ -86,7 +91,7 @@ async function damageEnd(directory: LogDirectory, segment: Segment, start: Mark)
  */
 export async function* scan(
   directory: LogDirectory,
-  segment: Segment,
+  segment: StreamSegment,
   start: Mark,
   readBytes = directory.shared.buffers.fullBytes,
 ): AsyncGenerator<Run> {
@@ -123,7 +128,7 @@ export function* stepsOf(run: Run): Iterable<Step> {
 }
 
 /** Finds the first chunk of the segment whose end is past. */
-export async function seek(directory: LogDirectory, segment: Segment, isPast: IsPast): Promise<Step | undefined> {
+export async function seek(directory: LogDirectory, segment: StreamSegment, isPast: IsPast): Promise<Step | undefined> {
   const from = (await directory.readIndex(segment)).lastBefore(isPast) ?? segment.start
   for await (const run of scan(directory, segment, from, directory.shared.buffers.smallBytes)) {
     if (!isPast(run.end)) continue

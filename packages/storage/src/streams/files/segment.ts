@@ -14,7 +14,7 @@ export const STREAM_FORMAT = 1
 const MAGIC = 0x57535452
 const NAME = /^(\d{16})-(\d+)-(\d+)-(\d+)-(\d+)\.segment$/
 
-export class Segment {
+export class StreamSegment {
   readonly start: Mark
   readonly through: number
   readonly generation: number
@@ -34,11 +34,11 @@ export class Segment {
     this.through = through
   }
 
-  static parse(fileName: string): Segment | undefined {
+  static parse(fileName: string): StreamSegment | undefined {
     const match = NAME.exec(fileName)
     if (match === null) return undefined
     const start = { index: Number(match[1]), offset: Number(match[2]), timeMs: Number(match[3]) }
-    return new Segment(start, Number(match[5]), Number(match[4]))
+    return new StreamSegment(start, Number(match[5]), Number(match[4]))
   }
 
   get isEmpty(): boolean {
@@ -53,7 +53,7 @@ export class Segment {
     return `${first}-${offset}-${timeMs}-${this.through}-${this.generation}.${kind}`
   }
 
-  replaces(other: Segment): boolean {
+  replaces(other: StreamSegment): boolean {
     return (
       other.generation < this.generation && other.start.index >= this.start.index && other.start.index <= this.through
     )

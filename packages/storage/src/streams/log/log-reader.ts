@@ -9,7 +9,7 @@ import {
 } from '@warren/codec'
 import type { LogDirectory } from '../files/log-directory.ts'
 import type { Boundary, Mark } from '../files/mark.ts'
-import type { Segment } from '../files/segment.ts'
+import type { StreamSegment } from '../files/segment.ts'
 import { isDamage, type Run, readRun } from '../files/segment-scan.ts'
 import type { ReadBuffers } from '../shared/read-buffers.ts'
 import type { ChunkBatch, ReadFrom, StreamDamage, StreamReader } from '../shared/stream-types.ts'
@@ -82,7 +82,7 @@ export class LogReader implements StreamReader {
   #offset: number
   #runs: LoadedRun[] = []
   /** The place of the next disk read. */
-  #cursor: { readonly segment: Segment; readonly mark: Mark } | undefined = undefined
+  #cursor: { readonly segment: StreamSegment; readonly mark: Mark } | undefined = undefined
   #readBytes = 0
   #nextChunkBytes = 0
   #truncations: number
@@ -236,7 +236,7 @@ export class LogReader implements StreamReader {
   }
 
   /** Continues at the cursor, or seeks. A read-ahead never seeks, because `nextIndex` is still before its buffered run. */
-  async #nextPlace(): Promise<{ readonly segment: Segment; readonly mark: Mark } | undefined> {
+  async #nextPlace(): Promise<{ readonly segment: StreamSegment; readonly mark: Mark } | undefined> {
     const { directory } = this.#log
     const cursor = this.#cursor
     if (cursor !== undefined && !cursor.segment.isGone) {

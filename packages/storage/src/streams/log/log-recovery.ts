@@ -2,7 +2,7 @@
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import { type LogDirectory, UNVERIFIED_FILES, writeAndSync } from '../files/log-directory.ts'
 import { type Mark, markAt } from '../files/mark.ts'
-import { SEGMENT_HEADER_BYTES, Segment, STREAM_FORMAT, segmentFormat } from '../files/segment.ts'
+import { SEGMENT_HEADER_BYTES, StreamSegment, STREAM_FORMAT, segmentFormat } from '../files/segment.ts'
 import { MARK_BYTES } from '../files/segment-index.ts'
 import { isDamage, readValid, seek, stepsOf } from '../files/segment-scan.ts'
 import { StreamState } from '../files/stream-state.ts'
@@ -48,8 +48,8 @@ export async function recoverLog(directory: LogDirectory, replay: StateReplay): 
 }
 
 /** Fills the list of segments, removes the leftovers of interrupted changes, and returns the last segment. */
-async function findSegments(directory: LogDirectory, names: readonly string[]): Promise<Segment | undefined> {
-  const found = names.flatMap((name) => Segment.parse(name) ?? [])
+async function findSegments(directory: LogDirectory, names: readonly string[]): Promise<StreamSegment | undefined> {
+  const found = names.flatMap((name) => StreamSegment.parse(name) ?? [])
   found.sort((a, b) => a.start.index - b.start.index || b.generation - a.generation)
   const { segments } = directory
   segments.length = 0
@@ -72,7 +72,7 @@ async function findSegments(directory: LogDirectory, names: readonly string[]): 
   return last
 }
 
-async function checkFormat(directory: LogDirectory, segment: Segment): Promise<void> {
+async function checkFormat(directory: LogDirectory, segment: StreamSegment): Promise<void> {
   const header = Buffer.alloc(SEGMENT_HEADER_BYTES)
   await directory.read(segment, header, 0).catch(() => 0)
   const format = segmentFormat(header, directory.shared.crc32) ?? STREAM_FORMAT
@@ -83,7 +83,7 @@ async function checkFormat(directory: LogDirectory, segment: Segment): Promise<v
 
 async function loadCheckpoint(
   directory: LogDirectory,
-  last: Segment,
+  last: StreamSegment,
   replay: StateReplay,
 ): Promise<{ readonly state: StreamState; readonly from: Mark }> {
   const state = await directory.readState(last, 'checkpoint')
@@ -100,7 +100,7 @@ async function loadCheckpoint(
  * Takes the valid chunks after the last mark, and cuts off a torn write. Those chunks count as durable from now on but
  * may be only in the OS page cache, so they are written again.
  */
-async function recoverTail(directory: LogDirectory, last: Segment, state: StreamState, fileBytes: number) {
+async function recoverTail(directory: LogDirectory, last: StreamSegment, state: StreamState, fileBytes: number) {
   const { buffers, indexIntervalBytes } = directory.shared
   const target = Buffer.allocUnsafeSlow(Math.min(buffers.fullBytes, fileBytes))
   let markedPosition = last.end.position
@@ -119,7 +119,7 @@ async function recoverTail(directory: LogDirectory, last: Segment, state: Stream
 }
 
 /** Damage to chunks that were synced but not indexed yet cannot be told from a torn write (STREAMLOG-5). */
-async function cutTail(directory: LogDirectory, last: Segment, fileBytes: number): Promise<void> {
+async function cutTail(directory: LogDirectory, last: StreamSegment, fileBytes: number): Promise<void> {
   const { offset, position } = last.end
   await directory.markUnverified('cut')
   const fields = { directory: directory.name, offset, bytes: fileBytes - position }

@@ -16,7 +16,7 @@ import { chunkEndIndex } from '@warren/codec'
 import { present } from '@warren/kernel'
 import { type LogDirectory, writeAndSync } from '../files/log-directory.ts'
 import { type Boundary, markAfter, markAt } from '../files/mark.ts'
-import type { Segment } from '../files/segment.ts'
+import type { StreamSegment } from '../files/segment.ts'
 import { encodeMarks, MARK_BYTES } from '../files/segment-index.ts'
 import { seek } from '../files/segment-scan.ts'
 import { StreamState } from '../files/stream-state.ts'
@@ -172,7 +172,7 @@ export class LogWriter {
   }
 
   /** Computes the states after a repaired segment again, if they were computed while it was damaged. */
-  async restoreStates(repaired: Segment): Promise<void> {
+  async restoreStates(repaired: StreamSegment): Promise<void> {
     const { segments } = this.#directory
     if (!this.#replay.incomplete.has(repaired.start.index)) return
     this.#replay.incomplete.delete(repaired.start.index)
@@ -185,12 +185,12 @@ export class LogWriter {
     this.#restartTail(this.tail.unsynced())
   }
 
-  #last(): Segment {
+  #last(): StreamSegment {
     return present(this.#directory.segments.at(-1), 'the last segment')
   }
 
   /** The mark for the end of the data goes into a slot that the next call overwrites. */
-  async #writeIndex(last: Segment): Promise<void> {
+  async #writeIndex(last: StreamSegment): Promise<void> {
     const { end, unwrittenMarks } = last
     if (end.position === this.#indexedPosition && unwrittenMarks.length === 0) return
     const marks = unwrittenMarks.at(-1) === end ? unwrittenMarks : [...unwrittenMarks, end]

@@ -3,7 +3,7 @@ import { chunkBytes } from '@warren/codec'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import type { LogDirectory } from '../files/log-directory.ts'
 import type { Mark } from '../files/mark.ts'
-import type { Segment } from '../files/segment.ts'
+import type { StreamSegment } from '../files/segment.ts'
 import { isDamage, scan } from '../files/segment-scan.ts'
 import type { StreamState } from '../files/stream-state.ts'
 import type { DamageList } from './damage-list.ts'
@@ -20,7 +20,7 @@ export class StateReplay {
   }
 
   /** If the segment's state file is damaged, the state is rebuilt from the previous segment. */
-  async atStart(segment: Segment): Promise<StreamState> {
+  async atStart(segment: StreamSegment): Promise<StreamState> {
     const { name, segments } = this.#directory
     const stored = await this.#directory.readState(segment, 'state')
     if (stored !== undefined) return stored
@@ -29,12 +29,12 @@ export class StateReplay {
     throw new CorruptLogError(`${name}/${segment.fileName('state')}`, 0, 'the stored offsets and sequences are lost')
   }
 
-  async atEnd(segment: Segment): Promise<StreamState> {
+  async atEnd(segment: StreamSegment): Promise<StreamState> {
     return this.advance(await this.atStart(segment), segment, segment.start)
   }
 
   /** Applies the chunks from `from` to the segment's end to `state`. */
-  async advance(state: StreamState, segment: Segment, from: Mark): Promise<StreamState> {
+  async advance(state: StreamState, segment: StreamSegment, from: Mark): Promise<StreamState> {
     for await (const run of scan(this.#directory, segment, from)) {
       for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) state.apply(run.bytes, at)
       if (!isDamage(run)) continue

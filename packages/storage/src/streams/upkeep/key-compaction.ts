@@ -17,7 +17,7 @@ import {
   cutChunk,
   EntryCursor,
 } from '@warren/codec'
-import type { Segment } from '../files/segment.ts'
+import type { StreamSegment } from '../files/segment.ts'
 import { isDamage, type Run, scan } from '../files/segment-scan.ts'
 import type { StreamState } from '../files/stream-state.ts'
 import type { LogCore } from '../log/log-core.ts'
@@ -68,12 +68,12 @@ export class CompactionPass {
   }
 
   /** Reads are small, because the event loop is busy while the keys of one read are parsed. */
-  #scan(segment: Segment, from = segment.start): AsyncGenerator<Run> {
+  #scan(segment: StreamSegment, from = segment.start): AsyncGenerator<Run> {
     const { directory } = this.#core
     return scan(directory, segment, from, directory.shared.buffers.fullBytes / 4)
   }
 
-  async #collectKeys(segments: readonly Segment[]): Promise<void> {
+  async #collectKeys(segments: readonly StreamSegment[]): Promise<void> {
     const { directory, damage } = this.#core
     let bytes = 0
     for (const segment of segments) {
@@ -104,7 +104,7 @@ export class CompactionPass {
     return bytes
   }
 
-  async #compact(group: readonly Segment[], state: StreamState): Promise<boolean> {
+  async #compact(group: readonly StreamSegment[], state: StreamState): Promise<boolean> {
     const { damage } = this.#core
     const [first] = group
     if (first !== undefined && group.length === 1 && (await this.#isClean(first, state))) return true
@@ -129,7 +129,7 @@ export class CompactionPass {
     return rewritten !== undefined
   }
 
-  async #isClean(segment: Segment, state: StreamState): Promise<boolean> {
+  async #isClean(segment: StreamSegment, state: StreamState): Promise<boolean> {
     for await (const run of this.#scan(segment)) {
       if (isDamage(run)) return false
       for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) {
@@ -168,8 +168,8 @@ export class CompactionPass {
 }
 
 /** Groups consecutive segments that together fit into one, so that the number of files stays small. */
-function mergeGroups(segments: readonly Segment[], segmentBytes: number): Segment[][] {
-  const groups: Segment[][] = []
+function mergeGroups(segments: readonly StreamSegment[], segmentBytes: number): StreamSegment[][] {
+  const groups: StreamSegment[][] = []
   let bytes = Number.POSITIVE_INFINITY
   for (const segment of segments) {
     bytes += segment.end.position

@@ -1,7 +1,7 @@
 /** Repairs a stream's files: damaged chunks from another replica's copy, and a lost index from its segment. */
 import { ChunkBuilder, chunkEndIndex, chunkFirstIndex } from '@warren/codec'
 import type { Mark } from '../files/mark.ts'
-import type { Segment } from '../files/segment.ts'
+import type { StreamSegment } from '../files/segment.ts'
 import { encodeMarks } from '../files/segment-index.ts'
 import { isDamage, type Run, scan, stepsOf } from '../files/segment-scan.ts'
 import { chunksInRange } from '../log/chunks-in-range.ts'
@@ -52,7 +52,7 @@ function countIndexes(chunks: readonly Buffer[]): number {
 }
 
 interface Replacement {
-  readonly segment: Segment
+  readonly segment: StreamSegment
   readonly run: Run
   readonly range: StreamDamage
   readonly chunks: readonly Buffer[]
@@ -77,7 +77,7 @@ async function replaceDamage(core: LogCore, { segment, run, range, chunks }: Rep
 }
 
 /** Runs as a job, so that the segment cannot be truncated meanwhile. */
-export async function rebuildIndex({ directory, damage }: LogCore, segment: Segment): Promise<void> {
+export async function rebuildIndex({ directory, damage }: LogCore, segment: StreamSegment): Promise<void> {
   if (!segment.needsIndex || segment.isGone) return
   const marks: Mark[] = []
   for await (const run of scan(directory, segment, segment.start)) {

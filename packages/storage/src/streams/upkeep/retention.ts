@@ -2,7 +2,7 @@
  * Removes a stream's oldest messages. Expired and truncated messages become unreadable at once, and their files go when
  * a whole segment is unreadable. The size limit removes whole segments, never the last. Nothing uncommitted is removed.
  */
-import type { Segment } from '../files/segment.ts'
+import type { StreamSegment } from '../files/segment.ts'
 import type { LogCore } from '../log/log-core.ts'
 
 /** Finding the first unexpired chunk takes two reads, so it is repeated after 1 % of the age, or at most this long. */
@@ -59,7 +59,7 @@ export class Retention {
     this.#oldestTimeMs = Math.max(end?.timeMs ?? 0, cutOffMs + pauseMs)
   }
 
-  #removable(): Segment | undefined {
+  #removable(): StreamSegment | undefined {
     const { directory, settings, commitIndex, removedOffset } = this.#core
     const [oldest, next] = directory.segments
     if (oldest === undefined || next === undefined || oldest.end.index > commitIndex) return undefined

@@ -1,11 +1,11 @@
 /**
  * Replaces consecutive closed segments with one new segment, while the stream goes on. The new file gets its name only
- * when it is complete and durable, and that name makes recovery discard the old files (see `Segment.replaces`).
+ * when it is complete and durable, and that name makes recovery discard the old files (see `StreamSegment.replaces`).
  */
 import { DiskFullError, present } from '@warren/kernel'
 import { writeAndSync } from '../files/log-directory.ts'
 import { type Boundary, type Mark, markAfter, markAt } from '../files/mark.ts'
-import { Segment, segmentHeader } from '../files/segment.ts'
+import { StreamSegment, segmentHeader } from '../files/segment.ts'
 import { encodeMarks } from '../files/segment-index.ts'
 import type { LogCore } from '../log/log-core.ts'
 
@@ -56,17 +56,17 @@ export class SegmentOutput {
  */
 export async function rewriteSegments(
   core: LogCore,
-  sources: readonly Segment[],
+  sources: readonly StreamSegment[],
   temporary: string,
   fill: (output: SegmentOutput) => Promise<boolean>,
-): Promise<Segment | undefined> {
+): Promise<StreamSegment | undefined> {
   const { directory, writer } = core
   const { truncations } = directory
   const last = present(sources.at(-1), 'a segment to rewrite')
   const generation = sources.reduce((highest, source) => Math.max(highest, source.generation), 0) + 1
   // After a truncation, later segments may start within the range that the last source once replaced.
   const through = Math.min(last.through, last.end.index - 1)
-  const segment = new Segment(sources[0]?.start ?? last.start, generation, through)
+  const segment = new StreamSegment(sources[0]?.start ?? last.start, generation, through)
   const output = await writeTemporary(core, segment, temporary, fill)
   let isReplaced = false
   await writer.jobs.attempt(async () => {
@@ -86,7 +86,7 @@ export async function rewriteSegments(
 
 async function writeTemporary(
   core: LogCore,
-  segment: Segment,
+  segment: StreamSegment,
   temporary: string,
   fill: (output: SegmentOutput) => Promise<boolean>,
 ): Promise<SegmentOutput | undefined> {
@@ -110,12 +110,16 @@ async function writeTemporary(
   }
 }
 
-async function replace({ directory }: LogCore, sources: readonly Segment[], segment: Segment): Promise<void> {
+async function replace(
+  { directory }: LogCore,
+  sources: readonly StreamSegment[],
+  segment: StreamSegment,
+): Promise<void> {
   await directory.disk.syncDirectory().catch((error: unknown) => {
     // The directory now has both versions, and going on with either could lose data after a crash.
     throw new Error(`${directory.name}: cannot sync the directory`, { cause: error })
   })
-  directory.segments.splice(directory.segments.indexOf(sources[0] as Segment), sources.length, segment)
+  directory.segments.splice(directory.segments.indexOf(sources[0] as StreamSegment), sources.length, segment)
   for (const source of sources) source.isGone = true
   for (const source of sources) await directory.removeSegment(source, source === sources[0])
 }
