@@ -1,5 +1,5 @@
 // Checks the rules that the formatter and linter cannot: file sizes and names, each package's entry point and README,
-// the top level of the repository, and the labels of the rules in file headers.
+// the top level of the repository, the names of classes, and the labels of the rules in file headers.
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -32,6 +32,9 @@ const QUEUE_PARTS = {
   use: /\b(?:queue|local|target)\??\.(?:machine|pump|admission|consumerRegistry)\b|\{[^{}]*\b(?:machine|pump|admission|consumerRegistry)\b[^{}]*\}(?:: LocalQueue| = queue\b| of .*[qQ]ueues\b)/,
   forbiddenIn: /^packages\/(?!sim\/|broker\/src\/queues\/local\/)[^/]+\/src\/(?!.*\.test\.ts$)/,
 }
+/** The source of the product, in which a class name has one meaning. */
+const PRODUCT_SOURCE = /^packages\/(?!sim\/|testkit\/)[^/]+\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
+const EXPORTED_CLASS = /^export (?:abstract )?class (\w+)/gm
 const ALLOCATIONS_FILE = 'scripts/allocations.json'
 
 const root = resolve(import.meta.dirname, '..')
@@ -42,6 +45,8 @@ const tracked = execFileSync('git', ['ls-files', '--cached', '--others', '--excl
 })
   .split('\n')
   .filter((file) => file !== '' && existsSync(join(root, file)))
+/** The file of each exported class. */
+const classes = new Map<string, string>()
 const folders = new Map<string, number>()
 /** The allocations that each file may have. A count must be lowered when it can be, and is never raised. */
 const allowedAllocations: Readonly<Record<string, number>> = JSON.parse(
@@ -94,9 +99,18 @@ function checkSource(file: string): void {
   }
   if (QUEUE_PARTS.forbiddenIn.test(file) && QUEUE_PARTS.use.test(text))
     problems.push(`${file}: uses a part of a LocalQueue; add what it needs to a view in queues/local/views`)
+  if (PRODUCT_SOURCE.test(file)) checkClassNames(file, text)
   if (CHARGED_SOURCE.test(file)) checkAllocations(file, text.match(ALLOCATION)?.length ?? 0)
   for (const mark of MARKS) {
     if (mark.pattern.test(text)) problems.push(`${file}: ${mark.text}`)
+  }
+}
+
+function checkClassNames(file: string, text: string): void {
+  for (const [, name = ''] of text.matchAll(EXPORTED_CLASS)) {
+    const other = classes.get(name)
+    if (other !== undefined) problems.push(`${file}: the class ${name} has the same name as one in ${other}`)
+    classes.set(name, file)
   }
 }
 
