@@ -368,7 +368,7 @@ export class OpenConnection implements SessionHost {
   #checkLimits(vhost: VhostName, done: (session: Session) => void): void {
     const user = this.#user.name
     const { uniqueId: id } = this
-    const slot = this.#broker.connectionLimiter.arrive([
+    const slot = this.#broker.connectionLimiter.createSlot([
       ...(id === undefined
         ? []
         : [{ what: 'connections', kind: 'client', name: JSON.stringify([vhost, id]) } as const]),
@@ -383,7 +383,7 @@ export class OpenConnection implements SessionHost {
         this.sink.refused({ kind: 'vhostConnectionLimit', vhost, user, max: full.max })
       else this.sink.refused({ kind: 'userConnectionLimit', user, max: full.max })
     }
-    if (slot.enterFreely()) this.#open(vhost, done)
+    if (slot.enterIfUnlimited()) this.#open(vhost, done)
     else this.wait((resume) => slot.enter(resume), decided)
   }
 

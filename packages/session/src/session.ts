@@ -119,7 +119,7 @@ export class OpenSession implements ChannelHost {
       sink.refused(refusal)
       return
     }
-    const slot = connectionLimiter.arrive([{ what: 'channels', kind: 'user', name: this.user }])
+    const slot = connectionLimiter.createSlot([{ what: 'channels', kind: 'user', name: this.user }])
     const create: CreateChannel = (number, channelSink) => {
       const channel = new OpenChannel(new ChannelScope(this.#broker, this, number, channelSink), () => {
         this.channels.delete(channel)
@@ -130,7 +130,7 @@ export class OpenSession implements ChannelHost {
       this.account.charge('subscription', CHANNEL_BYTES)
       return channel
     }
-    if (slot.enterFreely()) {
+    if (slot.enterIfUnlimited()) {
       done(create)
       return
     }

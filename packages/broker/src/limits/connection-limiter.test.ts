@@ -41,8 +41,8 @@ test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
     const asking = new Set<LimitSlot>()
     let refused = 0
     const arrive = (): void => {
-      const slot = limiters[random.below(3)]?.arrive([PLACE])
-      if (slot === undefined || slot.enterFreely()) throw new Error('there is a limit')
+      const slot = limiters[random.below(3)]?.createSlot([PLACE])
+      if (slot === undefined || slot.enterIfUnlimited()) throw new Error('there is a limit')
       asking.add(slot)
       slot.enter((full) => {
         asking.delete(slot)
@@ -94,7 +94,7 @@ test.each(['[7]', '[{}]', '[["9",0]]', '[[null,1e999]]', '[[-9,0]]'])(
     replicas[1]?.handle('limits.places', (_from, _payload, answer) => answer({ ok: true, value: Buffer.from(text) }))
     const granted: boolean[] = []
     for (let i = 0; i <= MAX; i += 1) {
-      limiters[2]?.arrive([PLACE]).enter((full) => granted.push(full === undefined))
+      limiters[2]?.createSlot([PLACE]).enter((full) => granted.push(full === undefined))
       while (shared.step());
     }
     expect(granted).toEqual([true, true, true, true, false])

@@ -61,7 +61,7 @@ export class ConnectionLimiter {
   }
 
   /** Creates a slot that counts against each of `places` from its grant until `LimitSlot.leave`. */
-  arrive(places: readonly Place[]): LimitSlot {
+  createSlot(places: readonly Place[]): LimitSlot {
     return new LimitSlot(this, places)
   }
 
@@ -71,7 +71,7 @@ export class ConnectionLimiter {
   }
 
   /** For `LimitSlot`. */
-  enterFreely({ places }: LimitSlot): boolean {
+  enterIfUnlimited({ places }: LimitSlot): boolean {
     if (this.#limited(places).length > 0) return false
     for (const place of places) this.#at(place).granted += 1
     return true
@@ -211,8 +211,8 @@ export class LimitSlot {
   }
 
   /** Grants the slot if no limit applies. If this returns false, the caller must use `enter`. */
-  enterFreely(): boolean {
-    this.isGranted = this.#connectionLimiter.enterFreely(this)
+  enterIfUnlimited(): boolean {
+    this.isGranted = this.#connectionLimiter.enterIfUnlimited(this)
     return this.isGranted
   }
 

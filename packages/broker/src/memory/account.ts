@@ -161,7 +161,7 @@ export class Account {
   }
 
   /** Whether this owner has as much as is left of the share. Owners that stop here always leave some for the others. */
-  hasFairPart(use: MemoryUse): boolean {
+  hasFairShare(use: MemoryUse): boolean {
     const share = this.node.shares[use]
     return this.#bytes[use] >= share.limitBytes - share.bytes
   }

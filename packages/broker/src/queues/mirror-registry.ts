@@ -162,7 +162,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   leave(queue: QueueRecord): void {
     const { uid, leader, epoch } = queue
     const replica = this.#replicas.get(uid)
-    replica?.doubt()
+    replica?.markPossiblyOutOfSync()
     if (replica === undefined || isCountedOn(queue, this.nodeId)) return
     if (replica.leader !== leader || replica.epoch !== epoch) this.drop(uid)
     else this.#dropLater(uid)

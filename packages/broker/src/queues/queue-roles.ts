@@ -211,7 +211,7 @@ export class QueueRoles {
       this.#parts
     const isLedHere = record.leader === nodeId
     const local = this.#parts.local.find(record.uid)
-    if (isRestored) mirrors.replica(record.uid)?.doubt()
+    if (isRestored) mirrors.replica(record.uid)?.markPossiblyOutOfSync()
     if (local !== undefined && isLedHere) {
       local.update(record)
       return

@@ -98,7 +98,7 @@ export class MirrorProgress {
   }
 
   /** Reports whether the mirror has this live message, for `MirrorLeader.holderOf`. */
-  knowsOf(index: number): 'has' | 'lacks' | 'untold' {
+  reportOn(index: number): 'has' | 'lacks' | 'untold' {
     if (this.#phase === 'streaming') return 'has'
     return index <= this.#joinIndex && this.#missing?.has(index) === true ? 'lacks' : 'untold'
   }

@@ -165,7 +165,7 @@ export class Deliveries {
 
   /** A get cannot wait for acknowledgements as a consumer does, so it is refused. */
   checkGet(): void {
-    if (this.#unacked.count < UNACKED_ALLOWANCE || !this.#account.hasFairPart('unacknowledged')) return
+    if (this.#unacked.count < UNACKED_ALLOWANCE || !this.#account.hasFairShare('unacknowledged')) return
     throw new Refusal({
       kind: 'memoryLimit',
       use: 'unacknowledged',
@@ -413,7 +413,7 @@ export class Deliveries {
   /** Whether further deliveries could make the table grow, although the connection has its part of the memory. */
   #isFull(): boolean {
     const { count, capacity } = this.#unacked
-    return count >= UNACKED_ALLOWANCE && count * 2 >= capacity && this.#account.hasFairPart('unacknowledged')
+    return count >= UNACKED_ALLOWANCE && count * 2 >= capacity && this.#account.hasFairShare('unacknowledged')
   }
 
   #releaseCancelled(consumer: Consumer): void {

@@ -30,7 +30,7 @@ import { type BodySample, Tally } from './tally.ts'
 
 /** The owner of a wary carrier (SHOVEL-5). The source must have a prefetch count of 1. */
 export interface WaryOwner {
-  /** The destination closed the channel because of a message, which is held until `goOn`. */
+  /** The destination closed the channel because of a message, which is held until `resumeOn`. */
   readonly stalled: ((reason: string) => void) | undefined
   /** The carrier has lost its source, and waits for a confirm. */
   sourceLost(reason: string): void
@@ -173,7 +173,7 @@ export class Carrier {
   }
 
   /** Resumes after `stalled`, on a new connection in confirm mode. */
-  goOn(destination: Destination): void {
+  resumeOn(destination: Destination): void {
     if (destination.frameBytesMax < this.#destination.frameBytesMax)
       this.#end('destination: frame_max is lower than on the previous connection')
     if (this.#isOver) return

@@ -196,7 +196,7 @@ export class ExchangeRun implements Run {
 
   async #check(source: ClientConnection): Promise<void> {
     while (!this.#link.isOver) {
-      await this.#link.rest(CHECK_MS)
+      await this.#link.sleep(CHECK_MS)
       if (!(await isExchange(source, this.#inner)))
         throw new Error('the internal exchange of the link was deleted upstream')
     }

@@ -150,7 +150,7 @@ export class LinkRun {
   }
 
   /** Waits, for one caller at a time. Once the run is over it never resolves, and leaves no timer running. */
-  rest(forMs: number): Promise<void> {
+  sleep(forMs: number): Promise<void> {
     return new Promise((wake) => {
       if (!this.#isOver) this.#rest = this.#parts.timers.after(forMs, wake)
     })

@@ -63,7 +63,7 @@ export class QueueRun implements Run {
       const isHungry = await this.#parts.isHungry(vhost, name)
       if (this.#link.isOver) return
       await subscription.set(isHungry)
-      await this.#link.rest(POLL_MS)
+      await this.#link.sleep(POLL_MS)
     }
   }
 }

@@ -146,7 +146,7 @@ export class ShovelRun {
     if (this.#isOver) return
     this.#destination = to
     this.#owner.running(from.shown, to.shown)
-    this.#carrier?.goOn(to.destination)
+    this.#carrier?.resumeOn(to.destination)
   }
 
   /** The run ends if `work` fails. */

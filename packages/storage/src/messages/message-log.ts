@@ -246,7 +246,7 @@ export class MessageLog {
     assert(i < this.#openTargets, 'more targets than announced')
     const at = this.#openStart + MESSAGE_TARGETS + i * TARGET_BYTES
     writeTarget(this.#openPage.view, at, uid, epoch, index)
-    this.#queues.mention(uid, epoch, index, this.#blocks.segment.id)
+    this.#queues.recordEntry(uid, epoch, index, this.#blocks.segment.id)
   }
 
   /** Returns the append sequence to wait for in `onDurable`, or 0 if the message is in memory only. */

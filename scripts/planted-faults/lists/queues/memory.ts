@@ -24,7 +24,7 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('memory', 'packages/session/src/consuming/deliveries.ts', AMQP_1_0, {
     'unacknowledged-deliveries-have-no-limit': [
-      "capacity && this.#account.hasFairPart('unacknowledged')",
+      "capacity && this.#account.hasFairShare('unacknowledged')",
       'capacity && false',
     ],
   }),

@@ -34,7 +34,7 @@ export class DeduplicatingExchanges {
     metadata.onRestored(() => this.#refresh())
   }
 
-  /** Increases when the result of `onTheWayTo` may have changed. */
+  /** Increases when the result of `exchangesLeadingTo` may have changed. */
   get generation(): number {
     return this.#metadata.metadata.routingGeneration
   }
@@ -49,7 +49,7 @@ export class DeduplicatingExchanges {
    * If a route has several deduplicating exchanges, the first that the router lists counts. O(bindings on all routes to
    * the queue).
    */
-  onTheWayTo({ vhost, name }: QueueRecord): ExchangesOnTheWay {
+  exchangesLeadingTo({ vhost, name }: QueueRecord): ExchangesOnTheWay {
     const { metadata } = this.#metadata
     const found = new Map<string, ExchangeRecord>()
     const passed = Array.from(metadata.router.sourcesOf(vhost, name), (source) => metadata.exchange(vhost, source))

@@ -195,7 +195,7 @@ export class Deduplication {
     const { generation } = deduplicating
     if (generation !== this.#generation) {
       this.#generation = generation
-      this.#onTheWay = deduplicating.isOn ? deduplicating.onTheWayTo(this.#queue.record) : new Map()
+      this.#onTheWay = deduplicating.isOn ? deduplicating.exchangesLeadingTo(this.#queue.record) : new Map()
     }
     return this.#onTheWay
   }

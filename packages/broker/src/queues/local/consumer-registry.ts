@@ -261,7 +261,7 @@ export class ConsumerRegistry {
     const mayWait = isWanted() && !machine.isPaused
     if (closedWith !== undefined) done(fail(closedWith))
     else if (isWanted() && machine.get(this.#dependencies.clock.nowMs())) this.#answerGet(noAck, done)
-    else if (mayWait && machine.isFirstPagedOut) pump.contents.whenHere(again)
+    else if (mayWait && machine.isFirstPagedOut) pump.contents.whenInMemory(again)
     else if (mayWait && machine.isFirstWithheld) pump.notes.whenAllowed(again)
     else {
       machine.counts.getsEmpty += 1

@@ -166,7 +166,7 @@ export class MirrorLeader {
   /** The other members of the sync set that have the message. `untold` if none has reported it but one may have it. */
   holdersOf(index: LogIndex): readonly NodeId[] | 'untold' {
     const others = this.#queue.record.syncSet.filter((node) => node !== this.#host.nodeId)
-    const words = others.map((node) => this.#mirrors.get(node)?.knowsOf(index) ?? 'untold')
+    const words = others.map((node) => this.#mirrors.get(node)?.reportOn(index) ?? 'untold')
     const holders = others.filter((_, i) => words[i] === 'has')
     return holders.length === 0 && words.includes('untold') ? 'untold' : holders
   }

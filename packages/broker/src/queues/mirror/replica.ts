@@ -141,7 +141,7 @@ export class Replica implements TurnMember {
   }
 
   /** The replica may have been out of sync, for example during metadata changes that a snapshot skipped. */
-  doubt(): void {
+  markPossiblyOutOfSync(): void {
     this.#isInSync = false
   }
 

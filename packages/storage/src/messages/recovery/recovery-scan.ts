@@ -212,7 +212,7 @@ export class RecoveryScan {
       const target = firstTarget + i * TARGET_BYTES
       const uid = getNumber(view, target)
       const index = getNumber(view, target + 12)
-      this.queues.mention(uid, view.getUint32(target + 8), index, this.#segmentId)
+      this.queues.recordEntry(uid, view.getUint32(target + 8), index, this.#segmentId)
       const messages = this.#messagesOf(uid)
       messages.take(index)
       messages.set(index, location, 0)
@@ -228,7 +228,7 @@ export class RecoveryScan {
       messages.set(index, location, 0)
       this.damaged.set(location, targets)
       // A damaged epoch that is too high would hide the queue's later indexes.
-      this.queues.mention(uid, Math.min(epoch, this.queues.lastEpoch(uid) || epoch), index, this.#segmentId)
+      this.queues.recordEntry(uid, Math.min(epoch, this.queues.lastEpoch(uid) || epoch), index, this.#segmentId)
     }
     return this.damaged.has(location)
   }
@@ -242,7 +242,7 @@ export class RecoveryScan {
   /** Records the last index from a settle or note and returns its uid. `at` is the offset of the uid. */
   #mention(view: DataView, at: number): number {
     const uid = getNumber(view, at)
-    if (uid > 0) this.queues.mention(uid, view.getUint32(at + 8), getNumber(view, at + 12), this.#segmentId)
+    if (uid > 0) this.queues.recordEntry(uid, view.getUint32(at + 8), getNumber(view, at + 12), this.#segmentId)
     return uid // Uid 0 is the log itself.
   }
 

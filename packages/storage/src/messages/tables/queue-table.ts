@@ -26,7 +26,7 @@ export class QueueTable {
   }
 
   /** Records an entry's epoch and index for a queue. An index of 0 is ignored. */
-  mention(uid: number, epoch: number, index: number, segmentId: number): void {
+  recordEntry(uid: number, epoch: number, index: number, segmentId: number): void {
     const row = uid === this.#latestUid ? this.#latestRow : this.#find(uid)
     const lastEpoch = this.#lastEpochs[row] as number // `row` is in bounds.
     const lastIndex = this.#lastIndexes[row] as number

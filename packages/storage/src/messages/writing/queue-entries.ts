@@ -105,7 +105,7 @@ export class QueueEntries {
     const page = memory.pageFor(blocks.reserve(entryBytes), entryBytes)
     writePrefix(page.view, page.used, entryBytes, kind, 0, count)
     writeQueue(page.view, page.used, uid, epoch, operationIndex)
-    if (uid > 0) queues.mention(uid, epoch, operationIndex, blocks.segment.id) // Uid 0 is the log itself.
+    if (uid > 0) queues.recordEntry(uid, epoch, operationIndex, blocks.segment.id) // Uid 0 is the log itself.
     return page
   }
 

@@ -50,7 +50,7 @@ export class ContentFetcher {
   }
 
   /** Calls `act` once the first message is in memory, or is no longer needed. */
-  whenHere(act: () => void): void {
+  whenInMemory(act: () => void): void {
     this.#waiting.push(act)
     this.waitingCount += 1
     this.#fetch()

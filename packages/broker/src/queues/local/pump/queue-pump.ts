@@ -190,7 +190,7 @@ export class QueuePump implements TurnMember {
       act()
     }
     if (this.#host.end !== undefined || !this.contents.isBehind) this.sliced.whenDone(act)
-    else this.contents.whenHere(() => this.sliced.whenDone(deliverAndAct))
+    else this.contents.whenInMemory(() => this.sliced.whenDone(deliverAndAct))
   }
 
   flush(): void {
