@@ -24,6 +24,7 @@ import {
   type StreamOptions,
   Tracer,
   Turn,
+  type WatchEndings,
 } from '@warren/broker'
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { ByteWriter, type Decompress } from '@warren/codec'
@@ -79,6 +80,8 @@ export interface BrokerOptions {
   readonly spans?: SpanSink | undefined
   /** Without it, compressed sub-batches of streams are reported as unreadable. */
   readonly decompress?: Decompress | undefined
+  /** For the simulator's checks: called when a message leaves a queue. */
+  readonly watchEndings?: WatchEndings | undefined
   readonly config: BrokerConfig
   readonly nodeId: NodeId
   readonly nodeName: NodeName
@@ -177,6 +180,7 @@ function createQueues(
     random,
     log,
     unsyncedBytesMax: options.config.unsyncedBytesMax,
+    ...(options.watchEndings && { watchEndings: options.watchEndings }),
     transactions: { judgeOf: (uid) => transactions.of(uid), tick: () => transactions.tick() },
     commits: {
       answer: (queue, request, done) => commits.answer(queue, request, done),
