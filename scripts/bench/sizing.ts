@@ -42,18 +42,14 @@ const [a, b, c] = nodes as [LocalNode, LocalNode, LocalNode]
 const ROWS: Readonly<Record<string, Load>> = {
   'one queue on A, clients on A': () => transfer(a.uri, a.uri),
   'one queue on A, clients on B': () => transfer(a.uri, b.uri),
-  'one queue on each node, local clients': async () => {
-    const counts = await Promise.all(
-      nodes.map(({ uri, name }) => transfer(uri, uri, [`--queue=${name}`], messages / 3)),
-    )
-    return total(counts)
-  },
   'quorum queue led by A, clients on A': () => transfer(a.uri, a.uri, ['--queue-args=x-queue-type=quorum']),
   'one queue on A, TLS clients on A': () => transfer(a.uri, tlsUri),
   'one queue on A, 200 publishers on A': () =>
     transfer(a.uri, a.uri, ['--publishers=200', '--confirm=1'], messages / 5),
   'one queue on A, 200 publishers on B': () =>
     transfer(a.uri, b.uri, ['--publishers=200', '--confirm=1'], messages / 5),
+  ...placementRows('1,000 in flight each', [], messages * 2),
+  ...placementRows('5 publishers each', ['--publishers=5', '--confirm=1'], messages / 10),
   'a connection to A, opened and closed': () => openConnections(a.uri),
   'a TLS connection to A, opened and closed': () => openConnections(tlsUri),
 }
@@ -74,6 +70,24 @@ try {
 } finally {
   await Promise.all(nodes.map((node) => node.kill()))
   authority.remove()
+}
+
+/** Nine queues share `count` messages, with three placements of their leaders and clients. */
+function placementRows(load: string, options: readonly string[], count: number): Record<string, Load> {
+  const nineQueues =
+    (place: (first: LocalNode, second: LocalNode) => readonly [leader: LocalNode, client: LocalNode]): Load =>
+    async () => {
+      const placements = nodes.flatMap((first) => nodes.map((second) => place(first, second)))
+      const transfers = placements.map(([leader, client], index) =>
+        transfer(leader.uri, client.uri, [`--queue=placed-${index}`, ...options], count / placements.length),
+      )
+      return total(await Promise.all(transfers))
+    }
+  return {
+    [`nine queues on A, clients on A, ${load}`]: nineQueues(() => [a, a]),
+    [`nine spread queues, clients on any node, ${load}`]: nineQueues((first, second) => [first, second]),
+    [`nine spread queues, clients on the leader, ${load}`]: nineQueues((first) => [first, first]),
+  }
 }
 
 function total(numbers: readonly number[]): number {
