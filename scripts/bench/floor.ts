@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { readFlags, wholeNumber } from '../command-line.ts'
 
-const USAGE = `Usage: node scripts/bench/floor.ts [--seconds N] [--at-leader] [--rate N]
+const USAGE = `Usage: npm run bench -- floor [--seconds N] [--at-leader] [--rate N]
 --seconds 1 to 1000, default 6; --rate 1 to 100000 messages a second, default one after the other`
 const NODE_FLAG = '--node'
 const LOOPBACK = '127.0.0.1'
