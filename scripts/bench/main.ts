@@ -9,6 +9,7 @@ const REFERENCE_RELEASE = '4.2.5'
 
 const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: string]>> = {
   messages: ['./messages/main.ts', 'throughput, latency and failover, in pairs with RabbitMQ or another checkout'],
+  memory: ['./messages/memory.ts', 'resident memory when idle and after load, in pairs with RabbitMQ'],
   protocols: ['./protocols/main.ts', 'STOMP, MQTT and AMQP 1.0, in pairs with RabbitMQ and Mosquitto'],
   streams: ['./streams/main.ts', 'publishing to and replaying a stream, beside RabbitMQ and NATS JetStream'],
   'stream-scale': ['./streams/scale.ts', 'a large stream, many busy streams and many idle partitions on one node'],
@@ -28,6 +29,9 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   floor: ['./floor.ts', 'the lowest replicated confirm latency of this machine, without a broker'],
 }
 
+/** Installed nodes run from the bundle, which starts faster and takes less memory than the sources. */
+const AS_INSTALLED = ['messages', 'memory', 'stream-scale', 'backup', 'scale']
+
 const [first] = process.argv.slice(2)
 const name = first === undefined || first.startsWith('-') ? 'messages' : process.argv.splice(2, 1).join()
 const list = [
@@ -40,10 +44,12 @@ if (name === 'list') console.log(list)
 else if (benchmark === undefined) stop(list)
 else {
   const needsPeer = !process.argv.some((word) => /^--(?:alone|against|watched|arguments|help)\b/.test(word))
-  const comparesRabbitmq = ['messages', 'protocols', 'streams'].includes(name) || process.argv.includes('--rabbitmq')
+  const comparesRabbitmq =
+    ['messages', 'memory', 'protocols', 'streams'].includes(name) || process.argv.includes('--rabbitmq')
   if (comparesRabbitmq && needsPeer && !process.env['COMPARED_RABBITMQ']) selectReferenceRelease()
-  // Installed nodes run from the bundle, which starts faster and takes less memory than the sources.
-  if (name === 'stream-scale' && !process.argv.includes('--help')) useBundle({ isAsShipped: true })
+  const isAgainstSources = process.argv.some((word) => word.startsWith('--against'))
+  if (AS_INSTALLED.includes(name) && !isAgainstSources && !process.argv.includes('--help'))
+    useBundle({ isAsShipped: true })
   await import(benchmark[0])
 }
 

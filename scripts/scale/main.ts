@@ -25,9 +25,9 @@ const IDLE_BYTES_MAX = 15 * 1024 * 1024
 const CONSOLE_TARGETS = { answerMs: 150, clickMs: 500, packedBytes: 15_000, heldMs: 10 }
 
 const USAGE = `Usage: npm run bench -- scale [--only rates|size|watched|consoles|failover|backlog] [--pairs N] [--seconds N] [--queues N]
-  [--bindings N] [--users N] [--connections N] [--millions N]
+  [--bindings N] [--users N] [--connections N] [--millions N] [--failovers N]
 Each N is 1 to 1,000,000; default 5 pairs of 6 seconds, 10,000 queues, 50,000 bindings, 1,000 users, 2,000 connections,
-and a backlog of 3 million messages`
+a backlog of 3 million messages, and 1 failover of a node that leads all queues`
 
 const values = readFlags(USAGE, {
   only: { type: 'string' },
@@ -37,6 +37,7 @@ const values = readFlags(USAGE, {
   bindings: { type: 'string', default: '50000' },
   users: { type: 'string', default: '1000' },
   connections: { type: 'string', default: '2000' },
+  failovers: { type: 'string', default: '1' },
   millions: { type: 'string', default: '3' },
 })
 const count = (text: string): number => wholeNumber(text, { min: 1, max: 1_000_000, usage: USAGE })
@@ -69,7 +70,8 @@ if (isAsked('consoles')) {
 }
 
 if (isAsked('failover')) {
-  for (const led of ['a third', 'all'] as const) printFailover(await failoverOfMany(count(values.queues), led))
+  const runs = ['a third', ...Array.from({ length: count(values.failovers) }, () => 'all' as const)] as const
+  for (const led of runs) printFailover(await failoverOfMany(count(values.queues), led))
 }
 
 if (isAsked('backlog')) {

@@ -9,6 +9,8 @@ import type { System } from './systems.ts'
 export const FLOOR_ROWS = [
   'persistent',
   'latency',
+  'steady',
+  'steady-quorum',
   'connections',
   'connections-bare',
   'quorum',

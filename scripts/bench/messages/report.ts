@@ -82,7 +82,7 @@ function summary({ system, samples, residentMib }: Series): Summary {
   }
 }
 
-function withRange(values: readonly number[], digits: number): string {
+export function withRange(values: readonly number[], digits: number): string {
   const [middle, low, high] = [median(values), Math.min(...values), Math.max(...values)].map((n) => n.toFixed(digits))
   return `${middle} (${low} to ${high})`
 }

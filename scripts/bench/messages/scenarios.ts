@@ -32,6 +32,7 @@ export function isMirrored({ replicas }: Scenario): boolean {
 }
 
 const CONFIRMED = ['--persistent', '--confirm', '1000', '--prefetch', '1000']
+const STEADY = [...CONFIRMED, '--rate', '2000']
 
 export const SCENARIOS: readonly Scenario[] = [
   {
@@ -60,6 +61,24 @@ export const SCENARIOS: readonly Scenario[] = [
     replicas: 1,
     figure: 'confirmP50Ms',
     load: ['--persistent', '--confirm', '1'],
+  },
+  {
+    name: 'steady',
+    text: 'one node, classic queue, 2,000 persistent messages a second: p99 confirm latency',
+    nodes: 1,
+    durable: true,
+    replicas: 1,
+    figure: 'confirmP99Ms',
+    load: STEADY,
+  },
+  {
+    name: 'steady-quorum',
+    text: 'as steady, but with a quorum queue, which RabbitMQ also syncs before it confirms',
+    nodes: 1,
+    durable: true,
+    replicas: 'quorum',
+    figure: 'confirmP99Ms',
+    load: STEADY,
   },
   {
     name: '64k',
@@ -218,7 +237,7 @@ export const SCENARIOS: readonly Scenario[] = [
     durable: true,
     replicas: 'all',
     figure: 'confirmP99Ms',
-    load: [...CONFIRMED, '--rate', '2000'],
+    load: STEADY,
   },
   {
     name: 'failover',

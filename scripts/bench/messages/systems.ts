@@ -125,8 +125,9 @@ export function watch({ watchedUrls = [] }: System): () => void {
   return () => clearInterval(timer)
 }
 
-export async function startRabbitmq(nodes: 1 | 3): Promise<System> {
-  const members = await startRabbitmqCluster('bench', nodes)
+/** Brokers that run at the same time need different prefixes for their node names. */
+export async function startRabbitmq(nodes: 1 | 3, prefix = 'bench'): Promise<System> {
+  const members = await startRabbitmqCluster(prefix, nodes)
   const { first } = members
   if (nodes === 3 && first.hasMirroredQueues) for (const policy of policies()) first.ctl('set_policy', ...policy)
   return {
