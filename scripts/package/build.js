@@ -15,7 +15,7 @@ const withDependencies = process.argv[3] === '--with-dependencies'
 const PROGRAMS = { warren: 'server', ctl: 'ctl', 'warren-perf': 'perf' }
 /** The oldest Node that must run the bundle. */
 const TARGET = 'node20'
-/** Importing `node:http` also loads Node's WebSocket client, which slows every start. Requiring it does not. */
+/** Importing `node:http` also loads Node's WebSocket client, which takes time and memory. Requiring it does not. */
 const REQUIRE_HTTP = {
   name: 'require-http',
   resolveId: { filter: { id: /^node:http$/ }, handler: () => '\0http.cjs' },
@@ -45,7 +45,7 @@ function buildOnNode24() {
 }
 
 function isDependency(name, importer, isResolved) {
-  return !isResolved && importer !== undefined && !name.startsWith('.') && !name.startsWith('@warren/')
+  return !isResolved && importer !== undefined && !/^(?:\.|@warren\/|node:http$)/.test(name)
 }
 
 async function build({ rolldown }) {
@@ -58,11 +58,11 @@ async function build({ rolldown }) {
     platform: 'node',
     external: withDependencies ? [] : isDependency,
     transform: { target: TARGET },
-    plugins: withDependencies ? [REQUIRE_HTTP] : [],
+    plugins: [REQUIRE_HTTP],
   })
   rmSync(dist, { recursive: true, force: true })
   // V8 stores a source with two bytes per character if any character, even in a comment, is outside Latin-1.
-  const text = withDependencies ? { charset: 'ascii', comments: false } : {}
+  const text = { charset: 'ascii', comments: false }
   await bundle.write({ dir: dist, format: 'esm', sourcemap: true, chunkFileNames: 'shared/[name].js', ...text })
   await bundle.close()
   mkdirSync(join(dist, 'bin'))

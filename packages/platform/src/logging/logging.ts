@@ -1,7 +1,8 @@
 /** kernel's `Log`: one line per event, as text (`time level scope text key=value`) or, with pino, as JSON. */
+import { createRequire } from 'node:module'
 import { inspect } from 'node:util'
 import { type Log, type LogFields, redact } from '@warren/kernel'
-import { pino, stdTimeFunctions } from 'pino'
+import type * as Pino from 'pino'
 import { LogOutput } from './log-output.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
@@ -92,6 +93,8 @@ export function openLog(options: LogOptions): Log {
 }
 
 function jsonWriters(base: LogFields, target: LogSink): (scope: string) => WriteEvent {
+  // Loaded late, because the text format does not need it.
+  const { pino, stdTimeFunctions } = createRequire(import.meta.url)('pino') as typeof Pino
   const root = pino(
     {
       level: 'debug', // ScopedLog filters, because the level can change.

@@ -1,5 +1,4 @@
 /** The client with which ctl runs commands on a node, one stream per command. Every failure is a typed value. */
-import { status } from '@grpc/grpc-js'
 import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { Cookie } from '../auth/cookie.ts'
 import { type DialError, dial } from '../connect/dial.ts'
@@ -8,6 +7,7 @@ import { DataChannel } from '../control/data-channel.ts'
 import { decodeFrame, encodeFrame } from '../control/execute-wire.ts'
 import { type ByteStream, EXECUTE_PATH } from '../streams/byte-stream.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
+import { status } from '../wire/grpc-status.ts'
 
 /** The command failed on the node, which chose the text and the exit code. */
 interface CommandFailed {
@@ -52,18 +52,22 @@ export interface ExecuteOptions {
   readonly signal?: AbortSignal
 }
 
+const CANCELLED: ControlFailure = { kind: 'connectionLost', text: 'cancelled' }
 const CONNECT_MS = 10_000
 const TIMER_MS_MAX = 2 ** 31 - 1 // About 24 days. Node fires a longer timer at once.
 const ROW_BYTES_MAX = 256 * 1024 * 1024 // Exported definitions are a single value.
 
 /** Runs one command on a node. Never rejects. */
-export function executeControl(options: ExecuteOptions): Promise<Result<Json | undefined, ControlFailure>> {
+export async function executeControl(options: ExecuteOptions): Promise<Result<Json | undefined, ControlFailure>> {
+  // Imported late, because a node needs grpc-js only while it looks for its peers.
+  const { CallStream } = await import('../streams/call-stream.ts')
+  if (options.signal?.aborted === true) return fail(CANCELLED)
   const { host, port } = options.address
   return new Promise((resolve) => {
     let stream: ByteStream | undefined
     const channel = new DataChannel((frame) => stream?.send(encodeFrame(frame)))
     options.onChannel?.(channel)
-    options.signal?.addEventListener('abort', () => finish(fail({ kind: 'connectionLost', text: 'cancelled' })))
+    options.signal?.addEventListener('abort', () => finish(fail(CANCELLED)))
     const finish = (result: Result<Json | undefined, ControlFailure>) => {
       clearTimeout(timer)
       dialing.cancel()
@@ -83,6 +87,7 @@ export function executeControl(options: ExecuteOptions): Promise<Result<Json | u
       self: { id: '' as NodeId, name: options.clientName as NodeName, incarnation: 0 },
       timeoutMs: Math.min(CONNECT_MS, options.timeoutMs),
       messageBytesMax: ROW_BYTES_MAX,
+      openCall: (call) => new CallStream(call),
       listener: {
         onFailed: (error) => finish(fail(failureOf(error, host, port))),
         onOpen: (opened, peer) => {

@@ -1,15 +1,15 @@
 /** Makes one attempt to open a stream to a node: connection, gRPC stream and handshake. The caller retries. */
 import { randomBytes } from 'node:crypto'
-import { status } from '@grpc/grpc-js'
 import type { PeerAddress, PeerIdentity } from '@warren/cluster'
-import { assertNever, type NodeId } from '@warren/kernel'
+import type { NodeId } from '@warren/kernel'
 import type { Cookie } from '../auth/cookie.ts'
 import { DialerHandshake, type HandshakeError, type Purpose, SAME_VERSION_TEXT, streamId } from '../auth/handshake.ts'
 import type { ByteStream, StreamEnd } from '../streams/byte-stream.ts'
-import { CallStream } from '../streams/call-stream.ts'
+import type { CallOptions } from '../streams/call-stream.ts'
 import { LaneStream } from '../streams/lane-stream.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
 import { tlsDialText } from '../tls/tls-texts.ts'
+import { status } from '../wire/grpc-status.ts'
 import type { DialQueue } from './dial-queue.ts'
 import { connectSession } from './http2-connect.ts'
 
@@ -50,6 +50,8 @@ export interface DialOptions {
   readonly messageBytesMax: number
   /** Spaces this attempt out with others. Without a queue it starts at once. */
   readonly queue?: DialQueue
+  /** Opens the stream with grpc-js. Without it, the stream is a lane. */
+  readonly openCall?: (options: CallOptions) => ByteStream
   readonly listener: DialedListener
 }
 
@@ -122,21 +124,11 @@ function dialNow(options: DialOptions): Dialing {
   }
 }
 
-function open(options: DialOptions): ByteStream {
-  const { address, path, purpose, tls, tlsHost, messageBytesMax } = options
+function open({ address, path, purpose, tls, tlsHost, messageBytesMax, ...options }: DialOptions): ByteStream {
   const connection = { address, tls, tlsHost, keepaliveMs: keepaliveOf(purpose, options.keepaliveMs) }
-  switch (purpose) {
-    case 'control':
-    case 'data':
-    case 'ask': {
-      const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
-      return new LaneStream(connectSession(connection), { host: address.host, path, messageBytesMax, isBorrowed })
-    }
-    case 'ctl':
-      return new CallStream({ ...connection, path, messageBytesMax })
-    default:
-      return assertNever(purpose)
-  }
+  if (options.openCall !== undefined) return options.openCall({ ...connection, path, messageBytesMax })
+  const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
+  return new LaneStream(connectSession(connection), { host: address.host, path, messageBytesMax, isBorrowed })
 }
 
 function dialErrorOf(end: StreamEnd, tls: TlsIdentity | undefined): DialError {

@@ -4,8 +4,8 @@
  */
 import { createServer, type Http2Server, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
 import type { Socket } from 'node:net'
-import { status } from '@grpc/grpc-js'
 import { endHeaders, GRPC_CONTENT_TYPE, ServerStream } from '../streams/server-stream.ts'
+import { status } from '../wire/grpc-status.ts'
 import { SESSION_MEGABYTES_MAX, WINDOW_BYTES } from './http2-connect.ts'
 
 interface GrpcServerOptions {

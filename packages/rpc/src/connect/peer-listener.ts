@@ -4,7 +4,6 @@
  */
 import { randomBytes } from 'node:crypto'
 import { createServer, type Server as NetServer, type Socket } from 'node:net'
-import { status } from '@grpc/grpc-js'
 import type { PeerIdentity } from '@warren/cluster'
 import type { Log } from '@warren/kernel'
 import type { Cookie } from '../auth/cookie.ts'
@@ -19,6 +18,7 @@ import { type ByteStream, CONTROL_PATH, DATA_PATH, EXECUTE_PATH, MESSAGE_BYTES_M
 import type { ServerStream } from '../streams/server-stream.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
 import { NO_TLS_TEXT, UNWANTED_TLS_TEXT } from '../tls/tls-texts.ts'
+import { status } from '../wire/grpc-status.ts'
 import { ConnectionGate } from './connection-gate.ts'
 import { keepaliveOf, statusOf } from './dial.ts'
 import { GrpcServer } from './grpc-server.ts'

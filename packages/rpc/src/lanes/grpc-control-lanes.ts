@@ -2,7 +2,6 @@
  * `ControlLanes` over gRPC. Each node sends on the stream that it dialled and receives on those that its peers dialled.
  */
 
-import { status } from '@grpc/grpc-js'
 import type {
   Answer,
   AskError,
@@ -20,6 +19,7 @@ import { type DialError, type DialOptions, dial, NOT_RUNNING_TEXT } from '../con
 import { Redial } from '../connect/redial.ts'
 import { type ByteStream, CONTROL_PATH, MESSAGE_BYTES_MAX } from '../streams/byte-stream.ts'
 import { decodeControl, encodeControl } from '../wire/control-wire.ts'
+import { status } from '../wire/grpc-status.ts'
 
 interface GrpcControlLanesOptions {
   readonly dialOptions: () => Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'queue'>

@@ -1,7 +1,14 @@
 /** A `ByteStream` on a grpc-js call, for one command of ctl. Streams between nodes use lane-stream.ts. */
-import { type ChannelOptions, Client, type ClientDuplexStream, credentials, type StatusObject } from '@grpc/grpc-js'
+import {
+  type ChannelCredentials,
+  type ChannelOptions,
+  Client,
+  type ClientDuplexStream,
+  credentials,
+  type StatusObject,
+} from '@grpc/grpc-js'
 import type { PeerAddress } from '@warren/cluster'
-import type { TlsIdentity } from '../tls/tls-identity.ts'
+import { HANDSHAKE_MS, type TlsDialOptions, type TlsIdentity } from '../tls/tls-identity.ts'
 import type { ByteStream, ByteStreamListener } from './byte-stream.ts'
 
 /** With the default window, a backup would wait for a round trip every 64 KiB. */
@@ -17,7 +24,7 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   'grpc-node.flow_control_window': WINDOW_BYTES,
 }
 
-interface CallOptions {
+export interface CallOptions {
   readonly address: PeerAddress
   readonly path: string
   readonly tls: TlsIdentity | undefined
@@ -33,14 +40,15 @@ export class CallStream implements ByteStream {
   #isOver = false
 
   constructor({ address, path, tls: identity, tlsHost, messageBytesMax, keepaliveMs }: CallOptions) {
-    const tls = identity?.dialing(tlsHost ?? address.host)
-    const client = new Client(target(address), tls?.credentials ?? credentials.createInsecure(), {
+    const tls = identity?.dialOptions(tlsHost ?? address.host)
+    const client = new Client(target(address), tls === undefined ? credentials.createInsecure() : withDeadline(tls), {
       ...CHANNEL_OPTIONS,
       'grpc.keepalive_time_ms': keepaliveMs,
       'grpc.keepalive_timeout_ms': keepaliveMs,
       'grpc.max_send_message_length': -1,
       'grpc.max_receive_message_length': messageBytesMax,
-      ...tls?.channelOptions,
+      // Only proxies look at the SNI name, but it must not be an address.
+      ...(tls && { 'grpc.ssl_target_name_override': tls.servername ?? 'warren' }),
     })
     const call = client.makeBidiStreamRequest(path, passThrough, passThrough)
     this.#call = call
@@ -68,6 +76,22 @@ export class CallStream implements ByteStream {
   abort(): void {
     this.#call.cancel() // 'status' follows.
   }
+}
+
+/** grpc-js waits for a TLS handshake forever, even after its channel is closed, so a frozen node would leak sockets. */
+function withDeadline({ secureContext, checkServerIdentity }: TlsDialOptions): ChannelCredentials {
+  const secure = credentials.createFromSecureContext(secureContext, { checkServerIdentity })
+  const createConnector = secure._createSecureConnector.bind(secure)
+  secure._createSecureConnector = (...given) => {
+    const connector = createConnector(...given)
+    const connect = connector.connect.bind(connector)
+    connector.connect = (socket) => {
+      const timer = setTimeout(() => socket.destroy(), HANDSHAKE_MS)
+      return connect(socket).finally(() => clearTimeout(timer))
+    }
+    return connector
+  }
+  return secure
 }
 
 function passThrough(bytes: Buffer): Buffer {

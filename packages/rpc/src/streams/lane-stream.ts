@@ -3,8 +3,8 @@
  * it. The commands of ctl use grpc-js instead (call-stream.ts).
  */
 import { type ClientHttp2Session, type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2'
-import { status } from '@grpc/grpc-js'
 import { UNANSWERED_TEXT } from '../tls/tls-texts.ts'
+import { status } from '../wire/grpc-status.ts'
 import type { ByteStream, ByteStreamListener, StreamEnd } from './byte-stream.ts'
 import { readMessages, writeMessage } from './message-stream.ts'
 import { GRPC_CONTENT_TYPE } from './server-stream.ts'

@@ -1,6 +1,6 @@
 /** Reads and writes gRPC-framed messages on a Node HTTP/2 stream. */
 import type { Http2Stream } from 'node:http2'
-import { status } from '@grpc/grpc-js'
+import { status } from '../wire/grpc-status.ts'
 import type { StreamEnd } from './byte-stream.ts'
 import {
   type FramingError,

@@ -3,7 +3,7 @@
  * HTTP2"). The overhead of grpc-js per message would exceed the cost of the message itself (decision 14).
  */
 import { constants, type ServerHttp2Stream } from 'node:http2'
-import { status } from '@grpc/grpc-js'
+import { status } from '../wire/grpc-status.ts'
 import type { ByteStream, ByteStreamListener, StreamEnd } from './byte-stream.ts'
 import type { MessageReader } from './message-reader.ts'
 import { readMessages, writeMessage } from './message-stream.ts'

@@ -5,7 +5,6 @@
 import { constants } from 'node:crypto'
 import { isIP, type Socket } from 'node:net'
 import {
-  type ConnectionOptions,
   checkServerIdentity,
   createSecureContext,
   createServer,
@@ -13,10 +12,9 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls'
-import { type ChannelCredentials, type ChannelOptions, credentials, type VerifyOptions } from '@grpc/grpc-js'
 import { ENDED_HANDSHAKE_TEXT, hostMismatchText, refusedDialerText } from './tls-texts.ts'
 
-const HANDSHAKE_MS = 5000 // The same as the listener's handshake timeout.
+export const HANDSHAKE_MS = 5000 // The same as the listener's handshake timeout.
 const LOOPBACK = /^(?:127\.|::1$)/
 
 interface TlsIdentityParts {
@@ -28,6 +26,12 @@ interface TlsIdentityParts {
   readonly checksHost: boolean
   /** A node on the loopback address is on this machine, so its certificate may match this host instead. */
   readonly ownHost: string | undefined
+}
+
+export interface TlsDialOptions {
+  readonly secureContext: SecureContext
+  readonly checkServerIdentity: typeof checkServerIdentity
+  readonly servername?: string
 }
 
 interface TlsAcceptor {
@@ -48,20 +52,11 @@ export class TlsIdentity {
   }
 
   /** Options for a connection to `host`, which is a name or an address without brackets. */
-  dialOptions(host: string): ConnectionOptions {
+  dialOptions(host: string): TlsDialOptions {
     return {
       secureContext: this.#dialContext,
       checkServerIdentity: this.#checkerOf(host),
       ...(isIP(host) === 0 && { servername: host }), // RFC 6066 §3 forbids an address in SNI.
-    }
-  }
-
-  /** Like `dialOptions`, for grpc-js. */
-  dialing(host: string): { readonly credentials: ChannelCredentials; readonly channelOptions: ChannelOptions } {
-    return {
-      credentials: withDeadline(this.#dialContext, { checkServerIdentity: this.#checkerOf(host) }),
-      // Only proxies look at the SNI name, but it must not be an address.
-      channelOptions: { 'grpc.ssl_target_name_override': isIP(host) === 0 ? host : 'warren' },
     }
   }
 
@@ -123,22 +118,6 @@ export class TlsIdentity {
  */
 function isAuthorized(socket: TLSSocket): boolean {
   return socket.authorized && socket.getPeerX509Certificate() !== undefined && !socket.isSessionReused()
-}
-
-/** grpc-js waits for a TLS handshake forever, even after its channel is closed, so a frozen node would leak sockets. */
-function withDeadline(context: SecureContext, verify: VerifyOptions): ChannelCredentials {
-  const secure = credentials.createFromSecureContext(context, verify)
-  const createConnector = secure._createSecureConnector.bind(secure)
-  secure._createSecureConnector = (...given) => {
-    const connector = createConnector(...given)
-    const connect = connector.connect.bind(connector)
-    connector.connect = (socket) => {
-      const timer = setTimeout(() => socket.destroy(), HANDSHAKE_MS)
-      return connect(socket).finally(() => clearTimeout(timer))
-    }
-    return connector
-  }
-  return secure
 }
 
 function addressOf({ remoteAddress, remotePort }: Socket): string {

@@ -1,7 +1,7 @@
 /** Translates the TLS errors of OpenSSL and gRPC into messages for operators. */
 import type { TLSSocket } from 'node:tls'
-import { status } from '@grpc/grpc-js'
 import { errorMessage } from '@warren/kernel'
+import { status } from '../wire/grpc-status.ts'
 
 export const ENDED_HANDSHAKE_TEXT =
   "the other side ended the TLS handshake; it may not accept this node's certificate: check its log"

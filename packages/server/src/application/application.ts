@@ -4,7 +4,7 @@
  */
 
 import { crc32 } from 'node:zlib'
-import { openBackends } from '@warren/auth-backends'
+import type { openBackends } from '@warren/auth-backends'
 import type { StreamOptions } from '@warren/broker'
 import type { OwnVitals, ProposalFilter } from '@warren/cluster'
 import type { Config } from '@warren/config'
@@ -79,14 +79,16 @@ export interface Application extends ApplicationCore {
   serve(): Promise<void>
 }
 
-export function startApplication(options: ApplicationOptions): Promise<Result<Application, ApplicationRefusal>> {
+export async function startApplication(options: ApplicationOptions): Promise<Result<Application, ApplicationRefusal>> {
   const { config, self, log } = options
+  // Imported late, because the LDAP and OAuth 2 libraries take memory that most nodes can save.
+  const external = config.backends && (await import('@warren/auth-backends'))
   let isHeapFull = (): boolean => false
   return startInOrder(
     coreOptions(options, () => isHeapFull()),
     {
       openServices: (parts, onStop) => {
-        const services = openServices(options, parts, onStop)
+        const services = openServices(options, parts, onStop, external?.openBackends)
         isHeapFull = () => services.resources.isHeapFull
         return services
       },
@@ -137,9 +139,10 @@ function openServices(
   { config, self, log, limits, noteLogin }: ApplicationOptions,
   { metadata, raft, messageLog, streams, openBroker }: StoredParts,
   onStop: OnStop,
+  openExternal: typeof openBackends | undefined,
 ): Pick<Application, 'broker' | 'resources' | 'spans'> & { readonly vitals: () => OwnVitals } {
   const routes = { forget: (): void => undefined }
-  const backends = openBackends(config, {
+  const backends = openExternal?.(config, {
     clock: NODE_CLOCK,
     log: log.scope('connection'),
     changed: () => routes.forget(),

@@ -1,6 +1,5 @@
 /** Opens the HTTP listeners. They outlive the application, and respond with 503 while it is stopped. */
 
-import { Oauth2Provider } from '@warren/auth-backends'
 import type { Config, TlsPort } from '@warren/config'
 import { errorMessage, type Log } from '@warren/kernel'
 import { HttpServer, type HttpsOptions, type RequestFact, type SetupLink, StatisticsSampler } from '@warren/management'
@@ -68,7 +67,9 @@ export async function openHttpPorts(
   const { httpLogDirectory, httpIdleMs: idleMs, https, metricsTls } = config
   const logAccess = httpLogDirectory === undefined ? undefined : accessLog(httpLogDirectory, log)
   const common = { node, log, idleMs, ...(logAccess === undefined ? {} : { logAccess }) }
-  const provider = config.singleSignOn && new Oauth2Provider(config.singleSignOn, { clock: NODE_CLOCK, log })
+  const provider =
+    config.singleSignOn &&
+    new (await import('@warren/auth-backends')).Oauth2Provider(config.singleSignOn, { clock: NODE_CLOCK, log })
   const answering = {
     ...config.httpAnswers,
     sampler: new StatisticsSampler(node, log),
