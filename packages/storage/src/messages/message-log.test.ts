@@ -606,3 +606,18 @@ test('an index may be used again after its message was settled: the later messag
   const again = await open(disk)
   expect(contents(again.log, again.recovered)).toEqual({ 7: [[5, 'agreed']] })
 })
+
+test('a slow flow of messages reuses its segment files instead of creating and removing one for each segment', async () => {
+  const disk = new MemoryDisk()
+  const remove = vi.spyOn(disk, 'remove')
+  const { log } = await open(disk, { segmentBytes: 65_536 })
+  for (let i = 1; i <= 240; i += 1) {
+    log.release(append(log, 'message'.padEnd(1000), [FIRST, i]).position)
+    await synced(log)
+    await new Promise(setImmediate)
+    if (i % 4 === 0) log.maintain()
+  }
+  expect(remove).not.toHaveBeenCalled()
+  expect(await disk.list()).toHaveLength(2)
+  await log.close()
+})

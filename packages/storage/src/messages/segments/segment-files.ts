@@ -80,6 +80,10 @@ export class SegmentFiles {
     return this.#bytes
   }
 
+  get hasSpare(): boolean {
+    return this.#spares.length > 0
+  }
+
   /** Lists the segment files. Also records the summary files and the next free file number. */
   async list(): Promise<readonly string[]> {
     const all = await this.#disk.list()

@@ -21,6 +21,12 @@ import type { Segment } from '../segments/segment.ts'
 import type { SegmentFile, SegmentFiles } from '../segments/segment-files.ts'
 import type { Block, BlockQueue } from './block-queue.ts'
 
+/**
+ * Until this share of a segment is full, the next file waits for the previous segment to be retired. Reusing that file
+ * saves writing a whole segment of zeroes and removing a file, both of which delay the syncs of messages.
+ */
+const REUSE_WAIT_SHARE = 1 / 16
+
 interface GroupCommitOptions {
   readonly files: SegmentFiles
   readonly blocks: BlockQueue
@@ -110,7 +116,10 @@ export class GroupCommit {
   /** Creates the file for the next segment in the background. */
   #prepareAfter(segment: Segment): void {
     const id = segment.id + 1
-    if (this.#nextFile !== undefined && this.#nextFile.id >= id) return
+    if (this.#nextFile !== undefined) {
+      const mayWait = !this.#files.hasSpare && segment.end < segment.capacity * REUSE_WAIT_SHARE
+      if (this.#nextFile.id >= id || mayWait) return
+    }
     const file = this.#files.create(id, this.#files.segmentBytes).catch((error: unknown) => {
       // A full disk is handled when the segment is needed and its creation is retried.
       if (!(error instanceof DiskFullError)) this.fail(new Error('preparing a log segment failed', { cause: error }))
