@@ -131,6 +131,30 @@ test('at rest a backlog keeps no more memory than an eighth of the budget and a 
   await log.close()
 })
 
+test.each([true, false])(
+  'an idle log frees all pages, but not one with a live message (durable: %s)',
+  async (isDurable) => {
+    const { log } = await open(new MemoryDisk(), 512 * PAGE_BYTES)
+    const idle = async (): Promise<void> => {
+      for (let second = 0; second < 60; second += 1) {
+        log.maintain()
+        await synced(log)
+      }
+    }
+    const positions = await fill(log, 1, 200, isDurable)
+    const last = positions.pop() as Position
+    for (const position of positions) log.release(position)
+    await idle()
+    expect(await read(log, last)).toBe(bodyOf(199).toString())
+    log.release(last)
+    await idle()
+    expect(log.memoryBytes).toBe(0)
+    const [next] = await fill(log, 200, 201, isDurable)
+    expect(await read(log, next as Position)).toBe(bodyOf(200).toString())
+    await log.close()
+  },
+)
+
 test('who asks for one after the other finds the next ones here, and no more of them than the budget allows', async () => {
   const { log } = await open(new MemoryDisk(), 16 * PAGE_BYTES)
   const positions = await fill(log, 1, 1000)

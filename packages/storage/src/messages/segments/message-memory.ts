@@ -275,6 +275,24 @@ export class MessageMemory {
     this.#pages.freeIfDone(page)
   }
 
+  /** Call about once a second. Returns unused memory to the operating system. */
+  releaseUnused(): void {
+    // An open page would keep its whole slab allocated.
+    if (this.#pages.isPoolUnused) {
+      this.#diskPage = this.#sealIfEmpty(this.#diskPage)
+      this.#memoryPage = this.#sealIfEmpty(this.#memoryPage)
+    }
+    this.#pages.releaseUnused()
+  }
+
+  /** Returns the page if it stays open. */
+  #sealIfEmpty(page: Page | undefined): Page | undefined {
+    if (page === undefined || page.liveMessages > 0) return page
+    page.sealed = true
+    this.#pages.freeIfDone(page)
+    return undefined
+  }
+
   #releaseEvicted(evicted: EvictedPage, position: Position, now: Position): void {
     const start = this.#pages.offsetIn(evicted, now)
     if (evicted.isShared(start) && this.#releaseExtra(now)) return

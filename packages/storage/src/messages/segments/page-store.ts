@@ -13,10 +13,12 @@ import { SLAB_PAGES, Slab } from './slab.ts'
 const PAGE_SPAN = 4194304
 /** A larger record gets its own page, so that it does not waste the rest of a pooled page. */
 const POOLED_RECORD_BYTES_MAX = 65536
-/** The minimum number of free pages to keep. Touching new OS pages costs more than copying into them. */
+/** The free pages that a busy node keeps. Touching new OS pages costs more than copying into them. */
 const RESIDENT_PAGES_MIN = 32
 /** Memory is freed only after this many consecutive periodic calls with a surplus. Backlogs often return quickly. */
 const IDLE_CALLS = 5
+/** After this many periodic calls in which no pooled page was taken, no free page is kept. */
+const UNUSED_CALLS = 30
 /** Slabs freed per call. Each takes 1 to 2 ms. */
 const RELEASED_SLABS_MAX = 8
 
@@ -32,6 +34,8 @@ export class PageStore {
   /** The lowest number of free pages since the last periodic call. */
   #sparePages = 0
   #idleCalls = 0
+  /** The periodic calls since a pooled page was last taken. */
+  #unusedCalls = 0
   #nextNumber = 1
   #bytes = 0
   /** Consecutive lookups usually hit the same page. */
@@ -49,6 +53,11 @@ export class PageStore {
 
   get usedBytes(): number {
     return this.#bytes - this.#freePages * this.#pageBytes
+  }
+
+  /** Whether the pool has free pages, and none has been needed for a long time. */
+  get isPoolUnused(): boolean {
+    return this.#freePages > 0 && this.#unusedCalls >= UNUSED_CALLS
   }
 
   get hasPagedOut(): boolean {
@@ -217,7 +226,8 @@ export class PageStore {
   /** Call about once a second. Returns slabs that have been unused for several calls to the operating system. */
   releaseUnused(): void {
     this.buffers.releaseUnused()
-    const spare = this.#sparePages - RESIDENT_PAGES_MIN
+    const spare = this.isPoolUnused ? this.#freePages : this.#sparePages - RESIDENT_PAGES_MIN
+    this.#unusedCalls += 1
     this.#idleCalls = spare > 0 ? this.#idleCalls + 1 : 0
     if (this.#idleCalls >= IDLE_CALLS) this.#releaseSlabs(spare)
     this.#sparePages = this.#freePages
@@ -245,6 +255,7 @@ export class PageStore {
   }
 
   #common(): Page {
+    this.#unusedCalls = 0
     const slab = this.#slabs.find(({ hasCapacity }) => hasCapacity) ?? this.#addSlab()
     if (slab.freePages > 0) {
       this.#freePages -= 1

@@ -85,12 +85,12 @@ export class Upkeep {
 
   /** See `MessageLog.maintain`. */
   maintain(): void {
-    const { opened, commit, paging, damage } = this.#options
+    const { opened, memory, commit, paging, damage } = this.#options
     if (!commit.isDiskFull) this.#compaction.maintain()
     paging.maintain()
     damage.reportAll()
     this.#summaries.maintain()
-    opened.pages.releaseUnused()
+    memory.releaseUnused()
     this.#lastBlock.maintain()
     opened.files.maintain((error) => commit.fail(error))
   }
