@@ -23,8 +23,8 @@ import type { ResendBuffers } from './resend/resend-buffers.ts'
 import { SummaryLog } from './summary-log.ts'
 import type { UnclaimedMessages } from './unclaimed-messages.ts'
 
-/** Opening an empty queue takes about as long as loading this many messages. */
-const OPENING_COST = 256
+/** Opening an empty queue and its sessions with the mirrors takes about as long as loading this many messages. */
+const OPENING_COST = 512
 /** A command with this many events takes a slice's time to apply, so its turn opens no queue. */
 const LONG_COMMAND_EVENTS = 2048
 

@@ -25,6 +25,7 @@ import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import { replicaCount } from '../schema/replica-count.ts'
+import { AlikeQueues } from '../state/alike-queues.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { nextEpoch, place, promote, respread, without, withoutMirrors } from '../state/placement.ts'
@@ -119,9 +120,13 @@ function markDown(target: Change, member: MemberRecord): void {
 
 function stopMember(target: Change, member: MemberRecord, end: NodeEnd): void {
   markDown(target, member)
+  const alike = new AlikeQueues(target)
   for (const queue of remaining(target, target.state.queuesNotAlone())) {
-    if (queue.leader === member.id) loseLeader(target, queue, end)
-    else if (queue.mirrors.includes(member.id)) loseMirror(target, queue, member.id)
+    const isLeader = queue.leader === member.id
+    if (!(isLeader || queue.mirrors.includes(member.id)) || alike.repeat(queue)) continue
+    if (isLeader) loseLeader(target, queue, end)
+    else loseMirror(target, queue, member.id)
+    alike.remember(queue)
   }
 }
 

@@ -103,9 +103,14 @@ export class Change {
 
   /** Replaces the record that has the same uid. `gone` is a member that is being removed from the cluster. */
   replaceQueue(changed: QueueRecord, gone?: NodeId): void {
-    const node = present(this.state.queuesByUid.get(changed.uid))
+    const before = present(this.state.queueByUid(changed.uid))
+    this.putQueue(withQuorum(withParted(this.state, before, changed, gone)))
+  }
+
+  /** Like `replaceQueue`, for a record whose `parted`, `quorum` and `isForming` are already up to date. */
+  putQueue(queue: QueueRecord): void {
+    const node = present(this.state.queuesByUid.get(queue.uid))
     const before = node.record
-    const queue = withQuorum(withParted(this.state, before, changed, gone))
     assert(before.exclusiveOwner === queue.exclusiveOwner, 'a queue keeps its owner')
     this.#topology(queue.vhost).replaceQueue(node, queue)
     this.state.queueReplaced(before, node)
