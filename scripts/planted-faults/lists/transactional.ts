@@ -184,8 +184,8 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     name: 'commits/delivers-a-part-before-it-is-safe',
     rules: ['PART-3'],
     file: 'packages/broker/src/commits/prepared-part.ts',
-    original: 'if (indexes.length === 0) return\n    const { notes }',
-    faulty: 'if (indexes.length >= 0) return\n    const { notes }',
+    original: 'if (indexes.length === 0) return\n    const first',
+    faulty: 'if (indexes.length >= 0) return\n    const first',
     test: 'packages/amqp/src/channel/publishing/atomic-commit.test.ts',
   },
 ]

@@ -166,8 +166,8 @@ test('each message waits for a mirror as long as any other, however long ago one
     positionOf: (index: number) => index,
     note: () => {},
     mirrors: { holdersOf: () => holder },
-    machine: { stored: { peek: () => undefined } },
-    lose: (index: number) => lost.push(index) > 0,
+    machine: { stored: { peek: () => undefined }, lose: (index: number) => lost.push(index) > 0 },
+    pump: { mark: () => {} },
   }
   const messageLog = { damage: { onFound: (_: readonly unknown[], _occasion: string) => {} } }
   new DamageHandler({

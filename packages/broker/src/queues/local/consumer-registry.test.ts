@@ -12,9 +12,9 @@ test('a basic.get that waited for a paged-out message is not answered while the 
 
   vi.spyOn(queue.machine, 'get').mockReturnValueOnce(false)
   vi.spyOn(queue.machine, 'isFirstPagedOut', 'get').mockReturnValue(true)
-  const whenHere = vi.spyOn(pump.contents, 'whenHere').mockImplementation(() => {})
+  const whenInMemory = vi.spyOn(pump.contents, 'whenInMemory').mockImplementation(() => {})
   const got = get(queue)
-  const [finishRead] = present(whenHere.mock.lastCall)
+  const [finishRead] = present(whenInMemory.mock.lastCall)
   vi.restoreAllMocks()
 
   pump.sliced.block()
