@@ -54,7 +54,7 @@ export {
   sessionOwner,
 } from './mqtt/session-notes.ts'
 export { storeContent } from './mqtt/store-content.ts'
-export { InternalPublisher, type Publication, type PublishingDependencies } from './publishing/internal-publisher.ts'
+export { InternalPublisher, type Publication } from './publishing/internal-publisher.ts'
 export type {
   BodyHolder,
   BrowsedPage,

@@ -13,7 +13,6 @@ import {
   type NoteLogin,
   type PasswordHash,
   type Principal,
-  type PublishingDependencies,
   PublishMeters,
   QueueDirectory,
   RouteCache,
@@ -190,9 +189,9 @@ function createQueues(
     createStreams: streams && ((host) => new StreamDirectory(host, streams)),
   })
   const commits = new CommitServer({ directory, metadata, timers })
-  const transactions = new NodeTransactions({ ...publishing(options, directory), directory })
+  const transactions = new NodeTransactions({ ...directory.publishing, directory })
   const streamConsumers = new StreamConsumers({
-    ...publishing(options, directory),
+    ...directory.publishing,
     decompress: options.decompress,
     account: directory.account,
     turn,
@@ -223,7 +222,7 @@ function notifiers(
   options: BrokerOptions,
   directory: QueueDirectory,
 ): Pick<BrokerContext, 'firehose' | 'events' | 'noteLogin'> {
-  const dependencies = { ...options, directory, dispatcher: directory.dispatcher, log: options.log.scope('channel') }
+  const dependencies = { ...options, directory, log: options.log.scope('channel') }
   const events = new EventExchange(dependencies)
   return {
     firehose: new Firehose(dependencies),
@@ -232,18 +231,5 @@ function notifiers(
       options.noteLogin?.(fact)
       events.login(fact)
     },
-  }
-}
-
-function publishing(options: BrokerOptions, directory: QueueDirectory): PublishingDependencies {
-  const { metadata, messageLog, clock, timers, log } = options
-  return {
-    metadata,
-    messageLog,
-    clock,
-    timers,
-    log: log.scope('queue'),
-    publisherTo: (record) => directory.publisherTo(record),
-    delayFor: (headers) => directory.dispatcher.delayFor(headers),
   }
 }

@@ -66,7 +66,7 @@ export interface PublishingDependencies {
   readonly log: Log
   readonly publisherTo: (queues: readonly QueueRecord[]) => Dispatch
   /** `Stream.publishAs`. Undefined unless the queue is a stream. */
-  readonly streamPublisherTo?: (queue: QueueRecord, publisher: string, id: number) => Dispatch | undefined
+  readonly streamPublisherTo: (queue: QueueRecord, publisher: string, id: number) => Dispatch | undefined
   /** As `MessageDispatcher.delayFor`. */
   readonly delayFor: (headers: FieldTable) => number
 }
@@ -185,7 +185,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     const unconfirmed = this.#partCounts.get(record.uid) ?? 0
     this.#partCounts.set(record.uid, unconfirmed + 1)
     const toStream =
-      number && streamPublisherTo?.(record, INTERNAL_PUBLISHERS.transactions + number.sender, number.sequence)
+      number && streamPublisherTo(record, INTERNAL_PUBLISHERS.transactions + number.sender, number.sequence)
     const dispatch = toStream ?? publisherTo([record])
     if (toStream !== undefined) takeContent(this.#message, source, start, end)
     else this.#prepareFor(record, publish.message, source, start, end)
