@@ -120,7 +120,7 @@ async function read(messages: readonly Message[], { isQuorum = true, isContested
     deliveryLimit: isQuorum ? deliveryLimit : undefined,
     rotation: new Rotation(),
   }
-  const source = new InspectingSource(amqp10, basic, options)
+  const source = new InspectingSource({ ...amqp10, session: amqp10 }, basic, options)
   const reason = await new Promise((lost) => {
     source.listen({
       lost,
