@@ -1,5 +1,6 @@
 /** Connects `runCtl` to the process. */
 
+import { lowerCpuPriority } from './backup/cpu-priority.ts'
 import { passwordInput } from './invocation/password.ts'
 import { programOf } from './invocation/program.ts'
 import { thisMachine } from './machine.ts'
@@ -23,6 +24,7 @@ try {
       writeError: (text) => process.stderr.write(text),
       style: { isBold: process.stdout.isTTY === true },
     },
+    lowerCpuPriority,
     password: passwordInput(process.stdin),
   })
 } catch (error) {

@@ -48,6 +48,7 @@ async function backUpTo(file: string, options: ExecuteOptions, run: CtlRun): Pro
   const { 'mib-per-second': mibPerSecond = DEFAULT_MIB_PER_SECOND, ...forNode } = options.request.options
   const request = { ...options.request, options: forNode }
   const limit = new RateLimit(Number(mibPerSecond))
+  if (Number(mibPerSecond) > 0) run.lowerCpuPriority?.()
   let output: BackupOutput | undefined
   try {
     const opened = await openOutput(file)

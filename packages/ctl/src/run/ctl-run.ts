@@ -23,6 +23,8 @@ export interface CtlRun {
   readonly processes: ProcessWatch
   readonly definitionFiles: DefinitionFiles
   readonly stoppedNodes: StoppedNodes
+  /** Absent if ctl shares its process with other code. */
+  readonly lowerCpuPriority?: () => void
   readonly localNodes: () => Promise<readonly string[]>
   readonly findNode: (name: string) => Promise<Result<NodeLocation, FindNodeError>>
   readonly executeControl: (options: ExecuteOptions) => Promise<Result<Json | undefined, ControlFailure>>
