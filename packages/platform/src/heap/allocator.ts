@@ -7,20 +7,30 @@ const SMALL_WATERMARK_BYTES_MAX = 2048 * MIB
 const MAPPED_BYTES_MIN = 256 * 1024
 /** A fixed mapping threshold also fixes this one, at a default so low that small buffers would cause system calls. */
 const TRIMMED_BYTES_MIN = 16 * MIB
+/**
+ * By default each of V8's compiler threads has an arena of its own, which keeps the several MiB of its largest job. With
+ * a single arena, those jobs fragment the memory of the main thread.
+ */
+const ARENAS_MAX = 2
 /** Prevents an endless restart: newer glibc removes its own variables if the program has file capabilities (`setcap`). */
 const MARKER = 'WARREN_ALLOCATOR_CONFIGURED'
 
 /**
  * The environment variables that a new process needs for this watermark. By default glibc places buffers of up to 32 MiB
- * in one region, and cannot return the gaps between them to the system. An operator's own threshold is kept.
+ * in one region, and cannot return the gaps between them to the system. An operator's own settings are kept.
  */
 export function allocatorVariablesFor(watermarkBytes: number): Readonly<Record<string, string>> {
-  const { MALLOC_MMAP_THRESHOLD_: threshold, GLIBC_TUNABLES: tunables = '', [MARKER]: marker } = process.env
-  if (process.platform !== 'linux' || watermarkBytes > SMALL_WATERMARK_BYTES_MAX) return {}
-  if (marker !== undefined || threshold !== undefined || tunables.includes('mmap_threshold')) return {}
-  return {
-    MALLOC_MMAP_THRESHOLD_: String(MAPPED_BYTES_MIN),
-    MALLOC_TRIM_THRESHOLD_: String(TRIMMED_BYTES_MIN),
-    [MARKER]: '1',
+  const { env } = process
+  if (process.platform !== 'linux' || env[MARKER] !== undefined) return {}
+  const isSet = (variable: string, tunable: string): boolean =>
+    variable in env || env['GLIBC_TUNABLES']?.includes(tunable) === true
+  const mapsBuffers = watermarkBytes <= SMALL_WATERMARK_BYTES_MAX && !isSet('MALLOC_MMAP_THRESHOLD_', 'mmap_threshold')
+  const variables = {
+    ...(!isSet('MALLOC_ARENA_MAX', 'arena_max') && { MALLOC_ARENA_MAX: String(ARENAS_MAX) }),
+    ...(mapsBuffers && {
+      MALLOC_MMAP_THRESHOLD_: String(MAPPED_BYTES_MIN),
+      MALLOC_TRIM_THRESHOLD_: String(TRIMMED_BYTES_MIN),
+    }),
   }
+  return Object.keys(variables).length === 0 ? {} : { ...variables, [MARKER]: '1' }
 }

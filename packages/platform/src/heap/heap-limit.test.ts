@@ -18,19 +18,19 @@ function startsWith(watermarkMib: number, NODE_OPTIONS = '', args: readonly stri
     process.env.STARTS = Number(process.env.STARTS ?? 0) + 1
     if (process.env.STARTS > 3) process.exit()
     const threshold = process.env.MALLOC_MMAP_THRESHOLD_
-    writeSync(1, JSON.stringify({ id: process.pid, mib: heapLimitBytes() / 2 ** 20, threshold }) + '\\n')
+    writeSync(1, JSON.stringify({ id: process.pid, mib: heapLimitBytes() / 2 ** 20, threshold, arenas: process.env.MALLOC_ARENA_MAX }) + '\\n')
     restartWithFlags(heapFlagsFor(${watermarkMib} * 2 ** 20), allocatorVariablesFor(${watermarkMib} * 2 ** 20))`,
   )
   const output = execFileSync(process.execPath, [program, ...args], {
     encoding: 'utf8',
-    env: { ...process.env, NODE_OPTIONS, ...variables },
+    env: { ...process.env, NODE_OPTIONS, MALLOC_ARENA_MAX: '4', ...variables },
   })
   return output.trim().split('\n').map(JSON.parse)
 }
 
 test('a watermark above the default heap starts the same process again with a heap that fits it', () => {
   const [first, ...later] = startsWith(20_000)
-  expect(later).toEqual([{ id: first.id, mib: 30_000 }])
+  expect(later).toEqual([{ id: first.id, mib: 30_000, arenas: '4' }])
 })
 
 test("a small watermark keeps the default heap, and an operator's limit is kept", () => {
@@ -53,6 +53,13 @@ test.runIf(process.platform === 'linux')(
     expect(startsWith(100, '', [], { IS_SECURE_MODE: '1' })).toHaveLength(2)
   },
 )
+
+test.runIf(process.platform === 'linux')('glibc gets two arenas at any watermark, unless it has a limit', () => {
+  const unset = { MALLOC_ARENA_MAX: undefined }
+  expect(startsWith(20_000, '', [], unset).map(({ arenas }) => arenas)).toEqual([undefined, '2'])
+  const tuned = startsWith(20_000, '', [], { ...unset, GLIBC_TUNABLES: 'glibc.malloc.arena_max=8' })
+  expect(tuned.map(({ arenas }) => arenas)).toEqual([undefined, undefined])
+})
 
 test('a process that names an inherited descriptor does not start again, which would close it', () => {
   expect(startsWith(20_000, '', ['--config', '/dev/fd/3'])).toHaveLength(1)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { IdleHeap } from './idle-collection.ts'
+import { IdleHeap, IdleProcess } from './idle-collection.ts'
 
 const MIB = 1024 * 1024
 
@@ -17,4 +17,15 @@ test('nobody waits for the collection of a large heap', () => {
   const heap = new IdleHeap()
   heap.isDue(50 * MIB, 50 * MIB, 0)
   expect(heap.isDue(500 * MIB, 500 * MIB, 0)).toBe(false)
+})
+
+test('a process that has grown gets one thorough collection after six samples without work, if its heap is small', () => {
+  const dueSamples = (heapMib: number, residentMib: number, busyShare: number): readonly number[] => {
+    const idle = new IdleProcess()
+    idle.isDue(30 * MIB, 100 * MIB, 0.9)
+    const samples = Array.from({ length: 20 }, (_, i) => i + 1)
+    return samples.filter(() => idle.isDue(heapMib * MIB, residentMib * MIB, busyShare))
+  }
+  expect(dueSamples(30, 130, 0.01)).toEqual([6])
+  expect([dueSamples(30, 110, 0.01), dueSamples(30, 130, 0.05), dueSamples(100, 200, 0.01)]).toEqual([[], [], []])
 })

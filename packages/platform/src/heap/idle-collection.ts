@@ -2,6 +2,9 @@
  * Frees memory after a burst of clients. V8 runs a full collection only once the heap has grown enough, so on an idle
  * node the garbage of closed connections would stay for hours. A collection is forced when the heap has grown and the
  * node has been nearly idle for two samples.
+ *
+ * An ordinary collection keeps V8's free pages in a pool. A node that has had almost no work for half a minute
+ * therefore runs one thorough collection, which returns them to the system (decision 0008).
  */
 
 import { performance } from 'node:perf_hooks'
@@ -15,6 +18,9 @@ const GROWN_BYTES = 32 * 1024 * 1024
 const HEAP_BYTES_MAX = 192 * 1024 * 1024
 /** The event loop utilisation up to which the node counts as idle. */
 export const IDLE_SHARE = 0.1
+
+/** A thorough collection takes about three times as long, so it needs a smaller heap and a longer, quieter period. */
+const THOROUGH = { heapBytesMax: 64 * 1024 * 1024, grownBytes: 16 * 1024 * 1024, busyShareMax: 0.02, samples: 6 }
 
 /** Decides, once per sample, whether a collection is worthwhile. */
 export class IdleHeap {
@@ -35,11 +41,30 @@ export class IdleHeap {
   }
 }
 
+/** Decides, once per sample, whether a thorough collection is worthwhile. */
+export class IdleProcess {
+  /** The lowest resident memory since the last thorough collection. */
+  #leastBytes = Number.POSITIVE_INFINITY
+  #idleSamples = 0
+
+  /** After true, the next call starts to measure the growth again. */
+  isDue(heapBytes: number, residentBytes: number, busyShare: number): boolean {
+    this.#idleSamples = busyShare <= THOROUGH.busyShareMax ? this.#idleSamples + 1 : 0
+    this.#leastBytes = Math.min(this.#leastBytes, residentBytes)
+    const hasGrown = residentBytes - this.#leastBytes >= THOROUGH.grownBytes
+    if (!hasGrown || this.#idleSamples < THOROUGH.samples || heapBytes > THOROUGH.heapBytesMax) return false
+    this.#leastBytes = Number.POSITIVE_INFINITY
+    return true
+  }
+}
+
 export class IdleCollection {
   readonly #heap = new IdleHeap()
+  readonly #process = new IdleProcess()
   #loop = performance.eventLoopUtilization()
 
   constructor() {
+    this.#process.isDue(0, memoryUsage().rss, 1) // Load may begin before the first sample.
     setInterval(() => this.#sample(), SAMPLE_MS).unref()
   }
 
@@ -47,9 +72,12 @@ export class IdleCollection {
     const loop = performance.eventLoopUtilization()
     const { utilization } = performance.eventLoopUtilization(loop, this.#loop)
     this.#loop = loop
-    if (!this.#heap.isDue(memoryUsage().heapUsed, usedBytes(), utilization)) return
-    collectGarbage()
+    const { heapUsed, rss } = memoryUsage()
+    const isThorough = this.#process.isDue(heapUsed, rss, utilization)
+    if (!this.#heap.isDue(heapUsed, usedBytes(), utilization) && !isThorough) return
+    collectGarbage(isThorough ? 'last-resort' : undefined)
     this.#heap.collected(usedBytes())
+    this.#loop = performance.eventLoopUtilization() // The collection does not count as load.
   }
 }
 

@@ -245,7 +245,8 @@ export class LocalNode {
   /** Nodes and ctl find local nodes by name through files below TMPDIR. */
   get #environment(): NodeJS.ProcessEnv {
     const { isPublic, folder } = this.options
-    return isPublic === true ? process.env : { ...process.env, TMPDIR: dirname(folder) }
+    // A node would start twice to set this variable.
+    return isPublic === true ? process.env : { MALLOC_ARENA_MAX: '2', ...process.env, TMPDIR: dirname(folder) }
   }
 
   get #address(): string {
