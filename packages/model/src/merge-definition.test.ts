@@ -591,6 +591,23 @@ describe('a merge restores no access (MERGE-2)', () => {
     expect(won.metadata.access.mayAccess(user, vhost, 'read', 'old')).toBe(isGranted)
   })
 
+  test.each([
+    ['winning', false],
+    ['losing', true],
+    ['common', true],
+  ])('a vhost that the %s history has deleted and added again gets only its permissions', (history, isGranted) => {
+    const add = { kind: 'addVhost', name: vhost, description: '', tags: [] } as const
+    for (const command of [{ kind: 'deleteVhost', name: vhost } as const, add])
+      (history === 'losing' ? lost : won).do(command)
+    if (history === 'common') {
+      won.do(up(mole, 2, [hare]))
+      part(won)
+    }
+    lost.do({ kind: 'setPermissions', user, vhost, configure: '', write: '', read: '.*' })
+    merge()
+    expect(won.metadata.access.mayAccess(user, vhost, 'read', 'old')).toBe(isGranted)
+  })
+
   test('a node that was only behind restores nothing', () => {
     lost.metadata = Metadata.restore(won.metadata.snapshot())
     won.do(deleteUser)

@@ -19,6 +19,18 @@ function parted(featureFlags = FEATURE_FLAG_NAMES): { readonly cluster: TestClus
   return { cluster, nodes }
 }
 
+/** Merges the first node's definitions on the second, and returns the kinds of the proposed commands in order. */
+function mergedKinds(cluster: TestCluster, [a, b]: Pair): readonly string[] {
+  const propose = vi.spyOn(b.service, 'propose')
+  const bytes = encodeLostDefinitions(a.service.metadata)
+  mergeLostDefinitions(
+    { access: b.service, bytes, timers: cluster.time, log: SILENT_LOG, isOver: () => false },
+    () => {},
+  )
+  cluster.run(1000)
+  return propose.mock.calls.flatMap(([{ command }]) => command?.kind ?? [])
+}
+
 function vhosts({ service }: TestNode): readonly string[] {
   return Array.from(service.metadata.vhosts(), ({ name }) => name as string).sort()
 }
@@ -120,25 +132,18 @@ test('a deletion is proposed again if a change on the winning side overtakes it 
 
 test.each(['Policy', 'OperatorPolicy'])('a merge clears a %s only after it has set the replacement', (kind) => {
   const { cluster, nodes } = parted()
-  const [a, b] = nodes
+  const [a] = nodes
   const policy = { kind: `set${kind}`, vhost: '/', pattern: '', applyTo: 'queues', definition: '{"max-length":9}' }
   expect(a.commit({ ...policy, name: 'old', priority: 1 }).ok).toBe(true)
   expect(a.commit({ ...policy, name: 'new', priority: 2 }).ok).toBe(true)
   expect(a.commit({ kind: `clear${kind}`, vhost: '/', name: 'old' }).ok).toBe(true)
-  const propose = vi.spyOn(b.service, 'propose')
-  const bytes = encodeLostDefinitions(a.service.metadata)
-  mergeLostDefinitions(
-    { access: b.service, bytes, timers: cluster.time, log: SILENT_LOG, isOver: () => false },
-    () => {},
-  )
-  cluster.run(1000)
-  const kinds = propose.mock.calls.map(([{ command }]) => command?.kind).filter((each) => each?.endsWith('Policy'))
+  const kinds = mergedKinds(cluster, nodes).filter((each) => each.endsWith('Policy'))
   expect(kinds).toEqual([`set${kind}`, `clear${kind}`])
 })
 
 test('a merge renames a queue between the same policy changes as the losing side did', () => {
   const { cluster, nodes } = parted()
-  const [a, b] = nodes
+  const [a] = nodes
   const policy = { kind: 'setPolicy', vhost: '/', applyTo: 'queues', priority: 0, definition: '{"max-length":1}' }
   const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
   a.commit({ kind: 'declareQueue', vhost: '/', name: 'old', ...flags, arguments: [], leader: a.id, mirrors: [] })
@@ -147,15 +152,7 @@ test('a merge renames a queue between the same policy changes as the losing side
   const { uid } = a.service.metadata.queue('/', 'old')
   a.commit({ kind: 'changeQueue', uid, name: 'new', arguments: [], forgets: false })
   a.commit({ ...policy, name: 'set', pattern: '^old$' })
-  const propose = vi.spyOn(b.service, 'propose')
-  const bytes = encodeLostDefinitions(a.service.metadata)
-  mergeLostDefinitions(
-    { access: b.service, bytes, timers: cluster.time, log: SILENT_LOG, isOver: () => false },
-    () => {},
-  )
-  cluster.run(1000)
-  const kinds = propose.mock.calls.flatMap(([{ command }]) => command?.kind ?? [])
-  expect(kinds).toEqual(['addVhost', 'clearPolicy', 'changeQueue', 'setPolicy', 'changeQueue'])
+  expect(mergedKinds(cluster, nodes)).toEqual(['addVhost', 'clearPolicy', 'changeQueue', 'setPolicy', 'changeQueue'])
 })
 
 test('a node continues alone although the changes of clients have reached their limit', () => {

@@ -13,7 +13,7 @@ import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recrea
 import type { MergeDefinition } from '../schema/command.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import type { MetadataState } from '../state/state.ts'
-import { asRevocation, grantsToAnotherUser, liftsRestriction } from './revoked-access.ts'
+import { asRevocation, grantsToReplacement, liftsRestriction } from './revoked-access.ts'
 
 /** The history in which the losing side's definitions were changed. */
 export interface MergeOrigin {
@@ -52,7 +52,9 @@ export function prepareMerge(
   const isOutdated = recent.sharedUpTo >= fork
   const formerPasswords = new Map(origin?.formerPasswords)
   const known = definitions.filter((definition) => recent.hasLastChangeOf(definition))
-  const userChanges = new Set(definitions.flatMap(({ command, seen }) => (command.kind === 'addUser' ? seen : [])))
+  const knownChanges = new Set(
+    definitions.flatMap(({ command: { kind }, seen }) => (kind === 'addUser' || kind === 'addVhost' ? seen : [])),
+  )
   const proposed: MergeDefinition[] = []
   const revocations: MergeDefinition[] = []
   const skipped: MergeDefinition[] = []
@@ -65,7 +67,7 @@ export function prepareMerge(
     const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags }
     const revocation = isConflict || isOutdated ? asRevocation(state, merged, user) : undefined
     const widensAccess =
-      liftsRestriction(state, command, fork) || grantsToAnotherUser(state, command, fork, userChanges)
+      liftsRestriction(state, command, fork) || grantsToReplacement(state, command, fork, knownChanges)
     const isSafe = !isOutdated && !widensAccess
     if (revocation !== undefined) revocations.push(revocation)
     if (revocation !== undefined || isSafe) proposed.push(revocation ?? merged)

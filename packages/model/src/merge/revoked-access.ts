@@ -66,17 +66,20 @@ export function liftsRestriction(
 }
 
 /**
- * True if the command grants permissions to a user that the winning side has deleted and added again, at or after the
- * index `since`. `userChanges` are the changes to users that the losing side knows.
+ * True if the command grants permissions to a user, or in a vhost, that the winning side has deleted and added again, at
+ * or after the index `since`. `knownChanges` are the changes to users and vhosts that the losing side knows.
  */
-export function grantsToAnotherUser(
+export function grantsToReplacement(
   { recent }: MetadataState,
   command: Command,
   since: number,
-  userChanges: ReadonlySet<string>,
+  knownChanges: ReadonlySet<string>,
 ): boolean {
-  const deletion = command.kind === 'setPermissions' ? recent.get(keyOf('user', command.user))?.deletion : undefined
-  return deletion !== undefined && since <= deletion.changedAt && !userChanges.has(deletion.id)
+  if (command.kind !== 'setPermissions') return false
+  return [keyOf('user', command.user), keyOf('vhost', command.vhost)].some((key) => {
+    const deletion = recent.get(key)?.deletion
+    return deletion !== undefined && since <= deletion.changedAt && !knownChanges.has(deletion.id)
+  })
 }
 
 /** Returns the command that leaves only what both `command` and the winning side allow, unless it would change nothing. */

@@ -24,8 +24,8 @@ export interface RecentDefinition {
   /** True if the definition was deleted and recreated, which also deleted its dependents. */
   readonly isRecreated: boolean
   /**
-   * The identifier and the Raft index of a recreated user's last deletion, if known. Like `sharedUpTo`, it only affects
-   * what a node proposes.
+   * The identifier and the Raft index of the last deletion of a recreated user or vhost, if known. Like `sharedUpTo`, it
+   * only affects what a node proposes.
    */
   readonly deletion?: { readonly id: string; readonly changedAt: number } | undefined
   /** The password hashes that a user's recorded changes have replaced. They too only affect what a node proposes. */
@@ -110,7 +110,7 @@ export class RecentDefinitions {
     const wasDeleted = known !== undefined && (known.isRecreated || deletes(known.command))
     const before = [...gone, ...(known?.seen ?? [])].filter((name) => !seen.includes(name))
     const names = [...before, ...seen].slice(-SEEN_MAX)
-    const deletion = known === undefined ? undefined : userDeletion(known, command)
+    const deletion = known === undefined ? undefined : lastDeletion(known, command)
     const isRecreated = wasDeleted && !deletes(command)
     const earlier = known?.formerPasswords
     const formerPasswords = formerPassword === '' ? earlier : [...(earlier ?? []), formerPassword].slice(-SEEN_MAX)
@@ -172,10 +172,10 @@ export function memberKey(id: NodeId): string {
 }
 
 /** The `deletion` of the record in which `command` follows `known`. */
-function userDeletion(known: RecentDefinition, { kind }: Command): RecentDefinition['deletion'] {
+function lastDeletion(known: RecentDefinition, { kind }: Command): RecentDefinition['deletion'] {
   if (kind === 'changePassword' || kind === 'setUserTags') return known.deletion
   // Only a merge adds a user that exists, and the other side may have deleted that user again.
-  const id = kind === 'addUser' && known.command.kind === 'deleteUser' ? known.seen.at(-1) : undefined
+  const id = (kind === 'addUser' || kind === 'addVhost') && deletes(known.command) ? known.seen.at(-1) : undefined
   return id === undefined ? undefined : { id, changedAt: known.changedAt }
 }
 
