@@ -24,7 +24,8 @@ import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type M
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
 import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
-import type { Alarm, OwnVitals, Peer, PeerVitals } from './interfaces/control.ts'
+import { fullDisk } from './host/full-disk.ts'
+import type { OwnVitals, Peer, PeerVitals } from './interfaces/control.ts'
 import {
   type BarrierDone,
   type ClusterSettings,
@@ -39,6 +40,7 @@ import {
 import { subscribe, type Unsubscribe } from './interfaces/subscription.ts'
 import { stopGracefully } from './membership/graceful-stop.ts'
 import { LeaderDuties } from './membership/leader-duties.ts'
+import { MembershipCheck } from './membership/membership-check.ts'
 import { type ForgetError, forgetMember } from './membership/membership-client.ts'
 import { MembershipCoordinator } from './membership/membership-coordinator.ts'
 import { OwnLabels } from './membership/own-labels.ts'
@@ -48,10 +50,7 @@ import { type StartRefusal, StartUp } from './membership/start-up.ts'
 import { IsolationDetector } from './partition/isolation-detector.ts'
 import { PartitionMonitor } from './partition/partition-monitor.ts'
 import { type PartitionEvent, PartitionNotifier } from './partition/partition-notifier.ts'
-import { fullDisk } from './peers/full-disk.ts'
 import { PeerWatch } from './peers/peer-watch.ts'
-import { MEMBERSHIP } from './protocol/membership-messages.ts'
-import { nonMemberQuestion } from './protocol/request-type.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
 import { Ticker } from './ticker.ts'
 
@@ -70,7 +69,7 @@ export class MetadataService implements MetadataAccess {
   readonly #duties: LeaderDuties
   readonly #labels: OwnLabels
   readonly #rebuilder: ReplicaRebuilder | undefined
-  readonly #doubt: MembershipCheck
+  readonly #membershipCheck: MembershipCheck
   readonly #standing: OwnStanding
   readonly #partition: PartitionMonitor
   readonly #isolation: IsolationDetector
@@ -108,9 +107,11 @@ export class MetadataService implements MetadataAccess {
       replica: this.#replica,
       watch: this.#watch,
       ownVitals: () => this.#ownVitals(),
+      isDiskFull: (node) => this.#isDiskFull(node),
       goAlone: (lineage, apart) => this.#goAlone(lineage, { forgotten: [], apart }),
       isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
       isYielding: () => this.#partition.isYielding,
+      isSeparate: (lineage) => this.#partition.isSeparate(lineage),
       isPartitioned: () => this.#partition.others().length > 0,
     })
     this.#watch.onReachable((node, isReachable) => {
@@ -126,7 +127,7 @@ export class MetadataService implements MetadataAccess {
     this.#duties = new LeaderDuties(this.#host)
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = options.rebuild && new ReplicaRebuilder(this, options.rebuild, log)
-    this.#doubt = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
+    this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
     this.#partitionNotifier = new PartitionNotifier({
       self,
       standing: this.#standing,
@@ -154,7 +155,7 @@ export class MetadataService implements MetadataAccess {
       settings: this.#settings,
       lineage: lineage ?? FOUNDING_LINEAGE,
       isSameLineage: (node) => this.#watch.isReachable(node),
-      fullDisk: () => fullDisk(this.#replica.metadata, (node) => this.#alarmsOf(node)),
+      fullDisk: () => fullDisk(this.#host),
       send: (message) => lanes.send(message.to as NodeId, { kind: 'raft', lineage: this.#replica.lineage, message }),
       tell: (node, message) => lanes.send(node, message),
       membersChanged: () => this.#membersChanged(),
@@ -401,19 +402,25 @@ export class MetadataService implements MetadataAccess {
   #ownVitals(): PeerVitals {
     const { lineage, metadata } = this.#replica
     const reachableNodes = this.#watch.reachablePeers().map(({ node }) => node)
-    const { vitals = () => NO_VITALS } = this.#options
     return {
       lineage,
       generation: metadata.lineages.length,
       isRunning: this.#standing.isAnnounced,
       reachableNodes,
-      ...vitals(),
+      ...this.#ownLoad(),
     }
   }
 
-  #alarmsOf(node: NodeId): readonly Alarm[] | undefined {
-    if (node === this.#options.self.id) return this.#options.vitals?.().alarms
-    return this.reachable(node) ? this.#watch.vitals(node)?.alarms : undefined
+  /** The application raises its alarms only once it runs, but the Raft log can be full during the start. */
+  #ownLoad(): OwnVitals {
+    const own = this.#options.vitals?.() ?? NO_VITALS
+    const isUnreported = this.#options.store.isBlocked === true && !own.alarms.includes('diskFull')
+    return isUnreported ? { ...own, alarms: [...own.alarms, 'diskFull'] } : own
+  }
+
+  #isDiskFull(node: NodeId): boolean {
+    if (node === this.#options.self.id) return this.#ownLoad().alarms.includes('diskFull')
+    return this.reachable(node) && this.#watch.vitals(node)?.alarms.includes('diskFull') === true
   }
 
   #tick(nowMs: number, owed: number): void {
@@ -427,7 +434,7 @@ export class MetadataService implements MetadataAccess {
     if (this.#state !== 'started') return
     this.#isolation.tick(nowMs, this.#replica.node.configuration.voters as readonly NodeId[], this.isCurrent(nowMs))
     this.#partition.tick(nowMs, this.#standing.isAnnounced)
-    if (this.#standing.isStarted) this.#doubt.tick(nowMs)
+    if (this.#standing.isStarted) this.#membershipCheck.tick(nowMs)
     if (!this.#standing.isAnnounced) return
     this.#labels.publish()
     this.#rebuilder?.tick(nowMs, this.isLeader)
@@ -440,54 +447,5 @@ export class MetadataService implements MetadataAccess {
     this.#ticker.stop()
     this.#replica.stop()
     this.#watch.stop()
-  }
-}
-
-const ASK_AGAIN_MS = 2000
-
-/**
- * Detects that this node was removed (forget_cluster_node) while it could not reach the leader. A removed node never
- * receives the entry that removes it. After losing the leader, the node therefore asks its peers until one of them
- * confirms or denies its membership.
- */
-class MembershipCheck {
-  readonly #host: ClusterHost
-  readonly #onRemoved: () => void
-  /** Stays set when the leader is reachable again, because a removed learner still regards it as its leader. */
-  #isUnconfirmed = false
-  #askAtMs = 0
-
-  constructor(host: ClusterHost, onRemoved: () => void) {
-    this.#host = host
-    this.#onRemoved = onRemoved
-  }
-
-  tick(nowMs: number): void {
-    // A leader applies its own removal, so it need not ask.
-    if (this.#host.node.role === 'leader') this.#isUnconfirmed = false
-    if (!this.#isUnconfirmed) {
-      if (this.#host.hasLeader()) return
-      this.#isUnconfirmed = true
-      this.#askAtMs = nowMs + ASK_AGAIN_MS // Most elections are over by then.
-    }
-    if (nowMs < this.#askAtMs) return
-    this.#askAtMs = nowMs + ASK_AGAIN_MS
-    for (const peer of this.#host.peers()) this.#ask(peer)
-  }
-
-  #ask(peer: Peer): void {
-    const { self, lanes } = this.#host
-    const question = nonMemberQuestion(MEMBERSHIP, { id: self.id })
-    lanes.ask(peer, question, (response) => {
-      // A different node at the member's address cannot speak for this cluster.
-      if (!this.#isUnconfirmed || !response.ok || response.value.from.id !== peer.id) return
-      const answer = MEMBERSHIP.answer.decode(response.value.payload)
-      if (!answer.ok || answer.value.kind === 'unknown') return
-      if (this.#host.isInOtherCluster(peer.id)) return
-      // Between two sides that have leaders, `PartitionMerge` decides whether the removed side stops.
-      if (this.#host.hasLeader() && this.#host.isInOtherLineage(peer.id)) return
-      this.#isUnconfirmed = false
-      if (answer.value.kind === 'stranger') this.#onRemoved()
-    })
   }
 }

@@ -13,14 +13,31 @@ export class MemoryDiskStore implements RaftStore {
   persists = 0
   snapshots = 0
   failNext = false
+  /** While the disk is full: the writes that wait for space. */
+  #blocked: (() => void)[] | undefined = undefined
 
   constructor(time: ManualTime) {
     this.#time = time
   }
 
+  get isBlocked(): boolean {
+    return (this.#blocked?.length ?? 0) > 0
+  }
+
+  fill(): void {
+    this.#blocked = []
+  }
+
+  free(): void {
+    const blocked = this.#blocked ?? []
+    this.#blocked = undefined
+    for (const finish of blocked) finish()
+  }
+
   /** What a node that boots now finds; calls of the node before are void from here on. */
   recover(): RaftRecovery {
     this.#epoch += 1
+    this.#blocked?.splice(0)
     return this.#durable
   }
 
@@ -59,10 +76,11 @@ export class MemoryDiskStore implements RaftStore {
     const epoch = this.#epoch
     const error = this.failNext ? new Error('the disk failed') : undefined
     this.failNext = false
-    this.#time.after(this.syncMs, () => {
-      if (epoch !== this.#epoch) return
+    const finish = (): void => {
+      if (epoch !== this.#epoch || this.#blocked?.push(finish) !== undefined) return
       if (error === undefined) write()
       done(error)
-    })
+    }
+    this.#time.after(this.syncMs, finish)
   }
 }

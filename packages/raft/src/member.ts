@@ -139,7 +139,11 @@ export class Member {
   }
 
   get #mayLead(): boolean {
-    return !this.#state.isPassive && this.#state.log.mayLead(this.#state.id)
+    return !this.#abstains && this.#state.log.mayLead(this.#state.id)
+  }
+
+  get #abstains(): boolean {
+    return this.#state.isPassive || this.#state.isWriteBehind
   }
 
   /** Whether this server's own vote is a majority. */
@@ -254,7 +258,7 @@ export class Member {
     const isFree = preVote
       ? request.term > term
       : votedFor === to || (votedFor === undefined && this.#leader === undefined)
-    const granted = isFree && !this.#state.isPassive && log.isUpToDate(request.lastIndex, request.lastTerm)
+    const granted = isFree && !this.#abstains && log.isUpToDate(request.lastIndex, request.lastTerm)
     if (granted && !preVote) {
       this.#state.vote(to)
       this.#electionElapsedTicks = 0

@@ -212,6 +212,14 @@ export class RaftNode {
   }
 
   /**
+   * For a follower whose host advances Readys that are not durable yet. The server then neither campaigns, votes nor
+   * infers commits. The host must send no vote, and no acceptance beyond `commitIndex`, until those writes are durable.
+   */
+  setWriteBehind(isWriteBehind: boolean): void {
+    this.#state.isWriteBehind = isWriteBehind
+  }
+
+  /**
    * For a leader whose disk is at least as fast as the network. A peer that forms a majority with the leader receives
    * entries only after the leader has persisted them. It can then commit them without a further notification.
    */

@@ -50,7 +50,7 @@ interface MetadataReplicaOptions {
   /** The lineage that a blank node follows. */
   readonly lineage: Lineage
   readonly isSameLineage: (node: NodeId) => boolean
-  /** Returns the name of a disc node whose disk is full, if any. */
+  /** Returns the name of a node whose disk is full, if a majority needs that node. */
   readonly fullDisk: () => string | undefined
   readonly send: (message: Message) => void
   readonly tell: (node: NodeId, message: AppliedMessage | VisibleMessage) => void

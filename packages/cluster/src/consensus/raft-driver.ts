@@ -10,6 +10,9 @@
  * flight until then: nothing is applied, and only `messagesNow` (heartbeats, refused votes) are sent.
  * DRIVER-6 An entry with many changes, such as nodeDown for the leader of thousands of queues, ends the turn. Inputs
  * that arrived meanwhile are handled before the next entry.
+ * DRIVER-7 The exception to DRIVER-1 to DRIVER-3: a follower whose store waits for disk space goes on without it, so that it
+ * keeps applying changes and serving clients. Until those writes are durable, it sends no vote and acknowledges only
+ * entries that are committed already. No majority therefore depends on state that its restart would lose.
  */
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
@@ -50,6 +53,10 @@ interface RaftDriverOptions {
 
 /** The load counts as low while non-empty Readys have fewer entries than this on average. */
 const LOW_LOAD_ENTRIES = 2
+/** The writes of DRIVER-7 are in memory. Beyond this, about 200,000 changes, the node waits for disk space. */
+const BEHIND_BYTES_MAX = 64 * 1024 ** 2
+/** The memory of an entry besides its data. */
+const ENTRY_BYTES = 200
 
 export class RaftDriver {
   readonly #node: RaftNode
@@ -69,6 +76,10 @@ export class RaftDriver {
   #isRoundFull = false
   /** How many parts of the current Ready are unfinished: applying, and persisting with any restore. */
   #partsUnderWay = 0
+  /** The current Ready, while the driver waits for its write. */
+  #writing: Ready | undefined = undefined
+  /** The size of the unfinished writes that the driver no longer waits for (DRIVER-7). */
+  #behindBytes = 0
   #isStopped = false
 
   constructor(options: RaftDriverOptions) {
@@ -131,14 +142,26 @@ export class RaftDriver {
   }
 
   #turn(): void {
+    if (!this.#isStopped && this.#store.isBlocked === true) this.#writeBehind()
     if (this.#isStopped) return
     const ready = this.#next()
     if (ready !== undefined) this.#apply(ready, 0)
   }
 
+  /** DRIVER-7 */
+  #writeBehind(): void {
+    const ready = this.#writing
+    const { role } = this.#node
+    if (ready === undefined || role === 'leader' || role === 'candidate' || this.#behindBytes > BEHIND_BYTES_MAX) return
+    this.#behindBytes += bytesOf(ready)
+    this.#node.setWriteBehind(true)
+    this.#written(ready)
+  }
+
   /** Takes the next Ready and starts to send and persist it. The caller applies it. */
   #next(): Ready | undefined {
-    this.#node.setDiskFirst(!this.isLoadLow && this.#pace.isQuick(this.#clock.nowMs()))
+    const isBlocked = this.#store.isBlocked === true
+    this.#node.setDiskFirst(!this.isLoadLow && !isBlocked && this.#pace.isQuick(this.#clock.nowMs()))
     if (this.#partsUnderWay > 0) {
       for (const message of this.#node.takeMessagesNow()) this.#host.send(message)
       return undefined
@@ -161,7 +184,18 @@ export class RaftDriver {
 
   #send(messages: readonly Message[]): void {
     if (this.#isStopped) return
-    for (const message of messages) this.#host.send(message)
+    for (const message of messages) {
+      if (this.#behindBytes === 0) this.#host.send(message)
+      else this.#sendWithoutPromise(message)
+    }
+  }
+
+  /** DRIVER-7. A message of an earlier term may refer to entries that have been replaced. */
+  #sendWithoutPromise(message: Message): void {
+    const { term, commitIndex } = this.#node
+    if (message.term !== term || message.kind === 'requestVote' || message.kind === 'requestVoteReply') return
+    const isAhead = message.kind === 'appendEntriesReply' && message.matchIndex > commitIndex
+    this.#host.send(isAhead ? { ...message, matchIndex: commitIndex } : message)
   }
 
   /** Applies the committed entries from position `at` on, then completes the Ready. */
@@ -208,19 +242,30 @@ export class RaftDriver {
     const hardState = this.#unsavedHardState
     this.#unsavedHardState = undefined
     this.#pace.began(this.#clock.nowMs())
+    this.#writing = ready
     this.#store.persist({ hardState, entries, snapshot }, (error) => {
       if (this.#isStopped) return
       this.#pace.ended(this.#clock.nowMs())
       if (error !== undefined) return this.#fail(error)
-      this.#send(ready.messages)
-      if (ready.snapshot === undefined) {
-        this.#finishPart(ready)
-        if (this.isLoadLow) this.#turn()
+      if (this.#writing === ready) {
+        this.#written(ready)
+        if (this.isLoadLow && snapshot === undefined) this.#turn()
         return
       }
-      this.#snapshots.abandon() // A local snapshot in progress is older than the received one.
-      this.#restore(ready, this.#host.beginRestore(ready.snapshot))
+      this.#behindBytes -= bytesOf(ready)
+      this.#node.setWriteBehind(this.#behindBytes > 0)
     })
+  }
+
+  #written(ready: Ready): void {
+    this.#writing = undefined
+    this.#send(ready.messages)
+    if (ready.snapshot === undefined) {
+      this.#finishPart(ready)
+      return
+    }
+    this.#snapshots.abandon() // A local snapshot in progress is older than the received one.
+    this.#restore(ready, this.#host.beginRestore(ready.snapshot))
   }
 
   #restore(ready: Ready, steps: RestoreSteps): void {
@@ -242,6 +287,11 @@ export class RaftDriver {
     this.stop()
     this.#host.failed(error)
   }
+}
+
+/** Always above zero. */
+function bytesOf({ entries, snapshot }: Ready): number {
+  return entries.reduce((sum, { data }) => sum + data.length + ENTRY_BYTES, ENTRY_BYTES + (snapshot?.state.length ?? 0))
 }
 
 function isToBeWritten({ mustSync, entries, snapshot }: Ready): boolean {

@@ -18,6 +18,8 @@ interface HostParts {
   readonly replica: MetadataReplica
   readonly watch: PeerWatch
   ownVitals(): PeerVitals
+  /** Whether the node is reachable, and its Raft log has used up its spare space. */
+  isDiskFull(node: NodeId): boolean
   /** Makes this node the only voter of a new lineage. Unsafe unless the partition policy has decided it. */
   goAlone(lineage: Lineage, apart: readonly NodeIncarnation[]): void
   /** Whether this incarnation of the node has announced a planned stop. */
@@ -26,12 +28,16 @@ interface HostParts {
   isYielding(): boolean
   /** Whether members of another lineage are reachable. A node that is unknown here may belong to that lineage. */
   isPartitioned(): boolean
+  /** Whether the lineage is known to be a separate cluster, with which this one will not merge. */
+  isSeparate(lineage: Lineage): boolean
 }
 
 export type ClusterHost = Readonly<ReturnType<typeof makeClusterHost>>
 
 export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
   const { self } = parts
+  const runs = (node: NodeId): boolean =>
+    node === self.id || (replica.metadata.member(node)?.running === true && !watch.detector.isSuspected(node))
   return {
     ...parts,
     node: replica.node,
@@ -58,8 +64,23 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     /** Whether the node may still be serving clients, even if it is unreachable. */
     isLeased: (node: NodeId): boolean => replica.visibility.isLeased(node),
     /** Whether the node is running, as far as this node can tell. */
-    runs: (node: NodeId): boolean =>
-      node === self.id || (replica.metadata.member(node)?.running === true && !watch.detector.isSuspected(node)),
+    runs,
+    /**
+     * Whether a majority can rely on the node, once `leaver` has left. A node with a full disk counts only if no voter
+     * with disk space stays.
+     */
+    staysWithout(leaver: NodeId): (node: NodeId) => boolean {
+      const hasSpace = (node: NodeId): boolean => runs(node) && !parts.isDiskFull(node)
+      const voters = replica.node.configuration.voters as readonly NodeId[]
+      return voters.some((voter) => voter !== leaver && hasSpace(voter)) ? hasSpace : runs
+    },
+    /** On the leader: the running voter that lags least, among those with disk space if there are any. */
+    successor(): NodeId | undefined {
+      const stays = this.staysWithout(self.id)
+      const matchOf = (node: NodeId): number => replica.node.progress(node)?.matchIndex ?? -1
+      const voters = replica.node.configuration.voters as readonly NodeId[]
+      return voters.filter((node) => matchOf(node) >= 0 && stays(node)).sort((a, b) => matchOf(b) - matchOf(a))[0]
+    },
     /** Whether the peer is reachable and follows the same lineage. */
     canReach: (node: NodeId): boolean => node !== self.id && watch.isReachable(node),
     /** Whether the peer is reachable and follows another lineage. */

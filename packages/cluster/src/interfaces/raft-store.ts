@@ -17,6 +17,8 @@ export interface RaftRecovery {
 }
 
 export interface RaftStore {
+  /** Whether a write waits for disk space. Further calls may be made meanwhile, and complete in order. */
+  readonly isBlocked?: boolean
   /**
    * Stores all parts with one write and one sync. They are durable when `done` is called without an error. The entries
    * replace any stored entries from the first one's index on.

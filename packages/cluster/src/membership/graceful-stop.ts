@@ -17,7 +17,7 @@ const COMMIT_NOTICE_MS = 300
 
 export function stopGracefully(host: ClusterHost, done: () => void): void {
   const { node, self } = host
-  const successor = mostAdvancedVoter(host)
+  const successor = host.successor()
   const isAlone = ![...host.metadata.members()].some(({ id, running }) => id !== self.id && running && host.runs(id))
   if (isAlone) {
     done() // The last node to stop keeps its vote and stays recorded as running.
@@ -52,19 +52,6 @@ function leave(host: ClusterHost, done: () => void): void {
     return
   }
   host.query(leader, STOPPING, question, declareDown)
-}
-
-/** The running voter that lags least. */
-function mostAdvancedVoter(host: ClusterHost): NodeId | undefined {
-  let successor: NodeId | undefined
-  let match = -1
-  for (const voter of host.node.configuration.voters) {
-    const progress = host.node.progress(voter)
-    if (progress === undefined || !host.runs(voter as NodeId) || progress.matchIndex <= match) continue
-    successor = voter as NodeId
-    match = progress.matchIndex
-  }
-  return successor
 }
 
 function waitUntil(host: ClusterHost, condition: () => boolean, then: () => void): void {

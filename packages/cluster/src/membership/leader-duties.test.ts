@@ -23,6 +23,7 @@ test.each([
     log: SILENT_LOG,
     isInOtherLineage: () => false,
     isStopping: () => false,
+    isDiskFull: () => false,
     canReach: () => true,
     propose,
     changeVoters: propose,

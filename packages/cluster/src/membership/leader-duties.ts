@@ -31,6 +31,8 @@ export class LeaderDuties {
   /** Members that the leader cannot reach but another voter can, and since when. */
   readonly #reachableByOthers = new Map<NodeId, { readonly sinceMs: number; isHanding: boolean }>()
 
+  /** When this node last began to transfer the leadership because its disk is full. */
+  #yieldedAtMs = Number.NEGATIVE_INFINITY
   #settledAtMs = 0
   /** When a member was last in another lineage, or had yet to return from one. */
   #mergingAtMs = Number.NEGATIVE_INFINITY
@@ -53,6 +55,19 @@ export class LeaderDuties {
     for (const member of metadata.members()) if (member.id !== self.id) this.#promote(member)
     this.#restoreVote()
     this.#settleDefinitions()
+    this.#yieldIfDiskFull()
+  }
+
+  /** A leader must store an entry before it applies it, whereas a follower can do without (DRIVER-7). */
+  #yieldIfDiskFull(): void {
+    const { node, self, clock, log, isDiskFull } = this.#host
+    if (!isDiskFull(self.id) || clock.nowMs() - this.#yieldedAtMs < HANDING_MS) return
+    const successor = this.#host.successor()
+    if (successor === undefined || isDiskFull(successor)) return
+    this.#yieldedAtMs = clock.nowMs()
+    log.warn('the disk is full: transferring raft leadership', { to: successor })
+    node.transferLeadership(successor)
+    this.#host.wake()
   }
 
   /** Proposes nodeDown where it is due. Also called between ticks: after an election, and when a peer is lost. */
@@ -97,13 +112,13 @@ export class LeaderDuties {
     }
   }
 
-  /** The last committed index that all disc members have, or 0 while any member is down or unreachable. */
+  /** The last committed index that all disc members have stored, or 0 while any is down, unreachable or full. */
   #sharedIndex(): number {
     const { node, metadata, self } = this.#host
     let index = node.commitIndex
     for (const { id, running, role } of metadata.members()) {
       if (id === self.id) continue
-      if (!running || !this.#host.canReach(id)) return 0
+      if (!running || !this.#host.canReach(id) || this.#host.isDiskFull(id)) return 0
       if (role === 'disc') index = Math.min(index, node.progress(id)?.matchIndex ?? 0)
     }
     return index
@@ -158,7 +173,8 @@ export class LeaderDuties {
     let reachableCount = 0
     for (const member of metadata.members()) if (this.#host.canReach(member.id)) reachableCount += 1
     const successor = node.configuration.voters.find((voter) => {
-      if (voter === node.id || !this.#host.canReach(voter as NodeId)) return false
+      if (voter === node.id || !this.#host.canReach(voter as NodeId) || this.#host.isDiskFull(voter as NodeId))
+        return false
       const reachableNodes = this.#host.reachableFrom(voter as NodeId)
       return reachableNodes.includes(id) && reachableNodes.length > reachableCount
     })
@@ -183,7 +199,7 @@ export class LeaderDuties {
     const { node, log } = this.#host
     // A node that has joined but never started would not help a majority, so it must have announced itself.
     if (member.role !== 'disc' || !member.running || !node.configuration.learners.includes(member.id)) return
-    if (this.#host.isStopping(member.id, member.incarnation)) return
+    if (this.#host.isStopping(member.id, member.incarnation) || this.#host.isDiskFull(member.id)) return
     const progress = node.progress(member.id)
     if (progress === undefined || !progress.isActive || !this.#host.canReach(member.id)) return
     if (progress.matchIndex === 0 || progress.matchIndex < node.commitIndex) return

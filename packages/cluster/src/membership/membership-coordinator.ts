@@ -30,6 +30,8 @@ type Answer = (response: Result<Uint8Array, string>) => void
 type Job = { readonly deadlineMs: number; readonly attempt: () => 'again' | 'done'; readonly expire: () => void }
 
 const JOB_TIMEOUT_MS = 8000 // Shorter than the requester's timeout.
+/** A node that has just stopped may count as reachable for the default failure detection time and one more heartbeat. */
+const STALE_REPORT_MS = 6500
 const FORWARD_TIMEOUT_MS = 9000
 const JOBS_MAX = 100
 const YIELDING_TEXT = 'this side of a partition has lost and is rejoining the other: retry on another node'
@@ -113,11 +115,16 @@ export class MembershipCoordinator {
   }
 
   #leave({ id, isForget }: LeaveQuestion, answer: Answer): void {
+    const patienceEndsMs = this.#host.clock.nowMs() + STALE_REPORT_MS
     this.#enqueue(answer, () => {
-      const { node, metadata, log } = this.#host
+      const { node, metadata, log, clock } = this.#host
       const refusal = checkLeave(metadata.members(), id, isForget)
       if (refusal !== undefined) return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal })
-      const runs = (other: NodeId) => this.#host.runs(other)
+      const running = isForget && this.#isSeenRunning(id) ? metadata.member(id)?.name : undefined
+      if (running !== undefined && clock.nowMs() < patienceEndsMs) return 'again'
+      if (running !== undefined)
+        return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal: { kind: 'running', node: running } })
+      const runs = this.#host.staysWithout(id)
       if (!hasQuorumWithout(node.configuration, id, runs)) {
         // Demote a stopped voter first. It can be promoted again later.
         const stoppedVoter = demotionsBeforeStop(node.configuration, id, runs).find((voter) => voter !== id)
@@ -140,13 +147,24 @@ export class MembershipCoordinator {
     })
   }
 
+  /**
+   * A member that was declared down can run on another side of a partition, or where only other members reach it. A node
+   * of a separate cluster does not count, because removing it completes the separation.
+   */
+  #isSeenRunning(id: NodeId): boolean {
+    const { metadata, vitals, canReach, isSeparate, reachableFrom } = this.#host
+    const seen = vitals(id)
+    if (seen !== undefined) return !canReach(id) && seen.isRunning && !isSeparate(seen.lineage)
+    return [...metadata.members()].some((member) => canReach(member.id) && reachableFrom(member.id).includes(id))
+  }
+
   /** The stopping node waits for the response, so that its vote still counts for the demotions. */
   #stopping({ id: leaver, incarnation }: StoppingQuestion, answer: Answer): void {
     this.#leavers.set(leaver, incarnation)
     this.#enqueue(answer, () => {
-      const { node, runs } = this.#host
+      const { node } = this.#host
       if (node.commitIndex < node.configurationIndex) return 'again'
-      const [next] = demotionsBeforeStop(node.configuration, leaver, runs)
+      const [next] = demotionsBeforeStop(node.configuration, leaver, this.#host.staysWithout(leaver))
       if (next === undefined) return this.#reply<StoppingAnswer>(answer, { kind: 'done' })
       if (this.#host.changeVoters({ kind: 'demoteVoter', peer: next })) {
         this.#host.log.info('voter demoted for a planned stop', { voter: next, stopping: leaver })

@@ -126,6 +126,11 @@ export class PartitionMerge {
     return this.#yield !== undefined
   }
 
+  /** Whether the lineage has removed this side, or cannot be merged with it. */
+  isSeparate(lineage: Lineage): boolean {
+    return lineage === this.#removedBy || this.#apartFrom.has(lineage)
+  }
+
   /** The reachable members that follow another lineage. */
   others(): readonly Peer[] {
     const host = this.#host

@@ -2,7 +2,7 @@
  * Applies the partition policy at each tick: notifies the listener when to pause, resume or refuse changes, and runs
  * the election of a side and the merge of lineages.
  */
-import type { NodeId, NodeName } from '@warren/kernel'
+import type { Lineage, NodeId, NodeName } from '@warren/kernel'
 import { drawLineage, FORCED_LINEAGE_FLAG, type NodeIncarnation } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
@@ -63,6 +63,10 @@ export class PartitionMonitor {
   /** Whether this lineage is about to be abandoned, so that no node may join it. */
   get isYielding(): boolean {
     return this.#partitionMerge.isYielding
+  }
+
+  isSeparate(lineage: Lineage): boolean {
+    return this.#partitionMerge.isSeparate(lineage)
   }
 
   /** The reachable members that follow another lineage. */

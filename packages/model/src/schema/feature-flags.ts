@@ -237,6 +237,12 @@ export const SALVAGE_DEDUPLICATION = stableFlag(
   'Messages of named stream publishers are deduplicated when they are republished after a partition',
 )
 
+/** An older member with a full disk would stop applying changes, and would keep the Raft leadership. */
+export const FULL_DISK_TOLERANCE = stableFlag(
+  'full_disk_tolerance',
+  'Definitions can change while a minority of the disc nodes has a full disk',
+)
+
 /** All flags that this version supports. A flag is never removed or renamed, because clusters have it enabled. */
 export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
@@ -289,6 +295,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   SUPER_STREAM_BINDINGS,
   QUEUE_MAINTENANCE,
   SALVAGE_DEDUPLICATION,
+  FULL_DISK_TOLERANCE,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

@@ -56,7 +56,8 @@ export class Follower {
 
   /** If this server and the leader form a majority, the entries that both have persisted are committed (RAFT-4). */
   persisted(): void {
-    const { log, term } = this.#state
+    const { log, term, isWriteBehind } = this.#state
+    if (isWriteBehind) return
     const index = Math.min(this.#leaderStable, this.#matched, log.stableIndex)
     if (index > log.commitIndex && log.termAt(index) === term) log.commitTo(index)
   }

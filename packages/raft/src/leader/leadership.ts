@@ -102,8 +102,7 @@ export class Leadership {
   }
 
   appendAnswered(reply: AppendEntriesReply): void {
-    const isLearner = !isVoter(this.#state.log.configuration, reply.from)
-    if (!this.replication.appendAnswered(reply, isLearner)) return
+    if (!this.replication.appendAnswered(reply)) return
     this.advanceCommit()
     this.#continueTransfer()
   }
@@ -115,7 +114,7 @@ export class Leadership {
   }
 
   heartbeatAnswered(reply: HeartbeatReply): void {
-    this.replication.heartbeatAnswered(reply, !isVoter(this.#state.log.configuration, reply.from))
+    this.replication.heartbeatAnswered(reply)
     this.#confirmReads()
   }
 

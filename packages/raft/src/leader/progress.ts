@@ -5,7 +5,7 @@
  *   replicate  appends are pipelined, up to a limit in flight
  *   snapshot   the peer needs compacted entries: pieces of a snapshot are sent instead
  *
- * `matchIndex` counts towards commits, so it never decreases while the peer is a voter.
+ * `matchIndex` counts towards commits. A voter has persisted all entries up to it that are not committed yet.
  */
 import { assert, NumberRing } from '@warren/kernel'
 import type { Snapshot } from '../protocol/message.ts'
@@ -94,7 +94,7 @@ export class Progress {
     return true
   }
 
-  /** Discards the match index and probes again, after a promotion or the restart of a memory-only learner. */
+  /** Discards the match index and probes again, after a promotion or the restart of a peer that had entries only in memory. */
   forget(nextIndex: number): void {
     this.matchIndex = 0
     this.#enter('probe')

@@ -129,29 +129,29 @@ export class Replication {
   }
 
   /** Returns whether the peer's match index advanced. */
-  appendAnswered(reply: AppendEntriesReply, isLearner: boolean): boolean {
+  appendAnswered(reply: AppendEntriesReply): boolean {
     const progress = this.peers.get(reply.from)
     if (progress === undefined) return false
     progress.isActive = true
     if (reply.accepted) return progress.accepted(reply.matchIndex)
     const { log } = this.#state
     const agreeIndex = log.agreementHint(reply.hintIndex, reply.hintTerm)
-    if (isLearner && reply.hintIndex < progress.matchIndex && progress.state !== 'snapshot') {
-      progress.forget(agreeIndex + 1) // The learner kept its log in memory and has restarted.
+    if (reply.hintIndex < progress.matchIndex && progress.state !== 'snapshot') {
+      progress.forget(agreeIndex + 1) // The peer had entries only in memory, and has restarted.
       this.#due.add(reply.from)
     } else if (progress.rejected(reply.rejectedIndex, agreeIndex)) this.#due.add(reply.from)
     return false
   }
 
-  heartbeatAnswered(reply: HeartbeatReply, isLearner: boolean): void {
+  heartbeatAnswered(reply: HeartbeatReply): void {
     const progress = this.peers.get(reply.from)
     if (progress === undefined) return
     progress.isActive = true
     progress.readRound = Math.max(progress.readRound, reply.readRound)
     progress.heartbeatAnswered()
-    // Detects the restart of a memory-only learner when no append is in flight to reveal it.
+    // Detects such a restart when no append is in flight to reveal it.
     const { lastIndex = progress.matchIndex } = reply
-    if (isLearner && lastIndex < progress.matchIndex && progress.state !== 'snapshot') progress.forget(lastIndex + 1)
+    if (lastIndex < progress.matchIndex && progress.state !== 'snapshot') progress.forget(lastIndex + 1)
     if (progress.matchIndex < this.#state.log.lastIndex) this.#due.add(reply.from)
   }
 

@@ -18,6 +18,8 @@ export class RaftState {
   pendingSnapshot: Snapshot | undefined = undefined
   /** See `RaftNode.setPassive`. */
   isPassive = false
+  /** See `RaftNode.setWriteBehind`. */
+  isWriteBehind = false
   /** See `RaftNode.setDiskFirst`. */
   isDiskFirst = false
   readStates: ReadState[] = []

@@ -1,7 +1,7 @@
 /**
  * Samples memory and disk, and blocks publishers while either is short on this node or on a reachable member
- * (RabbitMQ's memory and disk alarms). Once a full disk has used up the Raft log's spare space, no node adds to the
- * metadata either, so the remaining space is left for essential writes.
+ * (RabbitMQ's memory and disk alarms). Once a full disk has used up the Raft log's spare space, the node reports that
+ * too, and the metadata grows only while a majority of the disc nodes has space.
  */
 
 import { totalmem } from 'node:os'
@@ -157,9 +157,12 @@ export class ResourceMonitor {
   checkMetadataSpace(): void {
     const { isMetadataFull } = this.#stores
     if (isMetadataFull && !this.#raised.has('diskFull')) {
-      this.#log.error('the disk is full (ENOSPC): declarations are refused until disk space is freed', {
-        directory: this.#limits.dataDirectory,
-      })
+      this.#log.error(
+        'the disk is full (ENOSPC): declarations are refused unless a majority of the disc nodes has space',
+        {
+          directory: this.#limits.dataDirectory,
+        },
+      )
     }
     this.#set('diskFull', isMetadataFull)
   }

@@ -10,8 +10,8 @@
  * `done` receives the error.
  * RAFTLOG-4 The file has reserved space, so that votes, terms and node status can still be stored on a full disk. A
  * compaction that does not fit is skipped, because the old file holds the same state. Other writes wait for space.
- * RAFTLOG-5 Before the reserve, the file has spare space, so that a full disk on one node does not stop the changes of
- * the whole cluster. The caller must refuse other than essential entries once `isReserveInUse`.
+ * RAFTLOG-5 Before the reserve, the file has spare space, so that a full disk does not stop changes at once. Once
+ * `isReserveInUse`, a cluster that needs this node for its majority must refuse other than essential entries.
  */
 import { type Disk, type DiskDone, type DiskFile, DiskFullError } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, type BlockOwner, type Crc32, sealBlock } from '../block.ts'
@@ -157,9 +157,14 @@ export class RaftLog {
     return this.#isDiskFull
   }
 
+  /** Whether a write waits for space. Later writes queue behind it. */
+  get isBlocked(): boolean {
+    return this.#writeState === 'blocked'
+  }
+
   /** Whether the disk is full and the spare space is used up (RAFTLOG-5). */
   get isReserveInUse(): boolean {
-    return this.#writeState === 'blocked' || (this.#isDiskFull && this.#end + this.#reserveBytes > this.#fileBytes)
+    return this.isBlocked || (this.#isDiskFull && this.#end + this.#reserveBytes > this.#fileBytes)
   }
 
   /** Calls `done` asynchronously once all parts are durable. Calls may overlap. */

@@ -167,6 +167,9 @@ export class RealStore implements NodeStore {
   #tracked(log: RaftLog): RaftStore {
     const { durable } = this
     return {
+      get isBlocked() {
+        return log.isBlocked
+      },
       persist: (parts, done) => {
         tellOfAppend(this.#onAppend, parts, durable)
         log.persist(parts, (error) => {

@@ -1,0 +1,115 @@
+import type { Command } from '@warren/model'
+import { expect, test } from 'vitest'
+import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
+
+const PROPAGATION_MS = 5_000
+
+/** The leader comes first. */
+function threeNodes(options: ConstructorParameters<typeof TestCluster>[0] = {}) {
+  const cluster = new TestCluster(options)
+  const nodes = cluster.running('a', 'b', 'c') as readonly [TestNode, TestNode, TestNode]
+  expect(cluster.leader()?.node).toBe(nodes[0])
+  return { cluster, nodes }
+}
+
+function fill(node: TestNode): void {
+  node.disk.fill()
+  node.alarms = ['disk', 'diskFull']
+}
+
+function vhostsOf({ service }: TestNode): string[] {
+  return Array.from(service.metadata.vhosts(), ({ name }) => name).filter((name) => name !== '/')
+}
+
+test.each([
+  ['the leader', 0],
+  ['a follower', 1],
+] as const)('definitions change through every node while the disk of %s is full (DRIVER-7)', (_, place) => {
+  const { cluster, nodes } = threeNodes()
+  const full = nodes[place]
+  fill(full)
+  for (const [at, node] of nodes.entries()) expect(node.commit(addVhost(`v${at}`)).ok).toBe(true)
+  cluster.run(PROPAGATION_MS)
+  expect(nodes[2].commit(addVhost('v3')).ok).toBe(true)
+  expect(vhostsOf(full)).toEqual(['v0', 'v1', 'v2', 'v3'])
+  expect([full.service.isLeader, full.service.isCurrent(cluster.time.nowMs())]).toEqual([false, true])
+})
+
+test('a node restarts on its full disk, and counts for a majority again once it has space', () => {
+  const { cluster, nodes } = threeNodes()
+  const [a, b, c] = nodes
+  fill(b)
+  expect(a.commit(addVhost('before')).ok).toBe(true)
+  b.crash()
+  b.start()
+  expect(vhostsOf(b)).toEqual(['before'])
+  b.disk.free()
+  b.alarms = []
+  cluster.run(PROPAGATION_MS)
+  a.crash()
+  expect(c.commit(addVhost('after')).ok).toBe(true)
+})
+
+test('a change that only one disk has stored is not committed (DRIVER-7)', () => {
+  const { cluster, nodes } = threeNodes()
+  const [a, b, c] = nodes
+  b.disk.fill()
+  c.crash()
+  a.propose(addVhost('unsafe'))
+  cluster.run(PROPAGATION_MS)
+  expect([vhostsOf(a), vhostsOf(b)]).toEqual([[], []])
+  b.disk.free()
+  cluster.run(PROPAGATION_MS)
+  expect([vhostsOf(a), vhostsOf(b)]).toEqual([['unsafe'], ['unsafe']])
+})
+
+test('a node that cannot store its vote elects no leader (DRIVER-7)', () => {
+  const { cluster, nodes } = threeNodes()
+  const [a, b] = nodes
+  fill(b)
+  expect(a.commit(addVhost('before')).ok).toBe(true)
+  a.crash()
+  cluster.run(PROPAGATION_MS)
+  expect(cluster.leader()).toBeUndefined()
+})
+
+test('the last node with disk space goes on after a planned stop of the other one', () => {
+  const { cluster, nodes } = threeNodes()
+  const [a, b, c] = nodes
+  fill(b)
+  cluster.run(PROPAGATION_MS)
+  a.stop()
+  cluster.run(PROPAGATION_MS)
+  expect(c.commit(addVhost('after')).ok).toBe(true)
+})
+
+test('without a majority that has disk space, only deletions are accepted', () => {
+  const { cluster, nodes } = threeNodes()
+  const [a, b, c] = nodes
+  expect(a.commit(addVhost('before')).ok).toBe(true)
+  for (const node of [b, c]) node.alarms = ['disk', 'diskFull']
+  cluster.run(PROPAGATION_MS)
+  const refused = { ok: false, error: { kind: 'diskFull', node: 'rabbit@b' } }
+  for (const node of nodes) expect(node.commit(addVhost('during'))).toMatchObject(refused)
+  expect(a.commit({ kind: 'deleteVhost', name: 'before' } as Command).ok).toBe(true)
+  b.alarms = []
+  cluster.run(PROPAGATION_MS)
+  expect(a.commit(addVhost('after')).ok).toBe(true)
+})
+
+test('one full disk refuses declarations while older versions may be members', () => {
+  const { cluster, nodes } = threeNodes({ featureFlags: [] })
+  nodes[1].alarms = ['diskFull']
+  cluster.run(PROPAGATION_MS)
+  expect(nodes[0].commit(addVhost('during'))).toMatchObject({ error: { kind: 'diskFull' } })
+})
+
+test('the disk of an unreachable node is no obstacle', () => {
+  const { cluster, nodes } = threeNodes()
+  const [a, b] = nodes
+  b.alarms = ['diskFull']
+  cluster.run(PROPAGATION_MS)
+  b.crash()
+  cluster.run(60_000)
+  expect(a.commit(addVhost('after')).ok).toBe(true)
+})

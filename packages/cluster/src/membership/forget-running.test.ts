@@ -1,0 +1,56 @@
+import { expect, test } from 'vitest'
+import { TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
+
+type Trio = readonly [TestNode, TestNode, TestNode]
+
+function cut(cluster: TestCluster, one: TestNode, other: TestNode): void {
+  cluster.network.cut(one.id, other.id)
+  cluster.network.cut(other.id, one.id)
+}
+
+/** Returns the refusal, if any. */
+function forget(cluster: TestCluster, by: TestNode, { id }: TestNode): string | undefined {
+  let outcome: { readonly refusal: string | undefined } | undefined
+  by.service.forget(id, (result) => {
+    outcome = { refusal: result.ok ? undefined : result.error.kind }
+  })
+  cluster.until(() => outcome !== undefined, 'an outcome')
+  return outcome?.refusal
+}
+
+test('a node that was declared down is not removed while another member reaches it', () => {
+  const cluster = new TestCluster()
+  const [a, b, c] = cluster.running('a', 'b', 'c') as Trio
+  for (const other of [a, b]) cut(cluster, c, other)
+  cluster.until(() => a.service.metadata.member(c.id)?.running === false, 'c is down')
+  cluster.network.heal()
+  cut(cluster, c, a)
+  cluster.until(() => b.service.reachable(c.id), 'b reaches c')
+  cluster.run(2_000)
+  expect(forget(cluster, a, c)).toBe('running')
+  c.crash()
+  expect(forget(cluster, a, c)).toBeUndefined()
+})
+
+test('a node can be removed as soon as it has stopped', () => {
+  const cluster = new TestCluster()
+  const [a, , c] = cluster.running('a', 'b', 'c') as Trio
+  c.stop()
+  cluster.until(() => a.service.metadata.member(c.id)?.running === false, 'the leader has applied the stop')
+  const startMs = cluster.time.nowMs()
+  expect(forget(cluster, a, c)).toBeUndefined()
+  expect(cluster.time.nowMs() - startMs).toBeLessThan(2_000)
+})
+
+test('a node that runs on the other side of a healed partition is not removed', () => {
+  const cluster = new TestCluster()
+  const [a, b] = cluster.running('a', 'b') as Trio
+  cut(cluster, a, b)
+  cluster.until(() => a.service.metadata.member(b.id)?.running === false && b.service.isLeader, 'both sides continue')
+  a.connections = 9
+  cluster.network.heal()
+  cluster.until(() => a.service.status().partitioned.length > 0, 'a reaches b')
+  a.service.forget(b.id, () => undefined)
+  cluster.run(10)
+  expect(a.service.metadata.member(b.id)).toBeDefined()
+})
