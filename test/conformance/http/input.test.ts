@@ -150,6 +150,26 @@ describe('publishing', () => {
     expect(await payloadsOf('plain')).toEqual(['plain'])
   })
 
+  test('a bad x-deliver-at is refused if the hash of a property leads to a delayed exchange', async () => {
+    const delayed = { type: 'x-delayed-message', arguments: { 'x-delayed-type': 'fanout' } }
+    await api('PUT', '/exchanges/%2F/hashed', {
+      type: 'x-consistent-hash',
+      arguments: { 'hash-property': 'message_id' },
+    })
+    await api('PUT', '/exchanges/%2F/hashed.later', delayed)
+    await api('PUT', '/queues/%2F/hashed.plain', { durable: true })
+    await api('POST', '/bindings/%2F/e/hashed/e/hashed.later', { routing_key: '1' })
+    await api('POST', '/bindings/%2F/e/hashed/q/hashed.plain', { routing_key: '1' })
+    const outcomes = new Set<string>()
+    for (let id = 0; id < 16; id += 1) {
+      const properties = { message_id: `id ${id}`, headers: { 'x-deliver-at': 'tomorrow' } }
+      const messages = [{ routing_key: '', payload: '', properties }]
+      const { text, json } = await api('POST', '/exchanges/%2F/hashed/messages', { messages })
+      outcomes.add(text.includes('message 0: invalid x-deliver-at') ? 'refused' : `confirmed ${json.confirmed}`)
+    }
+    expect([...outcomes].sort()).toEqual(['confirmed 1', 'refused'])
+  })
+
   test('a long poll with a line break in the name leaves the auto-delete queue', async () => {
     await api('PUT', '/queues/%2F/broken', { durable: true, auto_delete: true })
     const take = async (name: string) => (await api('POST', `/queues/%2F/${name}/messages/take`, { wait_ms: 1 })).json

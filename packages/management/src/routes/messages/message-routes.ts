@@ -10,6 +10,7 @@ import {
   isDelayQueue,
   type QueueRecord,
   readTransactionHeaders,
+  routingProperties,
   stripLineBreaks,
 } from '@warren/model'
 import {
@@ -271,7 +272,8 @@ function delayProblem({ app, vhost }: Call, exchange: ExchangeName, message: Con
   if (problem === undefined || app.metadata.exchange(vhost, exchange)?.type === 'x-delayed-message') return problem
   const reached: QueueRecord[] = []
   const extraKeys = routingKeysOf(message).slice(1)
-  app.metadata.router.route(vhost, exchange, message.routingKey, () => headers, reached, extraKeys)
+  const partOf = (part?: string) => (part === undefined ? headers : routingProperties(message.properties))
+  app.metadata.router.route(vhost, exchange, message.routingKey, partOf, reached, extraKeys)
   return reached.some(({ name }) => isDelayQueue(name)) ? problem : undefined
 }
 
