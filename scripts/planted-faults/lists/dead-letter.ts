@@ -106,4 +106,12 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
     faulty: 'isKnown ? Outcomes.known : Outcomes.unknown',
     test: 'packages/amqp10/src/deliveries/delivery-count.test.ts',
   },
+  {
+    name: 'dead-letter/drops-despite-at-least-once',
+    rules: ['DEADLETTER-3'],
+    file: 'packages/broker/src/dead-letters/dead-letter-writer.ts',
+    original: 'this.#source.record.settings.keepsUnroutable',
+    faulty: 'false',
+    test: 'packages/broker/src/dead-letters/dead-letter-writer.test.ts',
+  },
 ]

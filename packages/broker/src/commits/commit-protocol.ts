@@ -1,10 +1,9 @@
 /** The requests of a two-phase commit. Each goes to the leader of one queue, as JSON if that is another node. */
 import type { MetadataAccess } from '@warren/cluster'
 import type { QueueUid, Timers } from '@warren/kernel'
+import type { Demand } from '../queues/local/admission.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import type { Obstacle, Removals } from './commit.ts'
-
-const BUFFER_STEP_BYTES = 65_536
 
 export interface CommitDependencies {
   readonly directory: QueueDirectory
@@ -18,13 +17,8 @@ export interface Part extends Removals {
   readonly records: string[]
   /** The commit publishes, so the messages that it removes must still exist (COMMIT-4). */
   readonly isStrict: boolean
-}
-
-/** Lends a buffer of at least `bytes` for encoding or decoding one record. Few sizes occur, so the pool reuses them. */
-export function withBuffer({ messageLog }: QueueDirectory, bytes: number, use: (buffer: Buffer) => void): void {
-  const buffer = messageLog.buffers.take(Math.ceil(bytes / BUFFER_STEP_BYTES) * BUFFER_STEP_BYTES)
-  use(buffer)
-  messageLog.buffers.unpin(buffer)
+  /** See `Commit.staged`. */
+  readonly staged?: Demand
 }
 
 /** A `Part` as JSON, which only its own queue parses. */
@@ -49,6 +43,8 @@ export type Request =
   | CommitRequest
   /** From the client's node to the coordinator: the outcome has arrived. */
   | ({ readonly kind: 'forget' } & Attempt)
+  /** From the client's node to the commit queue. `done` means that all targets have the staged messages. */
+  | ({ readonly kind: 'awaitRelease' } & Attempt)
   /** From the coordinator to the other queues. */
   | ({ readonly kind: 'prepare'; readonly coordinator: QueueUid; readonly text: string } & Attempt)
   /** `refused` means that the queue may have aborted its part, because the coordinator's queue was deleted. */

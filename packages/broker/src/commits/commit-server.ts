@@ -9,6 +9,7 @@
  */
 import { assertNever, type QueueUid } from '@warren/kernel'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
+import { CommitView } from '../queues/local/views/commit-view.ts'
 import type { CommitService } from '../queues/peers/server/peer-server.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import type { Obstacle } from './commit.ts'
@@ -128,6 +129,9 @@ export class CommitServer implements CommitService, CoordinatorHost {
       case 'forget':
         coordinator?.forget()
         done(DONE)
+        break
+      case 'awaitRelease':
+        new CommitView(queue).whenReleased(request.id, (isReleased) => done(isReleased ? DONE : UNKNOWN))
         break
       case 'prepare':
         if (known !== undefined) this.#resolve(known)

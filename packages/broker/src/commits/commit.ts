@@ -28,6 +28,8 @@ export interface Commit {
   readonly publishes: readonly CommitPublish[]
   /** Only for queues that exist, and not for streams. */
   readonly removals: ReadonlyMap<QueueUid, Removals>
+  /** The messages that wait in the commit queue, by target. Each target must have space for them (STAGED-2). */
+  readonly staged?: ReadonlyMap<QueueHandle, Demand>
   readonly client: { readonly isOpen: boolean; readonly host: { waitAtGate(gate: FlowGate): void } }
 }
 

@@ -7,12 +7,12 @@
  * whole or not at all. Its messages are delivered once that block is synced.
  * COMMIT-4 A commit that publishes fails if a message that it acknowledges is gone. So of two consumers that received
  * the same message, only one publishes its result.
- * COMMIT-5 Any other commit is a `TwoPhaseCommit`, if `#isTwoPhase` allows it. The rest are published like confirmed
- * messages, and settled afterwards: a failure can then leave a part of their messages, but loses none.
+ * COMMIT-5 Any other commit is a `TwoPhaseCommit`, within a `StagedCommit` if it is large or publishes to a stream. Until
+ * `atomic_commits` is enabled, it is published like confirmed messages and settled afterwards, which is not atomic.
  */
 
 import { MessageRef, type Timer } from '@warren/kernel'
-import { ATOMIC_COMMITS, isBelowMinimum, isTransactionQueue, QUEUE_TYPES } from '@warren/model'
+import { ATOMIC_COMMITS, isBelowMinimum, isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
@@ -34,6 +34,7 @@ import {
   rolledBack,
 } from './commit.ts'
 import type { Ask, CommitDependencies } from './commit-protocol.ts'
+import { StagedCommit, type StagingHost } from './staged-commit.ts'
 import { TwoPhaseCommit } from './two-phase-commit.ts'
 
 /** Each queue's messages are encoded and stored as text in one turn. This many bytes take about 100 ms. */
@@ -43,6 +44,10 @@ const TARGET_BYTES = 32
 const FULL_DISK_CHECK_MS = 500
 
 const UNCONFIRMED: CommitOutcome = { kind: 'unknown', reason: 'a queue did not confirm a message' }
+const TOO_LARGE: CommitOutcome = {
+  kind: 'rolledBack',
+  reason: 'its messages for transactional exchanges, and those that replace a deduplicated message, exceed 16 MiB',
+}
 
 type Demands = ReadonlyMap<QueueHandle, Demand>
 type LocalSource = readonly [queue: LocalQueue, removals: Removals]
@@ -54,7 +59,8 @@ export class Committer {
   readonly #ask: Ask
   readonly #idPrefix: string
   readonly #message = new MessageRef()
-  #twoPhaseCount = 0
+  readonly #stagingHost: StagingHost
+  #phasedCount = 0
 
   /** `idPrefix` is unique to this node and its incarnation. */
   constructor(dependencies: CommitDependencies, limits: LimitTable, ask: Ask, idPrefix: string) {
@@ -63,20 +69,26 @@ export class Committer {
     this.#limits = limits
     this.#ask = ask
     this.#idPrefix = idPrefix
+    this.#stagingHost = {
+      ...dependencies,
+      ask,
+      commitRest: (commit, done) => this.commit(commit, done),
+      mayRefuse: (record) => this.#mayRefuse(record),
+    }
   }
 
   /** Calls `done` once, possibly during this call. After a commit, the caller still settles all its deliveries. */
   commit(commit: Commit, done: CommitDone): void {
     const { demands, loggedBytes, copiedBytes } = this.#measure(commit)
-    const obstacle = this.#obstacleTo([...demands.keys()], loggedBytes > 0)
+    const targets = [...demands.keys()]
+    const obstacle = this.#obstacleTo(targets, loggedBytes > 0)
     if (obstacle !== undefined) {
       done(obstacle)
       return
     }
     const sources = loggedBytes <= GROUP_BYTES_MAX ? this.#localSources(commit, demands) : undefined
-    if (sources === undefined && copiedBytes <= TWO_PHASE_BYTES_MAX && this.#isTwoPhase(commit, demands)) {
-      this.#twoPhaseCount += 1
-      new TwoPhaseCommit(this.#dependencies, this.#ask, `${this.#idPrefix}.${this.#twoPhaseCount}`, commit, done).send()
+    if (sources === undefined && this.#needsPhases(commit, targets)) {
+      this.#commitInPhases(commit, targets, copiedBytes > TWO_PHASE_BYTES_MAX, done)
       return
     }
     const refusal = this.#admit(demands)
@@ -86,8 +98,9 @@ export class Committer {
   }
 
   /** `copiedBytes` counts a message once for each of its queues. */
-  #measure({ publishes }: Commit): { demands: Demands; loggedBytes: number; copiedBytes: number } {
+  #measure({ publishes, staged = new Map() }: Commit): { demands: Demands; loggedBytes: number; copiedBytes: number } {
     const demands = new Map<QueueHandle, Demand>()
+    for (const [target, demand] of staged) demands.set(target, { ...demand })
     const message = this.#message
     let [loggedBytes, copiedBytes] = [0, 0]
     for (const publish of publishes) {
@@ -116,16 +129,25 @@ export class Committer {
     return undefined
   }
 
-  /** COMMIT-5. A stream has no notes. A single publish needs no second phase, unless its leader may have to refuse it. */
-  #isTwoPhase(commit: Commit, demands: Demands): boolean {
-    const targets = [...demands.keys()]
+  /** COMMIT-5. A single publish needs no second phase, unless its leader may have to refuse it. */
+  #needsPhases(commit: Commit, targets: readonly QueueHandle[]): boolean {
     if (!this.#dependencies.metadata.metadata.featureFlags.has(ATOMIC_COMMITS.name)) return false
-    if (targets.some(({ kind }) => kind === 'stream')) return false
-    return !isSinglePublish(commit) || targets.some((target) => this.#mayRefuseElsewhere(target))
+    return !isSinglePublish(commit) || targets.some(({ kind, record }) => kind === 'remote' && this.#mayRefuse(record))
   }
 
-  #mayRefuseElsewhere({ kind, record }: QueueHandle): boolean {
-    if (kind !== 'remote') return false
+  #commitInPhases(commit: Commit, targets: readonly QueueHandle[], isLarge: boolean, done: CommitDone): void {
+    this.#phasedCount += 1
+    const id = `${this.#idPrefix}.${this.#phasedCount}`
+    const streams = targets.filter(({ kind }) => kind === 'stream')
+    const unsafe = streams.find(({ record }) => isBelowMinimum(record))
+    if (unsafe !== undefined) done(rolledBack(unsafe.record, 'unsafe'))
+    else if (!isLarge && streams.length === 0)
+      new TwoPhaseCommit(this.#dependencies, this.#ask, id, commit, done).send()
+    else if (commit.staged === undefined) new StagedCommit(this.#stagingHost, id, commit, isLarge, done).begin()
+    else done(TOO_LARGE)
+  }
+
+  #mayRefuse(record: QueueRecord): boolean {
     const { vhost, declaredBy, name, settings } = record
     const isLimited = (owner: LimitOwner): boolean => Number.isFinite(this.#limits.of(owner)?.lengthBytes)
     if (isLimited({ kind: 'vhost', name: vhost })) return true
@@ -235,6 +257,6 @@ function isLogged({ record }: QueueHandle, message: MessageRef): boolean {
 }
 
 /** One message to one queue is atomic by itself. */
-function isSinglePublish({ publishes, removals }: Commit): boolean {
-  return removals.size === 0 && publishes.length === 1 && publishes[0]?.targets.length === 1
+function isSinglePublish({ publishes, removals, staged }: Commit): boolean {
+  return removals.size + (staged?.size ?? 0) === 0 && publishes.length === 1 && publishes[0]?.targets.length === 1
 }

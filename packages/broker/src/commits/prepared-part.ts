@@ -16,8 +16,9 @@ import { CommitView } from '../queues/local/views/commit-view.ts'
 import { type CommitHead, commitHeads } from '../queues/notes/commit-notes.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { withBuffer } from '../transactions/with-buffer.ts'
 import { addDemand, type Obstacle } from './commit.ts'
-import { type Part, withBuffer } from './commit-protocol.ts'
+import type { Part } from './commit-protocol.ts'
 
 /** Far below the size at which a log entry needs a block of its own. */
 const CHUNK_CHARACTERS = 512 * 1024
@@ -81,7 +82,7 @@ export class PreparedPart {
     if (directory.messageLog.isDiskFull) return 'diskFull'
     const work = workOf(directory, queue, text)
     const view = new CommitView(queue)
-    const admittance = work.part.records.length === 0 ? 'taken' : view.admitAll(work.demand)
+    const admittance = work.part.records.length + work.demand.count === 0 ? 'taken' : view.admitAll(work.demand)
     if (admittance !== 'taken') return admittance
     const removed = removedBy(work.part)
     if (removed.some((index) => view.isLocked(index))) return 'busy'
@@ -237,7 +238,7 @@ function removedBy({ acks, discards }: Part): readonly LogIndex[] {
 
 function workOf(directory: QueueDirectory, queue: LocalQueue, text: string): Work {
   const part = JSON.parse(text) as Part // As `TwoPhaseCommit` wrote it.
-  const demand: Demand = { count: 0, bodyBytes: 0 }
+  const demand: Demand = { count: 0, bodyBytes: 0, ...part.staged }
   readMessages(directory, part, (message) => addDemand(demand, queue, message))
   return { part, demand, heapBytes: 2 * text.length }
 }

@@ -5,20 +5,13 @@
 import { MessageRef, NO_TTL, type QueueUid, type Timer } from '@warren/kernel'
 import { isDelayQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
+import { withBuffer } from '../transactions/with-buffer.ts'
 import { COMMITTED, type Commit, type CommitDone, type CommitOutcome, readPublish, rolledBack } from './commit.ts'
-import {
-  type Answer,
-  type Ask,
-  type CommitDependencies,
-  type Part,
-  type QueuePart,
-  type Refused,
-  withBuffer,
-} from './commit-protocol.ts'
+import type { Answer, Ask, CommitDependencies, Part, QueuePart, Refused } from './commit-protocol.ts'
 
 /** Long enough for the failure detection and a failover. */
-const DEADLINE_MS = 30_000
-const RETRY_MS = 100
+export const DEADLINE_MS = 30_000
+export const RETRY_MS = 100
 /** A leader change, or the end of another commit, removes these obstacles. */
 const TEMPORARY: ReadonlySet<Refused['obstacle']> = new Set(['unavailable', 'busy'])
 
@@ -124,9 +117,11 @@ function rankOf(record: QueueRecord | undefined): number {
   return (isTemporary ? 0 : 4) + (record.durable ? 2 : 0) + (record.mirrors.length > 0 ? 1 : 0)
 }
 
-function partsOf(directory: QueueDirectory, { publishes, removals }: Commit, isStrict: boolean): QueuePart[] {
+function partsOf(directory: QueueDirectory, { publishes, removals, staged }: Commit, isStrict: boolean): QueuePart[] {
   const parts = new Map<QueueUid, Part>()
   for (const [uid, removed] of removals) parts.set(uid, { ...removed, records: [], isStrict })
+  for (const [{ record }, demand] of staged ?? [])
+    parts.set(record.uid, { acks: [], discards: [], records: [], isStrict, ...parts.get(record.uid), staged: demand })
   const message = new MessageRef()
   for (const publish of publishes) {
     const isPersistent = publish.targets.some(({ record }) => QUEUE_TYPES[record.settings.type].isAlwaysDurable)

@@ -186,3 +186,27 @@ test('no retention queue is requested for a queue that was deleted while its mes
   await cluster.pass(3_000)
   expect(cluster.node().logLines.filter((line) => line.includes('cannot declare'))).toEqual([])
 })
+
+test.each([
+  ['is missing', undefined, 'reject-publish', ['1', '2']],
+  ['forms a cycle', to('source'), 'reject-publish', ['1', '2']],
+  ['is too small', { 'x-max-length': 0, 'x-overflow': 'reject-publish' }, 'reject-publish', ['1', '2']],
+  ['is missing', undefined, 'drop-head', []],
+])('at-least-once dead-lettering when the target %s, %j, with %s (DEADLETTER-3)', async (_, target, overflow, kept) => {
+  const cluster = await BrokerCluster.open()
+  const client = await clientOf(cluster)
+  const strategy = { 'x-queue-type': 'quorum', 'x-dead-letter-strategy': 'at-least-once', 'x-overflow': overflow }
+  const isCycle = target !== undefined && 'x-dead-letter-exchange' in target
+  if (target !== undefined) await declare(client, 'target', isCycle ? { ...target, 'x-message-ttl': 10 } : target)
+  await declare(client, 'source', { ...strategy, 'x-message-ttl': 10, 'x-dead-letter-exchange': 'dead' })
+  await client.call(1, exchangeDeclare('dead', 'fanout', { durable: true }))
+  if (target !== undefined) await client.call(1, bindOf('target', 'dead', ''))
+  for (const body of ['1', '2']) client.publish(1, isCycle ? 'target' : 'source', body)
+  await cluster.pass(3_000)
+  await cluster.restart()
+  const after = await clientOf(cluster)
+  await declare(after, 'new')
+  await after.call(1, bindOf('new', 'dead', ''))
+  await cluster.pass(3_000)
+  expect(await drain(after, 'new')).toEqual(kept)
+})

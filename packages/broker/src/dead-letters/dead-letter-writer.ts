@@ -7,8 +7,8 @@
  * DEADLETTER-2 A target gets the messages in the order in which they died. After a refusal nothing more is published
  * until every refused message is back in its place; the target refuses those that were already under way
  * (`RefusedSources`).
- * DEADLETTER-3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it is
- * dropped.
+ * DEADLETTER-3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it
+ * waits like a refused one if the queue `keepsUnroutable`, and is dropped if not.
  * DEADLETTER-4 While dead-lettering is blocked, and only then, the waiting messages are recorded for the next leader.
  */
 import {
@@ -231,7 +231,9 @@ export class DeadLetterWriter {
       refused: () => this.#failing.add(dead.index),
       ended: (isSafe) => {
         if (!isSafe) this.#repeat(dead, reached)
-        else if (reached.length === 0 && !isRetained && this.#keepDropped.settings !== undefined) this.#retain(dead)
+        else if (reached.length > 0 || isRetained) this.#leave(dead)
+        else if (this.#keepDropped.settings !== undefined) this.#retain(dead)
+        else if (this.#source.record.settings.keepsUnroutable) this.#repeat(dead, reached)
         else this.#leave(dead)
       },
     }

@@ -3,22 +3,26 @@
  * first use.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import type { Log, Timers } from '@warren/kernel'
+import type { ExchangeName, Log, Timers } from '@warren/kernel'
 import {
   declareDroppedQueue,
   droppedQueueName,
   EXPIRY_MS_MAX,
   isDelayQueue,
+  isTransactionQueue,
   KEEP_DROPPED,
   type KeepDroppedSettings,
   type Metadata,
   type PolicyDefinition,
   type QueueRecord,
   roleOf,
+  servedResource,
 } from '@warren/model'
 import type { DeadLetterSource } from './dead-letter.ts'
 
 const RETRY_MS = 1_000
+
+type DroppingQueue = Pick<DeadLetterSource, 'record' | 'mark'>
 
 interface DroppedStoreDependencies {
   readonly metadata: MetadataAccess
@@ -27,11 +31,11 @@ interface DroppedStoreDependencies {
 }
 
 export class DroppedStore {
-  readonly #source: DeadLetterSource
+  readonly #source: DroppingQueue
   readonly #dependencies: DroppedStoreDependencies
   #isDeclaring = false
 
-  constructor(source: DeadLetterSource, dependencies: DroppedStoreDependencies) {
+  constructor(source: DroppingQueue, dependencies: DroppedStoreDependencies) {
     this.#source = source
     this.#dependencies = dependencies
   }
@@ -77,12 +81,12 @@ export class DroppedStore {
 }
 
 /**
- * Policies do not apply to the queue of a delayed exchange. It takes the retention keys from the exchange's policy, or
- * else from the queue policy that matches its own name.
+ * Policies do not apply to the queue of a delayed or transactional exchange. It takes the retention keys from the
+ * exchange's policy, or else from the queue policy that matches its own name.
  */
 function keepDroppedOf(metadata: Metadata, record: QueueRecord): KeepDroppedSettings | undefined {
   const { vhost, name, durable, settings } = record
-  if (!isDelayQueue(name)) return durable && !roleOf(name).isInternal ? settings.keepDropped : undefined
+  if (exchangeOf(record) === undefined) return durable && !roleOf(name).isInternal ? settings.keepDropped : undefined
   return (
     keepDroppedIn(exchangePolicy(metadata, record)) ??
     keepDroppedIn(metadata.matchPolicy(vhost, 'quorum', droppedQueueName(name))?.definition)
@@ -95,10 +99,15 @@ function keepDroppedIn(definition: PolicyDefinition | undefined): KeepDroppedSet
   return { ms: ms === undefined ? undefined : Math.min(ms, EXPIRY_MS_MAX), bytesMax }
 }
 
-/** The queue of a delayed exchange has that exchange as its dead-letter exchange. */
-function exchangePolicy(metadata: Metadata, { vhost, name, settings }: QueueRecord): PolicyDefinition | undefined {
-  const exchange = isDelayQueue(name) ? settings.deadLetterExchange : undefined
-  return exchange === undefined ? undefined : metadata.matchPolicy(vhost, 'exchange', exchange)?.definition
+/** The delayed or transactional exchange whose messages the queue holds. */
+function exchangeOf({ name }: QueueRecord): ExchangeName | undefined {
+  const served = isDelayQueue(name) || isTransactionQueue(name) ? servedResource(name) : undefined
+  return served?.name as ExchangeName | undefined // Only looked up.
+}
+
+function exchangePolicy(metadata: Metadata, record: QueueRecord): PolicyDefinition | undefined {
+  const exchange = exchangeOf(record)
+  return exchange === undefined ? undefined : metadata.matchPolicy(record.vhost, 'exchange', exchange)?.definition
 }
 
 /** An exchange's policy does not reach any queue, so its size limit becomes an argument of the new queue. */

@@ -1,5 +1,6 @@
 /** The header by which a queue recognises a numbered message that it already has (`CommittedSequences`). */
 import { type ByteWriter, type FieldTable, longstr, readContentHeader, rewriteContent } from '@warren/codec'
+import { TRANSACTION_ID } from '@warren/model'
 import { acceptedHeaders } from '../take-content.ts'
 
 /** It counts only if the head marks the message as committed, which no client can do. */
@@ -24,6 +25,8 @@ export function writeNumbered(
   const addedHeader = { name: SEQUENCE_HEADER, value: longstr(`${sender} ${sequence} ${floor}`) }
   const others = (): FieldTable => acceptedHeaders(source, start).filter(({ name }) => name !== SEQUENCE_HEADER)
   const isNumbered = readContentHeader(source, start, SEQUENCE_HEADER) !== undefined
+  // `addedHeader` needs a table of headers, which only a staged message can lack.
+  const isAppended = !isNumbered && readContentHeader(source, start, TRANSACTION_ID) !== undefined
   out.reset()
-  rewriteContent(source, start, end, isNumbered ? { headers: [...others(), addedHeader] } : { addedHeader }, out)
+  rewriteContent(source, start, end, isAppended ? { addedHeader } : { headers: [...others(), addedHeader] }, out)
 }

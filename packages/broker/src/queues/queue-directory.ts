@@ -23,13 +23,13 @@ import { DamageHandler } from './damage-handler.ts'
 import { WillFences } from './deduplication/will-fences.ts'
 import { DeliveryClaims } from './delivery-claims.ts'
 import { GroupHolders } from './group-holders.ts'
-import type { TransactionJudge } from './local/admission.ts'
+import type { LengthLimiter, TransactionJudge } from './local/admission.ts'
 import { LocalPublisher } from './local/local-publisher.ts'
 import type { AdmittedMessage, LocalQueue } from './local/local-queue.ts'
-import { noteInOrder } from './local/views/cluster-views.ts'
-import type { UnlistedQueue } from './local/views/noting-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
 import type { DepartureListener, WatchEndings } from './local/pump/machine-host.ts'
+import { noteInOrder } from './local/views/cluster-views.ts'
+import type { UnlistedQueue } from './local/views/noting-queue.ts'
 import { MessageDispatcher, publishingThrough, type QueueHandle } from './message-dispatcher.ts'
 import type { Replica } from './mirror/replica.ts'
 import { MirrorRegistry } from './mirror-registry.ts'
@@ -89,7 +89,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly timers: Timers
-  readonly #nodeId: NodeId
+  readonly nodeId: NodeId
+  readonly lengthLimits: LengthLimiter
   readonly #leadership: OwnLeadership
   readonly #metadata: MetadataAccess
   readonly #links: PeerConnections
@@ -115,7 +116,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.messageLog = messageLog
     this.turn = turn
     this.timers = options.timers
-    this.#nodeId = nodeId
+    this.nodeId = nodeId
     this.#metadata = metadata
     this.#transactions = options.transactions
     this.commits = options.commits
@@ -163,6 +164,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.#mirrors, resendBuffers: this.#resendBuffers }
     const { lengthLimits } = this.#local
+    this.lengthLimits = lengthLimits
     this.#streams =
       options.createStreams?.({ ...shared, incarnation, lengthLimits, dispatcher: this.dispatcher }) ?? NO_STREAMS
     this.#links = new PeerConnections({ ...replication, buffers, served: this, lineage, streams: this.#streams })
@@ -213,7 +215,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
         this.#roles.reconcile()
       }),
     )
-    const others = Array.from(this.#metadata.metadata.members(), ({ id }) => id).filter((id) => id !== this.#nodeId)
+    const others = Array.from(this.#metadata.metadata.members(), ({ id }) => id).filter((id) => id !== this.nodeId)
     this.#links.open(others)
   }
 
@@ -367,7 +369,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       this.groupHolders.tick(this.#generation)
       this.#transactions?.tick()
       this.commits?.tick()
-      if (this.#leadership.isAnnounced) this.#unclaimed.releaseStrays(this.#metadata.metadata, this.#nodeId)
+      if (this.#leadership.isAnnounced) this.#unclaimed.releaseStrays(this.#metadata.metadata, this.nodeId)
       this.#maintainLater()
     })
   }

@@ -2,12 +2,10 @@
  * The transactions of one exchange, on the leader of its internal queue (decision 0039). Each publish to that queue is
  * judged here before it is written, so the queue's own confirms answer it on every node and in every protocol.
  */
-import { ByteWriter, contentBodyBytes, contentExchange, encodeContent, longstr } from '@warren/codec'
-import { type LogIndex, MessageRef } from '@warren/kernel'
+import { contentBodyBytes, contentExchange } from '@warren/codec'
+import type { LogIndex, MessageRef } from '@warren/kernel'
 import {
   readTransactionHeaders,
-  TRANSACTION_ID,
-  TRANSACTION_OUTCOME,
   type TransactionHeaders,
   type TransactionOrigin,
   type TransactionOutcome,
@@ -16,14 +14,16 @@ import {
 import { SinglePublish } from '../confirm-parts.ts'
 import type { Admittance, TransactionJudge } from '../queues/local/admission.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
-import { takeContent } from '../take-content.ts'
 import { Checker } from './checker.ts'
 import { Releaser, type TransactionCounts } from './releaser.ts'
+import { decisionEntry, entryMessage, isContinuation } from './staged-message.ts'
 import { headerLookup, type TransactionMessages } from './transaction-messages.ts'
 import { TransactionTable } from './transaction-table.ts'
 
 /** About 20 ms of work. A shorter queue is loaded at once, so that its new leader refuses no publish. */
 const LOADED_AT_ONCE = 8_192
+/** Abandoned commits are rare, and the next tick finds the rest. */
+const ABANDONED_AT_ONCE = 256
 const COUNTERS = { commit: 'committed', rollback: 'rolledBack', 'dead-letter': 'deadLettered' } as const
 
 export interface TransactionSummary {
@@ -73,6 +73,8 @@ export class ExchangeTransactions implements TransactionJudge {
     const read = readTransactionHeaders(headerLookup(message), message.bodyBytes, this.#originOf(message))
     this.#admitted = read.ok ? read.value : undefined
     if (!read.ok) return 'refused'
+    const isCutOff = this.stored.holdsCommits && isContinuation(message) && !this.table.pending.has(read.value.id)
+    if (isCutOff && !message.isDeadLetter) return 'refused' // `StagedCommit`, STAGED-3
     const admittance = this.table.judge(read.value, isAdmitted)
     if (admittance !== 'refused' || !message.isDeadLetter) return admittance
     // Its source would retry a refusal indefinitely, so a void decision is discarded and a message follows its decision.
@@ -105,6 +107,12 @@ export class ExchangeTransactions implements TransactionJudge {
     if (this.table.decided.length > 0) this.#releaser.wake()
   }
 
+  whenReleased(id: string, done: (isReleased: boolean) => void): void {
+    const decision = this.table.decisions.get(id)
+    if (!this.isLoaded || decision === undefined) done(this.isLoaded)
+    else this.#releaser.whenReleased(decision, done)
+  }
+
   /** Applies an entry of a backup that is about to be written. Returns false if it has no effect, and must not be. */
   restore(message: MessageRef, index: LogIndex): boolean {
     const read = readTransactionHeaders(headerLookup(message), message.bodyBytes, 'stored')
@@ -117,14 +125,7 @@ export class ExchangeTransactions implements TransactionJudge {
   /** Publishes a decision as a client would. `done` receives whether it was confirmed. */
   decide(id: string, outcome: TransactionOutcome, done: (isConfirmed: boolean) => void): void {
     const { target, exchange, dependencies } = this.stored
-    const headers = [
-      { name: TRANSACTION_ID, value: longstr(id) },
-      { name: TRANSACTION_OUTCOME, value: longstr(outcome) },
-    ]
-    const content = new ByteWriter()
-    encodeContent({ exchange, routingKey: '', properties: { headers }, body: Buffer.alloc(0) }, content)
-    const message = new MessageRef()
-    takeContent(message, content.buffer, 0, content.length)
+    const message = entryMessage(decisionEntry(id, outcome, exchange))
     this.#isOwnDecision = true
     dependencies.directory.dispatcher.publish([target], 1, message, new SinglePublish(done), 0)
     this.#isOwnDecision = false
@@ -133,12 +134,19 @@ export class ExchangeTransactions implements TransactionJudge {
   tick(): void {
     if (!this.isLoaded) return
     this.#releaser.tick()
-    this.#checker.checkDue()
+    if (this.stored.holdsCommits) this.#rollBackAbandoned()
+    else this.#checker.checkDue()
+  }
+
+  #rollBackAbandoned(): void {
+    const abandoned = this.table.takeDue(this.stored.dependencies.clock.wallMs(), ABANDONED_AT_ONCE)
+    for (const { id } of abandoned) this.decide(id, 'rollback', () => {}) // A refused one is due again later.
   }
 
   close(): void {
     this.stored.stop()
     this.#checker.close()
+    this.#releaser.close()
     const { pending, backlog } = this.summary
     const isDeleted = this.stored.queue.closedWith?.kind === 'notFound'
     if (isDeleted && pending + backlog > 0)
@@ -172,6 +180,6 @@ export class ExchangeTransactions implements TransactionJudge {
       if (this.isLoaded) this.#releaser.resume()
       else stored.later(() => this.#load((indexes.at(-1) ?? 0) + 1))
     }
-    stored.readEach(indexes, (index) => index, loadOne, loaded)
+    stored.readEntries(indexes, (index) => index, loadOne, loaded)
   }
 }

@@ -1,9 +1,15 @@
 /** The transactional exchanges whose internal queues this node leads. */
 import type { ExchangeName, QueueUid } from '@warren/kernel'
-import { isTransactionQueue, servedResource, transactionSettings } from '@warren/model'
+import { COMMIT_QUEUE, DEFAULT_EXCHANGE, isTransactionQueue, servedResource, transactionSettings } from '@warren/model'
 import { ExchangeTransactions } from './exchange-transactions.ts'
 import type { TransactionCounts } from './releaser.ts'
 import { type TransactionDependencies, TransactionMessages } from './transaction-messages.ts'
+
+/**
+ * A commit whose node has failed is rolled back after two minutes, which is enough to stage gigabytes. No client repeats
+ * a decision, so none is remembered.
+ */
+const COMMIT_SETTINGS = { ...transactionSettings([]), checkAfterMs: 120_000, decisionTtlMs: 0 }
 
 export interface TransactionTotals extends Readonly<TransactionCounts> {
   readonly pending: number
@@ -23,7 +29,8 @@ export class NodeTransactions {
   get totals(): TransactionTotals {
     const wallMs = this.#dependencies.clock.wallMs()
     const totals = { ...this.#counts, pending: 0, oldestAgeMs: 0, backlog: 0 }
-    for (const { summary } of this.#exchanges.values()) {
+    for (const { summary, stored } of this.#exchanges.values()) {
+      if (stored.holdsCommits) continue
       totals.pending += summary.pending
       totals.backlog += summary.backlog
       totals.oldestAgeMs = Math.max(totals.oldestAgeMs, wallMs - (summary.oldestSinceMs ?? wallMs))
@@ -40,11 +47,14 @@ export class NodeTransactions {
     const { directory, metadata } = this.#dependencies
     const queue = directory.localQueue(uid)
     if (queue === undefined || queue.isClosed || !isTransactionQueue(queue.record.name)) return undefined
-    const name = servedResource(queue.record.name)?.name as ExchangeName // Only looked up.
+    const holdsCommits = queue.record.name === COMMIT_QUEUE
+    const name = (servedResource(queue.record.name)?.name ?? DEFAULT_EXCHANGE) as ExchangeName // Only looked up.
     const exchange = metadata.metadata.exchange(queue.record.vhost, name)
-    if (exchange === undefined) return undefined
-    const stored = new TransactionMessages(queue, name, transactionSettings(exchange.arguments), this.#dependencies)
-    const transactions = new ExchangeTransactions(stored, this.#counts)
+    const settings = holdsCommits ? COMMIT_SETTINGS : exchange && transactionSettings(exchange.arguments)
+    if (settings === undefined) return undefined
+    const stored = new TransactionMessages(queue, name, settings, this.#dependencies)
+    // The counts are those of the exchanges, so the commit queue gets a copy.
+    const transactions = new ExchangeTransactions(stored, holdsCommits ? { ...this.#counts } : this.#counts)
     this.#exchanges.set(uid, transactions)
     return transactions
   }

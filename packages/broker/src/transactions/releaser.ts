@@ -11,10 +11,10 @@
  */
 
 import { EPOCH_INDEXES, type QueueUid } from '@warren/kernel'
-import { isBelowMinimum } from '@warren/model'
-import type { PeekedMessage } from '../queues/local/message-peek.ts'
+import { droppedQueueName, isBelowMinimum } from '@warren/model'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import { type PlannedMessage, ReleasePlan, restorePlan } from './release-plan.ts'
+import type { HeldMessage } from './staged-message.ts'
 import { ReleaseWriter, TargetFeed } from './target-feed.ts'
 import type { TransactionMessages } from './transaction-messages.ts'
 import type { DecidedMessage, Decision, TransactionTable } from './transaction-table.ts'
@@ -43,8 +43,9 @@ export class Releaser {
   /** The plans without messages, and the decisions of removed messages, until those removals are safe (RELEASE-3). */
   #finished: ReleasePlan[] = []
   #removed: Decision[] = []
-  /** The dead-lettered messages without a target. They are routed again at the next tick. */
+  /** The messages that must be kept, but have no target yet. They are routed again at the next tick. */
   #postponed: DecidedMessage[] = []
+  readonly #waiters = new Map<Decision, ((isReleased: boolean) => void)[]>()
   #planned = 0
   #isBusy = false
   #hasWarned = false
@@ -81,6 +82,17 @@ export class Releaser {
     this.#beginRound()
   }
 
+  /** `done` receives true once every target has confirmed the decision's messages, or false if this leader closes. */
+  whenReleased(decision: Decision, done: (isReleased: boolean) => void): void {
+    if (decision.unreleased === 0) done(true)
+    else this.#waiters.set(decision, [...(this.#waiters.get(decision) ?? []), done])
+  }
+
+  close(): void {
+    for (const done of [...this.#waiters.values()].flat()) done(false)
+    this.#waiters.clear()
+  }
+
   /** The table has new decided messages. */
   wake(): void {
     if (!this.#isBusy) this.#beginRound()
@@ -109,9 +121,9 @@ export class Releaser {
     const stored = this.#stored
     const routes: (readonly QueueUid[] | undefined)[] = []
     let targetCount = 0
-    const routeOne = ({ decision: { outcome } }: DecidedMessage, read: PeekedMessage | undefined): boolean => {
+    const routeOne = ({ decision: { outcome } }: DecidedMessage, read: HeldMessage | undefined): boolean => {
       const isDropped = read === undefined || outcome === 'rollback'
-      const targets = isDropped ? undefined : stored.route(read, outcome).map(({ uid }) => uid)
+      const targets = isDropped ? undefined : stored.route(read, outcome, isFresh).map(({ uid }) => uid)
       routes.push(targets)
       targetCount += targets?.length ?? 0
       return targetCount < ROUND_TARGETS_MAX
@@ -135,9 +147,9 @@ export class Releaser {
     this.#table.decided.splice(0, routes.length)
     for (const [at, targets] of routes.entries()) {
       const message = messages[at] as DecidedMessage // There are no more routes than messages.
-      if (targets?.length === 0) this.#reportUnroutable(message)
-      if (targets?.length === 0 && message.decision.outcome === 'dead-letter') this.#postponed.push(message)
-      else plan.add(message, targets ?? [])
+      const planned = targets?.length === 0 ? this.#targetsOfUnroutable(message) : (targets ?? [])
+      if (planned === undefined) this.#postponed.push(message)
+      else plan.add(message, planned)
     }
     if (plan.left > 0) {
       queue.note(plan.key, plan.text)
@@ -186,6 +198,10 @@ export class Releaser {
     this.#planned -= 1
     plan.left -= 1
     if (plan.left === 0) this.#finished.push(plan)
+    decision.unreleased -= 1
+    if (decision.unreleased > 0) return
+    for (const done of this.#waiters.get(decision) ?? []) done(true)
+    this.#waiters.delete(decision)
   }
 
   #forgetDecisions(): void {
@@ -193,13 +209,16 @@ export class Releaser {
     this.#table.forget(dependencies.clock.wallMs(), (index) => queue.remove(index))
   }
 
-  #reportUnroutable({ decision: { outcome } }: DecidedMessage): void {
-    if (outcome === 'commit') this.#counts.unroutable += 1
-    if (this.#hasWarned) return
+  /** A committed message goes to the queue of `retain-dropped`, if that is set. Undefined if the message must wait. */
+  #targetsOfUnroutable({ decision: { outcome } }: DecidedMessage): readonly QueueUid[] | undefined {
+    const { queue, dropped, dependencies } = this.#stored
+    const isDropped = outcome === 'commit' && dropped.settings === undefined
+    if (!this.#hasWarned)
+      this.#stored.warn('transactional message is unroutable', { outcome, action: isDropped ? 'drop' : 'keep' })
     this.#hasWarned = true
-    this.#stored.warn('transactional message is unroutable', {
-      outcome,
-      action: outcome === 'commit' ? 'drop' : 'keep',
-    })
+    if (outcome !== 'commit' || !dropped.isReady()) return undefined
+    this.#counts.unroutable += 1
+    const kept = dependencies.metadata.metadata.queue(queue.record.vhost, droppedQueueName(queue.record.name))
+    return isDropped || kept === undefined ? [] : [kept.uid]
   }
 }

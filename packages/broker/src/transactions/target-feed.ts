@@ -6,8 +6,8 @@
  * TARGET-2 A batch ends at its first failure. A stream remembers only its highest sequence, so it must see no gap.
  */
 import { ByteWriter, type FieldTable } from '@warren/codec'
-import type { QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { NO_TTL, type QueueUid } from '@warren/kernel'
+import { type QueueRecord, retainedFrom } from '@warren/model'
 import { writeDeadLetter } from '../dead-letters/dead-letter.ts'
 import { InternalPublisher, type Publication } from '../publishing/internal-publisher.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
@@ -36,11 +36,12 @@ export class ReleaseWriter {
     floor: number,
     ended: Publication['ended'],
   ): void {
-    const { queue } = this.#stored
+    const { queue, dropped } = this.#stored
     const { source, start, end, headers, hiddenKeys } = this.#contentOf(planned, read)
     const sender = `${queue.uid}.${planned.plan.lineage}` // Releaser, RELEASE-4
     const number = { sender, sequence: planned.sequence, floor }
-    this.#publisher.publishTo([target], { number, headers, hiddenKeys, ended }, source, start, end)
+    const ttl = retainedFrom(target.name) === queue.record.name && { ttlMs: dropped.settings?.ms ?? NO_TTL }
+    this.#publisher.publishTo([target], { number, headers, hiddenKeys, ended, ...ttl }, source, start, end)
   }
 
   /** `headers` is given if the message is routed by others than those of `read`. */

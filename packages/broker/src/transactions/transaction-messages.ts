@@ -2,8 +2,15 @@
 
 import { contentRoutingKey, type FieldTable, type FieldValue, readContentHeader } from '@warren/codec'
 import { type ExchangeName, headHiddenKeys, type LogIndex, type QueueName } from '@warren/kernel'
-import { isTransactionQueue, type QueueRecord, type TransactionOutcome, type TransactionSettings } from '@warren/model'
+import {
+  COMMIT_QUEUE,
+  isTransactionQueue,
+  type QueueRecord,
+  type TransactionOutcome,
+  type TransactionSettings,
+} from '@warren/model'
 import { keysOf } from '../dead-letters/dead-letter.ts'
+import { DroppedStore } from '../dead-letters/dropped-store.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import type { QueueSafety, TransactionQueue } from '../queues/local/views/noting-queue.ts'
@@ -11,6 +18,7 @@ import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { acceptedHeaders, routingSource } from '../take-content.ts'
+import { type HeldMessage, withUnstaged } from './staged-message.ts'
 
 export interface TransactionDependencies extends PublishingDependencies {
   readonly directory: QueueSafety &
@@ -26,6 +34,10 @@ export class TransactionMessages {
   readonly exchange: ExchangeName
   readonly settings: TransactionSettings
   readonly dependencies: TransactionDependencies
+  /** The queue is a vhost's commit queue, which has no exchange. */
+  readonly holdsCommits: boolean
+  /** Keeps the unroutable committed messages. The releaser asks again at each tick while its queue is being declared. */
+  readonly dropped: DroppedStore
   #isStopped = false
 
   constructor(
@@ -39,6 +51,14 @@ export class TransactionMessages {
     this.exchange = exchange
     this.settings = settings
     this.dependencies = dependencies
+    const source = {
+      get record() {
+        return queue.record
+      },
+      mark: () => {},
+    }
+    this.dropped = new DroppedStore(source, dependencies)
+    this.holdsCommits = queue.record.name === COMMIT_QUEUE
   }
 
   /** Whether this node no longer leads the queue, or the application has stopped. */
@@ -55,12 +75,24 @@ export class TransactionMessages {
     this.dependencies.timers.soon(() => this.isClosed || action())
   }
 
+  /** As `readEntries`, but passes a staged message without its wrapper. */
+  readEach<Item>(
+    items: readonly Item[],
+    indexOf: (item: Item) => LogIndex,
+    take: (item: Item, message: HeldMessage | undefined) => boolean,
+    done: () => void,
+  ): void {
+    const unwrap = (item: Item, entry: PeekedMessage | undefined): boolean =>
+      entry === undefined ? take(item, entry) : withUnstaged(this.dependencies, entry, (message) => take(item, message))
+    this.readEntries(items, indexOf, this.holdsCommits ? unwrap : take, done)
+  }
+
   /**
    * Passes the messages to `take` in order, until it returns false. A message is undefined if it is gone. A damaged one
    * is awaited until `DamageHandler` drops it or passes the queue to a replica that has it. Nothing is called once the
    * queue is closed.
    */
-  readEach<Item>(
+  readEntries<Item>(
     items: readonly Item[],
     indexOf: (item: Item) => LogIndex,
     take: (item: Item, message: PeekedMessage | undefined) => boolean,
@@ -92,8 +124,11 @@ export class TransactionMessages {
     readOn()
   }
 
-  /** The queues to which the message goes now. A dead-lettered one stops at a transactional exchange. */
-  route(message: PeekedMessage, outcome: TransactionOutcome): readonly QueueRecord[] {
+  /**
+   * The queues to which the message goes now. A dead-lettered one stops at a transactional exchange. Unless the metadata
+   * `isFresh`, a staged message has no target while one of its targets is unknown.
+   */
+  route(message: HeldMessage, outcome: TransactionOutcome, isFresh = true): readonly QueueRecord[] {
     const { source, contentStart } = message
     const { deadLetterExchange, deadLetterRoutingKey } = this.settings
     const exchange = outcome === 'commit' ? this.exchange : deadLetterExchange
@@ -101,6 +136,10 @@ export class TransactionMessages {
     if (exchange === undefined) return records
     const restored = this.#restoredTargets(message.index)
     if (restored !== undefined) return restored
+    if (message.targets !== undefined) {
+      const known = this.#queuesNamed(message.targets)
+      return isFresh || known.length === message.targets.length ? known : records
+    }
     const hasCopies = readContentHeader(source, contentStart, 'CC') !== undefined
     const newKey = outcome === 'commit' ? undefined : deadLetterRoutingKey
     const extraKeys =
@@ -124,7 +163,10 @@ export class TransactionMessages {
   #restoredTargets(index: LogIndex): readonly QueueRecord[] | undefined {
     const text = this.queue.notes.get(NOTES.restoredTargets + index)
     if (text === undefined) return undefined
-    const names = JSON.parse(text) as QueueName[] // The restore has written the note.
+    return this.#queuesNamed(JSON.parse(text) as QueueName[]) // The restore has written the note.
+  }
+
+  #queuesNamed(names: readonly QueueName[]): readonly QueueRecord[] {
     return names.flatMap((name) => this.dependencies.metadata.metadata.queue(this.queue.record.vhost, name) ?? [])
   }
 

@@ -23,6 +23,8 @@ export interface Decision {
   readonly atMs: number
   /** The messages whose removal is not safe yet (TRANSACTION-3). */
   open: number
+  /** The messages that a target has yet to confirm. */
+  unreleased: number
 }
 
 /** A message of a decided transaction. */
@@ -61,7 +63,7 @@ export class TransactionTable {
       return outcome === undefined
     }
     if (outcome === undefined) this.pending.add(id, index, atMs)
-    else this.#decide(id, { outcome, index, atMs, open: 0 })
+    else this.#decide(id, { outcome, index, atMs, open: 0, unreleased: 0 })
     return true
   }
 
@@ -100,6 +102,7 @@ export class TransactionTable {
 
   #release(index: LogIndex, decision: Decision): void {
     decision.open += 1
+    decision.unreleased += 1
     this.decided.push({ index, decision })
   }
 }

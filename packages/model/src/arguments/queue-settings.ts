@@ -52,6 +52,8 @@ function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isEx
   const type = queueTypeOf(declared)
   const priorityMax = get(SETTINGS.maxPriority)
   const keepDropped = { ms: get(SETTINGS.retainDropped), bytesMax: get(SETTINGS.retainDroppedBytes) }
+  const overflow = get(SETTINGS.overflow) ?? 'drop-head'
+  const keepsUnroutable = get(SETTINGS.deadLetterStrategy) === 'at-least-once' && overflow === 'reject-publish'
   const mirroring =
     QUEUE_TYPES[type].replication === 'majority'
       ? groupSettings(get(SETTINGS.initialGroupSize) ?? GROUP_SIZE, get(TARGET_GROUP_SIZE) ?? 0)
@@ -62,9 +64,10 @@ function mergedSettings(declared: FieldTable, definition: PolicyDefinition, isEx
     expiresMs: get(SETTINGS.expires),
     messagesMax: get(SETTINGS.maxLength),
     messageBytesMax: get(SETTINGS.maxLengthBytes),
-    overflow: get(SETTINGS.overflow) ?? 'drop-head',
+    overflow,
     deadLetterExchange: get(SETTINGS.deadLetterExchange) as ExchangeName | undefined, // It need not exist.
     deadLetterRoutingKey: get(SETTINGS.deadLetterRoutingKey) as RoutingKey | undefined,
+    ...(keepsUnroutable && { keepsUnroutable }),
     priorityMax,
     deliveryLimit: get(SETTINGS.deliveryLimit),
     retry: retrySettings(declared, policy),

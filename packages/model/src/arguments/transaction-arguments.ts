@@ -1,7 +1,7 @@
 /** The arguments of an `x-transactional` exchange, and the headers of the messages that are published to it. */
 import { type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import { type ExchangeName, fail, ok, type QueueName, type Result, type RoutingKey } from '@warren/kernel'
-import { NAME_BYTES_MAX, servedResource } from '../schema/names.ts'
+import { COMMIT_QUEUE, NAME_BYTES_MAX, servedResource } from '../schema/names.ts'
 import type { ExchangeRecord } from '../schema/record.ts'
 
 export const TRANSACTION_ID = 'x-transaction-id'
@@ -88,7 +88,7 @@ export type TransactionOrigin = 'direct' | 'indirect' | 'stored'
 
 /** For a message that was published to `exchange`, and has reached the internal queue of a transactional exchange. */
 export function transactionOrigin(queue: QueueName, exchange: string): TransactionOrigin {
-  return servedResource(queue)?.name === exchange ? 'direct' : 'indirect'
+  return queue === COMMIT_QUEUE || servedResource(queue)?.name === exchange ? 'direct' : 'indirect'
 }
 
 /** Fails with a text that names the header. */

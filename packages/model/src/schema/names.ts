@@ -46,6 +46,14 @@ const OF_EXCHANGE = { ...ORDINARY, isInternal: true, serves: 'exchange', isRouta
 const HOLDS_BACK = { ...OF_EXCHANGE, isDeletable: false, hasPolicy: false } as const
 
 const ROLES = {
+  /** Holds the staged messages of a vhost's commits, for all users. Its name is that of no exchange's queue. */
+  commits: {
+    ...HOLDS_BACK,
+    prefix: 'amq.transactions.amq.commits',
+    serves: undefined,
+    isAccessible: false,
+    isReadable: false,
+  },
   /** An `x-recent-history` exchange keeps messages for future bindings. */
   history: { ...OF_EXCHANGE, prefix: 'amq.recent-history.' },
   /** An `x-delayed-message` exchange keeps messages until they are due. */
@@ -159,6 +167,9 @@ export function isDelayQueue(name: string): boolean {
 export function transactionQueueName(exchange: ExchangeName): QueueName {
   return `${ROLES.transactions.prefix}${exchange}` as QueueName
 }
+
+/** The transaction queue through which a commit publishes to streams, or more than its notes can hold (decision 0053). */
+export const COMMIT_QUEUE = ROLES.commits.prefix as QueueName
 
 export function isTransactionQueue(name: string): boolean {
   return name.startsWith(ROLES.transactions.prefix)

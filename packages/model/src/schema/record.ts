@@ -94,6 +94,8 @@ export interface QueueSettings {
   readonly overflow: QueueOverflow
   readonly deadLetterExchange: ExchangeName | undefined
   readonly deadLetterRoutingKey: RoutingKey | undefined
+  /** A dead-lettered message that no queue can take waits, as with RabbitMQ's `at-least-once` and `reject-publish`. */
+  readonly keepsUnroutable?: true
   /** Levels are 0 to this number; undefined for a queue without priorities. */
   readonly priorityMax: number | undefined
   /** The number of times that a message may be requeued. One more requeue drops or dead-letters it. */

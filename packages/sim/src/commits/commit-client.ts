@@ -7,6 +7,8 @@ import type { World } from '../world/world.ts'
 import type { CommitLedger, SimCommit, SimMessage } from './commit-ledger.ts'
 
 export const QUEUES = ['classic', 'limited', 'mirrored', 'quorum']
+/** No worker consumes the stream. */
+export const TARGETS = [...QUEUES, 'stream']
 /** Large enough for a commit to cross the end of a log segment. */
 const BODY_BYTES_MAX = 3_000
 
@@ -52,7 +54,7 @@ export class CommitClient {
       else this.#client.send(1, { kind: 'basic.reject', deliveryTag, requeue: false })
     }
     for (let left = world.random.below(4); left > 0; left -= 1) {
-      const routingKey = world.pick(QUEUES) ?? ''
+      const routingKey = world.pick(TARGETS) ?? ''
       const body = Buffer.from(this.#ledger.publish(commit, routingKey).id.padEnd(world.random.below(BODY_BYTES_MAX)))
       const method = { kind: 'basic.publish', exchange: '', routingKey, mandatory: false, immediate: false } as const
       this.#client.send(1, method, { properties: { deliveryMode: 2 }, body })

@@ -1,10 +1,11 @@
 /**
  * One seed of the commit workload: real nodes, whose clients consume and publish in AMQP
- * transactions. One queue is often full. Clients and nodes crash, leaders move and links break. At the end all queues
+ * transactions, also to a stream. One queue is often full. Clients and nodes crash, leaders move and links break. At the end all queues
  * are read. The rules are in `commit-ledger.ts`.
  */
 import { plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName, QueueName } from '@warren/kernel'
+import { COMMIT_QUEUE } from '@warren/model'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
@@ -12,7 +13,7 @@ import { AmqpClient } from '../combined/amqp-client.ts'
 import { VHOST } from '../combined/queue-plan.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import { World } from '../world/world.ts'
-import { CommitClient, QUEUES } from './commit-client.ts'
+import { CommitClient, TARGETS } from './commit-client.ts'
 import { CommitLedger } from './commit-ledger.ts'
 
 const FAULT_MS = 2_000
@@ -71,13 +72,19 @@ export class CommitRun {
     const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' })
     const policy = { name: 'mirrored' as PolicyName, pattern: '^mirrored$', applyTo: 'queues', priority: 0 } as const
     if (!this.#isSingle) metadata.propose({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
-    for (const name of QUEUES) {
+    for (const name of TARGETS) {
+      const stream = name === 'stream' ? { 'x-queue-type': 'stream' } : {}
       const limit = name === 'limited' ? { 'x-max-length': 5, 'x-overflow': 'reject-publish' } : {}
       // Without a delivery limit, no message is dropped however often its consumers crash.
       const type = name === 'quorum' && !this.#isSingle ? { 'x-queue-type': 'quorum', 'x-delivery-limit': -1 } : {}
       const leader = this.#world.pick([...nodes.keys()].slice(0, this.#isSingle ? 1 : undefined)) as NodeId // Not empty.
       const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
-      const queue = { name: name as QueueName, arguments: plainToTable({ ...limit, ...type }), leader, mirrors: [] }
+      const queue = {
+        name: name as QueueName,
+        arguments: plainToTable({ ...limit, ...type, ...stream }),
+        leader,
+        mirrors: [],
+      }
       metadata.propose({ kind: 'declareQueue', vhost: VHOST, ...flags, ...queue })
     }
   }
@@ -104,7 +111,10 @@ export class CommitRun {
     const [world, { metadata }] = [this.#world, this.#cluster]
     world.schedule(world.between(1, TRANSFER_GAP_MS_MAX), () => {
       if (this.#phase !== 'running') return
-      const queue = metadata.committed.queue(VHOST, world.pick(['mirrored', 'quorum']) as QueueName)
+      const queue = metadata.committed.queue(
+        VHOST,
+        world.pick(['mirrored', 'quorum', 'stream', COMMIT_QUEUE]) as QueueName,
+      )
       const to = world.pick(queue?.syncSet ?? [])
       if (queue !== undefined && to !== undefined) metadata.propose({ kind: 'transferLeader', uid: queue.uid, to })
       this.#moveLeaders()
@@ -124,7 +134,8 @@ export class CommitRun {
       opened: () => {
         client.send(1, { kind: 'channel.open' })
         client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 10_000, global: false })
-        for (const name of QUEUES) client.send(1, consumeMethod(name))
+        for (const name of TARGETS)
+          client.send(1, consumeMethod(name, name === 'stream' ? { 'x-stream-offset': 'first' } : {}))
       },
       received: (_channel, method, content) => {
         if (method.kind === 'basic.deliver') this.#ledger.left(String(content?.body))

@@ -50,6 +50,21 @@ async function open(settings = {}, nodes = ['a']) {
   return { cluster, ...user }
 }
 
+test('retain-dropped keeps an unroutable committed message for its time', async () => {
+  const { cluster, prepare, decide, bodies } = await open()
+  const policy = { name: 'keep', pattern: '^tx$', applyTo: 'exchanges', definition: '{"retain-dropped":60000}' }
+  await cluster.commit({ kind: 'setPolicy', vhost: '/', priority: 0, ...policy })
+  for (const [id, waitMs] of [
+    ['kept', 2_000],
+    ['expired', 61_000],
+  ]) {
+    await prepare(id, id, { expiration: '1' }, 'unbound')
+    await decide(id, 'commit')
+    await cluster.pass(waitMs)
+    expect(await bodies(`amq.dropped.${PENDING}`)).toEqual(id === 'kept' ? [id] : [])
+  }
+})
+
 test('a commit routes the messages of its id in order, and a rollback discards them', async () => {
   const { prepare, decide, bodies } = await open()
   for (const body of ['a1', 'b1', 'a2']) expect(await prepare(body[0], body)).toBe('ack')

@@ -73,6 +73,8 @@ export interface TransactionJudge {
   readonly decision: TransactionHeaders | undefined
   /** The message that was judged last is about to be written. */
   written(index: LogIndex, wallMs: number): void
+  /** For a committed transaction: `done` receives true once all targets have its messages, or false to ask again. */
+  whenReleased(id: string, done: (isReleased: boolean) => void): void
 }
 
 export interface AdmissionDependencies extends DeduplicationDependencies, SelectorDependencies {
@@ -254,6 +256,11 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   #isContraryToReserved({ id, outcome }: TransactionHeaders): boolean {
     return outcome !== undefined && (this.#reservedDecisions?.get(id)?.outcome ?? outcome) !== outcome
+  }
+
+  /** Undefined unless this is a transaction queue. */
+  get judge(): TransactionJudge | undefined {
+    return this.#dependencies.judgeOf(this.#queue.record.uid)
   }
 
   /** False while the queue of a transactional exchange loads its transactions. */

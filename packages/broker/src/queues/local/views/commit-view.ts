@@ -26,6 +26,13 @@ export class CommitView {
     return this.#queue.admission.isReady
   }
 
+  /** See `TransactionJudge.whenReleased`. */
+  whenReleased(id: string, done: (isReleased: boolean) => void): void {
+    const { judge } = this.#queue.admission
+    if (judge === undefined) done(false)
+    else judge.whenReleased(id, done)
+  }
+
   /** As `LocalQueue.admit`, for all messages of a commit. */
   admitAll(demand: Demand): ReturnType<Admission['askAll']> {
     return this.#queue.admission.askAll(demand, this.#queue.mirrors?.awaitsFormerLeader !== true)

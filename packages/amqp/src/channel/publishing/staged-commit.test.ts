@@ -1,0 +1,153 @@
+import { type Method, plainToTable } from '@warren/codec'
+import type { NodeId, QueueName, VhostName } from '@warren/kernel'
+import { COMMIT_QUEUE } from '@warren/model'
+import { describe, expect, test, vi } from 'vitest'
+import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
+import { declareStream, openClient, StreamConsumer, streamOf } from '../../../test-support/stream-clients.ts'
+import type { TestClient } from '../../../test-support/test-client.ts'
+
+const vhost = '/' as VhostName
+const COMMIT: Method = { kind: 'tx.commit' }
+const ACK: Method = { kind: 'basic.ack', deliveryTag: 1, multiple: false }
+const PERSISTENT = { properties: { deliveryMode: 2 } }
+const ROLLED_BACK = 'channel 90/20: 406 PRECONDITION_FAILED - partial tx completion'
+/** Three of these exceed what a two-phase commit can hold. */
+const LARGE = 'x'.repeat(6 * 1024 ** 2)
+
+/** Clients use node a. The other nodes lead the queues `in`, `out` and `limited`, and the streams `s` and `t`. */
+async function open(nodes = ['a', 'b', 'c']) {
+  const cluster = await BrokerCluster.open(nodes)
+  const [own, second, third] = [
+    await openClient(cluster),
+    await openClient(cluster, nodes[1]),
+    await openClient(cluster, nodes[2]),
+  ]
+  const limit = plainToTable({ 'x-max-length': 1, 'x-overflow': 'reject-publish' })
+  for (const name of ['in', 'out']) await second.declareQueue(1, name, { durable: true })
+  await third.declareQueue(1, 'limited', { durable: true, arguments: limit })
+  await declareStream(second, 's')
+  await declareStream(third, 't')
+  own.publish(1, 'in', 'order', PERSISTENT)
+  await cluster.pass(1_000)
+  const commitQueue = () => cluster.node().metadata.metadata.queue(vhost, COMMIT_QUEUE)
+  return {
+    cluster,
+    own,
+    commitQueue,
+    /** Acknowledges the message in `in`. The bodies are numbered. */
+    async begin(targets: readonly string[], padding = ''): Promise<TestClient> {
+      const client = await openClient(cluster)
+      client.send(1, { kind: 'tx.select' }, { kind: 'basic.get', queue: 'in', noAck: false }, ACK)
+      for (const [place, queue] of targets.entries()) client.publish(1, queue, `${place}${padding}`, PERSISTENT)
+      await client.all()
+      return client
+    },
+    async drain(...queues: string[]): Promise<string[]> {
+      const found: string[] = []
+      for (const queue of queues) {
+        for (;;) {
+          const { method, body } = await own.call(1, { kind: 'basic.get', queue, noAck: true })
+          if (method.kind !== 'basic.get-ok') break
+          found.push(`${queue}: ${String(body).replace(LARGE, ' large')}`)
+        }
+      }
+      return found
+    },
+    read: async (stream: string) =>
+      (await StreamConsumer.open(cluster, stream, { 'x-stream-offset': 'first' })).bodies(),
+    stagedCount(): number {
+      const { uid, leader } = commitQueue()
+      return cluster.node(leader).broker.directory.localQueue(uid).readyCount
+    },
+  }
+}
+
+describe.each([
+  ['one node', ['a']],
+  ['three nodes', ['a', 'b', 'c']],
+])('on %s', (_, nodes) => {
+  test('a refused commit leaves nothing in a stream, and a successful one all its messages (STAGED-1)', async () => {
+    const { cluster, own, begin, drain, read, stagedCount } = await open(nodes)
+    own.publish(1, 'limited', 'filler')
+    expect(await (await begin(['s', 't', 's', 'limited'])).refusal(1, COMMIT)).toBe(ROLLED_BACK)
+    expect([await read('s'), await read('t'), await drain('limited')]).toEqual(['', '', ['limited: filler']])
+    const client = await begin(['s', 't', 's', 'limited'])
+    expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+    client.vanish()
+    expect([await read('s'), await read('t'), await drain('in', 'limited')]).toEqual(['0 2', '1', ['limited: 3']])
+    await cluster.pass(3_000)
+    expect(stagedCount()).toBe(0)
+  })
+
+  test('a commit above 16 MiB is refused as a whole, or takes effect as a whole (STAGED-2)', async () => {
+    const { begin, drain } = await open(nodes)
+    expect(await (await begin(['out', 'limited', 'limited'], LARGE)).refusal(1, COMMIT)).toBe(ROLLED_BACK)
+    expect(await drain('out', 'limited')).toEqual([])
+    const client = await begin(['out', 'limited', 'out'], LARGE)
+    expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+    client.vanish()
+    expect(await drain('in', 'out', 'limited')).toEqual(['out: 0 large', 'out: 2 large', 'limited: 1 large'])
+  })
+})
+
+test('one message to one stream is not staged', async () => {
+  const { own, commitQueue, read } = await open()
+  own.send(1, { kind: 'tx.select' })
+  own.publish(1, 's', 'alone')
+  own.send(1, COMMIT)
+  expect(await own.kinds()).toEqual(['tx.select-ok', 'tx.commit-ok'])
+  expect([await read('s'), commitQueue()]).toEqual(['alone', undefined])
+})
+
+test('a commit succeeds only when its stream has the messages (STAGED-4)', async () => {
+  const { cluster, begin, read } = await open()
+  const client = await begin(['s', 'out'])
+  const refusing = vi
+    .spyOn(streamOf(cluster, 's'), 'publishAs')
+    .mockImplementation((_publisher, _id, _message, tracker, seqNo = 0) => tracker.partFailed(seqNo))
+  client.send(1, COMMIT)
+  await cluster.pass(500)
+  expect(await client.kinds()).toEqual([])
+  refusing.mockRestore()
+  await cluster.pass(2_000)
+  expect([await client.kinds(), await read('s')]).toEqual([['tx.commit-ok'], '0'])
+})
+
+test('a commit takes effect once, at whichever step the commit queue changes its leader', async () => {
+  const { cluster, own, begin, drain, read, commitQueue } = await open()
+  await (await begin(['t', 'out'])).call(1, COMMIT)
+  await drain('out')
+  let expected = ''
+  for (let steps = 0, isAnswered = false; !isAnswered; steps += 1) {
+    own.publish(1, 'in', 'order', PERSISTENT)
+    await cluster.pass(1_000)
+    const client = await begin(['s', 's', 'out'])
+    client.send(1, COMMIT)
+    for (let step = 0; step <= steps; step += 1) await cluster.step()
+    isAnswered = cluster.node().broker.memory.shares.transaction.bytes === 0
+    const { uid, leader } = commitQueue()
+    await cluster.commit({ kind: 'transferLeader', uid, to: (leader === 'b' ? 'c' : 'b') as NodeId })
+    await cluster.pass(3_000)
+    expect(await client.kinds(), `after ${steps} steps`).toEqual(['tx.commit-ok'])
+    client.vanish()
+    expected = `${expected} 0 1`.trim()
+    expect([await read('s'), await drain('in', 'out')], `after ${steps} steps`).toEqual([expected, ['out: 2']])
+  }
+})
+
+test('a commit above the limit of its vhost leaves nothing in a stream', async () => {
+  const { cluster, begin, read } = await open()
+  const limit = { vhost, component: 'vhost-limits', name: 'limits', value: '{"max-length-bytes":1000}' }
+  await cluster.commit({ kind: 'setParameter', ...limit })
+  expect(await (await begin(['s', 's'], 'x'.repeat(600))).refusal(1, COMMIT)).toBe(ROLLED_BACK)
+  expect(await read('s')).toBe('')
+})
+
+test('no client can publish to the commit queue or read it', async () => {
+  const { own, begin, stagedCount, cluster } = await open(['a'])
+  await (await begin(['s', 's'])).call(1, COMMIT)
+  await cluster.pass(3_000)
+  own.publish(1, COMMIT_QUEUE, '["out"]\n', { properties: { headers: plainToTable({ 'x-transaction-id': 'id' }) } })
+  expect(await own.refusal(1, { kind: 'basic.get', queue: COMMIT_QUEUE as QueueName, noAck: true })).toContain('403')
+  expect(stagedCount()).toBe(0)
+})

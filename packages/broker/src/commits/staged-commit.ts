@@ -1,0 +1,184 @@
+/**
+ * A commit whose messages a queue's notes cannot hold, because they go to a stream or are too large. They wait in the
+ * vhost's commit queue, which works like the queue of a transactional exchange.
+ *
+ *   stage the messages -> commit their decision with the rest of the transaction -> wait until the targets have them
+ *
+ * STAGED-1 The decision is one more publish of an atomic commit, and follows the confirms of all staged messages. The
+ * commit queue then releases them once, whatever happens to this node. Without a decision it discards them.
+ * STAGED-2 The targets admit the staged messages before the decision. If a target fills up afterwards, they wait.
+ * STAGED-3 Only the first staged message begins a transaction. So the rest of a commit that was rolled back as abandoned
+ * cannot be committed.
+ * STAGED-4 The commit succeeds only when every target has confirmed, so that later publishes do not overtake it.
+ */
+import { longstr } from '@warren/codec'
+import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
+import { COMMIT_QUEUE, type DeclareQueue, isTransactionQueue, type QueueRecord } from '@warren/model'
+import { SinglePublish, SplitPublish } from '../confirm-parts.ts'
+import type { Demand } from '../queues/local/admission.ts'
+import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import { decisionEntry, entryMessage, stagedEntry } from '../transactions/staged-message.ts'
+import {
+  addDemand,
+  COMMITTED,
+  type Commit,
+  type CommitDone,
+  type CommitOutcome,
+  type CommitPublish,
+  readPublish,
+  rolledBack,
+} from './commit.ts'
+import type { Ask, CommitDependencies } from './commit-protocol.ts'
+import { DEADLINE_MS, RETRY_MS } from './two-phase-commit.ts'
+
+/** The messages are staged in batches of this size, each with one sync. */
+const BATCH_BYTES = 4 * 1024 ** 2
+
+const UNRELEASED: CommitOutcome = { kind: 'unknown', reason: 'a queue or stream has yet to accept its messages' }
+
+export interface StagingHost extends CommitDependencies {
+  readonly ask: Ask
+  /** Commits atomically without staging. */
+  commitRest(commit: Commit, done: CommitDone): void
+  /** Whether the queue can refuse a message. */
+  mayRefuse(record: QueueRecord): boolean
+}
+
+export class StagedCommit {
+  readonly #host: StagingHost
+  readonly #id: string
+  readonly #commit: Commit
+  readonly #done: CommitDone
+  readonly #staged: CommitPublish[] = []
+  readonly #rest: CommitPublish[] = []
+  readonly #demands = new Map<QueueHandle, Demand>()
+
+  /** Unless the commit `isLarge`, only its messages for streams are staged. */
+  constructor(host: StagingHost, id: string, commit: Commit, isLarge: boolean, done: CommitDone) {
+    this.#host = host
+    this.#id = id
+    this.#commit = commit
+    this.#done = done
+    const message = new MessageRef()
+    for (const publish of commit.publishes) {
+      // A transaction queue does not recognise a repeated release, and a replacement depends on its acknowledgement.
+      const isStaged = ({ kind, record }: QueueHandle): boolean =>
+        kind === 'stream' || (isLarge && publish.isReplacement !== true && !isTransactionQueue(record.name))
+      const targets = publish.targets.filter(isStaged)
+      if (targets.length > 0) this.#staged.push({ ...publish, targets })
+      if (targets.length < publish.targets.length)
+        this.#rest.push({ ...publish, targets: publish.targets.filter((target) => !isStaged(target)) })
+      readPublish(publish, message)
+      for (const target of targets.filter(({ record }) => host.mayRefuse(record))) {
+        const demand = this.#demands.get(target) ?? { count: 0, bodyBytes: 0 }
+        this.#demands.set(target, demand)
+        addDemand(demand, target, message)
+      }
+    }
+  }
+
+  begin(): void {
+    const { directory, metadata } = this.#host
+    const vhost = this.#staged[0]?.targets[0]?.record.vhost
+    const fits = ({ vhost, declaredBy }: QueueRecord, { bodyBytes }: Demand): boolean =>
+      directory.lengthLimits.takes(vhost, declaredBy, bodyBytes)
+    const refusing = [...this.#demands].find(
+      ([target, demand]) => target.kind === 'stream' && !fits(target.record, demand),
+    )
+    const queue = vhost && metadata.metadata.queue(vhost, COMMIT_QUEUE)
+    if (refusing !== undefined) this.#done(rolledBack(refusing[0].record, 'refused'))
+    else if (vhost === undefined) this.#host.commitRest({ ...this.#commit, staged: new Map() }, this.#done)
+    else if (queue) this.#stage(queue, 0)
+    else {
+      metadata.propose(declareCommitQueue(vhost, directory.nodeId), () => {
+        const declared = metadata.metadata.queue(vhost, COMMIT_QUEUE)
+        if (declared === undefined) this.#done(rolledBack({ name: COMMIT_QUEUE }, 'unavailable'))
+        else this.#stage(declared, 0)
+      })
+    }
+  }
+
+  #stage(queue: QueueRecord, from: number): void {
+    const message = new MessageRef()
+    const entries: Buffer[] = []
+    let bytes = 0
+    for (let at = from; at < this.#staged.length && bytes < BATCH_BYTES; at += 1) {
+      const publish = this.#staged[at] as CommitPublish // Within bounds.
+      const targets = publish.targets.map(({ record }) => record.name)
+      readPublish(publish, message)
+      entries.push(stagedEntry(this.#host.directory, { id: this.#id, isFirst: at === 0, targets }, message))
+      bytes += entries.at(-1)?.length ?? 0
+    }
+    const next = from + entries.length
+    this.#publish(queue, entries, (isSafe) => {
+      if (!isSafe)
+        this.#discard(queue, rolledBack(queue, this.#current(queue)[0]?.takesPublishes ? 'refused' : 'unavailable'))
+      else if (next < this.#staged.length) this.#stage(queue, next)
+      else this.#decide(queue) // STAGED-1
+    })
+  }
+
+  #publish(queue: QueueRecord, entries: readonly Buffer[], done: (isSafe: boolean) => void): void {
+    const { directory, timers } = this.#host
+    const targets = this.#current(queue)
+    const tracker = new SinglePublish((isSafe) => timers.soon(() => done(isSafe)))
+    const parts = new SplitPublish(tracker, 0, entries.length)
+    for (const [place, entry] of entries.entries())
+      directory.dispatcher.publish(targets, targets.length, entryMessage(entry), parts, place)
+  }
+
+  #decide(queue: QueueRecord): void {
+    const decision = { targets: this.#current(queue), buffered: entryMessage(decisionEntry(this.#id, 'commit')) }
+    const rest = this.#rest.map((publish) => ({
+      ...publish,
+      targets: publish.targets.flatMap(({ record }) => this.#current(record)),
+    }))
+    const staged = new Map<QueueHandle, Demand>()
+    for (const [{ record }, demand] of this.#demands)
+      for (const target of this.#current(record)) if (target.kind !== 'stream') staged.set(target, demand) // STAGED-2
+    const commit = { ...this.#commit, publishes: [...rest, { ...decision, delayMs: NO_TTL }], staged }
+    this.#host.commitRest(commit, (outcome) => {
+      if (outcome.kind === 'committed') this.#awaitRelease(queue)
+      else if (outcome.kind === 'rolledBack') this.#discard(queue, outcome)
+      else this.#done(outcome)
+    })
+  }
+
+  /** The commit queue discards the messages by itself if this rollback is lost. */
+  #discard(queue: QueueRecord, outcome: CommitOutcome): void {
+    this.#publish(queue, [decisionEntry(this.#id, 'rollback')], () => {})
+    this.#done(outcome)
+  }
+
+  /** STAGED-4 */
+  #awaitRelease({ uid }: QueueRecord): void {
+    const { ask, timers } = this.#host
+    let isOver = false
+    const end = (outcome: CommitOutcome): void => {
+      if (isOver) return
+      isOver = true
+      deadline.cancel()
+      this.#done(outcome)
+    }
+    const deadline = timers.after(DEADLINE_MS, () => end(UNRELEASED))
+    const inquire = (): void =>
+      ask(uid, { kind: 'awaitRelease', id: this.#id, attempt: 0 }, ({ kind }) => {
+        if (kind === 'done') end(COMMITTED)
+        else if (kind === 'deleted') end(UNRELEASED)
+        else if (!isOver) timers.after(RETRY_MS, inquire)
+      })
+    inquire()
+  }
+
+  /** The queue may have changed its leader, or been deleted, since the commit began. */
+  #current({ uid }: QueueRecord): readonly QueueHandle[] {
+    const record = this.#host.metadata.metadata.queueByUid(uid)
+    return record === undefined ? [] : [this.#host.directory.get(record)]
+  }
+}
+
+function declareCommitQueue(vhost: VhostName, leader: DeclareQueue['leader']): DeclareQueue {
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: true }
+  const type = { name: 'x-queue-type', value: longstr('quorum') }
+  return { kind: 'declareQueue', vhost, name: COMMIT_QUEUE, ...flags, leader, mirrors: [], arguments: [type] }
+}
