@@ -104,3 +104,28 @@ test('what has expired is there after a restart, and goes with its queue', async
   await cluster.node(2).mustCtl('delete_queue', 'short')
   expect(await queueFacts(node, 'amq.dropped.short', 'messages')).toBeUndefined()
 })
+
+test.each([
+  ['delayed', 'x-delayed-message', { 'x-delayed-type': 'fanout' }, [{ 'x-delay': 1 }]],
+  [
+    'transactions',
+    'x-transactional',
+    { 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' },
+    [{ 'x-transaction-id': 'id' }, { 'x-transaction-id': 'id', 'x-transaction-outcome': 'commit' }],
+  ],
+])('restore_dropped routes the unroutable messages of amq.%s again', async (name, type, declared, publishes) => {
+  const policy = { pattern: `^${name}$`, definition: { 'retain-dropped': 3_600_000 }, 'apply-to': 'exchanges' }
+  await cluster.ask(2, `/policies/%2F/${name}`, 'PUT', policy)
+  const client = await connect(cluster.node(2).uri)
+  const channel = await client.createConfirmChannel()
+  await channel.assertExchange(name, type, { arguments: declared })
+  for (const headers of publishes) channel.publish(name, '', Buffer.alloc(0), { headers })
+  await channel.waitForConfirms()
+  const internal = `amq.${name}.${name}`
+  await until('it is kept', async () => (await messages(`amq.dropped.${internal}`, 2)) === 1)
+  await channel.assertQueue(name)
+  await channel.bindQueue(name, name, '')
+  await client.close()
+  await restore(internal, 2, {})
+  await until('it is routed', async () => (await messages(name, 2)) === 1)
+})

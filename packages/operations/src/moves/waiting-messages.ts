@@ -8,6 +8,8 @@ import {
   type Metadata,
   type QueueRecord,
   retainedFrom,
+  SCHEDULE_QUEUE,
+  servedResource,
 } from '@warren/model'
 import { z } from 'zod'
 import { browseMessages } from '../messages/browse-messages.ts'
@@ -47,6 +49,12 @@ export async function listRetained(
   return { rows, warnings }
 }
 
+/** Nothing can be published to the queue of a delayed or transactional exchange, so its messages go to that exchange. */
+function originOf(name: string): { readonly kind: 'queue' | 'exchange'; readonly name: string } {
+  const served = name === SCHEDULE_QUEUE ? undefined : servedResource(name)
+  return served?.kind === 'exchange' ? { kind: 'exchange', name: served.name } : { kind: 'queue', name }
+}
+
 export const restoreDropped = defineQueueAction({
   name: 'restoreDropped',
   summary: 'Restore retained dropped messages to their queue',
@@ -54,14 +62,14 @@ export const restoreDropped = defineQueueAction({
   permission: {
     tag: 'management',
     queue: 'read',
-    resources: (_input, _metadata, { name }) => toPublishTo({ kind: 'queue', name }),
+    resources: (_input, _metadata, { name }) => toPublishTo(originOf(name)),
     text: 'read and publish to the queue',
   },
   runsOn: 'thisNode',
   run(context, input, { vhost, name }) {
     const retained = context.app.metadata.queue(vhost, droppedQueueName(name))
     if (retained === undefined) return refusal('missing', `queue '${name}' has no retained dropped messages`)
-    return runOnQueue(context, moveMessages, retained, { ...input, to: { kind: 'queue', name }, isCopy: false })
+    return runOnQueue(context, moveMessages, retained, { ...input, to: originOf(name), isCopy: false })
   },
   commands: [
     {

@@ -75,7 +75,7 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/moves/waiting-messages.ts', HTTP, {
     'restores-from-any-queue': ["queue: 'read',\n    resources", 'resources'],
-    'restores-to-any-queue': ["toPublishTo({ kind: 'queue', name })", '[]'],
+    'restores-to-any-queue': ['toPublishTo(originOf(name))', '[]'],
     'reads-any-schedule': [
       "browseMessages.input,\n  permission: { tag: 'management', exchange: 'read' }",
       "browseMessages.input,\n  permission: { tag: 'management' }",
