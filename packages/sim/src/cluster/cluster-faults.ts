@@ -1,13 +1,8 @@
-/** Injects random faults into a cluster from `begin` until `heal`. */
+/** Injects random faults into a SimCluster from `begin` until `heal`. */
 import { CALM_NETWORK, type SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 import type { LaneFabric } from './lane-fabric.ts'
 import type { SimNode } from './sim-node.ts'
-
-type FaultyNode = Pick<
-  SimNode,
-  'id' | 'process' | 'isHealthy' | 'start' | 'crash' | 'setLag' | `${'slow' | 'fill' | 'fail' | 'repair'}Disk`
->
 
 /** `all-faults` adds partitions, frozen processes, broken lanes, lagging metadata, disk faults and clock jumps to `crashes`. */
 export type FaultMode = 'none' | 'crashes' | 'all-faults'
@@ -23,7 +18,7 @@ export class ClusterFaults {
   readonly #world: World
   readonly #network: SimNetwork
   readonly #fabric: LaneFabric
-  readonly #nodes: () => readonly FaultyNode[]
+  readonly #nodes: () => readonly SimNode[]
   readonly #gapMsMax: number
   /** Counts the calls of `heal`. A fault that was scheduled before the last one does not occur. */
   #round = 0
@@ -36,7 +31,7 @@ export class ClusterFaults {
   jumpedMs = 0
   readonly #areClocksSteady: boolean
 
-  constructor(world: World, network: SimNetwork, fabric: LaneFabric, nodes: () => readonly FaultyNode[]) {
+  constructor(world: World, network: SimNetwork, fabric: LaneFabric, nodes: () => readonly SimNode[]) {
     this.#world = world
     this.#network = network
     this.#fabric = fabric
@@ -79,7 +74,7 @@ export class ClusterFaults {
   }
 
   /** Crashes the nodes now, while the faults are active. They restart by themselves. */
-  crash(nodes: readonly FaultyNode[]): void {
+  crash(nodes: readonly SimNode[]): void {
     for (const node of this.#isActive ? nodes : []) this.#crash(node)
   }
 
@@ -95,7 +90,7 @@ export class ClusterFaults {
     for (const node of this.#nodes()) {
       node.repairDisk()
       node.slowDisk(0)
-      node.setLag()
+      node.setLag(0)
       node.process.resume()
       node.start()
     }
@@ -121,7 +116,7 @@ export class ClusterFaults {
     else if (choice < 93)
       this.#forAWhile(
         () => node.setLag(this.#world.between(20, 1500)),
-        () => node.setLag(),
+        () => node.setLag(0),
       )
     else if (choice < 95)
       this.#forAWhile(
@@ -138,14 +133,14 @@ export class ClusterFaults {
   }
 
   /** A forward jump models a suspended machine, and a backward jump a clock that was set. */
-  #jump(node: FaultyNode): void {
+  #jump(node: SimNode): void {
     const ms = this.#world.between(-2_000, 2_000)
     this.#world.note('clock jumps', node.id, ms)
     this.jumpedMs += Math.abs(ms)
     node.process.jumpClock(ms)
   }
 
-  #crash(node: FaultyNode): void {
+  #crash(node: SimNode): void {
     if (!node.process.isAlive) return
     this.crashes += 1
     node.crash()
@@ -153,7 +148,7 @@ export class ClusterFaults {
     this.#later(this.#world.between(1, quick ? 60 : LENGTH_MS_MAX), () => node.start())
   }
 
-  #stop(node: FaultyNode): void {
+  #stop(node: SimNode): void {
     if (!node.isHealthy) return
     this.stops += 1
     this.#world.note('stop', node.id)
@@ -166,7 +161,7 @@ export class ClusterFaults {
     )
   }
 
-  #cutPair(node: FaultyNode): void {
+  #cutPair(node: SimNode): void {
     const other = this.#world.pick(this.#nodes())
     if (other === undefined || other === node) return
     const directions =
@@ -178,12 +173,12 @@ export class ClusterFaults {
     this.#cut(directions.slice(1).map((to, i) => [directions[i] ?? node, to] as const))
   }
 
-  #isolate(group: readonly FaultyNode[]): void {
+  #isolate(group: readonly SimNode[]): void {
     const others = this.#nodes().filter((node) => !group.includes(node))
     this.#cut(group.flatMap((a) => others.flatMap((b) => [[a, b] as const, [b, a] as const])))
   }
 
-  #cut(pairs: readonly (readonly [FaultyNode, FaultyNode])[]): void {
+  #cut(pairs: readonly (readonly [SimNode, SimNode])[]): void {
     this.cuts += 1
     for (const [a, b] of pairs) this.#world.note('cut', a.id, b.id)
     this.#forAWhile(
@@ -196,7 +191,7 @@ export class ClusterFaults {
     )
   }
 
-  #breakLane(node: FaultyNode): void {
+  #breakLane(node: SimNode): void {
     const other = this.#world.pick(this.#nodes())
     if (other !== undefined && other !== node) this.#fabric.break(node.id, other.id)
   }

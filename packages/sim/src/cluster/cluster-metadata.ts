@@ -55,7 +55,7 @@ export class ClusterMetadata {
 
   /** Repeats the command until its outcome is known. Without faults, commands take effect in the order of the calls. */
   propose(command: Command, done?: (outcome: ProposeOutcome) => void): void {
-    this.#request((service, answered) =>
+    this.request((service, answered) =>
       service.propose(command, (outcome) => {
         const isKnown = outcome.ok || outcome.error.kind !== 'unavailable'
         if (isKnown) done?.(outcome)
@@ -73,7 +73,7 @@ export class ClusterMetadata {
     this.propose({ kind: 'declareQueue', ...plain, ...queue }, done)
   }
 
-  #request(request: Request): void {
+  request(request: Request): void {
     this.#pending.set(request, undefined)
     this.#world.schedule(0, () => this.#send())
   }

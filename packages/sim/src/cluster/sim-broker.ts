@@ -5,6 +5,7 @@ import type { Incarnation, NodeId, Random, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Fence, StoredParts } from '@warren/server/lifecycle'
 import type { Broker } from '@warren/session'
+import type { MessageLog } from '@warren/storage'
 import type { SimProcess } from '../process/sim-process.ts'
 
 type Closure = 'starting' | 'paused' | 'stopped'
@@ -26,7 +27,7 @@ class SimListeners {
   }
 }
 
-interface SimBrokerOptions extends Pick<StoredParts, 'metadata'> {
+interface SimBrokerOptions extends Pick<StoredParts, 'metadata' | 'messageLog'> {
   readonly id: NodeId
   readonly incarnation: Incarnation
   readonly process: SimProcess
@@ -41,6 +42,7 @@ export class SimBroker {
   readonly broker: Broker
   readonly directory: QueueDirectory
   readonly service: MetadataService
+  readonly messageLog: MessageLog
   readonly listeners = new SimListeners()
   /** For clients. These timers stop firing when the broker has stopped. */
   readonly timers: Timers
@@ -50,13 +52,14 @@ export class SimBroker {
   #clientCount = 0
   #isEnded = false
 
-  constructor({ id, incarnation, process, random, broker, metadata }: SimBrokerOptions) {
+  constructor({ id, incarnation, process, random, broker, metadata, messageLog }: SimBrokerOptions) {
     this.id = id
     this.incarnation = incarnation
     this.process = process
     this.broker = broker
     this.directory = broker.directory
     this.service = metadata
+    this.messageLog = messageLog
     this.#random = random
     this.timers = {
       after: (delayMs, callback) => process.after(delayMs, () => this.#isEnded || callback()),

@@ -4,6 +4,7 @@
  */
 import type { Peer } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { ControlFabric } from '../network/control-fabric.ts'
 import { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
@@ -18,11 +19,7 @@ const SETTLE_MS_MAX = 120_000
 /** The conditions of `until` are checked after each event, but that of `settle` only at this interval. */
 const SETTLE_POLL_MS = 20
 
-/** The part of a cluster that the operators of zones and maintenance use. */
-export interface OperatedCluster extends Pick<SimCluster, 'until'> {
-  readonly nodes: ReadonlyMap<NodeId, unknown>
-  readonly metadata: Pick<ClusterMetadata, 'committed' | 'propose' | 'onCommitted'>
-}
+export type ClusterHooks = Omit<NodeHooks, 'featureFlags'> & Partial<Pick<NodeHooks, 'featureFlags'>>
 
 export class SimCluster {
   readonly network: SimNetwork
@@ -31,8 +28,12 @@ export class SimCluster {
   readonly faults: ClusterFaults
   readonly streams: StreamSyncCheck
   readonly nodes = new Map<NodeId, SimNode>()
+  /** Runs after each event. */
+  check: () => void = () => {}
   readonly #world: World
   readonly #control: ControlFabric
+  #hooks: NodeHooks = { featureFlags: FEATURE_FLAG_NAMES, onServing: () => {} }
+  #joined = 0
 
   constructor(world: World) {
     this.#world = world
@@ -50,10 +51,39 @@ export class SimCluster {
   }
 
   /** Forms a cluster of two to five nodes, or of `size`. */
-  async form(hooks: NodeHooks, size?: number): Promise<void> {
+  async form(hooks: ClusterHooks, size?: number): Promise<void> {
+    this.#hooks = { featureFlags: FEATURE_FLAG_NAMES, ...hooks }
     const count = size ?? this.#world.pick([2, 3, 3, 3, 4, 5]) ?? 3
-    for (let i = 0; i < count; i += 1) this.#add(hooks)
+    for (let i = 0; i < count; i += 1) this.join()
     await this.settle('the cluster has formed')
+  }
+
+  /** Starts a new node. The first one founds the cluster. */
+  join(): void {
+    const name = String.fromCharCode(97 + this.#joined)
+    const node: SimNode = new SimNode(name, {
+      world: this.#world,
+      control: this.#control,
+      data: this.fabric,
+      hooks: this.#hooks,
+      seed: this.#joined === 0 ? undefined : () => this.#seed(),
+      onMetadata: (service) => this.metadata.observe(service),
+      onStreamStore: (store) => this.streams.observe(node.id, store),
+    })
+    this.#joined += 1
+    this.nodes.set(node.id, node)
+    node.start()
+  }
+
+  /** Removes a broken node, as `forget_cluster_node` does, and calls `done` when it is no longer a member. */
+  forget({ id }: SimNode, done: () => void): void {
+    this.metadata.request((service, answered) =>
+      service.forget(id, () => {
+        const isGone = this.metadata.committed.member(id) === undefined
+        if (isGone && this.nodes.delete(id)) done()
+        answered(isGone)
+      }),
+    )
   }
 
   pickNode(): NodeId {
@@ -113,24 +143,8 @@ export class SimCluster {
     await this.#run(ms, () => false)
   }
 
-  /** Starts a new node. The first one founds the cluster. */
-  #add(hooks: NodeHooks): void {
-    const name = String.fromCharCode(97 + this.nodes.size)
-    const node: SimNode = new SimNode(name, {
-      world: this.#world,
-      control: this.#control,
-      data: this.fabric,
-      hooks,
-      seed: this.nodes.size === 0 ? undefined : () => this.#seed(),
-      onMetadata: (service) => this.metadata.observe(service),
-      onStreamStore: (store) => this.streams.observe(node.id, store),
-    })
-    this.nodes.set(node.id, node)
-    node.start()
-  }
-
   #run(ms: number, isDone: () => boolean): Promise<boolean> {
-    return this.#world.runSettled(this.#world.nowMs + ms, isDone)
+    return this.#world.runSettled(this.#world.nowMs + ms, isDone, this.check)
   }
 
   #calmAtMs(): number {

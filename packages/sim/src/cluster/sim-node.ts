@@ -2,6 +2,7 @@
  * One real node on simulated ports. The server's `ApplicationRunner` starts, stops and restarts its application, with
  * Raft, `node.json` and all logs on a simulated disk. This class is the machine and the process supervisor.
  */
+import type { WatchEndings } from '@warren/broker'
 import {
   foundCluster,
   joinCluster,
@@ -38,7 +39,7 @@ import {
   startInOrder,
 } from '@warren/server/lifecycle'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
-import type { StreamStore } from '@warren/storage'
+import type { MessageLog, StreamStore } from '@warren/storage'
 import { SimDisk } from '../disk/sim-disk.ts'
 import type { ControlFabric, SimControlLanes } from '../network/control-fabric.ts'
 import { SimProcess } from '../process/sim-process.ts'
@@ -57,10 +58,16 @@ const JOIN_RETRY_MS = 100
 const RESTART_MS_MAX = 1_000
 
 export interface NodeHooks {
+  /** The feature flags that the node's software supports. */
+  readonly featureFlags: readonly string[]
   /** Called when the start has ended, and the node accepts clients. */
-  readonly onServing: (host: SimBroker) => void
+  readonly onServing: (host: SimBroker, node: SimNode) => void
+  /** Called when the broker begins to stop, or its process ends. */
+  readonly onStopping?: (node: SimNode) => void
   /** Called when the broker has stopped, or its process has ended. */
   readonly onEnded?: (host: SimBroker) => void
+  /** Called when a message leaves a queue. */
+  readonly onGone?: (node: SimNode, messageLog: MessageLog, ...gone: Parameters<WatchEndings>) => void
 }
 
 interface SimNodeOptions {
@@ -92,6 +99,7 @@ export class SimNode {
   /** Unlike `application`, this stays set while the broker stops. */
   #host: SimBroker | undefined = undefined
   #disk: SimDisk
+  #isBroken = false
   #isDiskFailing = false
 
   constructor(name: string, options: SimNodeOptions) {
@@ -136,6 +144,11 @@ export class SimNode {
     return this.#disk
   }
 
+  /** The directory of the message log. */
+  get messageDisk(): SimDisk {
+    return this.#disk.find('messages') ?? this.#world.fail(`${this.id} has no message log`)
+  }
+
   /** Sets the additional delay of every disk operation. */
   slowDisk(extraDelayMs: number): void {
     this.#disk.extraDelayMs = extraDelayMs
@@ -163,12 +176,12 @@ export class SimNode {
   }
 
   /** Delays the control messages to this node, so that its metadata lags behind the messages on its data lanes. */
-  setLag(lagMsMax = 0): void {
+  setLag(lagMsMax: number): void {
     this.#options.control.lagMsMax.set(this.process.name, lagMsMax)
   }
 
   start(): void {
-    if (this.process.isAlive) return
+    if (this.process.isAlive || this.#isBroken) return
     this.process.start()
     this.#world.note('start', this.id)
     const { life } = this.process
@@ -192,6 +205,12 @@ export class SimNode {
     this.#ended()
   }
 
+  /** The node fails permanently. */
+  break(): void {
+    this.#isBroken = true
+    this.crash()
+  }
+
   /** One run of the process. */
   async #run(life: number): Promise<void> {
     const { disk, process } = this
@@ -209,7 +228,7 @@ export class SimNode {
       control: (application) => application,
       serve: async ({ host }) => {
         await host.listeners.open('starting')
-        return () => this.#options.hooks.onServing(host)
+        return () => this.#options.hooks.onServing(host, this)
       },
       onStopped: () => {},
       onFailure: (error) => this.#failed(error, life),
@@ -289,8 +308,8 @@ export class SimNode {
     })
   }
 
-  #openBroker({ metadata, streams, openBroker }: StoredParts, onStop: OnStop): SimBroker {
-    const { onStreamStore } = this.#options
+  #openBroker({ metadata, messageLog, streams, openBroker }: StoredParts, onStop: OnStop): SimBroker {
+    const { hooks, onStreamStore } = this.#options
     const { random } = this.#world
     const { id, incarnation, process } = this
     onStreamStore(streams.store)
@@ -300,10 +319,11 @@ export class SimNode {
       config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax: UNSYNCED_BYTES_MAX },
       secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
       hash: { verify: (_hash, password) => password === 'guest' },
+      watchEndings: hooks.onGone && ((...gone) => hooks.onGone?.(this, messageLog, ...gone)),
     })
     onStop('checks', () => this.#stopping())
     lowerSlices(broker.turn, random)
-    this.#host = new SimBroker({ id, incarnation, process, random, broker, metadata })
+    this.#host = new SimBroker({ id, incarnation, process, random, broker, metadata, messageLog })
     this.application = this.#host
     return this.#host
   }
@@ -311,6 +331,7 @@ export class SimNode {
   #stopping(): void {
     this.#world.note('application stops', this.id)
     this.application = undefined
+    this.#options.hooks.onStopping?.(this)
   }
 
   #ended(): void {
@@ -328,6 +349,7 @@ export class SimNode {
       incarnation,
       amqpPort: 2,
       version: '0',
+      featureFlags: this.#options.hooks.featureFlags,
     }
   }
 

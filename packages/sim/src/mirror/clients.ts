@@ -10,8 +10,9 @@ import {
 import { ByteWriter, encodeContent, plainToTable } from '@warren/codec'
 import { type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
 import { checkNotPaused } from '../operators/maintenance-operator.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
 import { GROUP_HEADER, type Groups, groupIn } from './checks/groups.ts'
 import { type HandOuts, levelOf } from './checks/hand-outs.ts'
@@ -62,13 +63,13 @@ type Awaited = { readonly id: string; readonly queues: readonly QueueUid[]; left
 export class SimPublisher implements ConfirmParts {
   readonly name: string
   readonly #dependencies: ClientDependencies
-  readonly #application: Application
+  readonly #application: SimBroker
   readonly #awaited = new Map<number, Awaited>()
   readonly #message = new MessageRef()
   #sequence = 0
   #gate: FlowGate | undefined = undefined
 
-  constructor(name: string, application: Application, dependencies: ClientDependencies) {
+  constructor(name: string, application: SimBroker, dependencies: ClientDependencies) {
     this.name = name
     this.#application = application
     this.#dependencies = dependencies
@@ -174,14 +175,14 @@ interface ConsumerWishes {
 interface ConsumerOptions {
   readonly name: string
   readonly record: QueueRecord
-  readonly node: MirrorNode
-  readonly application: Application
+  readonly node: SimNode
+  readonly application: SimBroker
   readonly wishes: ConsumerWishes
 }
 
 interface GetOptions {
-  readonly node: MirrorNode
-  readonly application: Application
+  readonly node: SimNode
+  readonly application: SimBroker
   readonly record: QueueRecord
   readonly noAck: boolean
 }
@@ -193,8 +194,8 @@ export class SimConsumer {
   readonly wishes: ConsumerWishes
   /** The number of unacked messages. */
   unacked = 0
-  readonly node: MirrorNode
-  readonly application: Application
+  readonly node: SimNode
+  readonly application: SimBroker
   readonly dependencies: ClientDependencies
   #subscription: Subscription | undefined = undefined
   #isGone = false
@@ -400,7 +401,7 @@ export function getOne(options: GetOptions, dependencies: ClientDependencies): v
 }
 
 /** A purge may remove any message published until its response, or for a long time if there is none. */
-export function purge(application: Application, record: QueueRecord, dependencies: ClientDependencies): void {
+export function purge(application: SimBroker, record: QueueRecord, dependencies: ClientDependencies): void {
   const { world, ledger } = dependencies
   world.note('purge', record.name)
   ledger.purging(record.uid)

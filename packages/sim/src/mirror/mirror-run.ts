@@ -1,16 +1,15 @@
 /**
- * One seed of mirrored queues: real queue layers over unreliable lanes, disks that lose unsynced data, and a modelled
- * consensus. All properties are checked continuously during the faults. After healing, every operation must succeed,
+ * One seed of mirrored queues: real nodes over unreliable lanes, with disks that lose unsynced data.
+ * All properties are checked continuously during the faults. After healing, every operation must succeed,
  * and the queues are drained and compared with the ledger.
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type MetadataEvent } from '@warren/model'
 import { changedQueues } from '../checkers/changed-queues.ts'
-import { ClusterFaults } from '../cluster/cluster-faults.ts'
-import { type MemberHooks, MirrorCluster } from '../cluster/mirror-cluster.ts'
-import type { MirrorNode } from '../cluster/mirror-node.ts'
-import type { ModelledConsensus } from '../cluster/modelled-consensus.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
+import { type ClusterHooks, SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import type { ClusterMetadata } from '../cluster/cluster-metadata.ts'
 import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
 import { World } from '../world/world.ts'
 import { Drain } from './checks/drain.ts'
@@ -28,7 +27,6 @@ import { RottingDisks } from './rotting-disks.ts'
 
 const OLD_FLAGS = ['policies', 'mirrored_queues', 'fenced_deletions']
 const FAULT_MS = 6_000
-const FAILING_MS = 1_000
 const RECOVERY_MS_MAX = 60_000
 /** Within this time after the last client, a former mirror has released its copy. */
 const QUIET_MS = 7_000
@@ -62,9 +60,9 @@ interface MirrorRunOptions {
 
 export class MirrorRun {
   readonly #world: World
-  readonly #cluster: MirrorCluster
-  readonly #consensus: ModelledConsensus
-  readonly #nodes: Map<NodeId, MirrorNode>
+  readonly #cluster: SimCluster
+  readonly #metadata: ClusterMetadata
+  readonly #nodes: Map<NodeId, SimNode>
   readonly #ledger: Ledger
   readonly #checker: MirrorChecker
   readonly #endings: Endings
@@ -74,8 +72,6 @@ export class MirrorRun {
   readonly #retryDelays: RetryDelayCheck
   readonly #queues: readonly string[]
   readonly #workload: MirrorWorkload
-  readonly #faults: ClusterFaults
-  readonly #detectMs: number
   readonly #flags: readonly string[]
   #epochs = 0
   readonly #isRepeating: boolean
@@ -94,12 +90,11 @@ export class MirrorRun {
     } = options
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#cluster = new MirrorCluster(world)
-    const { network, fabric } = this.#cluster
-    this.#consensus = this.#cluster.consensus
+    this.#cluster = new SimCluster(world)
+    this.#metadata = this.#cluster.metadata
     this.#nodes = this.#cluster.nodes
     this.#ledger = new Ledger(world, (node) => this.#memoryOf(node))
-    const { truth } = this.#consensus
+    const truth = this.#metadata.committed
     this.#checker = new MirrorChecker(world, this.#ledger, this.#nodes, () => truth)
     const handOuts = new HandOuts(world)
     const retryDelays = new RetryDelayCheck(world)
@@ -121,16 +116,14 @@ export class MirrorRun {
     const rules = new RandomRules(world, this.#queues)
     rules.isRepeating = isRepeating
     this.#ledger.isRepeating = isRepeating
-    this.#workload = new MirrorWorkload(this.#consensus, dependencies, rules, nodes)
-    this.#faults = new ClusterFaults(world, network, fabric, nodes)
-    fabric.onBroken = (node) => this.#ledger.laneBroke(node)
-    const jumpedMs = () => this.#faults.jumpedMs
+    this.#workload = new MirrorWorkload(this.#metadata, dependencies, rules, nodes)
+    this.#cluster.fabric.onBroken = (node) => this.#ledger.laneBroke(node)
+    const jumpedMs = () => this.#cluster.faults.jumpedMs
     this.#losses = new Losses(world, this.#nodes)
     this.#rot = isRotting === true ? new RottingDisks(world, this.#ledger, nodes) : undefined
     const checks = { world, ledger: this.#ledger, losses: this.#losses, jumpedMs }
     this.#endings = new Endings({ ...checks, checker: this.#checker, truth: () => truth })
     this.#drain = new Drain({ ...checks, nodes: this.#nodes, isRotting: isRotting === true })
-    this.#detectMs = world.between(200, 1_500)
     this.#flags =
       world.chance(0.8) || isQuorum || isChanging || isZoned || isMaintained ? FEATURE_FLAG_NAMES : OLD_FLAGS
     this.#workload.isQuorum = isQuorum
@@ -143,12 +136,11 @@ export class MirrorRun {
 
   async run(): Promise<MirrorRunReport> {
     const world = this.#world
-    this.#consensus.onCommitted = (command, events) => this.#committed(command, events)
+    this.#metadata.onCommitted((command, events) => this.#committed(command, events))
     this.#cluster.check = () => this.#check()
     const zones = this.#isZoned ? new ZoneOperator(world, this.#cluster) : undefined
     const maintenance = this.#isMaintained ? new MaintenanceOperator(world, this.#cluster) : undefined
-    this.#cluster.found(this.#hooks(), (zones ?? maintenance) && ZONED_NODES)
-    await this.#cluster.until('the nodes serve', RECOVERY_MS_MAX, () => this.#cluster.areServing())
+    await this.#cluster.form(this.#hooks(), (zones ?? maintenance) && ZONED_NODES)
     for (const queue of this.#queues) {
       const options = { durable: world.chance(0.85) || this.#isRepeating, isAlone: world.chance(0.3) }
       if (world.chance(0.9)) this.#workload.setPolicy(queue)
@@ -156,11 +148,10 @@ export class MirrorRun {
     }
     this.#workload.bindDeadLetterQueues(this.#queues.slice(0, 2))
     this.#workload.begin()
-    this.#faults.begin('all-faults')
+    this.#cluster.faults.begin('all-faults')
     this.#rot?.begin()
     zones?.begin(FAULT_MS)
     maintenance?.begin(FAULT_MS)
-    this.#cluster.detect(this.#detectMs)
     if (world.chance(0.3)) world.schedule(world.between(500, FAULT_MS), () => this.#joinInFaults())
     if (world.chance(0.2)) world.schedule(world.between(500, FAULT_MS), () => this.#breakOne())
     await this.#cluster.pass(FAULT_MS)
@@ -175,7 +166,7 @@ export class MirrorRun {
     await this.#empty()
     await this.#cluster.until('unused queues have expired', RECOVERY_MS_MAX, () => this.#haveExpired())
     const { confirmed, deadLetters, failed, delivered, excused } = this.#ledger
-    const { crashes, stops, cuts } = this.#faults
+    const { crashes, stops, cuts } = this.#cluster.faults
     const { published } = this.#workload
     const clients = { published, confirmed, letters: deadLetters, failed, delivered, excused }
     const counts = {
@@ -200,17 +191,17 @@ export class MirrorRun {
   }
 
   #joinInFaults(): void {
-    if (!this.#cluster.isHealed) this.#cluster.join(this.#hooks())
+    if (this.#cluster.faults.isActive) this.#cluster.join()
   }
 
-  #hooks(): MemberHooks {
+  #hooks(): ClusterHooks {
     return {
       featureFlags: this.#flags,
-      onEnded: (which) => {
+      onStopping: (which) => {
         this.#workload.ended(which)
         this.#ledger.forgot(which.id)
       },
-      onServing: (which) => this.#workload.serve(which),
+      onServing: (_host, which) => this.#workload.serve(which),
       onGone: (...gone) => this.#endings.gone(...gone),
     }
   }
@@ -218,14 +209,11 @@ export class MirrorRun {
   /** A node loses its disk permanently. It is removed, and a new node joins. */
   #breakOne(): void {
     const node = this.#world.pick([...this.#nodes.values()])
-    if (node === undefined || this.#nodes.size < 3) return
+    // The remaining voters must be a majority, and a node that is still joining is no voter.
+    if (node?.isServing !== true || (node.application?.service.status().voters.length ?? 0) < 3) return
     this.#world.note('breaks for good', node.id)
     node.break()
-    this.#world.schedule(this.#world.between(0, 1_000), () => {
-      this.#nodes.delete(node.id)
-      this.#consensus.decide({ kind: 'removeMember', id: node.id })
-      this.#cluster.join(this.#hooks())
-    })
+    this.#world.schedule(this.#world.between(0, 1_000), () => this.#cluster.forget(node, () => this.#cluster.join()))
   }
 
   #committed(command: Command, events: readonly MetadataEvent[]): void {
@@ -233,7 +221,7 @@ export class MirrorRun {
     const by = { isForced: command.kind === 'removeMember', joined }
     const changed: QueueUid[] = []
     for (const event of events) {
-      for (const queue of changedQueues(event, this.#consensus.truth)) {
+      for (const queue of changedQueues(event, this.#metadata.committed)) {
         const known = this.#ledger.queues.get(queue.uid)
         if (known !== undefined && known.record.epoch !== queue.epoch) this.#epochs += 1
         this.#ledger.committed(queue, by)
@@ -245,7 +233,7 @@ export class MirrorRun {
       // The queue was deleted on request, or it held the dropped messages of a queue that expired.
       if (command.kind !== 'deleteQueue' || command.uid !== uid) continue
       this.#endings.queueExpired(uid)
-      if (!this.#cluster.isHealed)
+      if (this.#cluster.faults.isActive)
         this.#world.schedule(this.#world.between(0, 300), () => this.#workload.declareAgain(name, durable))
     }
     if (events.some(({ kind }) => kind === 'nodeUp' || kind === 'nodeDown')) this.#ledger.recovered()
@@ -255,24 +243,19 @@ export class MirrorRun {
   /** The node's incarnation, if it runs as the recorded one. */
   #memoryOf(id: NodeId): number | undefined {
     const node = this.#nodes.get(id)
-    const record = this.#consensus.truth.member(id)
+    const record = this.#metadata.committed.member(id)
     if (node?.application === undefined || record?.running !== true) return undefined
     return record.incarnation === node.incarnation ? node.incarnation : undefined
   }
 
   async #heal(): Promise<void> {
-    this.#cluster.isHealed = true
-    this.#faults.heal()
-    this.#world.schedule(FAILING_MS, () => {
-      for (const node of this.#nodes.values()) node.start() // A failing disk may have stopped the node only now.
-    })
+    this.#cluster.faults.heal()
     this.#rot?.end()
     // Older members wait for a drained mirror that alone has a damaged message.
     if (this.#rot !== undefined && this.#flags === OLD_FLAGS) this.#workload.reviveAll()
     this.#workload.isCalm = true
     this.#syncAll()
-    await this.#cluster.until('all nodes serve', RECOVERY_MS_MAX, () => this.#cluster.areServing())
-    await this.#cluster.until('all queues run, all mirrors in sync', RECOVERY_MS_MAX, () => this.#cluster.areInSync())
+    await this.#cluster.settle('all queues run, all mirrors in sync')
     await this.#cluster.until('every publish is answered', RECOVERY_MS_MAX, () =>
       this.#isIdle(() => this.#workload.awaitedCount),
     )
@@ -285,19 +268,20 @@ export class MirrorRun {
    * Moves queues away from their nodes and back, consuming in between, and then checks the state that the logs restore.
    */
   async #tour(): Promise<void> {
-    const homes = [...this.#consensus.truth.queues()]
-    for (const { name } of homes) this.#workload.moveTo(name, this.#world.pick([...this.#nodes.keys()]) as NodeId)
-    await this.#cluster.pass(2 * QUIET_MS)
-    this.#drain.take(0.5)
+    const homes = [...this.#metadata.committed.queues()]
+    for (const { name } of homes) this.#workload.moveTo(name, this.#cluster.pickNode())
+    await this.#cluster.settle('the queues have moved away')
     await this.#cluster.pass(QUIET_MS)
+    this.#drain.take(0.5)
+    await this.#cluster.pass(DEAD_LETTER_RETRY_MS)
     for (const { name, leader } of homes) this.#workload.moveTo(name, leader)
-    await this.#cluster.pass(2 * QUIET_MS)
+    await this.#cluster.settle('the queues have moved back')
+    await this.#cluster.pass(QUIET_MS)
     for (const node of this.#nodes.values()) {
       node.crash()
       node.start()
     }
-    await this.#cluster.until('all nodes serve again', RECOVERY_MS_MAX, () => this.#cluster.areServing())
-    await this.#cluster.until('all mirrors are in sync again', RECOVERY_MS_MAX, () => this.#cluster.areInSync())
+    await this.#cluster.settle('all mirrors are in sync again')
     await this.#cluster.pass(QUIET_MS)
   }
 
@@ -329,7 +313,7 @@ export class MirrorRun {
   }
 
   #haveExpired(): boolean {
-    for (const { settings } of this.#consensus.truth.queues()) if (settings.expiresMs !== undefined) return false
+    for (const { settings } of this.#metadata.committed.queues()) if (settings.expiresMs !== undefined) return false
     return true
   }
 }

@@ -2,8 +2,9 @@
 import { EMPTY_TABLE, type FieldTable, longstr, plainToTable } from '@warren/codec'
 import type { ExchangeName, NodeId, PolicyName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
-import type { Application, MirrorNode } from '../cluster/mirror-node.ts'
-import type { ModelledConsensus } from '../cluster/modelled-consensus.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import type { ClusterMetadata } from '../cluster/cluster-metadata.ts'
 import type { World } from '../world/world.ts'
 import { type ClientDependencies, getOne, purge, SimConsumer, SimPublisher } from './clients.ts'
 import { DEAD_LETTER_EXCHANGE, type RandomRules } from './random-rules.ts'
@@ -28,11 +29,11 @@ interface Clients {
 
 export class MirrorWorkload {
   readonly #world: World
-  readonly #consensus: ModelledConsensus
+  readonly #metadata: ClusterMetadata
   readonly #dependencies: ClientDependencies
-  readonly #nodes: () => readonly MirrorNode[]
+  readonly #nodes: () => readonly SimNode[]
   readonly #rules: RandomRules
-  readonly #clients = new Map<MirrorNode, Clients>()
+  readonly #clients = new Map<SimNode, Clients>()
   /** The queues that have a single consumer. */
   readonly #alone = new Set<string>()
   #named = 0
@@ -46,14 +47,14 @@ export class MirrorWorkload {
   published = 0
 
   constructor(
-    consensus: ModelledConsensus,
+    metadata: ClusterMetadata,
     dependencies: ClientDependencies,
     rules: RandomRules,
-    nodes: () => readonly MirrorNode[],
+    nodes: () => readonly SimNode[],
   ) {
     this.#rules = rules
     this.#world = dependencies.world
-    this.#consensus = consensus
+    this.#metadata = metadata
     this.#dependencies = dependencies
     this.#nodes = nodes
   }
@@ -71,7 +72,7 @@ export class MirrorWorkload {
     const { durable, isAlone } = options
     if (isAlone) this.#alone.add(name)
     const leader = this.#world.pick(this.#nodes())?.id ?? ('a' as NodeId)
-    this.#consensus.declareQueue({
+    this.#metadata.declareQueue({
       vhost: VHOST,
       name: name as QueueName,
       durable,
@@ -89,9 +90,9 @@ export class MirrorWorkload {
   bindDeadLetterQueues(queues: readonly string[]): void {
     const exchange = { vhost: VHOST, name: DEAD_LETTER_EXCHANGE as ExchangeName, type: 'fanout', durable: true }
     const options = { autoDelete: false, internal: false, arguments: EMPTY_TABLE }
-    this.#consensus.decide({ kind: 'declareExchange', ...exchange, ...options })
+    this.#metadata.propose({ kind: 'declareExchange', ...exchange, ...options })
     for (const name of queues) {
-      this.#consensus.decide({
+      this.#metadata.propose({
         kind: 'bind',
         vhost: VHOST,
         source: exchange.name,
@@ -107,7 +108,7 @@ export class MirrorWorkload {
   }
 
   /** Starts the clients of a node. */
-  serve(node: MirrorNode): void {
+  serve(node: SimNode): void {
     const { application } = node
     if (application === undefined) return
     const clients: Clients = { publishers: [], consumers: [] }
@@ -118,7 +119,7 @@ export class MirrorWorkload {
     const act = (run: () => void, everyMsMax: number): void => {
       node.process.after(this.#world.between(0, everyMsMax), () => {
         if (node.application !== application || this.#isOver) return
-        run()
+        if (application.takesRequests) run()
         act(run, everyMsMax)
       })
     }
@@ -126,7 +127,7 @@ export class MirrorWorkload {
     act(() => this.#consume(node, clients), CLIENT_MS_MAX)
   }
 
-  ended(node: MirrorNode): void {
+  ended(node: SimNode): void {
     this.#clients.delete(node)
   }
 
@@ -151,7 +152,7 @@ export class MirrorWorkload {
     return () => publishers.reduce((count, { awaitedCount }) => count + awaitedCount, 0)
   }
 
-  #publish(node: MirrorNode, publisher: SimPublisher): void {
+  #publish(node: SimNode, publisher: SimPublisher): void {
     const records = this.#queuesOf(node)
     const count = this.#world.chance(0.85) ? 1 : 2
     const targets: QueueRecord[] = []
@@ -170,7 +171,7 @@ export class MirrorWorkload {
     if (this.#dependencies.sent !== undefined && this.#world.chance(0.6)) publisher.repeat()
   }
 
-  #consume(node: MirrorNode, clients: Clients): void {
+  #consume(node: SimNode, clients: Clients): void {
     const { application } = node
     const record = this.#world.pick(this.#queuesOf(node))
     if (record === undefined || application === undefined) return
@@ -197,7 +198,7 @@ export class MirrorWorkload {
   }
 
   /** An operator ends the retry delays at the queue's leader. */
-  #endRetryDelays({ directory }: Application, { uid, name }: QueueRecord): void {
+  #endRetryDelays({ directory }: SimBroker, { uid, name }: QueueRecord): void {
     const queue = directory.localQueue(uid)
     if (queue === undefined || queue.isClosed) return
     this.#world.note('end pauses', name)
@@ -214,7 +215,7 @@ export class MirrorWorkload {
   }
 
   #operate(): void {
-    const record = this.#world.pick([...this.#consensus.truth.queues()])
+    const record = this.#world.pick([...this.#metadata.committed.queues()])
     if (record === undefined) return
     if (this.isChanging && this.#world.chance(0.4)) {
       this.#changeInPlace(record)
@@ -228,11 +229,11 @@ export class MirrorWorkload {
     else if (choice < 33) this.#drainOrRevive()
     else if (this.#world.chance(0.5)) {
       const to = this.#world.pick(record.syncSet)
-      if (to !== undefined) this.#consensus.decide({ kind: 'transferLeader', uid: record.uid, to })
+      if (to !== undefined) this.#metadata.propose({ kind: 'transferLeader', uid: record.uid, to })
     } else if (this.#world.chance(0.85)) {
       this.setPolicy(record.name)
     } else {
-      this.#consensus.decide({ kind: 'clearPolicy', vhost: VHOST, name: record.name as string as PolicyName })
+      this.#metadata.propose({ kind: 'clearPolicy', vhost: VHOST, name: record.name as string as PolicyName })
     }
   }
 
@@ -240,12 +241,12 @@ export class MirrorWorkload {
   #changeInPlace({ uid, name, durable }: QueueRecord): void {
     this.isQuorum = this.#world.chance(0.4)
     const declared = this.#typed(this.#rules.arguments(name), durable).filter((each) => each.name !== 'x-expires')
-    this.#consensus.decide({ kind: 'changeQueue', uid, name, arguments: declared, forgets: this.#world.chance(0.2) })
+    this.#metadata.propose({ kind: 'changeQueue', uid, name, arguments: declared, forgets: this.#world.chance(0.2) })
   }
 
   /** Removes and adds mirrors before all nodes have applied either change. */
   #dropAndAdd({ name }: QueueRecord): void {
-    this.#consensus.decide({ kind: 'clearPolicy', vhost: VHOST, name: name as string as PolicyName })
+    this.#metadata.propose({ kind: 'clearPolicy', vhost: VHOST, name: name as string as PolicyName })
     this.#world.schedule(this.#world.between(0, 6), () => this.setPolicy(name))
   }
 
@@ -254,20 +255,20 @@ export class MirrorWorkload {
     const isReplaced = this.#world.chance(0.4)
     const removed = this.#world.pick([leader, ...mirrors]) as NodeId // There is a leader.
     const added = this.#world.pick(this.#nodes())?.id
-    if (isReplaced || this.#world.chance(0.5)) this.#consensus.decide({ kind: 'removeReplica', uid, node: removed })
+    if (isReplaced || this.#world.chance(0.5)) this.#metadata.propose({ kind: 'removeReplica', uid, node: removed })
     if (!isReplaced && this.#world.chance(0.3)) return
     this.#world.schedule(this.#world.between(0, 6), () => {
-      if (added !== undefined) this.#consensus.decide({ kind: 'addReplica', uid, node: added })
+      if (added !== undefined) this.#metadata.propose({ kind: 'addReplica', uid, node: added })
     })
   }
 
   /** A drained node keeps its clients. It transfers its leaderships and forwards their traffic. */
   #drainOrRevive(): void {
     const node = this.#world.pick(this.#nodes())
-    const member = node === undefined ? undefined : this.#consensus.truth.member(node.id)
+    const member = node === undefined ? undefined : this.#metadata.committed.member(node.id)
     if (member === undefined) return
     const { id, incarnation, isDraining } = member
-    this.#consensus.decide({ kind: 'setDraining', node: id, incarnation, isDraining: !isDraining })
+    this.#metadata.propose({ kind: 'setDraining', node: id, incarnation, isDraining: !isDraining })
   }
 
   #sync({ leader, uid }: QueueRecord): void {
@@ -278,7 +279,7 @@ export class MirrorWorkload {
   }
 
   #deleteAndDeclare({ name, durable }: QueueRecord): void {
-    this.#consensus.decide({ kind: 'deleteQueue', vhost: VHOST, name, force: this.#world.chance(0.5) })
+    this.#metadata.propose({ kind: 'deleteQueue', vhost: VHOST, name, force: this.#world.chance(0.5) })
     this.declare(name, { durable, isAlone: this.#alone.has(name) })
   }
 
@@ -294,15 +295,15 @@ export class MirrorWorkload {
   }
 
   reviveAll(): void {
-    for (const { id, incarnation, isDraining } of [...this.#consensus.truth.members()]) {
-      if (isDraining) this.#consensus.decide({ kind: 'setDraining', node: id, incarnation, isDraining: false })
+    for (const { id, incarnation, isDraining } of [...this.#metadata.committed.members()]) {
+      if (isDraining) this.#metadata.propose({ kind: 'setDraining', node: id, incarnation, isDraining: false })
     }
   }
 
   /** Removes the limits that hold messages back. */
   relax(): void {
     this.#rules.isOver = true
-    for (const { name } of this.#consensus.truth.queues()) this.#define(name, { 'ha-mode': 'all' })
+    for (const { name } of this.#metadata.committed.queues()) this.#define(name, { 'ha-mode': 'all' })
   }
 
   #define(queue: string, mirroring: object): void {
@@ -316,7 +317,7 @@ export class MirrorWorkload {
       definition: JSON.stringify(definition),
       priority: 0,
     }
-    this.#consensus.decide(command)
+    this.#metadata.propose(command)
   }
 
   #mirroring(): Record<string, unknown> {
@@ -338,7 +339,7 @@ export class MirrorWorkload {
     ]
   }
 
-  #queuesOf(node: MirrorNode): readonly QueueRecord[] {
+  #queuesOf(node: SimNode): readonly QueueRecord[] {
     return [...(node.metadata?.queues() ?? [])]
   }
 

@@ -3,7 +3,7 @@
  * not at the end of the log, because recovery would treat a corrupt last block as a torn write.
  */
 import type { LogIndex, Position, QueueUid } from '@warren/kernel'
-import type { MirrorNode } from '../cluster/mirror-node.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
 import { type DiskEntry, entryAt } from './checks/contents.ts'
 import type { Ledger } from './checks/ledger.ts'
@@ -15,12 +15,12 @@ const POLLS_MAX = 50
 export class RottingDisks {
   readonly #world: World
   readonly #ledger: Ledger
-  readonly #nodes: () => readonly MirrorNode[]
+  readonly #nodes: () => readonly SimNode[]
   #isOver = false
   /** The number of corruptions, counting each disk separately. */
   count = 0
 
-  constructor(world: World, ledger: Ledger, nodes: () => readonly MirrorNode[]) {
+  constructor(world: World, ledger: Ledger, nodes: () => readonly SimNode[]) {
     this.#world = world
     this.#ledger = ledger
     this.#nodes = nodes
@@ -51,7 +51,7 @@ export class RottingDisks {
     for (const node of hit) this.#rotBehind(node, queue.uid, index, POLLS_MAX)
   }
 
-  #rotBehind(node: MirrorNode, uid: QueueUid, index: number, polls: number): void {
+  #rotBehind(node: SimNode, uid: QueueUid, index: number, polls: number): void {
     const { application } = node
     const appended = application?.messageLog.appendedSequence ?? 0
     const poll = (left: number): void => {
@@ -62,20 +62,21 @@ export class RottingDisks {
     poll(polls)
   }
 
-  #rot(node: MirrorNode, uid: QueueUid, index: number): void {
+  #rot(node: SimNode, uid: QueueUid, index: number): void {
     const place = placeOn(node, uid, index)
     if (place === undefined) return
     const { file, offset, record, bytes } = place
     this.#world.note('rots', node.id, uid, index, file, offset)
-    node.disk.rot(file, offset + record + this.#world.random.below(bytes - record))
+    node.messageDisk.rot(file, offset + record + this.#world.random.below(bytes - record))
     this.count += 1
   }
 }
 
 /** Undefined when the node has no such message, or has it in memory. */
-function placeOn({ application, disk }: MirrorNode, uid: QueueUid, index: number): DiskEntry | undefined {
+function placeOn(node: SimNode, uid: QueueUid, index: number): DiskEntry | undefined {
+  const { application } = node
   const directory = application?.directory
   const position = (directory?.localQueue(uid) ?? directory?.replica(uid))?.positionOf(index as LogIndex)
   if (application === undefined || position === undefined) return undefined
-  return entryAt(application.messageLog, disk, position as Position)
+  return entryAt(application.messageLog, node.messageDisk, position as Position)
 }

@@ -10,8 +10,8 @@
  */
 import type { PolicyName, QueueUid } from '@warren/kernel'
 import { type Command, type MetadataEvent, needsMajority, replicaCount } from '@warren/model'
-import type { MirrorNode } from '../cluster/mirror-node.ts'
-import type { OperatedCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
 
 const GAP_MS_MAX = 400
@@ -21,10 +21,9 @@ const MOVED_MS_MAX = 60_000
 export class MaintenanceOperator {
   readonly counts = { movesRequested: 0, queuesMoved: 0, pauses: 0 }
   readonly #world: World
-  readonly #cluster: OperatedCluster
+  readonly #cluster: SimCluster
 
-  /** On a `MirrorCluster`, the workload must have set `onCommitted` before. */
-  constructor(world: World, cluster: OperatedCluster) {
+  constructor(world: World, cluster: SimCluster) {
     this.#world = world
     this.#cluster = cluster
     cluster.metadata.onCommitted((command, events) => {
@@ -88,7 +87,7 @@ export class MaintenanceOperator {
 }
 
 /** PAUSE-2. Call when a client of `node` receives a message. */
-export function checkNotPaused(world: World, node: MirrorNode, uid: QueueUid): void {
+export function checkNotPaused(world: World, node: SimNode, uid: QueueUid): void {
   const queue = node.metadata?.queueByUid(uid)
   if (queue?.pausedAtMs !== undefined)
     world.fail(`PAUSE-2: node ${node.id} delivers from the paused queue ${queue.name}`)

@@ -9,7 +9,7 @@
 import { type ProposeDone, ReplicaRebuilder } from '@warren/cluster'
 import { SILENT_LOG } from '@warren/kernel'
 import { type Command, type MetadataEvent, needsMajority, type QueueRecord } from '@warren/model'
-import type { OperatedCluster } from '../cluster/sim-cluster.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
 
 /** Enough for groups of three to have a choice of nodes. */
@@ -22,11 +22,10 @@ const RESIZING: ReadonlySet<Command['kind']> = new Set(['addReplica', 'removeRep
 export class ZoneOperator {
   readonly counts = { movesStarted: 0, movesFinished: 0, rebuilds: 0 }
   readonly #world: World
-  readonly #cluster: OperatedCluster
+  readonly #cluster: SimCluster
   readonly #rebuilder: ReplicaRebuilder
 
-  /** On a `MirrorCluster`, the workload must have set `onCommitted` before. */
-  constructor(world: World, cluster: OperatedCluster) {
+  constructor(world: World, cluster: SimCluster) {
     this.#world = world
     this.#cluster = cluster
     const { metadata } = cluster

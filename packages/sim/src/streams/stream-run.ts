@@ -5,8 +5,7 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
-import { SimCluster } from '../cluster/sim-cluster.ts'
-import type { NodeHooks } from '../cluster/sim-node.ts'
+import { type ClusterHooks, SimCluster } from '../cluster/sim-cluster.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
 import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
 import { World } from '../world/world.ts'
@@ -88,7 +87,7 @@ export class StreamRun {
   #form(): Promise<void> {
     const cluster = this.#cluster
     cluster.streams.onLog = ({ name }, log) => this.#context.ledger.observe(name, log)
-    const hooks: NodeHooks = {
+    const hooks: ClusterHooks = {
       onServing: (host) => {
         const clients = new StreamClients(host, this.#context, cluster.metadata.committed)
         this.#clients.set(host.id, clients)

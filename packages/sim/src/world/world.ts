@@ -67,12 +67,13 @@ export class World {
     return false
   }
 
-  /** Like `run`, but lets promises settle after each event. */
-  async runSettled(untilMs: number, isDone: () => boolean = () => false): Promise<boolean> {
+  /** Like `run`, but lets promises settle after each event. `check` is called when they have. */
+  async runSettled(untilMs: number, isDone: () => boolean = () => false, check?: () => void): Promise<boolean> {
     // The first wait yields to the event loop, because the caller may not be a promise.
     for (let events = 0; this.#step(untilMs); events += 1) {
       await settled(events % EVENT_LOOP_EVENTS === 0)
       this.throwIfAborted()
+      check?.()
       if (isDone()) return true
     }
     this.#nowMs = Math.max(this.#nowMs, untilMs)

@@ -4,7 +4,7 @@
  */
 import type { LocalQueue } from '@warren/broker'
 import type { LogIndex, NodeId } from '@warren/kernel'
-import type { MirrorNode } from '../../cluster/mirror-node.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
 import type { World } from '../../world/world.ts'
 import { levelOf } from './hand-outs.ts'
 import type { Ledger } from './ledger.ts'
@@ -21,7 +21,7 @@ export interface DrainOptions {
   readonly world: World
   readonly ledger: Ledger
   readonly losses: Losses
-  readonly nodes: ReadonlyMap<NodeId, MirrorNode>
+  readonly nodes: ReadonlyMap<NodeId, SimNode>
   /** The sum of all clock jumps. */
   readonly jumpedMs: () => number
   /** A leader may hand over to a mirror that has an intact copy of a corrupt message. */
@@ -82,7 +82,7 @@ export class Drain {
     }
   }
 
-  *#queues(): Iterable<readonly [QueueLedger, MirrorNode]> {
+  *#queues(): Iterable<readonly [QueueLedger, SimNode]> {
     const { world, ledger, nodes } = this.#options
     for (const queue of ledger.queues.values()) {
       if (queue.isDeleted) continue
@@ -90,11 +90,11 @@ export class Drain {
     }
   }
 
-  #local({ uid, name }: QueueLedger, { id, application }: MirrorNode): LocalQueue {
+  #local({ uid, name }: QueueLedger, { id, application }: SimNode): LocalQueue {
     return application?.directory.localQueue(uid) ?? this.#options.world.fail(`${id} does not lead queue ${name}`)
   }
 
-  #checkMirrors(queue: QueueLedger, leader: MirrorNode): void {
+  #checkMirrors(queue: QueueLedger, leader: SimNode): void {
     const { world, nodes } = this.#options
     const stored: LogIndex[] = []
     this.#local(queue, leader).forEachStored(0, (index) => stored.push(index))
@@ -115,7 +115,7 @@ export class Drain {
     }
   }
 
-  #checkDeadlines(queue: QueueLedger, leader: MirrorNode): void {
+  #checkDeadlines(queue: QueueLedger, leader: SimNode): void {
     const { world, ledger, jumpedMs } = this.#options
     const local = this.#local(queue, leader)
     const { endings } = local.machine

@@ -15,7 +15,7 @@ import type { ExchangeName, LogIndex, Position, QueueUid } from '@warren/kernel'
 import { droppedQueueName, isRetaining, type Metadata, type QueueRecord } from '@warren/model'
 import type { DeadEnding, Ending } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { MirrorNode } from '../../cluster/mirror-node.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
 import type { World } from '../../world/world.ts'
 import type { Ledger } from './ledger.ts'
 import type { Losses } from './losses.ts'
@@ -68,7 +68,7 @@ export class Endings {
   }
 
   gone(
-    node: MirrorNode,
+    node: SimNode,
     messageLog: MessageLog,
     local: PumpedQueue,
     index: LogIndex,
@@ -159,7 +159,7 @@ export class Endings {
   }
 
   /** The original was removed, so the dead-lettered message must be safe in each target queue. */
-  #checkDeadLetters(node: MirrorNode, queue: QueueLedger, record: QueueRecord, entry: Entry, ending: DeadEnding): void {
+  #checkDeadLetters(node: SimNode, queue: QueueLedger, record: QueueRecord, entry: Entry, ending: DeadEnding): void {
     const { vhost, name, settings } = record
     const deadLetter = deadLetterOf(entry.copy, { queue: name, ending })
     const targets: QueueRecord[] = []

@@ -5,7 +5,7 @@
 import { type LocalQueue, lostMessages, type PumpedQueue } from '@warren/broker'
 import type { LogIndex, NodeId, Position } from '@warren/kernel'
 import type { MessageLog } from '@warren/storage'
-import type { MirrorNode } from '../../cluster/mirror-node.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
 import type { World } from '../../world/world.ts'
 import { isRottenAt } from './contents.ts'
 import type { QueueLedger } from './queue-ledger.ts'
@@ -15,25 +15,25 @@ const PATIENCE_MS = 30_000
 
 export class Losses {
   readonly #world: World
-  readonly #nodes: ReadonlyMap<NodeId, MirrorNode>
+  readonly #nodes: ReadonlyMap<NodeId, SimNode>
   /** The losses since the last event. */
-  #untold: { readonly node: MirrorNode; readonly queue: QueueLedger; readonly index: LogIndex }[] = []
+  #untold: { readonly node: SimNode; readonly queue: QueueLedger; readonly index: LogIndex }[] = []
 
-  constructor(world: World, nodes: ReadonlyMap<NodeId, MirrorNode>) {
+  constructor(world: World, nodes: ReadonlyMap<NodeId, SimNode>) {
     this.#world = world
     this.#nodes = nodes
   }
 
   /** A leader removes a message as damaged. */
   lost(
-    node: MirrorNode,
+    node: SimNode,
     messageLog: MessageLog,
     queue: QueueLedger,
     { epoch, record }: PumpedQueue,
     index: LogIndex,
     position: Position,
   ): void {
-    if (!isRottenAt(messageLog, node.disk, position)) {
+    if (!isRottenAt(messageLog, node.messageDisk, position)) {
       this.#world.fail(`${node.id} calls ${index} of queue ${queue.name} damaged, and has it as it was written`)
     }
     this.#untold.push({ node, queue, index })
@@ -41,9 +41,14 @@ export class Losses {
     for (const id of queue.record.syncSet) {
       const other = this.#nodes.get(id)
       if (other === undefined || other === node || !record.syncSet.includes(id)) continue
-      const { application, disk } = other
+      const { application } = other
       const copy = application?.directory.replica(queue.uid)?.positionOf(index)
-      if (application === undefined || copy === undefined || isRottenAt(application.messageLog, disk, copy)) continue
+      if (
+        application === undefined ||
+        copy === undefined ||
+        isRottenAt(application.messageLog, other.messageDisk, copy)
+      )
+        continue
       this.#world.fail(`${node.id} gives up ${index} of queue ${queue.name}, which ${id} has`)
     }
   }

@@ -3,7 +3,7 @@ import type { LocalQueue } from '@warren/broker'
 import type { LogIndex, NodeId, Position, QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
-import type { MirrorNode } from '../../cluster/mirror-node.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
 import type { World } from '../../world/world.ts'
 import { copyAt } from './contents.ts'
 import type { Ledger } from './ledger.ts'
@@ -16,7 +16,7 @@ type LeadingQueue = Pick<LocalQueue, 'uid' | 'epoch' | 'record'>
 export class MirrorChecker {
   readonly #world: World
   readonly #ledger: Ledger
-  readonly #nodes: ReadonlyMap<NodeId, MirrorNode>
+  readonly #nodes: ReadonlyMap<NodeId, SimNode>
   readonly #truth: () => Metadata
   /** The last scanned index of each queue at each leader, and the queue's settings at that time. */
   readonly #scanned = new WeakMap<LeadingQueue, { lastIndex: number; record: QueueRecord }>()
@@ -27,7 +27,7 @@ export class MirrorChecker {
   /** The last message of each publisher at each leader. */
   readonly #last = new WeakMap<LeadingQueue, Map<string, number>>()
 
-  constructor(world: World, ledger: Ledger, nodes: ReadonlyMap<NodeId, MirrorNode>, truth: () => Metadata) {
+  constructor(world: World, ledger: Ledger, nodes: ReadonlyMap<NodeId, SimNode>, truth: () => Metadata) {
     this.#world = world
     this.#ledger = ledger
     this.#nodes = nodes
@@ -74,7 +74,7 @@ export class MirrorChecker {
     for (const member of this.#members(queue)) this.#checkOne(queue, member, id, owed.indexes)
   }
 
-  #checkOne(queue: QueueLedger, member: MirrorNode, id: string, indexes: readonly number[]): void {
+  #checkOne(queue: QueueLedger, member: SimNode, id: string, indexes: readonly number[]): void {
     const directory = member.application?.directory
     // A stopping node enqueued this dead-lettered message, perhaps again. Its index is known once that node leads
     // again.
@@ -88,8 +88,8 @@ export class MirrorChecker {
   }
 
   /** The members of the committed sync set that run as their recorded incarnation. */
-  #members(queue: QueueLedger): readonly MirrorNode[] {
-    const members: MirrorNode[] = []
+  #members(queue: QueueLedger): readonly SimNode[] {
+    const members: SimNode[] = []
     for (const id of queue.record.syncSet) {
       const node = this.#nodes.get(id)
       const record = this.#truth().member(id)
@@ -99,7 +99,7 @@ export class MirrorChecker {
     return members
   }
 
-  #scanQueue(node: MirrorNode, queue: LocalQueue): void {
+  #scanQueue(node: SimNode, queue: LocalQueue): void {
     const { lastIndex, record } = queue
     const known = this.#scanned.get(queue)
     if (known === undefined) {
@@ -115,7 +115,7 @@ export class MirrorChecker {
     known.record = record
   }
 
-  #observe(node: MirrorNode, queue: LocalQueue, index: number): void {
+  #observe(node: SimNode, queue: LocalQueue, index: number): void {
     const position = queue.positionOf(index as LogIndex)
     if (position === undefined || node.application === undefined) return
     const copy = this.observe(node, node.application.messageLog, queue, index, position)
@@ -132,7 +132,7 @@ export class MirrorChecker {
    * Records that the leader has the message or is about to remove it. Returns the message if it is new at this leader.
    */
   observe(
-    { id: node, disk }: MirrorNode,
+    { id: node, messageDisk: disk }: SimNode,
     messageLog: MessageLog,
     queue: LeadingQueue,
     index: number,
