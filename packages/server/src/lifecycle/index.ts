@@ -1,8 +1,10 @@
 /** The start, stop and restart of a node's application. This folder performs no I/O of its own, so the simulator runs it. */
 export { ApplicationRunner, type StartOptions } from './application-runner.ts'
 export type { Fence } from './fence.ts'
-export { type Identity, readAnyIdentity } from './identity-file.ts'
-export { IdentityStore } from './identity-store.ts'
+export { IDENTITY_FILE, type Identity, readAnyIdentity } from './identity-file.ts'
+export { type IdentityFiles, IdentityStore } from './identity-store.ts'
+export { takeOwnName } from './own-name.ts'
+export type { RaftSource } from './raft-source.ts'
 export {
   type ApplicationCore,
   type ApplicationRefusal,

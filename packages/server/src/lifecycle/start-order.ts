@@ -70,6 +70,8 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly messageLog: Pick<LogOptions, Extract<keyof LogOptions, `${string}Bytes`>>
   readonly streams: Pick<StoreOptions, 'threads' | Extract<keyof StoreOptions, `${string}Bytes`>>
   readonly salvage: NonNullable<StreamOptions['salvage']>
+  /** For the simulator's checks: called before the Raft log is used. */
+  readonly onRaftSource?: (source: RaftSource) => void
   /** Called as soon as there is a metadata service that can be stopped. */
   readonly onMetadata: (service: MetadataService) => void
   /** Called when a disk operation fails. The durable state is then unknown, so the process must exit. */
@@ -164,6 +166,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   let vitals = (): OwnVitals => ({ connections: 0, alarms: [] })
   const raft = await openRaftSource(options)
   onStop('raft log', () => raft.close())
+  options.onRaftSource?.(raft)
   await nextTurn(timers) // In a large cluster each of these steps takes several milliseconds.
   const started = await startMetadata(options, raft, () => vitals(), onStop)
   if (!started.ok) return started

@@ -2,7 +2,7 @@
  * Applies rename_cluster_node at the next boot, to this node and to the contacts named in the command. The cluster's
  * own record of a node changes once that node has started under its new name (`renameMember`).
  */
-import type { MetadataService, Peer } from '@warren/cluster'
+import type { Peer } from '@warren/cluster'
 import { type Disk, type Log, type NodeName, nodeHost } from '@warren/kernel'
 import { type BootIntent, readBootIntent, writeBootIntent } from '@warren/node-files'
 import { type Identity, readAnyIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
@@ -32,18 +32,6 @@ export async function renameWithMachine(disk: Disk, self: NodeName, log: Log): P
   if (identity === undefined || identity.name === self || identity.contacts.length > 0) return
   await writeIdentity(disk, { ...identity, name: self })
   log.info('node was renamed', { from: identity.name, to: self })
-}
-
-/** Updates the cluster's record of this node after a rename. */
-export function takeOwnName(service: MetadataService, name: NodeName, log: Log): void {
-  const { self: id } = service.status()
-  const record = service.metadata.member(id)
-  if (record === undefined || record.name === name) return
-  service.propose({ kind: 'renameMember', id, name }, (outcome) => {
-    if (outcome.ok) log.info('node name updated in the cluster metadata', { from: record.name, to: name })
-    // The next start retries.
-    else log.error('node name not updated in the cluster metadata', { old: record.name, reason: outcome.error })
-  })
 }
 
 function renamedIdentity(identity: Identity, renames: Renames): Identity {
