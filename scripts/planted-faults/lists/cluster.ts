@@ -93,7 +93,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/salvage/lost-history.ts',
     original: ' && listed.includes(node)',
     faulty: '',
-    test: 'packages/sim/src/salvage/replica-move.test.ts',
+    test: 'packages/broker/src/salvage/lost-history.test.ts',
   },
   {
     name: 'cluster/merges-a-change-that-both-sides-have',

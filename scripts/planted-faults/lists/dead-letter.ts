@@ -97,7 +97,7 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
     file: 'packages/queue/src/lifecycle/returns.ts',
     original: "const isRelease = outcome === 'unprocessed'",
     faulty: 'const isRelease = false',
-    test: 'test/sim/mirror.test.ts',
+    test: 'packages/broker/src/queues/released-messages.test.ts',
   },
   {
     name: 'dead-letter/forgets-that-a-released-message-was-delivered-again',

@@ -216,7 +216,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     file: PLACEMENT,
     original: 'if (syncSet.includes(to)) {',
     faulty: 'if (state.isRunning(to)) {',
-    test: ZONES_TEST,
+    test: SPREAD_TEST,
   },
   {
     name: 'zones/counts-an-empty-replica-as-in-sync',
@@ -231,7 +231,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     file: PLACEMENT,
     original: '!state.isRunning(to)) return cancelMove(queue, index)',
     faulty: '!state.isRunning(to)) return ended',
-    test: ZONES_TEST,
+    test: SPREAD_TEST,
   },
   {
     name: 'zones/rebuilds-from-a-minority',

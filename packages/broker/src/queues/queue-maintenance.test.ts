@@ -60,6 +60,16 @@ test.each(['a', 'b'])('a paused queue answers the drain of a consumer with a sel
   expect(sink.seen).toEqual(['1', '2'])
 })
 
+test('a paused queue stays paused when its leader fails', async () => {
+  const { cluster, uid, commit, setPaused } = await open(QUORUM)
+  await setPaused(true)
+  await commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
+  const queue = cluster.handle(cluster.record('b', uid).leader, uid)
+  expect(await cluster.texts(queue, 1)).toEqual([''])
+  await setPaused(false)
+  expect(await cluster.texts(queue, 3)).toEqual(['1', '2', '3'])
+})
+
 test('messages expire and overflow during a pause, although a consumer has credit', async () => {
   const { cluster, uid, publish, setPaused } = await open({ 'x-max-length': 2, 'x-message-ttl': 5000 }, [])
   const sink = new TestSink()

@@ -49,6 +49,20 @@ test('of the queues of a lost history those count that the node led, mirrored, o
   expect(history?.queues[0]?.mayHaveMore).toEqual([third])
 })
 
+test('a former mirror that the queue no longer lists is not counted on, because it may have deleted its replica', async () => {
+  const queue = { uid: 1, leader: 'a', mirrors: [], parted: ['b'], syncSet: ['a'], epoch: 1, epochs: [], settings: {} }
+  const metadata = {
+    featureFlags: new Set([REPLICA_SUCCESSION.name]),
+    queues: () => [queue],
+    members: () => [],
+    member: () => ({ running: false, incarnation: 1 }),
+  }
+  const [listed, moved] = ['b', 'c'].map((node) => ({ node, index: 7, incarnation: 1 }))
+  const disk = new MemoryDisk()
+  await rememberHistory(disk, { self: 'a', lineage: 4, incarnation: 1, metadata, partedOf: () => [listed, moved] })
+  expect((await readLostHistory(disk))?.queues[0]?.parted).toEqual([listed])
+})
+
 test.each([
   ['{"lineage":', 'lost-history.json cannot be read'],
   ['{"formatVersion":2}', 'lost-history.json has format 2; this version reads 1. Start the version that wrote it.'],

@@ -14,13 +14,17 @@ const RESUME = '  run: (context, _input, queue) => setPaused(context, queue, und
 export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('maintenance', 'packages/model/src/state/placement.ts', SIMULATION, {
     'promotes-the-target-before-it-is-in-sync': ['if (!queue.syncSet.includes(to)) return current', '', 'PLACE-12'],
+  }),
+  ...faultsIn('maintenance', 'packages/model/src/state/placement.ts', MODEL, {
     'keeps-the-old-replica': ['isReplacing(move) ? withoutReplaced(led, move, index) : led', 'led'],
+  }),
+  ...faultsIn('maintenance', 'packages/model/src/state/placement.ts', QUEUES, {
     'forgets-the-pause-in-a-failover': [
       '    leader: successor,\n',
       '    leader: successor,\n    pausedAtMs: undefined,\n',
     ],
   }),
-  ...faultsIn('maintenance', 'packages/broker/src/queues/local/local-queue.ts', SIMULATION, {
+  ...faultsIn('maintenance', 'packages/broker/src/queues/local/local-queue.ts', QUEUES, {
     'opens-a-paused-queue-unpaused': [
       'this.machine.isPaused = record.pausedAtMs !== undefined\n    this.admission =',
       'this.admission =',
