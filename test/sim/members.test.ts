@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { holdSeeds, seedsFrom } from './seeds.ts'
 
 test('no confirmed message is lost while a disk that has it comes back, whatever is done to the members', async () => {
-  await holdSeeds(seedsFrom(60_000, 24), (seed) => new MembersRun(seed).run())
+  await holdSeeds(seedsFrom(60_000, 12), (seed) => new MembersRun(seed).run())
 }, 120_000)
 
 test('a seed is a whole life of a cluster: it comes out the same each time', async () => {

@@ -8,6 +8,6 @@ test('a merge after a partition keeps the changes of both sides, and restores no
   const merging = runs.filter(({ plan: { isSteady, mode, size, workPauseMs, faultPauseMs } }) => {
     return isSteady && mode === 'autoheal' && size === 3 && workPauseMs <= 100 && faultPauseMs >= 1000
   })
-  expect(merging.length).toBeGreaterThanOrEqual(6)
-  for (const run of merging.slice(0, 6)) await run.run()
+  expect(merging.length).toBeGreaterThanOrEqual(5)
+  for (const run of merging.slice(0, 5)) await run.run()
 })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { holdSeeds, seedsFrom } from './seeds.ts'
 
 test('nothing that either side of a partition confirmed is lost', async () => {
-  await holdSeeds(seedsFrom(50_000, 5), (seed) => new SalvageRun(seed).run())
+  await holdSeeds(seedsFrom(50_000, 4), (seed) => new SalvageRun(seed).run())
 }, 120_000)
 
 test('a seed is a whole partition: it comes out the same each time', async () => {

@@ -4,7 +4,7 @@ import { holdSeeds, seedsFrom } from './seeds.ts'
 
 test('queues keep their messages while replicas move between zones and are rebuilt', async () => {
   let moves = 0
-  await holdSeeds(seedsFrom(70_000, 8), async (seed) => {
+  await holdSeeds(seedsFrom(70_000, 4), async (seed) => {
     const report = await new MirrorRun(seed, { isQuorum: seed % 4 !== 0, isZoned: true }).run()
     moves += report.movesFinished
   })

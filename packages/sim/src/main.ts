@@ -22,8 +22,7 @@ import { SimulationError } from './world/world.ts'
 const USAGE = `Usage: npm run sim -- [--kind KIND] [--seeds N] [--from SEED] [--mode MODE] [--trace N] [--failures N]
 KIND is one of these, or all (the default):
   raft       bare Raft nodes
-  metadata   the metadata service
-  stored     the metadata service on the real Raft log
+  metadata   changes of the metadata and the membership, in all partition modes
   mirror     mirrored queues
   quorum     quorum queues
   once       both queue types with deduplication
@@ -40,7 +39,7 @@ KIND is one of these, or all (the default):
   backup     a backup under traffic, and its restore
   salvage    both sides of a partition continue, and one wins
   members    nodes join and leave under operator commands
---seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata, stored) or those
+--seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata) or those
 faults (mqtt, combined, stream, transactional, commits, backup: none, crashes, all-faults). --trace: the last N events of a failure,
 default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
@@ -49,8 +48,10 @@ type Run = { readonly mode: string; run(): Report | Promise<Report> }
 
 const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>> = {
   raft: (seed, traceEvents) => ({ mode: 'raft', run: () => new RaftRun(seed, traceEvents).run() }),
-  metadata: (seed, traceEvents) => metadataRun(new MetadataRun(seed, { traceEvents })),
-  stored: (seed, traceEvents) => metadataRun(new MetadataRun(seed, { traceEvents, usesRealStorage: true })),
+  metadata: (seed, traceEvents) => {
+    const run = new MetadataRun(seed, traceEvents)
+    return { mode: run.plan.mode, run: () => run.run() }
+  },
   mirror: (seed, traceEvents) => ({ mode: 'mirror', run: () => new MirrorRun(seed, { traceEvents }).run() }),
   quorum: (seed, traceEvents) => ({
     mode: 'quorum',
@@ -107,10 +108,6 @@ const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>>
   },
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),
   salvage: (seed, traceEvents) => ({ mode: 'salvage', run: () => new SalvageRun(seed, traceEvents).run() }),
-}
-
-function metadataRun(run: MetadataRun): Run {
-  return { mode: run.plan.mode, run: () => run.run() }
 }
 
 const options = readOptions()

@@ -129,7 +129,7 @@ export class ClusterFaults {
         () => node.fillDisk(),
         () => node.repairDisk(),
       )
-    else node.failDisk()
+    else if (node.application !== undefined) node.failDisk()
   }
 
   /** A forward jump models a suspended machine, and a backward jump a clock that was set. */

@@ -1,5 +1,5 @@
 /** One start of a node's application as its clients see it: the broker behind the listeners and the fence. */
-import type { QueueDirectory } from '@warren/broker'
+import type { QueueDirectory, Salvager, StreamOptions } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
 import type { Incarnation, NodeId, Random, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
@@ -27,7 +27,7 @@ class SimListeners {
   }
 }
 
-interface SimBrokerOptions extends Pick<StoredParts, 'metadata' | 'messageLog'> {
+interface SimBrokerOptions extends Pick<StoredParts, 'metadata' | 'messageLog' | 'streams'> {
   readonly id: NodeId
   readonly incarnation: Incarnation
   readonly process: SimProcess
@@ -43,16 +43,18 @@ export class SimBroker {
   readonly directory: QueueDirectory
   readonly service: MetadataService
   readonly messageLog: MessageLog
+  readonly streams: StreamOptions
   readonly listeners = new SimListeners()
   /** For clients. These timers stop firing when the broker has stopped. */
   readonly timers: Timers
   /** Set before the listeners open. */
   fence: Fence | undefined = undefined
+  salvager: Salvager | undefined = undefined
   readonly #random: Random
   #clientCount = 0
   #isEnded = false
 
-  constructor({ id, incarnation, process, random, broker, metadata, messageLog }: SimBrokerOptions) {
+  constructor({ id, incarnation, process, random, broker, metadata, messageLog, streams }: SimBrokerOptions) {
     this.id = id
     this.incarnation = incarnation
     this.process = process
@@ -60,6 +62,7 @@ export class SimBroker {
     this.directory = broker.directory
     this.service = metadata
     this.messageLog = messageLog
+    this.streams = streams
     this.#random = random
     this.timers = {
       after: (delayMs, callback) => process.after(delayMs, () => this.#isEnded || callback()),

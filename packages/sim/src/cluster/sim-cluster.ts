@@ -1,45 +1,60 @@
 /**
  * A cluster of real nodes over simulated networks, and the driver of a run: it forms the cluster, injects faults, heals
- * it, and runs the events. The nodes use `pause_minority`, so the metadata has one history.
+ * it, and runs the events.
  */
 import type { Peer } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
 import { ControlFabric } from '../network/control-fabric.ts'
 import { SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 import { ClusterFaults } from './cluster-faults.ts'
 import { ClusterMetadata } from './cluster-metadata.ts'
 import { LaneFabric } from './lane-fabric.ts'
+import type { NodeHooks, NodeSettings, SimNodeOptions } from './node-options.ts'
 import type { SimBroker } from './sim-broker.ts'
-import { HEARTBEAT_MS, type NodeHooks, SimNode } from './sim-node.ts'
+import { SimNode } from './sim-node.ts'
 import { StreamSyncCheck } from './stream-sync-check.ts'
 
 const SETTLE_MS_MAX = 120_000
-/** The conditions of `until` are checked after each event, but that of `settle` only at this interval. */
-const SETTLE_POLL_MS = 20
+/** The conditions of `until` are checked after each event, but those of `poll` and `settle` only at this interval. */
+const POLL_MS = 20
+
+const DEFAULT_SETTINGS: NodeSettings = {
+  partitionHandling: { kind: 'pauseMinority' },
+  heartbeatMs: 250, // As with `net_ticktime = 1`: an unreachable node is declared down after a second.
+  hasOneHistory: true,
+}
+export const AUTOHEAL_SETTINGS: NodeSettings = {
+  ...DEFAULT_SETTINGS,
+  partitionHandling: { kind: 'autoheal' },
+  hasOneHistory: false,
+}
 
 export type ClusterHooks = Omit<NodeHooks, 'featureFlags'> & Partial<Pick<NodeHooks, 'featureFlags'>>
 
 export class SimCluster {
   readonly network: SimNetwork
   readonly fabric: LaneFabric
+  readonly control: ControlFabric
   readonly metadata: ClusterMetadata
   readonly faults: ClusterFaults
   readonly streams: StreamSyncCheck
+  /** By their first ids. */
   readonly nodes = new Map<NodeId, SimNode>()
   /** Runs after each event. */
   check: () => void = () => {}
   readonly #world: World
-  readonly #control: ControlFabric
+  readonly #settings: NodeSettings
   #hooks: NodeHooks = { featureFlags: FEATURE_FLAG_NAMES, onServing: () => {} }
   #joined = 0
 
-  constructor(world: World) {
+  constructor(world: World, settings = DEFAULT_SETTINGS) {
+    this.#settings = settings
     this.#world = world
     this.network = new SimNetwork(world)
     this.fabric = new LaneFabric(world, this.network)
-    this.#control = new ControlFabric(world, this.network)
+    this.control = new ControlFabric(world, this.network)
     this.metadata = new ClusterMetadata(world, this.nodes)
     this.faults = new ClusterFaults(world, this.network, this.fabric, () => [...this.nodes.values()])
     this.streams = new StreamSyncCheck(world, this.metadata)
@@ -48,6 +63,15 @@ export class SimCluster {
   /** The applications whose queues are open. */
   get hosts(): readonly SimBroker[] {
     return [...this.nodes.values()].flatMap(({ application }) => application ?? [])
+  }
+
+  /** The committed metadata. If there may be several histories, the metadata of the node that has applied the most. */
+  get newestMetadata(): Metadata {
+    let newest = this.metadata.committed
+    if (this.#settings.hasOneHistory) return newest
+    for (const { metadata } of this.nodes.values())
+      if (metadata !== undefined && metadata.appliedIndex > newest.appliedIndex) newest = metadata
+    return newest
   }
 
   /** Forms a cluster of two to five nodes, or of `size`. */
@@ -61,18 +85,35 @@ export class SimCluster {
   /** Starts a new node. The first one founds the cluster. */
   join(): void {
     const name = String.fromCharCode(97 + this.#joined)
+    const seed = this.#joined === 0 ? undefined : () => this.#seed()
+    this.#joined += 1
+    this.add(name, { hooks: this.#hooks, role: 'disc', seed }).start()
+  }
+
+  /** Adds a machine with an empty disk, and does not start it. */
+  add(name: string, options: Pick<SimNodeOptions, 'hooks' | 'role' | 'seed'>): SimNode {
+    const settings = this.#settings
     const node: SimNode = new SimNode(name, {
+      ...options,
       world: this.#world,
-      control: this.#control,
+      control: this.control,
       data: this.fabric,
-      hooks: this.#hooks,
-      seed: this.#joined === 0 ? undefined : () => this.#seed(),
-      onMetadata: (service) => this.metadata.observe(service),
+      settings,
+      onMetadata: (service) => settings.hasOneHistory && this.metadata.observe(service),
       onStreamStore: (store) => this.streams.observe(node.id, store),
     })
-    this.#joined += 1
     this.nodes.set(node.id, node)
-    node.start()
+    return node
+  }
+
+  /** Cuts all links between these nodes and the others. */
+  isolate(ids: readonly NodeId[]): void {
+    for (const other of this.nodes.keys()) {
+      for (const id of ids.includes(other) ? [] : ids) {
+        this.network.cut(id, other)
+        this.network.cut(other, id)
+      }
+    }
   }
 
   /** Removes a broken node, as `forget_cluster_node` does, and calls `done` when it is no longer a member. */
@@ -102,32 +143,39 @@ export class SimCluster {
    * Waits until the cluster is settled and `isDone` holds. A node may be about to be declared down for an earlier fault,
    * so the wait lasts at least two heartbeats from the end of the faults.
    */
-  async settle(what: string, isDone: () => boolean = () => true): Promise<void> {
+  settle(what: string, isDone: () => boolean = () => true): Promise<void> {
+    return this.poll(what, SETTLE_MS_MAX, () => this.isSettled() && isDone() && this.#world.nowMs >= this.#calmAtMs())
+  }
+
+  /** Like `until`, for a condition that is expensive to check and that lasts. */
+  async poll(what: string, ms: number, isDone: () => boolean): Promise<void> {
     const world = this.#world
-    const untilMs = world.nowMs + SETTLE_MS_MAX
-    while (!(this.isSettled() && isDone() && world.nowMs >= this.#calmAtMs())) {
-      if (world.nowMs > untilMs) world.fail(`not within ${SETTLE_MS_MAX} ms: ${what}\n${this.#describe()}`)
-      await this.pass(SETTLE_POLL_MS)
+    const untilMs = world.nowMs + ms
+    while (!isDone()) {
+      if (world.nowMs > untilMs) world.fail(`not within ${ms} ms: ${what}\n${this.#describe()}`)
+      await this.pass(POLL_MS)
     }
     world.note('now', what)
   }
 
   /** Whether all nodes serve with the newest metadata, all queues run, and all mirrors are in sync. */
   isSettled(): boolean {
-    const { committed, isIdle } = this.metadata
+    const committed = this.newestMetadata
     for (const { metadata } of this.nodes.values()) if (metadata?.appliedIndex !== committed.appliedIndex) return false
     for (const { state, mirrors, parted, syncSet } of committed.queues()) {
       if (state === 'down' || syncSet.length !== mirrors.length + 1 || parted.length > 0) return false
     }
-    return isIdle && this.areServing()
+    return this.metadata.isIdle && this.areServing()
   }
 
-  /** Whether all nodes run as their recorded incarnations, reach each other and take requests. */
+  /** Whether all nodes run as their recorded incarnations in one history, reach each other and take requests. */
   areServing(): boolean {
+    const newest = this.newestMetadata
     for (const { id, application, incarnation } of this.nodes.values()) {
-      const member = this.metadata.committed.member(id)
+      const member = newest.member(id)
       if (application?.takesRequests !== true || member?.running !== true || member.incarnation !== incarnation)
         return false
+      if (application.metadata().lineage !== newest.lineage) return false
       for (const other of this.nodes.keys()) if (!application.service.reachable(other)) return false
     }
     return true
@@ -148,7 +196,7 @@ export class SimCluster {
   }
 
   #calmAtMs(): number {
-    return this.faults.healedAtMs + 2 * HEARTBEAT_MS
+    return this.faults.healedAtMs + 2 * this.#settings.heartbeatMs
   }
 
   #seed(): Peer | undefined {
@@ -156,14 +204,19 @@ export class SimCluster {
   }
 
   #describe(): string {
-    const nodes = [...this.nodes.values()].map(({ id, process, application, isServing }) => {
-      const state = !process.isAlive ? 'down' : isServing ? 'serving' : 'not serving'
-      return `  node ${id}: ${state}, applied ${application?.metadata().appliedIndex}, leader ${application?.service.leaderId}`
-    })
-    const queues = [...this.metadata.committed.queues()].map(
+    const nodes = [...this.nodes.values()].map(describeNode)
+    const queues = [...this.newestMetadata.queues()].map(
       ({ name, state, leader, mirrors, syncSet }) =>
         `  queue ${name}: ${state} on ${leader}, mirrors [${mirrors}], in sync [${syncSet}]`,
     )
     return [...nodes, ...queues].join('\n')
   }
+}
+
+function describeNode({ id, identity, process, service, application, isServing }: SimNode): string {
+  const state = !process.isAlive ? 'down' : isServing ? 'serving' : 'not serving'
+  const { lineage, appliedIndex, leader, voters, partitioned } = service?.status() ?? {}
+  const salvaged = application?.salvager?.facts().map(({ queue, messages, reason }) => [queue, messages, reason])
+  const facts = { lineage, appliedIndex, leader, voters, partitioned, salvaged }
+  return `  node ${id} (${identity.role}): ${state} ${JSON.stringify(facts)}`
 }

@@ -2,23 +2,13 @@
  * One real node on simulated ports. The server's `ApplicationRunner` starts, stops and restarts its application, with
  * Raft, `node.json` and all logs on a simulated disk. This class is the machine and the process supervisor.
  */
-import type { WatchEndings } from '@warren/broker'
-import {
-  foundCluster,
-  joinCluster,
-  type LocalMember,
-  type MetadataService,
-  type Peer,
-  type RaftRecovery,
-  type RaftStore,
-} from '@warren/cluster'
+import type { LocalMember, MetadataService, Peer } from '@warren/cluster'
 import {
   DiskFullError,
   errorMessage,
   type Incarnation,
   type Log,
   type NodeId,
-  type NodeName,
   ok,
   type Result,
   SILENT_LOG,
@@ -37,65 +27,57 @@ import {
   type StartOptions,
   type StoredParts,
   startInOrder,
+  takeOwnName,
 } from '@warren/server/lifecycle'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
-import type { MessageLog, StreamStore } from '@warren/storage'
 import { SimDisk } from '../disk/sim-disk.ts'
-import type { ControlFabric, SimControlLanes } from '../network/control-fabric.ts'
+import type { SimControlLanes } from '../network/control-fabric.ts'
 import { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 import { checksum } from './checksum.ts'
-import type { LaneFabric, LanePort } from './lane-fabric.ts'
+import type { LanePort } from './lane-fabric.ts'
+import { blankIdentity, found, identityFiles, joinThrough, type Seed } from './node-installation.ts'
+import type { SimNodeOptions } from './node-options.ts'
 import { SimBroker } from './sim-broker.ts'
 import { lowerSlices, messageLogSizes, STREAM_SIZES, UNSYNCED_BYTES_MAX } from './storage-sizes.ts'
 
-/** As with `net_ticktime = 1`: an unreachable node is declared down after a second. */
-export const HEARTBEAT_MS = 250
 const RAFT_LOG_SIZES = { reserveBytes: 10_000, spareBytes: 0 }
 /** With the smaller size, a node that was down often catches up from a snapshot. */
 const SNAPSHOT_LOG_BYTES = [3_000, 1_000_000]
 const JOIN_RETRY_MS = 100
 const RESTART_MS_MAX = 1_000
 
-export interface NodeHooks {
-  /** The feature flags that the node's software supports. */
-  readonly featureFlags: readonly string[]
-  /** Called when the start has ended, and the node accepts clients. */
-  readonly onServing: (host: SimBroker, node: SimNode) => void
-  /** Called when the broker begins to stop, or its process ends. */
-  readonly onStopping?: (node: SimNode) => void
-  /** Called when the broker has stopped, or its process has ended. */
-  readonly onEnded?: (host: SimBroker) => void
-  /** Called when a message leaves a queue. */
-  readonly onGone?: (node: SimNode, messageLog: MessageLog, ...gone: Parameters<WatchEndings>) => void
-}
-
-interface SimNodeOptions {
-  readonly world: World
-  readonly control: ControlFabric
-  readonly data: LaneFabric
-  readonly hooks: NodeHooks
-  /** Returns a member that the node may ask to join. Undefined for the node that founds the cluster. */
-  readonly seed: (() => Peer | undefined) | undefined
-  /** Called before the service applies its first entry. */
-  readonly onMetadata: (service: MetadataService) => void
-  /** Called before the broker opens a stream. */
-  readonly onStreamStore: (store: StreamStore) => void
-}
-
 type Started = ApplicationCore & { readonly host: SimBroker }
 
+/** The parts of a running process that outlive its application. */
+interface Runtime {
+  readonly runner: ApplicationRunner<Started, Started>
+  readonly life: number
+  readonly identity: IdentityStore
+}
+
 export class SimNode {
-  readonly id: NodeId
-  readonly peer: Peer
   readonly process: SimProcess
   incarnation = 0 as Incarnation
+  /** The feature flags that its software supports, from its next start on. */
+  featureFlags: readonly string[]
+  /** Connections that it reports in addition to those of its broker. The side with more of them wins a merge. */
+  idleConnections = 0
+  /** Set from the time that a start has read the Raft log, until the next start or a crash. */
+  service: MetadataService | undefined = undefined
   /** Set from the time that the queues are open until they begin to close. */
   application: SimBroker | undefined = undefined
   readonly #options: SimNodeOptions
   readonly #world: World
-  readonly #lanes: LanePort
   readonly #log: Log
+  #lanes: LanePort
+  /** The identity in memory. After a crash, this is the last one that the process had. */
+  #identity: Pick<IdentityStore, 'now'>
+  #seed: Seed | undefined
+  #labels: Pick<LocalMember, 'zone' | 'machine'> = {}
+  /** The description of the latest start. */
+  #self: LocalMember | undefined = undefined
+  #runtime: Runtime | undefined = undefined
   /** Unlike `application`, this stays set while the broker stops. */
   #host: SimBroker | undefined = undefined
   #disk: SimDisk
@@ -103,18 +85,15 @@ export class SimNode {
   #isDiskFailing = false
 
   constructor(name: string, options: SimNodeOptions) {
-    const { world, data } = options
-    this.id = name as NodeId
-    this.peer = { id: this.id, name: `rabbit@${name}` as NodeName, host: name, clusterPort: 1 }
+    const { world, data, hooks, role, seed } = options
+    this.#identity = { now: blankIdentity(name as NodeId, name, role) }
+    this.#seed = seed
+    this.featureFlags = hooks.featureFlags
     this.#options = options
     this.#world = world
     this.process = new SimProcess(world, name)
     this.#lanes = data.port(this.id, this.process)
-    this.#disk = new SimDisk({
-      timers: this.process,
-      random: world.random,
-      sectorBytes: world.pick([512, 4096]) ?? 512,
-    })
+    this.#disk = this.#newDisk()
     const note = (text: string, fields?: object): void => world.note(name, text, fields)
     const error = (text: string, fields?: object): void => {
       note(text, fields)
@@ -123,6 +102,26 @@ export class SimNode {
         world.abort(`${text}: ${JSON.stringify(fields)}`)
     }
     this.#log = { ...SILENT_LOG, warn: note, error, scope: () => this.#log }
+  }
+
+  /** At first the id equals the name of the process. */
+  get id(): NodeId {
+    return this.identity.id
+  }
+
+  get identity(): Identity {
+    return this.#identity.now
+  }
+
+  get peer(): Peer {
+    const { id, name } = this.identity
+    return { id, name, host: this.process.name, clusterPort: 1 }
+  }
+
+  /** Whether its application has started, and was not asked to stop since. It may be paused. */
+  get isRunning(): boolean {
+    const state = this.#runtime?.runner.state
+    return state?.kind === 'running' && !state.stopAsked.signal.aborted
   }
 
   get isHealthy(): boolean {
@@ -149,6 +148,12 @@ export class SimNode {
     return this.#disk.find('messages') ?? this.#world.fail(`${this.id} has no message log`)
   }
 
+  /** Changes the configured zone and machine. The node proposes them itself, without the restart that a real one needs. */
+  label(labels: Pick<LocalMember, 'zone' | 'machine'>): void {
+    this.#labels = labels
+    Object.assign(this.#self ?? {}, labels)
+  }
+
   /** Sets the additional delay of every disk operation. */
   slowDisk(extraDelayMs: number): void {
     this.#disk.extraDelayMs = extraDelayMs
@@ -156,7 +161,7 @@ export class SimNode {
 
   /** The next write or sync fails; the node then stops, as it must. */
   failDisk(): void {
-    if (this.application === undefined) return
+    if (!this.process.isAlive) return
     this.#isDiskFailing = true
     this.#disk.fault = (operation) =>
       operation === 'write' || operation === 'sync' ? new Error(`${operation} failed`) : undefined
@@ -200,71 +205,122 @@ export class SimNode {
     this.repairDisk()
     this.#isDiskFailing = false
     this.#lanes.listener = undefined
-    this.#options.data.ended(this.id)
+    this.#options.data.ended(this.#lanes.node)
+    this.#runtime = undefined
+    this.service = undefined
     this.#stopping()
     this.#ended()
+    this.#options.hooks.onCrashed?.()
   }
 
-  /** The node fails permanently. */
+  /** The node fails, and does not start again unless it is reinstalled. */
   break(): void {
     this.#isBroken = true
     this.crash()
   }
 
+  /** Replaces the disk with an empty one. At its next start the node joins through `seed`. */
+  reinstall(identity: Identity, seed: Seed): void {
+    this.crash()
+    this.#isBroken = false
+    this.#disk = this.#newDisk()
+    this.#identity = { now: identity }
+    this.#seed = seed
+    this.#options.hooks.onRaftRemoved?.()
+  }
+
+  /** Runs stop_app, and then `command` before any other start. Returns false if the process takes no commands yet. */
+  stopApp(command: (identity: IdentityStore, lanes: SimControlLanes) => Promise<void>): boolean {
+    if (this.#runtime === undefined) return false
+    const { runner, identity, life } = this.#runtime
+    const stopped = runner.stop(() => {
+      this.service = undefined
+      return command(identity, this.#openControlLanes(identity.now.incarnation))
+    })
+    stopped.catch((error: unknown) => this.#failed(error, life))
+    return true
+  }
+
+  /** Runs start_app. */
+  startApp(): void {
+    if (this.#runtime === undefined) return
+    const { runner, life } = this.#runtime
+    const start = async (): Promise<void> => {
+      const started = await runner.start()
+      if (started.ok || started.error.kind === 'stopped') return
+      if (started.error.kind === 'bootFailed') this.#exit(life)
+      else if (this.#options.hooks.onRefused === undefined)
+        this.#world.fail(`${this.id} does not start: ${started.error.kind}`)
+    }
+    start().catch((error: unknown) => this.#failed(error, life))
+  }
+
+  /** The description of this node for the cluster, under the given identity. */
+  member({ id, name, role, incarnation }: Identity): LocalMember {
+    const { featureFlags } = this
+    return { ...this.peer, id, name, role, incarnation, amqpPort: 2, version: '0', featureFlags, ...this.#labels }
+  }
+
   /** One run of the process. */
   async #run(life: number): Promise<void> {
     const { disk, process } = this
+    const { hooks } = this.#options
     const stored = await readAnyIdentity(disk)
-    const neverDue = (): Promise<void> => this.#world.fail(`${this.id} discards its Raft log without a second lineage`)
-    const identity = new IdentityStore({ disk, wipe: neverDue, forgetRaft: neverDue }, stored ?? (await this.#join()))
+    const files = identityFiles(disk, () => hooks.onRaftRemoved?.())
+    const identity = new IdentityStore(files, stored ?? (await this.#join()))
+    this.#identity = identity
     const runner = new ApplicationRunner<Started, Started>({
       identity,
       disk,
       timers: process,
       log: this.#log,
       describeError: (error) => this.#describe(error),
-      prepare: async () => ok(undefined),
-      start: (booted, options) => this.#startApplication(booted, options),
+      prepare: async () => {
+        this.service = undefined
+        return ok(await hooks.prepare?.(identity))
+      },
+      start: async (booted, options) => {
+        const started = await this.#startApplication(booted, options)
+        if (!started.ok && started.error.kind === 'inconsistentCluster') hooks.onRefused?.()
+        return started
+      },
       control: (application) => application,
       serve: async ({ host }) => {
         await host.listeners.open('starting')
-        return () => this.#options.hooks.onServing(host, this)
+        return () => {
+          takeOwnName(host.service, identity.now.name, this.#log)
+          hooks.onServing(host, this)
+        }
       },
       onStopped: () => {},
       onFailure: (error) => this.#failed(error, life),
     })
-    const started = await runner.start()
-    if (started.ok || started.error.kind === 'stopped') return // Only a restart of the application stops a start.
-    if (started.error.kind === 'bootFailed') this.#exit(life)
-    else this.#world.fail(`${this.id} does not start: ${started.error.kind}`)
+    this.#runtime = { runner, identity, life }
+    this.startApp()
   }
 
   /** Returns the identity of a new node, once it is a member. The first start writes it. */
   async #join(): Promise<Identity> {
-    const { seed } = this.#options
-    const { id, name } = this.peer
-    const blank = { id, name, role: 'disc', incarnation: 0 as Incarnation, contacts: [], isOnlyDisc: true } as const
+    const blank = { ...this.identity, incarnation: 0 as Incarnation }
+    const seed = this.#seed
     if (seed === undefined) return blank
-    const question = { lanes: this.#openControlLanes(0), self: this.#member(blank), formerId: id }
+    const question = { lanes: this.#openControlLanes(0), self: this.member(blank), formerId: blank.id }
     for (; ; await new Promise<void>((resolve) => this.process.after(JOIN_RETRY_MS, resolve))) {
       const member = seed()
-      if (member === undefined) continue
-      const joined = await new Promise<Parameters<Parameters<typeof joinCluster>[1]>[0]>((resolve) =>
-        joinCluster({ ...question, seed: member }, resolve),
-      )
-      if (!joined.ok) continue
-      const contacts = joined.value.members.filter((peer) => peer.id !== id)
-      return { ...blank, contacts, isOnlyDisc: false, lineage: joined.value.lineage, lacksMetadata: true }
+      const joined = member && (await joinThrough({ ...question, seed: member }, blank))
+      if (joined !== undefined) return joined
     }
   }
 
   #startApplication(identity: Identity, options: StartOptions): Promise<Result<Started, ApplicationRefusal>> {
-    const { world, data, onMetadata } = this.#options
+    const { world, data, settings, hooks, onMetadata } = this.#options
     const { process } = this
     const { random } = world
-    const self = this.#member(identity)
+    const self = this.member(identity)
+    this.#self = self
     this.incarnation = identity.incarnation
-    data.ended(this.id) // The lanes of the previous incarnation are closed.
+    data.ended(this.#lanes.node) // The lanes of the previous incarnation are closed.
+    if (this.#lanes.node !== self.id) this.#lanes = data.port(self.id, process)
     const core: CoreOptions = {
       ...options,
       self,
@@ -279,32 +335,42 @@ export class SimNode {
       drawSalt: () => random.below(2 ** 32),
       describeError: (error) => this.#describe(error),
       found: (store) => found(self, store),
-      heartbeatMs: HEARTBEAT_MS,
+      heartbeatMs: settings.heartbeatMs,
       cluster: {
-        partitionHandling: { kind: 'pauseMinority' },
-        settings: { snapshotLogBytes: world.pick(SNAPSHOT_LOG_BYTES) ?? 0 },
+        partitionHandling: settings.partitionHandling,
+        settings: { snapshotLogBytes: world.pick(SNAPSHOT_LOG_BYTES) ?? 0, ...settings.cluster },
       },
       raftLog: RAFT_LOG_SIZES,
       messageLog: messageLogSizes(random.below(2 ** 16)),
       streams: STREAM_SIZES,
       salvage: 'republish',
+      onRaftSource: (source) => hooks.onRaftSource?.(source),
       onMetadata: (service) => {
+        this.service = service
         options.onMetadata(service)
         onMetadata(service)
+        hooks.onMetadata?.(service)
       },
     }
     return startInOrder(core, {
       openServices: (parts, onStop) => {
         const host = this.#openBroker(parts, onStop)
         const { broker } = host
-        return { host, broker, vitals: () => ({ connections: broker.connectionCount, alarms: [] }) }
+        return {
+          host,
+          broker,
+          vitals: () => ({ connections: broker.connectionCount + this.idleConnections, alarms: [] }),
+        }
       },
       createListeners: ({ host }, fence, onStop) => {
         host.fence = fence
         onStop('listeners', () => host.listeners.close('stopped'))
         return host.listeners
       },
-      complete: (started, { host }) => ({ ...started, host }),
+      complete: (started, { host }) => {
+        host.salvager = started.salvager
+        return { ...started, host }
+      },
     })
   }
 
@@ -323,7 +389,7 @@ export class SimNode {
     })
     onStop('checks', () => this.#stopping())
     lowerSlices(broker.turn, random)
-    this.#host = new SimBroker({ id, incarnation, process, random, broker, metadata, messageLog })
+    this.#host = new SimBroker({ id, incarnation, process, random, broker, metadata, messageLog, streams })
     this.application = this.#host
     return this.#host
   }
@@ -342,15 +408,9 @@ export class SimNode {
     this.#options.hooks.onEnded?.(host)
   }
 
-  #member({ role, incarnation }: Identity): LocalMember {
-    return {
-      ...this.peer,
-      role,
-      incarnation,
-      amqpPort: 2,
-      version: '0',
-      featureFlags: this.#options.hooks.featureFlags,
-    }
+  #newDisk(): SimDisk {
+    const world = this.#world
+    return new SimDisk({ timers: this.process, random: world.random, sectorBytes: world.pick([512, 4096]) ?? 512 })
   }
 
   #openControlLanes(incarnation: number): SimControlLanes {
@@ -361,7 +421,7 @@ export class SimNode {
   /** A start may fail because of the disk or an unavailable cluster. Any other error fails the run. */
   #describe(error: unknown): string {
     const text = errorMessage(error)
-    if (!this.#isDiskFault(error) && !text.startsWith('cannot announce')) this.#world.abort(error)
+    if (!this.#isDiskFault(error) && !/^cannot (announce|restore the definitions)/.test(text)) this.#world.abort(error)
     return text
   }
 
@@ -385,11 +445,4 @@ export class SimNode {
       this.#world.schedule(this.#world.between(1, RESTART_MS_MAX), () => this.start())
     })
   }
-}
-
-function found(self: LocalMember, store: RaftStore): Promise<RaftRecovery> {
-  return new Promise((resolve, reject) => {
-    const founder = { self, store, clusterName: 'sim', guestPasswordHash: 'none' }
-    const recovery = foundCluster(founder, (error) => (error === undefined ? resolve(recovery) : reject(error)))
-  })
 }

@@ -5,9 +5,9 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
+import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
 import { DiskImage } from './disk-contents.ts'
-import type { MemberQueues } from './member-queues.ts'
 
 interface LastState {
   readonly disk: DiskImage
@@ -20,7 +20,7 @@ const PROPAGATION_MS = 100
 
 export class GivenUpDisks {
   readonly #world: World
-  readonly #all: () => readonly MemberQueues[]
+  readonly #all: () => readonly SimNode[]
   /** The last state of each node that is down or discarded. */
   readonly #lastStates = new Map<NodeId, LastState>()
   readonly #given = new Set<NodeId>()
@@ -29,7 +29,7 @@ export class GivenUpDisks {
   /** The metadata of the last node that served. */
   #metadata: Metadata | undefined = undefined
 
-  constructor(world: World, all: () => readonly MemberQueues[]) {
+  constructor(world: World, all: () => readonly SimNode[]) {
     this.#world = world
     this.#all = all
   }
@@ -44,7 +44,7 @@ export class GivenUpDisks {
   }
 
   /** Its process has ended. */
-  died(node: MemberQueues): void {
+  died(node: SimNode): void {
     const { id, process } = node
     const { life } = process
     this.#world.schedule(PROPAGATION_MS, () => {
@@ -53,7 +53,7 @@ export class GivenUpDisks {
   }
 
   /** Records nodes that are discarded together. */
-  note(gone: readonly MemberQueues[]): void {
+  note(gone: readonly SimNode[]): void {
     this.#recordStates(gone.filter(({ id }) => !this.#lastStates.has(id)))
     for (const { id } of gone) {
       this.#given.add(id)
@@ -62,7 +62,7 @@ export class GivenUpDisks {
   }
 
   /** The node will be discarded if the cluster accepts the command. */
-  ask(node: MemberQueues): void {
+  ask(node: SimNode): void {
     this.note([node])
     this.#asked.add(node.id)
   }
@@ -100,11 +100,10 @@ export class GivenUpDisks {
     return places.length === 0 ? 'on no disk that was given up' : places.join(', ')
   }
 
-  #recordStates(nodes: readonly MemberQueues[]): void {
+  #recordStates(nodes: readonly SimNode[]): void {
     if (nodes.length === 0) return
     const all = this.#all()
-    this.#metadata =
-      all.find(({ isClosed, metadata }) => !isClosed && metadata !== undefined)?.metadata ?? this.#metadata
+    this.#metadata = all.find(({ application }) => application?.takesRequests === true)?.metadata ?? this.#metadata
     const queues = [...(this.#metadata?.queues() ?? [])]
     const others = all.filter((node) => !nodes.includes(node) && !this.#given.has(node.id))
     const images = others.map(({ id, disk }) => new DiskImage(id, disk))

@@ -9,11 +9,9 @@ import type { Command, QueueRecord } from '@warren/model'
 import type { MetadataNode } from '../metadata/metadata-node.ts'
 import type { World } from '../world/world.ts'
 import type { GivenUpDisks } from './given-up.ts'
-import type { MemberQueues } from './member-queues.ts'
 
 interface MemberOperatorsOptions {
   readonly nodes: readonly MetadataNode[]
-  readonly queuesOf: (node: MetadataNode) => MemberQueues
   readonly givenUp: GivenUpDisks
   /** Adds a new node that asks to join. */
   readonly addJoining: () => void
@@ -115,7 +113,7 @@ export class MemberOperators {
   setPolicy(): void {
     const { service } = this.#serving() ?? {}
     if (service === undefined) return
-    const names = this.#members().map(({ identity }) => identity.now.name)
+    const names = this.#members().map(({ identity }) => identity.name)
     const listed = names.filter(() => this.#world.chance(0.5))
     const places = this.#world.pick([
       { 'ha-mode': 'all' },
@@ -183,7 +181,7 @@ export class MemberOperators {
     if (node === undefined) return
     const other = this.#world.pick(members.filter((member) => member !== node))
     const forgotten = other !== undefined && this.#world.chance(0.2) ? [other] : []
-    givenUp.note(forgotten.map(this.#options.queuesOf))
+    givenUp.note(forgotten.map((member) => member.node))
     this.#world.note(node.name, 'is forced', { forgotten: forgotten.map(({ name }) => name) })
     this.counts.forced += 1
     node.force(forgotten.map(({ id }) => id))
@@ -192,11 +190,11 @@ export class MemberOperators {
 
   #reset(node: MetadataNode): void {
     if (!node.isServing || this.#members().filter(({ isServing }) => isServing).length < 2) return
-    const { givenUp, queuesOf } = this.#options
+    const { givenUp } = this.#options
     this.counts.resets += 1
     this.#world.note(node.name, 'is reset')
     node.stopApp(() => {
-      givenUp.ask(queuesOf(node))
+      givenUp.ask(node.node)
       node.leave(() => this.#joinAgain(node))
     })
   }
@@ -204,22 +202,20 @@ export class MemberOperators {
   /** The node rejoins through its contacts, or through the operator if none accepts it. */
   #changeType(node: MetadataNode): void {
     if (!node.isServing || this.#members().filter(({ isServing }) => isServing).length < 2) return
-    const { givenUp, queuesOf } = this.#options
+    const { givenUp } = this.#options
     const { id } = node
     this.counts.changes += 1
     node.stopApp(() => {
-      givenUp.ask(queuesOf(node))
-      node.commands.changeRole(node.role === 'disc' ? 'ram' : 'disc', (isMember) => {
+      givenUp.ask(node.node)
+      node.changeRole(node.role === 'disc' ? 'ram' : 'disc', () => {
         if (node.id !== id) givenUp.done(id)
-        if (isMember) this.#world.schedule(this.#world.between(0, 1_000), () => node.restart())
-        else node.join(() => this.#members().filter(({ service }) => service !== undefined))
+        this.#world.schedule(this.#world.between(0, 1_000), () => node.restart())
       })
     })
   }
 
   #joinAgain(node: MetadataNode): void {
-    node.reset(this.#world.chance(0.8) ? 'disc' : 'ram')
-    node.join(() => this.#members().filter(({ service }) => service !== undefined))
+    node.rejoin(this.#world.chance(0.8) ? 'disc' : 'ram')
   }
 
   #addOne(): void {
@@ -230,17 +226,17 @@ export class MemberOperators {
 
   /** Forgets a node that is down. If it returns before a reset, it is refused. */
   #forgetOne(): void {
-    const { givenUp, queuesOf } = this.#options
+    const { givenUp } = this.#options
     const down = this.#world.pick(this.#members().filter(({ process, id }) => !process.isAlive && !givenUp.has(id)))
     const by = this.#serving()
     if (down === undefined || by?.service === undefined) return
     const { id } = down
-    givenUp.ask(queuesOf(down))
+    givenUp.ask(down.node)
     by.service.forget(id, (forgotten) => {
       this.#world.note(by.name, 'forgets', down.name, forgotten)
       if (forgotten.ok) {
         this.counts.forgotten += 1
-        givenUp.note([queuesOf(down)])
+        givenUp.note([down.node])
       } else if (forgotten.error.kind !== 'unavailable') givenUp.refused(id)
     })
   }
@@ -254,8 +250,7 @@ export class MemberOperators {
     const down = this.#world.pick(this.#members().filter(({ isUp }) => !isUp))
     const by = this.#serving()
     if (down === undefined || by === undefined) return
-    const contacts = [by.peer, ...by.identity.now.contacts].filter(({ id }) => id !== down.id)
-    down.identity.replace({ ...down.identity.now, contacts })
+    down.updateContacts([by.node.peer, ...by.identity.contacts].filter(({ id }) => id !== down.id))
   }
 
   #changePolicy(): void {
@@ -269,7 +264,7 @@ export class MemberOperators {
 
   #synchronise(): void {
     for (const node of this.#members()) {
-      const { application } = this.#options.queuesOf(node)
+      const { application } = node.node
       for (const queue of application?.directory.localQueues() ?? []) queue.mirrors?.sync()
     }
   }

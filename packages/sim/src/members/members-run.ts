@@ -1,46 +1,43 @@
 /**
- * One seed of membership changes: real metadata services, queues and salvage on durable disks, under confirmed
- * publishes and all operator commands for nodes and queues. At the end all members run, and these rules must hold:
+ * One seed of membership changes, under confirmed publishes and all
+ * operator commands for nodes and queues. At the end all members run, and these rules must hold:
  *
  * SIM-MEMBER-1 A confirmed message is in its queue or was delivered, if any disk that had it came back. It may be lost
  * only if the operator discarded all those disks with a reset or a forget, or deleted its queue.
  * SIM-MEMBER-2 A node reports the salvaged messages of a queue that no longer exists.
  */
-import type { Lineage, QueueName, VhostName } from '@warren/kernel'
+import type { Lineage, QueueName } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, type MemberRole, type QueueRecord } from '@warren/model'
 import { ClusterSafety } from '../checkers/cluster-safety.ts'
-import { LaneFabric } from '../cluster/lane-fabric.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import { changingCluster } from '../metadata/changing-cluster.ts'
 import { FinalCheck } from '../metadata/final-check.ts'
 import { MetadataNode } from '../metadata/metadata-node.ts'
 import { Operators } from '../metadata/operators.ts'
-import { ControlFabric } from '../network/control-fabric.ts'
-import { SimNetwork } from '../network/sim-network.ts'
+import { SalvageClients } from '../salvage/salvage-clients.ts'
 import { SalvageLedger } from '../salvage/salvage-ledger.ts'
 import { takeAll } from '../salvage/take-all.ts'
 import { World } from '../world/world.ts'
 import { GivenUpDisks } from './given-up.ts'
 import { MemberCuts } from './member-cuts.ts'
 import { MemberOperators } from './member-operators.ts'
-import { MemberQueues } from './member-queues.ts'
 
-const VHOST = '/' as VhostName
 const FORMATION_MS = 60_000
 /** A multiple of the longest pause between two attempts to republish salvaged messages. */
 const CALM_MS_MAX = 1_200_000
 const AGAIN_MS = 500
-const RECONNECT_MS = 300
+const PUBLISH_MS_MAX = 400
+const SNAPSHOT_LOG_BYTES = 20_000
 /** Within this time, a message in flight to a departed client is back in its queue. */
 const LAST_TAKEN_MS = 1_000
 
 export class MembersRun {
   readonly #world: World
-  readonly #network: SimNetwork
-  readonly #fabric: ControlFabric
-  readonly #lanes: LaneFabric
+  readonly #cluster: SimCluster
   readonly #safety: ClusterSafety
   readonly #ledger: SalvageLedger
   readonly #nodes: MetadataNode[] = []
-  readonly #queues = new Map<MetadataNode, MemberQueues>()
   readonly #givenUp: GivenUpDisks
   readonly #operators: MemberOperators
   readonly #cuts: MemberCuts
@@ -48,26 +45,24 @@ export class MembersRun {
   /** The deleted queues, each with its history. */
   readonly #gone = new Set<string>()
   #isOver = false
+  #starts = 0
 
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
     this.#world = world
-    this.#network = new SimNetwork(world)
-    this.#fabric = new ControlFabric(world, this.#network)
-    this.#lanes = new LaneFabric(world, this.#network)
-    this.#lanes.reconnectMs = RECONNECT_MS
     this.#safety = new ClusterSafety(world)
     this.#ledger = new SalvageLedger(world)
     this.#handling = world.pick(['auto', 'auto', 'ignore', 'pauseMinority', 'autoheal'] as const) ?? 'auto'
-    this.#givenUp = new GivenUpDisks(world, () => this.#members().map((node) => this.#queuesOf(node)))
+    const plan = { handling: { kind: this.#handling }, snapshotLogBytes: SNAPSHOT_LOG_BYTES }
+    this.#cluster = changingCluster(world, plan, this.#safety, this.#nodes)
+    this.#givenUp = new GivenUpDisks(world, () => this.#members().map(({ node }) => node))
     this.#operators = new MemberOperators(world, {
       nodes: this.#nodes,
       givenUp: this.#givenUp,
-      queuesOf: (node) => this.#queuesOf(node),
       addJoining: () => this.#addJoining(),
     })
     this.#cuts = new MemberCuts(world, {
-      network: this.#network,
+      network: this.#cluster.network,
       names: () => this.#members().map(({ name }) => name),
     })
   }
@@ -78,11 +73,11 @@ export class MembersRun {
     const names = ['q0', 'q1', 'q2'].slice(0, 1 + world.random.below(3)) as QueueName[]
     if (world.chance(0.8)) this.#operators.setPolicy()
     await this.#declare(names)
-    await world.runSettled(world.nowMs + 1_500)
+    await this.#cluster.pass(1_500)
     if (world.chance(0.5)) this.#cuts.start()
     for (let commands = 5 + world.random.below(12); commands > 0; commands -= 1) {
       this.#operators.act()
-      await world.runSettled(world.nowMs + (world.chance(0.3) ? world.between(0, 100) : world.between(300, 4_000)))
+      await this.#cluster.pass(world.chance(0.3) ? world.between(0, 100) : world.between(300, 4_000))
     }
     const recoveryMs = await this.#calm()
     await this.#drain()
@@ -92,46 +87,47 @@ export class MembersRun {
   }
 
   async #form(): Promise<void> {
-    this.#add('disc').found()
-    await this.#world.runSettled(this.#world.nowMs + 1_000)
+    this.#add('disc')
     for (let more = this.#world.pick([1, 1, 2, 2, 2, 3]) ?? 1; more > 0; more -= 1) this.#addJoining()
-    await this.#until('the cluster is formed', FORMATION_MS, () => this.#nodes.every(({ isReady }) => isReady))
+    await this.#cluster.poll('the cluster is formed', FORMATION_MS, () => this.#nodes.every(({ isReady }) => isReady))
   }
 
-  #add(role: MemberRole): MetadataNode {
-    const node = new MetadataNode({
+  #add(role: MemberRole): void {
+    const member: MetadataNode = new MetadataNode({
       world: this.#world,
-      fabric: this.#fabric,
+      cluster: this.#cluster,
       safety: this.#safety,
       name: `n${this.#nodes.length + 1}`,
       role,
       handling: { kind: this.#handling },
-      snapshotLogBytes: 20_000,
       software: FEATURE_FLAG_NAMES,
-      usesRealStorage: false,
+      members: () => this.#members(),
       seesOthersRun: () => this.#members().some(({ isServing }) => isServing),
-      beside: (made) => {
-        const queues = new MemberQueues(made, {
-          world: this.#world,
-          lanes: this.#lanes,
-          ledger: this.#ledger,
-          isOver: () => this.#isOver,
-          deletions: this.#operators.deletions,
-          onDeleted: (queue) => this.#deleted(queue, made.lineage),
-          onEnded: (ended) => this.#givenUp.died(ended),
-          onServing: ({ id }) => this.#givenUp.serves(id),
-          onWipe: (gone) => {
-            // A change of the node type requested this under the former identity.
-            const isNoted = made.identity.now.mustWipe
-            if (made.membership !== 'blank' && !isNoted) this.#givenUp.note([gone])
-          },
-        })
-        this.#queues.set(made, queues)
-        return queues
-      },
+      onServing: (host) => this.#serve(member, host),
+      onCrashed: () => this.#givenUp.died(member.node),
+      onReset: () => this.#givenUp.note([member.node]),
     })
-    this.#nodes.push(node)
-    return node
+    this.#nodes.push(member)
+  }
+
+  #serve(member: MetadataNode, host: SimBroker): void {
+    for (const queue of this.#operators.deletions)
+      if (host.metadata().queueByUid(queue.uid) === undefined) this.#deleted(queue, member.lineage)
+    host.service.onEvents((events) => {
+      for (const event of events)
+        if (event.kind === 'queueDeleted' && event.reason === 'deleted') this.#deleted(event.queue, member.lineage)
+    })
+    this.#givenUp.serves(host.id)
+    this.#starts += 1
+    new SalvageClients(`${member.name}s${this.#starts}`, {
+      world: this.#world,
+      ledger: this.#ledger,
+      host,
+      isOver: () => this.#isOver,
+      side: () => `${host.metadata().lineage}`,
+      takeChance: 0.05,
+      publishMsMax: PUBLISH_MS_MAX,
+    })
   }
 
   /** The queue's messages are deleted with it. */
@@ -144,8 +140,7 @@ export class MembersRun {
   }
 
   #addJoining(): void {
-    const node = this.#add(this.#world.chance(0.15) ? 'ram' : 'disc')
-    node.join(() => this.#members().filter(({ service }) => service !== undefined))
+    this.#add(this.#world.chance(0.15) ? 'ram' : 'disc')
   }
 
   /** Restarts all members and waits until they form one cluster. */
@@ -155,7 +150,7 @@ export class MembersRun {
     this.#operators.isOver = true
     this.#cuts.end()
     this.#keepRunning()
-    await world.runSettled(world.nowMs + 2_500)
+    await this.#cluster.pass(2_500)
     const cleaners = new Operators(world, {
       nodes: this.#nodes,
       addJoining: () => undefined,
@@ -173,8 +168,7 @@ export class MembersRun {
         },
         expectations: () => () => undefined,
       },
-      pass: (untilMs, isDone) => world.runSettled(untilMs, isDone),
-      describe: () => this.#describe(),
+      cluster: this.#cluster,
     }).run()
   }
 
@@ -198,23 +192,23 @@ export class MembersRun {
 
   /** Lets salvaged messages return to their queues, declaring missing ones, and then drains all queues. */
   async #drain(): Promise<void> {
-    const salvaged = this.#members().flatMap((node) => this.#queuesOf(node).salvager?.facts() ?? [])
+    const salvaged = this.#members().flatMap(({ node }) => node.application?.salvager?.facts() ?? [])
     const [node] = this.#members()
     const missing = new Set(salvaged.map(({ queue }) => queue as QueueName))
     for (const { name } of node?.service?.metadata.queues() ?? []) missing.delete(name)
     if (missing.has('' as QueueName))
       this.#world.fail('SIM-MEMBER-2: salvaged messages belong to a queue whose name is unknown')
     await this.#declare([...missing])
-    await this.#until('all queues run', CALM_MS_MAX, () => {
+    await this.#cluster.poll('all queues run', CALM_MS_MAX, () => {
       return [...(node?.service?.metadata.queues() ?? [])].every(({ state }) => state === 'running')
     })
-    await this.#until('all salvaged messages are republished', CALM_MS_MAX, () => {
-      return this.#members().every((member) => this.#queuesOf(member).salvager?.facts().length === 0)
+    await this.#cluster.poll('all salvaged messages are republished', CALM_MS_MAX, () => {
+      return this.#members().every((member) => member.node.application?.salvager?.facts().length === 0)
     })
-    await this.#world.runSettled(this.#world.nowMs + LAST_TAKEN_MS)
+    await this.#cluster.pass(LAST_TAKEN_MS)
     for (const record of node?.service?.metadata.queues() ?? []) {
       const leader = this.#members().find(({ id }) => id === record.leader)
-      const local = leader && this.#queuesOf(leader).application?.directory.localQueue(record.uid)
+      const local = leader?.node.application?.directory.localQueue(record.uid)
       if (local === undefined) throw this.#world.fail(`${record.leader} does not lead queue ${record.name}`)
       for (const { id } of await takeAll(local, this.#world)) this.#ledger.give(record.name, id)
     }
@@ -233,33 +227,10 @@ export class MembersRun {
       })
     }
     for (const name of names) declare(name)
-    await this.#until('queues are declared', FORMATION_MS, () => left === 0)
-  }
-
-  async #until(what: string, ms: number, isDone: () => boolean): Promise<void> {
-    if (isDone() || (await this.#world.runSettled(this.#world.nowMs + ms, isDone))) return
-    this.#world.fail(`not within ${ms} ms: ${what}: ${this.#describe()}`)
-  }
-
-  #queuesOf(node: MetadataNode): MemberQueues {
-    return this.#queues.get(node) ?? this.#world.fail(`${node.name} has no queues`)
+    await this.#cluster.poll('queues are declared', FORMATION_MS, () => left === 0)
   }
 
   #members(): readonly MetadataNode[] {
     return this.#nodes.filter(({ membership }) => membership === 'member')
-  }
-
-  #describe(): string {
-    const lines = this.#nodes.map((node) => {
-      const { name, role, membership, process, service, isReady, lineage } = node
-      const salvaged = this.#queuesOf(node).salvager?.facts() ?? []
-      const waits = salvaged.map(({ queue, messages, reason }) => `${queue} ${messages} ${reason}`)
-      const queues = [...(service?.metadata.queues(VHOST) ?? [])].map((queue) => {
-        return `${queue.name} ${queue.state} ${queue.leader} [${queue.syncSet}] parted [${queue.parted}]`
-      })
-      const state = `${membership}${process.isAlive ? '' : ' down'}${isReady ? ' ready' : ''}`
-      return `${name} (${role}) ${state} lineage ${lineage} ${queues.join(', ')}; keeps ${waits.join(', ')}`
-    })
-    return lines.join('\n  ')
   }
 }

@@ -2,6 +2,7 @@
  * After healing, the cluster must reach one history in bounded time, with equal replicas that have all confirmed
  * changes.
  */
+import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 import type { MetadataWorkload } from './metadata-workload.ts'
@@ -22,8 +23,7 @@ interface FinalCheckOptions {
   /** The changes that losing sides confirmed must be present too. */
   readonly isSteady: boolean
   readonly members: () => readonly MetadataNode[]
-  readonly pass: (untilMs: number, isDone: () => boolean) => Promise<boolean>
-  readonly describe: () => string
+  readonly cluster: SimCluster
 }
 
 export class FinalCheck {
@@ -39,7 +39,7 @@ export class FinalCheck {
   /** Returns the milliseconds until the cluster had recovered. */
   async run(): Promise<number> {
     const startMs = this.#world.nowMs
-    const { workload, operators } = this.#options
+    const { workload, operators, cluster } = this.#options
     this.#cleanUp()
     this.#world.schedule(RESCUE_AFTER_MS, () => {
       operators.giveUpTheLost()
@@ -49,10 +49,10 @@ export class FinalCheck {
     this.#serveEverywhere(() => {
       isServed = true
     })
-    await this.#within(() => isServed, 'not every member serves')
+    await cluster.until('every member serves', PROGRESS_MS, () => isServed)
     const recoveryMs = this.#world.nowMs - startMs
     workload.end()
-    await this.#within(() => this.#isOneState(), 'the replicas do not become equal')
+    await cluster.poll('the replicas are equal', PROGRESS_MS, () => this.#isOneState())
     return recoveryMs
   }
 
@@ -135,10 +135,5 @@ export class FinalCheck {
     this.#world.schedule(AGAIN_MS * 20, () => {
       for (const node of members) node.restart()
     })
-  }
-
-  async #within(isDone: () => boolean, complaint: string): Promise<void> {
-    if (isDone() || (await this.#options.pass(this.#world.nowMs + PROGRESS_MS, isDone))) return
-    this.#world.fail(`${complaint} ${PROGRESS_MS} ms after the heal: ${this.#options.describe()}`)
   }
 }

@@ -1,94 +1,115 @@
 /**
- * One node with its identity, disk, lanes and the real MetadataService. It models the steps of the server's runtime
- * (restart, follow another history, pause) one by one, so that a crash can come between any two.
+ * A node of the simulated cluster whose membership changes. This class runs the operator's commands on it, and shows
+ * its Raft log and its metadata to `ClusterSafety`.
  */
-import {
-  BLANK_RECOVERY,
-  type DeclaredDown,
-  encodeLostDefinitions,
-  foundCluster,
-  MemoryRaftStore,
-  type MetadataService,
-  type Peer,
-  type RaftRecovery,
-  type RaftStore,
-  type Superseded,
-} from '@warren/cluster'
-import type { Incarnation, Lineage, NodeId, NodeName } from '@warren/kernel'
-import { FOUNDING_LINEAGE, type MemberRole, type Metadata } from '@warren/model'
-import type { WatchedNode } from '../checkers/cluster-safety.ts'
+import { leaveCluster, type MetadataService, type PartitionHandling, type Peer } from '@warren/cluster'
+import type { Lineage, NodeId, NodeName } from '@warren/kernel'
+import { FOUNDING_LINEAGE, type MemberRole } from '@warren/model'
+import type { Identity, IdentityStore, RaftSource, StartOptions } from '@warren/server/lifecycle'
+import { changedQueues } from '../checkers/changed-queues.ts'
+import type { ClusterSafety, WatchedNode } from '../checkers/cluster-safety.ts'
+import { DurableRaftLog } from '../checkers/durable-raft-log.ts'
 import type { DurableLog } from '../checkers/raft-safety.ts'
+import { blankIdentity, joinThrough, type Seed } from '../cluster/node-installation.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
 import type { FaultTarget } from '../faults/fault-schedule.ts'
 import type { SimControlLanes } from '../network/control-fabric.ts'
-import { SimProcess } from '../process/sim-process.ts'
+import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
-import { Application, type Forced } from './application.ts'
-import { type BesideMetadata, NOTHING_BESIDE } from './node/beside-metadata.ts'
-import { MembershipCommands } from './node/membership-commands.ts'
-import { IdentityFile, type NodeData, newIdentity } from './node/node-identity.ts'
-import { ModelledStore, type NodeStore, type OnAppend, RealStore } from './node/node-store.ts'
-import type { MetadataNodeOptions } from './node-options.ts'
 import { mayGoAlone } from './run-plan.ts'
 
-const AGAIN_MS = 500
+const FULL_MS_MAX = 5_000
+
+interface MetadataNodeOptions {
+  readonly world: World
+  readonly cluster: SimCluster
+  readonly safety: ClusterSafety
+  readonly name: string
+  readonly role: MemberRole
+  readonly handling: PartitionHandling
+  /** The feature flags that its software supports at first. */
+  readonly software: readonly string[]
+  /** All current members. The first node founds the cluster, and later ones join through a member. */
+  readonly members: () => readonly MetadataNode[]
+  /** Whether another member runs, which rules out a forced start. */
+  readonly seesOthersRun: (node: MetadataNode) => boolean
+  readonly onServing?: (host: SimBroker) => void
+  readonly onCrashed?: () => void
+  /** Called before a reset removes the data of a member or former member. */
+  readonly onReset?: () => void
+}
 
 /** `blank`: in no cluster. `member`: in the cluster, running or not. `gone`: removed or broken, until it is reset. */
 type Membership = 'blank' | 'member' | 'gone'
+type LeaveAnswer = Parameters<Parameters<typeof leaveCluster>[1]>[0]
 
 export class MetadataNode implements FaultTarget, WatchedNode {
   readonly name: string
-  readonly process: SimProcess
-  readonly store: NodeStore
-  readonly identity: IdentityFile
+  readonly node: SimNode
   membership: Membership = 'blank'
-  /** The current number of clients. */
-  clients = 0
-  software: readonly string[]
+  /** It has asked to leave, and may have been removed without learning of it. */
+  hasUnansweredLeave = false
   readonly #options: MetadataNodeOptions
   readonly #world: World
-  readonly #beside: BesideMetadata
-  readonly commands: MembershipCommands
-  readonly #data: NodeData = {
-    wipe: () => {
-      this.store.wipe()
-      this.#beside.wipe()
-    },
-    forgetRaft: () => this.store.wipe(),
-  }
-  #application: Application | undefined = undefined
-  #isStopping = false
-  /** The process runs without the application. */
-  #isAppStopped = false
+  /** What the operator has asked of the application. A command includes the stop that precedes it. */
+  #application: 'started' | 'command' | 'stopped' = 'started'
+  #durable = new DurableRaftLog()
+  #isRefusing = false
+  #isForced = false
   #ids = 1
   /** For the next start: force_boot, forget_cluster_node --offline. */
-  #forced: Forced | undefined = undefined
+  #forced: StartOptions['forced'] = undefined
+  /** For the next start: rename_cluster_node, update_cluster_nodes. */
+  #changes: Partial<Identity> | undefined = undefined
 
+  /** The node starts at once. */
   constructor(options: MetadataNodeOptions) {
-    const { world, name, role } = options
+    const { world, cluster, name, role, software, onServing = () => {}, onCrashed } = options
     this.#options = options
     this.#world = world
     this.name = name
-    this.software = options.software
-    this.process = new SimProcess(world, name)
-    this.identity = new IdentityFile(world, this.process, newIdentity(name, `${name}@sim` as NodeName, role, 1))
-    const onAppend: OnAppend = (entries, termBefore) => options.safety.appended(this, entries, termBefore)
-    this.store = options.usesRealStorage
-      ? new RealStore(world, this.process, onAppend)
-      : new ModelledStore(world, this.process, onAppend)
-    this.#beside = options.beside?.(this) ?? NOTHING_BESIDE
-    this.commands = this.#makeCommands()
+    this.node = cluster.add(name, {
+      role,
+      seed: cluster.nodes.size === 0 ? undefined : this.#seed,
+      hooks: {
+        featureFlags: software,
+        prepare: (identity) => this.#prepare(identity),
+        onRaftRemoved: () => {
+          this.#durable = new DurableRaftLog()
+        },
+        onRaftSource: (source) => this.#observeLog(source),
+        onMetadata: (service) => this.#observe(service),
+        onRefused: () => this.#later(() => this.retire()),
+        onServing,
+        onCrashed: () => {
+          this.#application = 'started'
+          onCrashed?.()
+        },
+      },
+    })
+    this.node.start()
+  }
+
+  get process(): SimProcess {
+    return this.node.process
+  }
+
+  get identity(): Identity {
+    return this.node.identity
   }
 
   get id(): NodeId {
-    return this.identity.now.id
+    return this.identity.id
   }
 
   get role(): MemberRole {
-    return this.identity.now.role
+    return this.identity.role
   }
 
-  get peer(): Peer {
-    return this.identity.peer
+  get service(): MetadataService | undefined {
+    return this.node.service
   }
 
   get isLeader(): boolean {
@@ -96,11 +117,11 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   }
 
   get lineage(): Lineage {
-    return this.service?.status().lineage ?? this.identity.now.lineage ?? FOUNDING_LINEAGE
+    return this.service?.status().lineage ?? this.identity.lineage ?? FOUNDING_LINEAGE
   }
 
   get remembered(): Lineage | undefined {
-    return this.identity.now.lineage
+    return this.identity.lineage
   }
 
   get commitIndex(): number {
@@ -112,112 +133,38 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   }
 
   get durable(): DurableLog | undefined {
-    return this.role === 'disc' ? this.store.durable : undefined
-  }
-
-  get service(): MetadataService | undefined {
-    return this.#application?.service
+    return this.role === 'disc' ? this.#durable : undefined
   }
 
   /** Its application runs, starts or stops. */
   get isUp(): boolean {
-    return this.process.isAlive && !this.#isAppStopped
+    return this.process.isAlive && this.#application !== 'stopped'
   }
 
+  /** It has started, and was not asked to stop since. */
   get isServing(): boolean {
-    return this.#application?.isServing === true
+    return this.node.isRunning
   }
 
+  /** Its listeners are open. */
   get takesClients(): boolean {
-    return this.#application?.takesClients === true
+    return this.isServing && this.node.isServing && !this.process.isStopped
   }
 
+  /** It takes clients, and can have something committed. */
   get isReady(): boolean {
-    return this.#application?.isReady === true
+    const { service } = this
+    if (!this.takesClients || this.#isRefusing || service?.leaderId === undefined) return false
+    const record = service.metadata.member(this.id)
+    if (record?.running !== true || record.incarnation !== this.identity.incarnation) return false
+    return service.status().partitioned.length === 0
   }
 
   mayGoAlone(): string | undefined {
-    if (this.#application?.isForced === true) return 'forced'
+    if (this.#isForced) return 'forced'
     let discNodes = 0
     for (const { role } of this.service?.metadata.members() ?? []) if (role === 'disc') discNodes += 1
     return mayGoAlone(this.#options.handling, discNodes) ? `policy, ${discNodes} disc nodes` : undefined
-  }
-
-  /** The first node of a new cluster. */
-  found(): void {
-    this.process.start()
-    this.store.open((store) => {
-      const founder = {
-        self: this.identity.member(this.software),
-        store,
-        clusterName: 'sim',
-        guestPasswordHash: 'none',
-      }
-      foundCluster(founder, () => {
-        this.membership = 'member'
-        this.#startOver(0) // The node starts from its disk, as after a crash.
-      })
-    }, this.#cannotOpen)
-  }
-
-  join(seeds: () => readonly MetadataNode[]): void {
-    if (this.membership === 'blank') this.commands.join(seeds)
-  }
-
-  crash(): void {
-    if (!this.process.isAlive) return
-    this.#world.note(this.name, 'crashes')
-    this.process.crash()
-    this.store.crash()
-    this.identity.crash()
-    if (this.identity.now.mustWipe && this.identity.now.contacts.length === 0) this.membership = 'blank'
-    this.#application = undefined
-    this.#isStopping = false
-    this.#isAppStopped = false
-    this.#beside.ended()
-  }
-
-  /** Starts the process, or only the application if the process runs (start_app). */
-  restart(): void {
-    if ((this.process.isAlive && !this.#isAppStopped) || this.membership !== 'member') return
-    if (!this.#isAppStopped) this.process.start()
-    this.#isAppStopped = false
-    const forced = this.#forced
-    this.#forced = undefined
-    const isForced = forced !== undefined && this.role === 'disc' && !this.#options.seesOthersRun(this)
-    this.#boot(isForced ? forced : undefined)
-  }
-
-  /** Forces the next start, provided that no other node runs then. */
-  force(forget: readonly NodeId[]): void {
-    this.#forced = { forget }
-  }
-
-  /** Stops gracefully and restarts after `downMs`. */
-  stopGracefully(downMs: number, meanwhile: () => void = () => undefined): void {
-    this.#stop(() => {
-      meanwhile()
-      this.#startOver(downMs)
-    })
-  }
-
-  /**
-   * stop_app. Everything is written and closed by then, so a new process can stand in for the one that keeps running.
-   */
-  stopApp(stopped: () => void): void {
-    this.#stop(() => {
-      this.#later(() => {
-        this.crash()
-        this.process.start()
-        this.#isAppStopped = true
-        stopped()
-      })
-    })
-  }
-
-  /** reset. Without a preceding `stopApp` it begins with a crash. */
-  leave(left: () => void = () => undefined): void {
-    if (this.membership === 'member' && this.process.isAlive && !this.process.isStopped) this.commands.leave(left)
   }
 
   /** Whether this node lists the other one as a member. */
@@ -225,166 +172,192 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     return this.service?.metadata.member(id) !== undefined
   }
 
-  /** Stops the node until an operator resets it. */
-  retire(): void {
-    this.membership = 'gone'
-    this.crash()
+  crash(): void {
+    this.node.crash()
   }
 
-  /** Wipes the node and gives it a new identity. */
-  reset(role: MemberRole): void {
-    this.crash()
-    this.#ids += 1
-    this.#data.wipe()
-    this.identity.replace(newIdentity(this.name, this.identity.now.name, role, this.#ids))
-    this.membership = 'blank'
+  /** Starts the process, or only the application if the process runs (start_app). */
+  restart(): void {
+    if (this.membership !== 'member') return
+    if (!this.process.isAlive) this.node.start()
+    else if (this.#application === 'stopped') {
+      this.#application = 'started'
+      this.node.startApp()
+    }
+  }
+
+  /** Forces the next start, provided that no other node runs then. */
+  force(forget: readonly NodeId[]): void {
+    this.#forced = { forget }
   }
 
   /** rename_cluster_node, while the node is down. The cluster learns the name at the next start. */
   rename(): void {
-    this.identity.replace({
-      ...this.identity.now,
-      name: `${this.name}-${this.#world.random.below(1000)}@sim` as NodeName,
+    this.#changes = { ...this.#changes, name: `rabbit${this.#world.random.below(1000)}@${this.name}` as NodeName }
+  }
+
+  /** update_cluster_nodes, while the node is down. */
+  updateContacts(contacts: readonly Peer[]): void {
+    this.#changes = { ...this.#changes, contacts }
+  }
+
+  /** Stops gracefully and restarts after `downMs`. */
+  stopGracefully(downMs: number, meanwhile: () => void = () => undefined): void {
+    this.stopApp(() => {
+      this.crash()
+      meanwhile()
+      this.#world.schedule(downMs, () => this.restart())
     })
+  }
+
+  stopApp(stopped: () => void): void {
+    if (this.service !== undefined) this.#command(async () => stopped)
+  }
+
+  /** The first half of a reset: asks another member to remove this one. The node starts again if that fails. */
+  leave(left: () => void = () => undefined): void {
+    this.#command(async (_identity, lanes) => {
+      const answer = await this.#askToLeave(lanes)
+      this.hasUnansweredLeave = !answer.ok && answer.error.kind === 'noRunningClusterNodes'
+      if (!answer.ok) return () => this.restart()
+      return () => {
+        this.retire()
+        left()
+      }
+    })
+  }
+
+  /** change_cluster_node_type. If no contact takes the node back, the operator makes it join. */
+  changeRole(role: MemberRole, done: () => void): void {
+    this.#command(async (identity, lanes) => {
+      const { id: formerId, contacts } = identity.now
+      if (!(await this.#askToLeave(lanes)).ok) return done
+      const blank = this.#nextIdentity(role)
+      for (const seed of contacts) {
+        const joined = await joinThrough({ lanes, self: this.node.member(blank), formerId, seed }, blank)
+        if (joined === undefined) continue
+        await identity.become(joined)
+        return done
+      }
+      return () => {
+        this.#joinAs(blank)
+        done()
+      }
+    })
+  }
+
+  /** Stops the node until an operator resets it. */
+  retire(): void {
+    this.membership = 'gone'
+    this.node.break()
+  }
+
+  /** Wipes the node, and makes it join under a new identity. */
+  rejoin(role: MemberRole): void {
+    if (this.membership !== 'blank') this.#options.onReset?.()
+    this.#joinAs(this.#nextIdentity(role))
   }
 
   setSyncMs(syncMsMax: number): void {
-    this.store.setSyncMs(syncMsMax)
+    this.node.slowDisk(syncMsMax / 2)
   }
 
+  /** Alternatively fills the disk for a while, which must only cause delays. */
   failSync(): void {
-    this.store.failSync()
+    if (this.#world.chance(0.5)) this.node.failDisk()
+    else {
+      this.node.fillDisk()
+      this.#world.schedule(this.#world.between(100, FULL_MS_MAX), () => this.node.repairDisk())
+    }
   }
 
   repairDisk(): void {
-    this.store.repair()
+    this.node.repairDisk()
+    this.node.slowDisk(0)
   }
 
-  #stop(done: () => void): void {
-    if (this.#application === undefined || this.process.isStopped || this.#isStopping) return
+  readonly #seed: Seed = () => {
+    return this.#world.pick(this.#options.members().filter(({ service }) => service !== undefined))?.node.peer
+  }
+
+  #nextIdentity(role: MemberRole): Identity {
+    this.#ids += 1
+    return { ...blankIdentity(`${this.name}-${this.#ids}` as NodeId, this.name, role), name: this.identity.name }
+  }
+
+  #joinAs(blank: Identity): void {
+    this.membership = 'blank'
+    this.hasUnansweredLeave = false
+    this.#forced = undefined
+    this.#changes = undefined
+    this.node.reinstall(blank, this.#seed)
+    this.node.start()
+  }
+
+  /** Stops the application and runs a command. The function that the command returns is called afterwards. */
+  #command(run: (identity: IdentityStore, lanes: SimControlLanes) => Promise<() => void>): void {
+    if (this.membership !== 'member' || this.process.isStopped || this.#application === 'command') return
+    const isAccepted = this.node.stopApp(async (identity, lanes) => {
+      const then = await run(identity, lanes)
+      this.#later(() => {
+        this.#application = 'stopped'
+        then()
+      })
+    })
+    if (!isAccepted) return
     this.#world.note(this.name, 'stops')
-    this.#isStopping = true
-    this.#application.stop(done)
+    this.#application = 'command'
   }
 
-  #boot(forced: Forced | undefined): void {
-    const { identity, store } = this
-    identity.boot(this.#data, () => {
-      const { incarnation } = identity.now
-      this.#world.note(this.name, 'starts', { incarnation, durable: store.durable.lastIndex, forced })
-      const run = (raft: RaftStore, recovery: RaftRecovery) => this.#run(raft, recovery, forced)
-      if (this.role === 'disc') store.open(run, this.#cannotOpen)
-      else run(new MemoryRaftStore(this.process), BLANK_RECOVERY)
-    })
+  async #askToLeave(lanes: SimControlLanes): Promise<LeaveAnswer> {
+    const { id, contacts } = this.identity
+    const answer = await new Promise<LeaveAnswer>((resolve) => leaveCluster({ lanes, id, contacts }, resolve))
+    this.#world.note(this.name, 'leave', answer)
+    return answer
   }
 
-  #makeCommands(): MembershipCommands {
-    const { process, identity } = this
-    return new MembershipCommands({
-      world: this.#world,
-      process,
-      identity,
-      standBy: () => {
-        if (!this.#isAppStopped && this.#application !== undefined) this.crash()
-        if (!process.isAlive) process.start()
-        this.#isAppStopped = false
-        return this.#openLanes()
-      },
-      idle: () => {
-        this.#isAppStopped = true
-      },
-      self: (as) => identity.member(this.software, as),
-      successor: (role) => {
-        this.#ids += 1
-        return newIdentity(this.name, identity.now.name, role, this.#ids)
-      },
-      left: () => this.retire(),
-      joined: (as) => {
-        process.crash()
-        this.#data.wipe()
-        identity.replace(as)
-        this.membership = 'member'
-        this.restart()
-      },
-      becomes: (as, isMember, done) => {
-        identity.become(as, this.#data, () => {
-          this.membership = isMember ? 'member' : 'blank'
-          done()
-        })
-      },
-      remainsMember: () => {
-        process.crash()
-        this.restart()
-      },
-    })
+  async #prepare(identity: IdentityStore): Promise<StartOptions['forced']> {
+    const [changes, forced] = [this.#changes, this.#forced]
+    this.#changes = undefined
+    this.#forced = undefined
+    const { role, contacts, lacksMetadata } = identity.now
+    const mayBeForced = role === 'disc' && contacts.length > 0 && lacksMetadata !== true
+    this.#isForced = forced !== undefined && mayBeForced && !this.#options.seesOthersRun(this)
+    if (changes !== undefined) await identity.keep({ ...identity.now, ...changes })
+    return this.#isForced ? forced : undefined
   }
 
-  #run(store: RaftStore, recovery: RaftRecovery, forced: Forced | undefined): void {
-    const { world, safety, handling, snapshotLogBytes } = this.#options
-    const { process, identity } = this
-    this.#application = new Application({
-      world,
-      safety,
-      process,
-      identity,
-      handling,
-      snapshotLogBytes,
-      store,
-      recovery,
-      forced,
-      self: this.identity.member(this.software),
-      beside: this.#beside,
-      lanes: this.#openLanes(),
-      connections: () => this.clients,
-      events: {
-        startOver: (delayMs) => this.#startOver(delayMs),
-        declaredDown: (reason) => this.#later(() => this.#declaredDown(reason)),
-        refused: () => this.#later(() => this.retire()),
-        superseded: (by, left) => this.#later(() => this.#follow(by, left)),
-      },
-    })
+  #observeLog(source: RaftSource): void {
+    if (this.role !== 'disc') return
+    const [term, before] = [source.recovery.hardState.term, this.#durable.hardState.term]
+    if (term < before) this.#world.fail(`${this.name} restarts in term ${term}, after ${before}`)
+    this.#durable = DurableRaftLog.observe(source, (...appended) => this.#options.safety.appended(this, ...appended))
+  }
+
+  #observe(service: MetadataService): void {
+    const { safety } = this.#options
+    if (this.membership === 'blank') this.membership = 'member'
+    this.#isRefusing = false
+    this.#world.note(this.name, 'starts', { incarnation: this.identity.incarnation, isForced: this.#isForced })
     safety.started(this)
-    this.#application.start(this)
-  }
-
-  readonly #cannotOpen = (error: Error): void => {
-    this.#world.note(this.name, 'cannot open its log:', error.message)
-    this.#startOver(AGAIN_MS)
-  }
-
-  #declaredDown(reason: DeclaredDown): void {
-    if (reason === 'down') this.stopGracefully(0)
-    else this.#application?.stop(() => this.#later(() => this.retire()))
-  }
-
-  /** Stops the application, writes the identity, removes the Raft state, and restarts in the winning history. */
-  #follow(by: Superseded, left: Metadata): void {
-    const { id: self, incarnation, lineage = FOUNDING_LINEAGE } = this.identity.now
-    const lostDefinitions = this.identity.now.lostDefinitions ?? encodeLostDefinitions(left)
-    const history = { self, incarnation: incarnation as Incarnation, lineage, metadata: left }
-    this.#application?.stop(() => {
-      this.#beside.leave(history, () => this.identity.follow(by, lostDefinitions, () => this.#startOver(0)))
+    service.onEvents((events, index) => {
+      safety.applied(this, index, service.metadata)
+      for (const queue of events.flatMap((event) => [...changedQueues(event, service.metadata)]))
+        safety.metadata.queueLed(safety.lineageOf(this), index, queue)
+    })
+    service.onRestored((metadata) => safety.applied(this, service.status().appliedIndex, metadata))
+    service.onDeclaredDown((reason) => {
+      // The application stops by itself first.
+      if (reason === 'removed') this.node.stopApp(async () => this.#later(() => this.retire()))
+    })
+    service.onPartition((event) => {
+      this.#world.note(this.name, event.kind)
+      if (event.kind === 'refusing') this.#isRefusing = event.isRefusing
     })
   }
 
-  /** Defers an action until the service's call stack has unwound. */
+  /** Defers an action until the node's call stack has unwound. A crash cancels it. */
   #later(action: () => void): void {
-    const { life } = this.process
-    this.#world.schedule(0, () => {
-      if (this.process.life === life) this.process.run(action)
-    })
-  }
-
-  #startOver(delayMs: number): void {
-    this.#later(() => {
-      this.crash()
-      this.#world.schedule(delayMs, () => this.restart())
-    })
-  }
-
-  #openLanes(): SimControlLanes {
-    const { id, name, host, clusterPort } = this.peer
-    const { incarnation } = this.identity.now
-    return this.#options.fabric.open({ id, name, incarnation, address: { host, clusterPort }, process: this.process })
+    this.process.afterTrue(0, action)
   }
 }

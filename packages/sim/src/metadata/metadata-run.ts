@@ -1,13 +1,14 @@
 /**
- * One seed of real MetadataServices over simulated lanes, clocks and disks. Random commands go to random nodes while
- * nodes crash, stop, join, leave, upgrade and are cut off. After healing, all members must serve in one history, and
- * every replica must have the changes that this history confirmed.
+ * One seed of changes to the metadata. Random commands go to random nodes while nodes crash, stop, join, leave, upgrade
+ * and are cut off. After healing, all members must serve in one history, and every replica must have the changes that
+ * this history confirmed.
  */
 import { ClusterSafety } from '../checkers/cluster-safety.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { FaultSchedule } from '../faults/fault-schedule.ts'
-import { ControlFabric } from '../network/control-fabric.ts'
-import { SimNetwork } from '../network/sim-network.ts'
+import type { SimNetwork } from '../network/sim-network.ts'
 import { World } from '../world/world.ts'
+import { changingCluster } from './changing-cluster.ts'
 import { FinalCheck } from './final-check.ts'
 import { MetadataNode } from './metadata-node.ts'
 import { MetadataWorkload } from './metadata-workload.ts'
@@ -17,6 +18,8 @@ import { VisibilityReads } from './visibility-reads.ts'
 
 const FORMATION_MS = 60_000
 const FAULTS_MS = 40_000
+/** Long enough for a side to continue alone, and for clients to change the same users on both sides. */
+const PARTITION_MS = 7_000
 
 type MetadataRunReport = {
   readonly seed: number
@@ -38,32 +41,25 @@ type MetadataRunReport = {
   readonly recoveryMs: number
 }
 
-type MetadataRunOptions = {
-  readonly traceEvents?: number
-  /** Uses storage's RaftLog on a SimDisk instead of a model. This is slower, because promises must settle. */
-  readonly usesRealStorage?: boolean
-}
-
 export class MetadataRun {
   readonly plan: RunPlan
   readonly #world: World
   readonly #safety: ClusterSafety
   readonly #network: SimNetwork
-  readonly #fabric: ControlFabric
+  readonly #cluster: SimCluster
   readonly #workload: MetadataWorkload
   readonly #operators: Operators
   readonly #reads: VisibilityReads
   readonly #nodes: MetadataNode[] = []
-  readonly #usesRealStorage: boolean
   #isFaulty = false
 
-  constructor(seed: number, options: MetadataRunOptions = {}) {
-    const world = new World(seed, options.traceEvents)
+  constructor(seed: number, traceEvents?: number) {
+    const world = new World(seed, traceEvents)
     this.#world = world
     this.plan = drawPlan(world)
     this.#safety = new ClusterSafety(world)
-    this.#network = new SimNetwork(world)
-    this.#fabric = new ControlFabric(world, this.#network)
+    this.#cluster = changingCluster(world, this.plan, this.#safety, this.#nodes)
+    this.#network = this.#cluster.network
     this.#workload = new MetadataWorkload(world, this.#safety, () => this.#nodes.filter((node) => node.takesClients))
     this.#reads = new VisibilityReads({
       world,
@@ -71,22 +67,12 @@ export class MetadataRun {
       nodes: () => this.#nodes.filter((node) => node.takesClients && !this.#network.everRefused.has(node.process.name)),
       answered: () => this.#workload.expectations(),
     })
-    this.#usesRealStorage = options.usesRealStorage ?? false
     this.#operators = new Operators(world, {
       nodes: this.#nodes,
       addJoining: () => this.#addJoining(),
       isOver: () => !this.#isFaulty,
       isSteady: this.plan.isSteady,
     })
-    this.#fabric.onSend = (from, _to, message) => {
-      const sender = this.#nodes.find(({ id }) => id === from)
-      if (sender === undefined) return
-      if (message.kind === 'raft') this.#safety.sent(sender, message.lineage, message.message)
-      else if (message.kind === 'heartbeat') this.#safety.follows(sender, message.lineage)
-    }
-    this.#fabric.onArrive = (from, to, message) => {
-      if (message.kind !== 'heartbeat') world.note(`${to} <- ${from}`, message)
-    }
   }
 
   /** Throws a SimulationError on a violation. */
@@ -94,6 +80,9 @@ export class MetadataRun {
     this.#world.note('plan', this.plan)
     await this.#form()
     const startMs = this.#world.nowMs
+    this.#workload.start(this.plan.workPauseMs)
+    if (this.plan.hasTrueClocks) this.#reads.start()
+    if (this.plan.isSteady && this.plan.mode === 'autoheal') await this.#partition()
     const faults = new FaultSchedule(this.#world, {
       targets: () => this.#members(),
       network: this.#network,
@@ -105,10 +94,8 @@ export class MetadataRun {
     })
     this.#isFaulty = true
     faults.start()
-    this.#workload.start(this.plan.workPauseMs)
-    if (this.plan.hasTrueClocks) this.#reads.start()
     this.#operators.start()
-    await this.#pass(startMs + FAULTS_MS)
+    await this.#cluster.pass(startMs + FAULTS_MS - this.#world.nowMs)
     this.#isFaulty = false
     faults.heal()
     this.#world.note('healed')
@@ -118,10 +105,18 @@ export class MetadataRun {
       workload: this.#workload,
       isSteady: this.plan.isSteady,
       members: () => this.#members(),
-      pass: (untilMs, isDone) => this.#pass(untilMs, isDone),
-      describe: () => this.#describe(),
+      cluster: this.#cluster,
     }).run()
     return this.#report(recoveryMs)
+  }
+
+  /** Random faults rarely leave two sides serving for long, so these runs begin with such a partition. */
+  async #partition(): Promise<void> {
+    const cluster = this.#cluster
+    await cluster.pass(PARTITION_MS)
+    cluster.isolate([cluster.pickNode()])
+    await cluster.pass(PARTITION_MS)
+    cluster.network.healAll()
   }
 
   #report(recoveryMs: number): MetadataRunReport {
@@ -146,46 +141,34 @@ export class MetadataRun {
     }
   }
 
-  async #pass(untilMs: number, isDone?: () => boolean): Promise<boolean> {
-    return this.#usesRealStorage ? await this.#world.runSettled(untilMs, isDone) : this.#world.run(untilMs, isDone)
-  }
-
   /** A founding node, and the others join it. */
   async #form(): Promise<void> {
-    this.#add('disc').found()
-    await this.#pass(this.#world.nowMs + 1000)
+    this.#add('disc', this.plan.oldFlags)
     for (let i = 1; i < this.plan.size; i += 1) this.#addJoining()
-    const isFormed = () => this.#nodes.every(({ isServing }) => isServing)
-    if (!(await this.#pass(this.#world.nowMs + FORMATION_MS, isFormed))) {
-      this.#world.fail(`the cluster did not form: ${this.#describe()}`)
-    }
+    await this.#cluster.poll('the cluster has formed', FORMATION_MS, () => this.#nodes.every((node) => node.isServing))
   }
 
-  #add(role: 'disc' | 'ram'): MetadataNode {
-    const { handling, snapshotLogBytes, oldFlags: software } = this.plan
+  #add(role: 'disc' | 'ram', software: readonly string[]): void {
     const node = new MetadataNode({
       world: this.#world,
-      fabric: this.#fabric,
+      cluster: this.#cluster,
       safety: this.#safety,
       name: `n${this.#nodes.length + 1}`,
       role,
-      handling,
-      snapshotLogBytes,
+      handling: this.plan.handling,
       software,
-      usesRealStorage: this.#usesRealStorage,
+      members: () => this.#members(),
       seesOthersRun: (asker) => this.#seesOthersRun(asker),
     })
     this.#nodes.push(node)
-    return node
   }
 
   #addJoining(): void {
-    const node = this.#add(this.#world.chance(0.25) ? 'ram' : 'disc')
+    const { oldFlags } = this.plan
+    const installed = this.#members().map(({ node }) => node.featureFlags)
     // An upgraded cluster does not accept older nodes.
-    if (this.#members().some(({ software }) => software.length > node.software.length)) {
-      node.software = this.#world.pick(this.#members())?.software ?? node.software
-    }
-    node.join(() => this.#members().filter(({ service }) => service !== undefined))
+    const software = installed.some(({ length }) => length > oldFlags.length) ? this.#world.pick(installed) : undefined
+    this.#add(this.#world.chance(0.25) ? 'ram' : 'disc', software ?? oldFlags)
   }
 
   #seesOthersRun(asker: MetadataNode): boolean {
@@ -197,15 +180,5 @@ export class MetadataRun {
 
   #members(): readonly MetadataNode[] {
     return this.#nodes.filter(({ membership }) => membership === 'member')
-  }
-
-  #describe(): string {
-    const lines = this.#nodes.map((node) => {
-      const { name, role, membership, process, service } = node
-      const status = service?.status()
-      const state = `${membership}${process.isAlive ? '' : ' down'}${node.isServing ? ' serves' : ''}${node.takesClients ? ' clients' : ''}${node.isReady ? ' ready' : ''}`
-      return `${name} (${role}) ${state} ${status?.raftRole} lineage ${node.lineage} term ${status?.term} leader ${status?.leader} voters ${status?.voters.join()} applied ${status?.appliedIndex} hash ${service?.metadata.hash()} partitioned ${status?.partitioned.join()}`
-    })
-    return `${lines.join('\n  ')}\n`
   }
 }

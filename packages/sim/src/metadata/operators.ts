@@ -71,11 +71,11 @@ export class Operators {
 
   #leaveAgain(): void {
     for (const node of this.#members()) {
-      if (!node.commands.hasUnansweredLeave) continue
+      if (!node.hasUnansweredLeave) continue
       const others = this.#members().filter((other) => other !== node)
       if (others.some((other) => other.lists(node.id))) continue
       // An operator retries a failed reset. A node that is alone is reset without asking the cluster.
-      if (node.identity.now.contacts.length > 0) node.leave()
+      if (node.identity.contacts.length > 0) node.leave()
       else if (others.some(({ isServing }) => isServing)) node.retire()
     }
   }
@@ -86,7 +86,7 @@ export class Operators {
     const served = members.find(({ isReady }) => isReady)
     for (const node of members) {
       if (node.isServing || served?.service === undefined || served.service.metadata.member(node.id)) continue
-      if (node.identity.now.contacts.some(({ id }) => members.some((member) => member.id === id))) continue
+      if (node.identity.contacts.some(({ id }) => members.some((member) => member.id === id))) continue
       this.#world.note(node.name, 'is given up')
       node.retire()
     }
@@ -113,7 +113,7 @@ export class Operators {
     const world = this.#world
     const { isSteady } = this.#options
     const node = world.pick(this.#members())
-    if (node !== undefined) node.clients = world.random.below(CLIENTS_MAX)
+    if (node !== undefined) node.node.idleConnections = world.random.below(CLIENTS_MAX)
     const roll = world.random.next()
     if (this.#isUpgrading() && world.chance(0.4)) this.#upgrade()
     else if (roll < 0.36 && isSteady) node?.stopGracefully(world.between(100, 5000))
@@ -130,10 +130,7 @@ export class Operators {
   }
 
   #changeRole(node: MetadataNode | undefined): void {
-    node?.leave(() => {
-      node.reset(node.role === 'disc' ? 'ram' : 'disc')
-      node.join(() => this.#seeds())
-    })
+    node?.leave(() => node.rejoin(node.role === 'disc' ? 'ram' : 'disc'))
   }
 
   #rename(node: MetadataNode | undefined): void {
@@ -142,14 +139,14 @@ export class Operators {
   }
 
   #isUpgrading(): boolean {
-    return this.#members().some(({ software }) => !isNewest(software))
+    return this.#members().some(({ node }) => !isNewest(node.featureFlags))
   }
 
   /** Upgrades the next node to the newest software. */
   #upgrade(): void {
-    const node = this.#members().find(({ software, isServing }) => isServing && !isNewest(software))
+    const node = this.#members().find(({ node, isServing }) => isServing && !isNewest(node.featureFlags))
     node?.stopGracefully(this.#world.between(100, 2000), () => {
-      node.software = FEATURE_FLAG_NAMES
+      node.node.featureFlags = FEATURE_FLAG_NAMES
     })
   }
 
@@ -196,17 +193,12 @@ export class Operators {
   #resetOne(): void {
     const node = this.#world.pick(this.#options.nodes.filter(({ membership }) => membership === 'gone'))
     if (node === undefined) return
-    node.reset(this.#world.chance(0.5) ? 'disc' : 'ram')
-    if (!this.#isUpgrading()) node.software = FEATURE_FLAG_NAMES
-    node.join(() => this.#seeds())
+    if (!this.#isUpgrading()) node.node.featureFlags = FEATURE_FLAG_NAMES
+    node.rejoin(this.#world.chance(0.5) ? 'disc' : 'ram')
   }
 
   #members(): readonly MetadataNode[] {
     return this.#options.nodes.filter(({ membership }) => membership === 'member')
-  }
-
-  #seeds(): readonly MetadataNode[] {
-    return this.#members().filter(({ service }) => service !== undefined)
   }
 }
 

@@ -55,6 +55,6 @@ export function mayGoAlone(handling: PartitionHandling, discNodes: number): bool
 
 function drawHandling(world: World, mode: Mode, listed: readonly string[]): PartitionHandling {
   if (mode !== 'pauseIfAllDown') return { kind: mode }
-  const nodes = listed.map((name) => `${name}@sim` as NodeName)
+  const nodes = listed.map((name) => `rabbit@${name}` as NodeName)
   return { kind: 'pauseIfAllDown', nodes, recover: world.chance(0.5) ? 'ignore' : 'autoheal' }
 }

@@ -10,8 +10,8 @@
  */
 import type { PolicyName, QueueUid } from '@warren/kernel'
 import { type Command, type MetadataEvent, needsMajority, replicaCount } from '@warren/model'
-import type { SimNode } from '../cluster/sim-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
 
 const GAP_MS_MAX = 400

@@ -65,7 +65,7 @@ export class ZoneOperator {
   #label(node: QueueRecord['leader']): void {
     const zone = this.#world.pick(['x', 'x', 'x', 'y', 'y', 'z', undefined])
     const machine = this.#world.pick(['m', undefined])
-    this.#cluster.metadata.propose({ kind: 'setFailureDomain', node, zone, machine })
+    this.#cluster.nodes.get(node)?.label({ zone, machine })
   }
 
   #check({ kind }: Command, event: MetadataEvent): void {

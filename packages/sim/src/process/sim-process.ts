@@ -81,13 +81,18 @@ export class SimProcess implements Clock, Timers {
   }
 
   after(delayMs: number, callback: () => void): Timer {
+    const life = this.#life
     let isCancelled = false
-    this.afterTrue(delayMs / this.#rate, () => {
-      if (!isCancelled) callback()
+    const event = this.#world.schedule(delayMs / this.#rate, () => {
+      if (this.#life !== life) return
+      // A timer that became due during a stop may still be cancelled before it runs.
+      if (this.#isStopped) this.run(() => isCancelled || callback())
+      else if (this.#isAlive) callback()
     })
     return {
       cancel() {
         isCancelled = true
+        event.run = undefined
       },
     }
   }

@@ -1,148 +1,157 @@
 /** A partition begins while a replica moves, both sides continue, and the losing nodes return in a given order. */
-import { Salvager, SalvageStore, saveForSalvage } from '@warren/broker'
 import { plainToTable } from '@warren/codec'
-import { type NodeId, SILENT_LOG } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, isStream } from '@warren/model'
+import { isStream } from '@warren/model'
 import { expect, test } from 'vitest'
 import { TestReader } from '../../../broker/test-support/stream-cluster.ts'
-import { checksum } from '../cluster/checksum.ts'
-import { LaneFabric } from '../cluster/lane-fabric.ts'
-import { MirrorNode } from '../cluster/mirror-node.ts'
-import { ModelledConsensus } from '../cluster/modelled-consensus.ts'
+import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'
-import { SimNetwork } from '../network/sim-network.ts'
 import { World } from '../world/world.ts'
-import { RequestFabric } from './request-fabric.ts'
 import { SalvageClients } from './salvage-clients.ts'
 import { SalvageLedger } from './salvage-ledger.ts'
 import { takeAll } from './take-all.ts'
-import { WatchedPort } from './watched-port.ts'
 
-const featureFlags = FEATURE_FLAG_NAMES
 const ARGUMENTS = {
   mirrored: {},
   quorum: { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 2 },
   stream: { 'x-queue-type': 'stream', 'x-initial-cluster-size': 2 },
 }
 
-/** The nodes a to d. The queue is on a and b, which share a zone, and only c is in another zone. */
+/** The queue is on a and b, which share a zone, and only c is in another zone. */
 class Scenario {
   readonly world = new World(1)
   readonly ledger = new SalvageLedger(this.world)
-  readonly network = new SimNetwork(this.world)
-  readonly nodes = new Map()
-  readonly salvagers = new Map()
-  /** These nodes save their messages for republishing when they start, but cannot announce themselves yet. */
-  readonly delayed = new Set()
-  readonly detached = new Set()
-  /** The history that all nodes share before the partition, and that the first side keeps. */
-  readonly first = new ModelledConsensus(this.world)
+  readonly cluster = new SimCluster(this.world, AUTOHEAL_SETTINGS)
+  /** These nodes wait before their next start. The value lets a waiting node continue. */
+  readonly held = new Map()
 
-  async start(type) {
-    const { world, first, network, nodes } = this
-    const fabric = new LaneFabric(world, network)
-    const requests = new RequestFabric(world, network, nodes)
-    const hooks = {
-      featureFlags,
-      ...(type === 'stream' ? { onStreamStore: () => {} } : {}),
-      isAttached: ({ id }) => !this.detached.has(id),
-      requests: (node) => requests.port(node),
-      recovered: (node, found) => this.#save(node, found),
-      onEnded: ({ id }) => {
-        requests.ended(id)
-        void this.salvagers.get(id)?.stop()
-        this.salvagers.delete(id)
-      },
-      onServing: (node) => void this.#republish(node).catch((error) => world.abort(error)),
+  async start(type, size = 4) {
+    const { cluster, held } = this
+    const prepare = async ({ now: { id } }) => {
+      if (held.has(id)) await new Promise((resolve) => held.set(id, resolve))
     }
-    first.decide({ kind: 'bootstrap', clusterName: 'sim', guestPasswordHash: '', featureFlags })
-    for (const id of 'abcd') {
-      first.decide({
-        kind: 'addMember',
-        id,
-        name: `rabbit@${id}`,
-        role: 'disc',
-        host: id,
-        clusterPort: 1,
-        featureFlags,
-      })
-      nodes.set(id, new MirrorNode(id, { world, consensus: first, fabric }, hooks))
-      nodes.get(id).start()
-    }
-    await this.until('all nodes serve', () => this.salvagers.size === 4)
+    const onMetadata = (service) => this.onMetadata(service)
+    await cluster.form({ prepare, onMetadata, onServing: () => {} }, size)
     const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 2 })
-    first.decide({ kind: 'setPolicy', vhost: '/', name: 'ha', pattern: '', applyTo: 'queues', definition, priority: 0 })
-    first.declareQueue({
+    const { metadata } = cluster
+    metadata.propose({
+      kind: 'setPolicy',
+      vhost: '/',
+      name: 'ha',
+      pattern: '',
+      applyTo: 'queues',
+      definition,
+      priority: 0,
+    })
+    metadata.declareQueue({
       vhost: '/',
       name: 'q',
       durable: true,
       arguments: plainToTable(ARGUMENTS[type]),
       leader: 'a',
     })
-    for (const node of 'abcd') first.decide({ kind: 'setFailureDomain', node, zone: node === 'c' ? 'y' : 'x' })
-    expect(queueOf(first).syncSet).toEqual(['a', 'b'])
+    await cluster.settle('the queue is declared')
+    for (const [id, node] of cluster.nodes) node.label({ zone: id === 'c' ? 'y' : 'x' })
+    await cluster.settle('the zones are known', () => [...cluster.newestMetadata.members()].every(({ zone }) => zone))
+    expect(this.queueOn('a').syncSet).toEqual(['a', 'b'])
     await this.publish('a')
     return this
   }
 
-  /** Cuts the nodes `ids` off, and returns their new history. */
-  part(ids) {
-    const second = this.first.fork(this.first.length)
-    for (const id of ids) this.nodes.get(id).goAlone(second)
-    for (const other of [...this.nodes.keys()].filter((id) => !ids.includes(id))) {
-      for (const id of ids) {
-        this.network.cut(id, other)
-        this.network.cut(other, id)
-      }
-    }
-    return second
+  onMetadata = (_service) => {}
+
+  node(id) {
+    return this.cluster.nodes.get(id)
+  }
+
+  queueOn(id) {
+    return this.node(id).metadata?.queue('/', 'q')
+  }
+
+  /** Returns as soon as the nodes `ids` know of the move. It cannot finish until c's disk is fast again. */
+  async startMove(ids) {
+    this.node('c').slowDisk(200)
+    this.node('a').service.propose({ kind: 'spreadReplicas', uid: this.queueOn('a').uid }, () => {})
+    await this.cluster.until('the move has begun', 10_000, () => [...ids].every((id) => this.queueOn(id).move))
+    expect(this.queueOn(ids[0]).move).toEqual({ from: 'b', to: 'c' })
+    this.node('c').slowDisk(0)
+  }
+
+  /** Cuts a minority off, and waits until its running nodes continue alone. */
+  async part(ids) {
+    this.cluster.isolate([...ids])
+    const running = [...ids].map((id) => this.node(id)).filter(({ isServing }) => isServing)
+    await this.until(`${ids} continue alone`, () =>
+      running.every((node) => node.isServing && node.metadata.lineage !== 0),
+    )
+  }
+
+  async finishMove() {
+    const hasMoved = ({ syncSet, parted }) => syncSet.includes('c') && parted.length === 0
+    await this.until('b has deleted its replica', () => hasMoved(this.queueOn('a')))
   }
 
   /** Publishes through the node until 20 more messages are confirmed. */
   async publish(id) {
     const { world, ledger } = this
-    const node = this.nodes.get(id)
     const wanted = ledger.confirmed + 20
     const isOver = () => ledger.confirmed >= wanted
-    const options = { world, ledger, node, application: node.application, takeChance: 0, side: () => id, isOver }
+    const options = { world, ledger, host: this.node(id).application, takeChance: 0, side: () => id, isOver }
     new SalvageClients(`${id}${wanted}`, options)
     await this.until('publishes are confirmed', () => isOver() && ledger.confirmed + ledger.failed === ledger.published)
   }
 
-  /** The nodes leave their side together, which declares them down, and restart in the winning history. */
-  async rejoin(ids, winner) {
-    const loser = this.nodes.get(ids[0]).consensus
-    this.network.healAll()
-    for (const id of ids) this.nodes.get(id).follow(winner)
-    declareDown(loser, ids)
-    await this.until(`${ids} rejoined`, () => [...ids].every((id) => this.salvagers.has(id) || this.detached.has(id)))
+  /** The node's side declares it down before that side loses. */
+  async stopFirst(id) {
+    this.node(id).crash()
+    await this.until(`${id} is down`, () => !this.node('a').metadata.member(id).running)
   }
 
-  async expectRecovery({ truth }) {
-    if (isStream(queueOf({ truth }))) return this.#expectStreamRecovery(truth)
-    const areRepublished = () => this.salvagers.size === 4 && [...this.salvagers.values()].every(hasNoFiles)
-    await this.until('all saved messages are republished', areRepublished)
-    await this.until('no replica moves', () => queueOf({ truth }).move === undefined)
-    const { uid, leader, mirrors } = queueOf({ truth })
-    expect(mirrors).toHaveLength(1)
-    const queue = this.nodes.get(leader).application.directory.localQueue(uid)
-    for (const { id } of await takeAll(queue, this.world)) this.ledger.give('q', id)
-    expect(this.ledger.lost().map(({ id }) => id)).toEqual([])
+  /** Heals the cut, and waits until the nodes `losers` have left their history. They do not start yet. */
+  async lose(losers) {
+    for (const [id, node] of this.cluster.nodes) node.idleConnections = losers.includes(id) ? 0 : 9
+    for (const id of losers) this.held.set(id, undefined)
+    for (const id of losers) this.node(id).start()
+    await this.cluster.pass(2 * AUTOHEAL_SETTINGS.heartbeatMs)
+    this.cluster.network.healAll()
+    await this.until(`${losers} have lost`, () => [...this.held.values()].every(Boolean))
+  }
+
+  release(id) {
+    this.held.get(id)()
+    this.held.delete(id)
+  }
+
+  /** `order` lists groups of nodes. The nodes of a group start together, after the previous group serves. */
+  async rejoin(order) {
+    for (const ids of order.split(' ')) {
+      for (const id of ids) this.release(id)
+      await this.until(`${ids} rejoined`, () => [...ids].every((id) => this.node(id).isServing))
+    }
+  }
+
+  async expectRecovery() {
+    const { cluster, ledger } = this
+    const { uid } = this.queueOn('d')
+    const isRepublished = ({ salvager, streams: { diverged } }) =>
+      salvager.facts().length === 0 && !diverged.isMarked(uid) && diverged.files().length === 0
+    await this.until('all is republished', () => cluster.areServing() && cluster.hosts.every(isRepublished))
+    await this.until('no replica moves', () => this.queueOn('d').move === undefined)
+    await cluster.pass(100)
+    const record = this.queueOn('d')
+    expect(record.mirrors).toHaveLength(1)
+    if (isStream(record)) return this.#expectStreamRecovery(record)
+    const queue = this.node(record.leader).application.directory.localQueue(uid)
+    for (const { id } of await takeAll(queue, this.world)) ledger.give('q', id)
+    expect(ledger.lost().map(({ id }) => id)).toEqual([])
   }
 
   /** Each confirmed message is in the stream once, because republishing discards duplicates. */
-  async #expectStreamRecovery(truth) {
-    const isRepublished = ({ isServing, streams }) =>
-      isServing && !streams.diverged.isMarked(queueOf({ truth }).uid) && streams.diverged.files().length === 0
-    await this.until('all saved chunks are republished', () => [...this.nodes.values()].every(isRepublished))
-    await this.until('no replica moves', () => queueOf({ truth }).move === undefined)
-    const { leader, mirrors } = queueOf({ truth })
-    expect(mirrors).toHaveLength(1)
+  async #expectStreamRecovery({ leader, mirrors }) {
     await this.publish(leader)
     for (const id of [leader, ...mirrors]) {
-      const stream = this.nodes.get(id).application.directory.streams.get(queueOf({ truth }))
-      const reader = new TestReader(stream, 0)
+      const reader = new TestReader(this.node(id).application.directory.streams.get(this.queueOn(id)), 0)
       await this.until(`${id} has every message`, () => reader.messages.length >= this.ledger.confirmed)
+      await this.cluster.pass(100)
       reader.close()
       const ids = reader.messages.map((text) => idOf(Buffer.from(text.slice(text.indexOf(':') + 1))))
       expect(new Set(ids).size).toBe(ids.length)
@@ -151,116 +160,89 @@ class Scenario {
     }
   }
 
-  async until(what, isDone) {
-    expect(await this.world.runSettled(this.world.nowMs + 120_000, isDone), what).toBe(true)
+  until(what, isDone) {
+    return this.cluster.poll(what, 60_000, isDone)
   }
-
-  async #save({ id: self, disk, consensus }, found) {
-    const isThere = (id: NodeId) => this.nodes.get(id).isServing && this.nodes.get(id).consensus === consensus
-    const recovered = await saveForSalvage({ ...found, disk, crc32: checksum, self, log: SILENT_LOG, isThere })
-    if (this.delayed.has(self)) this.detached.add(self)
-    return recovered
-  }
-
-  async #republish({ id: self, disk, process, application: { metadata, directory } }) {
-    const port = new WatchedPort(this.ledger, directory, () => false)
-    const ports = { store: await SalvageStore.open(disk), crc32: checksum, clock: process, timers: process }
-    const options = { ...ports, self, mode: 'republish', metadata, port, log: SILENT_LOG }
-    this.salvagers.set(self, await Salvager.start(options))
-  }
-}
-
-const queueOf = ({ truth }) => truth.queue('/', 'q')
-const hasNoFiles = (salvager) => salvager.facts().length === 0
-
-function declareDown(side, ids) {
-  for (const node of ids) side.decide({ kind: 'nodeDown', node, incarnation: side.truth.member(node).incarnation })
-}
-
-function continueAlone(side, node) {
-  side.decide({ kind: 'startLineage', lineage: 7, node, forgotten: [] })
-}
-
-function startMove(side) {
-  side.decide({ kind: 'spreadReplicas', uid: queueOf(side).uid })
-  expect(queueOf(side).move).toEqual({ from: 'b', to: 'c' })
-}
-
-function hasMoved(side) {
-  const { syncSet, parted } = queueOf(side)
-  return syncSet.includes('c') && parted.length === 0
 }
 
 test.each([
-  ['mirrored', 'a b c'],
-  ['mirrored', 'b ac'],
-  ['quorum', 'b c a'],
-  ['quorum', 'c ab'],
-  ['stream', 'b c a'],
-  ['stream', 'c ab'],
+  ['mirrored', 'ae b c'],
+  ['mirrored', 'b ace'],
+  ['quorum', 'b ce a'],
+  ['quorum', 'ce ab'],
+  ['stream', 'b ce a'],
+  ['stream', 'ce ab'],
 ])('only the losing side finishes the move of a %s queue, and returns in the order %s', async (type, order) => {
-  const scenario = await new Scenario().start(type)
-  const loser = scenario.first
-  startMove(loser)
-  const winner = scenario.part('d')
-  continueAlone(winner, 'd')
-  declareDown(loser, 'd')
-  await scenario.until('b has deleted its replica', () => hasMoved(loser))
+  const scenario = await new Scenario().start(type, 5)
+  await scenario.startMove('d')
+  await scenario.part('d')
+  await scenario.finishMove()
   await scenario.publish('a')
-  expect(queueOf(winner)).toMatchObject({ state: 'down', syncSet: ['a', 'b'] })
-  for (const ids of order.split(' ')) await scenario.rejoin(ids, winner)
-  await scenario.expectRecovery(winner)
+  expect(scenario.queueOn('d')).toMatchObject({ state: 'down', syncSet: ['a', 'b'] })
+  if (order.startsWith('b')) await scenario.stopFirst('b')
+  await scenario.lose('abce')
+  await scenario.rejoin(order)
+  await scenario.expectRecovery()
 })
 
 test('the old replica leads on the losing side while the winning side finishes the move', async () => {
   const scenario = await new Scenario().start('mirrored')
-  const winner = scenario.first
-  startMove(winner)
-  const loser = scenario.part('b')
-  continueAlone(loser, 'b')
-  await scenario.until('the move has finished', () => queueOf(winner).syncSet.includes('c'))
-  declareDown(winner, 'b')
+  await scenario.startMove('b')
+  await scenario.part('b')
+  await scenario.until('the move has finished', () => scenario.queueOn('a').syncSet.includes('c'))
   for (const id of 'ab') await scenario.publish(id)
-  await scenario.rejoin('b', winner)
-  await scenario.expectRecovery(winner)
+  await scenario.lose('b')
+  await scenario.rejoin('b')
+  await scenario.expectRecovery()
 })
 
 test.each(['quorum', 'stream'])(
   'a %s replica that the losing side has moved away leads again, after the leader has saved its messages',
   async (type) => {
-    const scenario = await new Scenario().start(type)
-    const winner = scenario.first
-    const loser = scenario.part('abc')
-    declareDown(winner, 'cba')
-    continueAlone(loser, 'a')
-    const isUp = () => queueOf(loser).syncSet.length === 2 && loser.truth.member('c').running
-    await scenario.until('b and c have restarted', isUp)
-    startMove(loser)
-    await scenario.until('b has deleted its replica', () => hasMoved(loser))
+    const scenario = await new Scenario().start(type, 5)
+    scenario.node('b').crash()
+    await scenario.until('b is down', () => [...'acd'].every((id) => !scenario.queueOn(id).syncSet.includes('b')))
+    await scenario.part('d')
+    scenario.node('b').start()
+    await scenario.until(
+      'b is in sync',
+      () => scenario.queueOn('a').syncSet.length === 2 && scenario.node('b').isServing,
+    )
+    await scenario.startMove('a')
+    await scenario.finishMove()
     await scenario.publish('a')
     // b is no longer in the winner's sync set, but may lead because it belongs to the last majority.
-    expect(queueOf(winner)).toMatchObject({ state: 'down', syncSet: ['a'], quorum: ['a', 'b'] })
-    scenario.delayed.add('a')
-    for (const ids of ['ac', 'b']) await scenario.rejoin(ids, winner)
-    expect(queueOf(winner).leader).toBe('b')
-    scenario.detached.clear()
-    await scenario.expectRecovery(winner)
+    expect(scenario.queueOn('d')).toMatchObject({ state: 'down', syncSet: ['a'], quorum: ['a', 'b'] })
+    await scenario.lose('abce')
+    // a saves its messages for republishing, but does not announce itself until b leads.
+    let announce: (() => void) | undefined
+    scenario.onMetadata = (service) => {
+      const { announce: original } = service
+      service.announce = (done) => {
+        announce = () => original.call(service, done)
+      }
+    }
+    scenario.release('a')
+    await scenario.until('a has saved its messages', () => announce !== undefined)
+    scenario.onMetadata = () => {}
+    await scenario.rejoin('ce b')
+    expect(scenario.queueOn('d').leader).toBe('b')
+    announce()
+    await scenario.expectRecovery()
   },
 )
 
-test.each(['a c', 'c a'])(
+test.each(['a ce', 'c ae'])(
   'the old replica of a stream leads on the winning side, and %s return with more messages',
   async (order) => {
-    const scenario = await new Scenario().start('stream')
-    const loser = scenario.first
-    startMove(loser)
-    const winner = scenario.part('bd')
-    winner.decide({ kind: 'startLineage', lineage: 7, node: 'b', forgotten: [], takesOver: true })
-    declareDown(loser, 'bd')
-    await scenario.until('the move has finished', () => queueOf(loser).move === undefined)
+    const scenario = await new Scenario().start('stream', 5)
+    await scenario.startMove('bd')
+    await scenario.part('bd')
+    await scenario.until('the move has finished', () => scenario.queueOn('a').move === undefined)
     await scenario.publish('a')
-    expect([queueOf(loser).mirrors, queueOf(winner).leader]).toEqual([['c'], 'b'])
-    for (const ids of order.split(' ')) await scenario.rejoin(ids, winner)
-    await scenario.expectRecovery(winner)
+    expect([scenario.queueOn('a').mirrors, scenario.queueOn('d').leader]).toEqual([['c'], 'b'])
+    await scenario.lose('ace')
+    await scenario.rejoin(order)
+    await scenario.expectRecovery()
   },
 )

@@ -4,11 +4,10 @@
  */
 import { type ConfirmParts, type FlowGate, takeContent } from '@warren/broker'
 import { ByteWriter, copyBody, encodeContent } from '@warren/codec'
-import { MessageRef, type NodeId } from '@warren/kernel'
-import type { Metadata, QueueRecord } from '@warren/model'
-import type { Application } from '../cluster/mirror-node.ts'
+import { MessageRef } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
-import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 import type { SalvageLedger, SideName } from './salvage-ledger.ts'
 import { STREAM_NAME } from './salvage-stream.ts'
@@ -17,22 +16,10 @@ const PUBLISH_MS_MAX = 25
 const TAKE_MS_MAX = 200
 const CONTENT = new ByteWriter()
 
-/** The part of a node that its clients use. */
-export interface ClientHome {
-  readonly id: NodeId
-  readonly process: SimProcess
-  readonly metadata: Metadata | undefined
-  /** The running application. */
-  readonly application: unknown
-  /** Its listeners are temporarily closed. */
-  readonly isClosed?: boolean
-}
-
 interface SalvageClientsOptions {
   readonly world: World
   readonly ledger: SalvageLedger
-  readonly node: ClientHome
-  readonly application: Pick<Application, 'directory'>
+  readonly host: SimBroker
   readonly side: () => SideName
   readonly isOver: () => boolean
   readonly takeChance: number
@@ -85,7 +72,7 @@ export class SalvageClients implements ConfirmParts {
   }
 
   #publish(): void {
-    const { world, ledger, application, side } = this.#options
+    const { world, ledger, host, side } = this.#options
     const record = this.#anyQueue()
     if (record === undefined || this.#gate?.isShut === true) return
     for (let burst = world.chance(0.2) ? 12 : 1; burst > 0; burst -= 1) {
@@ -100,24 +87,24 @@ export class SalvageClients implements ConfirmParts {
       const body = Buffer.from(bodyOf(id, bytes), 'latin1')
       encodeContent({ exchange: '', routingKey: queue, properties: { deliveryMode: 2 }, body }, CONTENT)
       const content = CONTENT.toBuffer()
-      const targets = [application.directory.get(record)]
-      const { dispatcher } = application.directory
+      const targets = [host.directory.get(record)]
+      const { dispatcher } = host.directory
       takeContent(this.#message, content, 0, content.length)
       this.#gate = dispatcher.publish(targets, 1, this.#message, this, this.#sequence)
     }
   }
 
   #take(): void {
-    const { world, ledger, application, node, takeChance } = this.#options
+    const { world, ledger, host, takeChance } = this.#options
     const record = this.#anyQueue()
     if (record === undefined || !world.chance(takeChance)) return
     for (let count = 1 + world.random.below(8); count > 0; count -= 1) {
-      const queue = application.directory.get(record)
+      const queue = host.directory.get(record)
       queue.get(false, (result) => {
         if (!result.ok || result.value === undefined) return
         const { index, source, contentStart, contentEnd } = result.value
         const id = idOf(copyBody(source, contentStart, contentEnd))
-        world.note('take', node.id, record.name, id, index)
+        world.note('take', host.id, record.name, id, index)
         ledger.give(record.name, id)
         queue.settle(index, 'ack')
       })
@@ -125,16 +112,36 @@ export class SalvageClients implements ConfirmParts {
   }
 
   #anyQueue(): QueueRecord | undefined {
-    const { world, node } = this.#options
-    return world.pick([...(node.metadata?.queues() ?? [])].filter(({ name }) => name !== STREAM_NAME))
+    const { world, host } = this.#options
+    return world.pick([...host.metadata().queues()].filter(({ name }) => name !== STREAM_NAME))
   }
 
   #act(everyMsMax: number, run: () => void): void {
-    const { world, node, application, isOver } = this.#options
-    node.process.after(world.between(0, everyMsMax), () => {
-      if (node.application !== application || isOver()) return
-      if (node.isClosed !== true) run()
+    const { world, host, isOver } = this.#options
+    host.timers.after(world.between(0, everyMsMax), () => {
+      if (isOver()) return
+      if (host.takesRequests) run()
       this.#act(everyMsMax, run)
     })
+  }
+}
+
+/** Reports to the ledger which republished messages a queue refuses, because they are resent out of order. */
+export function watchRefusals({ directory: { dispatcher } }: SimBroker, ledger: SalvageLedger): void {
+  const publish = dispatcher.publish.bind(dispatcher)
+  dispatcher.publish = (targets, count, message, tracker, seqNo) => {
+    const queue = targets[0]?.record.name
+    if (tracker === undefined || tracker instanceof SalvageClients || queue === undefined)
+      return publish(targets, count, message, tracker, seqNo)
+    const id = idOf(copyBody(message.source, message.contentStart, message.contentEnd))
+    const watched: ConfirmParts = {
+      expect: (offset, parts) => tracker.expect(offset, parts),
+      partDone: (offset) => tracker.partDone(offset),
+      partFailed: (offset) => {
+        ledger.refused(queue, id)
+        tracker.partFailed(offset)
+      },
+    }
+    return publish(targets, count, message, watched, seqNo)
   }
 }

@@ -8,9 +8,9 @@
 import type { Stream } from '@warren/broker'
 import { ByteWriter, chunkBytes, EntryCursor, plainToTable } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import type { MirrorNode } from '../cluster/mirror-node.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
-import type { Side } from './sides.ts'
 
 const VHOST = '/' as VhostName
 /** Only the named publishers use this stream. */
@@ -36,12 +36,14 @@ interface Connection {
 
 export class SalvageStream {
   readonly #world: World
-  readonly #nodes: ReadonlyMap<NodeId, MirrorNode>
+  readonly #cluster: SimCluster
+  readonly #nodes: ReadonlyMap<NodeId, SimNode>
   readonly #confirmed = new Set<string>()
 
-  constructor(world: World, nodes: ReadonlyMap<NodeId, MirrorNode>) {
+  constructor(world: World, cluster: SimCluster) {
     this.#world = world
-    this.#nodes = nodes
+    this.#cluster = cluster
+    this.#nodes = cluster.nodes
   }
 
   get confirmed(): number {
@@ -50,18 +52,23 @@ export class SalvageStream {
 
   /** Whether all replicas have been compared with the winning side's, and no saved chunk is left. */
   get isRepublished(): boolean {
-    return [...this.#nodes.values()].every(({ streams }) => {
+    return [...this.#nodes.values()].every(({ application }) => {
+      const streams = application?.streams
       if (streams === undefined || streams.diverged.files().length > 0) return false
       return [...streams.store.names].every((name) => !streams.diverged.isMarked(Number(name) as never))
     })
   }
 
-  /** Does nothing if the side has the stream. */
-  declare({ consensus, nodes }: Side): void {
-    const leader = this.#world.pick([...nodes].filter((id) => consensus.truth.member(id)?.running === true))
-    if (leader === undefined || consensus.truth.queue(VHOST, STREAM_NAME) !== undefined) return
+  declare(): void {
+    const leader = this.#cluster.pickNode()
     const table = { 'x-queue-type': 'stream', 'x-initial-cluster-size': this.#world.pick([1, 2, 3, 5, 5]) ?? 3 }
-    consensus.declareQueue({ vhost: VHOST, name: STREAM_NAME, durable: true, arguments: plainToTable(table), leader })
+    this.#cluster.metadata.declareQueue({
+      vhost: VHOST,
+      name: STREAM_NAME,
+      durable: true,
+      arguments: plainToTable(table),
+      leader,
+    })
   }
 
   startPublishers(isOver: () => boolean): void {
@@ -156,12 +163,12 @@ export class SalvageStream {
     }
     const reader = stream.openReader(0, { readable, deleted() {} })
     readable()
-    const isRead = await world.runSettled(world.nowMs + READ_MS_MAX, () => reader.nextOffset >= end)
-    return isRead ? texts : world.fail('the stream cannot be read to its end')
+    await this.#cluster.poll('the stream is read to its end', READ_MS_MAX, () => reader.nextOffset >= end)
+    return texts
   }
 }
 
-function handleOn({ isServing, application, metadata }: MirrorNode): Stream | undefined {
+function handleOn({ isServing, application, metadata }: SimNode): Stream | undefined {
   const record = isServing ? metadata?.queue(VHOST, STREAM_NAME) : undefined
   return record && application?.directory.streams.get(record)
 }

@@ -1,7 +1,7 @@
 /** Events by time, then in order of scheduling: equal seeds give equal runs. */
 import { assert } from '@warren/kernel'
 
-export type Event = { readonly atMs: number; readonly sequence: number; readonly run: () => void }
+export type Event = { readonly atMs: number; readonly sequence: number; run: (() => void) | undefined }
 
 export class EventHeap {
   readonly #events: Event[] = []

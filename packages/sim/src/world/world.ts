@@ -1,6 +1,6 @@
 /** The virtual time, random source and trace of a run. A run has no other clock or source of randomness. */
 import { assert, SeededRandom } from '@warren/kernel'
-import { EventHeap } from './event-heap.ts'
+import { type Event, EventHeap } from './event-heap.ts'
 import { TRACE_EVENTS, Trace } from './trace.ts'
 
 /** A run lets the real event loop turn after this many events, so that a test runner stays responsive. */
@@ -49,10 +49,13 @@ export class World {
     return this.#ran
   }
 
-  schedule(delayMs: number, run: () => void): void {
+  /** Setting the returned event's `run` to undefined cancels it. */
+  schedule(delayMs: number, run: () => void): Event {
     assert(delayMs >= 0, 'time does not go back')
     this.#scheduled += 1
-    this.#events.push({ atMs: this.#nowMs + delayMs, sequence: this.#scheduled, run })
+    const event = { atMs: this.#nowMs + delayMs, sequence: this.#scheduled, run }
+    this.#events.push(event)
+    return event
   }
 
   /** Notes an event for the failure report. `details` must not change afterwards. */
@@ -62,18 +65,22 @@ export class World {
 
   /** Runs events until `untilMs` or until `isDone` holds after an event. Returns true in the second case. */
   run(untilMs: number, isDone: () => boolean = () => false): boolean {
-    while (this.#step(untilMs)) if (isDone()) return true
+    while (this.#step(untilMs) !== 'none') if (isDone()) return true
     this.#nowMs = Math.max(this.#nowMs, untilMs)
     return false
   }
 
   /** Like `run`, but lets promises settle after each event. `check` is called when they have. */
   async runSettled(untilMs: number, isDone: () => boolean = () => false, check?: () => void): Promise<boolean> {
-    // The first wait yields to the event loop, because the caller may not be a promise.
-    for (let events = 0; this.#step(untilMs); events += 1) {
-      await settled(events % EVENT_LOOP_EVENTS === 0)
-      this.throwIfAborted()
-      check?.()
+    let events = 0
+    for (let step = this.#step(untilMs); step !== 'none'; step = this.#step(untilMs)) {
+      // The first wait yields to the event loop, because the caller may not be a promise.
+      if (step === 'ran' || events === 0) {
+        await settled(events % EVENT_LOOP_EVENTS === 0)
+        events += 1
+        this.throwIfAborted()
+        check?.()
+      }
       if (isDone()) return true
     }
     this.#nowMs = Math.max(this.#nowMs, untilMs)
@@ -91,8 +98,10 @@ export class World {
 
   /** Ends the run. */
   fail(reason: string, cause?: unknown): never {
-    if (cause instanceof SimulationError) throw cause
-    throw new SimulationError(this.seed, this.#nowMs, reason, this.#trace, cause)
+    const error =
+      cause instanceof SimulationError ? cause : new SimulationError(this.seed, this.#nowMs, reason, this.#trace, cause)
+    this.abort(error) // A check may run within a node's code, which may catch the error.
+    throw error
   }
 
   chance(probability: number): boolean {
@@ -109,18 +118,19 @@ export class World {
   }
 
   /** Runs the next event, if it is due by then. */
-  #step(untilMs: number): boolean {
+  #step(untilMs: number): 'ran' | 'cancelled' | 'none' {
     const event = this.#events.peek()
-    if (event === undefined || event.atMs > untilMs) return false
+    if (event === undefined || event.atMs > untilMs) return 'none'
     this.#events.pop()
     this.#nowMs = event.atMs
+    if (event.run === undefined) return 'cancelled'
     this.#ran += 1
     try {
       event.run()
     } catch (error) {
       this.#failFor(error)
     }
-    return true
+    return 'ran'
   }
 
   #failFor(cause: unknown): never {

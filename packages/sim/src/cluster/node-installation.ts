@@ -1,0 +1,59 @@
+/** How a simulated node gets its identity, by founding or joining a cluster, and how it removes its data. */
+import {
+  foundCluster,
+  joinCluster,
+  type LocalMember,
+  type Peer,
+  type RaftRecovery,
+  type RaftStore,
+} from '@warren/cluster'
+import type { Disk, Incarnation, NodeId, NodeName } from '@warren/kernel'
+import type { MemberRole } from '@warren/model'
+import { IDENTITY_FILE, type Identity, type IdentityFiles } from '@warren/server/lifecycle'
+
+/** Returns a member that a new node may ask to join, if one runs. */
+export type Seed = () => Peer | undefined
+
+export function blankIdentity(id: NodeId, host: string, role: MemberRole): Identity {
+  const name = `rabbit@${host}` as NodeName
+  return { id, name, role, incarnation: 0 as Incarnation, contacts: [], isOnlyDisc: true }
+}
+
+export function found(self: LocalMember, store: RaftStore): Promise<RaftRecovery> {
+  return new Promise((resolve, reject) => {
+    const founder = { self, store, clusterName: 'sim', guestPasswordHash: 'none' }
+    const recovery = foundCluster(founder, (error) => (error === undefined ? resolve(recovery) : reject(error)))
+  })
+}
+
+/** Returns `blank` as the identity of a member, or undefined if the cluster did not accept it. */
+export function joinThrough(
+  question: Parameters<typeof joinCluster>[0],
+  blank: Identity,
+): Promise<Identity | undefined> {
+  return new Promise((resolve) =>
+    joinCluster(question, (joined) => {
+      if (!joined.ok) return resolve(undefined)
+      const { members, lineage } = joined.value
+      const contacts = members.filter(({ id }) => id !== blank.id)
+      resolve({ ...blank, contacts, isOnlyDisc: false, lineage, lacksMetadata: true })
+    }),
+  )
+}
+
+/** The removals take one file at a time, so that a crash can interrupt them. */
+export function identityFiles(disk: Disk, onRaftRemoved: () => void): IdentityFiles {
+  return {
+    disk,
+    forgetRaft: () => {
+      onRaftRemoved()
+      return disk.removeDirectory('raft')
+    },
+    wipe: async () => {
+      onRaftRemoved()
+      for (const name of await disk.listDirectories()) await disk.removeDirectory(name)
+      for (const name of await disk.list()) if (name !== IDENTITY_FILE) await disk.remove(name)
+      await disk.syncDirectory()
+    },
+  }
+}

@@ -1,0 +1,61 @@
+/** The settings of a simulated node, and the hooks through which a workload observes and operates it. */
+import type { WatchEndings } from '@warren/broker'
+import type { MetadataService, PartitionHandling } from '@warren/cluster'
+import type { MemberRole } from '@warren/model'
+import type { CoreOptions, IdentityStore, RaftSource } from '@warren/server/lifecycle'
+import type { MessageLog, StreamStore } from '@warren/storage'
+import type { ControlFabric } from '../network/control-fabric.ts'
+import type { World } from '../world/world.ts'
+import type { LaneFabric } from './lane-fabric.ts'
+import type { Seed } from './node-installation.ts'
+import type { SimBroker } from './sim-broker.ts'
+import type { SimNode } from './sim-node.ts'
+
+/** The configuration that all nodes of a cluster share. */
+export interface NodeSettings {
+  readonly partitionHandling: PartitionHandling
+  readonly heartbeatMs: number
+  /** No node continues alone or is force-started. Only then is there one committed metadata for checks to read. */
+  readonly hasOneHistory: boolean
+  readonly cluster?: CoreOptions['cluster']['settings']
+}
+
+/** The hooks are listed in the order in which a start and a stop call them. */
+export interface NodeHooks {
+  /** The feature flags that the node's software supports at first. */
+  readonly featureFlags: readonly string[]
+  /** Runs before each start of the application, and says whether the start is forced. */
+  readonly prepare?: (identity: IdentityStore) => Promise<CoreOptions['forced']>
+  /** Called before the Raft log is removed. */
+  readonly onRaftRemoved?: () => void
+  readonly onRaftSource?: (source: RaftSource) => void
+  /** Called before the service starts. */
+  readonly onMetadata?: (service: MetadataService) => void
+  /** Called when the cluster no longer knows the starting node. Without this hook, that fails the run. */
+  readonly onRefused?: () => void
+  /** Called when the start has ended, and the node accepts clients. */
+  readonly onServing: (host: SimBroker, node: SimNode) => void
+  /** Called when a message leaves a queue. */
+  readonly onGone?: (node: SimNode, messageLog: MessageLog, ...gone: Parameters<WatchEndings>) => void
+  /** Called when the broker begins to stop, or its process ends. */
+  readonly onStopping?: (node: SimNode) => void
+  /** Called when the broker has stopped, or its process has ended. */
+  readonly onEnded?: (host: SimBroker) => void
+  /** Called when the process has ended. */
+  readonly onCrashed?: () => void
+}
+
+export interface SimNodeOptions {
+  readonly world: World
+  readonly control: ControlFabric
+  readonly data: LaneFabric
+  readonly settings: NodeSettings
+  readonly hooks: NodeHooks
+  readonly role: MemberRole
+  /** Undefined for the node that founds the cluster. */
+  readonly seed: Seed | undefined
+  /** Called before the service applies its first entry. */
+  readonly onMetadata: (service: MetadataService) => void
+  /** Called before the broker opens a stream. */
+  readonly onStreamStore: (store: StreamStore) => void
+}
