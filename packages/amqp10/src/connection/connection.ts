@@ -24,7 +24,7 @@ import {
   type Transport,
 } from '@warren/session'
 import { ConnectionError, type Failure, failureOf } from '../frames/errors.ts'
-import { FRAME_AMQP, FRAME_HEADER_BYTES, type FrameHandler, Amqp10FrameReader } from '../frames/frame-reader.ts'
+import { Amqp10FrameReader, FRAME_AMQP, FRAME_HEADER_BYTES, type FrameHandler } from '../frames/frame-reader.ts'
 import { Amqp10FrameWriter } from '../frames/frame-writer.ts'
 import { Code, errorValue, readFields } from '../frames/performatives.ts'
 import type { Amqp10Config, Workspace } from '../links/link-host.ts'

@@ -5,7 +5,7 @@ import { MESSAGE_SELECTORS, PROTOCOL_EXTENSIONS } from '@warren/model'
 import type { Broker, ClientConnection, Session, SessionError } from '@warren/session'
 import { ConnectionError } from '../frames/errors.ts'
 import { FRAME_AMQP, FRAME_SASL } from '../frames/frame-reader.ts'
-import { FRAME_BYTES_MIN, type Amqp10FrameWriter } from '../frames/frame-writer.ts'
+import { type Amqp10FrameWriter, FRAME_BYTES_MIN } from '../frames/frame-writer.ts'
 import { Code, type Fields, required, symbols, UINT_MAX, uint } from '../frames/performatives.ts'
 import type { Amqp10Config } from '../links/link-host.ts'
 

@@ -3,10 +3,10 @@
 import { BackupService } from '@warren/backup'
 import {
   type Credentials,
+  deduplicationFactsOf,
   IDLE_STATISTICS,
   type LocalQueue,
   type LoginError,
-  deduplicationFactsOf,
   lacksConsumerCredit,
   lostMessages,
   type MessagePeek,

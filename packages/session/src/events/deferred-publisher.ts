@@ -4,7 +4,7 @@
  */
 import { InternalPublisher, type QueueDirectory } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
-import { type ExchangeName, type Log, type Timers, type VhostName } from '@warren/kernel'
+import type { ExchangeName, Log, Timers, VhostName } from '@warren/kernel'
 
 export interface DeferredPublisherOptions {
   readonly metadata: MetadataAccess

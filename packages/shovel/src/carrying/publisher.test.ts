@@ -2,7 +2,7 @@ import { type BasicProperties, ByteWriter, encodeContentHeader, FRAME_BYTES_DEFA
 import { expect, test } from 'vitest'
 import { CARRYING } from '../client/client-connection.ts'
 import { withField } from '../shovels/forward-headers.ts'
-import { ShovelPublisher, type PublishRules } from './publisher.ts'
+import { type PublishRules, ShovelPublisher } from './publisher.ts'
 
 const ADDRESS = Buffer.from([0, 1, 0x6b])
 const ADDED = { name: 'added', value: longstr('yes') }

@@ -1,5 +1,5 @@
 /** An AMQP 1.0 client connection with one `ClientSession`: login, frames, heartbeats and close (AMQP 1.0 §2.4, §5.3). */
-import { Code, type Fields, FRAME_SASL, Amqp10FrameWriter, readBegin, readFields, uint } from '@warren/amqp10'
+import { Amqp10FrameWriter, Code, type Fields, FRAME_SASL, readBegin, readFields, uint } from '@warren/amqp10'
 import { type MapEntry, Reader, stringValue, symbolValue, type Value } from '@warren/amqp10-codec'
 import { ByteWriter, readU32 } from '@warren/codec'
 import { errorMessage, type Timer, type Timers } from '@warren/kernel'

@@ -1,6 +1,7 @@
 /** The one session of an AMQP 1.0 client connection: its links, credit and deliveries (AMQP 1.0 §2.5 to §2.7). */
 import {
   ABSENT,
+  type Amqp10FrameWriter,
   boolean,
   Code,
   type DeliveryState,
@@ -8,7 +9,6 @@ import {
   described,
   type Fields,
   Flow,
-  type Amqp10FrameWriter,
   fieldsOf,
   type readBegin,
   readFields,

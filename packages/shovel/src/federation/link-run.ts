@@ -2,7 +2,7 @@
 import type { BasicProperties, FieldTable } from '@warren/codec'
 import { errorMessage, type NodeId, type Timer } from '@warren/kernel'
 import { Carrier, SKIPPED_TEXT } from '../carrying/carrier.ts'
-import { ShovelPublisher, type PublishRules } from '../carrying/publisher.ts'
+import { type PublishRules, ShovelPublisher } from '../carrying/publisher.ts'
 import { Subscription } from '../carrying/recovery.ts'
 import { askForConfirms, consumersOf } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { escapeValue, StompError, type Version } from './frame.ts'
-import { StompFrameReader, HEAD_BYTES_MAX, HEADERS_MAX } from './frame-reader.ts'
+import { HEAD_BYTES_MAX, HEADERS_MAX, StompFrameReader } from './frame-reader.ts'
 
 /** The frames of `input`, read in chunks of the given sizes, and then the error if there is one. */
 function read(input: string | Buffer, { version = '1.2' as Version, sizes = [1e9], max = 1e6 } = {}): unknown[] {

@@ -30,7 +30,10 @@ export function lostMessages(notes: Pick<QueueNotes, 'startingWith'>): readonly 
 }
 
 /** Deletes the notes, on the mirrors too, and returns the number of messages that they recorded. */
-export function forgetLost(queue: { readonly notes: Pick<QueueNotes, 'startingWith'>; note(key: string, text: string): void }): number {
+export function forgetLost(queue: {
+  readonly notes: Pick<QueueNotes, 'startingWith'>
+  note(key: string, text: string): void
+}): number {
   const lost = lostMessages(queue.notes)
   for (const each of lost) queue.note(lostNote(each)[0], '')
   return lost.reduce((sum, { count }) => sum + count, 0)

@@ -2,7 +2,7 @@
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import { type LogDirectory, UNVERIFIED_FILES, writeAndSync } from '../files/log-directory.ts'
 import { type Mark, markAt } from '../files/mark.ts'
-import { SEGMENT_HEADER_BYTES, StreamSegment, STREAM_FORMAT, segmentFormat } from '../files/segment.ts'
+import { SEGMENT_HEADER_BYTES, STREAM_FORMAT, StreamSegment, segmentFormat } from '../files/segment.ts'
 import { MARK_BYTES } from '../files/segment-index.ts'
 import { isDamage, readValid, seek, stepsOf } from '../files/segment-scan.ts'
 import { StreamState } from '../files/stream-state.ts'
