@@ -188,35 +188,38 @@ export class Turn {
   }
 }
 
-/** Two alternating arrays, so that a member marked during a flush waits for the next flush. */
+/**
+ * Two alternating arrays, so that a member marked during a flush waits for the next flush. They keep their length,
+ * because setting it calls into V8's runtime and frees the array's memory.
+ */
 class MarkedList {
-  #current: TurnMember[] = []
-  #spare: TurnMember[] = []
-
-  get size(): number {
-    return this.#current.length
-  }
+  size = 0
+  #current: (TurnMember | undefined)[] = []
+  #spare: (TurnMember | undefined)[] = []
 
   /** Returns false if the member was already marked. */
   add(member: TurnMember): boolean {
     if (member.marked) return false
     member.marked = true
-    this.#current.push(member)
+    this.#current[this.size] = member
+    this.size += 1
     return true
   }
 
   flush(outboxes?: MarkedList): void {
+    const { size } = this
+    if (size === 0) return
     const members = this.#current
-    if (members.length === 0) return
     this.#current = this.#spare
     this.#spare = members
-    for (let i = 0; i < members.length; i += 1) {
-      const member = members[i] as TurnMember // i < length.
+    this.size = 0
+    for (let i = 0; i < size; i += 1) {
+      const member = members[i] as TurnMember // i < size.
+      members[i] = undefined
       member.marked = false
       member.flush()
       if (outboxes !== undefined && outboxes.size >= MARKED_OUTBOXES_MAX) outboxes.flush()
     }
-    members.length = 0
   }
 }
 

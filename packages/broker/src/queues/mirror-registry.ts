@@ -78,7 +78,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** The replicas that the metadata no longer lists, and when each will be dropped. */
   readonly #leaving = new Map<QueueUid, number>()
   /** The replicas that must send an acknowledgement after a log sync. They are usually few among thousands. */
-  readonly #awaitingSync = new Set<Replica>()
+  #awaitingSync: Replica[] = []
   readonly #sessionLog: SummaryLog
   readonly #leaderHost: Omit<MirrorLeaderHost, 'mark'>
 
@@ -193,14 +193,20 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   }
 
   durable(upTo: number): void {
-    for (const replica of this.#awaitingSync) {
+    const replicas = this.#awaitingSync
+    if (replicas.length === 0) return
+    this.#awaitingSync = []
+    for (const replica of replicas) {
+      replica.isListed = false
       replica.durable(upTo)
-      if (!replica.isAwaitingSync) this.#awaitingSync.delete(replica)
+      if (replica.isAwaitingSync) this.awaitSync(replica)
     }
   }
 
   awaitSync(replica: Replica): void {
-    this.#awaitingSync.add(replica)
+    if (replica.isListed) return
+    replica.isListed = true
+    this.#awaitingSync.push(replica)
   }
 
   tick(): void {

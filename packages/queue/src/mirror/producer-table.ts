@@ -14,7 +14,7 @@
  * After recovery from disk, logged publishes are taken (SEQUENCE-1: their note follows the messages in the log). All
  * other earlier publishes are unknown, because their leader's epoch is before `since`.
  */
-import type { ProducerNote } from './producer-note.ts'
+import { type ProducerNote, producerKey } from './producer-note.ts'
 
 export type SequenceFate = 'new' | 'taken' | 'unknown'
 
@@ -63,6 +63,8 @@ export class Producer {
   readonly incarnation: number
   /** A short identifier for the wire, unique within this queue's table. */
   readonly number: number
+  /** The key of the producer's note, which is logged in every turn with a publish. */
+  readonly key: string
   #runs = new Runs()
   /** The logged sequences. The others become unknown after a restart. */
   #logged = new Runs()
@@ -72,6 +74,7 @@ export class Producer {
     this.node = node
     this.incarnation = incarnation
     this.number = number
+    this.key = producerKey(this)
   }
 
   /** The highest sequence received. */

@@ -104,7 +104,7 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     if (this.#isClosed) return
     const failed = this.#failed
     for (let i = 0; i < failed.length; i += 1) this.#sink.rejected(failed[i] as number) // i < length.
-    failed.length = 0
+    if (failed.length > 0) failed.length = 0 // Setting the length calls into V8's runtime.
     if (this.#inOrderCount > 0) {
       this.#sink.confirmed(this.#inOrderLast, this.#inOrderCount > 1)
       this.#inOrderCount = 0
@@ -118,7 +118,7 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
       this.#earlyAnnounced += 1
       this.#sink.confirmed(seqNo, false)
     }
-    early.length = 0
+    if (early.length > 0) early.length = 0
     if (this.#next - this.#oldest < SPAN_MAX) this.#openGate()
   }
 

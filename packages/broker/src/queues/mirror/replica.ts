@@ -71,6 +71,8 @@ const ABSENT_INDEXES_MAX = 65_536
 
 export class Replica implements TurnMember {
   marked = false
+  /** Whether the host has listed this replica for the next log sync. */
+  isListed = false
   readonly uid: QueueUid
   /** The leader's number for the current replication session. Every answer carries it. */
   session = 0

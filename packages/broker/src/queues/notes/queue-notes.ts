@@ -89,7 +89,7 @@ export class QueueNotes implements TurnMember {
   flush(): void {
     for (const producer of this.producers.producers()) {
       const news = producer.takeChangedNote()
-      if (news !== undefined) this.#log(...noteOf(news))
+      if (news !== undefined) this.#log(producer.key, producerText(news))
     }
   }
 

@@ -16,35 +16,47 @@ import {
   UID_BYTES,
 } from './peer-codec.ts'
 
-const OUTCOMES: readonly MachineOutcome[] = ['ack', 'discard', 'requeue', 'return', 'release', 'unprocessed']
+/** The outcomes other than `ack`, in the order in which they are written. */
+const RARE_OUTCOMES: readonly MachineOutcome[] = ['discard', 'requeue', 'return', 'release', 'unprocessed']
 
 export class OutgoingSettles {
   readonly uid: QueueUid
   /** Whether `PeerSettles` has listed this queue for writing. */
   isListed = false
-  readonly #ranges: Readonly<Record<MachineOutcome, SettleRanges>> = {
-    ack: new SettleRanges(),
-    discard: new SettleRanges(),
-    requeue: new SettleRanges(),
-    return: new SettleRanges(),
-    release: new SettleRanges(),
-    unprocessed: new SettleRanges(),
-  }
+  readonly #acks = new SettleRanges()
+  /** The other outcomes. Undefined unless one of them waits to be written. */
+  #rare: Map<MachineOutcome, SettleRanges> | undefined = undefined
 
   constructor(uid: QueueUid) {
     this.uid = uid
   }
 
   add(index: LogIndex, outcome: MachineOutcome): void {
-    this.#ranges[outcome].add(index)
+    const ranges = outcome === 'ack' ? this.#acks : this.#rareRanges(outcome)
+    ranges.add(index)
   }
 
   clear(): void {
-    for (const outcome of OUTCOMES) this.#ranges[outcome].clear()
+    this.#acks.clear()
+    this.#rare = undefined
   }
 
   write(writer: BatchWriter): void {
-    for (const outcome of OUTCOMES) this.#write(this.#ranges[outcome], outcome, writer)
+    this.#write(this.#acks, 'ack', writer)
+    const rare = this.#rare
+    if (rare === undefined) return
+    this.#rare = undefined
+    for (const outcome of RARE_OUTCOMES) {
+      const ranges = rare.get(outcome)
+      if (ranges !== undefined) this.#write(ranges, outcome, writer)
+    }
+  }
+
+  #rareRanges(outcome: MachineOutcome): SettleRanges {
+    this.#rare ??= new Map()
+    const ranges = this.#rare.get(outcome) ?? new SettleRanges()
+    this.#rare.set(outcome, ranges)
+    return ranges
   }
 
   #write(ranges: SettleRanges, outcome: MachineOutcome, writer: BatchWriter): void {
@@ -132,6 +144,7 @@ export class PeerSettles {
   /** Each write is one settlement for the queue: it enforces its length limit once for all messages requeued by it. */
   write(writer: BatchWriter): void {
     const unwritten = this.#unwritten
+    if (unwritten.length === 0) return
     for (let i = 0; i < unwritten.length; i += 1) {
       const settles = unwritten[i] as OutgoingSettles // i < length.
       settles.isListed = false

@@ -2,7 +2,7 @@
 import type { QueueUid } from '@warren/kernel'
 
 interface Note {
-  readonly value: string
+  value: string
   segmentId: number
 }
 
@@ -19,11 +19,17 @@ export class NoteTable {
     const notes = this.#queues.get(uid) ?? new Map<string, Note>()
     const known = notes.get(key)
     if (known !== undefined) this.size -= key.length + known.value.length
-    if (value.length > 0) this.size += key.length + value.length
-    if (value.length > 0) notes.set(key, { value, segmentId })
-    else notes.delete(key)
-    if (notes.size > 0) this.#queues.set(uid, notes)
-    else this.#queues.delete(uid)
+    if (value.length === 0) {
+      notes.delete(key)
+      if (notes.size === 0) this.#queues.delete(uid)
+      return
+    }
+    this.size += key.length + value.length
+    if (known === undefined) this.#queues.set(uid, notes.set(key, { value, segmentId }))
+    else {
+      known.value = value
+      known.segmentId = segmentId
+    }
   }
 
   of(uid: number): Notes {
