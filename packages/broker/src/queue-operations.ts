@@ -67,8 +67,8 @@ export interface ConsumerHandle {
   /**
    * Cancels the consumer. Earlier publishes are still delivered while the sink has credit, but nothing is after `done`.
    * Delivered messages stay unacknowledged. `done` is called exactly once, even if the leader is gone; a second
-   * `cancel` only calls its `done`. With `delaysHandOver`, no other single active consumer is activated until the
-   * caller calls `handOver`.
+   * `cancel` only calls its `done`. With `delaysHandOver`, the successor of a single active or exclusive consumer
+   * receives nothing until the caller calls `handOver`.
    */
   cancel(done: () => void, delaysHandOver?: boolean): void
   /**

@@ -2,7 +2,7 @@
 import type { NodeId } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { TestChannel } from '../../session/test-support/test-channel.ts'
-import { type MqttClient, MqttWorld } from '../test-support/test-client.ts'
+import { type MqttClient, MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
 
 const NODES = ['a', 'b', 'c']
 const open = () => MqttWorld.open(5, {}, NODES)
@@ -327,4 +327,22 @@ describe('the will on a single node', () => {
     await world.connect({ clientId: 'device' })
     expect(await published()).toEqual([])
   })
+})
+
+test('a session that moves to another node first receives the messages that were in transit to the old node', async () => {
+  const world = await MqttWorld.open(5, { sessionQueueType: 'classic' }, NODES)
+  const device = { ...PERSISTENT, clientId: 'device' }
+  await (await world.connect(device)).disconnect()
+  const channel = await TestChannel.open(world.cluster, 'a')
+  const first = await world.connect({ ...device, node: 'b' })
+  world.cluster.network.port('a').hold('b')
+  await channel.publish('mqtt-subscription-deviceqos1', '1')
+  await first.vanish()
+  const second = world.attempt(device)
+  await world.cluster.pass(4_000)
+  expect(await second.all()).toMatchObject([{ cmd: 'connack', sessionPresent: true }])
+  await channel.publish('mqtt-subscription-deviceqos1', '2')
+  world.cluster.network.port('a').release('b')
+  await world.cluster.pass(100)
+  expect((await second.all()).map(({ payload }) => String(payload))).toEqual(['1', '2'])
 })

@@ -241,4 +241,11 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     faulty: "publish.step = 'ready'",
     test: 'packages/mqtt/src/cluster.test.ts',
   },
+  {
+    name: 'mqtt/lets-a-new-connection-overtake-deliveries-in-transit',
+    file: 'packages/queue/src/consumers/consumer-roster.ts',
+    original: 'if (consumer.request.exclusive && !this.#isSingleActive) this.#active = consumer',
+    faulty: '',
+    test: 'packages/mqtt/src/node-failure.test.ts',
+  },
 ]

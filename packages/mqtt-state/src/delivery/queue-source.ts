@@ -64,7 +64,7 @@ export class QueueSource implements ConsumerSink {
     this.#consumer = undefined
     this.#client.outbound.withdraw((origin) => origin !== undefined && origin.queue === consumer?.queue)
     if (consumer === undefined) done()
-    else consumer.handle.cancel(done)
+    else leave(consumer.handle, done)
   }
 
   capacityReturned(): void {
@@ -133,7 +133,7 @@ export class QueueSource implements ConsumerSink {
     }
     queue.consume(options, (result) => {
       if (!result.ok) again()
-      else if (!isWanted()) result.value.cancel(() => {})
+      else if (!isWanted()) leave(result.value, () => {})
       else {
         this.#consumer = { queue, handle: result.value }
         done()
@@ -141,4 +141,13 @@ export class QueueSource implements ConsumerSink {
       }
     })
   }
+}
+
+/** Deliveries that are in transit to this node return first, so that the session's next connection gets them in order. */
+function leave(handle: ConsumerHandle, done: () => void): void {
+  const left = (): void => {
+    handle.handOver()
+    done()
+  }
+  handle.cancel(left, true)
 }

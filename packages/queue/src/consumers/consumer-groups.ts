@@ -36,7 +36,7 @@ export class QueueConsumer<Request extends ConsumerRequest<CreditSource>> {
   readonly noAck: boolean
   /** False for the waiting consumers of a single-active-consumer queue, and after removal. */
   isActive = false
-  /** If set when the single active consumer is removed, no successor is activated before `ConsumerRoster.handOver`. */
+  /** If set when a single active or exclusive consumer is removed, successors wait for `ConsumerRoster.handOver`. */
   delaysHandOver = false
   /** True while the consumer is in its group's list. Only `ConsumerGroups` writes this field and the links. */
   isLinked = false

@@ -9,7 +9,7 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
   displaced: QueueConsumer<Request> | undefined = undefined
   #isSingleActive: boolean
   #isPreemptive: boolean
-  /** The single active consumer, or a removed one for which `handOver` has not been called yet. */
+  /** The single active consumer, or a removed single active or exclusive one that has yet to call `handOver`. */
   #active: QueueConsumer<Request> | undefined = undefined
   /** In the order of registration. */
   readonly #consumers = new Set<QueueConsumer<Request>>()
@@ -67,17 +67,16 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     if (this.#exclusive === consumer) this.#exclusive = undefined
     if (!consumer.isActive) return true
     this.#deactivate(consumer)
+    if (consumer.request.exclusive && !this.#isSingleActive) this.#active = consumer
     if (!consumer.delaysHandOver) this.handOver(consumer)
     return true
   }
 
-  /** Activates the next single active consumer. Called once the messages of the removed consumer are requeued. */
+  /** Activates the successors of a single active or exclusive consumer. Called once its messages are requeued. */
   handOver(consumer: QueueConsumer<Request>): void {
     consumer.delaysHandOver = false
     if (this.#active !== consumer || consumer.isActive) return
-    this.#active = undefined
-    const best = this.#best()
-    if (best !== undefined) this.#activate(best)
+    this.#selectActive()
   }
 
   /** Makes the consumer the single active one. False if the active one outranks it, or is being handed over. */
@@ -96,11 +95,17 @@ export class ConsumerRoster<Request extends ConsumerRequest<CreditSource>> {
     this.#isPreemptive = isPreemptive
     if (isSingleActive === this.#isSingleActive) return
     this.#isSingleActive = isSingleActive
-    this.#active = isSingleActive ? this.#best() : undefined
     this.displaced = undefined
+    this.#selectActive()
+  }
+
+  /** Makes the best consumer the only active one, or activates all if the queue has no single active consumer. */
+  #selectActive(): void {
+    this.#active = this.#isSingleActive ? this.#best() : undefined
     for (const consumer of this.#consumers) {
-      if (!isSingleActive && !consumer.isActive) this.#activate(consumer)
-      else if (isSingleActive && consumer !== this.#active) this.#deactivate(consumer)
+      const isWanted = !this.#isSingleActive || consumer === this.#active
+      if (isWanted && !consumer.isActive) this.#activate(consumer)
+      else if (!isWanted && consumer.isActive) this.#deactivate(consumer)
     }
   }
 
