@@ -11,8 +11,8 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   messages: ['./messages/main.ts', 'throughput, latency and failover, in pairs with RabbitMQ or another checkout'],
   memory: ['./messages/memory.ts', 'resident memory when idle and after load, in pairs with RabbitMQ'],
   protocols: ['./protocols/main.ts', 'STOMP, MQTT and AMQP 1.0, in pairs with RabbitMQ and Mosquitto'],
-  streams: ['./streams/main.ts', 'publishing to and replaying a stream, beside RabbitMQ and NATS JetStream'],
-  'stream-scale': ['./streams/scale.ts', 'a large stream, many busy streams and many idle partitions on one node'],
+  streams: ['./streams/main.ts', 'stream publishing and replay, and their effect on a queue, beside RabbitMQ'],
+  'stream-scale': ['./streams/scale.ts', 'a large stream and many idle partitions on one node'],
   sizing: ['./sizing.ts', 'CPU time per message on each node, with local and forwarded clients, replicas and TLS'],
   backlog: ['./backlog.ts', 'memory, disk and start time with a large backlog'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
@@ -30,7 +30,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
 }
 
 /** Installed nodes run from the bundle, which starts faster and takes less memory than the sources. */
-const AS_INSTALLED = ['messages', 'memory', 'stream-scale', 'backup', 'scale']
+const AS_INSTALLED = ['messages', 'memory', 'streams', 'stream-scale', 'backup', 'scale']
 
 const [first] = process.argv.slice(2)
 const name = first === undefined || first.startsWith('-') ? 'messages' : process.argv.splice(2, 1).join()

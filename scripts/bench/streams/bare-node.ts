@@ -7,7 +7,8 @@ import { open } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { LoadSocket, type PublishLoad, type StreamSystem, UNCONFIRMED_MAX } from './load.ts'
+import { appendToMany, timeOverwrites } from './disk-floor.ts'
+import { LoadSocket, type PublishLoad, type StreamSystem } from './load.ts'
 
 const SENDER_FLAG = '--send-file'
 const READ_BYTES = 1_048_576
@@ -41,6 +42,8 @@ export async function startBareNode(): Promise<StreamSystem> {
       connection.socket.destroy()
       return messages
     },
+    queueLatency: (seconds) => timeOverwrites(folder, seconds),
+    keepBusy: (isOver) => appendToMany(folder, isOver),
     async stop() {
       sender.kill()
       rmSync(folder, { recursive: true, force: true })
@@ -49,11 +52,11 @@ export async function startBareNode(): Promise<StreamSystem> {
 }
 
 /** Each sync covers a whole window of messages, which is the most that a broker could gather. */
-function appendAndSync(path: string, { messageBytes, messagesMax, endMs }: PublishLoad): number {
-  const block = Buffer.alloc(messageBytes * UNCONFIRMED_MAX, 'x')
+function appendAndSync(path: string, { messageBytes, unconfirmedMax, messagesMax, endMs }: PublishLoad): number {
+  const block = Buffer.alloc(messageBytes * unconfirmedMax, 'x')
   const file = openSync(path, 'a')
   let messages = 0
-  for (; messages < messagesMax && performance.now() < endMs; messages += UNCONFIRMED_MAX) {
+  for (; messages < messagesMax && performance.now() < endMs; messages += unconfirmedMax) {
     writeSync(file, block)
     fdatasyncSync(file)
   }

@@ -2,12 +2,20 @@
 import { connect, type Socket } from 'node:net'
 
 export const STREAM = 'bench'
-export const MESSAGES_PER_WRITE = 100
-/** The default of RabbitMQ's Java stream client. */
-export const UNCONFIRMED_MAX = 10_000
+/** The window is the default of RabbitMQ's Java stream client. */
+export const BATCHED = { messagesPerFrame: 100, unconfirmedMax: 10_000 }
+/** Each busy stream gets one frame per interval: 50 MB/s in all. */
+export const BUSY = { streams: 100, messageBytes: 1024, messagesPerFrame: 10, intervalMs: 20, unconfirmedMax: 50_000 }
+
+export interface Latency {
+  readonly p50: number
+  readonly p99: number
+}
 
 export interface PublishLoad {
   readonly messageBytes: number
+  readonly messagesPerFrame: number
+  readonly unconfirmedMax: number
   /** The load ends at the first of these two limits. */
   readonly messagesMax: number
   readonly endMs: number
@@ -26,6 +34,10 @@ export interface StreamSystem {
   readonly amqpUri?: string
   /** Reads the stream's `messages` from the first. */
   replay(messages: number): Promise<number>
+  /** The confirm latency of a durable queue at 2,000 persistent messages per second, in milliseconds. */
+  queueLatency(seconds: number): Promise<Latency>
+  /** Publishes the load `BUSY` until `isOver`. */
+  keepBusy(isOver: () => boolean): Promise<number>
   stop(): Promise<void>
 }
 
@@ -53,21 +65,21 @@ export class LoadSocket {
     return Promise.race([new Promise(start), this.#failed.promise])
   }
 
-  /** Sends `batch` again and again within the window. `listen` reports each number of confirmed messages. */
+  /** Keeps the window full of copies of `frame`, with one write for each read of confirms that `listen` reports. */
   async publish(
-    batch: Buffer,
-    load: PublishLoad,
+    frame: Buffer,
+    { messagesPerFrame, unconfirmedMax, messagesMax, endMs }: PublishLoad,
     listen: (confirmed: (count: number) => void) => void,
   ): Promise<number> {
+    const window = Buffer.alloc((frame.length * unconfirmedMax) / messagesPerFrame, frame)
     let [sent, confirmed] = [0, 0]
     await this.until<void>((done) => {
       const proceed = (count: number): void => {
         confirmed += count
-        if (sent - confirmed > UNCONFIRMED_MAX - MESSAGES_PER_WRITE) return
-        const limit = performance.now() < load.endMs ? Math.min(load.messagesMax, confirmed + UNCONFIRMED_MAX) : 0
-        this.socket.cork()
-        for (; sent + MESSAGES_PER_WRITE <= limit; sent += MESSAGES_PER_WRITE) this.socket.write(batch)
-        this.socket.uncork()
+        const limit = performance.now() < endMs ? Math.min(messagesMax, confirmed + unconfirmedMax) : sent
+        const frames = Math.floor((limit - sent) / messagesPerFrame)
+        if (frames > 0) this.socket.write(window.subarray(0, frames * frame.length))
+        sent += frames * messagesPerFrame
         if (confirmed === sent) done()
       }
       listen(proceed)

@@ -1,50 +1,84 @@
-// The `streams` benchmark: Warren, RabbitMQ, NATS JetStream and a bare Node process take turns under the same load.
+// The `streams` benchmark: Warren, RabbitMQ and a bare Node process take turns under the same load.
+import { setTimeout as sleep } from 'node:timers/promises'
 import { processorMs, residentMib, runPerf } from '@warren/testkit/nodes'
+import { median } from '@warren/testkit/operator'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
 import { report, type Series } from '../messages/report.ts'
 import type { Sample } from '../messages/sample.ts'
 import { startBareNode } from './bare-node.ts'
-import { startJetStream } from './jetstream.ts'
-import { STREAM, type StreamSystem } from './load.ts'
+import { BATCHED, type PublishLoad, STREAM, type StreamSystem } from './load.ts'
 import { startRabbitmq, startWarren } from './stream-brokers.ts'
 
 /** Bounds the disk space of a sample. */
 const STREAM_BYTES_MAX = 2_000_000_000
-const REPLAYED = { messageBytes: 1024, messagesMax: 500_000, endMs: Number.POSITIVE_INFINITY }
+const REPLAYED_BYTES = 250_000_000
+/** The load beside a queue runs this long before the queue is measured. */
+const LEAD_IN_MS = 300
+/** A node finishes the work of a load within this time, so that none of it falls into the next sample alone. */
+const LEAD_OUT_MS = 1000
+const NO_FIGURES = { rate: 0, processorMicros: 0, confirmP50Ms: 0, confirmP99Ms: 0, longestGapMs: 0, toolCoreShare: 0 }
 
-interface Row {
+type Row = RateRow | InterferenceRow
+
+interface RowBase {
   readonly text: string
-  readonly needsAmqp?: true
-  /** The stream is filled once, and every sample reads it. Otherwise each sample begins with an empty stream. */
-  readonly isReplay?: true
+  /** By default every system runs the row. */
+  appliesTo?(system: StreamSystem): boolean
+  /** The stream is filled once with messages of this size. Without it, each sample begins with an empty stream. */
+  readonly replayedBytes?: number
+}
+
+interface RateRow extends RowBase {
   /** Returns the number of messages, or the rate too if the load measures it. */
   run(system: StreamSystem, seconds: number): Promise<{ readonly messages: number; readonly rate?: number }>
 }
 
+/** Compares a queue's confirm latency alone and beside a load. */
+interface InterferenceRow extends RowBase {
+  /** Returns the number of messages. */
+  beside(system: StreamSystem, isOver: () => boolean): Promise<number>
+}
+
 const ROWS: Readonly<Record<string, Row>> = {
-  'publish-100': { text: 'stream protocol, confirmed, 100 B, 100 per frame', run: publishing(100) },
-  'publish-1k': { text: 'stream protocol, confirmed, 1 KiB, 100 per frame', run: publishing(1024) },
-  'publish-amqp': { text: 'AMQP 0-9-1 into a stream, confirmed, 100 B', needsAmqp: true, run: publishOverAmqp },
-  replay: { text: 'replay of 1 KiB messages from the page cache; 1,000,000/s is 1 GB/s', isReplay: true, run: replay },
+  'publish-100': publishing({ messageBytes: 100, ...BATCHED }),
+  'publish-1k': publishing({ messageBytes: 1024, ...BATCHED }),
+  'publish-unbatched': publishing({ messageBytes: 100, messagesPerFrame: 1, unconfirmedMax: 1000 }),
+  'publish-one': publishing({ messageBytes: 100, messagesPerFrame: 1, unconfirmedMax: 1 }),
+  'publish-amqp': {
+    text: 'AMQP 0-9-1 into a stream, confirmed, 100 B',
+    appliesTo: ({ amqpUri }) => amqpUri !== undefined,
+    run: publishOverAmqp,
+  },
+  'replay-1k': replaying(1024),
+  'replay-100': replaying(100),
+  'beside-replay': {
+    text: "a queue's p99 beside a replay of 1 KiB messages",
+    appliesTo: ({ name }) => name === 'Warren',
+    replayedBytes: 1024,
+    beside: (system, isOver) => replay(system, 1024, isOver),
+  },
+  'beside-streams': {
+    text: "a queue's p99 beside 100 streams that receive 50,000 messages of 1 KiB per second",
+    beside: (system, isOver) => system.keepBusy(isOver),
+  },
 }
 const PEERS: Readonly<Record<string, () => Promise<StreamSystem | undefined>>> = {
   rabbitmq: async () => (rabbitmqInstalled() ? startRabbitmq() : undefined),
-  jetstream: startJetStream,
   floor: startBareNode,
 }
 const USAGE = `Usage: npm run bench -- streams [OPTIONS]
   --pairs N          samples per system (default 5)
-  --seconds N        length of a sample (default 4); a sample also ends after 2 GB
+  --seconds N        length of a sample (default 1); a sample also ends after 2 GB, and one of latency is twice as long
   --only NAME,...    some of ${Object.keys(ROWS).join(', ')}
   --peers NAME,...   some of ${Object.keys(PEERS).join(', ')}. The floor is a bare Node process that writes
                      and syncs the same bytes, or sends them from a file. Only Warren and the floor sync.
   --alone            measures only Warren
-  --json             prints one JSON object per row`
+  --json             prints one JSON object per comparison`
 
 const flags = readFlags(USAGE, {
   pairs: { type: 'string', default: '5' },
-  seconds: { type: 'string', default: '4' },
+  seconds: { type: 'string', default: '1' },
   only: { type: 'string', default: Object.keys(ROWS).join(',') },
   peers: { type: 'string', default: Object.keys(PEERS).join(',') },
   alone: { type: 'boolean', default: false },
@@ -72,56 +106,115 @@ function select<Item>(table: Readonly<Record<string, Item>>, names: string): (re
 }
 
 async function runRow(name: string, row: Row): Promise<void> {
-  const runs = systems
-    .filter(({ amqpUri }) => row.needsAmqp !== true || amqpUri !== undefined)
-    .map((system) => ({ system, samples: [] as Sample[] }))
-  for (const { system } of runs) {
+  const measured = systems.filter((system) => row.appliesTo?.(system) ?? true)
+  const { replayedBytes: messageBytes } = row
+  for (const system of measured) {
     await system.reset()
-    if (row.isReplay) await system.publish(REPLAYED)
-    await takeSample(row, system, 1) // The warm-up.
+    if (messageBytes === undefined) continue
+    const messagesMax = replayedMessages(messageBytes)
+    await system.publish({ ...BATCHED, messageBytes, messagesMax, endMs: Number.POSITIVE_INFINITY })
   }
+  if ('run' in row) await compareRates(name, row, measured)
+  else for (const system of measured) await compareLatency(name, row, system)
+  for (const system of measured) await system.reset()
+}
+
+async function compareRates(name: string, row: RateRow, measured: readonly StreamSystem[]): Promise<void> {
+  const runs = measured.map((system) => ({ system, samples: [] as Sample[] }))
+  for (const system of measured) await sampleRate(row, system, system.publishesInLoad ? 0.25 : 1.5) // The warm-up.
   for (let pair = 0; pair < pairs; pair += 1) {
     // A sample leaves work behind, such as dirty pages, so the order alternates.
     for (const { system, samples } of pair % 2 === 0 ? runs : runs.toReversed())
-      samples.push(await takeSample(row, system, seconds))
+      samples.push(await sampleRate(row, system, seconds))
   }
-  const series = runs.map(
-    ({ system, samples }): Series => ({
-      system: system.name,
-      samples,
-      residentMib: system.processId === undefined ? '-' : residentMib(system.processId).toFixed(0),
-    }),
-  )
+  const series = runs.map(({ system, samples }) => seriesOf(system.name, system, samples))
   report({ name, text: row.text, figure: 'rate' }, series, { seconds, json: flags.json })
-  for (const { system } of runs) await system.reset()
 }
 
-async function takeSample(row: Row, system: StreamSystem, sampleSeconds: number): Promise<Sample> {
+/** The ratio is the factor by which the load lengthens the p99. */
+async function compareLatency(name: string, row: InterferenceRow, system: StreamSystem): Promise<void> {
+  const [alone, beside]: [Sample[], Sample[]] = [[], []]
+  await row.beside(system, () => true) // It creates the streams.
+  await sampleBeside(row, system, 3) // The warm-up.
+  for (let pair = 0; pair < pairs; pair += 1) {
+    alone.push(await sampleLatency(system, 2 * seconds))
+    beside.push(await sampleBeside(row, system, 2 * seconds))
+  }
+  const rate = Math.round(median(beside.map((sample) => sample.rate)))
+  const text = `${system.name}, ${row.text}; the load reached ${rate} /s`
+  const series = [seriesOf('alone', system, alone), seriesOf('beside', system, beside)]
+  report({ name, text, figure: 'confirmP99Ms' }, series, { seconds: 2 * seconds, json: flags.json })
+}
+
+function seriesOf(name: string, { processId }: StreamSystem, samples: Sample[]): Series {
+  return { system: name, samples, residentMib: processId === undefined ? '-' : residentMib(processId).toFixed(0) }
+}
+
+async function sampleRate(row: RateRow, system: StreamSystem, sampleSeconds: number): Promise<Sample> {
+  const isPublishing = row.replayedBytes === undefined
   const [startMs, usedBeforeMs] = [performance.now(), processorMs([system.processId])]
   const { messages, rate = (messages * 1000) / (performance.now() - startMs) } = await row.run(system, sampleSeconds)
-  const usedMs = system.publishesInLoad && !row.isReplay ? 0 : processorMs([system.processId]) - usedBeforeMs
-  const processorMicros = (usedMs * 1000) / messages
-  if (!row.isReplay) await system.reset()
-  return { rate, processorMicros, confirmP50Ms: 0, confirmP99Ms: 0, longestGapMs: 0, toolCoreShare: 0 }
+  const usedMs = system.publishesInLoad && isPublishing ? 0 : processorMs([system.processId]) - usedBeforeMs
+  if (isPublishing) await system.reset()
+  return { ...NO_FIGURES, rate, processorMicros: (usedMs * 1000) / messages }
 }
 
-function publishing(messageBytes: number): Row['run'] {
-  return async (system, sampleSeconds) => {
-    const limits = { messagesMax: STREAM_BYTES_MAX / messageBytes, endMs: performance.now() + sampleSeconds * 1000 }
-    return { messages: await system.publish({ messageBytes, ...limits }) }
+async function sampleLatency(system: StreamSystem, sampleSeconds: number): Promise<Sample> {
+  const { p50, p99 } = await system.queueLatency(sampleSeconds)
+  return { ...NO_FIGURES, confirmP50Ms: p50, confirmP99Ms: p99 }
+}
+
+/** The sample's rate is that of the load. */
+async function sampleBeside(row: InterferenceRow, system: StreamSystem, sampleSeconds: number): Promise<Sample> {
+  const startMs = performance.now()
+  let isOver = false
+  const latency = sleep(LEAD_IN_MS)
+    .then(() => sampleLatency(system, sampleSeconds))
+    .finally(() => {
+      isOver = true
+    })
+  const [sample, messages] = await Promise.all([latency, row.beside(system, () => isOver)])
+  const rate = (messages * 1000) / (performance.now() - startMs)
+  if (row.replayedBytes === undefined && system.amqpUri !== undefined) await sleep(LEAD_OUT_MS)
+  return { ...sample, rate }
+}
+
+function publishing(shape: Omit<PublishLoad, 'messagesMax' | 'endMs'>): RateRow {
+  const { messageBytes, messagesPerFrame, unconfirmedMax } = shape
+  return {
+    text: `stream protocol, confirmed, ${messageBytes} B, ${messagesPerFrame} per frame, ${unconfirmedMax} in flight`,
+    async run(system, sampleSeconds) {
+      const limits = { messagesMax: STREAM_BYTES_MAX / messageBytes, endMs: performance.now() + sampleSeconds * 1000 }
+      return { messages: await system.publish({ ...shape, ...limits }) }
+    },
   }
 }
 
-async function publishOverAmqp({ amqpUri = '' }: StreamSystem, sampleSeconds: number): ReturnType<Row['run']> {
+async function publishOverAmqp({ amqpUri = '' }: StreamSystem, sampleSeconds: number): ReturnType<RateRow['run']> {
   const target = ['--uri', amqpUri, '--queue', STREAM, '--no-declare', '--no-delete', '--consumers', '0']
-  const load = ['--size', '100', '--persistent', '--confirm', '1000', '--time', String(sampleSeconds)]
+  const load = ['--size', '100', '--persistent', '--confirm', '1000', '--time', String(Math.ceil(sampleSeconds))]
   const { confirmRate, totals } = await runPerf([...target, ...load]).done
   return { messages: totals.confirmed, rate: confirmRate }
 }
 
-async function replay(system: StreamSystem, sampleSeconds: number): ReturnType<Row['run']> {
-  const endMs = performance.now() + sampleSeconds * 1000
+function replaying(messageBytes: number): RateRow {
+  return {
+    text: `replay of messages of ${messageBytes} B from the page cache`,
+    replayedBytes: messageBytes,
+    async run(system, sampleSeconds) {
+      const endMs = performance.now() + sampleSeconds * 1000
+      return { messages: await replay(system, messageBytes, () => performance.now() >= endMs) }
+    },
+  }
+}
+
+async function replay(system: StreamSystem, messageBytes: number, isOver: () => boolean): Promise<number> {
   let messages = 0
-  while (performance.now() < endMs) messages += await system.replay(REPLAYED.messagesMax)
-  return { messages }
+  while (!isOver()) messages += await system.replay(replayedMessages(messageBytes))
+  return messages
+}
+
+/** A whole number of windows, which every system can publish exactly. */
+function replayedMessages(messageBytes: number): number {
+  return Math.round(REPLAYED_BYTES / messageBytes / BATCHED.unconfirmedMax) * BATCHED.unconfirmedMax
 }

@@ -1,39 +1,32 @@
-// The `stream-scale` benchmark: what a large stream, many busy streams and many idle partitions cost one node.
+// The `stream-scale` benchmark: what a large stream and many idle partitions cost one node.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type LocalNode, residentMib, runPerf, startCluster } from '@warren/testkit/nodes'
-import { dataMessage, type PublishedEntry, publishFrame, StreamClient, sized, u8 } from '@warren/testkit/streams'
+import { type LocalNode, residentMib, startCluster } from '@warren/testkit/nodes'
+import { dataMessage, StreamClient, sized, u8 } from '@warren/testkit/streams'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
-import { measureDiskFloor } from './disk-floor.ts'
-import { STREAM } from './load.ts'
-import { frameHeads, loadsOn, logIn } from './stream-brokers.ts'
+import { BATCHED, STREAM } from './load.ts'
+import { loadsOn } from './stream-brokers.ts'
 
 const MESSAGE_BYTES = 1024
 const ENTRY = sized(dataMessage(Buffer.alloc(MESSAGE_BYTES, 'x')))
 const SEEKS = 50
-/** Each busy stream gets one frame of this many messages per interval: 500 messages a second. */
-const BUSY = { messages: 10, intervalMs: 20, unconfirmedMax: 50_000 }
 /** Long enough for the collection of garbage in an idle node. */
 const REST_MS = 15_000
 const START_MS_MAX = 120_000
 
-const PARTS: Readonly<Record<string, (node: LocalNode) => Promise<void>>> = { large, busy, floor, idle }
+const PARTS: Readonly<Record<string, (node: LocalNode) => Promise<void>>> = { large, idle }
 const USAGE = `Usage: npm run bench -- stream-scale [OPTIONS]
   --megabytes N     the size of the large stream (default 20,000)
-  --busy N          the number of busy streams, at most 256 (default 100)
   --idle N          the number of idle partitions (default 1,000)
-  --seconds N       the length of a latency sample (default 10)
   --only NAME,...   some of ${Object.keys(PARTS).join(', ')}; each part starts its own node`
 
 const flags = readFlags(USAGE, {
   megabytes: { type: 'string', default: '20000' },
-  busy: { type: 'string', default: '100' },
   idle: { type: 'string', default: '1000' },
-  seconds: { type: 'string', default: '10' },
   only: { type: 'string', default: Object.keys(PARTS).join(',') },
 })
 const upTo = (text: string, max: number): number => wholeNumber(text, { min: 1, max, usage: USAGE })
 const megabytes = upTo(flags.megabytes, 10_000_000)
-const [busyCount, idleCount, seconds] = [upTo(flags.busy, 256), upTo(flags.idle, 100_000), upTo(flags.seconds, 600)]
+const idleCount = upTo(flags.idle, 100_000)
 
 for (const part of flags.only.split(',').map((name) => PARTS[name] ?? stop(USAGE))) {
   const cluster = await startCluster(1, { joined: false, protocols: ['stream'] })
@@ -45,11 +38,11 @@ for (const part of flags.only.split(',').map((name) => PARTS[name] ?? stop(USAGE
 }
 
 async function large(node: LocalNode): Promise<void> {
-  const loads = loadsOn(node.port('stream'))
+  const loads = loadsOn(node.port('stream'), node.uri)
   console.log(`A stream of ${megabytes} MB`)
   await loads.reset()
   const [firstMs, messagesMax] = [Date.now(), Math.ceil((megabytes * 1e6) / MESSAGE_BYTES)]
-  const load = { messageBytes: MESSAGE_BYTES, messagesMax, endMs: Number.POSITIVE_INFINITY }
+  const load = { ...BATCHED, messageBytes: MESSAGE_BYTES, messagesMax, endMs: Number.POSITIVE_INFINITY }
   const [messages, writingMb] = await withPeakMemory(node, loads.publish(load))
   const lastMs = Date.now()
   print(
@@ -63,54 +56,10 @@ async function large(node: LocalNode): Promise<void> {
   }
   seeksMs.sort((a, b) => a - b)
   print('seek by time, median and slowest', `${seeksMs[SEEKS / 2]?.toFixed(1)} ms, ${seeksMs.at(-1)?.toFixed(1)} ms`)
-  const [, replayMb] = await withPeakMemory(
-    node,
-    compareLatency(node, 'a replay', async (isOver) => {
-      const startMs = performance.now()
-      let replayed = 0
-      while (!isOver()) replayed += await loads.replay(messages)
-      return `${Math.round((replayed * MESSAGE_BYTES) / (performance.now() - startMs) / 1000)} MB/s`
-    }),
-  )
-  print('memory during the replay', `at most ${replayMb} MB`)
-}
-
-async function busy(node: LocalNode): Promise<void> {
-  console.log(`${busyCount} busy streams`)
-  const { client, connection } = await logIn(node.port('stream'))
-  const entries = Array.from({ length: BUSY.messages }, (_, id): PublishedEntry => [id, ENTRY])
-  const frames: Buffer[] = []
-  for (let id = 0; id < busyCount; id += 1) {
-    await succeed(client.request('create', `busy-${id}`, {}))
-    await succeed(client.request('declarePublisher', u8(id), '', `busy-${id}`))
-    frames.push(publishFrame(id, entries))
-  }
-  let [sent, confirmed] = [0, 0]
-  connection.onBytes = frameHeads('confirm', (head) => {
-    confirmed += head.readUInt32BE(9)
-  })
-  await compareLatency(node, 'the streams', async (isOver) => {
-    const startMs = performance.now()
-    // The streams take turns, as independent publishers would.
-    for (let turn = 0; !isOver(); await sleep(1)) {
-      for (; turn < ((performance.now() - startMs) / BUSY.intervalMs) * busyCount; turn += 1) {
-        if (sent - confirmed > BUSY.unconfirmedMax) continue
-        connection.socket.write(frames[turn % busyCount] as Buffer)
-        sent += BUSY.messages
-      }
-    }
-    return `${Math.round((confirmed * 1000) / (performance.now() - startMs))} messages of 1 KiB confirmed per second`
-  })
-  client.destroy()
-}
-
-async function floor(): Promise<void> {
-  console.log(`A bare program with the disk writes of a queue and ${busyCount} busy streams`)
-  const load = { streams: busyCount, bytesPerMsEach: (BUSY.messages * MESSAGE_BYTES) / BUSY.intervalMs, seconds }
-  print('synced writes alone, p50 and p99', await measureDiskFloor({ ...load, streams: 0, intervalMs: 0 }))
-  for (const intervalMs of [BUSY.intervalMs / busyCount, 1, 2]) {
-    print(`beside an append every ${intervalMs.toFixed(1)} ms`, await measureDiskFloor({ ...load, intervalMs }))
-  }
+  const startMs = performance.now()
+  const [, replayMb] = await withPeakMemory(node, loads.replay(messages))
+  const replayRate = Math.round((megabytes * 1000) / (performance.now() - startMs))
+  print('replayed', `${replayRate} MB/s, with at most ${replayMb} MB of memory`)
 }
 
 async function idle(node: LocalNode): Promise<void> {
@@ -132,23 +81,6 @@ async function idle(node: LocalNode): Promise<void> {
   print('kill -9 to the first delivery', `${Math.round(await restart(node, `idle-${idleCount - 1}`))} ms`)
   await sleep(REST_MS)
   print('memory after the restart', `${memoryMb(node)} MB`)
-}
-
-/** Measures a queue's confirm latency alone, and beside a load that runs until the sample is over. */
-async function compareLatency(node: LocalNode, name: string, load: (isOver: () => boolean) => Promise<string>) {
-  const sample = async (time: number): Promise<string> => {
-    const queue = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000']
-    const { confirmLatencyMs } = await runPerf(['--uri', node.uri, ...queue, '--time', String(time)]).done
-    return `${confirmLatencyMs?.p50} ms, ${confirmLatencyMs?.p99} ms`
-  }
-  await sample(2) // The warm-up.
-  print('queue confirms alone, p50 and p99', await sample(seconds))
-  let isOver = false
-  const beside = sample(seconds).finally(() => {
-    isOver = true
-  })
-  const [latency, rate] = await Promise.all([beside, load(() => isOver)])
-  print(`queue confirms beside ${name}`, `${latency} (${rate})`)
 }
 
 /** The time from a subscription to its first chunk. */
