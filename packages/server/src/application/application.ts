@@ -3,7 +3,6 @@
  * ports, the client listeners and the shovels. The runtime (process, lanes, control service) outlives it.
  */
 
-import { crc32 } from 'node:zlib'
 import type { openBackends } from '@warren/auth-backends'
 import type { StreamOptions } from '@warren/broker'
 import type { OwnVitals, ProposalFilter } from '@warren/cluster'
@@ -13,6 +12,7 @@ import { MqttService } from '@warren/mqtt-state'
 import {
   decompress,
   errorWithAdvice,
+  fastCrc32,
   hashPassword,
   NODE_CLOCK,
   NODE_PASSWORD_HASH,
@@ -114,7 +114,7 @@ function coreOptions(options: ApplicationOptions, isHeapFull: () => boolean): Co
     clock: NODE_CLOCK,
     timers: NODE_TIMERS,
     random: NODE_RANDOM,
-    crc32,
+    crc32: fastCrc32,
     drawSalt: randomSalt,
     describeError: errorWithAdvice,
     found: (store) => foundConfiguredCluster(config, self, store),

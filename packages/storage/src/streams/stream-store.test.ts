@@ -286,6 +286,14 @@ test('a damaged chunk is reported with its offsets, and a repair restores it and
   expect([log.damaged, log.tracking.offsets.get('slow'), (await readAll(log))[0]]).toEqual([[], 0n, '0 a0'])
 })
 
+test('a chunk that is damaged after it has been read intact is not delivered', async () => {
+  const { log, directory, fileNames } = await filled(3)
+  expect((await readAll(log)).slice(0, 2)).toEqual(['0 a0', '1 b0'])
+  directory.files.get(fileNames('.segment')[0])[12 + 52] ^= 1
+  const damage = { firstIndex: 0, endIndex: 2, firstOffset: 0, endOffset: 2 }
+  expect((await readAll(log)).slice(0, 2)).toEqual([damage, '2 a1'])
+})
+
 test('an unreadable sector and a missing segment are damage, and the other messages stay readable', async () => {
   const { directory, fileNames, reopen } = await filled(60)
   const [first, , third] = fileNames('.segment')
