@@ -29,6 +29,14 @@ export class PendingParts {
     this.#seqNos.push(seqNo)
   }
 
+  /** As `add`, but the part replaces the last one if that has the same sequence and tracker. */
+  addCumulative(sequence: number, tracker: ConfirmParts, seqNo: number): void {
+    const last = this.#sequences.size - 1
+    const isSameTracker = last >= 0 && this.#trackers[(this.#head + last) & (this.#trackers.length - 1)] === tracker
+    if (isSameTracker && this.#sequences.at(last) === sequence) this.#seqNos.set(last, seqNo)
+    else this.add(sequence, tracker, seqNo)
+  }
+
   /** Confirms the parts up to the sequence `upTo`. */
   settle(upTo: number): void {
     const sequences = this.#sequences

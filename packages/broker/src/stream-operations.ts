@@ -51,9 +51,10 @@ export interface Stream extends QueueOperations {
   ): boolean
   /**
    * Calls `partDone(seqNo)` once everything appended so far is committed, or `partFailed(seqNo)` if its outcome is
-   * unknown. Call it in the turn of the append. Answers come in order. `expect` is not called.
+   * unknown. Call it in the turn of the append. Answers come in order. `expect` is not called. With `isCumulative`,
+   * an answer also stands for the tracker's earlier calls, which may get none of their own.
    */
-  confirm(tracker: ConfirmParts, seqNo: number): void
+  confirm(tracker: ConfirmParts, seqNo: number, isCumulative?: boolean): void
   /**
    * Stores or deletes offsets and states atomically. `done` is called once they are committed. New offset names count
    * against the stream's limit, and beyond it against the allowance of `user`.

@@ -77,6 +77,36 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: STORE_TEST,
   },
   {
+    name: 'stream/chunks-are-verified-only-once',
+    file: `${LOG}/files/segment-scan.ts`,
+    original: "checkChunk(target, at, length, directory.shared.crc32) === 'valid'",
+    faulty: `((check) => check === 'valid' ? (segment.verified ??= new Set()).add(start.position + at)
+      : check === 'damagedEntries' && segment.verified?.has(start.position + at)
+    )(checkChunk(target, at, length, directory.shared.crc32))`,
+    test: STORE_TEST,
+  },
+  {
+    name: 'stream/checksum-drops-the-earlier-blocks',
+    file: 'packages/platform/src/fast-crc32.ts',
+    original: 'memory.copyWithin(0, length, length + REACH_BYTES)',
+    faulty: '',
+    test: 'packages/platform/src/fast-crc32.test.ts',
+  },
+  {
+    name: 'stream/confirm-covers-a-later-batch',
+    file: 'packages/broker/src/pending-parts.ts',
+    original: 'isSameTracker && this.#sequences.at(last) === sequence',
+    faulty: 'isSameTracker',
+    test: 'packages/stream-protocol/src/streams/publishers.test.ts',
+  },
+  {
+    name: 'stream/permission-of-another-publisher-counts',
+    file: 'packages/stream-protocol/src/wire/frame-splitter.ts',
+    original: 'items.publisherId === this.#lastPublisherId',
+    faulty: 'this.#lastPublisherId >= 0',
+    test: 'packages/stream-protocol/src/connection/connection.test.ts',
+  },
+  {
     name: 'stream/commits-without-the-replicas',
     rules: ['STREAM-2'],
     file: `${BROKER}/leader/stream-leader.ts`,

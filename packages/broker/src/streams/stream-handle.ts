@@ -122,8 +122,8 @@ export class StreamHandle implements Stream, ReaderSource {
     return this.#producer.append(publisher, source, start, end, idAt, filterStart, filterEnd)
   }
 
-  confirm(tracker: ConfirmParts, seqNo: number): void {
-    this.#producer.confirm(tracker, seqNo)
+  confirm(tracker: ConfirmParts, seqNo: number, isCumulative?: boolean): void {
+    this.#producer.confirm(tracker, seqNo, isCumulative)
   }
 
   track(entries: readonly TrackingEntry[], done?: StreamDone<void>, user?: string): void {

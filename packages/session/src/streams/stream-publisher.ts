@@ -1,5 +1,5 @@
 /**
- * Appends a client's entries to one stream, in batches. Each batch is confirmed once it is committed, in order.
+ * Appends a client's entries to one stream, in batches. Batches are confirmed once they are committed, in order.
  *
  * After a batch has failed, the publisher ends. A later batch must not be stored in its place, because deduplication would
  * then drop the failed entries when the client sends them again.
@@ -77,13 +77,14 @@ export class OpenPublisher implements ConfirmParts {
 
   /**
    * Call it before each batch. If it returns false, the publisher has ended, the input is held or the channel is busy,
-   * and the protocol tries again afterwards.
+   * and the protocol tries again afterwards. `followsBatch`: this publisher's previous batch was appended in the same call
+   * stack, and no other request came in between, so the permission cannot have changed.
    */
-  admit(): boolean {
+  admit(followsBatch: boolean): boolean {
     const scope = this.#scope
     const { host, broker } = scope
     if (host.holdsPublishes()) return false
-    if (host.grants.has({ access: 'write', kind: 'queue', name: this.spec.stream })) {
+    if (followsBatch || host.grants.has({ access: 'write', kind: 'queue', name: this.spec.stream })) {
       this.#isRefreshed = false
       if (this.stream.takesPublishes && !broker.dispatcher.refusesConfirms) return true
       this.sink.ended('unavailable')
@@ -115,7 +116,7 @@ export class OpenPublisher implements ConfirmParts {
     if (entries === 0) return
     this.#batchStart = this.#published
     this.#totals.published += entries
-    this.stream.confirm(this, this.#published)
+    this.stream.confirm(this, this.#published, true)
     const gate = this.stream.shutGate
     if (gate !== undefined) this.#scope.host.waitAtGate(gate)
     this.#entries.endBatch()

@@ -1,5 +1,5 @@
 import { CachedPermissions } from '@warren/broker'
-import { sized, streamFrame, u8, u16, u32 } from '@warren/testkit/streams'
+import { publishFrame, sized, streamFrame, u8, u16, u32 } from '@warren/testkit/streams'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { entries, MemoryClient, open } from '../../test-support/stream-cluster.ts'
@@ -104,6 +104,17 @@ test('a backend is asked again for a publisher, and its refusal ends the publish
   service.allows = ({ kind }) => kind === 'vhost'
   await cluster.pass(10_000)
   expect(await client.publish(0, entries(2))).toEqual([[2, Code.accessRefused]])
+})
+
+test("a publisher's permission is checked when its frame follows another publisher's in one read", async () => {
+  const { cluster, client, service } = await withBackend()
+  await client.request('create', 't', {})
+  await client.request('declarePublisher', u8(1), '', 't')
+  service.allows = ({ name }) => name !== 't'
+  await cluster.pass(10_000)
+  client.write(Buffer.concat([publishFrame(0, entries(1)), publishFrame(1, entries(2))]))
+  expect(await client.next('publishError')).toMatchObject({ errors: [[2, Code.accessRefused]] })
+  expect(await client.next('confirm')).toMatchObject({ ids: [1] })
 })
 
 test('a subscription whose permission is revoked ends with a metadata update', async () => {

@@ -49,6 +49,13 @@ test('a publisher whose stream stays unreachable is ended, and can be declared a
   expect(await client.publish(0, entries(1, 2))).toEqual([1, 2])
 })
 
+test("a publisher's consecutive frames in one batch share a confirm, which has no id of another publisher", async () => {
+  const { client } = await withStream()
+  await client.request('declarePublisher', u8(1), '', 's')
+  client.write(Buffer.concat([0, 0, 0, 1, 1, 0].map((publisher, id) => publishFrame(publisher, entries(id)))))
+  expect((await client.drain()).map(([, { ids }]) => ids)).toEqual([[0, 1, 2], [3, 4], [5]])
+})
+
 test('a node with a full disk refuses publishes', async () => {
   const { cluster, client } = await withStream()
   cluster.node().broker.refuseConfirms(true)

@@ -81,7 +81,7 @@ export class Publishers {
   publish(items: PublishItems): void {
     const publisher = this.#byId.get(items.publisherId)
     if (publisher === undefined) this.#refuse(items)
-    else if (publisher.handle.admit()) this.#append(publisher, items)
+    else if (publisher.handle.admit(items.followsPart)) this.#append(publisher, items)
   }
 
   /** Ends the publishers of a stream, and refuses their unconfirmed entries. */

@@ -30,6 +30,8 @@ export class FrameSplitter {
   #items: PublishItems | undefined = undefined
   /** How much of the pending input the next step needs. */
   #neededBytes = SIZE_BYTES
+  /** The publisher whose items the last step of this `#split` has passed on, or -1. */
+  #lastPublisherId = -1
   #holds = 0
   #isSplitting = false
   #isStopped = false
@@ -89,6 +91,7 @@ export class FrameSplitter {
     let at = start
     this.#isSplitting = true
     this.#neededBytes = 0
+    this.#lastPublisherId = -1
     while (this.#neededBytes === 0 && this.#holds === 0 && !this.#isStopped) at = this.#step(source, at, end)
     this.#isSplitting = false
     return this.#isStopped ? end : at
@@ -100,7 +103,9 @@ export class FrameSplitter {
     if (items !== undefined && items.partBytes > 0) {
       if (!this.#has(items.partBytes, end - at)) return at
       items.beginPart(source, at)
+      items.followsPart = items.publisherId === this.#lastPublisherId
       this.#sink.publish(items)
+      this.#lastPublisherId = items.count > 0 ? items.publisherId : -1
       return items.endPart()
     }
     if (!this.#has(SIZE_BYTES, end - at)) return at
@@ -114,6 +119,7 @@ export class FrameSplitter {
         return at + FRAME_HEAD_BYTES + PUBLISH_HEAD_BYTES
       }
     }
+    this.#lastPublisherId = -1
     const next = at + SIZE_BYTES + size
     if (size < COMMAND_BYTES || size > this.#frameBytesMax) this.#refuse(size)
     else if (this.#has(next - at, end - at) && this.#sink.frame(source, at + SIZE_BYTES, next)) return next

@@ -26,6 +26,8 @@ const NO_BYTES = Buffer.alloc(0)
 export class PublishItems implements PublishedEntry {
   source: Buffer = NO_BYTES
   publisherId = 0
+  /** Whether the previous input was a part of the same publisher that was taken in the same call stack. */
+  followsPart = false
   /** The number of items that `next` has returned from this part. */
   count = 0
   idAt = 0

@@ -151,12 +151,13 @@ export class StreamProducer {
   }
 
   /** Hot. */
-  confirm(tracker: ConfirmParts, seqNo: number): void {
+  confirm(tracker: ConfirmParts, seqNo: number, isCumulative = false): void {
     const answered = this.#hasDropped ? failing(tracker) : tracker
     const sequence = this.#builder.entries > 0 ? this.#sequence + 1 : this.#lastWithEntries
     this.#hasDropped = false
-    if (sequence > this.#answered) this.#confirms.add(sequence, answered, seqNo)
-    else answered.partDone(seqNo)
+    if (sequence <= this.#answered) answered.partDone(seqNo)
+    else if (isCumulative) this.#confirms.addCumulative(sequence, answered, seqNo)
+    else this.#confirms.add(sequence, answered, seqNo)
   }
 
   track(entries: readonly TrackingEntry[], done: StreamDone<void> | undefined, user: string | undefined): void {
