@@ -22,6 +22,8 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 
 const MESSAGES = 3000
 const LARGE = { arguments: { note: 'x'.repeat(30_000) } }
+/** The Raft log has allocated at most 5 MiB. */
+const BEYOND_RESERVE = 200
 const SEGMENT_BYTES = 64 * 1024 * 1024
 const mounted = mkdtempSync(join(tmpdir(), 'warren-full-'))
 const isMounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=200m', 'tmpfs', mounted]).status === 0
@@ -41,6 +43,20 @@ async function startNode(): Promise<LocalNode> {
   node.start()
   await node.ready()
   return node
+}
+
+async function joinHealthyNode(name: string, seed: LocalNode): Promise<LocalNode> {
+  const folder = mkdtempSync(join(tmpdir(), 'warren-healthy-'))
+  const ports = { amqpPort: await freePort(), clusterPort: await freePort() }
+  const joiner = new LocalNode({ name, folder, cookieFile: join(mounted, 'cookie'), ...ports })
+  onTestFinished(async () => {
+    await joiner.kill()
+    rmSync(folder, { recursive: true, force: true })
+  })
+  joiner.start()
+  await joiner.ready()
+  await joiner.join(seed)
+  return joiner
 }
 
 function wholeSegments(): number {
@@ -142,19 +158,10 @@ test.runIf(isMounted)(
 test.runIf(isMounted)(
   'declarations succeed on every node while the disk of the metadata leader is full',
   async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'warren-healthy-'))
-    const ports = { amqpPort: await freePort(), clusterPort: await freePort() }
-    const other = new LocalNode({ name: 'rabbit2@localhost', folder, cookieFile: join(mounted, 'cookie'), ...ports })
-    onTestFinished(async () => {
-      await other.kill()
-      rmSync(folder, { recursive: true, force: true })
-    })
     await node?.kill()
     for (const name of readdirSync(mounted)) rmSync(join(mounted, name), { recursive: true })
     const full = await startNode()
-    other.start()
-    await other.ready()
-    await other.join(full)
+    const other = await joinHealthyNode('rabbit2@localhost', full)
     await until('the other node has the disk alarm', async () => {
       fillDisk()
       return (await other.ctl('check_alarms')).exitCode !== 0
@@ -171,6 +178,41 @@ test.runIf(isMounted)(
     full.start()
     await full.ready()
     expect((await full.mustCtl('list_queues', '-s', 'name')).trim().split('\n')).toHaveLength(100)
+  },
+  120_000,
+)
+
+test.runIf(isMounted)(
+  'declarations go on beyond the reserve of one of three disc nodes, which can still be restarted and drained',
+  async () => {
+    await node?.kill()
+    for (const name of readdirSync(mounted)) rmSync(join(mounted, name), { recursive: true })
+    const full = await startNode()
+    const other = await joinHealthyNode('rabbit2@localhost', full)
+    await joinHealthyNode('rabbit3@localhost', full)
+    const publishing = await open(full.uri)
+    const publisher = await publishing.createConfirmChannel()
+    await publisher.assertQueue('drained')
+    for (let i = 0; i < MESSAGES; i += 1) publisher.sendToQueue('drained', Buffer.alloc(500), { persistent: true })
+    await publisher.waitForConfirms()
+    await publishing.close()
+    await until('the node has its next segment', async () => wholeSegments() === 2)
+    fillDisk()
+    const connection = await open(other.uri)
+    const channel = await connection.createChannel()
+    for (let i = 0; i < BEYOND_RESERVE; i += 1) await channel.assertExchange(`new ${i}`, 'direct', LARGE)
+    await connection.close()
+    await full.kill()
+    fillDisk()
+    full.start()
+    await full.ready()
+    await full.mustCtl('add_user', 'new', 'secret')
+    const restarted = await open(full.uri)
+    const consumer = await restarted.createChannel()
+    await consumer.checkExchange(`new ${BEYOND_RESERVE - 1}`)
+    await consume(consumer, 'drained', MESSAGES)
+    await restarted.close()
+    await full.stop()
   },
   120_000,
 )

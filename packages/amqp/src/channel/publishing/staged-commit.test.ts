@@ -135,6 +135,27 @@ test('a commit takes effect once, at whichever step the commit queue changes its
   }
 })
 
+test('a commit that stalls while it is staged is rolled back as a whole (STAGED-3)', async () => {
+  const { cluster, begin, drain, stagedCount } = await open(['a'])
+  const client = await begin(['out', 'out', 'out'], LARGE)
+  const { dispatcher } = cluster.node().broker.directory
+  const publish = dispatcher.publish.bind(dispatcher)
+  let resume = (): void => {}
+  dispatcher.publish = (targets, count, message, tracker, seqNo) => {
+    if (stagedCount() !== 1) return publish(targets, count, message, tracker, seqNo)
+    dispatcher.publish = publish
+    resume = () => void publish(targets, count, message, tracker, seqNo)
+    return undefined
+  }
+  client.send(1, COMMIT)
+  await cluster.quiet()
+  cluster.clocksAheadMs.set('a', 125_000)
+  await cluster.pass(5_000)
+  expect(stagedCount()).toBe(0)
+  resume()
+  expect([await client.kinds(), await drain('out')]).toEqual([['channel.close'], []])
+})
+
 test('a commit above the limit of its vhost leaves nothing in a stream', async () => {
   const { cluster, begin, read } = await open()
   const limit = { vhost, component: 'vhost-limits', name: 'limits', value: '{"max-length-bytes":1000}' }
