@@ -102,7 +102,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await page.getByRole('button', { name: 'Purge' }).waitFor()
       expect(await buttons()).toEqual(['Purge'])
       await tour.inspect(`rights ${user}`)
-      const asked = page.waitForResponse(/amq\.direct\/rights$/)
+      const asked = page.waitForResponse(/amq\.direct\/permissions$/)
       await tour.open(['exchanges', '/', 'amq.direct'])
       expect(await (await asked).json()).toEqual({ configure: false, write: false, read: false, publish: false })
       await page.getByText('None.', { exact: true }).first().waitFor()

@@ -55,7 +55,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     channel.publish(TURNED, TURNED, Buffer.from(TURNED), { headers: { [TURNED]: TURNED }, messageId: TURNED })
     const own = `${part}/${part}`
     const places = [
-      ...[...LISTS, 'rights'],
+      ...[...LISTS, 'permissions'],
       ...['', '?tab=messages', '?tab=clients', '?tab=routes', '?form=bind'].map((query) => `queues/${own}${query}`),
       ...[`exchanges/${own}`, `policies/${own}`, `users/${part}`, `vhosts/${part}`],
     ]

@@ -23,7 +23,7 @@ import { openApiDocument } from './openapi/document.ts'
 import { apiReferencePage } from './pages/api-reference.ts'
 import { firstAdministrator } from './pages/first-administrator.ts'
 import { consoleFile, movedTo, pageAt } from './pages/pages.ts'
-import { RESOURCES, ROUTES_BY_TAG } from './route-table.ts'
+import { FORMER_PATHS, RESOURCES, ROUTES_BY_TAG } from './route-table.ts'
 import type { StatisticsSampler } from './statistics-sampler.ts'
 import type { Counters, Rates } from './views/rates.ts'
 import { withColumns } from './views/selection.ts'
@@ -78,8 +78,9 @@ export class Api {
     const cipher = new CookieCipher(options.secret)
     this.#sessions = new Sessions(options, cipher)
     this.#signIn = new SignIn(options, this.#sessions, cipher)
-    for (const [route, resource] of Object.entries(RESOURCES)) {
-      this.#router.on('GET', route, () => undefined, { route, resource })
+    for (const path of Object.keys({ ...RESOURCES, ...FORMER_PATHS })) {
+      const route = FORMER_PATHS[path] ?? path
+      this.#router.on('GET', path, () => undefined, { route, resource: RESOURCES[route] })
     }
   }
 

@@ -48,3 +48,15 @@ export const ROUTES_BY_TAG: Readonly<Record<string, Resources>> = withDeclaredRo
 })
 
 export const RESOURCES: Resources = Object.assign({}, ...Object.values(ROUTES_BY_TAG))
+
+/** Released paths that have a standard name now. They are served like that one, and the API reference omits them. */
+export const FORMER_PATHS: Readonly<Record<string, string>> = {
+  '/attention': '/findings',
+  '/attention/:vhost': '/vhosts/:vhost/findings',
+  '/rights': '/whoami/permissions',
+  '/queues/:vhost/:name/rights': '/queues/:vhost/:name/permissions',
+  '/exchanges/:vhost/:name/rights': '/exchanges/:vhost/:name/permissions',
+  '/queues/:vhost/:name/holders': '/queues/:vhost/:name/unacked',
+  '/queues/:vhost/:name/pauses': '/queues/:vhost/:name/retry-delays',
+  '/migration/proof': '/migration/verification',
+}

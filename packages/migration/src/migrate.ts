@@ -44,6 +44,8 @@ type StartedMigration = Direction & { readonly plan: MigrationPlan; readonly que
 type FinishedMigration = Direction & {
   readonly queues: number
   /** The number of messages moved, if all are known to have arrived; otherwise null. */
+  readonly moved: number | null
+  /** The former name of `moved`. */
   readonly carried: number | null
   readonly warnings: readonly string[]
 }
@@ -204,6 +206,7 @@ export async function finishMigration(
   return ok({
     ...directionOf(record.goal),
     queues,
+    moved: carriedIn(proof),
     carried: carriedIn(proof),
     warnings: [...unverified, ...warnings.value],
   })

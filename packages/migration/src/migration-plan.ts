@@ -36,6 +36,7 @@ import { type MigrationRecord, migrationOf } from './state/migration-record.ts'
 import { type MigrationRequest, unmatchedPatterns } from './state/migration-request.ts'
 
 type PlannedKind = {
+  /** `what` is the former name of `kind`, and `becomes` that of `on_warren`. */
   readonly what: string
   readonly count: number
   readonly messages: number
@@ -46,12 +47,17 @@ export type MigrationPlan = {
   readonly from: string
   readonly version: string
   readonly cluster: string
-  readonly kinds: readonly PlannedKind[]
-  readonly differences: readonly Difference[]
+  readonly kinds: readonly (PlannedKind & { readonly kind: string; readonly on_warren: string })[]
+  /** `isLeftOut` is the former name of `skipped`, and `means` that of `description`. */
+  readonly differences: readonly ReturnType<typeof shownDifference>[]
   /** What clients will notice. Warnings do not prevent the migration. */
-  readonly warnings: readonly ClientWarning[]
+  readonly warnings: readonly (ClientWarning & { readonly description: string })[]
   /** The migration can start when there are none. */
   readonly obstacles: readonly string[]
+}
+
+function shownDifference(difference: Difference): Difference & { skipped: boolean; description: string } {
+  return { ...difference, skipped: difference.isLeftOut, description: difference.means }
 }
 
 export interface PlannedMigration {
@@ -150,7 +156,7 @@ export async function planMigration(
     ...amqp10Warnings(overview, amqp10, included),
     ...bothSidesWarnings(overview.listeners),
   ]
-  const plan = { ...taken.plan, obstacles, warnings, differences: (back ?? taken.plan).differences }
+  const plan = { ...taken.plan, obstacles, warnings: warnings.map((one) => ({ ...one, description: one.means })), differences: (back ?? taken.plan).differences.map(shownDifference) }
   const known = theirs.find(({ name }) => !isExcluded(name))
   return ok({ document: taken.document, returned, plan, overview, amqp10, carried, known, streams })
 }
@@ -244,8 +250,8 @@ export async function planDefinitions(
     cluster: clusterName,
     obstacles,
     warnings: [],
-    differences: [...differences, ...deliveryLimits(document, version), ...changed],
-    kinds: [...queueKinds(document, definitions, live), ...otherKinds(document)],
+    differences: [...differences, ...deliveryLimits(document, version), ...changed].map(shownDifference),
+    kinds: [...queueKinds(document, definitions, live), ...otherKinds(document)].map((one) => ({ ...one, kind: one.what, on_warren: one.becomes })),
   }
   return { plan, document }
 }

@@ -35,6 +35,9 @@ const FORMER_NAMES = {
   publish_rate_on_rabbitmq: 'published_there',
   moved_to_warren: 'carried_here',
   moved_to_rabbitmq: 'carried_there',
+  in_flight: 'under_way',
+  duplicates: 'twice',
+  sampled: 'sought',
 } as const
 
 export type WithFormerNames<Fields> = Fields & {

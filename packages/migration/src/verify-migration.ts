@@ -25,7 +25,7 @@ import { directionOf, type MigrationRecord, type Side } from './state/migration-
 import { type Arrivals, arrivalsOf, type CarriedSum, carriedSums } from './verifying/carried-sums.ts'
 import { type SoughtSamples, soughtSamples } from './verifying/find-bodies.ts'
 
-/** The fields that end in _here (Warren) and _there (RabbitMQ) are the former names of others. */
+/** `under_way`, `twice`, `sought` and the fields that end in _here and _there are the former names of others. */
 type VerifiedQueue = WithFormerNames<QueueCounts>
 
 type QueueCounts = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_on_warren' | 'messages_on_rabbitmq'> & {
@@ -33,15 +33,15 @@ type QueueCounts = Pick<MigratedQueue, 'vhost' | 'name' | 'messages_on_warren' |
   readonly moved_to_warren: number
   readonly moved_to_rabbitmq: number
   /** Messages that are in flight now. */
-  readonly under_way: number
+  readonly in_flight: number
   /** An upper bound on the number of duplicates. */
-  readonly twice: number
+  readonly duplicates: number
   /** Messages that left the source queue through its clients, and by a TTL. Both are lower bounds. */
   readonly consumed_on_source: number
   readonly expired_on_source: number
   readonly missing: number
   /** Sampled messages that were searched for in Warren. Those not found may have been consumed. */
-  readonly sought: number
+  readonly sampled: number
   readonly found: number
 }
 
@@ -50,12 +50,12 @@ const NUMBERS = [
   'messages_on_rabbitmq',
   'moved_to_warren',
   'moved_to_rabbitmq',
-  'under_way',
-  'twice',
+  'in_flight',
+  'duplicates',
   'consumed_on_source',
   'expired_on_source',
   'missing',
-  'sought',
+  'sampled',
   'found',
 ] as const
 
@@ -170,8 +170,8 @@ function verifiedQueue(
     messages_on_rabbitmq,
     moved_to_warren: here?.confirmed ?? 0,
     moved_to_rabbitmq: there?.confirmed ?? 0,
-    under_way: (here?.open ?? 0) + (there?.open ?? 0),
-    twice: (here?.doubtful ?? 0) + (there?.doubtful ?? 0),
+    in_flight: (here?.open ?? 0) + (there?.open ?? 0),
+    duplicates: (here?.doubtful ?? 0) + (there?.doubtful ?? 0),
     consumed_on_source: added((sum) => sum.consumed + polled(sum)),
     expired_on_source: added((sum) => sum.expired),
     missing:
@@ -180,7 +180,7 @@ function verifiedQueue(
         content.missing,
         lacks.reduce((sum, { count }) => sum + count, 0),
       ),
-    sought: content.sought,
+    sampled: content.sought,
     found: content.found,
   })
 }

@@ -194,8 +194,8 @@ export type Vhost = VhostMetadata &
 export type Traffic = { readonly recv_oct_details: Rate; readonly send_oct_details: Rate }
 export type Policy = ObjectName & Readonly<Omit<ReturnType<typeof policyDefinition>, keyof ObjectName>>
 export type UserPermission = Readonly<Record<keyof PermissionRecord, string>>
-/** `look` is whether the user has access to the vhost. */
-export type VhostPermissions = { readonly vhost: string } & Readonly<Record<Access | 'look', boolean>>
+/** `look` is the former name of `has_access`. */
+export type VhostPermissions = { readonly vhost: string } & Readonly<Record<Access | 'has_access' | 'look', boolean>>
 /** `publish` is whether the user can publish a message to the queue or exchange. */
 export type Permissions = Readonly<Record<Access | 'publish', boolean>>
 export type TopicPermission = Readonly<Record<keyof TopicPermissionRecord, string>>

@@ -67,7 +67,8 @@ const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   'mqtt-retained': { 0: page('Retained messages', MqttRetainedPage), 2: pageInVhost(MqttRetainedMessagePage) },
   policies: { 0: page('Policies', PoliciesPage), 2: pageInVhost(PolicyPage) },
   users: { 0: page('Users', UsersPage), 1: namedPage(UserPage) },
-  rights: { 0: page('Permissions', PermissionsPage) },
+  permissions: { 0: page('Permissions', PermissionsPage) },
+  rights: { 0: page('Permissions', PermissionsPage) }, // The former address, for bookmarks.
   vhosts: { 0: page('Virtual hosts', VhostsPage), 1: namedPage(VhostPage) },
   limits: { 0: page('Limits', LimitsPage) },
   jobs: { 0: page('Jobs', JobsPage) },

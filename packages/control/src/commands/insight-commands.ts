@@ -8,7 +8,7 @@ import {
   actionErrorText,
   applicationFacts,
   applicationsOf,
-  attention,
+  listFindings,
   checkPermission,
   compareDocument,
   diagnosis,
@@ -40,7 +40,7 @@ import { withDoubleQuotes } from './queues/policy-commands.ts'
 
 export const INSIGHT_COMMANDS: ControlCommandTable = {
   route: { needs: 'running', arguments: 2, run: route },
-  attention: actionCommand(attention, {
+  attention: actionCommand(listFindings, {
     input: (_, { includesMuted }) => ({ includesMuted }), // The command covers all vhosts.
     reply: (findings, context, { includesMuted }) =>
       findingRows(

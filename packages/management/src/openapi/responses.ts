@@ -87,8 +87,8 @@ export interface Responses {
   'GET /permissions /users/:user/permissions /vhosts/:vhost/permissions': api.UserPermission[]
   'GET /permissions/:vhost/:user': api.UserPermission
   'GET /topic-permissions* /users/:user/topic-permissions /vhosts/:vhost/topic-permissions': api.TopicPermission[]
-  'GET /rights': api.VhostPermissions[]
-  'GET /queues/:vhost/:name/rights /exchanges/:vhost/:name/rights': api.Permissions
+  'GET /whoami/permissions': api.VhostPermissions[]
+  'GET /queues/:vhost/:name/permissions /exchanges/:vhost/:name/permissions': api.Permissions
 
   'GET /policies* /operator-policies*': api.Policy[]
   'GET /policies/:vhost/:name /operator-policies/:vhost/:name': api.Policy
@@ -111,7 +111,7 @@ export interface Responses {
   'DELETE /migration': Value<typeof migration.finishMigration>
   '409 DELETE /migration': api.ApiError
   'POST /migration/plan': migration.MigrationPlan
-  'GET /migration/verification /migration/proof': migration.MigrationProof
+  'GET /migration/verification': migration.MigrationProof
 
   'GET /queues/:vhost/:name/publishers': api.QueuePublisher[]
   'POST /policy-preview/:vhost': Output<typeof api.previewPolicy>

@@ -1,4 +1,4 @@
-/** Users and their permissions. The console reads the caller's own from `rights`, to hide forbidden actions. */
+/** Users and their permissions. The console reads the caller's own, to hide forbidden actions. */
 
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { UserName, VhostName } from '@warren/kernel'
@@ -111,15 +111,15 @@ export const USER_ROUTES: Resources = {
     }),
   },
   '/vhosts/:vhost/topic-permissions': TOPIC_PERMISSIONS,
-  '/rights': { GET: strictEndpoint('management', 'List your permissions in each virtual host', vhostPermissions) },
-  '/queues/:vhost/:name/rights': {
+  '/whoami/permissions': { GET: strictEndpoint('management', 'List your permissions in each virtual host', vhostPermissions) },
+  '/queues/:vhost/:name/permissions': {
     GET: strictEndpoint('management', 'Get your permissions on a queue', async (call) => {
       const own = await permissionsOn(call, 'queue', parameter(call, 'name'))
       // Publishing to a queue by name uses the default exchange.
       return json({ ...own, publish: (await permissionsOn(call, 'exchange', '')).write } satisfies Permissions)
     }),
   },
-  '/exchanges/:vhost/:name/rights': {
+  '/exchanges/:vhost/:name/permissions': {
     GET: strictEndpoint('management', 'Get your permissions on an exchange', async (call) => {
       const own = await permissionsOn(call, 'exchange', exchangeName(parameter(call, 'name')))
       return json({ ...own, publish: own.write } satisfies Permissions)
@@ -257,14 +257,14 @@ function topicSubject(call: Call): ActionInput<typeof clearTopicPermissions> {
 }
 
 /**
- * Covers the same vhosts as `/vhosts`: all of them with the monitoring tag. `look` is whether the caller has access.
+ * Covers the same vhosts as `/vhosts`: all of them with the monitoring tag.
  */
 function vhostPermissions(call: Call): Reply {
   const open = new Set(vhostsOf(call))
   const known = hasTag(call.caller, 'monitoring')
     ? Array.from(call.app.metadata.vhosts(), ({ name }) => name)
     : [...open]
-  return json(known.map((vhost): VhostPermissions => ({ vhost, look: open.has(vhost), ...permissionsIn(call, vhost) })))
+  return json(known.map((vhost): VhostPermissions => ({ vhost, has_access: open.has(vhost), look: open.has(vhost), ...permissionsIn(call, vhost) })))
 }
 
 /** The two patterns that allow nothing (RabbitMQ: Access Control). */

@@ -29,8 +29,21 @@ export type ClusterMember = {
   /** True if no queue depends on this node and a majority of the disc nodes would remain. */
   readonly may_be_stopped: boolean
   /** Null if the node does not respond. */
-  readonly view: NodeView | null
+  readonly view: MemberView | null
   readonly state: Json
+}
+
+/** Nodes exchange `NodeView`, so its fields `reaches`, `misses_since` and `way_out` stay beside their standard names. */
+type MemberView = NodeView & {
+  readonly reachable_nodes: readonly string[]
+  /** When each node became unreachable, in milliseconds since 1970. */
+  readonly unreachable_since: Readonly<Record<string, number>>
+  /** Advice for the operator while there is no metadata quorum. */
+  readonly advice: string | null
+}
+
+function memberView(view: NodeView): MemberView {
+  return { ...view, reachable_nodes: view.reaches, unreachable_since: view.misses_since ?? {}, advice: view.way_out }
 }
 
 export type ClusterFacts = {
@@ -65,7 +78,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
     countQueues(place.app, members),
     failureDomains(metadata, sees),
   ])
-  const views = new Map(answers.map(({ member, value }) => [member.id, value]))
+  const views = new Map(answers.map(({ member, value }) => [member.id, memberView(value)]))
   const byName = new Map(snapshots.map((snapshot) => [snapshot.name, snapshot]))
   const disc = members.filter(({ role }) => role === 'disc')
   const discRunning = disc.filter((member) => member.running).length

@@ -220,9 +220,9 @@ export const findingsOnNode = defineAction({
   },
 })
 
-export const attention = defineAction({
+export const listFindings = defineAction({
   name: 'listFindings',
-  summary: 'List the problems that need attention',
+  summary: 'List the problems that were detected in the cluster',
   input: z.object({
     vhost: VHOST.optional(),
     includesMuted: z.boolean().default(false).describe('Also list muted findings'),
@@ -240,7 +240,7 @@ export const attention = defineAction({
     return ok(findings)
   },
   route: {
-    at: 'GET /attention /attention/:vhost',
+    at: 'GET /findings /vhosts/:vhost/findings',
     section: 'Troubleshooting',
     query: { include_muted: 'includesMuted' },
     responds: 'list',

@@ -56,6 +56,9 @@ const TYPE_OF_CODE = {
   not_served: 'queue_unavailable',
   in_circles: 'redelivery_loop',
   one_works: 'single_active_consumer',
+  too_slow: 'slow_consumers',
+  lacks_replicas: 'replicas_out_of_sync',
+  no_majority: 'no_quorum',
 } as const satisfies Partial<Record<FindingCode, string>>
 
 type Renamed = keyof typeof TYPE_OF_CODE

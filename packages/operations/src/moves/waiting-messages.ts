@@ -29,6 +29,8 @@ type RetainedRow = {
   readonly messages: number | null
   readonly message_bytes: number | null
   /** The internal queue that holds the messages. */
+  readonly internal_queue: string
+  /** The former name of `internal_queue`. */
   readonly kept_in: string
 }
 
@@ -44,7 +46,7 @@ export async function listRetained(
     const found = numbers.get(uid)
     const messages = found === undefined ? null : messagesIn(found)
     const bytes = found === undefined ? null : found.messageBytesReady + found.messageBytesUnacknowledged
-    return { vhost, queue: retainedFrom(name) ?? '', messages, message_bytes: bytes, kept_in: name }
+    return { vhost, queue: retainedFrom(name) ?? '', messages, message_bytes: bytes, internal_queue: name, kept_in: name }
   })
   return { rows, warnings }
 }
@@ -94,7 +96,7 @@ export const endRetryDelays = defineQueueAction({
   runsOn: 'queueLeader',
   run: ({ app }, _input, uid) => ok(app.leaderQueue(uid)?.endRetryDelays() ?? 0),
   route: {
-    at: 'DELETE /queues/:vhost/:name/retry-delays /queues/:vhost/:name/pauses',
+    at: 'DELETE /queues/:vhost/:name/retry-delays',
     section: 'Messages',
     responds: 'json',
     wrapIn: 'messages',

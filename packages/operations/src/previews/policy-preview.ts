@@ -39,6 +39,8 @@ export type PolicyEffects = {
   /** The number of objects whose policy or effective definition changes. They come first in `items`. */
   readonly changed: number
   /** Other policies of the same priority that match some of the objects. */
+  readonly overlapping_policies: readonly string[]
+  /** The former name of `overlapping_policies`. */
   readonly rivals: readonly string[]
 }
 
@@ -130,11 +132,13 @@ async function policyEffects(
       losses: queueLosses(queue, numbers.get(before.uid)),
     }
   }
+  const overlapping = rivals.map(({ name }) => name)
   return ok({
     items: shown.map((one) => ('after' in one ? queueEffect(one) : exchangeEffect(one))),
     total: queues.length + exchanges.length,
     changed: changed.length,
-    rivals: rivals.map(({ name }) => name),
+    overlapping_policies: overlapping,
+    rivals: overlapping,
   })
 }
 

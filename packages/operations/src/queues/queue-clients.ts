@@ -100,7 +100,7 @@ export const listHolders = defineQueueAction({
     const holders = await holdersOf(context, uid)
     return ok<readonly Holder[]>(holders.filter(({ user }) => seesUser(context, user)))
   },
-  route: { at: 'GET /queues/:vhost/:name/holders', section: 'Troubleshooting', responds: 'sorted' },
+  route: { at: 'GET /queues/:vhost/:name/unacked', section: 'Troubleshooting', responds: 'sorted' },
   commands: [
     {
       name: 'list_unacked',

@@ -37,6 +37,8 @@ export type FollowedRoute = {
   }[]
   readonly queues: readonly { readonly name: string; readonly outcome: RouteOutcomeCode }[]
   /** True if steps or queues were omitted. */
+  readonly truncated: boolean
+  /** The former name of `truncated`. */
   readonly cut: boolean
 }
 
@@ -58,6 +60,7 @@ export async function followRoute(
   const members = membersOf({ app })
   const up = queues.filter((queue) => !isQueueDown(queue, members))
   const numbers = await queueNumbers(place, up, { contents: false, warnings: [] })
+  const truncated = route.isCut || route.queues.length > queues.length
   return {
     steps: route.steps.map(({ exchange: from, binding, isTaken, why }) => ({
       exchange: from,
@@ -69,7 +72,8 @@ export async function followRoute(
       name: queue.name,
       outcome: up.includes(queue) ? outcomeAt(queue, numbers.get(queue.uid), message) : 'down',
     })),
-    cut: route.isCut || route.queues.length > queues.length,
+    truncated,
+    cut: truncated,
   }
 }
 

@@ -129,14 +129,14 @@ const BY_TAG: readonly Row[] = [
     true,
     `GET /vhosts/:vhost/overview
     GET /alarms
-    GET /attention
-    GET /attention/:vhost
+    GET /findings
+    GET /vhosts/:vhost/findings
     GET /applications
     GET /applications/:vhost
     GET /limits/vhosts
     GET /limits/vhosts/:vhost
     GET /search
-    GET /rights
+    GET /whoami/permissions
     GET /jobs
     GET DELETE /jobs/:id
     POST DELETE /taken/:token
@@ -148,12 +148,12 @@ const BY_TAG: readonly Row[] = [
     GET /damaged-messages
     GET /damaged-messages/:vhost/:name
     GET /queues/:vhost/:name/diagnosis
-    GET /queues/:vhost/:name/rights
+    GET /queues/:vhost/:name/permissions
     GET /queues/:vhost/:name/publishers
-    GET /queues/:vhost/:name/holders
+    GET /queues/:vhost/:name/unacked
     GET /queues/:vhost/:name/dead-letter-sources
     GET /queues/:vhost/:name/spread
-    GET /exchanges/:vhost/:name/rights
+    GET /exchanges/:vhost/:name/permissions
     POST /exchanges/:vhost/:name/route
     POST /permission-check`,
   ),
@@ -253,7 +253,6 @@ const BY_TAG: readonly Row[] = [
     GET /mqtt/retained/:vhost
     GET DELETE /mqtt/retained/:vhost/:name
     GET /migration/verification
-    GET /migration/proof
     GET /limits/users
     GET /limits/users/:user
     POST /permission-preview
@@ -329,7 +328,6 @@ const BY_PERMISSION: readonly Row[] = [
   ownNeeds(`GET ${QUEUE}/messages`, 'read y', { parameters: { name: 'amq.delayed.y' } }),
   ownNeeds(`GET ${QUEUE}/messages/:index`, 'read q'),
   ownNeeds(`DELETE ${QUEUE}/retry-delays`, 'read q'),
-  ownNeeds(`DELETE ${QUEUE}/pauses`, 'read q'),
   ownNeeds('DELETE /damaged-messages/:vhost/:name', 'read q'),
   ownNeeds(`POST ${QUEUE}/messages/move`, 'read q', { body: { select: 'all', to: { nowhere: true } } }),
   ownNeeds(`POST ${QUEUE}/messages/move`, 'read q, write x', { body: { select: 'all', to: { exchange: 'x' } } }),

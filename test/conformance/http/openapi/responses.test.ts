@@ -191,7 +191,7 @@ test('operations that change something respond as documented', async () => {
   const { token } = await check(`${queue}/messages/take`, {}, { count: 2 })
   await check('POST /taken/{token}', { token }, { requeue: [1] })
   await check('DELETE /taken/{token}', { token })
-  for (const path of ['retry-delays', 'pauses']) await check(`DELETE /queues/{vhost}/{name}/${path}`)
+  await check('DELETE /queues/{vhost}/{name}/retry-delays')
   for (const dry_run of [true, false]) {
     const job = { select: { first: 1 }, dry_run }
     await check(`${queue}/change`, { name: 'changed' }, { name: 'renamed', dry_run })
@@ -267,7 +267,7 @@ test('a migration responds as documented', async () => {
   await apiClient(source)('PUT', '/queues/%2F/migrated', { durable: true })
   const body = { address: source.httpUrl.replace('//', '//guest:guest@') }
   for (const route of ['POST /migration/plan', 'PUT /migration']) await check(route, {}, body)
-  for (const route of ['GET /migration', 'GET /migration/verification', 'GET /migration/proof']) await check(route)
+  for (const route of ['GET /migration', 'GET /migration/verification']) await check(route)
   await check('DELETE /migration', { query: 'force=true' })
 })
 
@@ -276,7 +276,7 @@ test('alarms and failed health checks respond as documented', async () => {
   cleanups.push(() => starved.stop())
   const ask = apiClient(starved)
   await until('the alarm is raised', async () => (await ask('GET', '/health/checks/alarms')).status === 503)
-  for (const path of ['/alarms', '/attention', '/health/checks/alarms']) {
+  for (const path of ['/alarms', '/findings', '/health/checks/alarms']) {
     const { status, json } = await ask('GET', path)
     validate(`GET ${path}`, status, json)
   }

@@ -131,7 +131,7 @@ function Alarms(): JSX.Element {
 
 /** Users with the monitoring tag also see the number of blocked connections. */
 function BlockingAlarms({ alarms: blocking }: { readonly alarms: readonly Alarm[] }): JSX.Element {
-  const findings = useLive<readonly Finding[]>(isMonitor.value ? 'api/attention' : undefined).value ?? []
+  const findings = useLive<readonly Finding[]>(isMonitor.value ? 'api/findings' : undefined).value ?? []
   return (
     <>
       {blocking.map(({ node, resource, since }) => {

@@ -39,7 +39,7 @@ const MENU: readonly (readonly MenuEntry[])[] = [
       isAllowed: () => isMonitor.value,
     },
     { to: 'vhosts', title: 'Virtual hosts', icon: 'vhosts', also: ['limits'] },
-    { to: 'users', title: 'Users', icon: 'users', isAllowed: () => isAdministrator.value, also: ['rights'] },
+    { to: 'users', title: 'Users', icon: 'users', isAllowed: () => isAdministrator.value, also: ['permissions', 'rights'] },
     { to: 'definitions', title: 'Definitions', icon: 'definitions', isAllowed: () => isAdministrator.value },
     { to: 'feature-flags', title: 'Feature flags', icon: 'flags', isAllowed: () => isAdministrator.value },
   ],

@@ -12,7 +12,7 @@ const ALL: Permissions = { configure: true, write: true, read: true, publish: tr
 /** Grants nothing while loading. Grants everything if an older node lacks the route, leaving the check to the node. */
 export function usePermissions(what: 'queues' | 'exchanges', vhost: string, name: string | undefined): Permissions {
   const { value, error } = useLive<Permissions>(
-    name === undefined ? undefined : apiPath(what, vhost, name, 'rights'),
+    name === undefined ? undefined : apiPath(what, vhost, name, 'permissions'),
     false,
   )
   return value ?? (error?.status === 404 ? ALL : NONE)
@@ -25,7 +25,7 @@ const vhostPermissions = signal<readonly VhostPermissions[] | undefined>(undefin
 
 /** Loads the permissions for all vhosts. Only the frame calls it. Returns undefined while loading. */
 export function useVhostPermissions(): readonly VhostPermissions[] | undefined {
-  const { value } = useLive<readonly VhostPermissions[]>('api/rights', false)
+  const { value } = useLive<readonly VhostPermissions[]>('api/whoami/permissions', false)
   useEffect(() => {
     vhostPermissions.value = value
   }, [value])
@@ -34,7 +34,7 @@ export function useVhostPermissions(): readonly VhostPermissions[] | undefined {
 
 /** The vhosts that the user can access, or in which the user has `access` to at least some names. */
 export function usableVhosts(access?: Access): readonly string[] {
-  const usable = vhostPermissions.value?.filter((permissions) => permissions[access ?? 'look'])
+  const usable = vhostPermissions.value?.filter((permissions) => permissions[access ?? 'has_access'])
   return usable?.map(({ vhost }) => vhost) ?? vhosts.value
 }
 

@@ -149,8 +149,9 @@ export const MESSAGE_SPECS = inSection('Queues', [
   list({
     name: 'list_dropped',
     summary: 'Lists queues that retain dropped messages (retain-dropped), with message counts',
-    usage: '[--vhost <vhost>]',
+    usage: '[--vhost <vhost>] [<column> ...]',
     banner: ({ vhost }) => `Listing retained dropped messages in vhost '${vhost}' ...`,
     preset: 'queue messages message_bytes kept_in',
+    columns: 'queue messages message_bytes internal_queue kept_in',
   }),
 ])

@@ -76,7 +76,6 @@ export const MIGRATION_ROUTES: Resources = {
     POST: strictEndpoint('administrator', 'Plan a migration without starting it', plan, { body: BODY }),
   },
   '/migration/verification': VERIFICATION,
-  '/migration/proof': VERIFICATION, // The former name.
 }
 
 const CONFLICT = 409

@@ -104,7 +104,7 @@ export function UsersPage(): JSX.Element {
         nameOf={({ name }) => name}
         actions={
           <>
-            <a class="button" href={hashOf(['rights'])}>
+            <a class="button" href={hashOf(['permissions'])}>
               All permissions
             </a>
             <FormLink form="add">Add a user</FormLink>

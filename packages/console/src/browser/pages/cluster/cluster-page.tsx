@@ -198,7 +198,7 @@ function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Colu
       id: 'mirrors',
       title: 'Mirrors in sync',
       isNumber: true,
-      cell: ({ mirrors, mirrors_in_step: inSync }) =>
+      cell: ({ mirrors, mirrors_in_sync: inSync }) =>
         inSync === mirrors ? (
           <Count of={mirrors} />
         ) : (

@@ -7,7 +7,7 @@ import {
   unsafeToStopReason,
 } from './cluster-text.ts'
 
-const VIEW = { leader: null, reaches: ['a', 'b', 'c'], partition: null, way_out: null }
+const VIEW = { leader: null, reachable_nodes: ['a', 'b', 'c'], partition: null, advice: null }
 const member = (name: string, changes: Partial<ClusterMember> = {}): ClusterMember => ({
   name,
   type: 'disc',
@@ -15,7 +15,7 @@ const member = (name: string, changes: Partial<ClusterMember> = {}): ClusterMemb
   maintenance: false,
   queues_led: 0,
   mirrors: 0,
-  mirrors_in_step: 0,
+  mirrors_in_sync: 0,
   queues_stopping: 0,
   may_be_stopped: true,
   view: VIEW,
@@ -52,7 +52,7 @@ test('a lost or endangered quorum is reported first', () => {
 })
 
 test('a partitioned node reports no quorum, and since when the others are unreachable', () => {
-  const view = { ...VIEW, reaches: ['a'], misses_since: { b: 7_000, c: 5_000 } }
+  const view = { ...VIEW, reachable_nodes: ['a'], unreachable_since: { b: 7_000, c: 5_000 } }
   const facts = cluster(3, [member('a', { view }), member('b', { view: null }), member('c', { view: null })])
   expect(clusterSummary(facts)).toMatchObject({
     tone: 'bad',
@@ -62,6 +62,6 @@ test('a partitioned node reports no quorum, and since when the others are unreac
 })
 
 test('no time is shown if the node does not report one', () => {
-  const facts = cluster(3, [member('a', { view: { ...VIEW, reaches: ['a', 'c'] } }), member('b'), member('c')])
+  const facts = cluster(3, [member('a', { view: { ...VIEW, reachable_nodes: ['a', 'c'] } }), member('b'), member('c')])
   expect(separations(facts)).toEqual([{ text: 'a cannot reach b', sinceMs: undefined }])
 })

@@ -2,9 +2,9 @@ import type { Finding } from '@warren/operations/types'
 import { expect, test } from 'vitest'
 import { findingText } from './finding-text.ts'
 
-const told = (code: string, facts: Finding['facts']) =>
+const told = (type: string, facts: Finding['facts']) =>
   findingText({
-    code: code as Finding['code'],
+    type: type as Finding['type'],
     facts,
     severity: 'warning',
     since: null,
@@ -14,7 +14,7 @@ const told = (code: string, facts: Finding['facts']) =>
 test('each finding has a title with its figures, and advice', () => {
   expect(told('no_consumers', { messages_ready: 1, last_consumer: null }).title).toBe('no consumers, 1 message ready')
   const slow = { published_per_second: 41, acknowledged_per_second: 38, consumers: 1, consumers_needed: 2 }
-  expect(told('too_slow', { ...slow, ms_per_message: 2600 })).toEqual({
+  expect(told('slow_consumers', { ...slow, ms_per_message: 2600 })).toEqual({
     title: 'consumers are too slow: 41/s published, 38/s acknowledged',
     advice: 'Each message takes 2.6 s. Keeping up needs 2 consumers; there is 1.',
   })
@@ -35,7 +35,7 @@ test('an empty queue is not described as filling', () => {
 
 test('slow consumers with a prefetch of 1 get advice about round trips', () => {
   const slow = { consumers: 1, consumers_needed: 2, ms_per_message: 40, one_at_a_time: true }
-  expect(told('too_slow', slow).advice).toContain(
+  expect(told('slow_consumers', slow).advice).toContain(
     '40 ms. Keeping up needs 2 consumers; there is 1. With a prefetch of 1, every message waits',
   )
 })

@@ -1,5 +1,5 @@
-/** The title and advice for each finding code. */
-import type { Finding } from '@warren/operations/types'
+/** The title and advice for each finding type. */
+import type { ListedFinding as Finding } from '@warren/operations/types'
 import type { Table } from '../../state/api-types.ts'
 import { counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
@@ -17,10 +17,10 @@ const number = (value: unknown): number => (isKnown(value) ? value : 0)
 const ROUND_TRIP = ' With a prefetch of 1, every message waits for a network round trip. Increase the prefetch.'
 
 const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
-  not_served: ({ state, leader, durable, in_step, needed, missing }) =>
+  queue_unavailable: ({ state, leader, durable, in_sync, needed, missing }) =>
     state === 'minority'
       ? {
-          title: `only ${countText(in_step)} of ${countText(needed)} required replicas are in sync, so publishes are not confirmed`,
+          title: `only ${countText(in_sync)} of ${countText(needed)} required replicas are in sync, so publishes are not confirmed`,
           advice: `Start the missing nodes: ${names(missing)}. Publishers must resend rejected messages.`,
         }
       : {
@@ -83,12 +83,12 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         ? `A queue behind the dead-letter exchange '${exchange}' is full or unavailable. Drain it, raise its length limit, or start its node.`
         : 'The queue that keeps dropped messages is unavailable. Check that a majority of the nodes is running.',
   }),
-  in_circles: ({ delivered_per_second: all, redelivered_per_second: again }) => ({
+  redelivery_loop: ({ delivered_per_second: all, redelivered_per_second: again }) => ({
     title: `redelivery loop: ${rateText(again)} of ${rateText(all)} delivered are redeliveries`,
     advice:
       'A consumer keeps requeueing messages or crashes on them. Inspect the first message, and set a delivery limit to dead-letter poison messages.',
   }),
-  one_works: ({ waiting: others, messages_ready: count }) => ({
+  single_active_consumer: ({ waiting: others, messages_ready: count }) => ({
     title: `one active consumer, ${countText(others)} on standby, ${ready(count)}`,
     advice:
       'A single active or exclusive consumer preserves order, so adding consumers does not help. If order only matters per key, use “Spread” to activate all consumers.',
@@ -97,7 +97,7 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `publish burst: ${rateText(now)} instead of the usual ${rateText(usual)}`,
     advice: 'Consumers will catch up after the burst if the queue has enough capacity.',
   }),
-  too_slow: ({
+  slow_consumers: ({
     published_per_second: come,
     acknowledged_per_second: go,
     consumers,
@@ -111,7 +111,7 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         ? `Each message takes ${number(each) < 1000 ? `${countText(each)} ms` : durationText(each)}. Keeping up needs ${countText(needed)} consumers; there ${consumers === 1 ? 'is' : 'are'} ${countText(consumers)}.`
         : 'Add consumers or increase their prefetch.') + (isOneAtATime === true ? ROUND_TRIP : ''),
   }),
-  lacks_replicas: ({ mirrors_in_step: has, mirrors_wanted: wanted, missing }) => ({
+  replicas_out_of_sync: ({ mirrors_in_sync: has, mirrors_wanted: wanted, missing }) => ({
     title: `${countText(has)} of ${counted(number(wanted), 'mirror')} ${number(wanted) === 1 ? 'is' : 'are'} in sync`,
     advice:
       list(missing).length > 0
@@ -179,31 +179,31 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: maintenance === true ? 'stopped for maintenance' : 'node is down',
     advice: 'Start the node. Queues without a replica on another node are unavailable until then.',
   }),
-  no_majority: ({ way_out: wayOut }) => ({
+  no_quorum: ({ advice }) => ({
     title: 'no metadata quorum: declarations and other changes will fail',
-    advice: String(wayOut ?? 'Start the missing nodes.'),
+    advice: String(advice ?? 'Start the missing nodes.'),
   }),
 }
 
 const LABELS = new Map<string, string>([
-  ['not_served', 'unavailable'],
-  ['in_circles', 'redelivery loop'],
-  ['one_works', 'single active consumer'],
-  ['lacks_replicas', 'replica missing'],
+  ['queue_unavailable', 'unavailable'],
+  ['redelivery_loop', 'redelivery loop'],
+  ['single_active_consumer', 'single active consumer'],
+  ['replicas_out_of_sync', 'replica missing'],
   ['under_replicated', 'too few replicas'],
-  ['too_slow', 'slow consumers'],
+  ['slow_consumers', 'slow consumers'],
   ['dead_letters_blocked', 'DLX blocked'],
 ])
 
 /** A short label for the queue list. */
-export function findingLabel(code: string): string {
-  return LABELS.get(code) ?? code.replaceAll('_', ' ')
+export function findingLabel(type: string): string {
+  return LABELS.get(type) ?? type.replaceAll('_', ' ')
 }
 
-export function findingText({ code, facts }: Finding): FindingText {
-  const text = Object.hasOwn(TEXTS, code) ? TEXTS[code] : undefined
-  // A newer node may report a code that this version does not know.
-  return text?.(facts) ?? { title: code.replaceAll('_', ' '), advice: JSON.stringify(facts) }
+export function findingText({ type, facts }: Finding): FindingText {
+  const text = Object.hasOwn(TEXTS, type) ? TEXTS[type] : undefined
+  // A newer node may report a type that this version does not know.
+  return text?.(facts) ?? { title: type.replaceAll('_', ' '), advice: JSON.stringify(facts) }
 }
 
 function ready(count: unknown): string {

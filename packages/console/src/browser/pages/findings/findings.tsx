@@ -11,7 +11,7 @@ import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
-import { vhostPath } from '../../parts/form/vhost-choice.tsx'
+import { belowVhostPath } from '../../parts/form/vhost-choice.tsx'
 import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../parts/name.tsx'
@@ -26,7 +26,7 @@ import { findingText } from './finding-text.ts'
 import { type Incident, incidentsOf } from './incidents.ts'
 
 const TONES = { error: 'bad', warning: 'fair', info: 'good' } as const
-/** Further findings with the same code are collapsed. */
+/** Further findings with the same type are collapsed. */
 const SHOWN_MAX = 4
 
 interface FindingProps {
@@ -86,13 +86,13 @@ function FindingNotice({
   )
 }
 
-/** For each finding code, a link to the queue tab that shows the evidence. */
+/** For each finding type, a link to the queue tab that shows the evidence. */
 const OFFERS = new Map<string, readonly [text: string, tab: string]>([
   ['stuck', ['View consumers', 'clients']],
-  ['in_circles', ['View messages', 'messages']],
-  ['one_works', ['View consumers', 'clients']],
+  ['redelivery_loop', ['View messages', 'messages']],
+  ['single_active_consumer', ['View consumers', 'clients']],
   ['burst', ['View publishers', 'clients']],
-  ['too_slow', ['View consumers', 'clients']],
+  ['slow_consumers', ['View consumers', 'clients']],
 ])
 
 function Offer({
@@ -102,7 +102,7 @@ function Offer({
   readonly finding: Finding
   readonly place: readonly string[]
 }): JSX.Element | null {
-  const [text, tab] = OFFERS.get(finding.code) ?? []
+  const [text, tab] = OFFERS.get(finding.type) ?? []
   return text === undefined ? null : (
     <a class="offer" href={hashOf(place, { tab })}>
       {text}
@@ -110,8 +110,8 @@ function Offer({
   )
 }
 
-function MuteButton({ finding: { code, severity, object, muted } }: { readonly finding: Finding }): JSX.Element | null {
-  if (code === 'alarm' || code === 'no_majority' || severity === 'info') return null
+function MuteButton({ finding: { type, severity, object, muted } }: { readonly finding: Finding }): JSX.Element | null {
+  if (type === 'alarm' || type === 'no_quorum' || severity === 'info') return null
   if (!isPolicymaker.value || (object.kind !== 'queue' && !isMonitor.value)) return null
   const { kind: _, ...subject } = object
   const body: Omit<ActionInput<typeof muteFinding>, 'code'> = { ...subject, muted: muted !== true }
@@ -121,7 +121,7 @@ function MuteButton({ finding: { code, severity, object, muted } }: { readonly f
       isSmall
       method="PUT"
       path="api/findings/mute"
-      body={{ ...body, code }}
+      body={{ ...body, code: type }}
     />
   )
 }
@@ -134,7 +134,7 @@ function Consequences({
   readonly isPartial: boolean
 }): JSX.Element | null {
   if (findings.length === 0) return null
-  const unavailable = findings.filter(({ code }) => code === 'not_served').length
+  const unavailable = findings.filter(({ type }) => type === 'queue_unavailable').length
   const counts = [
     ...(unavailable > 0 ? [`${counted(unavailable, 'queue')} unavailable`] : []),
     ...(unavailable < findings.length ? [`${counted(findings.length - unavailable, 'queue')} missing a replica`] : []),
@@ -166,21 +166,21 @@ function capital(text: string): string {
 
 /** The findings for the nodes and for the queues of the selected vhost, most severe first. */
 export function Attention(): JSX.Element | null {
-  const findings = useLive<readonly Finding[]>(withQuery(vhostPath('attention'), { include_muted: true })).value
+  const findings = useLive<readonly Finding[]>(withQuery(belowVhostPath('findings'), { include_muted: true })).value
   if (findings === undefined) return null
   const active = findings.filter(({ muted }) => muted !== true)
   const muted = findings.filter((finding) => finding.muted === true).map((cause) => ({ cause, consequences: [] }))
   const omitted = Number(active.at(-1)?.facts['omitted'] ?? 0)
   // The frame already shows alarms on every page.
-  const incidents = incidentsOf(active.filter(({ code }) => code !== 'alarm')).map((incident) => ({
+  const incidents = incidentsOf(active.filter(({ type }) => type !== 'alarm')).map((incident) => ({
     ...incident,
     isPartial: omitted > 0,
   }))
   return (
     <section aria-label="Findings">
       {active.length === 0 ? <Notice tone="good" title="No problems found." /> : null}
-      {[...Map.groupBy(incidents, ({ cause }) => cause.code)].map(([code, group]) => (
-        <Group key={code} incidents={group} />
+      {[...Map.groupBy(incidents, ({ cause }) => cause.type)].map(([type, group]) => (
+        <Group key={type} incidents={group} />
       ))}
       {omitted === 0 ? null : <p class="lead quiet">The list omits {counted(omitted, 'further finding')}.</p>}
       {muted.length === 0 ? null : (
@@ -196,7 +196,7 @@ export function Attention(): JSX.Element | null {
 function Group({ incidents }: { readonly incidents: readonly Incident[] }): JSX.Element {
   const rest = incidents.slice(SHOWN_MAX)
   const all = incidents.map(({ cause, ...details }) => (
-    <FindingNotice key={JSON.stringify([cause.code, cause.object])} finding={cause} {...details} />
+    <FindingNotice key={JSON.stringify([cause.type, cause.object])} finding={cause} {...details} />
   ))
   return (
     <>
@@ -221,9 +221,9 @@ export function QueueDiagnosis({ queue }: { readonly queue: Queue }): JSX.Elemen
       {findings
         .filter(({ severity }) => severity !== 'info' || queue.paused !== true)
         .map((finding) => (
-          <FindingNotice key={finding.code} finding={withCounts(finding, queue)} isOwn />
+          <FindingNotice key={finding.type} finding={withCounts(finding, queue)} isOwn />
         ))}
-      {findings.some(({ code }) => code === 'damaged') ? <DamagedMessages vhost={vhost} name={name} /> : null}
+      {findings.some(({ type }) => type === 'damaged') ? <DamagedMessages vhost={vhost} name={name} /> : null}
     </section>
   )
 }
@@ -233,7 +233,7 @@ function withCounts(finding: Finding, queue: Queue): Finding {
   const counts = (['messages', 'messages_ready', 'messages_unacknowledged'] as const).flatMap((field) => {
     const count = queue[field]
     // In other findings, `messages` counts the damaged or blocked messages.
-    return count === undefined || (field === 'messages' && finding.code !== 'steady') ? [] : [[field, count] as const]
+    return count === undefined || (field === 'messages' && finding.type !== 'steady') ? [] : [[field, count] as const]
   })
   return { ...finding, facts: { ...finding.facts, ...Object.fromEntries(counts) } }
 }

@@ -2,24 +2,24 @@ import type { Finding } from '@warren/operations/types'
 import { expect, test } from 'vitest'
 import { incidentsOf } from './incidents.ts'
 
-const ofQueue = (name: string, code: Finding['code'], facts: Finding['facts']): Finding => ({
-  code,
-  severity: code === 'not_served' ? 'error' : 'warning',
+const ofQueue = (name: string, type: Finding['type'], facts: Finding['facts']): Finding => ({
+  type,
+  severity: type === 'queue_unavailable' ? 'error' : 'warning',
   object: { kind: 'queue', vhost: '/', name },
   since: null,
   facts,
 })
 const DOWN: Finding = {
-  code: 'node_down',
+  type: 'node_down',
   severity: 'warning',
   object: { kind: 'node', name: 'b' },
   since: 5,
   facts: {},
 }
 const QUEUES = [
-  ofQueue('single', 'not_served', { missing: ['b'] }),
-  ofQueue('mirrored', 'lacks_replicas', { missing: ['b'] }),
-  ofQueue('syncing', 'lacks_replicas', { missing: [] }),
+  ofQueue('single', 'queue_unavailable', { missing: ['b'] }),
+  ofQueue('mirrored', 'replicas_out_of_sync', { missing: ['b'] }),
+  ofQueue('syncing', 'replicas_out_of_sync', { missing: [] }),
   ofQueue('idle', 'no_consumers', {}),
 ]
 const summary = (findings: readonly Finding[]) =>
@@ -38,12 +38,12 @@ test('queues are grouped by node for a user who gets no node findings', () => {
 })
 
 test('a queue that is missing several nodes appears under each of them', () => {
-  const findings = [ofQueue('orders', 'not_served', { missing: ['b', 'c'] })]
+  const findings = [ofQueue('orders', 'queue_unavailable', { missing: ['b', 'c'] })]
   expect(summary(findings)).toEqual(['b error orders', 'c error orders'])
 })
 
 test('a muted node that makes queues unavailable cannot be muted again', () => {
-  const unavailable = ofQueue('single', 'not_served', { missing: ['b'] })
+  const unavailable = ofQueue('single', 'queue_unavailable', { missing: ['b'] })
   expect(incidentsOf([unavailable, DOWN])).toMatchObject([{ canMute: true }])
   expect(incidentsOf([unavailable])).toMatchObject([{ cause: { severity: 'error' }, canMute: false }])
 })

@@ -10,14 +10,14 @@ export interface Incident {
 
 /** Keeps the order of `findings`, with the nodes first. An incident is as severe as its worst consequence. */
 export function incidentsOf(findings: readonly Finding[]): readonly Incident[] {
-  const downs = new Map(findings.filter(({ code }) => code === 'node_down').map((one) => [one.object.name, one]))
+  const downs = new Map(findings.filter(({ type }) => type === 'node_down').map((one) => [one.object.name, one]))
   const nodes = new Set([...downs.keys(), ...findings.flatMap(missingNodes)])
   const outages = [...nodes].map((name): Incident => {
     const consequences = findings.filter((finding) => missingNodes(finding).includes(name))
     // Users without the monitoring tag get no node findings, but their queues' findings name the node.
     const down = downs.get(name) ?? {
-      type: 'node_down',
       code: 'node_down',
+      type: 'node_down',
       severity: 'warning',
       object: { kind: 'node', name },
       since: null,
@@ -28,7 +28,7 @@ export function incidentsOf(findings: readonly Finding[]): readonly Incident[] {
     const canMute = downs.has(name) || !hasError
     return { cause: hasError ? { ...down, severity: 'error' } : down, consequences, canMute }
   })
-  const others = findings.filter((finding) => finding.code !== 'node_down' && missingNodes(finding).length === 0)
+  const others = findings.filter((finding) => finding.type !== 'node_down' && missingNodes(finding).length === 0)
   return [...outages, ...others.map((cause) => ({ cause, consequences: [] }))]
 }
 

@@ -20,7 +20,7 @@ import { LinkTabs } from './link-tabs.tsx'
 /** Keeps the table quick to render. */
 const SHOWN_MAX = 200
 
-type NumberField = 'messages_here' | 'messages_there' | 'consumers_here' | 'consumers_there'
+type NumberField = 'messages_on_warren' | 'messages_on_rabbitmq' | 'consumers_on_warren' | 'consumers_on_rabbitmq'
 
 const count = (id: NumberField, title: string, isMain = false): Column<MigratedQueue> => ({
   id,
@@ -40,13 +40,13 @@ const COLUMNS: readonly Column<MigratedQueue>[] = [
   {
     id: 'to',
     title: 'Direction',
-    cell: ({ to }) => (to === null ? 'not moving' : to === 'here' ? 'to Warren' : 'to RabbitMQ'),
+    cell: ({ moves_to: to }) => (to === null ? 'not moving' : to === 'warren' ? 'to Warren' : 'to RabbitMQ'),
   },
-  count('messages_there', 'Messages in RabbitMQ', true),
-  count('messages_here', 'Messages in Warren', true),
-  count('consumers_there', 'Consumers on RabbitMQ'),
-  count('consumers_here', 'Consumers on Warren'),
-  numberColumn('published', 'Published to RabbitMQ', ({ published_there: rate }) => <PerSecond of={rate} />),
+  count('messages_on_rabbitmq', 'Messages in RabbitMQ', true),
+  count('messages_on_warren', 'Messages in Warren', true),
+  count('consumers_on_rabbitmq', 'Consumers on RabbitMQ'),
+  count('consumers_on_warren', 'Consumers on Warren'),
+  numberColumn('published', 'Published to RabbitMQ', ({ publish_rate_on_rabbitmq: rate }) => <PerSecond of={rate} />),
   { id: 'problem', title: 'Problem', cell: ({ problem }) => <Name text={problem ?? ''} /> },
 ]
 
@@ -65,13 +65,13 @@ export function MigrationPage(): JSX.Element {
 }
 
 function Progress({
-  migration: { from, goal, since, queues, left },
+  migration: { from, target, since, queues, left },
 }: {
   readonly migration: MigrationStatus
 }): JSX.Element {
   const sum = (field: NumberField): string => countText(queues.reduce((total, queue) => total + queue[field], 0))
   // Queues with a problem come first, then those with the most messages on the source broker.
-  const behind = goal === 'here' ? 'messages_there' : 'messages_here'
+  const behind = target === 'warren' ? 'messages_on_rabbitmq' : 'messages_on_warren'
   const rows = queues.toSorted(
     (one, other) => Number(other.problem !== null) - Number(one.problem !== null) || other[behind] - one[behind],
   )
@@ -84,17 +84,17 @@ function Progress({
           <TextList lines={left} look="plain" />
         </Notice>
       )}
-      <MigrationSteps from={from} goal={goal} left={left} />
+      <MigrationSteps from={from} target={target} left={left} />
       <Stats
         stats={[
-          { name: 'Messages in RabbitMQ', value: sum('messages_there') },
-          { name: 'Messages in Warren', value: sum('messages_here') },
-          { name: 'Consumers on RabbitMQ', value: sum('consumers_there') },
-          { name: 'Consumers on Warren', value: sum('consumers_here') },
+          { name: 'Messages in RabbitMQ', value: sum('messages_on_rabbitmq') },
+          { name: 'Messages in Warren', value: sum('messages_on_warren') },
+          { name: 'Consumers on RabbitMQ', value: sum('consumers_on_rabbitmq') },
+          { name: 'Consumers on Warren', value: sum('consumers_on_warren') },
         ]}
       />
       <p class="lead">
-        {goal === 'here' ? 'From' : 'Rolling back to'} <Name text={from} />, since <At ms={since} />
+        {target === 'warren' ? 'From' : 'Rolling back to'} <Name text={from} />, since <At ms={since} />
       </p>
       <Section title="Queues">
         <Table
@@ -111,12 +111,12 @@ function Progress({
 
 interface StepsProps {
   readonly from: string
-  readonly goal: 'here' | 'there'
+  readonly target: 'warren' | 'rabbitmq'
   readonly left: readonly string[]
 }
 
 /** Actions on a running migration: verify, roll back and finish. */
-function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
+function MigrationSteps({ from, target, left }: StepsProps): JSX.Element {
   const [proof, setProof] = useState<MigrationProof | undefined>(undefined)
   const [state, setState] = useState('')
   const verify = (): void => {
@@ -135,8 +135,8 @@ function MigrationSteps({ from, goal, left }: StepsProps): JSX.Element {
         <button type="button" onClick={verify}>
           Verify
         </button>
-        <button type="button" onClick={() => confirmReverse({ from, goal })}>
-          {goal === 'here' ? 'Roll back …' : 'Resume migration …'}
+        <button type="button" onClick={() => confirmReverse({ from, target })}>
+          {target === 'warren' ? 'Roll back …' : 'Resume migration …'}
         </button>
         <button type="button" onClick={() => confirmFinish(left)}>
           Finish …
@@ -159,7 +159,7 @@ function ProofNotice({
       ? `${counted(totals.missing, 'message')} missing`
       : unknown.length > 0
         ? 'The verification is incomplete'
-        : `All ${counted(totals.carried_here + totals.carried_there, 'message')} moved so far are accounted for`
+        : `All ${counted(totals.moved_to_warren + totals.moved_to_rabbitmq, 'message')} moved so far are accounted for`
   return (
     <Notice tone={missing.length > 0 ? 'bad' : unknown.length > 0 ? 'fair' : 'good'} title={title}>
       {problems.map((problem) => (
@@ -168,15 +168,15 @@ function ProofNotice({
         </p>
       ))}
       <p>
-        Not moved yet: {countText(not_moved)}, of which {countText(totals.under_way)} in flight. Duplicates: at most{' '}
-        {countText(totals.twice)}.
+        Not moved yet: {countText(not_moved)}, of which {countText(totals.in_flight)} in flight. Duplicates: at most{' '}
+        {countText(totals.duplicates)}.
       </p>
     </Notice>
   )
 }
 
-function confirmReverse({ from, goal }: Pick<StepsProps, 'from' | 'goal'>): void {
-  const isBack = goal === 'here'
+function confirmReverse({ from, target }: Pick<StepsProps, 'from' | 'target'>): void {
+  const isBack = target === 'warren'
   confirmAction({
     title: isBack ? `Roll the migration back to ${from}?` : `Resume the migration from ${from}?`,
     lines: [
@@ -187,7 +187,7 @@ function confirmReverse({ from, goal }: Pick<StepsProps, 'from' | 'goal'>): void
     steps: [
       {
         name: 'migration',
-        run: () => callApi('api/migration', { method: 'PUT', body: { goal: isBack ? 'there' : 'here' } }),
+        run: () => callApi('api/migration', { method: 'PUT', body: { target: isBack ? 'rabbitmq' : 'warren' } }),
       },
     ],
   })
@@ -217,10 +217,10 @@ interface Addresses {
 }
 
 const KINDS: readonly Column<MigrationPlan['kinds'][number]>[] = [
-  { id: 'what', title: 'In RabbitMQ', isHead: true, cell: ({ what }) => <Name text={what} /> },
+  { id: 'kind', title: 'In RabbitMQ', isHead: true, cell: ({ kind }) => <Name text={kind} /> },
   numberColumn('count', 'Count', ({ count }) => countText(count), { isMain: true }),
   numberColumn('messages', 'Messages', ({ messages }) => countText(messages)),
-  { id: 'becomes', title: 'In Warren', isMain: true, cell: ({ becomes }) => <Name text={becomes} /> },
+  { id: 'on_warren', title: 'In Warren', isMain: true, cell: ({ on_warren }) => <Name text={on_warren} /> },
 ]
 const DIFFERENCES: readonly Column<MigrationPlan['differences' | 'warnings'][number]>[] = [
   {
@@ -230,7 +230,7 @@ const DIFFERENCES: readonly Column<MigrationPlan['differences' | 'warnings'][num
     cell: ({ kind, name }) => <Name text={`${kind} ${name}`} />,
   },
   { id: 'vhost', title: 'Vhost', cell: ({ vhost }) => vhost },
-  { id: 'means', title: 'Effect', isMain: true, cell: ({ means }) => <Name text={means} /> },
+  { id: 'description', title: 'Effect', isMain: true, cell: ({ description }) => <Name text={description} /> },
 ]
 /** Keeps the table quick to render. */
 const DIFFERENCES_SHOWN_MAX = 100
@@ -323,7 +323,7 @@ function Planned({ plan, of }: { readonly plan: MigrationPlan; readonly of: Addr
         </Notice>
       )}
       <Section title="Migration plan">
-        <Table label="Migration plan" columns={KINDS} rows={kinds} keyOf={({ what }) => what} />
+        <Table label="Migration plan" columns={KINDS} rows={kinds} keyOf={({ kind }) => kind} />
       </Section>
       {differences.length === 0 ? null : (
         <Section title={`Differences: ${differences.length}`}>
@@ -331,7 +331,7 @@ function Planned({ plan, of }: { readonly plan: MigrationPlan; readonly of: Addr
             label="Differences"
             columns={DIFFERENCES}
             rows={differences.slice(0, DIFFERENCES_SHOWN_MAX)}
-            keyOf={({ kind, vhost, name, means }) => JSON.stringify([kind, vhost, name, means])}
+            keyOf={({ kind, vhost, name, description }) => JSON.stringify([kind, vhost, name, description])}
           />
         </Section>
       )}

@@ -131,7 +131,7 @@ function PolicyPreview({ vhost, policy }: { readonly vhost: string; readonly pol
   )
   if (error !== undefined && error.status === 400) return <Notice tone="fair" title={error.message} />
   if (value === undefined) return null
-  const { items, total, changed = total, rivals } = value
+  const { items, total, changed = total, overlapping_policies: overlapping = [] } = value
   return (
     <section class="preview" aria-label="Policy preview" aria-live="polite">
       <h3>
@@ -140,8 +140,8 @@ function PolicyPreview({ vhost, policy }: { readonly vhost: string; readonly pol
       {total === changed ? null : (
         <p class="quiet">The policy still applies to {counted(total - changed, 'object')} with the same definition.</p>
       )}
-      {rivals.length === 0 ? null : (
-        <Notice tone="fair" title={`Overlaps with ${rivals.join(', ')} at the same priority.`}>
+      {overlapping.length === 0 ? null : (
+        <Notice tone="fair" title={`Overlaps with ${overlapping.join(', ')} at the same priority.`}>
           The first policy by name applies. Give the policies different priorities.
         </Notice>
       )}

@@ -117,7 +117,7 @@ function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
   // A mirror on a node that is down is not listed, so the counts alone would look healthy.
   const isComplete =
     count?.inSync === count?.all &&
-    queue.findings?.some(({ code }) => code === 'lacks_replicas' || code === 'not_served') !== true
+    queue.findings?.some(({ type }) => type === 'replicas_out_of_sync' || type === 'queue_unavailable') !== true
   return (
     <span class="tags">
       <Name text={queue.node ?? ''} />
@@ -143,11 +143,11 @@ function QueueHealth({ queue }: { readonly queue: Queue }): JSX.Element {
   const [worst] = findings
   const state = stateOf(queue)
   return (
-    <div class="health" title={findings.map(({ code }) => findingLabel(code)).join(', ') || undefined}>
-      {worst === undefined || worst.code === 'not_served' || state === 'syncing' || state === 'paused' ? (
+    <div class="health" title={findings.map(({ type }) => findingLabel(type)).join(', ') || undefined}>
+      {worst === undefined || worst.type === 'queue_unavailable' || state === 'syncing' || state === 'paused' ? (
         <State state={state} />
       ) : (
-        <span class={`state ${worst.severity === 'error' ? 'bad' : 'fair'}`}>{findingLabel(worst.code)}</span>
+        <span class={`state ${worst.severity === 'error' ? 'bad' : 'fair'}`}>{findingLabel(worst.type)}</span>
       )}
     </div>
   )

@@ -55,7 +55,7 @@ type HolderLookup = (consumer: Consumer) => Holder | undefined
 
 /** Looks up each consumer's unacknowledged messages. */
 function useHolders({ vhost, name }: Queue): HolderLookup {
-  const holders = useLive<readonly Holder[]>(apiPath('queues', vhost, name, 'holders')).value ?? []
+  const holders = useLive<readonly Holder[]>(apiPath('queues', vhost, name, 'unacked')).value ?? []
   const byConsumer = new Map(holders.map((holder) => [JSON.stringify([holder.channel, holder.consumer_tag]), holder]))
   return (consumer) => byConsumer.get(consumerKey(consumer))
 }
