@@ -102,8 +102,8 @@ function querySchema(field: z.ZodType | undefined): z.ZodType {
   return schema.describe(field?.description ?? '')
 }
 
-function listQuery({ responds, ignoresPaging }: RouteDeclaration): QueryShape {
-  if (responds === 'paged' || ignoresPaging === true) return PAGE_QUERY
+function listQuery({ responds }: RouteDeclaration): QueryShape {
+  if (responds === 'paged') return PAGE_QUERY
   return responds === 'sorted' ? SORT_QUERY : {}
 }
 

@@ -53,12 +53,12 @@ export function nameFilter(query: URLSearchParams): (name: string) => boolean {
   return nameMatcher(`(?i)${wanted}`, () => badRequest('Pagination parameters are invalid'))
 }
 
-/** Also matches the client-provided name, MQTT client id or container id of a connection, or of its row. */
+/** Also matches a connection's client-provided name, MQTT client id or container id, and the queue of a job. */
 export function isNamed(item: JsonObject, matches: (name: string) => boolean): boolean {
   const details = item['protocol_details'] ?? item['details']
   const own = [item['user_provided_name'], valueAt(details, ['client_id']), valueAt(details, ['container_id'])]
   return (
-    matches(String(item['name'] ?? '')) ||
+    matches(String(item['name'] ?? item['queue'] ?? '')) ||
     own.some((name) => name !== undefined && name !== '' && matches(String(name)))
   )
 }

@@ -236,7 +236,7 @@ export const listJobs = defineAction({
   permission: { tag: 'management' },
   runsOn: 'thisNode',
   run: async (context) => ok(await visibleJobs(context)),
-  route: { at: 'GET /jobs', section: 'Messages', responds: 'sorted', ignoresPaging: true },
+  route: { at: 'GET /jobs', section: 'Messages', responds: 'paged' },
   commands: [
     {
       name: 'list_jobs',

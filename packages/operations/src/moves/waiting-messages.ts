@@ -135,7 +135,7 @@ export const listDropped = defineAction({
     })
     return ok((await listRetained(context, queues)).rows)
   },
-  route: { at: 'GET /dropped /dropped/:vhost', section: 'Messages', responds: 'sorted', ignoresPaging: true },
+  route: { at: 'GET /dropped /dropped/:vhost', section: 'Messages', responds: 'paged' },
 })
 
 /** Listing and cancelling need the read permission on the exchange, as getting and purging do on a queue. */

@@ -28,8 +28,6 @@ export interface RouteDeclaration<InputField = string, ResultField = string> {
   readonly wrapIn?: string
   /** Reports the `warnings` of the result in a header. */
   readonly warns?: true
-  /** A `sorted` list that accepts the parameters for paging, and ignores them. */
-  readonly ignoresPaging?: true
   /** Reports a missing object with RabbitMQ's plain "Not Found" instead of the action's text. */
   readonly hasPlainNotFound?: true
 }
