@@ -8,7 +8,16 @@ import { ACTIONS, type AnyAction, type CommandDeclaration } from '../../packages
 
 const TARGET = join(import.meta.dirname, '../../packages/ctl/src/commands/generated/action-commands.ts')
 /** Only the node reads these. */
-const NODE_FIELDS = new Set(['field', 'parse', 'fixed', 'subject', 'refusesUnknownOptions', 'catchesUp'])
+const NODE_FIELDS = new Set([
+  'field',
+  'parse',
+  'fixed',
+  'subject',
+  'refusesUnknownOptions',
+  'catchesUp',
+  'errors',
+  'hasPlainErrors',
+])
 
 function withDefaults(action: AnyAction, command: CommandDeclaration): CommandDeclaration {
   const subject = 'takesQueue' in action ? (command.subject ?? usualSubject(action.queueOf !== undefined)) : undefined

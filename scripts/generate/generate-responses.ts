@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { API, type Symbol as Member, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync'
+import * as migration from '../../packages/migration/src/index.ts'
 import * as operations from '../../packages/operations/src/index.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -139,8 +140,8 @@ const responses = checker
   .getPropertiesOfType(written)
   .map(({ name }) => [name, schemaOf(fieldOf(written, name), name)] as const)
 const results = exportedType('ActionResults')
-for (const [name, value] of Object.entries<unknown>(operations)) {
-  const route = operations.ACTIONS.find((action) => action === value)?.route
+for (const [name, value] of Object.entries<unknown>({ ...operations, ...migration })) {
+  const route = [...operations.ACTIONS, ...migration.MIGRATION_ACTIONS].find((action) => action === value)?.route
   if (route?.responds === undefined) continue
   const { at, field, wrapIn } = route
   const result = fieldOf(results, name)

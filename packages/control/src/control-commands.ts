@@ -17,7 +17,6 @@ import { USER_COMMANDS, VHOST_COMMANDS } from './commands/access-commands.ts'
 import { BACKUP_COMMANDS } from './commands/cluster/backup-commands.ts'
 import { CLUSTER_COMMANDS, DEFINITION_COMMANDS } from './commands/cluster/cluster-commands.ts'
 import { LIFECYCLE_COMMANDS } from './commands/cluster/lifecycle-commands.ts'
-import { INSIGHT_COMMANDS } from './commands/insight-commands.ts'
 import { LINK_COMMANDS } from './commands/links/link-commands.ts'
 import { MIGRATE_COMMANDS } from './commands/links/migrate-command.ts'
 import { CONNECTION_COMMANDS } from './commands/node/connection-commands.ts'
@@ -42,8 +41,7 @@ export interface CommandFact {
   readonly problem: string | undefined
 }
 
-const COMMANDS: ControlCommandTable = {
-  ...declaredCommands(ACTIONS),
+export const HAND_WRITTEN_COMMANDS: ControlCommandTable = {
   ...NODE_COMMANDS,
   ...SETTING_COMMANDS,
   ...MACHINE_COMMANDS,
@@ -63,11 +61,11 @@ const COMMANDS: ControlCommandTable = {
   ...MESSAGE_COMMANDS,
   ...LINK_COMMANDS,
   ...MIGRATE_COMMANDS,
-  ...INSIGHT_COMMANDS,
   ...CONNECTION_COMMANDS,
   ...HEALTH_COMMANDS,
   ...MAINTENANCE_COMMANDS,
 }
+const COMMANDS: ControlCommandTable = { ...declaredCommands(ACTIONS), ...HAND_WRITTEN_COMMANDS }
 
 /** With this option the first row is `null`, sent when the preconditions hold: `ctl` prints its banner then. */
 const ANNOUNCE = 'announce'

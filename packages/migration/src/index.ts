@@ -1,6 +1,7 @@
 /** Moves definitions and messages between RabbitMQ and Warren while clients keep running. */
 export { MigrationSupervisor } from './carrying/migration-supervisor.ts'
 export * from './migrate.ts'
+export * from './migration-actions.ts'
 export type { MigrationPlan } from './migration-plan.ts'
 export { type MigratedQueue, type MigrationStatus, migrationStatus } from './migration-status.ts'
 export { AMQP10_CHOICES, directionOf, migrationOf, type Side } from './state/migration-record.ts'

@@ -156,7 +156,12 @@ export async function planMigration(
     ...amqp10Warnings(overview, amqp10, included),
     ...bothSidesWarnings(overview.listeners),
   ]
-  const plan = { ...taken.plan, obstacles, warnings: warnings.map((one) => ({ ...one, description: one.means })), differences: (back ?? taken.plan).differences.map(shownDifference) }
+  const plan = {
+    ...taken.plan,
+    obstacles,
+    warnings: warnings.map((one) => ({ ...one, description: one.means })),
+    differences: (back ?? taken.plan).differences.map(shownDifference),
+  }
   const known = theirs.find(({ name }) => !isExcluded(name))
   return ok({ document: taken.document, returned, plan, overview, amqp10, carried, known, streams })
 }
@@ -251,7 +256,11 @@ export async function planDefinitions(
     obstacles,
     warnings: [],
     differences: [...differences, ...deliveryLimits(document, version), ...changed].map(shownDifference),
-    kinds: [...queueKinds(document, definitions, live), ...otherKinds(document)].map((one) => ({ ...one, kind: one.what, on_warren: one.becomes })),
+    kinds: [...queueKinds(document, definitions, live), ...otherKinds(document)].map((one) => ({
+      ...one,
+      kind: one.what,
+      on_warren: one.becomes,
+    })),
   }
   return { plan, document }
 }

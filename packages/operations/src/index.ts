@@ -14,7 +14,6 @@ export * from './findings/health-report.ts'
 export * from './findings/last-backup.ts'
 export { isStorageQueue } from './findings/queue-purpose.ts'
 export { availabilityOf, QUEUE_STATES, replicasInSync } from './findings/state-findings.ts'
-export * from './lists/applications.ts'
 export * from './lists/columns.ts'
 export * from './lists/process-id.ts'
 export { headerFilter } from './messages/message-options.ts'
@@ -36,7 +35,7 @@ export { moveSessionsAway } from './queues/move-sessions.ts'
 export { synchronise } from './queues/replica-progress.ts'
 export * from './registry/action.ts'
 export * from './registry/entry-points.ts'
-export { fieldType, isJsonObject, type JsonObject, NO_INPUT } from './registry/fields.ts'
+export { exchangeName, fieldType, isJsonObject, JSON_OBJECT, type JsonObject, NO_INPUT } from './registry/fields.ts'
 export {
   memberNamed,
   membersOf,
@@ -48,4 +47,3 @@ export {
   runOnQueue,
 } from './registry/run-action.ts'
 export * from './registry.ts'
-export * from './routing/follow-route.ts'

@@ -23,7 +23,7 @@ test('every argument, option and fixed value reaches an input field, unless an a
     return fields.some((field) => !(field in action.input.shape))
   })
   expect(incomplete.map(({ command }) => command.name).sort()).toEqual([
-    ...['add_super_stream', 'cancel_scheduled_messages', 'change_queue', 'clear_user_limits', 'compare_definitions'],
+    ...['add_super_stream', 'cancel_scheduled_messages', 'change_queue', 'clear_user_limits'],
     ...['grow', 'import_definitions', 'list_stream_tracking', 'move_messages', 'redrive', 'restore_dropped'],
     ...['set_user_limits', 'set_vhost_limits', 'shrink'],
   ])

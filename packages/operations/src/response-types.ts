@@ -3,7 +3,7 @@
  * generated from them with their comments. `management` builds the responses, but it also serves the console, so the
  * types are in this package. Most fields are optional: older nodes and unavailable queues omit them.
  */
-import type { Access, Json, PermissionRecord, QueueType, TopicPermissionRecord } from '@warren/model'
+import type { Json, PermissionRecord, QueueType, TopicPermissionRecord } from '@warren/model'
 import type { Consumer } from './client-responses.ts'
 import type { policyDefinition, userDefinition } from './definitions/export-definitions.ts'
 import type { ListedFinding } from './findings/diagnosis.ts'
@@ -194,10 +194,6 @@ export type Vhost = VhostMetadata &
 export type Traffic = { readonly recv_oct_details: Rate; readonly send_oct_details: Rate }
 export type Policy = ObjectName & Readonly<Omit<ReturnType<typeof policyDefinition>, keyof ObjectName>>
 export type UserPermission = Readonly<Record<keyof PermissionRecord, string>>
-/** `look` is the former name of `has_access`. */
-export type VhostPermissions = { readonly vhost: string } & Readonly<Record<Access | 'has_access' | 'look', boolean>>
-/** `publish` is whether the user can publish a message to the queue or exchange. */
-export type Permissions = Readonly<Record<Access | 'publish', boolean>>
 export type TopicPermission = Readonly<Record<keyof TopicPermissionRecord, string>>
 
 /** Unix time in milliseconds, or null without a login since the nodes started. */

@@ -11,7 +11,7 @@ import type { Broker } from '@warren/session'
 import type { SimBroker } from '@warren/sim'
 import type { Call } from '../../../packages/management/src/endpoint/call.ts'
 import { HttpError } from '../../../packages/management/src/http/http-error.ts'
-import { MESSAGE_ROUTES } from '../../../packages/management/src/routes/messages/message-routes.ts'
+import { RESOURCES } from '../../../packages/management/src/route-table.ts'
 
 export interface Request {
   readonly method: 'POST' | 'DELETE'
@@ -82,14 +82,14 @@ export class HttpNode {
       vhost: '/',
       request: { socket, method },
       query: new URLSearchParams(),
-      caller: { user: { name: user, tags: [] }, peerHost: '127.0.0.1' },
+      caller: { user: { name: user, tags: ['management'] }, peerHost: '127.0.0.1' },
       raw: Buffer.from(JSON.stringify(body)),
       holdResponse: () => true,
     } as unknown as Call // All that these endpoints ask of it.
     const respond = async (): Promise<Response> => {
       this.serving += 1
       try {
-        const answer = await MESSAGE_ROUTES[path]?.[method]?.run(call)
+        const answer = await RESOURCES[path]?.[method]?.run(call)
         return { status: 200, value: answer?.kind === 'json' ? answer.value : undefined }
       } catch (error) {
         return error instanceof HttpError

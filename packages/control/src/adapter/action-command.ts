@@ -5,6 +5,7 @@ import type { ExchangeRecord, QueueRecord } from '@warren/model'
 import {
   type ActionError,
   type AnyAction,
+  actionErrorText,
   type CommandDeclaration,
   type DeletedQueue,
   deletedQueueText,
@@ -85,8 +86,10 @@ export function actionCommand<Schema extends z.ZodObject, Output>(
         queue = await (adapter.queue?.(context) ?? subjectOf(context, action))
         outcome = await runOnQueue(context, action, queue, input)
       } else outcome = await runAction(context, action, input)
-      if (!outcome.ok) return adapter.refused?.(outcome.error, context) ?? changeRefused(outcome.error)
-      return adapter.reply?.(outcome.value, context, input, queue) ?? declaredReply(command, outcome.value, context)
+      if (!outcome.ok) return adapter.refused?.(outcome.error, context) ?? declaredFailure(command, outcome.error)
+      return (
+        adapter.reply?.(outcome.value, context, input, queue) ?? declaredReply(command, outcome.value, input, context)
+      )
     },
   }
 }
@@ -97,9 +100,24 @@ async function subjectOf(context: AppContext, { queueOf }: Pick<QueueAction<neve
   return accepted(queueOf(context.app.metadata, exchange))
 }
 
+function declaredFailure({ errors, hasPlainErrors }: CommandDeclaration, error: ActionError): ControlReply {
+  if (error.kind === 'invalid' || error.kind === 'rejected') {
+    const text = errors?.[error.kind]?.replace('{error}', () => error.text)
+    if (text !== undefined) return changeRefused({ ...error, text })
+  }
+  return hasPlainErrors === true ? refused(actionErrorText(error)) : changeRefused(error)
+}
+
 /** The result is sent only if ctl prints it. */
-function declaredReply({ output }: CommandDeclaration, result: unknown, context: AppContext): ControlReply {
+function declaredReply(
+  { output }: CommandDeclaration,
+  result: unknown,
+  input: unknown,
+  context: AppContext,
+): ControlReply {
   if (output === undefined || (output.kind === 'text' && !output.text.includes('{value'))) return DONE
+  const listed = output.kind === 'list' ? output.rows?.(result, input) : undefined
+  if (listed !== undefined) return rowsReply(context, listed.rows, listed.warnings)
   const fields = result as JsonObject & { readonly warnings?: readonly string[] } // Results are JSON.
   const value = (output.field === undefined ? result : fields[output.field]) as Json
   const warnings = (output.field === undefined ? undefined : fields.warnings) ?? []

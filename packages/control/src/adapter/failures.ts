@@ -141,6 +141,7 @@ export function changeRefused(error: ActionError): Failure {
     case 'missing':
     case 'protected':
     case 'forbidden':
+    case 'conflict':
     case 'unavailable':
       return refused(error.text)
     default:

@@ -45,11 +45,10 @@ const VERSION: PartialSpec = {
   needs: 'nothing',
 }
 
-export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
+export const HAND_WRITTEN_SPECS: readonly PartialSpec[] = [
   HELP,
   VERSION,
   AUTOCOMPLETE,
-  ...ACTION_SPECS, // An adapted command in a later table replaces its entry.
   ...NODE_SPECS,
   ...SETTING_SPECS,
   ...DIAGNOSTIC_SPECS,
@@ -70,7 +69,10 @@ export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([
   ...CONNECTION_SPECS,
   ...MAINTENANCE_SPECS,
   ...BACKUP_SPECS,
-])
+]
+
+/** An adapted command replaces the entry of its action. */
+export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([...ACTION_SPECS, ...HAND_WRITTEN_SPECS])
 
 /** rabbitmq-plugins has its own table, because names such as `list` and `set` would be ambiguous in ctl. */
 export function commandsOf(program: Program): ReadonlyMap<string, CommandSpec> {

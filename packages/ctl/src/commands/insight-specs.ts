@@ -1,51 +1,13 @@
-/** The commands that explain the cluster, report problems and preview changes. RabbitMQ has no equivalent commands. */
+/** The text reports of `cluster` and `route`. */
 
 import type { Json } from '@warren/rpc/client'
 import { type Facts, isFacts } from '../output/facts.ts'
-import { inSection, MONITORING } from '../spec/command-spec.ts'
-import { list } from '../spec/spec-parts.ts'
 import { adapted } from './actions/action-specs.ts'
 
-export const INSIGHT_SPECS = inSection(MONITORING, [
+export const INSIGHT_SPECS = [
   adapted('cluster', { result: { kind: 'facts', text: clusterText } }),
-  {
-    name: 'route',
-    section: 'Queues',
-    summary: 'Shows how a message would be routed, without publishing it',
-    usage: '[--vhost <vhost>] <exchange> <routing key> [--header <name=value>] [--payload-bytes <bytes>]',
-    arguments: [
-      { name: 'exchange', text: 'Name of the exchange; amq.default is the default exchange' },
-      { name: 'routing key', text: 'Routing key of the message' },
-    ],
-    options: [
-      { flags: '--header <name=value>', text: 'a header of the message' },
-      {
-        flags: '--payload-bytes <bytes>',
-        text: 'payload size, for queues with a length limit in bytes',
-        isNumber: true,
-      },
-    ],
-    banner: ({ vhost, arguments: [exchange, key] }) =>
-      `Tracing routing key '${key}' from exchange '${exchange}' in vhost '${vhost}' ...`,
-    result: { kind: 'facts', text: routeText },
-  },
-  list({
-    name: 'list_applications',
-    summary: 'Lists connected applications, grouped by client-provided connection name',
-    usage: '[<column> ...]',
-    banner: () => 'Listing applications ...',
-    preset: 'name user vhosts connections channels blocked clients',
-    columns: 'name user vhosts connections channels blocked clients hosts',
-  }),
-  list({
-    name: 'list_limits',
-    summary: 'Lists the limits of all virtual hosts and users with their usage, highest usage first',
-    usage: '[<column> ...]',
-    banner: () => 'Listing limits ...',
-    preset: 'kind name limit used max',
-    columns: 'kind name limit used max',
-  }),
-])
+  adapted('route', { result: { kind: 'facts', text: routeText } }),
+]
 
 function rowsOf(value: Json, name: string): readonly Facts[] {
   const rows = isFacts(value) ? value[name] : undefined

@@ -17,7 +17,7 @@ import {
 } from '@warren/operations'
 import type { z } from 'zod'
 import { hasTag, maySee, requireTag } from '../access/caller.ts'
-import { badRequest, HttpError, missing, notAuthorised, unavailable } from '../http/http-error.ts'
+import { badRequest, HttpError, missing, notAuthorised, notFound, unavailable } from '../http/http-error.ts'
 import { CREATED, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import type { Call } from './call.ts'
@@ -27,6 +27,8 @@ import { importRefusals, requireAccess, requireResources } from './permissions.t
 
 /** Returns RabbitMQ's response where a route has its own, and undefined for the usual one. */
 export type Wording = (error: ActionError) => HttpError | undefined
+
+export const PLAIN_NOT_FOUND: Wording = ({ kind }) => (kind === 'missing' ? notFound() : undefined)
 
 interface Mapping<Output> extends Omit<EndpointSpec, 'body'> {
   /** Default: the action's. */
@@ -132,6 +134,7 @@ function refusalOf(error: ActionError): HttpError {
   if (error.kind === 'accessRefused') return notAuthorised('Access refused.')
   if (error.kind === 'forbidden') return notAuthorised(reason)
   if (error.kind === 'protected') return new HttpError(412, { error: 'precondition_failed', reason })
+  if (error.kind === 'conflict') return new HttpError(409, { error: 'conflict', reason })
   return error.kind === 'missing' ? missing(reason) : badRequest(reason)
 }
 

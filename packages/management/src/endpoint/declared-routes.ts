@@ -1,20 +1,12 @@
 /** Derives routes from the `route` of each action: their input, permission, response and OpenAPI entry. */
 import { assert } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import {
-  ACTIONS,
-  type AnyAction,
-  type EntryAction,
-  fieldType,
-  isEntryAction,
-  type RouteDeclaration,
-} from '@warren/operations'
+import { type AnyAction, type EntryAction, fieldType, isEntryAction, type RouteDeclaration } from '@warren/operations'
 import { z } from 'zod'
-import { notFound } from '../http/http-error.ts'
 import { json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { selected } from '../views/selection.ts'
-import { perform, strictAdapterEndpoint, type Wording, withWarnings } from './action-endpoint.ts'
+import { accepted, PLAIN_NOT_FOUND, perform, strictAdapterEndpoint, withWarnings } from './action-endpoint.ts'
 import type { Call } from './call.ts'
 import {
   type Endpoint,
@@ -32,12 +24,11 @@ import { vhostsOf } from './lookups.ts'
 /** The order of the methods in the `Allow` header. */
 const METHODS: readonly HttpMethod[] = ['GET', 'PUT', 'POST', 'DELETE']
 const QUERY_INTEGER = z.coerce.number().int()
-const PLAIN_NOT_FOUND: Wording = ({ kind }) => (kind === 'missing' ? notFound() : undefined)
 
 /** Adds the routes that actions declare to the hand-written ones, by section of the API reference. */
 export function withDeclaredRoutes(
   written: Readonly<Record<string, Resources>>,
-  actions: readonly AnyAction[] = ACTIONS,
+  actions: readonly AnyAction[],
 ): Readonly<Record<string, Resources>> {
   const sections = { ...written }
   for (const action of actions) {
@@ -76,18 +67,27 @@ function declaredEndpoint(
   const inQuery = Object.entries(route.query ?? Object.fromEntries(hasBody ? [] : others.map((name) => [name, name])))
   const inBody = hasBody ? others.filter((name) => !inQuery.some(([, field]) => field === name)) : []
 
-  const run = async (call: Call, body: unknown): Promise<Reply> => {
-    const input: Record<string, unknown> = { ...(body as object) } // Parsed by the schema below.
+  const inputOf = (call: Call, body: unknown): Record<string, unknown> => {
+    const given = route.body === undefined ? body : accepted(route.body.toInput(body, call.caller.user.name))
+    const input: Record<string, unknown> = { ...(given as object) } // Parsed by the schema of the body.
     if ('vhosts' in shape) input['vhosts'] = vhostsOf(call)
     for (const [name, field] of inPath) input[field] = fieldValue(shape[field], call.parameters[name])
     for (const [name, field] of inQuery) input[field] = fieldValue(shape[field], call.query.get(name) ?? undefined)
-    return replyOf(route, await perform(call, action, input, route.hasPlainNotFound && PLAIN_NOT_FOUND), call)
+    return input
   }
+  const wording = route.hasPlainNotFound && PLAIN_NOT_FOUND
+  const run = async (call: Call, body: unknown): Promise<Reply> =>
+    replyOf(route, await perform(call, action, () => inputOf(call, body), wording), call)
+  // Only the whole schema has the refinements.
+  const fields =
+    inBody.length === Object.keys(shape).length
+      ? action.input.strict()
+      : z.strictObject(Object.fromEntries(inBody.map((name) => [name, shape[name]])))
   const query = Object.fromEntries(inQuery.map(([name, field]) => [name, querySchema(shape[field])]))
   return strictAdapterEndpoint(action, run, {
     status: [route.responds === undefined ? 204 : 200],
     query: { ...listQuery(route), ...query },
-    ...(inBody.length > 0 && { body: z.strictObject(Object.fromEntries(inBody.map((name) => [name, shape[name]]))) }),
+    ...(inBody.length > 0 && { body: route.body?.schema ?? fields }),
   })
 }
 
@@ -108,11 +108,12 @@ function listQuery({ responds }: RouteDeclaration): QueryShape {
 }
 
 /** The generator of the response schemas has checked that the result is JSON. */
-function replyOf({ responds, field, wrapIn, warns }: RouteDeclaration, result: unknown, call: Call): Reply {
+function replyOf({ responds, field, wrapIn, warns, isConflict }: RouteDeclaration, result: unknown, call: Call): Reply {
   const fields = result as JsonObject & { readonly warnings: readonly string[] }
   const value = (field === undefined ? result : fields[field]) as Json
   const reply = (): Reply => {
     if (responds === undefined) return NO_CONTENT
+    if (isConflict?.(result) === true) return { kind: 'json', status: 409, value }
     if (responds === 'json') return json(wrapIn === undefined ? value : { [wrapIn]: value })
     const items = value as readonly JsonObject[]
     return responds === 'list' ? list(items) : selected(items, call.query, responds === 'paged')

@@ -1,7 +1,14 @@
 /** Looks up the objects that a path names. The API's read barrier has made the metadata current. */
-import type { ExchangeName, QueueName, UserName, VhostName } from '@warren/kernel'
+import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { ExchangeRecord, Metadata, QueueRecord, UserRecord } from '@warren/model'
-import { isQueueDown, membersOf, type QueueNumbers, type QueueView, queueNumbers } from '@warren/operations'
+import {
+  exchangeName,
+  isQueueDown,
+  membersOf,
+  type QueueNumbers,
+  type QueueView,
+  queueNumbers,
+} from '@warren/operations'
 import { maySee } from '../access/caller.ts'
 import { existing } from '../http/http-error.ts'
 import { type Call, parameter } from './call.ts'
@@ -44,10 +51,6 @@ export function byVhostAndName<Named extends QueueRecord | ExchangeRecord>(left:
 
 export function queueOf(call: Call): QueueRecord {
   return existing(call.app.metadata.queue(call.vhost, parameter(call, 'name') as QueueName)) // Looked up only.
-}
-
-export function exchangeName(text: string): ExchangeName {
-  return (text === 'amq.default' ? '' : text) as ExchangeName // Looked up only.
 }
 
 export function exchangeOf(call: Call, name = 'name'): ExchangeRecord {

@@ -12,12 +12,12 @@ import type * as api from '@warren/operations/types'
 
 type Output<Action extends { run(...given: never[]): unknown }> = api.ActionOutput<Action>
 type Returned<Run extends (...given: never[]) => unknown> = Awaited<ReturnType<Run>>
-type Value<Run extends (...given: never[]) => unknown> = Extract<Returned<Run>, { readonly value: unknown }>['value']
+type Exported = typeof actions & typeof migration
 type Empty = readonly []
 
 /** The result of each action by its exported name, for the routes that actions declare. */
 export type ActionResults = {
-  [Name in keyof typeof actions]: Output<Extract<(typeof actions)[Name], { run(...given: never[]): unknown }>>
+  [Name in keyof Exported]: Output<Extract<Exported[Name], { run(...given: never[]): unknown }>>
 }
 
 export interface Responses {
@@ -41,7 +41,6 @@ export interface Responses {
 
   'GET /queues /queues/detailed /queues/:vhost': api.Queue[]
   'GET /queues/:vhost/:name': api.Queue
-  'POST /queues/:vhost/:name/change': Output<typeof api.changeQueue> | Output<typeof api.previewQueueChange>
   'GET /queues/quorum/:vhost/:name/status': api.ReplicaStatus[]
 
   'GET /stream/connections /stream/connections/:vhost': api.Connection[]
@@ -53,7 +52,7 @@ export interface Responses {
 
   'GET /exchanges /exchanges/:vhost': api.Exchange[]
   'GET /exchanges/:vhost/:name': api.Exchange
-  'POST /exchanges/:vhost/:name/route': NonNullable<Returned<typeof api.followRoute>>
+  'POST /exchanges/:vhost/:name/route': api.FollowedRoute
   'GET /bindings* /queues/:vhost/:name/bindings /exchanges/:vhost/:name/bindings/*': api.Binding[]
   'GET /bindings/:vhost/e/:source/:kind/:destination/:props': api.Binding
 
@@ -61,12 +60,8 @@ export interface Responses {
   'POST /exchanges/:vhost/:name/messages': api.PublishedBatch
   'POST /queues/:vhost/:name/get': api.FetchedMessage[]
   'POST /queues/:vhost/:name/messages/take': api.FetchedBatch
-  'POST /taken/:token': Extract<api.SettledBatch, { left: number }>
-  'DELETE /taken/:token': Responses['POST /taken/:token']
   'GET /queues/:vhost/:name/messages /exchanges/:vhost/:name/scheduled': api.MessagesPage
   'GET /queues/:vhost/:name/messages/:index': api.MessageView
-  'POST /queues/:vhost/:name/messages/move /exchanges/:vhost/:name/scheduled/cancel': Output<typeof api.moveMessages>
-  'POST /queues/:vhost/:name/dropped/restore': Output<typeof api.restoreDropped>
 
   'GET /connections /vhosts/:vhost/connections /connections/username/:user': api.Connection[]
   'GET /connections/:name': api.Connection
@@ -87,8 +82,6 @@ export interface Responses {
   'GET /permissions /users/:user/permissions /vhosts/:vhost/permissions': api.UserPermission[]
   'GET /permissions/:vhost/:user': api.UserPermission
   'GET /topic-permissions* /users/:user/topic-permissions /vhosts/:vhost/topic-permissions': api.TopicPermission[]
-  'GET /whoami/permissions': api.VhostPermissions[]
-  'GET /queues/:vhost/:name/permissions /exchanges/:vhost/:name/permissions': api.Permissions
 
   'GET /policies* /operator-policies*': api.Policy[]
   'GET /policies/:vhost/:name /operator-policies/:vhost/:name': api.Policy
@@ -98,25 +91,16 @@ export interface Responses {
   'GET /global-parameters/:name': api.GlobalParameter
   'GET /vhost-limits*': { readonly vhost: string; readonly value: api.Limits }[]
   'GET /user-limits*': { readonly user: string; readonly value: api.Limits }[]
-  'GET /limits/vhosts*': ({ readonly vhost: string } & Record<'limits' | 'used', api.Limits>)[]
-  'GET /limits/users*': ({ readonly user: string } & Record<'limits' | 'used', api.Limits>)[]
   'GET /definitions /definitions/:of /all-configuration': api.Definitions
 
   'GET /shovels /shovels/:vhost': api.ShovelJson[]
   'GET /shovels/:vhost/:name /shovels/vhost/:vhost/:name': api.ShovelJson
   'GET /federation-links*': api.FederationLink[]
-  'GET /migration': migration.MigrationStatus | null
-  'PUT /migration': Value<typeof migration.startMigration> | Value<typeof migration.takeDefinitions>
-  '409 PUT /migration': Responses['PUT /migration']
-  'DELETE /migration': Value<typeof migration.finishMigration>
+  '409 PUT /migration': Output<typeof migration.startStep>
   '409 DELETE /migration': api.ApiError
-  'POST /migration/plan': migration.MigrationPlan
-  'GET /migration/verification': migration.MigrationProof
 
   'GET /queues/:vhost/:name/publishers': api.QueuePublisher[]
   'POST /policy-preview/:vhost': Output<typeof api.previewPolicy>
-  'POST /permission-check': Output<typeof api.checkPermission>
-  'POST /permission-preview': Partial<Record<'configure' | 'write' | 'read', Output<typeof api.previewPermission>>>
   'POST /definitions-compare*': Output<typeof api.compareDocument>
 
   'GET /auth': api.OAuthSettings

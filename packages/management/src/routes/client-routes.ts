@@ -3,17 +3,16 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { QueueName, VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import {
-  APPLICATION_COLUMNS,
   type Application,
   applicationFacts,
   applicationOf,
-  applicationsOf,
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
   CONSUMER_COLUMNS,
   closeClientConnection,
   gatherRows,
   type ListQuery,
+  listApplications,
   listPublishers,
   parseProcessId,
   type Row,
@@ -32,7 +31,6 @@ import {
   RATES_QUERY,
   type Resources,
   SORT_QUERY,
-  strictEndpoint,
 } from '../endpoint/endpoint.ts'
 import { consumerTimeouts, vhostsOf } from '../endpoint/lookups.ts'
 import { userFilter } from '../endpoint/permissions.ts'
@@ -70,9 +68,7 @@ const LIST_CHANNELS = {
 }
 const LIST_CONSUMERS = { GET: listEndpoint('management', 'List consumers', listConsumers, CONSUMERS_QUERY) }
 const APPLICATIONS = {
-  GET: strictEndpoint('management', 'List connections grouped by application', listApplications, {
-    query: CONNECTIONS_QUERY,
-  }),
+  GET: strictAdapterEndpoint(listApplications, applications, { query: CONNECTIONS_QUERY }),
 }
 
 export const CLIENT_ROUTES: Resources = {
@@ -261,11 +257,12 @@ async function close(call: Call, row: Row): Promise<void> {
 /** Processing this many connections takes a few milliseconds. */
 const CONNECTIONS_PER_TURN = 500
 
-async function listApplications(call: Call): Promise<Reply> {
-  const columns = [...APPLICATION_COLUMNS, 'pid', 'recv_oct', 'send_oct']
+async function applications(call: Call): Promise<Reply> {
+  const all = (await perform(call, listApplications, { vhost: call.vhost || undefined })).applications
+  const isMeant = applicationFilter(call.query)
   const shown: JsonObject[] = []
   let counted = 0
-  for (const application of applicationsOf(await rowsOf(call, 'connections', { columns }))) {
+  for (const application of all.filter(({ connections: [first = {}] }) => isMeant(first))) {
     counted += application.connections.length
     if (counted > CONNECTIONS_PER_TURN) {
       counted = 0

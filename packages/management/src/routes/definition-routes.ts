@@ -4,15 +4,16 @@ import type { Json } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
+  compareDocument,
   definitionDocument,
   importDocument,
   parseDefinitions,
 } from '@warren/operations'
-import { actionEndpoint, withWarnings } from '../endpoint/action-endpoint.ts'
+import { actionEndpoint, perform, strictAdapterEndpoint, withWarnings } from '../endpoint/action-endpoint.ts'
 import type { Call } from '../endpoint/call.ts'
 import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../endpoint/endpoint.ts'
 import { badRequest, HttpError, missing } from '../http/http-error.ts'
-import { NO_CONTENT, type Reply } from '../http/reply.ts'
+import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, parseBodyText } from '../http/request-body.ts'
 
 const DOWNLOAD = QUERY_TEXT.describe('A file name: the response is sent as an attachment')
@@ -33,6 +34,15 @@ export const DEFINITION_ROUTES: Resources = {
   '/definitions/:of': OF_CLUSTER,
 }
 
+const COMPARE: Resource = {
+  POST: strictAdapterEndpoint(
+    compareDocument,
+    async (call) => json(await perform(call, compareDocument, definitionsInput(call))),
+    { body: 'definitions' },
+  ),
+}
+export const COMPARISON_ROUTES: Resources = { '/definitions-compare': COMPARE, '/definitions-compare/:of': COMPARE }
+
 function vhostOf({ parameters }: Call): VhostName | undefined {
   return parameters['of'] as VhostName | undefined // Looked up.
 }
@@ -52,7 +62,7 @@ function exportDefinitions(call: Call): Reply {
   }
 }
 
-export function definitionsInput(call: Call): ActionInput<typeof importDocument> {
+function definitionsInput(call: Call): ActionInput<typeof importDocument> {
   const document = documentOf(call)
   const vhost = vhostOf(call)
   if (vhost !== undefined && call.app.metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')

@@ -2,7 +2,7 @@
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
-import { EXCHANGE_COLUMNS, gatherRows } from '@warren/operations'
+import { EXCHANGE_COLUMNS, exchangeName, gatherRows } from '@warren/operations'
 import type { Exchange } from '@warren/operations/types'
 import { z } from 'zod'
 import { flag, tableOf } from '../endpoint/body-fields.ts'
@@ -18,7 +18,7 @@ import {
   type Resources,
   SORT_QUERY,
 } from '../endpoint/endpoint.ts'
-import { byVhostAndName, exchangeName, exchangeOf, vhostsOf } from '../endpoint/lookups.ts'
+import { byVhostAndName, exchangeOf, vhostsOf } from '../endpoint/lookups.ts'
 import { existing, notFound } from '../http/http-error.ts'
 import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'

@@ -21,7 +21,14 @@ import {
 import type { Overview } from '@warren/operations/types'
 import { z } from 'zod'
 import { hasTag } from '../access/caller.ts'
-import { accepted, actionEndpoint, adapterEndpoint } from '../endpoint/action-endpoint.ts'
+import {
+  accepted,
+  actionEndpoint,
+  adapterEndpoint,
+  PLAIN_NOT_FOUND,
+  perform,
+  strictAdapterEndpoint,
+} from '../endpoint/action-endpoint.ts'
 import { PROPERTIES, readProperties, readTable, shortString } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
@@ -36,7 +43,7 @@ import {
 } from '../endpoint/endpoint.ts'
 import { exchangeOf, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
 import { userFilter } from '../endpoint/permissions.ts'
-import { badRequest, existing, notFound } from '../http/http-error.ts'
+import { badRequest, existing } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import {
@@ -130,11 +137,7 @@ export const NODE_ROUTES: Resources = {
       json({ name: caller.user.name, tags: caller.user.tags }),
     ),
   },
-  '/exchanges/:vhost/:name/route': {
-    POST: strictEndpoint('management', 'Show how a message would be routed, without publishing it', route, {
-      body: ROUTE_BODY,
-    }),
-  },
+  '/exchanges/:vhost/:name/route': { POST: strictAdapterEndpoint(followRoute, route, { body: ROUTE_BODY }) },
   '/deprecated-features': {
     GET: listEndpoint('management', 'List the features that RabbitMQ has deprecated', (call) =>
       FEATURES.map((feature) => featureJson(feature, call)),
@@ -313,16 +316,16 @@ async function route(call: Call, body: z.infer<typeof ROUTE_BODY>): Promise<Repl
   if (body.payload !== undefined && body.payload_bytes !== undefined)
     throw badRequest('"payload" cannot be combined with "payload_bytes"')
   const encoding = body.payload_encoding === 'base64' ? 'base64' : 'utf8'
-  const followed = await followRoute(call, call.vhost, {
+  const message = {
+    vhost: call.vhost,
     exchange,
     routingKey: shortString(body.routing_key, 'routing_key'),
     headers: body.headers === undefined ? (properties.headers ?? []) : readTable(body.headers, 'headers'),
     properties: routingProperties(properties),
     bodyBytes: body.payload_bytes ?? Buffer.byteLength(body.payload ?? '', encoding),
-    ttlMs: properties.expiration === undefined ? undefined : Number(properties.expiration),
-  })
-  if (followed === undefined) throw notFound()
-  return json(followed)
+    expiration: properties.expiration,
+  }
+  return json(await perform(call, followRoute, message, PLAIN_NOT_FOUND))
 }
 
 interface DeprecatedFeature {

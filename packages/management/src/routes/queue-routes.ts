@@ -10,7 +10,6 @@ import {
   type ActionOutput,
   actionErrorText,
   addReplica,
-  changeQueue,
   deleteQueue,
   findingsByQueue,
   gatherRows,
@@ -18,7 +17,6 @@ import {
   listReplicas,
   memberNamed,
   membersOf,
-  previewQueueChange,
   purgeQueue,
   type QueueView,
   queueOwner,
@@ -27,14 +25,8 @@ import {
   syncMirrors,
 } from '@warren/operations'
 import { z } from 'zod'
-import {
-  accepted,
-  actionEndpoint,
-  adapterEndpoint,
-  perform,
-  strictAdapterEndpoint,
-} from '../endpoint/action-endpoint.ts'
-import { flag, readTable, shortString, tableOf } from '../endpoint/body-fields.ts'
+import { accepted, actionEndpoint, adapterEndpoint } from '../endpoint/action-endpoint.ts'
+import { flag, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
@@ -92,8 +84,6 @@ const QUEUE_BODY = z.object({
   node: z.string().optional().describe("The node for the queue's leader"),
 })
 const ACTION_BODY = z.object({ action: z.enum(['sync', 'cancel_sync']) })
-const CHANGE_BODY = changeQueue.input.extend({ dry_run: z.boolean().default(false) }).strict()
-
 const REPLICA_BODY = z.object({ node: required(z.string()) })
 const GROW_BODY = z.object({
   strategy: z.enum(['all', 'even']).default('all').describe('even: only queues with an even number of replicas'),
@@ -120,7 +110,6 @@ export const QUEUE_ROUTES: Resources = {
   '/queues/:vhost/:name/actions': {
     POST: actionEndpoint(syncMirrors, syncInput, { body: ACTION_BODY, status: [204] }),
   },
-  '/queues/:vhost/:name/change': { POST: strictAdapterEndpoint(changeQueue, change, { body: CHANGE_BODY }) },
   '/queues/quorum/:vhost/:name/status': { GET: actionEndpoint(listReplicas, () => ({}), { reply: statusJson }) },
   '/queues/quorum/:vhost/:name/replicas/add': {
     POST: actionEndpoint(addReplica, nodeOf, { body: REPLICA_BODY, status: [204], refused: replicaRefused }),
@@ -313,15 +302,6 @@ function syncInput(call: Call, { action }: JsonObject): ActionInput<typeof syncM
   queueOf(call) // RabbitMQ reports a missing queue before an unknown action.
   if (action !== 'sync' && action !== 'cancel_sync') throw badRequest(['unknown', action ?? ''])
   return { action: action === 'sync' ? 'sync' : 'cancel' }
-}
-
-async function change(call: Call, { dry_run, ...input }: z.infer<typeof CHANGE_BODY>): Promise<Reply> {
-  const checked = () => {
-    shortString(input.name ?? '', 'name')
-    readTable(input.arguments ?? {}, 'arguments')
-    return input
-  }
-  return json(await (dry_run ? perform(call, previewQueueChange, checked) : perform(call, changeQueue, checked)))
 }
 
 function statusJson({ replicas }: ActionOutput<typeof listReplicas>): Reply {

@@ -1,8 +1,7 @@
-/** Users and their permissions. The console reads the caller's own, to hide forbidden actions. */
+/** Users and their permissions. */
 
-import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
 import type { UserName, VhostName } from '@warren/kernel'
-import type { Access, Json, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
+import type { Json, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
@@ -20,22 +19,13 @@ import {
   updateUser,
   userDefinition,
 } from '@warren/operations'
-import type { LastLogin, Permissions, UserPermission, VhostPermissions } from '@warren/operations/types'
+import type { LastLogin, UserPermission } from '@warren/operations/types'
 import { z } from 'zod'
-import { hasTag } from '../access/caller.ts'
 import { actionEndpoint, adapterEndpoint, perform } from '../endpoint/action-endpoint.ts'
 import { tagList } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
-import {
-  endpoint,
-  type Items,
-  listEndpoint,
-  type Resources,
-  required,
-  strictEndpoint,
-  TAG_LIST,
-} from '../endpoint/endpoint.ts'
-import { exchangeName, userOf, vhostsOf } from '../endpoint/lookups.ts'
+import { endpoint, type Items, listEndpoint, type Resources, required, TAG_LIST } from '../endpoint/endpoint.ts'
+import { userOf } from '../endpoint/lookups.ts'
 import { isProtected, PROTECTED_USER } from '../endpoint/permissions.ts'
 import { badRequest, existing, type HttpError, notFound } from '../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../http/reply.ts'
@@ -111,20 +101,6 @@ export const USER_ROUTES: Resources = {
     }),
   },
   '/vhosts/:vhost/topic-permissions': TOPIC_PERMISSIONS,
-  '/whoami/permissions': { GET: strictEndpoint('management', 'List your permissions in each virtual host', vhostPermissions) },
-  '/queues/:vhost/:name/permissions': {
-    GET: strictEndpoint('management', 'Get your permissions on a queue', async (call) => {
-      const own = await permissionsOn(call, 'queue', parameter(call, 'name'))
-      // Publishing to a queue by name uses the default exchange.
-      return json({ ...own, publish: (await permissionsOn(call, 'exchange', '')).write } satisfies Permissions)
-    }),
-  },
-  '/exchanges/:vhost/:name/permissions': {
-    GET: strictEndpoint('management', 'Get your permissions on an exchange', async (call) => {
-      const own = await permissionsOn(call, 'exchange', exchangeName(parameter(call, 'name')))
-      return json({ ...own, publish: own.write } satisfies Permissions)
-    }),
-  },
 }
 
 /** Each user's last login on any running node; null if there was none since the nodes started. */
@@ -254,43 +230,4 @@ function topicSubject(call: Call): ActionInput<typeof clearTopicPermissions> {
   if (topicPermissionsOf(call).length === 0) throw notFound()
   const { exchange } = call.parameters
   return { user: parameter(call, 'user'), vhost: call.vhost, ...(exchange === undefined ? {} : { exchange }) }
-}
-
-/**
- * Covers the same vhosts as `/vhosts`: all of them with the monitoring tag.
- */
-function vhostPermissions(call: Call): Reply {
-  const open = new Set(vhostsOf(call))
-  const known = hasTag(call.caller, 'monitoring')
-    ? Array.from(call.app.metadata.vhosts(), ({ name }) => name)
-    : [...open]
-  return json(known.map((vhost): VhostPermissions => ({ vhost, has_access: open.has(vhost), look: open.has(vhost), ...permissionsIn(call, vhost) })))
-}
-
-/** The two patterns that allow nothing (RabbitMQ: Access Control). */
-const NO_NAME = new Set(['', '^$'])
-
-/** False if no name is allowed. An authentication backend decides per name, so it may allow any. */
-function permissionsIn({ app, caller: { user } }: Call, vhost: VhostName): Readonly<Record<Access, boolean>> {
-  const may = (access: Access): boolean =>
-    user.permissions === undefined
-      ? !NO_NAME.has(app.metadata.permission(user.name, vhost)?.[access] ?? '')
-      : mayEnter(app.metadata, user, vhost)
-  return { configure: may('configure'), write: may('write'), read: may('read') }
-}
-
-/** Checks the name only: the object need not exist. */
-async function permissionsOn(
-  { app, caller: { user }, vhost }: Call,
-  kind: ResourceKind,
-  name: string,
-): Promise<Readonly<Record<Access, boolean>>> {
-  const may = (access: Access): boolean => mayAccess(app.metadata, user, { vhost, kind, name }, access)
-  const all = () => ({ configure: may('configure'), write: may('write'), read: may('read') })
-  const known = all()
-  const { permissions } = user
-  if (permissions === undefined) return known
-  // The first check made the authentication backend look up the permissions that were not cached.
-  await new Promise<void>((settled) => permissions.settle(settled))
-  return all()
 }

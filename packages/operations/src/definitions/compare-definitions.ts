@@ -7,7 +7,7 @@ import type { Place } from '../node/node-control.ts'
 import { defineAction } from '../registry/action.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import { commandsFor, type DefinitionCommands } from './commands-for.ts'
-import { definitionLabel, type Section } from './definition-document.ts'
+import { definitionLabel, parseDefinitionsText, type Section } from './definition-document.ts'
 import type { ImportOptions } from './definition-fields.ts'
 import { definitionSections } from './export-definitions.ts'
 import { abridged, DEFINITIONS_INPUT, optionsOf, type PreparedImport, prepareImport } from './import-definitions.ts'
@@ -62,10 +62,28 @@ export const compareDocument = defineAction({
       section: 'Configuration and Environment',
       summary: 'Lists the objects that import_definitions would create, change, keep or refuse, without importing',
       usage: '<file_path | "-">',
-      arguments: [{ name: 'file_path', text: 'file to read; - is standard input' }],
+      arguments: [
+        {
+          name: 'file_path',
+          text: 'file to read; - is standard input',
+          field: 'document',
+          parse: parseDefinitionsText,
+        },
+      ],
       banner: 'Comparing the definitions of "<file_path>" ...',
-      output: { kind: 'list', preset: 'outcome section name before after reason' },
+      output: {
+        kind: 'list',
+        preset: 'outcome section name before after reason',
+        rows: ({ totals, warnings, ...outcomes }) => {
+          const counts = Object.entries(totals).map(([outcome, count]) => `${outcome} ${count}`)
+          return {
+            rows: Object.entries(outcomes).flatMap(([outcome, items]) => items.map((item) => ({ outcome, ...item }))),
+            warnings: [...warnings, `nothing was imported; ${counts.join(', ')}`],
+          }
+        },
+      },
       catchesUp: true,
+      fixed: { vhost: undefined },
     },
   ],
 })

@@ -2,6 +2,7 @@
 
 import { decodeText, type ExactJson, fail, type JsonProblem, ok, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
+import type { Converted } from '../registry/entry-points.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 
 /** In the order in which they are imported: a section may refer to those before it. */
@@ -81,4 +82,11 @@ export function definitionLabel(section: Section, item: JsonObject, index: numbe
   if (!named('name')) return `entry ${index + 1} of "${section}"${place}`
   if (section === 'parameters' && named('component')) return `${component} parameter '${name}'${place}`
   return `${section === 'policies' ? 'policy' : section.replace('_', ' ').slice(0, -1)} '${name}'${place}`
+}
+
+/** ctl reads the file, and sends its text. */
+export function parseDefinitionsText(text: string): Converted<JsonObject> {
+  const document = parseDefinitions(text)
+  if (document.ok) return document
+  return fail({ kind: 'rejected', text: `Failed to deserialise input (format: JSON): ${document.error}` })
 }

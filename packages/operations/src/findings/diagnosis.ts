@@ -12,7 +12,7 @@ import type { AppControl, Place } from '../node/node-control.ts'
 import { holdersOf } from '../queues/queue-clients.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal, seesUser } from '../registry/action.ts'
-import { MONITORING } from '../registry/entry-points.ts'
+import { type CommandRows, MONITORING } from '../registry/entry-points.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
 import { memberNamed, membersOf, proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { listFederationLinks, listShovels } from '../shovels/cluster-shovels.ts'
@@ -184,7 +184,12 @@ export const diagnosis = defineQueueAction({
       section: MONITORING,
       summary: 'Explains why a queue is growing, with supporting figures; the first row is the main cause',
       banner: "Diagnosing queue '<queue>' in vhost '{vhost}' ...",
-      output: { kind: 'list', preset: 'severity code since facts', columns: 'severity type code since facts' },
+      output: {
+        kind: 'list',
+        preset: 'severity code since facts',
+        columns: 'severity type code since facts',
+        rows: findingRows,
+      },
     },
   ],
 })
@@ -259,8 +264,11 @@ export const listFindings = defineAction({
         kind: 'list',
         preset: 'severity code object since facts',
         columns: 'severity type code object since facts',
+        rows: (findings, { includesMuted }) =>
+          findingRows(findings.filter(({ muted = false }) => muted === includesMuted)),
       },
       catchesUp: true,
+      fixed: { vhost: undefined },
     },
   ],
 })
@@ -401,4 +409,13 @@ async function blockedConnections(place: Place): Promise<number> {
 
 function isError({ severity }: Finding): boolean {
   return severity === 'error'
+}
+
+function findingRows(findings: readonly Finding[]): CommandRows {
+  const rows = findings.map(({ object, ...finding }) => ({
+    ...finding,
+    object: 'vhost' in object ? `${object.vhost}: ${object.name}` : object.name,
+  }))
+  const omitted = findings.flatMap(({ facts }) => facts['omitted'] ?? [])
+  return { rows, warnings: omitted.map((count) => `the list is incomplete: ${count} more findings are not shown`) }
 }

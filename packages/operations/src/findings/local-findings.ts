@@ -72,7 +72,13 @@ export function memberFindings(app: AppControl): readonly Finding[] {
   }
   const found: Finding[] = []
   if (quorumAdvice !== undefined) {
-    found.push(findingOf('no_majority', { kind: 'cluster', name: metadata.clusterName }, { advice: quorumAdvice, way_out: quorumAdvice }))
+    found.push(
+      findingOf(
+        'no_majority',
+        { kind: 'cluster', name: metadata.clusterName },
+        { advice: quorumAdvice, way_out: quorumAdvice },
+      ),
+    )
   }
   for (const { node: name, cannotReach } of app.partitions()) {
     found.push(findingOf('partition', { kind: 'node', name }, { cannot_reach: cannotReach }, firstMissed(cannotReach)))

@@ -1,5 +1,11 @@
 /** Groups connections by client-provided name: `orders-worker-1` and `orders-worker-2` are one application. */
-import { grouped } from '@warren/kernel'
+
+import { grouped, ok } from '@warren/kernel'
+import { z } from 'zod'
+import { defineAction, seesUser } from '../registry/action.ts'
+import { MONITORING } from '../registry/entry-points.ts'
+import { VHOST } from '../registry/fields.ts'
+import { gatherRows } from './clients.ts'
 import type { Row } from './columns.ts'
 
 /** The suffix that distinguishes instances: a number, the text after `#`, or the suffix of a Kubernetes pod name. */
@@ -16,11 +22,6 @@ export interface Application {
   readonly user: string
   readonly connections: readonly Row[]
 }
-
-/** The connection columns that `applicationsOf` and `applicationFacts` read. */
-export const APPLICATION_COLUMNS = [
-  ...['user', 'vhost', 'user_provided_name', 'client', 'state', 'channels', 'peer_host'],
-] as const
 
 export type ApplicationFacts = {
   /** Empty for unnamed clients. */
@@ -52,7 +53,7 @@ export function applicationFacts({ name, user, connections }: Application): Appl
 }
 
 /** Sorted by number of connections, descending. */
-export function applicationsOf(rows: readonly Row[]): readonly Application[] {
+function applicationsOf(rows: readonly Row[]): readonly Application[] {
   const groups = grouped(rows, (row) => JSON.stringify([applicationOf(String(row['user_provided_name'])), row['user']]))
   const applications = Array.from(groups, ([key, connections]) => {
     const [name, user] = JSON.parse(key) as [string, string] // Encoded above.
@@ -60,3 +61,37 @@ export function applicationsOf(rows: readonly Row[]): readonly Application[] {
   })
   return applications.sort((one, other) => other.connections.length - one.connections.length)
 }
+
+/** The HTTP API derives the rates from the last three. */
+const COLUMNS = 'user vhost user_provided_name client state channels peer_host pid recv_oct send_oct'.split(' ')
+
+export const listApplications = defineAction({
+  name: 'listApplications',
+  summary: 'List connections grouped by application',
+  input: z.object({ vhost: VHOST.optional() }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(context, { vhost }) {
+    const { rows, warnings } = await gatherRows(context, { what: 'connections', columns: COLUMNS })
+    const visible = rows.filter(
+      (row) => seesUser(context, row['user']) && (vhost === undefined || row['vhost'] === vhost),
+    )
+    return ok({ applications: applicationsOf(visible), warnings })
+  },
+  commands: [
+    {
+      name: 'list_applications',
+      section: MONITORING,
+      summary: 'Lists connected applications, grouped by client-provided connection name',
+      fixed: { vhost: undefined },
+      banner: 'Listing applications ...',
+      output: {
+        kind: 'list',
+        preset: 'name user vhosts connections channels blocked clients',
+        columns: 'name user vhosts connections channels blocked clients hosts',
+        rows: ({ applications, warnings }) => ({ rows: applications.map(applicationFacts), warnings }),
+      },
+      catchesUp: true,
+    },
+  ],
+})

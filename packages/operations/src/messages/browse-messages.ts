@@ -8,6 +8,7 @@ import { isDelayQueue, isStream, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import type { CommandRows } from '../registry/entry-points.ts'
 import { QUEUE_UID } from '../registry/fields.ts'
 import { runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { peekStream, scanStream } from './browse-stream.ts'
@@ -134,10 +135,19 @@ export const browseMessages = defineQueueAction({
         kind: 'list',
         preset: 'index state arrived exchange routing_key payload_bytes payload',
         columns: MESSAGE_COLUMNS,
+        rows: pageRows,
       },
+      errors: { invalid: '--{error}' },
     },
   ],
 })
+
+export function pageRows({ items, next, scanned }: MessagesPage): CommandRows {
+  return {
+    rows: items,
+    warnings: next === null ? [] : [`${scanned} messages were scanned; continue with --from ${next}`],
+  }
+}
 
 export const showMessage = defineQueueAction({
   name: 'showMessage',
@@ -162,6 +172,7 @@ export const showMessage = defineQueueAction({
       options: PAYLOAD_OPTIONS,
       banner: "Showing message <index> of queue '<queue>' in vhost '{vhost}' ...",
       output: { kind: 'json' },
+      errors: { invalid: 'the index must be an integer' },
     },
   ],
 })

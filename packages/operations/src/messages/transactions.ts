@@ -98,6 +98,10 @@ export const listTransactions = defineQueueAction({
         preset: 'id since messages checks',
         columns: 'id since messages checks',
         kinds: { since: 'time' },
+        rows: ({ items, pending }) => ({
+          rows: items,
+          warnings: pending > items.length ? [`only the oldest ${items.length} of ${pending} are listed`] : [],
+        }),
       },
     },
   ],

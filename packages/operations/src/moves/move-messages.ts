@@ -19,6 +19,7 @@ import {
 } from '../registry/action.ts'
 import { NO_INPUT } from '../registry/fields.ts'
 import { runningNodeNamed, runOnAllNodes, runOnNode, runOnQueue } from '../registry/run-action.ts'
+import { MOVE_FORM } from './move-bodies.ts'
 import { forecastMove, MoveJob } from './move-job.ts'
 import { MOVE_INPUT, MOVE_ORDER, type MoveForecast, type MoveOrder, type MoveSelection } from './move-order.ts'
 
@@ -68,6 +69,7 @@ export const moveMessages = defineQueueAction({
     if ('refused' in started.value) return unavailable(LEADER_REFUSALS[started.value.refused])
     return ok('job' in started.value ? started.value.job : started.value.forecast)
   },
+  route: { at: 'POST /queues/:vhost/:name/messages/move', section: 'Messages', body: MOVE_FORM, responds: 'json' },
   commands: [
     {
       name: 'move_messages',

@@ -4,6 +4,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import { z } from 'zod'
 import { MESSAGE_FILTER, type MessageFilter } from '../messages/message-view.ts'
 import type { MoveDestination, MoveObstacle } from '../node/jobs.ts'
+import { exchangeName } from '../registry/fields.ts'
 
 const SELECTION = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('indexes'), indexes: z.array(z.number()).readonly() }),
@@ -88,4 +89,19 @@ function filterProblem({ contains, routingKey, headers }: MessageFilter): string
   const names = Object.keys(headers ?? {})
   if (headers !== undefined && (names.length === 0 || names.includes(''))) return 'a header filter must name a header'
   return undefined
+}
+
+type DestinationChoice = Partial<
+  Record<'queue' | 'exchange' | 'routingKey', string | undefined> & Record<'origin' | 'nowhere', boolean | undefined>
+>
+
+/** Shared by ctl and the HTTP API, which word the errors. */
+export function parseDestination(choice: DestinationChoice): Result<MoveDestination, 'notOne' | 'keyWithoutExchange'> {
+  const { queue, exchange, routingKey, origin, nowhere } = choice
+  if ([queue !== undefined, exchange !== undefined, origin, nowhere].filter(Boolean).length !== 1) return fail('notOne')
+  if (exchange !== undefined) {
+    return ok({ kind: 'exchange', name: exchangeName(exchange), ...(routingKey !== undefined && { routingKey }) })
+  }
+  if (routingKey !== undefined) return fail('keyWithoutExchange')
+  return ok(queue === undefined ? { kind: origin === true ? 'origin' : 'nowhere' } : { kind: 'queue', name: queue })
 }

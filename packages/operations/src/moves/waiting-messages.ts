@@ -12,13 +12,14 @@ import {
   servedResource,
 } from '@warren/model'
 import { z } from 'zod'
-import { browseMessages } from '../messages/browse-messages.ts'
+import { browseMessages, pageRows } from '../messages/browse-messages.ts'
 import { BROWSE_OPTIONS, BROWSE_USAGE, JOB_OPTIONS, MESSAGE_COLUMNS } from '../messages/message-options.ts'
 import type { Place } from '../node/node-control.ts'
 import { messagesIn, queueNumbers } from '../queues/queue-view.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { NO_INPUT, VHOSTS } from '../registry/fields.ts'
 import { runOnQueue } from '../registry/run-action.ts'
+import { JOB_FORM, RESTORE_FORM } from './move-bodies.ts'
 import { moveMessages, toPublishTo } from './move-messages.ts'
 import { JOB_INPUT } from './move-order.ts'
 
@@ -46,7 +47,14 @@ export async function listRetained(
     const found = numbers.get(uid)
     const messages = found === undefined ? null : messagesIn(found)
     const bytes = found === undefined ? null : found.messageBytesReady + found.messageBytesUnacknowledged
-    return { vhost, queue: retainedFrom(name) ?? '', messages, message_bytes: bytes, internal_queue: name, kept_in: name }
+    return {
+      vhost,
+      queue: retainedFrom(name) ?? '',
+      messages,
+      message_bytes: bytes,
+      internal_queue: name,
+      kept_in: name,
+    }
   })
   return { rows, warnings }
 }
@@ -73,6 +81,7 @@ export const restoreDropped = defineQueueAction({
     if (retained === undefined) return refusal('missing', `queue '${name}' has no retained dropped messages`)
     return runOnQueue(context, moveMessages, retained, { ...input, to: originOf(name), isCopy: false })
   },
+  route: { at: 'POST /queues/:vhost/:name/dropped/restore', section: 'Messages', body: RESTORE_FORM, responds: 'json' },
   commands: [
     {
       name: 'restore_dropped',
@@ -161,7 +170,9 @@ export const browseScheduled = defineQueueAction({
         preset: 'index state due routing_key payload_bytes payload',
         columns: MESSAGE_COLUMNS,
         kinds: { due: 'time', arrived: 'time', expires: 'time' },
+        rows: pageRows,
       },
+      errors: { invalid: '--{error}' },
     },
   ],
 })
@@ -175,6 +186,7 @@ export const cancelScheduled = defineQueueAction({
   queueOf: scheduleQueue,
   run: (context, input, queue) =>
     runOnQueue(context, moveMessages, queue, { ...input, to: { kind: 'nowhere' }, isCopy: false }),
+  route: { at: 'POST /exchanges/:vhost/:name/scheduled/cancel', section: 'Messages', body: JOB_FORM, responds: 'json' },
   commands: [
     {
       name: 'cancel_scheduled_messages',

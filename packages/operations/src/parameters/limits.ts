@@ -15,7 +15,8 @@ import { gatherRows, USAGE_COLUMNS } from '../lists/clients.ts'
 import type { Row } from '../lists/columns.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, refusal } from '../registry/action.ts'
-import { isJsonObject, JSON_VALUE, type JsonObject } from '../registry/fields.ts'
+import { MONITORING } from '../registry/entry-points.ts'
+import { isJsonObject, JSON_VALUE, type JsonObject, NO_INPUT, USER, VHOSTS } from '../registry/fields.ts'
 
 export type LimitOwner = { readonly kind: 'vhost' | 'user'; readonly name: string }
 
@@ -147,7 +148,7 @@ export function limitsCommand(owner: LimitOwner, limits: JsonObject): Command {
 type LimitUsage = {
   readonly name: string
   /** The configured limits by name. */
-  readonly limits: JsonObject
+  readonly limits: Readonly<Record<string, number>>
   /** The usage by limit name. A rate is measured only while it is limited. */
   readonly used: Readonly<Record<string, number>>
 }
@@ -158,11 +159,7 @@ interface LimitUsages {
   readonly warnings: readonly string[]
 }
 
-export async function limitUsages(
-  place: Place,
-  kind: LimitOwner['kind'],
-  names: readonly string[],
-): Promise<LimitUsages> {
+async function limitUsages(place: Place, kind: LimitOwner['kind'], names: readonly string[]): Promise<LimitUsages> {
   const { metadata } = place.app
   const query = { what: 'usage', columns: Object.keys(USAGE_COLUMNS) } as const
   const { rows, warnings } = await gatherRows(place, query)
@@ -172,7 +169,7 @@ export async function limitUsages(
   )
   const known = limitsByName(metadata, kind)
   const usages = names.map((name): LimitUsage => {
-    const limits = known.get(name) ?? {}
+    const limits = (known.get(name) ?? {}) as LimitUsage['limits'] // Validated when they were set.
     return { name, limits, used: usedOf(metadata, { kind, name }, limits, byName.get(name) ?? []) }
   })
   return { usages, warnings }
@@ -188,7 +185,7 @@ function limitsByName(metadata: Metadata, kind: LimitOwner['kind']): ReadonlyMap
 }
 
 /** One row for each configured limit, highest relative usage first. */
-export async function limitRows(
+async function limitRows(
   place: Place,
 ): Promise<{ readonly rows: readonly Row[]; readonly warnings: readonly string[] }> {
   const { metadata } = place.app
@@ -234,3 +231,58 @@ function usedOf(
 function numberOf(value: Json | undefined): number {
   return typeof value === 'number' ? value : 0
 }
+
+export const listLimits = defineAction({
+  name: 'listLimits',
+  summary: 'Lists the limits of all virtual hosts and users with their usage, highest usage first',
+  input: NO_INPUT,
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run: async (place) => ok(await limitRows(place)),
+  commands: [
+    {
+      name: 'list_limits',
+      section: MONITORING,
+      banner: 'Listing limits ...',
+      output: { kind: 'list', field: 'rows', preset: 'kind name limit used max', columns: 'kind name limit used max' },
+      catchesUp: true,
+    },
+  ],
+})
+
+export const listVhostUsage = defineAction({
+  name: 'listVhostUsage',
+  summary: 'List virtual host limits and their usage',
+  input: z.object({ vhosts: VHOSTS }),
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  async run(place, { vhosts }) {
+    const { usages } = await limitUsages(place, 'vhost', vhosts)
+    return ok(usages.map(({ name, ...usage }) => ({ vhost: name, ...usage })))
+  },
+  route: { at: 'GET /limits/vhosts /limits/vhosts/:vhost', section: 'Parameters and limits', responds: 'sorted' },
+})
+
+export const listUserUsage = defineAction({
+  name: 'listUserUsage',
+  summary: 'List user limits and their usage',
+  input: z.object({ user: USER.optional() }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  async run(place, { user }) {
+    const { metadata } = place.app
+    if (user !== undefined && metadata.user(user) === undefined) return refusal('missing', `no user '${user}'`)
+    const { usages } = await limitUsages(
+      place,
+      'user',
+      user === undefined ? Array.from(metadata.users(), ({ name }) => name) : [user],
+    )
+    return ok(usages.map(({ name, ...usage }) => ({ user: name, ...usage })))
+  },
+  route: {
+    at: 'GET /limits/users /limits/users/:user',
+    section: 'Parameters and limits',
+    responds: 'sorted',
+    hasPlainNotFound: true,
+  },
+})

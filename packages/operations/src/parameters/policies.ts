@@ -1,9 +1,11 @@
 /** Policies and operator policies. Setting one returns the warnings about it. */
+
 import { ok } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import type { Place } from '../node/node-control.ts'
 import { deliveryLimitWarning, POLICY_RULE } from '../previews/policy-preview.ts'
 import { defineAction, type Outcome } from '../registry/action.ts'
+import { parseLenientJson } from '../registry/entry-points.ts'
 
 const POLICY_KEY = POLICY_RULE.pick({ vhost: true, name: true })
 const POLICY_OPTIONS = [
@@ -38,7 +40,7 @@ export const setPolicy = defineAction({
       arguments: [
         { name: 'name', text: 'policy name (identifier)' },
         POLICY_PATTERN,
-        { name: 'definition', text: 'policy definition, a JSON document' },
+        { name: 'definition', text: 'policy definition, a JSON document', parse: parseLenientJson },
       ],
       options: POLICY_OPTIONS,
       fixed: { applyTo: 'all', priority: 0 },
@@ -65,6 +67,7 @@ export const setOperatorPolicy = defineAction({
         {
           name: 'definition',
           text: 'a JSON document of limits: expires, message-ttl, max-length, max-length-bytes, max-in-memory-length, max-in-memory-bytes, delivery-limit, delayed-retry-type, -min, -max, -multiplier, retain-dropped, retain-dropped-bytes',
+          parse: parseLenientJson,
         },
       ],
       options: POLICY_OPTIONS,

@@ -2,29 +2,27 @@
 
 import { tableToPlain } from '@warren/codec'
 import { type NodeId, ok } from '@warren/kernel'
-import type { Json, QueueRecord, QueueSettings } from '@warren/model'
+import type { ChangeQueue, Json, QueueRecord, QueueSettings } from '@warren/model'
+import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
-import { changeCommand, QUEUE_CHANGE, TO_CHANGE_QUEUE } from '../queues/change-queue.ts'
 import { queueNumbers } from '../queues/queue-view.ts'
-import { defineQueueAction } from '../registry/action.ts'
+import type { Outcome } from '../registry/action.ts'
 
-export const previewQueueChange = defineQueueAction({
-  name: 'previewQueueChange',
-  summary: 'Preview the effects of changing a queue',
-  input: QUEUE_CHANGE,
-  permission: TO_CHANGE_QUEUE,
-  runsOn: 'thisNode',
-  async run(place, change, before) {
-    const { metadata } = place.app
-    const command = changeCommand(before, change)
-    const after = command.ok ? metadata.previewChange(command.value) : command
-    if (!after.ok) return after
-    const numbers = await queueNumbers(place, [before], { contents: false, warnings: [] })
-    const nameOf = (node: NodeId): string => metadata.member(node)?.name ?? node
-    const effects = queueEffects({ before, after: after.value }, numbers.get(before.uid), nameOf)
-    return ok({ before: factsOf(before), after: factsOf(after.value), effects })
-  },
-})
+export type ChangePreview = { readonly before: Json; readonly after: Json; readonly effects: readonly string[] }
+
+export async function previewChange(
+  place: Place,
+  before: QueueRecord,
+  command: ChangeQueue,
+): Promise<Outcome<ChangePreview>> {
+  const { metadata } = place.app
+  const after = metadata.previewChange(command)
+  if (!after.ok) return after
+  const numbers = await queueNumbers(place, [before], { contents: false, warnings: [] })
+  const nameOf = (node: NodeId): string => metadata.member(node)?.name ?? node
+  const effects = queueEffects({ before, after: after.value }, numbers.get(before.uid), nameOf)
+  return ok({ before: factsOf(before), after: factsOf(after.value), effects })
+}
 
 function factsOf({ name, former, settings, arguments: declared, policy, operatorPolicy }: QueueRecord): Json {
   return {
@@ -37,14 +35,14 @@ function factsOf({ name, former, settings, arguments: declared, policy, operator
   }
 }
 
-interface QueueChange {
+interface RecordChange {
   readonly before: QueueRecord
   readonly after: QueueRecord
 }
 
 /** `numbers` is undefined if the leader of the queue is down or did not respond. */
 export function queueEffects(
-  change: QueueChange,
+  change: RecordChange,
   numbers: StatisticsJson | undefined,
   nameOf: (node: NodeId) => string,
 ): string[] {
@@ -59,7 +57,7 @@ export function queueEffects(
 }
 
 /** The effects that discard messages which the queue already contains. */
-export function queueLosses({ before, after }: QueueChange, numbers: StatisticsJson | undefined): string[] {
+export function queueLosses({ before, after }: RecordChange, numbers: StatisticsJson | undefined): string[] {
   const { overflow, expiresMs = Infinity } = after.settings
   const isAtRisk = numbers === undefined || (numbers.messagesReady > 0 && numbers.consumers === 0)
   const expiresSooner = isAtRisk && expiresMs < (before.settings.expiresMs ?? Infinity)
@@ -70,7 +68,7 @@ export function queueLosses({ before, after }: QueueChange, numbers: StatisticsJ
   ]
 }
 
-function replicaEffects({ before, after }: QueueChange, nameOf: (node: NodeId) => string): string[] {
+function replicaEffects({ before, after }: RecordChange, nameOf: (node: NodeId) => string): string[] {
   const added = after.mirrors.filter((node) => !before.mirrors.includes(node) && node !== before.leader)
   const removed = before.mirrors.filter((node) => !after.mirrors.includes(node) && node !== after.leader)
   return [

@@ -1,19 +1,38 @@
 /** Checks a user's permission and names the deciding pattern, and lists the objects that a pattern matches. */
 
 import { type ExchangeName, fail, ok, type VhostName } from '@warren/kernel'
-import { compilePattern, isScheduleName, type Metadata, servedResource } from '@warren/model'
+import {
+  type Access,
+  compilePattern,
+  isScheduleName,
+  type Metadata,
+  NAME_BYTES_MAX,
+  servedResource,
+} from '@warren/model'
 import { z } from 'zod'
-import { defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { actionErrorText, defineAction, type Outcome, refusal } from '../registry/action.ts'
+import type { CommandRows } from '../registry/entry-points.ts'
 import { USER, VHOST } from '../registry/fields.ts'
 
+const ACCESSES = ['configure', 'write', 'read'] as const
 const QUESTION = z.object({
   user: USER,
   vhost: VHOST,
-  action: z.enum(['configure', 'write', 'read']),
+  action: z.enum(ACCESSES),
   /** A queue or an exchange. */
   object: z.string(),
   /** With a routing key, topic permissions are checked too. */
   routingKey: z.string().optional(),
+})
+
+/** Matching a permission takes time in proportion to the name, and no name or routing key is longer. */
+const NAME = z.string().max(NAME_BYTES_MAX)
+const QUESTION_BODY = z.strictObject({
+  vhost: z.string(),
+  action: z.enum(ACCESSES),
+  object: NAME,
+  user: z.string().optional(),
+  routing_key: NAME.nullish(),
 })
 
 export type PermissionAnswer = {
@@ -32,6 +51,16 @@ export const checkPermission = defineAction({
   permission: { tag: 'management', user: ({ user }) => user },
   runsOn: 'thisNode',
   run: ({ app }, question) => ok(decide(app.metadata, question)),
+  route: {
+    at: 'POST /permission-check',
+    section: 'Previews',
+    body: {
+      schema: QUESTION_BODY,
+      toInput: ({ user, routing_key: key, ...question }: z.output<typeof QUESTION_BODY>, caller) =>
+        ok({ ...question, user: user ?? caller, routingKey: key ?? undefined }),
+    },
+    responds: 'json',
+  },
   commands: [
     {
       name: 'permission_check',
@@ -48,6 +77,7 @@ export const checkPermission = defineAction({
       output: { kind: 'json' },
       refusesEmpty: 'username',
       catchesUp: true,
+      errors: { invalid: 'the action must be configure, write or read' },
     },
   ],
 })
@@ -102,10 +132,40 @@ export const previewPermission = defineAction({
       summary: 'Lists the existing queues and exchanges that a permission pattern matches',
       arguments: [{ name: 'pattern', text: 'regular expression for names' }],
       banner: 'Listing objects that match "<pattern>" in vhost "{vhost}" ...',
-      output: { kind: 'list', preset: 'kind name' },
+      output: { kind: 'list', preset: 'kind name', rows: matchRows },
       catchesUp: true,
     },
   ],
+})
+
+function matchRows({ queues, exchanges, total }: MatchedObjects): CommandRows {
+  const rows = [
+    ...queues.map((name) => ({ kind: 'queue', name })),
+    ...exchanges.map((name) => ({ kind: 'exchange', name })),
+  ]
+  return { rows, warnings: rows.length === total ? [] : [`${rows.length} of ${total} are shown`] }
+}
+
+const PATTERN = z.string().optional()
+
+export const previewPermissions = defineAction({
+  name: 'previewPermissions',
+  summary: 'List the objects that permission patterns match',
+  input: z.object({ vhost: VHOST, configure: PATTERN, write: PATTERN, read: PATTERN }),
+  permission: { tag: 'administrator' },
+  runsOn: 'thisNode',
+  run({ app }, { vhost, ...patterns }): Outcome<Partial<Record<Access, MatchedObjects>>> {
+    if (app.metadata.vhost(vhost) === undefined) return refusal('missing', 'vhost_not_found')
+    const matched: Partial<Record<Access, MatchedObjects>> = {}
+    for (const access of ACCESSES) {
+      const pattern = patterns[access]
+      const found = pattern === undefined ? undefined : matchedObjects(app.metadata, vhost, pattern)
+      if (found?.ok === false) return refusal('invalid', `${access}: ${actionErrorText(found.error)}`)
+      if (found !== undefined) matched[access] = found.value
+    }
+    return ok(matched)
+  },
+  route: { at: 'POST /permission-preview', section: 'Previews', responds: 'json' },
 })
 
 function matchedObjects(metadata: Metadata, vhost: VhostName, pattern: string): Outcome<MatchedObjects> {

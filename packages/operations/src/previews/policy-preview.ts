@@ -16,6 +16,7 @@ import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import { isQueueDown, queueNumbers } from '../queues/queue-view.ts'
 import { defineAction } from '../registry/action.ts'
+import { type CommandRows, parseLenientJson } from '../registry/entry-points.ts'
 import { POLICY, VHOST } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { queueEffects, queueLosses } from './change-preview.ts'
@@ -76,7 +77,7 @@ export const previewPolicy = defineAction({
       arguments: [
         { name: 'name', text: 'policy name' },
         { name: 'pattern', text: 'regular expression for names' },
-        { name: 'definition', text: 'policy definition, a JSON document' },
+        { name: 'definition', text: 'policy definition, a JSON document', parse: parseLenientJson },
       ],
       options: [
         {
@@ -89,11 +90,23 @@ export const previewPolicy = defineAction({
       ],
       fixed: { applyTo: 'all', priority: 0 },
       banner: 'Previewing policy "<name>" in vhost "{vhost}" ...',
-      output: { kind: 'list', preset: 'kind name before after effects' },
+      output: { kind: 'list', preset: 'kind name before after effects', rows: effectRows },
       catchesUp: true,
+      hasPlainErrors: true,
     },
   ],
 })
+
+function effectRows({ items, total, overlapping_policies: others }: PolicyEffects): CommandRows {
+  const overlap = `other policies with the same priority match some of these objects: ${others.join(', ')}`
+  return {
+    rows: items.map(({ object, ...item }) => ({ kind: object.kind, name: object.name, ...item })),
+    warnings: [
+      ...(items.length < total ? [`${items.length} of ${total} are shown`] : []),
+      ...(others.length > 0 ? [overlap] : []),
+    ],
+  }
+}
 
 async function policyEffects(
   place: Place,

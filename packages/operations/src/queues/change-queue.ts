@@ -3,20 +3,30 @@
 import { permissionsToChangeQueue } from '@warren/broker'
 import { type FieldTable, fieldToPlain, longstr, type PlainTable, plainToTable, tableLookup } from '@warren/codec'
 import { ok, type QueueName } from '@warren/kernel'
-import { type ChangeQueue, GROUPS_BY_ROUTING_KEY, type Json, type QueueRecord } from '@warren/model'
+import {
+  type ChangeQueue,
+  GROUPS_BY_ROUTING_KEY,
+  type Json,
+  NAME_BYTES_MAX,
+  type QueueRecord,
+  tableProblem,
+} from '@warren/model'
 import { z } from 'zod'
-import { defineQueueAction, type Outcome, type Permission, refusal } from '../registry/action.ts'
+import type { Place } from '../node/node-control.ts'
+import { type ChangePreview, previewChange } from '../previews/change-preview.ts'
+import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { type Converted, invalid } from '../registry/entry-points.ts'
 import { JSON_OBJECT, NO_INPUT } from '../registry/fields.ts'
-import { runOnQueue } from '../registry/run-action.ts'
 
 /** An omitted field keeps its value. */
-export const QUEUE_CHANGE = z.object({
+const QUEUE_CHANGE = z.object({
   name: z.string().optional(),
   type: z.string().optional(),
   arguments: JSON_OBJECT.optional().describe('The arguments to set; null removes one'),
   forget: z.boolean().default(false).describe('Stop accepting former names and arguments'),
 })
-type QueueChange = z.output<typeof QUEUE_CHANGE>
+type QueueChange = z.input<typeof QUEUE_CHANGE>
+const CHANGE_INPUT = QUEUE_CHANGE.extend({ dry_run: z.boolean().default(false) })
 
 /** These arguments apply to one queue type only, and are removed when the type changes. */
 const ARGUMENTS_OF_TYPE: { readonly [type: string]: readonly string[] } = {
@@ -27,47 +37,72 @@ const ARGUMENTS_OF_TYPE: { readonly [type: string]: readonly string[] } = {
   ],
 }
 
-export const TO_CHANGE_QUEUE: Permission<QueueChange, QueueRecord> = {
-  tag: 'management',
-  resources: (change, _metadata, queue) =>
-    permissionsToChangeQueue(queue, change.name ?? queue.name, plainToTable(change.arguments ?? {})),
-  text: 'configure the queue; a new name also needs read and write on both names',
-}
-
-/** With `--dry-run`, the node runs `previewQueueChange` instead. */
-export const CHANGE_QUEUE_COMMAND = {
-  name: 'change_queue',
-  section: 'Queues',
-  summary: 'Changes the name, type or arguments of a queue, keeping its messages, bindings and consumers',
-  options: [
-    { flags: '--name <name>', text: 'new name; the old name keeps working as an alias' },
-    { flags: '--type <type>', text: 'classic or quorum' },
-    {
-      flags: '--arguments <json>',
-      text: 'arguments to change, such as {"x-max-priority":5}; null removes an argument',
-    },
-    { flags: '--forget', text: 'stops accepting the former names and arguments of the queue' },
-    { flags: '--dry-run', text: 'validates the change and shows its result and effects without applying it' },
-  ],
-  refusesUnknownOptions: true,
-} as const
-
 export const changeQueue = defineQueueAction({
   name: 'changeQueue',
   summary: 'Change the name, type or arguments of a queue',
-  input: QUEUE_CHANGE,
-  permission: TO_CHANGE_QUEUE,
-  runsOn: 'thisNode',
-  async run({ app }, change, queue) {
-    const command = changeCommand(queue, change)
-    const outcome = command.ok ? await app.propose(command.value) : command
-    return outcome.ok ? ok({ vhost: queue.vhost, name: change.name ?? queue.name }) : outcome
+  input: CHANGE_INPUT,
+  permission: {
+    tag: 'management',
+    resources: (change, _metadata, queue) =>
+      permissionsToChangeQueue(queue, change.name ?? queue.name, plainToTable(change.arguments ?? {})),
+    text: 'configure the queue; a new name also needs read and write on both names',
   },
-  commands: [CHANGE_QUEUE_COMMAND],
+  runsOn: 'thisNode',
+  async run(place, change, queue): Promise<Outcome<ChangedQueue | ChangePreview>> {
+    if (!change.dry_run) return applyChange(place, queue, change)
+    const command = changeCommand(queue, change)
+    return command.ok ? previewChange(place, queue, command.value) : command
+  },
+  route: {
+    at: 'POST /queues/:vhost/:name/change',
+    section: 'Queues',
+    body: { schema: CHANGE_INPUT.strict(), toInput: encodable },
+    responds: 'json',
+  },
+  commands: [
+    {
+      name: 'change_queue',
+      section: 'Queues',
+      summary: 'Changes the name, type or arguments of a queue, keeping its messages, bindings and consumers',
+      options: [
+        { flags: '--name <name>', text: 'new name; the old name keeps working as an alias' },
+        { flags: '--type <type>', text: 'classic or quorum' },
+        {
+          flags: '--arguments <json>',
+          text: 'arguments to change, such as {"x-max-priority":5}; null removes an argument',
+        },
+        { flags: '--forget', text: 'stops accepting the former names and arguments of the queue' },
+        {
+          flags: '--dry-run',
+          text: 'validates the change and shows its result and effects without applying it',
+          field: 'dry_run',
+        },
+      ],
+      refusesUnknownOptions: true,
+      errors: { invalid: '--type differs from x-queue-type in --arguments' },
+      hasPlainErrors: true,
+    },
+  ],
 })
 
-export function changeCommand(queue: QueueRecord, change: QueueChange): Outcome<ChangeQueue> {
-  const { name = queue.name, type, forget } = change
+/** Refuses a name or arguments that AMQP cannot carry. */
+function encodable(change: z.output<typeof CHANGE_INPUT>): Converted<typeof change> {
+  const bytes = Buffer.byteLength(change.name ?? '')
+  if (bytes > NAME_BYTES_MAX) return invalid(`name must not be longer than ${NAME_BYTES_MAX} bytes, but has ${bytes}`)
+  const problem = tableProblem(plainToTable(change.arguments ?? {}))
+  return problem === undefined ? ok(change) : invalid(`arguments ${problem}`)
+}
+
+type ChangedQueue = { readonly vhost: string; readonly name: string }
+
+async function applyChange({ app }: Place, queue: QueueRecord, change: QueueChange): Promise<Outcome<ChangedQueue>> {
+  const command = changeCommand(queue, change)
+  const outcome = command.ok ? await app.propose(command.value) : command
+  return outcome.ok ? ok({ vhost: queue.vhost, name: change.name ?? queue.name }) : outcome
+}
+
+function changeCommand(queue: QueueRecord, change: QueueChange): Outcome<ChangeQueue> {
+  const { name = queue.name, type, forget = false } = change
   const typeArgument = change.arguments?.['x-queue-type']
   if (type !== undefined && typeArgument !== undefined && typeArgument !== type) {
     return refusal('invalid', '"type" differs from the argument "x-queue-type"')
@@ -105,7 +140,7 @@ export const spreadQueue = defineQueueAction({
   run(context, { by }, queue) {
     const key = by === 'routing-key' ? GROUPS_BY_ROUTING_KEY : /^header:(.+)$/s.exec(by)?.[1]
     if (key === undefined) return refusal('invalid', '"by" must be header:NAME or routing-key')
-    return runOnQueue(context, changeQueue, queue, { arguments: { [GROUP_KEY]: key, [SINGLE]: null } })
+    return applyChange(context, queue, { arguments: { [GROUP_KEY]: key, [SINGLE]: null } })
   },
   route: { at: 'POST /queues/:vhost/:name/spread', section: 'Queues', responds: 'json' },
   commands: [
@@ -116,6 +151,8 @@ export const spreadQueue = defineQueueAction({
       usage: '[--vhost <vhost>] <queue> --by <key>',
       options: [{ flags: '--by <key>', text: 'group key: header:<name> or routing-key' }],
       banner: "Spreading queue '<queue>' in vhost '{vhost}' ...",
+      errors: { invalid: '--by must be header:NAME or routing-key' },
+      hasPlainErrors: true,
     },
   ],
 })
@@ -131,7 +168,7 @@ export const joinQueue = defineQueueAction({
     const before = beforeSpreading(queue)
     if (before === undefined) return refusal('rejected', 'the queue is not spread')
     const restored = { [GROUP_KEY]: plainOf(before, GROUP_KEY), [SINGLE]: plainOf(before, SINGLE) }
-    return runOnQueue(context, changeQueue, queue, { arguments: restored })
+    return applyChange(context, queue, { arguments: restored })
   },
   route: { at: 'POST /queues/:vhost/:name/join', section: 'Queues', responds: 'json' },
   commands: [
@@ -142,6 +179,8 @@ export const joinQueue = defineQueueAction({
       section: 'Queues',
       summary: 'Undoes spread_queue: the queue delivers its messages as it did before',
       banner: "Undoing the spread of queue '<queue>' in vhost '{vhost}' ...",
+      errors: { rejected: 'The queue is not spread' },
+      hasPlainErrors: true,
     },
   ],
 })

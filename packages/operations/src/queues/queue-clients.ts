@@ -131,7 +131,18 @@ export const listPublishers = defineQueueAction({
       section: 'Queues',
       summary: 'Lists the channels whose most recent message was routed to the queue',
       banner: "Listing publishers of queue '<queue>' in vhost '{vhost}' ...",
-      output: { kind: 'list', preset: 'channel user exchange routing_key published' },
+      output: {
+        kind: 'list',
+        preset: 'channel user exchange routing_key published',
+        rows: (publishers) => ({
+          rows: publishers.map(({ name, last_exchange: exchange, last_routing_key: key, ...row }) => ({
+            ...row,
+            channel: name ?? '',
+            exchange: exchange ?? '',
+            routing_key: key ?? '',
+          })),
+        }),
+      },
       catchesUp: true,
     },
   ],

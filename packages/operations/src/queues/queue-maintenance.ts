@@ -24,6 +24,7 @@ export const pauseQueue = defineQueueAction({
       summary: 'Stops all deliveries from a queue until resume_queue; publishes and acknowledgements continue',
       usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
       banner: "Pausing deliveries of queue '<queue>' in vhost '{vhost}' ...",
+      hasPlainErrors: true,
     },
   ],
 })
@@ -43,6 +44,7 @@ export const resumeQueue = defineQueueAction({
       summary: 'Resumes the deliveries of a paused queue',
       usage: '[--vhost <vhost>] <queue> [--timeout <timeout>]',
       banner: "Resuming deliveries of queue '<queue>' in vhost '{vhost}' ...",
+      hasPlainErrors: true,
     },
   ],
 })
@@ -95,6 +97,7 @@ export const moveQueue = defineQueueAction({
         { name: 'node', text: 'Name of the new leader node; the current one cancels a move', parse: parseNode },
       ],
       banner: "Moving queue '<queue>' in vhost '{vhost}' to node <node> ...",
+      hasPlainErrors: true,
     },
   ],
 })

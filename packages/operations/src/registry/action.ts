@@ -69,8 +69,18 @@ interface Declaration<Schema extends z.ZodObject, Output, Subject> {
   /** The input of a forwarded action is JSON and is parsed on both nodes, so its schema must not transform values. */
   readonly input: Schema
   readonly permission: Permission<NoInfer<z.output<Schema>>, Subject>
-  readonly route?: RouteDeclaration<NoInfer<FieldOf<z.input<Schema>>>, NoInfer<FieldOf<Output>>>
-  readonly commands?: readonly CommandDeclaration<NoInfer<FieldOf<z.input<Schema>>>, NoInfer<FieldOf<Output>>>[]
+  readonly route?: RouteDeclaration<
+    NoInfer<FieldOf<z.input<Schema>>>,
+    NoInfer<FieldOf<Output>>,
+    NoInfer<z.input<Schema>>,
+    NoInfer<Output>
+  >
+  readonly commands?: readonly CommandDeclaration<
+    NoInfer<FieldOf<z.input<Schema>>>,
+    NoInfer<FieldOf<Output>>,
+    NoInfer<z.input<Schema>>,
+    NoInfer<Output>
+  >[]
 }
 
 type FieldOf<Value> = unknown extends Value ? string : keyof Value & string
@@ -150,8 +160,9 @@ export function defineQueueAction<Schema extends z.ZodObject, Output>(
  * - `missing`: an object that the input names does not exist.
  * - `protected`: the object is protected from deletion.
  * - `forbidden`: the object belongs to another user.
+ * - `conflict`: the action needs another state, or a confirmation.
  */
-const REFUSAL_KINDS = ['invalid', 'rejected', 'missing', 'protected', 'forbidden'] as const
+const REFUSAL_KINDS = ['invalid', 'rejected', 'missing', 'protected', 'forbidden', 'conflict'] as const
 
 export type Refusal = {
   readonly kind: (typeof REFUSAL_KINDS)[number]

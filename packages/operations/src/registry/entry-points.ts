@@ -4,14 +4,15 @@
  * command into ctl, which must start without loading this package.
  */
 import { ok, parseJson, type Result, withoutPort } from '@warren/kernel'
-import { NAME_BYTES_MAX } from '@warren/model'
+import { type Json, NAME_BYTES_MAX } from '@warren/model'
+import type { z } from 'zod'
 
 /**
  * The path supplies the subject of a queue action (`:vhost` and `:name`) and the input fields with the names of its
  * parameters. A field `vhosts` receives the vhost in the path, or all that the user may see. The other fields are query
  * parameters of a GET or DELETE, and the body of a PUT or POST. Unknown ones are refused.
  */
-export interface RouteDeclaration<InputField = string, ResultField = string> {
+export interface RouteDeclaration<InputField = string, ResultField = string, Input = unknown, Output = unknown> {
   /** The method and one or more paths below `/api`, separated by spaces. */
   readonly at: `${'GET' | 'PUT' | 'POST' | 'DELETE'} /${string}`
   /** The section of the API reference. */
@@ -20,6 +21,8 @@ export interface RouteDeclaration<InputField = string, ResultField = string> {
   readonly parameters?: Readonly<Record<string, InputField>>
   /** All query parameters with their input fields. Default: the remaining fields under their own names. */
   readonly query?: Readonly<Record<string, InputField>>
+  /** For a body whose fields differ from those of the input. */
+  readonly body?: BodyForm<Partial<Input>>
   /** Absent: 204. `sorted` and `paged` are lists that take the usual query parameters for that. */
   readonly responds?: 'json' | 'list' | 'sorted' | 'paged'
   /** Responds with this field of the result. */
@@ -30,11 +33,20 @@ export interface RouteDeclaration<InputField = string, ResultField = string> {
   readonly warns?: true
   /** Reports a missing object with RabbitMQ's plain "Not Found" instead of the action's text. */
   readonly hasPlainNotFound?: true
+  /** True for a result that is sent with status 409. */
+  isConflict?(result: Output): boolean
+}
+
+export type Converted<Value> = Result<Value, { readonly kind: 'invalid' | 'rejected'; readonly text: string }>
+
+/** `toInput` runs after the subject has been found and its permission checked. `user` is the caller's name. */
+export interface BodyForm<Input, Body = unknown> {
+  readonly schema: z.ZodType<Body>
+  toInput(body: Body, user: string): Converted<Input>
 }
 
 /** Converts the text of an argument or option. `invalid` and `rejected` have the meaning that they have for an action. */
-export type Parse = (text: string) => ParsedText
-export type ParsedText = Result<unknown, { readonly kind: 'invalid' | 'rejected'; readonly text: string }>
+export type Parse = (text: string) => Converted<unknown>
 
 export interface CommandArgument<InputField = string> {
   readonly name: string
@@ -70,7 +82,9 @@ export interface CommandOption<InputField = string> {
 type Template = string
 
 /** `field` selects a part of the result, and the `warnings` beside it are shown too. */
-export type CommandOutput<ResultField = string> = { readonly field?: ResultField } & (
+export type CommandOutput<ResultField = string, Input = unknown, Output = unknown> = {
+  readonly field?: ResultField
+} & (
   | { readonly kind: 'text'; readonly text: Template; readonly isAdvice?: true }
   /** Indented JSON, or `text` unless the user selects a formatter. */
   | { readonly kind: 'json'; readonly text?: Template }
@@ -80,11 +94,15 @@ export type CommandOutput<ResultField = string> = { readonly field?: ResultField
       readonly preset: string
       readonly columns?: string
       readonly kinds?: Readonly<Record<string, 'time'>>
+      /** For a result that is not a list of rows itself. */
+      rows?(result: Output, input: Input): CommandRows
     }
 )
 
+export type CommandRows = { readonly rows: readonly Json[]; readonly warnings?: readonly string[] }
+
 /** `--vhost` supplies the input field `vhost` or `vhosts`. */
-export interface CommandDeclaration<InputField = string, ResultField = string> {
+export interface CommandDeclaration<InputField = string, ResultField = string, Input = unknown, Output = unknown> {
   readonly name: string
   readonly aliases?: readonly string[]
   /** The name in the request, for a command that was released under another name. */
@@ -100,11 +118,15 @@ export interface CommandDeclaration<InputField = string, ResultField = string> {
   /** Without the subject. */
   readonly arguments?: readonly CommandArgument<InputField>[]
   readonly options?: readonly CommandOption<InputField>[]
-  /** Input fields that the user does not choose. */
+  /** Input fields that the user does not choose. `vhost: undefined` ignores `--vhost`. */
   readonly fixed?: Readonly<Record<string, unknown>>
   readonly banner?: Template
   /** Default: nothing but the banner. */
-  readonly output?: CommandOutput<ResultField>
+  readonly output?: CommandOutput<ResultField, Input, Output>
+  /** Replaces the text of a refusal, for example to name an option instead of a field. `{error}` is the original. */
+  readonly errors?: { readonly invalid?: string; readonly rejected?: string }
+  /** Reports the other errors with the text of the HTTP API and exit code 69, not as RabbitMQ's commands do. */
+  readonly hasPlainErrors?: true
   /** ctl refuses an empty first argument with this label. Default for a subject: its name and "name". */
   readonly refusesEmpty?: string
   /** For a destructive command: the node refuses an option of a newer ctl instead of ignoring it. */
@@ -126,7 +148,7 @@ export function parseName(label: string): Parse {
   return (text) => {
     if (text !== '' && Buffer.byteLength(text) <= NAME_BYTES_MAX) return ok(text)
     const problem = text === '' ? 'cannot be an empty string' : `has more than ${NAME_BYTES_MAX} bytes`
-    return { ok: false, error: { kind: 'invalid', text: `${label} ${problem}` } }
+    return invalid(`${label} ${problem}`)
   }
 }
 
@@ -136,4 +158,22 @@ export const parseDocument: Parse = (text) => {
   if (value.ok) return value
   const reason = value.error.kind === 'syntax' ? 'badarg' : value.error.message
   return { ok: false, error: { kind: 'rejected', text: `JSON decoding error. Reason: ${reason}` } }
+}
+
+/** RabbitMQ's JSON parser accepts single-quoted strings, and scripts rely on that: `"{'ha-mode':'all'}"`. */
+export function doubleQuoted(json: string): string {
+  return json.replace(/"(?:[^"\\]|\\.)*"|'((?:[^'\\]|\\.)*)'/g, (string, inner: string | undefined) =>
+    inner === undefined ? string : `"${inner.replace(/\\.|"/g, escapedForDouble)}"`,
+  )
+}
+
+function escapedForDouble(character: string): string {
+  if (character === '"') return '\\"'
+  return character === "\\'" ? "'" : character
+}
+
+export const parseLenientJson: Parse = (text) => ok(doubleQuoted(text))
+
+export function invalid(text: string): Converted<never> {
+  return { ok: false, error: { kind: 'invalid', text } }
 }

@@ -34,3 +34,8 @@ export function fieldType(field: z.core.SomeType | undefined): 'boolean' | 'numb
   if (field instanceof z.ZodBoolean) return 'boolean'
   return field instanceof z.ZodNumber ? 'number' : 'other'
 }
+
+/** The API and ctl name the default exchange `amq.default`. */
+export function exchangeName(text: string): ExchangeName {
+  return (text === 'amq.default' ? '' : text) as ExchangeName // Looked up only.
+}

@@ -1,24 +1,31 @@
 /** Shows how a message would be routed, and what each queue would do with it. Nothing is published. */
 
-import { type FieldTable, tableToPlain } from '@warren/codec'
-import type { ExchangeName, VhostName } from '@warren/kernel'
+import { type FieldTable, plainToTable, tableToPlain } from '@warren/codec'
+import { ok } from '@warren/kernel'
 import { type BindingRecord, isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import { headerFilter } from '../messages/message-options.ts'
 import { stringsIn } from '../messages/message-view.ts'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
 import { isQueueDown, queueNumbers } from '../queues/queue-view.ts'
+import { defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { EXCHANGE, exchangeName, VHOST } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
 
-interface SampleMessage {
-  readonly exchange: ExchangeName
-  readonly routingKey: string
-  readonly headers: FieldTable
+const TABLE = z.custom<FieldTable>().default([])
+const SAMPLE_MESSAGE = z.object({
+  vhost: VHOST,
+  exchange: EXCHANGE,
+  routingKey: z.string(),
+  headers: TABLE,
   /** The result of `routingProperties`. */
-  readonly properties: FieldTable
-  readonly bodyBytes: number
+  properties: TABLE,
+  bodyBytes: z.number().default(0),
   /** The `expiration` property. */
-  readonly ttlMs: number | undefined
-}
+  expiration: z.string().optional(),
+})
+type SampleMessage = z.output<typeof SAMPLE_MESSAGE>
 
 /**
  * `drops_first`: the queue accepts the message and drops its oldest one. `expires`: the message expires unless a
@@ -45,23 +52,59 @@ export type FollowedRoute = {
 /** Per response. */
 const QUEUES_MAX = 500
 
-/** Undefined if the exchange does not exist. */
-export async function followRoute(
-  place: Place,
-  vhost: VhostName,
-  message: SampleMessage,
-): Promise<FollowedRoute | undefined> {
+export const followRoute = defineAction({
+  name: 'followRoute',
+  summary: 'Show how a message would be routed, without publishing it',
+  input: SAMPLE_MESSAGE,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  run: followed,
+  commands: [
+    {
+      name: 'route',
+      section: 'Queues',
+      summary: 'Shows how a message would be routed, without publishing it',
+      arguments: [
+        {
+          name: 'exchange',
+          text: 'Name of the exchange; amq.default is the default exchange',
+          parse: (text) => ok(exchangeName(text)),
+        },
+        { name: 'routing key', text: 'Routing key of the message', field: 'routingKey' },
+      ],
+      options: [
+        {
+          flags: '--header <name=value>',
+          text: 'a header of the message',
+          field: 'headers',
+          parse: (text) => ok(text.includes('=') ? plainToTable(headerFilter(text)) : []),
+        },
+        {
+          flags: '--payload-bytes <bytes>',
+          text: 'payload size, for queues with a length limit in bytes',
+          field: 'bodyBytes',
+          isNumber: true,
+        },
+      ],
+      banner: "Tracing routing key '<routing key>' from exchange '<exchange>' in vhost '{vhost}' ...",
+      output: { kind: 'json' },
+      catchesUp: true,
+    },
+  ],
+})
+
+async function followed(place: Place, message: SampleMessage): Promise<Outcome<FollowedRoute>> {
   const { app } = place
-  const { exchange, routingKey, headers, properties } = message
+  const { vhost, exchange, routingKey, headers, properties } = message
   const extraKeys = ['CC', 'BCC'].flatMap((name) => stringsIn(headers, name))
   const route = app.metadata.router.explain(vhost, exchange, { routingKey, extraKeys, headers, properties })
-  if (route === undefined) return undefined
+  if (route === undefined) return refusal('missing', 'Exchange not found')
   const queues = route.queues.slice(0, QUEUES_MAX)
   const members = membersOf({ app })
   const up = queues.filter((queue) => !isQueueDown(queue, members))
   const numbers = await queueNumbers(place, up, { contents: false, warnings: [] })
   const truncated = route.isCut || route.queues.length > queues.length
-  return {
+  return ok({
     steps: route.steps.map(({ exchange: from, binding, isTaken, why }) => ({
       exchange: from,
       binding: binding === undefined ? null : bindingFacts(binding),
@@ -74,13 +117,13 @@ export async function followRoute(
     })),
     truncated,
     cut: truncated,
-  }
+  })
 }
 
 function outcomeAt(
   queue: QueueRecord,
   numbers: StatisticsJson | undefined,
-  { bodyBytes, ttlMs }: SampleMessage,
+  { bodyBytes, expiration }: SampleMessage,
 ): RouteOutcomeCode {
   if (numbers === undefined) return 'unknown'
   const { messagesMax, messageBytesMax, messageTtlMs, overflow, deadLetterExchange } = queue.settings
@@ -91,7 +134,7 @@ function outcomeAt(
   if (isFull && overflow === 'drop-head') return 'drops_first'
   if (isFull)
     return overflow === 'reject-publish-dlx' && deadLetterExchange !== undefined ? 'refused_dead_lettered' : 'refused'
-  return messageTtlMs === 0 || ttlMs === 0 ? 'expires' : 'taken'
+  return messageTtlMs === 0 || Number(expiration) === 0 ? 'expires' : 'taken'
 }
 
 function bindingFacts({ destination, routingKey, arguments: table }: BindingRecord): Json {

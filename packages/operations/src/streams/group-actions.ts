@@ -81,7 +81,11 @@ export const listStreamGroups = defineAction({
       arguments: [{ name: 'stream', text: 'name of a stream or a super stream', isOptional: true }],
       options: [{ flags: '--group <group>', text: 'only this group' }],
       banner: 'Listing the lag of stream consumers in vhost {vhost} ...',
-      output: { kind: 'list', preset: 'stream group offset lag lag_seconds missed members' },
+      output: {
+        kind: 'list',
+        preset: 'stream group offset lag lag_seconds missed members',
+        rows: (groups) => ({ rows: groups.map(({ members, ...group }) => ({ ...group, members: members.length })) }),
+      },
       catchesUp: true,
     },
     {

@@ -119,7 +119,12 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/management/src/routes/user-routes.ts', HTTP, {
     'changes-a-protected-user': ['if (isProtected(call, name)) throw', 'if (false) throw'],
     'bulk-deletes-a-protected-user': ['!isProtected(call, user)', 'true'],
-    'shows-the-permissions-in-any-vhost': ["hasTag(call.caller, 'monitoring')", 'true'],
+  }),
+  ...faultsIn('permissions/http', 'packages/operations/src/access/own-permissions.ts', HTTP, {
+    'shows-the-permissions-in-any-vhost': ['has_access || isMonitor', 'true'],
+  }),
+  ...faultsIn('permissions/http', 'packages/operations/src/lists/applications.ts', HTTP, {
+    'lists-the-applications-of-others': ["seesUser(context, row['user']) && ", ''],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/vhost-routes.ts', HTTP, {
     'lists-all-vhosts': ["hasTag(call.caller, 'monitoring')", 'true'],

@@ -1,19 +1,9 @@
 /** migrate: moves definitions and messages from RabbitMQ to Warren step by step, and back. */
 
-import {
-  AMQP10_CHOICES,
-  directionOf,
-  finishMigration,
-  type MigrationRequest,
-  migrationStatus,
-  prepareMigration,
-  type Side,
-  startMigration,
-  takeDefinitions,
-  verifyMigration,
-} from '@warren/migration'
-import { parseDefinitions } from '@warren/operations'
-import type { ControlReply, ControlRequest, Json } from '@warren/rpc'
+import { AMQP10_CHOICES, finishStep, planStep, startStep, statusStep, verifyStep } from '@warren/migration'
+import { type Outcome, parseDefinitionsText, runAction } from '@warren/operations'
+import type { ControlReply, Json } from '@warren/rpc'
+import { accepted } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   type ControlCommandTable,
@@ -23,52 +13,44 @@ import {
   textOption,
   vhostOption,
 } from '../../adapter/command.ts'
-import { badArgument, refused, usage } from '../../adapter/failures.ts'
+import { badArgument, usage } from '../../adapter/failures.ts'
 
 export const MIGRATE_COMMANDS: ControlCommandTable = { migrate: { needs: 'running', run: migrate } }
-
-type Outcome = { readonly ok: true; readonly value: Json } | { readonly ok: false; readonly error: string }
 
 interface Step {
   readonly takesAddress: boolean
   readonly options: readonly string[]
-  run(context: AppContext): Promise<Outcome>
+  run(context: AppContext): Promise<Outcome<Json>>
 }
 
 const MOVE_OPTIONS = ['amqp', 'amqp10', 'exclude', 'include', 'restart-ttl']
 
+const FINISH_OPTIONS = ['force', 'ignore-uncounted-delayed']
 const STEPS: Readonly<Record<string, Step>> = {
-  plan: { takesAddress: true, options: MOVE_OPTIONS, run: (context) => plan(context, 'here') },
-  start: {
-    takesAddress: true,
-    options: MOVE_OPTIONS,
-    run: (context) => startMigration(context, requestOf(context.request, 'here')),
-  },
+  plan: { takesAddress: true, options: MOVE_OPTIONS, run: (context) => move(context, planStep, 'warren') },
+  start: { takesAddress: true, options: MOVE_OPTIONS, run: (context) => move(context, startStep, 'warren') },
   back: {
     takesAddress: true,
     options: [...MOVE_OPTIONS, 'dry-run'],
-    run: (context) =>
-      flagOption(context.request, 'dry-run')
-        ? plan(context, 'there')
-        : startMigration(context, requestOf(context.request, 'there')),
+    run: (context) => move(context, flagOption(context.request, 'dry-run') ? planStep : startStep, 'rabbitmq'),
   },
-  status: { takesAddress: false, options: [], run: migrationStatus },
-  verify: { takesAddress: false, options: [], run: verifyMigration },
+  status: { takesAddress: false, options: [], run: (context) => runAction(context, statusStep, {}) },
+  verify: { takesAddress: false, options: [], run: (context) => runAction(context, verifyStep, {}) },
   finish: {
     takesAddress: false,
-    options: ['force', 'ignore-uncounted-delayed'],
+    options: FINISH_OPTIONS,
     run: (context) =>
-      finishMigration(context, {
-        isForced: flagOption(context.request, 'force'),
-        ignoresUncountedDelayed: flagOption(context.request, 'ignore-uncounted-delayed'),
-      }),
+      runAction(
+        context,
+        finishStep,
+        Object.fromEntries(FINISH_OPTIONS.map((name) => [name, flagOption(context.request, name)])),
+      ),
   },
 }
-
 /** With a definitions file in place of an address. ctl reads the file and sends its text as an option. */
 const FILE_STEPS: Readonly<Record<string, Step>> = {
-  plan: { takesAddress: false, options: ['definitions'], run: (context) => takeFile(context, true) },
-  start: { takesAddress: false, options: ['definitions'], run: (context) => takeFile(context, false) },
+  plan: { takesAddress: false, options: ['definitions'], run: (context) => takeFile(context, planStep) },
+  start: { takesAddress: false, options: ['definitions'], run: (context) => takeFile(context, startStep) },
 }
 
 async function migrate(context: AppContext): Promise<ControlReply> {
@@ -87,31 +69,26 @@ async function migrate(context: AppContext): Promise<ControlReply> {
   if (amqp10 !== undefined && !AMQP10_CHOICES.some((choice) => choice === amqp10))
     return badArgument(`--amqp10 must be one of ${AMQP10_CHOICES.join(', ')}`)
   await context.app.barrier() // Best effort.
-  const outcome = await step.run(context)
-  return outcome.ok ? done(outcome.value) : refused(outcome.error)
+  return done(accepted(await step.run(context)))
 }
 
-async function plan(context: AppContext, goal: Side): Promise<Outcome> {
-  const prepared = await prepareMigration(context, requestOf(context.request, goal))
-  if (!prepared.ok) return prepared
-  return { ok: true, value: { plan: prepared.value.plan, ...(goal === 'there' ? directionOf(goal) : {}) } }
+async function takeFile(context: AppContext, step: typeof planStep): Promise<Outcome<Json>> {
+  const definitions = accepted(parseDefinitionsText(textOption(context.request, 'definitions') ?? ''))
+  return runAction(context, step, { definitions, vhost: vhostOption(context.request) })
 }
 
-async function takeFile(context: AppContext, isDryRun: boolean): Promise<Outcome> {
-  const document = parseDefinitions(textOption(context.request, 'definitions') ?? '')
-  if (!document.ok) return { ok: false, error: `Failed to deserialise input (format: JSON): ${document.error}` }
-  return takeDefinitions(context, document.value, { vhost: vhostOption(context.request), isDryRun })
-}
-
-function requestOf(request: ControlRequest, goal: Side): MigrationRequest {
-  const amqp = textOption(request, 'amqp')?.split(',') ?? []
-  return {
-    api: request.arguments[1],
-    amqp: amqp.map((one) => one.trim()).filter((one) => one !== ''),
-    goal,
-    exclude: textOption(request, 'exclude'),
-    include: textOption(request, 'include'),
-    amqp10: AMQP10_CHOICES.find((choice) => choice === textOption(request, 'amqp10')),
-    restartsTtl: flagOption(request, 'restart-ttl') || undefined,
-  }
+function move(context: AppContext, step: typeof planStep, target: 'warren' | 'rabbitmq'): Promise<Outcome<Json>> {
+  const { request } = context
+  const [amqp, exclude, include] = ['amqp', 'exclude', 'include'].map((name) => textOption(request, name))
+  const amqp10 = AMQP10_CHOICES.find((choice) => choice === textOption(request, 'amqp10'))
+  const restart_ttl = flagOption(request, 'restart-ttl') || undefined
+  return runAction(context, step, {
+    address: request.arguments[1],
+    target,
+    amqp,
+    amqp10,
+    exclude,
+    include,
+    restart_ttl,
+  })
 }

@@ -1,30 +1,26 @@
-/** The commands that show messages without consuming them, and those on the jobs that move or delete messages. */
+/** The commands that start a job which moves or deletes messages, and report its progress. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   type ActionInput,
-  browseMessages,
-  browseScheduled,
   cancelScheduled,
   findJob,
   headerFilter,
   type JobFacts,
   jobShortfall,
-  listTransactions,
   type MessageFilter,
   type MoveDestination,
   type MoveForecast,
   moveMessages,
+  parseDestination,
   parseSelection,
   restoreDropped,
-  showMessage,
 } from '@warren/operations'
 import type { ControlReply, ControlRequest } from '@warren/rpc'
-import { actionCommand, rowsReply } from '../../adapter/action-command.ts'
+import { actionCommand } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   CommandRefusal,
-  type ControlCommand,
   type ControlCommandTable,
   done,
   flagOption,
@@ -49,11 +45,6 @@ const RESTORE = actionCommand(restoreDropped, {
 })
 
 export const MESSAGE_COMMANDS: ControlCommandTable = {
-  list_messages: browseCommand(browseMessages),
-  list_scheduled_messages: browseCommand(browseScheduled),
-  show_message: actionCommand(showMessage, {
-    refused: ({ kind }) => (kind === 'invalid' ? badArgument('the index must be an integer') : undefined),
-  }),
   move_messages: MOVE,
   redrive: actionCommand(moveMessages, {
     input: ({ request }, { isCopy }) => ({ to: { kind: 'origin' } as const, ...jobOptions(request, 'all'), isCopy }),
@@ -67,32 +58,6 @@ export const MESSAGE_COMMANDS: ControlCommandTable = {
     input: ({ request }) => jobOptions(request, 'refuse'),
     reply: jobReply,
   }),
-  list_transactions: actionCommand(listTransactions, {
-    reply: ({ items, pending }, context) =>
-      rowsReply(
-        context,
-        items,
-        pending > items.length ? [`only the oldest ${items.length} of ${pending} are listed`] : [],
-      ),
-  }),
-}
-
-function browseCommand(action: typeof browseMessages): ControlCommand {
-  return actionCommand(action, {
-    reply: ({ items, next, scanned }, context) =>
-      rowsReply(
-        context,
-        items,
-        next === null ? [] : [`${scanned} messages were scanned; continue with --from ${next}`],
-      ),
-    // The text begins with the name of the option.
-    refused: (error) => (error.kind === 'invalid' ? badArgument(`--${error.text}`) : undefined),
-  })
-}
-
-function filterOptions(request: ControlRequest): MessageFilter {
-  const [contains, routingKey, header] = ['contains', 'routing-key', 'header'].map((name) => textOption(request, name))
-  return { contains, routingKey, headers: header === undefined ? undefined : headerFilter(header) }
 }
 
 async function jobReply(
@@ -145,32 +110,21 @@ function jobOptions(request: ControlRequest, withoutSelection: 'all' | 'refuse')
 
 function filterOf(request: ControlRequest): MessageFilter | undefined {
   if (FILTER_OPTIONS.every((name) => request.options[name] === undefined)) return undefined
-  const header = textOption(request, 'header')
+  const [contains, routingKey, header] = FILTER_OPTIONS.map((name) => textOption(request, name))
   // `--header customer=$UNSET` must not select the messages of all customers.
   if (header !== undefined && /^[^=]+=$/.test(header)) {
     throw new CommandRefusal(
       badArgument(`--header ${header} has no value; use --header ${header.slice(0, -1)} to match any value`),
     )
   }
-  return filterOptions(request)
+  return { contains, routingKey, headers: header === undefined ? undefined : headerFilter(header) }
 }
 
 function destinationOf(request: ControlRequest): MoveDestination {
   const [queue, exchange, routingKey] = ['to-queue', 'to-exchange', 'to-key'].map((name) => textOption(request, name))
-  const isOrigin = flagOption(request, 'to-origin')
-  const isDeletion = flagOption(request, 'delete')
-  if ([queue !== undefined, exchange !== undefined, isOrigin, isDeletion].filter(Boolean).length !== 1) {
-    throw new CommandRefusal(badArgument('specify exactly one of --to-queue, --to-exchange, --to-origin and --delete'))
-  }
-  if (routingKey !== undefined && exchange === undefined) {
-    throw new CommandRefusal(badArgument('--to-key requires --to-exchange'))
-  }
-  if (isDeletion) return { kind: 'nowhere' }
-  if (queue !== undefined) return { kind: 'queue', name: queue }
-  if (exchange === undefined) return { kind: 'origin' }
-  return {
-    kind: 'exchange',
-    name: exchange === 'amq.default' ? '' : exchange,
-    ...(routingKey === undefined ? {} : { routingKey }),
-  }
+  const [origin, nowhere] = [flagOption(request, 'to-origin'), flagOption(request, 'delete')]
+  const to = parseDestination({ queue, exchange, routingKey, origin, nowhere })
+  if (to.ok) return to.value
+  const choice = 'specify exactly one of --to-queue, --to-exchange, --to-origin and --delete'
+  throw new CommandRefusal(badArgument(to.error === 'notOne' ? choice : '--to-key requires --to-exchange'))
 }

@@ -25,8 +25,8 @@ import {
 import { noSuchUserTerm, noSuchVhost } from '../../adapter/failures.ts'
 
 export const POLICY_COMMANDS: ControlCommandTable = {
-  set_policy: actionCommand(setPolicy, { input: withDoubleQuotes, reply: warningsReply }),
-  set_operator_policy: actionCommand(setOperatorPolicy, { input: withDoubleQuotes, reply: warningsReply }),
+  set_policy: actionCommand(setPolicy, { reply: warningsReply }),
+  set_operator_policy: actionCommand(setOperatorPolicy, { reply: warningsReply }),
   set_vhost_limits: actionCommand(setLimits, {
     input: (context) => ({ owner: vhostOwner(context), limits: documentAt(context.request, 0) }),
   }),
@@ -42,22 +42,6 @@ export const POLICY_COMMANDS: ControlCommandTable = {
     }),
   }),
   list_user_limits: { needs: 'running', arguments: 0, run: (context) => listLimits(context, 'user') },
-}
-
-export function withDoubleQuotes<Rule extends { definition: string }>(_: AppContext, rule: Rule): Rule {
-  return { ...rule, definition: doubleQuoted(rule.definition) }
-}
-
-/** RabbitMQ's JSON parser accepts single-quoted strings, and scripts rely on that: `"{'ha-mode':'all'}"`. */
-export function doubleQuoted(json: string): string {
-  return json.replace(/"(?:[^"\\]|\\.)*"|'((?:[^'\\]|\\.)*)'/g, (string, inner: string | undefined) =>
-    inner === undefined ? string : `"${inner.replace(/\\.|"/g, escapedForDouble)}"`,
-  )
-}
-
-function escapedForDouble(character: string): string {
-  if (character === '"') return '\\"'
-  return character === "\\'" ? "'" : character
 }
 
 function vhostOwner({ app, request }: AppContext): LimitOwner {

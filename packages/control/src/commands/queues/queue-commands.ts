@@ -3,24 +3,18 @@
 import { parseJson, present } from '@warren/kernel'
 import { isStream } from '@warren/model'
 import {
-  type ActionError,
   type ActionInput,
   actionErrorText,
-  CHANGE_QUEUE_COMMAND,
   changeQueue,
   deleteQueue,
+  doubleQuoted,
   isJsonObject,
   type JsonObject,
-  joinQueue,
   moveQueue,
-  pauseQueue,
-  previewQueueChange,
   purgeQueue,
   queueMoved,
   rebalanceQueues,
-  resumeQueue,
   runOnQueue,
-  spreadQueue,
   synchronise,
   syncMirrors,
   transferLeader,
@@ -36,29 +30,17 @@ import {
   flagOption,
   textOption,
 } from '../../adapter/command.ts'
-import { badArgument, type Failure, notClusterNode, queueRefusal, refused, wrongState } from '../../adapter/failures.ts'
-import { doubleQuoted } from './policy-commands.ts'
+import { badArgument, notClusterNode, queueRefusal, refused, wrongState } from '../../adapter/failures.ts'
 
-const CHANGE = actionCommand(changeQueue, { input: changeOptions, refused: queueChangeRefused })
-const PREVIEW = actionCommand(
-  { ...previewQueueChange, commands: [CHANGE_QUEUE_COMMAND] },
-  { input: changeOptions, reply: done, refused: queueChangeRefused },
-)
+const CHANGE = actionCommand(changeQueue, {
+  input: changeOptions,
+  reply: (preview, _, { dry_run }) => (dry_run === true ? done(preview) : DONE),
+})
 
 export const QUEUE_COMMANDS: ControlCommandTable = {
-  change_queue: {
-    needs: 'running',
-    run: (context) => (flagOption(context.request, 'dry-run') ? PREVIEW : CHANGE).run(context),
-  },
+  change_queue: CHANGE,
   // A dry run has its own command name: an older node would ignore an option, and apply the change.
-  check_queue_change: PREVIEW,
-  spread_queue: actionCommand(spreadQueue, {
-    refused: (error) =>
-      error.kind === 'invalid' ? badArgument('--by must be header:NAME or routing-key') : plainRefusal(error),
-  }),
-  join_queue: actionCommand(joinQueue, {
-    refused: (error) => refused(error.kind === 'rejected' ? 'The queue is not spread' : actionErrorText(error)),
-  }),
+  check_queue_change: CHANGE,
   delete_queue: actionCommand(deleteQueue, {
     reply: (count) => done({ ready_messages: count }),
     refused: (error) => queueRefusal(actionErrorText(error)),
@@ -70,14 +52,11 @@ export const QUEUE_COMMANDS: ControlCommandTable = {
   transfer_leader: actionCommand(transferLeader, {
     refused: ({ kind }) => (kind === 'missing' ? notClusterNode() : undefined),
   }),
-  pause_queue: actionCommand(pauseQueue, { refused: plainRefusal }),
-  resume_queue: actionCommand(resumeQueue, { refused: plainRefusal }),
   move_queue: actionCommand(moveQueue, {
     async reply(_started, context, { node }, queue) {
       const moved = await queueMoved(context, present(queue), node)
-      return moved.ok ? DONE : plainRefusal(moved.error)
+      return moved.ok ? DONE : refused(actionErrorText(moved.error))
     },
-    refused: plainRefusal,
   }),
   // `rebalance --repair` has its own command name, because an older node would ignore the option and report success.
   repair_and_rebalance: actionCommand(rebalanceQueues, { input: (_, input) => ({ ...input, repair: true }) }),
@@ -92,7 +71,8 @@ function changeOptions({ request }: AppContext): ActionInput<typeof changeQueue>
   if (name === undefined && type === undefined && json === undefined && !forget) {
     throw new CommandRefusal(badArgument('specify at least one of --name, --type, --arguments and --forget'))
   }
-  return { name, type, arguments: json === undefined ? undefined : argumentsIn(json), forget }
+  const dry_run = request.command === 'check_queue_change' || flagOption(request, 'dry-run')
+  return { name, type, arguments: json === undefined ? undefined : argumentsIn(json), forget, dry_run }
 }
 
 function argumentsIn(json: string): JsonObject {
@@ -100,14 +80,6 @@ function argumentsIn(json: string): JsonObject {
   if (!parsed.ok && parsed.error.kind !== 'syntax') throw new CommandRefusal(badArgument(parsed.error.message))
   if (parsed.ok && isJsonObject(parsed.value)) return parsed.value
   throw new CommandRefusal(badArgument('--arguments must be a JSON object, such as {"x-max-length":1000}'))
-}
-
-function plainRefusal(error: ActionError): Failure {
-  return refused(actionErrorText(error))
-}
-
-function queueChangeRefused(error: ActionError): Failure {
-  return error.kind === 'invalid' ? badArgument('--type differs from x-queue-type in --arguments') : plainRefusal(error)
 }
 
 /** Responds once all running mirrors are in sync, or the synchronisation has been cancelled. */

@@ -33,13 +33,6 @@ export const GROUP_COMMANDS: ControlCommandTable = {
     input: ({ request }, input) => ({ ...input, arguments: streamArguments(request) }),
   }),
   delete_super_stream: actionCommand(deleteSuperStream, { reply: deletedQueuesReply }),
-  list_stream_lag: actionCommand(listStreamGroups, {
-    reply: (groups, context) =>
-      rowsReply(
-        context,
-        groups.map(({ members, ...group }) => ({ ...group, members: members.length })),
-      ),
-  }),
   list_stream_consumer_groups: actionCommand(listStreamGroups, { reply: activeGroupRows }),
   list_stream_group_consumers: actionCommand(listStreamGroups, {
     input: ({ request }, input) => ({ ...input, ...namedGroup(request) }),

@@ -11,7 +11,7 @@ import {
   SHOVEL,
 } from '@warren/operations'
 import type { FederationLink, ShovelJson } from '@warren/operations/types'
-import { actionEndpoint, adapterEndpoint } from '../../endpoint/action-endpoint.ts'
+import { actionEndpoint, adapterEndpoint, PLAIN_NOT_FOUND } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
 import { vhostsOf } from '../../endpoint/lookups.ts'
@@ -25,7 +25,7 @@ const ONE: Resource = {
   DELETE: actionEndpoint(
     clearParameter,
     (call) => ({ component: SHOVEL, vhost: call.vhost, name: parameter(call, 'name') }),
-    { summary: 'Delete a shovel', refused: ({ kind }) => (kind === 'missing' ? notFound() : undefined) },
+    { summary: 'Delete a shovel', refused: PLAIN_NOT_FOUND },
   ),
 }
 const LINKS: Resource = {

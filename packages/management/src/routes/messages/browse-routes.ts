@@ -15,6 +15,7 @@ import {
 import { z } from 'zod'
 import {
   accepted,
+  PLAIN_NOT_FOUND,
   perform,
   permittedSubject,
   strictAdapterEndpoint,
@@ -93,7 +94,7 @@ async function getMessage(call: Call): Promise<Reply> {
   if (!Number.isSafeInteger(index)) throw notFound()
   if (call.query.has('raw')) return rawBody(call, record, index)
   const message = await runOnQueue(call, showMessage, record, { index, ...payloadForm(call.query) })
-  return json(accepted(message, ({ kind }) => (kind === 'missing' ? notFound() : undefined)))
+  return json(accepted(message, PLAIN_NOT_FOUND))
 }
 
 /** The payload is always an attachment: a browser that displayed it could run its scripts with the user's session. */

@@ -13,20 +13,11 @@ import {
   routingProperties,
   stripLineBreaks,
 } from '@warren/model'
-import {
-  actionErrorText,
-  propertiesJson,
-  type SettledBatch,
-  settleTaken,
-  stringsIn,
-  type TakenAnswer,
-  type TakenTags,
-} from '@warren/operations'
+import { exchangeName, propertiesJson, stringsIn, TAKEN_MAX } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties, shortString } from '../../endpoint/body-fields.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, parseInput, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
-import { exchangeName } from '../../endpoint/lookups.ts'
 import { requireResources } from '../../endpoint/permissions.ts'
 import { badRequest, HttpError, missing, unavailable } from '../../http/http-error.ts'
 import { json, list, type Reply } from '../../http/reply.ts'
@@ -56,7 +47,6 @@ const GET_BODY = z.object({
 })
 
 const PUBLISHED_MAX = 10_000
-const TAKEN_MAX = 1_000
 /** Proxies and clients give up after a minute. */
 const WAIT_MS_MAX = 55_000
 const RETURN_MS = 60_000
@@ -81,15 +71,6 @@ const TAKE_BODY = z.strictObject({
   wait_ms: z.int().min(0).max(WAIT_MS_MAX).default(0).describe('How long to wait for the first message'),
   return_ms: z.int().min(1_000).max(RETURN_MS_MAX).default(RETURN_MS).describe('When to requeue unsettled messages'),
 })
-const TAGS = z
-  .custom<TakenTags>(
-    (tags) => tags === 'all' || (Array.isArray(tags) && tags.length <= TAKEN_MAX && tags.every(Number.isSafeInteger)),
-    `expected "all" or an array of up to ${TAKEN_MAX} tags`,
-  )
-  .meta({ anyOf: [{ const: 'all' }, { type: 'array', items: { type: 'integer' } }] })
-const SETTLE_BODY = z
-  .strictObject({ ack: TAGS.optional(), requeue: TAGS.optional(), reject: TAGS.optional() })
-  .refine((body) => Object.values(body).filter((tags) => tags === 'all').length <= 1, 'only one field may be "all"')
 
 export const MESSAGE_ROUTES: Resources = {
   '/exchanges/:vhost/:name/publish': {
@@ -120,12 +101,6 @@ export const MESSAGE_ROUTES: Resources = {
       body: TAKE_BODY,
       permissions: 'read the queue',
     }),
-  },
-  '/taken/:token': {
-    POST: strictEndpoint('management', 'Settle fetched messages; an empty body acknowledges all', answer, {
-      body: SETTLE_BODY,
-    }),
-    DELETE: strictEndpoint('management', 'Requeue fetched messages', requeueAll, { status: [200] }),
   },
 }
 
@@ -340,22 +315,4 @@ async function takeBatch(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<R
   } finally {
     request.socket.off('close', leave)
   }
-}
-
-/** An empty body acknowledges all. */
-async function answer(call: Call, body: z.infer<typeof SETTLE_BODY>): Promise<Reply> {
-  const { ack = Object.keys(body).length === 0 ? 'all' : [], requeue = [], reject = [] } = body
-  return json(await settled(call, { ack, requeue, reject }))
-}
-
-async function requeueAll(call: Call): Promise<Reply> {
-  return json(await settled(call, { ack: [], requeue: 'all', reject: [] }))
-}
-
-async function settled(call: Call, answered: TakenAnswer): Promise<Extract<SettledBatch, { left: number }>> {
-  const outcome = await settleTaken(call, parameter(call, 'token'), call.caller.user.name, answered)
-  if (!outcome.ok) throw unavailable(actionErrorText(outcome.error))
-  if (outcome.value === null) throw missing('unknown token: its messages have been settled or requeued')
-  if ('refusal' in outcome.value) throw badRequest(outcome.value.refusal)
-  return outcome.value
 }

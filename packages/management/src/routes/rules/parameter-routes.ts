@@ -12,7 +12,6 @@ import {
   type LimitOwner,
   limitsOf,
   limitsParameter,
-  limitUsages,
   OPERATOR_POLICY,
   operatorPolicyDefinition,
   parameterDefinition,
@@ -31,15 +30,12 @@ import {
   type Resource,
   type Resources,
   type Run,
-  SORT_QUERY,
-  strictEndpoint,
   withRequiredKeys,
 } from '../../endpoint/endpoint.ts'
 import { userOf, usersOf, vhostsOf } from '../../endpoint/lookups.ts'
 import { badRequest, existing, type HttpError, notFound } from '../../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../../http/reply.ts'
 import { isObject, type JsonObject } from '../../http/request-body.ts'
-import { selected } from '../../views/selection.ts'
 import { escapedRefusal, POLICY_BODY, policyOf, putPolicy } from './policy-routes.ts'
 
 const VALUE_BODY = z.object({ value: z.unknown() })
@@ -47,15 +43,6 @@ const LIMIT_BODY = z.object({ value: z.int() })
 const PARAMETERS = { GET: listEndpoint('policymaker', 'List runtime parameters', parametersOf) }
 const OF_VHOSTS = { GET: listEndpoint('management', 'List virtual host limits', (call) => listLimits(call, 'vhost')) }
 const OF_USERS = { GET: listEndpoint('administrator', 'List user limits', (call) => listLimits(call, 'user')) }
-const VHOST_USAGE = {
-  GET: strictEndpoint('management', 'List virtual host limits and their usage', usageOf('vhost'), {
-    query: SORT_QUERY,
-  }),
-}
-const USER_USAGE = {
-  GET: strictEndpoint('administrator', 'List user limits and their usage', usageOf('user'), { query: SORT_QUERY }),
-}
-
 export const PARAMETER_ROUTES: Resources = {
   '/parameters': PARAMETERS,
   '/parameters/:component': PARAMETERS,
@@ -104,10 +91,6 @@ export const PARAMETER_ROUTES: Resources = {
   '/user-limits': OF_USERS,
   '/user-limits/:user': OF_USERS,
   '/user-limits/:user/:limit': limitResource('user', (call) => ({ kind: 'user', name: parameter(call, 'user') })),
-  '/limits/vhosts': VHOST_USAGE,
-  '/limits/vhosts/:vhost': VHOST_USAGE,
-  '/limits/users': USER_USAGE,
-  '/limits/users/:user': USER_USAGE,
 }
 
 function operatorComponent(
@@ -225,12 +208,4 @@ function userLimitRefused(error: ActionError): HttpError | undefined {
   if (error.kind === 'noSuchUser') return badRequest(['no_such_user', error.user])
   if (error.kind !== 'rejected') return undefined
   return badRequest(error.text.replace(/^Validation failed\n\n|\n$/g, '').replace(/in limits$/, 'in user-limits'))
-}
-
-function usageOf(kind: LimitOwner['kind']): Run<unknown> {
-  return async (call) => {
-    const { usages } = await limitUsages(call, kind, ownersOf(call, kind))
-    const items = usages.map(({ name, limits, used }) => ({ [kind]: name, limits, used }))
-    return selected(items, call.query)
-  }
 }

@@ -8,11 +8,18 @@ import {
   clearOperatorPolicy,
   clearPolicy,
   policyDefinition,
+  previewPolicy,
   setOperatorPolicy,
   setPolicy,
 } from '@warren/operations'
 import { z } from 'zod'
-import { actionEndpoint, adapterEndpoint, perform, withWarnings } from '../../endpoint/action-endpoint.ts'
+import {
+  actionEndpoint,
+  adapterEndpoint,
+  perform,
+  strictAdapterEndpoint,
+  withWarnings,
+} from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import {
   endpoint,
@@ -41,6 +48,14 @@ export const POLICY_BODY = z.object({
   'apply-to': z.string().optional().describe('all, queues, classic_queues, quorum_queues, streams or exchanges'),
 })
 
+const PREVIEW_BODY = z.strictObject({
+  ...POLICY_BODY.shape,
+  name: z.string().optional(),
+  operator: z.boolean().optional(),
+  // A policy that was read from the API can be previewed as it is.
+  vhost: z.string().optional(),
+})
+
 const POLICIES = { GET: listEndpoint('management', 'List policies', (call) => listPolicies(call, 'policies')) }
 const OPERATOR_POLICIES = {
   GET: listEndpoint('management', 'List operator policies', (call) => listPolicies(call, 'operatorPolicies')),
@@ -53,6 +68,10 @@ export const POLICY_ROUTES: Resources = {
   '/operator-policies': OPERATOR_POLICIES,
   '/operator-policies/:vhost': OPERATOR_POLICIES,
   '/operator-policies/:vhost/:name': policyResource('operatorPolicies'),
+}
+
+export const POLICY_PREVIEW_ROUTES: Resources = {
+  '/policy-preview/:vhost': { POST: strictAdapterEndpoint(previewPolicy, policyEffects, { body: PREVIEW_BODY }) },
 }
 
 function policyResource(table: Table): Resource {
@@ -87,7 +106,7 @@ export async function putPolicy(call: Call, body: JsonObject, table: Table): Pro
 }
 
 /** The body has a pattern and a definition. */
-export function policyRule(body: JsonObject, isOperators: boolean) {
+function policyRule(body: JsonObject, isOperators: boolean) {
   return {
     pattern: textOf(body['pattern'], 'pattern'),
     definition: stringifyJson(body['definition']),
@@ -104,4 +123,12 @@ function priorityOf({ priority }: JsonObject): number {
 
 export function escapedRefusal(error: ActionError): HttpError | undefined {
   return error.kind === 'unavailable' ? undefined : badRequest(escaped(actionErrorText(error)))
+}
+
+/** The body is a policy and its name. `operator` makes it an operator policy. */
+async function policyEffects(call: Call, body: z.infer<typeof PREVIEW_BODY>): Promise<Reply> {
+  if ((body.vhost ?? call.vhost) !== call.vhost) throw badRequest('"vhost" differs from the vhost in the path')
+  const isOperator = body.operator === true
+  const rule = { vhost: call.vhost, name: body.name ?? '', ...policyRule(body as JsonObject, isOperator) }
+  return json(await perform(call, previewPolicy, { ...rule, isOperator }))
 }

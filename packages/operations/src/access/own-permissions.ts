@@ -1,0 +1,79 @@
+/** The caller's own permissions, from which the console hides forbidden actions. ctl has no user, and no such command. */
+import { mayAccess, mayEnter, type ResourceKind } from '@warren/broker'
+import { ok, present, type VhostName } from '@warren/kernel'
+import type { Access } from '@warren/model'
+import { z } from 'zod'
+import { type ActionContext, defineAction } from '../registry/action.ts'
+import { exchangeName, NO_INPUT, VHOST } from '../registry/fields.ts'
+
+type Granted = Readonly<Record<Access, boolean>>
+/** `look` is the former name of `has_access`. */
+export type VhostPermissions = { readonly vhost: string } & Readonly<Record<Access | 'has_access' | 'look', boolean>>
+/** `publish` is whether the user can publish a message to the queue or exchange. */
+export type Permissions = Readonly<Record<Access | 'publish', boolean>>
+
+const section = 'Users and permissions'
+/** The two patterns that allow nothing (RabbitMQ: Access Control). */
+const NO_NAME = new Set(['', '^$'])
+
+/** Covers the same vhosts as `/vhosts`: all of them with the monitoring tag. A permission is false if it allows no name. */
+export const listOwnPermissions = defineAction({
+  name: 'listOwnPermissions',
+  summary: 'List your permissions in each virtual host',
+  input: NO_INPUT,
+  permission: { tag: 'management' },
+  runsOn: 'thisNode',
+  run({ app: { metadata }, user }) {
+    const { principal, isMonitor, seesVhost } = present(user)
+    const all = Array.from(metadata.vhosts(), ({ name: vhost }): VhostPermissions => {
+      // An authentication backend decides per name, so it may allow any.
+      const permissions = granted((access) =>
+        principal.permissions === undefined
+          ? !NO_NAME.has(metadata.permission(principal.name, vhost)?.[access] ?? '')
+          : mayEnter(metadata, principal, vhost),
+      )
+      return { vhost, has_access: seesVhost(vhost), look: seesVhost(vhost), ...permissions }
+    })
+    return ok(all.filter(({ has_access }) => has_access || isMonitor))
+  },
+  route: { at: 'GET /whoami/permissions', section, responds: 'json' },
+})
+
+export const showQueuePermissions = showPermissions('queue', 'a queue')
+export const showExchangePermissions = showPermissions('exchange', 'an exchange')
+
+/** Checks the name only: the object need not exist. */
+function showPermissions(kind: 'queue' | 'exchange', noun: string) {
+  return defineAction({
+    name: `${kind}Permissions`,
+    summary: `Get your permissions on ${noun}`,
+    input: z.object({ vhost: VHOST, name: z.string() }),
+    permission: { tag: 'management' },
+    runsOn: 'thisNode',
+    async run(context, { vhost, name }) {
+      const own = await grantedOn(context, { vhost, kind, name: kind === 'queue' ? name : exchangeName(name) })
+      // Publishing to a queue by name uses the default exchange.
+      const exchange = kind === 'queue' ? await grantedOn(context, { vhost, kind: 'exchange', name: '' }) : own
+      return ok<Permissions>({ ...own, publish: exchange.write })
+    },
+    route: { at: `GET /${kind}s/:vhost/:name/permissions`, section, responds: 'json' },
+  })
+}
+
+async function grantedOn(
+  { app, user }: ActionContext,
+  resource: { readonly vhost: VhostName; readonly kind: ResourceKind; readonly name: string },
+): Promise<Granted> {
+  const { principal } = present(user)
+  const may = (access: Access): boolean => mayAccess(app.metadata, principal, resource, access)
+  const known = granted(may)
+  const { permissions } = principal
+  if (permissions === undefined) return known
+  // The first check made the authentication backend look up the permissions that were not cached.
+  await new Promise<void>((settled) => permissions.settle(settled))
+  return granted(may)
+}
+
+function granted(may: (access: Access) => boolean): Granted {
+  return { configure: may('configure'), write: may('write'), read: may('read') }
+}
