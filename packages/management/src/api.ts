@@ -22,7 +22,7 @@ import { ResponseCache } from './http/response-cache.ts'
 import { openApiDocument } from './openapi/document.ts'
 import { apiReferencePage } from './pages/api-reference.ts'
 import { firstAdministrator } from './pages/first-administrator.ts'
-import { consoleFile, movedTo, pageAt } from './pages/pages.ts'
+import { consoleFile, movedTo, staticPageAt } from './pages/pages.ts'
 import { FORMER_PATHS, RESOURCES, ROUTES_BY_TAG } from './route-table.ts'
 import type { StatisticsSampler } from './statistics-sampler.ts'
 import type { Counters, Rates } from './views/rates.ts'
@@ -144,7 +144,7 @@ export class Api {
       if (!this.#options.restrictions.apiReferenceRequiresLogin) return run()
       return this.#run({ needs: 'management', run }, request, url, {})
     }
-    const page = (await consoleFile(whole)) ?? (await pageAt(whole, pathPrefix))
+    const page = (await consoleFile(whole)) ?? (await staticPageAt(whole, pathPrefix))
     if (page !== undefined) return page
     if (!whole.startsWith(`${PREFIX}/`)) throw notFound()
     const path = whole.slice(PREFIX.length)

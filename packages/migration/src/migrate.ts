@@ -15,7 +15,13 @@ import { clearShovels, setShovels, tryLogin } from './carrying/migration-shovels
 import { clearLosses } from './carrying/missing-messages.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
 import { newDefinitions, ownDefinitions } from './definitions/returned-definitions.ts'
-import { type MigrationPlan, type PlannedMigration, planDefinitions, planMigration } from './migration-plan.ts'
+import {
+  type MigrationPlan,
+  type PlannedMigration,
+  planDefinitions,
+  planMigration,
+  shownWarning,
+} from './migration-plan.ts'
 import { migrationStatus } from './migration-status.ts'
 import { type ApiAddress, RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
 import {
@@ -109,7 +115,7 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     ...copying,
     ...(amqp10 && { amqp10 }),
   }
-  const warnings = [...plan.warnings, ...(await streamWarnings(record, rabbitmq))]
+  const warnings = [...plan.warnings, ...(await streamWarnings(record, rabbitmq)).map(shownWarning)]
   return ok({
     ...planned.value,
     plan: { ...plan, obstacles, warnings },

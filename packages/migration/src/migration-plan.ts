@@ -51,9 +51,13 @@ export type MigrationPlan = {
   /** `isLeftOut` is the former name of `skipped`, and `means` that of `description`. */
   readonly differences: readonly ReturnType<typeof shownDifference>[]
   /** What clients will notice. Warnings do not prevent the migration. */
-  readonly warnings: readonly (ClientWarning & { readonly description: string })[]
+  readonly warnings: readonly ReturnType<typeof shownWarning>[]
   /** The migration can start when there are none. */
   readonly obstacles: readonly string[]
+}
+
+export function shownWarning(warning: ClientWarning): ClientWarning & { description: string } {
+  return { ...warning, description: warning.means }
 }
 
 function shownDifference(difference: Difference): Difference & { skipped: boolean; description: string } {
@@ -159,7 +163,7 @@ export async function planMigration(
   const plan = {
     ...taken.plan,
     obstacles,
-    warnings: warnings.map((one) => ({ ...one, description: one.means })),
+    warnings: warnings.map(shownWarning),
     differences: (back ?? taken.plan).differences.map(shownDifference),
   }
   const known = theirs.find(({ name }) => !isExcluded(name))

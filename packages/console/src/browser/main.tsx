@@ -3,7 +3,7 @@ import { useSignalEffect } from '@preact/signals'
 import { type JSX, render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Frame } from './frame/frame.tsx'
-import { SignIn } from './frame/sign-in.tsx'
+import { SignInPage } from './frame/sign-in.tsx'
 import { Notice } from './parts/notice.tsx'
 import { pageAt } from './routes.tsx'
 import { address } from './state/address-bar.ts'
@@ -34,13 +34,13 @@ function Console(): JSX.Element {
         The console keeps retrying.
       </Notice>
     )
-  if (user.value === undefined) return <SignIn isAgain={false} />
+  if (user.value === undefined) return <SignInPage isAgain={false} />
   return (
     <>
       <Frame>
         <Page />
       </Frame>
-      {isOver.value ? <SignIn isAgain /> : null}
+      {isOver.value ? <SignInPage isAgain /> : null}
     </>
   )
 }

@@ -10,7 +10,7 @@ import { DEFAULT_MIB_PER_SECOND } from '../commands/queues/backup-specs.ts'
 import { type Facts, factList, isFacts } from '../output/facts.ts'
 import type { Output } from '../output/terminal-safe.ts'
 import type { CtlRun } from '../run/ctl-run.ts'
-import { refused } from '../run/node-request.ts'
+import { commandFailed } from '../run/node-request.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE, EXIT_USAGE } from '../spec/exit-code.ts'
 import { BackupFileWriter, BadBackupFile, BLOCK_BYTES_MAX, decompressBlock, readBlocks } from './backup-file.ts'
@@ -69,7 +69,7 @@ async function backUpTo(file: string, options: ExecuteOptions, run: CtlRun): Pro
     return ok({ ...summary, bytes: writer.bytes, warnings })
   } catch (error) {
     const name = file === '-' ? 'standard output' : file
-    return refused(EXIT_UNAVAILABLE, `Error:\nthe backup cannot be written to ${name}: ${errorMessage(error)}`)
+    return commandFailed(EXIT_UNAVAILABLE, `Error:\nthe backup cannot be written to ${name}: ${errorMessage(error)}`)
   } finally {
     await output?.close()
   }
@@ -145,7 +145,7 @@ async function restoreFrom(file: string, options: ExecuteOptions, run: CtlRun): 
       sentBlocks === 0 || isDryRun
         ? ''
         : '\nThe part before it may have been restored. A restore from an intact copy continues there.'
-    return refused(EXIT_BAD_DATA, `Error:\n${inputProblem(file, error)}${advice}`)
+    return commandFailed(EXIT_BAD_DATA, `Error:\n${inputProblem(file, error)}${advice}`)
   } finally {
     input?.destroy()
   }
@@ -180,14 +180,17 @@ async function transfer(
 function explained(outcome: Extract<Outcome, { ok: false }>, command: string, advice: string): Outcome {
   const { error } = outcome
   if (error.kind === 'connectionLost') {
-    return refused(EXIT_UNAVAILABLE, `Error:\nthe ${command} failed: the connection to the node was lost. ${advice}`)
+    return commandFailed(
+      EXIT_UNAVAILABLE,
+      `Error:\nthe ${command} failed: the connection to the node was lost. ${advice}`,
+    )
   }
   if (error.kind !== 'commandFailed' || error.exitCode !== EXIT_USAGE) return outcome
   if (error.text.includes('Invalid options'))
-    return refused(
+    return commandFailed(
       EXIT_UNAVAILABLE,
       `Error:\nthe node runs a version without these options of ${command}. Upgrade it first.`,
     )
   if (!error.text.includes('not found')) return outcome
-  return refused(EXIT_UNAVAILABLE, `Error:\nthe node runs a version without ${command}. Upgrade all nodes first.`)
+  return commandFailed(EXIT_UNAVAILABLE, `Error:\nthe node runs a version without ${command}. Upgrade all nodes first.`)
 }

@@ -3,7 +3,7 @@
 import { type Facts, factList, factText, isFacts } from '../output/facts.ts'
 import { listenerText } from '../output/status-text.ts'
 import { inSection, MONITORING, type SectionEntry } from '../spec/command-spec.ts'
-import { list, positiveInteger } from '../spec/spec-parts.ts'
+import { listCommand, positiveInteger } from '../spec/spec-parts.ts'
 
 const CHECK_TIMEOUT_SECONDS = 60
 const HEALTH_CHECK_TIMEOUT_SECONDS = 70
@@ -81,7 +81,7 @@ export const HEALTH_SPECS = inSection(MONITORING, [
     summary: 'Always succeeds: Warren has no deprecated features',
     banner: () => 'Checking if any deprecated features are used ...',
   }),
-  list({
+  listCommand({
     name: 'list_deprecated_features',
     section: 'Feature flags',
     summary: 'Prints an empty list: Warren has no deprecated features',

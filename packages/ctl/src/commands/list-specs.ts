@@ -2,7 +2,7 @@
 
 import type { OptionSpec } from '../spec/command-spec.ts'
 import { inSection, MONITORING } from '../spec/command-spec.ts'
-import { LIST_TIMEOUT_SECONDS, list } from '../spec/spec-parts.ts'
+import { LIST_TIMEOUT_SECONDS, listCommand } from '../spec/spec-parts.ts'
 
 const LOCAL: OptionSpec = { flags: '--local', text: 'lists only objects on the target node' }
 const HEADERS = '[--no-table-headers]'
@@ -21,7 +21,7 @@ const MQTT_COLUMNS = 'client_id clean_sess will_msg exchange prefetch subscripti
 const STOMP_COLUMNS = 'session_id version implicit_connect'
 
 function protocolList(protocol: string, title: string, preset: string, columns: string) {
-  return list({
+  return listCommand({
     name: `list_${protocol}_connections`,
     summary: `Lists the ${title} connections of all nodes`,
     usage: `${HEADERS} [<column> ...] ${TIMEOUT}`,
@@ -33,7 +33,7 @@ function protocolList(protocol: string, title: string, preset: string, columns: 
 }
 
 export const LIST_SPECS = inSection(MONITORING, [
-  list({
+  listCommand({
     name: 'list_queues',
     summary: 'Lists queues and their properties',
     usage: `[--vhost <vhost>] [--online] [--offline] [--local] ${HEADERS} [<column>, ...] ${TIMEOUT}`,
@@ -65,7 +65,7 @@ export const LIST_SPECS = inSection(MONITORING, [
       LOCAL,
     ],
   }),
-  list({
+  listCommand({
     name: 'list_unresponsive_queues',
     summary: 'Lists queues whose leader does not respond',
     usage: `[--vhost <vhost>] [--local] [--queue-timeout <queue-timeout>] ${HEADERS} [<column>, ...] ${TIMEOUT}`,
@@ -78,7 +78,7 @@ export const LIST_SPECS = inSection(MONITORING, [
       { flags: '--queue-timeout <queue-timeout>', text: 'accepted for compatibility; has no effect', isNumber: true },
     ],
   }),
-  list({
+  listCommand({
     name: 'list_exchanges',
     summary: 'Lists exchanges',
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
@@ -87,7 +87,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     columns: 'name type durable auto_delete internal arguments policy',
     kinds: { type: 'atom', arguments: 'table' },
   }),
-  list({
+  listCommand({
     name: 'list_bindings',
     summary: 'Lists all bindings on a vhost',
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
@@ -96,7 +96,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     columns: BINDING_COLUMNS,
     kinds: { source_kind: 'atom', destination_kind: 'atom', arguments: 'table' },
   }),
-  list({
+  listCommand({
     name: 'list_connections',
     summary: 'Lists the connections of all nodes and protocols',
     usage: `[--local] ${HEADERS} [<column> ...] ${TIMEOUT}`,
@@ -111,7 +111,7 @@ export const LIST_SPECS = inSection(MONITORING, [
   protocolList('web_mqtt', 'Web MQTT', 'client_id conn_name', MQTT_COLUMNS),
   protocolList('stomp', 'STOMP', 'session_id conn_name', STOMP_COLUMNS),
   protocolList('web_stomp', 'Web STOMP', 'session_id conn_name', STOMP_COLUMNS),
-  list({
+  listCommand({
     name: 'list_channels',
     summary: 'Lists all channels of all nodes',
     usage: `[--local] ${HEADERS} [<column> ...] ${TIMEOUT}`,
@@ -121,7 +121,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     kinds: { pid: 'pid', connection: 'pid' },
     options: [LOCAL],
   }),
-  list({
+  listCommand({
     name: 'list_consumers',
     summary: 'Lists all consumers for a vhost',
     usage: `[--vhost <vhost>] ${HEADERS} [<column> ...] ${TIMEOUT}`,
@@ -130,7 +130,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     columns: `${CONSUMER_PRESET} activity_status messages_unacknowledged delivered acknowledged`,
     kinds: { channel_pid: 'pid', activity_status: 'atom', arguments: 'table' },
   }),
-  list({
+  listCommand({
     name: 'list_policies',
     section: 'Policies',
     summary: 'Lists all policies in a virtual host',
@@ -138,7 +138,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     banner: ({ vhost }) => `Listing policies for vhost "${vhost}" ...`,
     preset: 'vhost name pattern apply-to definition priority',
   }),
-  list({
+  listCommand({
     name: 'list_operator_policies',
     section: 'Policies',
     summary: 'Lists operator policy overrides for a virtual host',
@@ -146,7 +146,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     banner: ({ vhost }) => `Listing operator policy overrides for vhost "${vhost}" ...`,
     preset: 'vhost name pattern apply-to definition priority',
   }),
-  list({
+  listCommand({
     name: 'list_parameters',
     section: 'Configuration and Environment',
     summary: 'Lists runtime parameters for a virtual host',
@@ -154,7 +154,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     banner: ({ vhost }) => `Listing runtime parameters for vhost "${vhost}" ...`,
     preset: 'component name value',
   }),
-  list({
+  listCommand({
     name: 'list_global_parameters',
     section: 'Configuration and Environment',
     summary: 'Lists global runtime parameters',
@@ -162,7 +162,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     banner: () => 'Listing global runtime parameters ...',
     preset: 'name value',
   }),
-  list({
+  listCommand({
     name: 'list_vhosts',
     section: 'Access Control',
     summary: 'Lists virtual hosts',
@@ -172,7 +172,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     columns: 'name description tags default_queue_type protected_from_deletion tracing cluster_state',
     kinds: { tags: 'words', cluster_state: 'states' },
   }),
-  list({
+  listCommand({
     name: 'list_users',
     section: 'Users',
     summary: 'List user names and tags',
@@ -181,7 +181,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     preset: 'user tags',
     kinds: { tags: 'words' },
   }),
-  list({
+  listCommand({
     name: 'list_permissions',
     section: 'Access Control',
     summary: 'Lists user permissions in a virtual host',
@@ -189,7 +189,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     banner: ({ vhost }) => `Listing permissions for vhost "${vhost}" ...`,
     preset: 'user configure write read',
   }),
-  list({
+  listCommand({
     name: 'list_user_permissions',
     section: 'Access Control',
     summary: 'Lists permissions of a user across all virtual hosts',
@@ -198,7 +198,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     preset: 'vhost configure write read',
     arguments: [{ name: 'username', text: 'Name of the user' }],
   }),
-  list({
+  listCommand({
     name: 'list_topic_permissions',
     section: 'Access Control',
     summary: 'Lists topic permissions in a virtual host',
@@ -206,7 +206,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     banner: ({ vhost }) => `Listing topic permissions for vhost "${vhost}" ...`,
     preset: 'user exchange write read',
   }),
-  list({
+  listCommand({
     name: 'list_user_topic_permissions',
     section: 'Access Control',
     summary: 'Lists user topic permissions',
@@ -216,7 +216,7 @@ export const LIST_SPECS = inSection(MONITORING, [
     arguments: [{ name: 'username', text: 'Name of the user' }],
     isHeaderless: true,
   }),
-  list({
+  listCommand({
     name: 'list_feature_flags',
     section: 'Feature flags',
     summary: 'Lists feature flags',

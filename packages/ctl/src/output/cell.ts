@@ -1,6 +1,6 @@
 /** Formats one cell of a list as text or as an Erlang term. */
 import type { Json } from '@warren/rpc/client'
-import { atom, binary, escapeString, list, number, type Term, tuple, verbatim } from './erlang-term.ts'
+import { atom, binary, erlangList, escapeString, number, type Term, tuple, verbatim } from './erlang-term.ts'
 import { octalEscape } from './terminal-safe.ts'
 
 /**
@@ -42,11 +42,11 @@ export function cellTerm(value: Json, kind: CellKind): Term {
   if (typeof value === 'boolean') return atom(String(value))
   if (typeof value === 'string') return textTerm(value, kind)
   if (!isList(value)) return binary(JSON.stringify(value))
-  if (kind === 'table') return list(value.filter(isTypedEntry).map(typedTerm))
+  if (kind === 'table') return erlangList(value.filter(isTypedEntry).map(typedTerm))
   if (kind === 'state') return tuple(...value.map((element) => cellTerm(element, 'atom')))
   if (kind === 'version') return tuple(...value.map((element) => cellTerm(element, 'text')))
-  if (kind === 'states') return list(value.map((element) => cellTerm(element, 'state')))
-  return list(value.map((element) => cellTerm(element, kind === 'pids' ? 'pid' : 'atom')))
+  if (kind === 'states') return erlangList(value.map((element) => cellTerm(element, 'state')))
+  return erlangList(value.map((element) => cellTerm(element, kind === 'pids' ? 'pid' : 'atom')))
 }
 
 function textTerm(value: string, kind: CellKind): Term {
@@ -60,9 +60,11 @@ function typedTerm([name, type, value]: TypedEntry): Term {
 }
 
 function typedValueTerm(type: string, value: Json): Term {
-  if (type === 'table' && isList(value)) return list(value.filter(isTypedEntry).map(typedTerm))
+  if (type === 'table' && isList(value)) return erlangList(value.filter(isTypedEntry).map(typedTerm))
   if (type === 'array' && isList(value)) {
-    return list(value.filter(isTypedValue).map(([member, inner]) => tuple(atom(member), typedValueTerm(member, inner))))
+    return erlangList(
+      value.filter(isTypedValue).map(([member, inner]) => tuple(atom(member), typedValueTerm(member, inner))),
+    )
   }
   return cellTerm(value, 'text')
 }

@@ -30,7 +30,7 @@ export function verbatim(text: string): Term {
 export function tuple(...elements: readonly Term[]): Term {
   return { kind: 'tuple', elements }
 }
-export function list(elements: readonly Term[]): Term {
+export function erlangList(elements: readonly Term[]): Term {
   return { kind: 'list', elements }
 }
 
@@ -100,6 +100,7 @@ export function factsTerm(value: Json): Term {
   if (typeof value === 'number') return number(value)
   if (typeof value === 'boolean') return atom(String(value))
   if (typeof value === 'string') return binary(value)
-  if (isFacts(value)) return list(Object.entries(value).map(([name, inner]) => tuple(atom(name), factsTerm(inner))))
-  return list(value.map(factsTerm))
+  if (isFacts(value))
+    return erlangList(Object.entries(value).map(([name, inner]) => tuple(atom(name), factsTerm(inner))))
+  return erlangList(value.map(factsTerm))
 }

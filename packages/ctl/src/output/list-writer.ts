@@ -2,7 +2,7 @@
 import { assertNever } from '@warren/kernel'
 import type { Json } from '@warren/rpc/client'
 import { type CellKind, cellTerm, showCell } from './cell.ts'
-import { atom, list, showTerm, type Term, tuple } from './erlang-term.ts'
+import { atom, erlangList, showTerm, type Term, tuple } from './erlang-term.ts'
 import { isFacts } from './facts.ts'
 
 export const FORMATTERS = ['table', 'pretty_table', 'csv', 'json', 'json_stream', 'erlang'] as const
@@ -94,9 +94,9 @@ function erlangWriter(shape: ListShape, write: (text: string) => void): ListWrit
       const pairs = shape.columns.map((column) =>
         tuple(atom(column), cellTerm(row[column] ?? null, shape.kinds[column] ?? 'text')),
       )
-      rows.push(list(pairs))
+      rows.push(erlangList(pairs))
     },
-    end: () => write(`${showTerm(list(rows))}\n`),
+    end: () => write(`${showTerm(erlangList(rows))}\n`),
   }
 }
 

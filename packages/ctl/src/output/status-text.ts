@@ -1,6 +1,6 @@
 /** `status` and `cluster_status` as in RabbitMQ 3.8 and later, and the Erlang term of 3.6 for `cluster_status`. */
 
-import { atom, binary, list, showTerm, type Term, tuple } from './erlang-term.ts'
+import { atom, binary, erlangList, showTerm, type Term, tuple } from './erlang-term.ts'
 import { type Facts, factList, factNumber, factsBelow, factText, isFacts } from './facts.ts'
 import { failureDomainSection } from './failure-domain-text.ts'
 import { sections, type TextStyle } from './heading.ts'
@@ -142,12 +142,12 @@ export function clusterStatusTerm(facts: Facts): string {
   const ramNodes = names(facts, 'ram_nodes')
   const nodes = [tuple(atom('disc'), atoms(names(facts, 'disk_nodes')))]
   if (ramNodes.length > 0) nodes.push(tuple(atom('ram'), atoms(ramNodes)))
-  const term = list([
-    tuple(atom('nodes'), list(nodes)),
+  const term = erlangList([
+    tuple(atom('nodes'), erlangList(nodes)),
     tuple(atom('running_nodes'), atoms(running)),
     tuple(atom('cluster_name'), binary(factText(facts, 'cluster_name'))),
-    tuple(atom('partitions'), list(partitions(facts).map(([node, others]) => tuple(atom(node), atoms(others))))),
-    tuple(atom('alarms'), list(running.map((node) => tuple(atom(node), list(alarmTerms(alarms, node)))))),
+    tuple(atom('partitions'), erlangList(partitions(facts).map(([node, others]) => tuple(atom(node), atoms(others))))),
+    tuple(atom('alarms'), erlangList(running.map((node) => tuple(atom(node), erlangList(alarmTerms(alarms, node)))))),
   ])
   return `${showTerm(term)}\n`
 }
@@ -188,7 +188,7 @@ function names(facts: Facts, key: string): string[] {
 }
 
 function atoms(texts: readonly string[]): Term {
-  return list(texts.map(atom))
+  return erlangList(texts.map(atom))
 }
 
 function byNode(facts: Facts, key: string): (readonly [string, unknown])[] {

@@ -10,7 +10,7 @@ import { isFacts } from '../output/facts.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
-import { refused } from './node-request.ts'
+import { commandFailed } from './node-request.ts'
 import { withMigrationPassword } from './password-prompt.ts'
 
 export interface DefinitionFiles {
@@ -43,7 +43,7 @@ export function withDefinitions({ spec, arguments: given }: Invocation, run: Ctl
   if (spec.name === 'migrate')
     return async (options) => {
       const request = await withMigrationPassword(options.request, run)
-      if (!request.ok) return refused(EXIT_BAD_DATA, `Error:\n${request.error}`)
+      if (!request.ok) return commandFailed(EXIT_BAD_DATA, `Error:\n${request.error}`)
       return isFile(given)
         ? migrateFrom(source, options, run)
         : run.executeControl({ ...options, request: request.value })
@@ -61,7 +61,7 @@ async function migrateFrom(file: string, options: ExecuteOptions, run: CtlRun): 
   const document = definitionsIn(file, run, true)
   if (!document.ok) return document
   const definitions = stringifyJson(document.value)
-  if (Buffer.byteLength(definitions) > REQUEST_BYTES_MAX) return refused(EXIT_BAD_DATA, TOO_LARGE)
+  if (Buffer.byteLength(definitions) > REQUEST_BYTES_MAX) return commandFailed(EXIT_BAD_DATA, TOO_LARGE)
   const { request } = options
   return run.executeControl({
     ...options,
@@ -74,7 +74,7 @@ async function compareWith(file: string, options: ExecuteOptions, run: CtlRun): 
   const document = definitionsIn(file, run)
   if (!document.ok) return document
   const text = stringifyJson(document.value)
-  if (Buffer.byteLength(text) > REQUEST_BYTES_MAX) return refused(EXIT_BAD_DATA, TOO_LARGE)
+  if (Buffer.byteLength(text) > REQUEST_BYTES_MAX) return commandFailed(EXIT_BAD_DATA, TOO_LARGE)
   return run.executeControl({ ...options, request: { ...options.request, arguments: [text] } })
 }
 
@@ -82,10 +82,13 @@ function definitionsIn(file: string, run: CtlRun, isMigration = false): Result<J
   const bytes = run.definitionFiles.readBytes(file)
   const hint = isMigration ? ADDRESS_HINT : ''
   if (bytes === undefined)
-    return refused(EXIT_BAD_DATA, `Error (argument validation): Bad argument: File ${file} does not exist${hint}`)
+    return commandFailed(EXIT_BAD_DATA, `Error (argument validation): Bad argument: File ${file} does not exist${hint}`)
   const document = parsed(bytes)
   if (document.ok) return document
-  return refused(EXIT_BAD_DATA, `Error:\nFailed to deserialise input (format: JSON): ${named(file)}: ${document.error}`)
+  return commandFailed(
+    EXIT_BAD_DATA,
+    `Error:\nFailed to deserialise input (format: JSON): ${named(file)}: ${document.error}`,
+  )
 }
 
 function named(file: string): string {
@@ -95,7 +98,7 @@ function named(file: string): string {
 async function exportTo(file: string, options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
   const folder = dirname(file)
   if (file !== '-' && !run.definitionFiles.hasFolder(folder)) {
-    return refused(EXIT_BAD_DATA, `Error (argument validation): Bad argument: Directory ${folder} does not exist`)
+    return commandFailed(EXIT_BAD_DATA, `Error (argument validation): Bad argument: Directory ${folder} does not exist`)
   }
   const parts: string[] = []
   const outcome = await run.executeControl({
@@ -107,7 +110,7 @@ async function exportTo(file: string, options: ExecuteOptions, run: CtlRun): Ret
   })
   if (!outcome.ok) return outcome
   const reason = run.definitionFiles.write(file, parts.join(''))
-  return reason === undefined ? outcome : refused(EXIT_UNAVAILABLE, `the file cannot be written: ${reason}`)
+  return reason === undefined ? outcome : commandFailed(EXIT_UNAVAILABLE, `the file cannot be written: ${reason}`)
 }
 
 async function importFrom(path: string, options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
@@ -131,13 +134,13 @@ async function importFrom(path: string, options: ExecuteOptions, run: CtlRun): R
       if (outcome.ok) continue
       const { error } = outcome
       if (error.kind !== 'commandFailed') return outcome
-      return refused(
+      return commandFailed(
         error.exitCode,
         error.text.replace(/^(?:Error:\n)?/, () => `Error:\n${named(file)}: `),
       )
     }
   }
-  return outcome ?? refused(EXIT_BAD_DATA, `Error:\nthe folder ${path} has no definitions`)
+  return outcome ?? commandFailed(EXIT_BAD_DATA, `Error:\nthe folder ${path} has no definitions`)
 }
 
 /** Each part repeats the fields that identify the exporter. The first part has all fields that are not sections. */

@@ -34,12 +34,12 @@ type CommandFailure = Extract<ControlFailure, { kind: 'commandFailed' }>
 
 export async function findContact(invocation: Invocation, run: CtlRun): Promise<Result<Contact, CommandFailure>> {
   const location = await run.findNode(invocation.target)
-  if (!location.ok) return refused(EXIT_BAD_DATA, `Unsupported node name: ${location.error.text}`)
+  if (!location.ok) return commandFailed(EXIT_BAD_DATA, `Unsupported node name: ${location.error.text}`)
   const { cookie: given, cookieFile } = invocation
   const cookie = findCookie({ ...run, cookie: given, cookieFile, nodeCookieFile: location.value.cookieFile })
-  if (!cookie.ok) return refused(EXIT_CONFIG, `Error: ${cookie.error}`)
+  if (!cookie.ok) return commandFailed(EXIT_CONFIG, `Error: ${cookie.error}`)
   const tls = findTls({ options: invocation.tls, environment: run.environment, location: location.value })
-  if (!tls.ok) return refused(EXIT_CONFIG, `Error: ${tls.error}`)
+  if (!tls.ok) return commandFailed(EXIT_CONFIG, `Error: ${tls.error}`)
   return ok({
     address: location.value,
     cookie: cookie.value,
@@ -50,7 +50,7 @@ export async function findContact(invocation: Invocation, run: CtlRun): Promise<
   })
 }
 
-export function refused(exitCode: number, text: string): Result<never, CommandFailure> {
+export function commandFailed(exitCode: number, text: string): Result<never, CommandFailure> {
   return fail({ kind: 'commandFailed', exitCode, text })
 }
 

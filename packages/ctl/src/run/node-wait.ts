@@ -4,7 +4,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_CONFIG, EXIT_TIMEOUT, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
-import { refused } from './node-request.ts'
+import { commandFailed } from './node-request.ts'
 
 interface NodeWait {
   readonly processes: ProcessWatch
@@ -31,7 +31,7 @@ export async function waitForNode(
   let lastFailure: ControlFailure = timeout
   for (let waitedMs = 0; waitedMs <= timeoutMs; ) {
     // If the process has exited, a response would come from another node, such as the one that kept it from starting.
-    if (!processes.isAlive(found.value)) return refused(EXIT_UNAVAILABLE, 'Error:\nprocess_not_running')
+    if (!processes.isAlive(found.value)) return commandFailed(EXIT_UNAVAILABLE, 'Error:\nprocess_not_running')
     const started = await askStartup()
     if (!started.ok && isNotReady(started.error)) {
       lastFailure = isDown(started.error) ? timeout : started.error
@@ -76,7 +76,7 @@ async function findProcess(
     const content = processes.readFile(file)
     const id = processIdIn(content)
     if (content !== undefined && id === undefined)
-      return refused(EXIT_UNAVAILABLE, `Error:\n{:garbage_in_pid_file, "${file}"}`)
+      return commandFailed(EXIT_UNAVAILABLE, `Error:\n{:garbage_in_pid_file, "${file}"}`)
     if (id !== undefined && processes.isAlive(id)) {
       say(`pid is ${id}`)
       return ok(id)

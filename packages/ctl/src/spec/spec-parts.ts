@@ -23,7 +23,7 @@ interface ListEntry extends SectionEntry {
 }
 
 /** Declares a command whose result is a list. Column names are separated by spaces. */
-export function list({ preset, columns: columnNames, kinds, isHeaderless, ...entry }: ListEntry): SectionEntry {
+export function listCommand({ preset, columns: columnNames, kinds, isHeaderless, ...entry }: ListEntry): SectionEntry {
   const columns = columnNames?.split(' ')
   const columnArgument: ArgumentSpec | undefined = columns && {
     name: 'column',

@@ -75,11 +75,11 @@ export function strictAdapterEndpoint<Body = unknown>(
   return strictEndpoint(action.permission.tag, spec.summary ?? action.summary, run, { ...spec, ...documented(action) })
 }
 
-function documented({ name, permission }: Declared): Pick<EndpointSpec, 'action' | 'permissions'> {
+function documented({ permission }: Declared): Pick<EndpointSpec, 'permissions'> {
   const { queue, exchange } = permission
   const onSubject = (access: Access, kind: string): string => `${access === 'write' ? 'write to' : access} the ${kind}`
   const text = permission.text ?? (queue && onSubject(queue, 'queue')) ?? (exchange && onSubject(exchange, 'exchange'))
-  return { action: name, ...(text !== undefined && { permissions: text }) }
+  return text === undefined ? {} : { permissions: text }
 }
 
 /**

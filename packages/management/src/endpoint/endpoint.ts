@@ -30,8 +30,6 @@ export interface EndpointSpec<Schema = z.ZodType> {
   readonly response?: 'text/plain'
   /** Documents the permissions that `run` checks, to complete "permission to": `read the queue`. */
   readonly permissions?: string
-  /** The name of the action that supplies the tag and the permissions. */
-  readonly action?: string
 }
 
 /** The part of a declaration that the OpenAPI document shows. */

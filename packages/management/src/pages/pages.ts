@@ -11,7 +11,7 @@ const CLI_TEXT = `<p>A command-line tool for the HTTP API. It needs only Python 
 <code>rabbitmqadmin --help</code>.</p>`
 
 /** Returns undefined if there is no such page. `prefix` is `management.path_prefix`. */
-export async function pageAt(path: string, prefix: string): Promise<Reply | undefined> {
+export async function staticPageAt(path: string, prefix: string): Promise<Reply | undefined> {
   if (/^\/(?:api|cli)\/?$/.test(path)) return movedTo(`${prefix}${path.replace(/\/$/, '')}/index.html`)
   if (path === STYLESHEET_PATH) return { kind: 'text', type: 'text/css; charset=utf-8', parts: [STYLESHEET] }
   if (path === '/cli/index.html') return htmlPage('rabbitmqadmin', CLI_TEXT, '..')

@@ -23,7 +23,14 @@ import { existing, notFound } from '../http/http-error.ts'
 import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/http-session.ts'
-import { bindingJson, defaultBindingJson, isKeyOf, propertiesKey, quoted, quotedKey } from '../views/binding-json.ts'
+import {
+  bindingJson,
+  defaultBindingJson,
+  isKeyOf,
+  percentEncoded,
+  propertiesKey,
+  quotedKey,
+} from '../views/binding-json.ts'
 import { hasColumn, mapped, selected, withColumns } from '../views/selection.ts'
 
 const EXCHANGE_BODY = z.object({
@@ -226,7 +233,7 @@ async function bind(call: Call, body: JsonObject): Promise<Reply> {
     channel.changeBinding('bind', binding, done),
   )
   const key = propertiesKey({ routingKey: routingKey as BindingRecord['routingKey'], arguments: table }) // Validated by the bind.
-  return { kind: 'empty', status: 201, headers: { location: `${quoted(destination)}/${quotedKey(key)}` } }
+  return { kind: 'empty', status: 201, headers: { location: `${percentEncoded(destination)}/${quotedKey(key)}` } }
 }
 
 function bindingOf(call: Call): BindingRecord {
@@ -238,7 +245,7 @@ function showBinding(call: Call): Reply {
   const name = parameter(call, 'destination')
   const isDefault = exchangeName(parameter(call, 'source')) === ''
   const queue = isDefault ? call.app.metadata.queue(call.vhost, name as QueueName) : undefined // Looked up only.
-  if (queue !== undefined && parameter(call, 'props') === quoted(name)) return json(defaultBindingJson(queue))
+  if (queue !== undefined && parameter(call, 'props') === percentEncoded(name)) return json(defaultBindingJson(queue))
   return json(bindingJson(bindingOf(call)))
 }
 

@@ -12,14 +12,14 @@ export function propertiesKey({
   routingKey,
   arguments: table,
 }: Pick<BindingRecord, 'routingKey' | 'arguments'>): string {
-  if (table.length === 0) return routingKey === '' ? '~' : quoted(routingKey)
+  if (table.length === 0) return routingKey === '' ? '~' : percentEncoded(routingKey)
   const json = JSON.stringify(tableToPlain(table, exactInteger))
   const hash = createHash('sha256').update(json).digest().subarray(0, HASH_BYTES).toString('base64url')
-  return `${quoted(routingKey)}~${hash}`
+  return `${percentEncoded(routingKey)}~${hash}`
 }
 
 /** Percent-encodes everything except letters, digits, `.`, `-` and `_`. A space becomes a plus. */
-export function quoted(text: string): string {
+export function percentEncoded(text: string): string {
   return encodeURIComponent(text)
     .replace(/[!'()*~]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`)
     .replaceAll('%20', '+')
@@ -27,7 +27,7 @@ export function quoted(text: string): string {
 
 /** Encodes a properties key for a URL, keeping `~`. */
 export function quotedKey(key: string): string {
-  return quoted(key).replaceAll('%7E', '~')
+  return percentEncoded(key).replaceAll('%7E', '~')
 }
 
 /** Whether `given` identifies the binding. Clients send the key with or without its percent-encoding. */
@@ -58,6 +58,6 @@ export function bindingJson(binding: BindingRecord): Binding {
 
 /** Every queue is bound to the default exchange by its name. */
 export function defaultBindingJson({ vhost, name }: QueueRecord): Binding {
-  const routing = { routing_key: name, arguments: {}, properties_key: quoted(name) }
+  const routing = { routing_key: name, arguments: {}, properties_key: percentEncoded(name) }
   return { source: '', vhost, destination: name, destination_type: 'queue', ...routing }
 }

@@ -50,7 +50,7 @@ import {
   integerField,
   listField,
   objectField,
-  required,
+  requiredField,
   tableField,
   tagsField,
   textField,
@@ -119,7 +119,7 @@ function userTags(item: JsonObject): readonly string[] {
   if (item['tags'] === undefined && item['administrator'] !== undefined) {
     return flagField(item, 'administrator', false) ? ['administrator'] : []
   }
-  required(item, 'tags')
+  requiredField(item, 'tags')
   return tagsField(item, 'tags')
 }
 
@@ -207,7 +207,7 @@ function policyCommands(context: ImportContext, item: JsonObject): readonly Comm
 function parameterCommands(context: ImportContext, item: JsonObject): readonly Command[] {
   const vhost = vhostField(context, item)
   const component = textField(item, 'component')
-  const value = withObjects(required(item, 'value'))
+  const value = withObjects(requiredField(item, 'value'))
   if (component === VHOST_LIMITS) return limitCommands({ kind: 'vhost', name: vhost }, objectField({ value }, 'value'))
   if (component === OPERATOR_POLICY) {
     return [policyCommand('setOperatorPolicy', context, item, objectField({ value }, 'value'))]
@@ -226,7 +226,7 @@ function globalParameterCommands({ place, warn }: ImportContext, item: JsonObjec
     warn("skipped: the feature flag 'parameters' is not enabled")
     return []
   }
-  const value = stringifyJson(item['value'] === null ? null : required(item, 'value'))
+  const value = stringifyJson(item['value'] === null ? null : requiredField(item, 'value'))
   return [{ kind: 'setParameter', component: '', vhost: '', name, value }]
 }
 
@@ -249,7 +249,7 @@ function policyCommand(
     vhost: vhostField(context, item),
     name: textField<PolicyName>(item, 'name'),
     pattern: textField(rule, 'pattern'),
-    definition: stringifyJson(withObjects(required(rule, 'definition'))),
+    definition: stringifyJson(withObjects(requiredField(rule, 'definition'))),
     applyTo: textField(rule, 'apply-to', kind === 'setPolicy' ? 'all' : 'queues'),
     priority: integerField(rule, 'priority', 0),
   }

@@ -20,7 +20,7 @@ export class InvalidDefinition extends Error {
   override readonly name = 'InvalidDefinition'
 }
 
-export function required(item: JsonObject, key: string): Json {
+export function requiredField(item: JsonObject, key: string): Json {
   const value = item[key]
   if (value !== undefined && value !== null) return value
   const misspelt = misspellingOf(key, item)
@@ -29,7 +29,7 @@ export function required(item: JsonObject, key: string): Json {
 
 /** The field is required unless there is a `fallback`. `Name` is a brand that command validation checks later. */
 export function textField<Name extends string = string>(item: JsonObject, key: string, fallback?: string): Name {
-  const value = item[key] ?? fallback ?? required(item, key)
+  const value = item[key] ?? fallback ?? requiredField(item, key)
   if (typeof value !== 'string') throw new InvalidDefinition(`"${key}" must be a string`)
   return value as Name
 }

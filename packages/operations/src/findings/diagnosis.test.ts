@@ -2,7 +2,7 @@ import { ok } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { expect, test } from 'vitest'
 import type { Place } from '../node/node-control.ts'
-import { clusterAttention, diagnoseQueue } from './diagnosis.ts'
+import { clusterFindings, diagnoseQueue } from './diagnosis.ts'
 
 const QUEUE = {
   uid: 1,
@@ -44,6 +44,6 @@ test.each([
   const diagnosis = JSON.stringify(await diagnoseQueue(PLACE, QUEUE as unknown as QueueRecord, seesUser))
   expect(diagnosis).toContain(`"user":"${own}"`)
   expect(diagnosis).not.toContain(other)
-  const attention = JSON.stringify(await clusterAttention(PLACE, { sees: () => true, isWhole: false, seesUser }))
+  const attention = JSON.stringify(await clusterFindings(PLACE, { sees: () => true, isWhole: false, seesUser }))
   expect(attention.includes('amy')).toBe(own === 'amy')
 })

@@ -1,6 +1,6 @@
 /** Collects the findings of one queue or of the whole cluster, and mutes them. */
 
-import { grouped, ok, present, type QueueName, type VhostName } from '@warren/kernel'
+import { grouped, ok, type VhostName } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import { NO_VHOST } from '@warren/shovel'
 import { z } from 'zod'
@@ -11,12 +11,11 @@ import { gatherRows } from '../lists/clients.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import { holdersOf } from '../queues/queue-clients.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
-import { defineAction, defineQueueAction, type Outcome, refusal, seesUser } from '../registry/action.ts'
+import { defineAction, defineQueueAction, type Outcome, seesUser } from '../registry/action.ts'
 import { type CommandRows, MONITORING } from '../registry/entry-points.ts'
 import { NO_INPUT, VHOST } from '../registry/fields.ts'
-import { memberNamed, membersOf, proposeAll, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
-import { listFederationLinks, listShovels } from '../shovels/cluster-shovels.ts'
-import { type Finding, type FindingCode, type FindingType, findingOf, findingType, worstFirst } from './finding.ts'
+import { membersOf, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
+import { type Finding, type FindingType, findingOf, findingType, worstFirst } from './finding.ts'
 import {
   domainFindings,
   eachLedQueue,
@@ -25,7 +24,7 @@ import {
   queueContext,
   serviceFindings,
 } from './local-findings.ts'
-import { mutedTest, muteName, mutesIn } from './mutes.ts'
+import { mutedTest } from './mutes.ts'
 import { flowFindings } from './queue-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { stateFindings } from './state-findings.ts'
@@ -35,26 +34,6 @@ const FINDINGS_MAX = 500
 /** Per node and code. The longest queues are reported. */
 const QUEUES_MAX = 100
 const HOLDERS_MAX = 20
-/** Mutes are replicated metadata, and outlive the objects that they name. */
-const MUTES_MAX = 1_000
-/** Alarms and a lost quorum affect every client, so they cannot be muted. */
-const MUTABLE_CODES = [
-  ...(['not_served', 'lacks_replicas', 'damaged', 'dead_letters_blocked', 'no_consumers', 'stuck'] as const),
-  ...(['in_circles', 'too_slow', 'old_transaction', 'commits_blocked', 'node_down', 'partition'] as const),
-  ...(['under_replicated', 'zone_critical', 'no_zone', 'paused', 'shovel_down', 'link_down'] as const),
-]
-
-type MuteSubject = 'queue' | 'node' | 'zone' | 'shovel' | 'federation link'
-
-/** The other mutable findings are about queues. */
-const MUTE_SUBJECTS: Partial<Record<FindingCode, MuteSubject>> = {
-  shovel_down: 'shovel',
-  link_down: 'federation link',
-  node_down: 'node',
-  partition: 'node',
-  no_zone: 'node',
-  zone_critical: 'zone',
-}
 
 /** `type` names the problem. `code` is the same, except where it keeps a former name. */
 export type ListedFinding = Finding & { readonly type: FindingType; readonly muted?: true }
@@ -92,7 +71,7 @@ function withoutHiddenConsumer(finding: Finding, seesUser: (user: string) => boo
   return { ...finding, facts: { ...finding.facts, last_consumer: null } }
 }
 
-interface AttentionScope {
+interface FindingScope {
   /** Whether findings about the queues of a vhost are included. */
   readonly sees: (vhost: VhostName) => boolean
   /** Whether findings about nodes, shovels and federation links are included. */
@@ -106,9 +85,9 @@ interface AttentionScope {
  * Most severe first, with muted findings last. If the list is incomplete, the last unmuted finding has the fact
  * `omitted`, the number of further unmuted findings.
  */
-export async function clusterAttention(
+export async function clusterFindings(
   place: Place,
-  { sees, isWhole, seesUser = () => true, includesMuted = false }: AttentionScope,
+  { sees, isWhole, seesUser = () => true, includesMuted = false }: FindingScope,
 ): Promise<readonly ListedFinding[]> {
   const { answers } = await runOnAllNodes(place, findingsOnNode, {})
   const reported = answers.flatMap(({ value }) => value)
@@ -126,7 +105,7 @@ export async function clusterAttention(
 }
 
 /** A static shovel belongs to no vhost. */
-function seesObject({ vhost }: { readonly vhost: string }, sees: AttentionScope['sees']): boolean {
+export function seesObject({ vhost }: { readonly vhost: string }, sees: FindingScope['sees']): boolean {
   return vhost === NO_VHOST || sees(vhost as VhostName) // Comes from the metadata.
 }
 
@@ -160,11 +139,6 @@ export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord
       .filter((finding) => !isMuted(finding))
       .map(listed)
 }
-
-const FINDING_ARGUMENTS = [
-  { name: 'code', text: 'Type or code of the finding, as shown by list_findings' },
-  { name: 'name', text: 'Name of the queue, node, zone, shovel or federation link, as shown by list_findings' },
-] as const
 
 export const diagnosis = defineQueueAction({
   name: 'diagnosis',
@@ -236,7 +210,7 @@ export const listFindings = defineAction({
   runsOn: 'thisNode',
   async run(context, { vhost, includesMuted }) {
     const { user } = context
-    const findings = await clusterAttention(context, {
+    const findings = await clusterFindings(context, {
       sees: (name) => (vhost === undefined || name === vhost) && (user?.seesVhost(name) ?? true),
       isWhole: user?.isMonitor ?? true,
       seesUser: (name) => seesUser(context, name),
@@ -273,82 +247,6 @@ export const listFindings = defineAction({
   ],
 })
 
-export const muteFinding = defineAction({
-  name: 'muteFinding',
-  summary: 'Mute or unmute a finding',
-  input: z.object({
-    code: z.enum([...MUTABLE_CODES, ...MUTABLE_CODES.map(findingType)]).describe('The type or the code of the finding'),
-    name: z.string().describe('The name of the queue, node, zone, shovel or federation link that the finding is about'),
-    vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, shovel or federation link'),
-    muted: z.boolean(),
-  }),
-  permission: { tag: 'policymaker' },
-  runsOn: 'thisNode',
-  async run(context, { code: given, name, vhost, muted }) {
-    const { app, user } = context
-    // Nodes of every version look a mute up by its code.
-    const code = present(MUTABLE_CODES.find((one) => one === given || findingType(one) === given))
-    const subject = MUTE_SUBJECTS[code] ?? 'queue'
-    const hasVhost = subject !== 'node' && subject !== 'zone'
-    const seesSubject = user === undefined || subject === 'queue' || user.isMonitor
-    const isVisible = seesSubject && (!hasVhost || seesObject({ vhost }, (one) => user?.seesVhost(one) ?? true))
-    const object = await objectNamed(context, subject, { vhost, name })
-    // The mute of a deleted object can still be removed.
-    if (!isVisible || (muted && object === undefined))
-      return refusal('missing', `no ${subject} '${name}'${hasVhost ? ` in vhost '${vhost}'` : ''}`)
-    const parameterOf = (name: string) =>
-      ({ component: '', vhost: '', name: muteName(code, hasVhost ? { vhost, name } : { name }) }) as const
-    // `name` may be a former name of the queue. Findings have its current name, and an earlier mute may have either.
-    const parameter = parameterOf(object?.name ?? name)
-    if (!muted) {
-      const keys = object === undefined || object.name === name ? [parameter] : [parameter, parameterOf(name)]
-      return proposeAll(
-        context,
-        keys.map((key) => ({ kind: 'clearParameter', ...key })),
-      )
-    }
-    const mutes = mutesIn(app.metadata)
-    if (mutes.length >= MUTES_MAX && !mutes.some((mute) => mute.name === parameter.name))
-      return refusal('rejected', `at most ${MUTES_MAX} findings can be muted: unmute some first`)
-    return proposeAll(context, [{ kind: 'setParameter', ...parameter, value: JSON.stringify(code) }])
-  },
-  route: { at: 'PUT /findings/mute', section: 'Troubleshooting' },
-  commands: [
-    {
-      name: 'mute_finding',
-      section: MONITORING,
-      summary: 'Hides a finding on all nodes until it is unmuted',
-      arguments: FINDING_ARGUMENTS,
-      fixed: { muted: true },
-      banner: "Muting finding <code> for '<name>' ...",
-      catchesUp: true,
-    },
-    {
-      name: 'unmute_finding',
-      section: MONITORING,
-      summary: 'Shows a muted finding again',
-      arguments: FINDING_ARGUMENTS,
-      fixed: { muted: false },
-      banner: "Unmuting finding <code> for '<name>' ...",
-      catchesUp: true,
-    },
-  ],
-})
-
-async function objectNamed(
-  place: Place,
-  subject: MuteSubject,
-  { vhost, name }: { readonly vhost: VhostName; readonly name: string },
-): Promise<{ readonly name: string } | undefined> {
-  const { metadata } = place.app
-  if (subject === 'queue') return metadata.queue(vhost, name as QueueName) // The name is only looked up.
-  if (subject === 'node') return memberNamed(place, name)
-  if (subject === 'zone')
-    return [...metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name) ? { name } : undefined
-  const running = subject === 'shovel' ? await listShovels(place) : await listFederationLinks(place)
-  return running.find((one) => one.vhost === vhost && one.name === name)
-}
-
 function listed(finding: Finding): ListedFinding {
   return { ...finding, type: findingType(finding.code) }
 }
@@ -372,7 +270,7 @@ async function ledQueueFindings(app: AppControl): Promise<readonly Finding[]> {
 /** The limit applies to each group separately, so that neither warnings nor MQTT sessions displace other findings. */
 async function replicasEverywhere(
   app: AppControl,
-  sees: AttentionScope['sees'],
+  sees: FindingScope['sees'],
 ): Promise<{ readonly found: readonly Finding[]; readonly omitted: number }> {
   const members = membersOf({ app })
   const isMuted = mutedTest(app.metadata)

@@ -13,10 +13,10 @@ import {
 } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import { type ChangePreview, previewChange } from '../previews/change-preview.ts'
 import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { type Converted, invalid } from '../registry/entry-points.ts'
 import { JSON_OBJECT, NO_INPUT } from '../registry/fields.ts'
+import { type ChangePreview, previewChange } from './change-preview.ts'
 
 /** An omitted field keeps its value. */
 const QUEUE_CHANGE = z.object({

@@ -20,7 +20,7 @@ import { z } from 'zod'
 import type { DeletedQueue } from '../node/deleted-queues.ts'
 import type { AppControl, NodeSettings } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
-import { type ParsedText, parseName } from '../registry/entry-points.ts'
+import { type Converted, parseName } from '../registry/entry-points.ts'
 import { NO_INPUT, STRINGS, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
 
@@ -323,12 +323,12 @@ export const disableEventExchange = defineAction({
   },
 })
 
-function parseTags(text: string): ParsedText {
+function parseTags(text: string): Converted<unknown> {
   const tags = text.split(',').map((tag) => tag.trim())
   return ok(tags.filter((tag) => tag !== ''))
 }
 
-function parseQueueType(type: string): ParsedText {
+function parseQueueType(type: string): Converted<unknown> {
   if (isQueueType(type)) return ok(type)
   return fail({
     kind: 'invalid',
@@ -336,7 +336,7 @@ function parseQueueType(type: string): ParsedText {
   })
 }
 
-function parseProtection(text: string): ParsedText {
+function parseProtection(text: string): Converted<unknown> {
   if (text === 'true' || text === 'false') return ok(text === 'true')
   return fail({ kind: 'invalid', text: '--protected-from-deletion must be true or false' })
 }

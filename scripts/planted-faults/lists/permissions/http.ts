@@ -187,6 +187,8 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/findings/diagnosis.ts', HTTP, {
     'lists-the-findings-of-any-vhost': [' && (user?.seesVhost(name) ?? true)', ''],
+  }),
+  ...faultsIn('permissions/http', 'packages/operations/src/findings/mute-finding.ts', HTTP, {
     'mutes-any-finding': ['!isVisible || ', ''],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/parameters/components.ts', HTTP, {

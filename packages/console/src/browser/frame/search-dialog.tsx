@@ -14,7 +14,7 @@ import { apiPath, callApi } from '../state/api.ts'
 import { mayAccess } from '../state/permissions.ts'
 import { theme } from '../state/settings.ts'
 import { hashOf } from '../text/address.ts'
-import { placeOf } from '../text/similar-names.ts'
+import { addressOfObject } from '../text/similar-names.ts'
 import { menu } from './menu.ts'
 
 interface Entry {
@@ -125,12 +125,12 @@ function entryOf(object: FoundObject, action: QueueAction | undefined): readonly
     if (!mayAccess(action === 'purge' ? 'read' : 'configure', vhost)) return []
     const run = (): void => {
       const queue = callApi<Queue>(apiPath('queues', vhost, name))
-      void queue.then(action === 'purge' ? confirmPurge : confirmDelete, () => go(placeOf(object)))
+      void queue.then(action === 'purge' ? confirmPurge : confirmDelete, () => go(addressOfObject(object)))
     }
     return [{ kind: `queue in ${vhost}`, title: `${action === 'purge' ? 'Purge' : 'Delete'} ${name}`, run }]
   }
   const title = name === '' ? '(default)' : name
-  return [{ kind: vhost === null ? kind : `${kind} in ${vhost}`, title, run: () => go(placeOf(object)) }]
+  return [{ kind: vhost === null ? kind : `${kind} in ${vhost}`, title, run: () => go(addressOfObject(object)) }]
 }
 
 function actions(text: string): readonly Entry[] {

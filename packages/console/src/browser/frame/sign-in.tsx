@@ -17,7 +17,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
     'Your token does not grant access to the console. A scope such as “rabbitmq.tag:management” is required.',
 }
 
-export function SignIn({ isAgain }: { readonly isAgain: boolean }): JSX.Element {
+export function SignInPage({ isAgain }: { readonly isAgain: boolean }): JSX.Element {
   const [error, setError] = useState(PROBLEMS[new URLSearchParams(location.search).get('sign-in') ?? ''] ?? '')
   const [isBusy, setBusy] = useState(false)
   const [provider, setProvider] = useState<Provider | null | undefined>(null)

@@ -4,7 +4,7 @@ import type { FoundObject } from '@warren/operations/types'
 import type { ComponentChildren, JSX } from 'preact'
 import { type ApiError, withQuery } from '../state/api.ts'
 import { useLive } from '../state/live.ts'
-import { placeOf, wordOf } from '../text/similar-names.ts'
+import { addressOfObject, wordOf } from '../text/similar-names.ts'
 import { Icon } from './icon.tsx'
 import { ObjectLink, shown } from './name.tsx'
 
@@ -90,7 +90,7 @@ function Similar({ name }: { readonly name: string }): JSX.Element | null {
     <ul class="names">
       {found.slice(0, SHOWN_MAX).map((object) => (
         <li key={`${object.kind} ${object.vhost} ${object.name}`}>
-          <ObjectLink to={placeOf(object)} name={object.name} /> <span class="quiet">{object.kind}</span>
+          <ObjectLink to={addressOfObject(object)} name={object.name} /> <span class="quiet">{object.kind}</span>
         </li>
       ))}
     </ul>

@@ -38,7 +38,7 @@ effect(() => {
 })
 
 /** The columns that the user has shown or hidden in a list. */
-export function chosenColumns(list: string): ReadonlyMap<string, boolean> {
+export function savedColumns(list: string): ReadonlyMap<string, boolean> {
   const pairs = (read(`columns.${list}`) ?? '').split(',').filter((entry) => entry !== '')
   return new Map(pairs.map((entry) => [entry.slice(1), entry.startsWith('+')]))
 }

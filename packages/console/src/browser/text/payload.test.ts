@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { bytesOf, compressionOf, hexDump, textOf } from './payload.ts'
+import { bytesOf, compressionOf, decodedText, hexDump } from './payload.ts'
 
 test('only valid UTF-8 is decoded as text', () => {
   const bytes = bytesOf(Buffer.from('Grüße 🐇').toString('base64'))
-  expect(textOf(bytes, true)).toBe('Grüße 🐇')
-  expect(textOf(bytes.subarray(0, bytes.length - 2), false)).toBe('Grüße ')
-  expect(textOf(new Uint8Array([0xff, 0x00]), true)).toBeUndefined()
+  expect(decodedText(bytes, true)).toBe('Grüße 🐇')
+  expect(decodedText(bytes.subarray(0, bytes.length - 2), false)).toBe('Grüße ')
+  expect(decodedText(new Uint8Array([0xff, 0x00]), true)).toBeUndefined()
 })
 
 test('binary data is shown as a hex dump', () => {

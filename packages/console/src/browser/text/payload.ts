@@ -11,7 +11,7 @@ export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
 }
 
 /** Returns undefined for invalid UTF-8. If `isWhole` is false, the last character may be truncated. */
-export function textOf(bytes: Uint8Array, isWhole: boolean): string | undefined {
+export function decodedText(bytes: Uint8Array, isWhole: boolean): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: !isWhole })
   } catch {

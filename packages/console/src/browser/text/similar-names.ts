@@ -4,7 +4,7 @@ import { exchangePart, hashOf } from './address.ts'
 
 const PLURALS: Readonly<Record<string, string>> = { policy: 'policies' }
 
-export function placeOf({ kind, vhost, name }: FoundObject): string {
+export function addressOfObject({ kind, vhost, name }: FoundObject): string {
   const plural = PLURALS[kind] ?? `${kind}s`
   const part = kind === 'exchange' ? exchangePart(name) : name
   return hashOf(vhost !== null && kind !== 'connection' ? [plural, vhost, part] : [plural, part])

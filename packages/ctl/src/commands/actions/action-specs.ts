@@ -3,7 +3,7 @@ import { assert } from '@warren/kernel'
 import type { Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'
 import type { ArgumentSpec, Invocation, PartialSpec, Result } from '../../spec/command-spec.ts'
-import { type ActionCommand, indented, list, named } from '../../spec/spec-parts.ts'
+import { type ActionCommand, indented, listCommand, named } from '../../spec/spec-parts.ts'
 import { ACTION_COMMANDS } from '../generated/action-commands.ts'
 
 export const ACTION_SPECS: readonly PartialSpec[] = ACTION_COMMANDS.map(specOf)
@@ -27,7 +27,7 @@ function specOf({ sentAs, banner, refusesEmpty, output, ...parts }: ActionComman
   }
   if (output?.kind !== 'list') return { ...spec, result: resultOf(output, fill) }
   const { kind: _, ...columns } = output
-  return { ...list({ ...spec, ...columns }), section: spec.section }
+  return { ...listCommand({ ...spec, ...columns }), section: spec.section }
 }
 
 function resultOf(output: Exclude<ActionCommand['output'], { kind: 'list' }>, fill: Fill): Result {

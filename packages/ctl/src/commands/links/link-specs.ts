@@ -5,7 +5,7 @@ import { type Facts, factList, factNumber, factsBelow, isFacts } from '../../out
 import { prettyTable } from '../../output/list-writer.ts'
 import { inSection, MONITORING, type PartialSpec } from '../../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
-import { list } from '../../spec/spec-parts.ts'
+import { listCommand } from '../../spec/spec-parts.ts'
 
 const BANNERS: ReadonlyMap<string, string> = new Map([
   ['plan', 'Planning the migration; nothing is changed ...'],
@@ -232,7 +232,7 @@ function timeText({ since }: Facts): string {
 const NAME = [{ name: 'name', text: 'Name of the shovel' }] as const
 
 export const LINK_SPECS = inSection('Operations', [
-  list({
+  listCommand({
     name: 'shovel_status',
     section: MONITORING,
     summary: 'Displays the shovels of all nodes, with the termination reason of those that are not running',
@@ -248,7 +248,7 @@ export const LINK_SPECS = inSection('Operations', [
     banner: ({ vhost, node, arguments: [name] }) =>
       `Restarting dynamic Shovel ${name} in virtual host ${vhost} on node ${node}`,
   },
-  list({
+  listCommand({
     name: 'federation_status',
     section: MONITORING,
     summary: 'Displays the federation links of all nodes',

@@ -5,7 +5,7 @@ import { factNumber, isFacts } from '../../output/facts.ts'
 import { prettyTable } from '../../output/list-writer.ts'
 import { type CommandSpec, type Invocation, inSection } from '../../spec/command-spec.ts'
 import { EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
-import { list, ON_QUEUE } from '../../spec/spec-parts.ts'
+import { listCommand, ON_QUEUE } from '../../spec/spec-parts.ts'
 import { adapted } from '../actions/action-specs.ts'
 
 const REASON = { name: 'explanation', text: 'Reason that is sent to the client' } as const
@@ -146,7 +146,7 @@ export const MESSAGE_SPECS = inSection('Queues', [
   adapted('redrive', JOB),
   adapted('restore_dropped', { ...JOB, requestName: strictName }),
   adapted('cancel_scheduled_messages', JOB),
-  list({
+  listCommand({
     name: 'list_dropped',
     summary: 'Lists queues that retain dropped messages (retain-dropped), with message counts',
     usage: '[--vhost <vhost>] [<column> ...]',

@@ -4,7 +4,7 @@ import type { Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'
 import { prettyTable } from '../../output/list-writer.ts'
 import { inSection } from '../../spec/command-spec.ts'
-import { list, named } from '../../spec/spec-parts.ts'
+import { listCommand, named } from '../../spec/spec-parts.ts'
 import { adapted } from '../actions/action-specs.ts'
 
 const STREAM = { name: 'stream', text: 'stream name' } as const
@@ -42,7 +42,7 @@ export const STREAM_SPECS = inSection('Streams', [
     banner: ({ node }) => `Status of stream coordinator on node ${node} ...`,
     result: { kind: 'facts', text: table },
   },
-  list({
+  listCommand({
     name: 'list_stream_connections',
     summary: 'Lists the stream protocol connections of all nodes',
     banner: () => 'Listing stream connections ...',
@@ -50,7 +50,7 @@ export const STREAM_SPECS = inSection('Streams', [
     columns: CONNECTION_COLUMNS,
     kinds: { connection_state: 'atom', client_properties: 'table' },
   }),
-  list({
+  listCommand({
     name: 'list_stream_publishers',
     summary: 'Lists the stream protocol publishers of a virtual host',
     usage: '[--vhost <vhost>] [<column> ...]',
@@ -59,7 +59,7 @@ export const STREAM_SPECS = inSection('Streams', [
     columns: `${PUBLISHER_PRESET} node connection_name user`,
     kinds: { connection_pid: 'pid' },
   }),
-  list({
+  listCommand({
     name: 'list_stream_consumers',
     summary: 'Lists the stream protocol consumers of a virtual host',
     usage: '[--vhost <vhost>] [<column> ...]',

@@ -35,7 +35,7 @@ import { vhostsOf } from '../../endpoint/lookups.ts'
 import { badRequest, existing, notFound } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
 import { pageOf, pageReply, selected, slicePage, sorted, sortPath, withColumns } from '../../views/selection.ts'
-import { decompress } from './decompress.ts'
+import { decompressPayload } from './decompress.ts'
 
 const PAYLOAD_QUERY: QueryShape = {
   truncate: QUERY_NUMBER.describe('The maximum number of bytes shown of a payload'),
@@ -118,7 +118,7 @@ async function rawBody(call: Call, record: QueueRecord, index: number): Promise<
     if (sent < first.bodyBytes) throw new Error('the message left the queue during the download')
   }
   const encoding = call.query.get('unpack')
-  const whole = encoding === null ? undefined : await decompress(parts(), encoding)
+  const whole = encoding === null ? undefined : await decompressPayload(parts(), encoding)
   const headers = {
     'content-disposition': `attachment; filename="message-${index}.bin"`,
     'x-content-type-options': 'nosniff',

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { brotliCompressSync, gzipSync, zstdCompressSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { decompress } from './decompress.ts'
+import { decompressPayload } from './decompress.ts'
 
 async function* parts(bytes: Buffer): AsyncGenerator<Buffer> {
   for (let at = 0; at < bytes.length; at += 1000) yield bytes.subarray(at, at + 1000)
@@ -14,14 +14,14 @@ test.each([
   ['br', brotliCompressSync],
   ['zstd', zstdCompressSync],
 ] as const)('a body that is packed with %s comes whole', async (encoding, pack) => {
-  expect(await decompress(parts(pack(BODY)), encoding)).toEqual(BODY)
+  expect(await decompressPayload(parts(pack(BODY)), encoding)).toEqual(BODY)
 })
 
 test('a small body that would unpack to very much is cut off', async () => {
-  expect(await decompress(parts(zstdCompressSync(Buffer.alloc(50_000_000))), 'zstd')).toHaveLength(5_000_000)
+  expect(await decompressPayload(parts(zstdCompressSync(Buffer.alloc(50_000_000))), 'zstd')).toHaveLength(5_000_000)
 })
 
 test('what is packed otherwise, or nobody can unpack, is refused with a reason', async () => {
-  await expect(decompress(parts(BODY), 'gzip')).rejects.toMatchObject({ status: 400 })
-  await expect(decompress(parts(BODY), 'constructor')).rejects.toMatchObject({ status: 400 })
+  await expect(decompressPayload(parts(BODY), 'gzip')).rejects.toMatchObject({ status: 400 })
+  await expect(decompressPayload(parts(BODY), 'constructor')).rejects.toMatchObject({ status: 400 })
 })

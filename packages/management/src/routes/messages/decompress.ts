@@ -15,7 +15,7 @@ const DECOMPRESSORS: Readonly<Record<string, (() => Transform) | undefined>> = {
 }
 
 /** Returns at most `OUTPUT_BYTES_MAX` bytes. Throws HttpError. */
-export async function decompress(parts: AsyncIterable<Buffer>, encoding: string): Promise<Buffer> {
+export async function decompressPayload(parts: AsyncIterable<Buffer>, encoding: string): Promise<Buffer> {
   const decompressor = Object.hasOwn(DECOMPRESSORS, encoding) ? DECOMPRESSORS[encoding]?.() : undefined
   if (decompressor === undefined) throw badRequest(`unpack must be one of: ${known().join(', ')}`)
   pipeline(Readable.from(parts), decompressor, () => undefined) // A failure ends the loop below.

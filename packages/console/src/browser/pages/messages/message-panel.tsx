@@ -13,7 +13,7 @@ import { ApiError, apiPath, callApi, fetchBytes, withQuery } from '../../state/a
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted } from '../../text/amounts.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
-import { bytesOf, type Compression, compressionOf, hexDump, textOf } from '../../text/payload.ts'
+import { bytesOf, type Compression, compressionOf, decodedText, hexDump } from '../../text/payload.ts'
 import { parseStorageQueue } from '../../text/storage-queue-name.ts'
 import { deathsOf } from './death-path.ts'
 import { headersOf, holderText, type MessageItem } from './message-shape.ts'
@@ -161,7 +161,7 @@ export function Body({ message, actions, rawPath, onWhole }: BodyProps): JSX.Ele
   useEffect(() => setUnpacked(undefined), [message])
   const bytes = unpacked ?? given
   // The page re-renders on every refresh, and a body can be megabytes long.
-  const text = useMemo(() => textOf(bytes, isWhole), [bytes])
+  const text = useMemo(() => decodedText(bytes, isWhole), [bytes])
   // A republished message keeps its `content_encoding`, so it needs the original bytes.
   const originalText = unpacked === undefined ? text : undefined
   const json = useMemo(() => (text === undefined || !isWhole ? undefined : indentedJson(text)), [text, isWhole])

@@ -5,7 +5,7 @@ import { address, changeQuery } from '../../state/address-bar.ts'
 import { callApi, reasonOf, withQuery } from '../../state/api.ts'
 import type { Page } from '../../state/api-types.ts'
 import { type Live, useLive } from '../../state/live.ts'
-import { chooseColumns, chosenColumns } from '../../state/settings.ts'
+import { chooseColumns, savedColumns } from '../../state/settings.ts'
 import { counted, countText } from '../../text/amounts.ts'
 import { csvOf, fileName } from '../../text/csv.ts'
 import { visibleText } from '../../text/visible-text.ts'
@@ -14,7 +14,7 @@ import { Icon } from '../icon.tsx'
 import { Failure, Loading, Notice } from '../notice.tsx'
 import { type Column, columnsQuery, relevantColumns, shownColumns } from './column.tsx'
 import { useFrozenRows } from './frozen-rows.ts'
-import { filterLocally, pageLocally, type Selection, selectionOf, selectionQuery } from './selection.ts'
+import { filterLocally, pageLocally, type Selection, selectionInAddress, selectionQuery } from './selection.ts'
 import { Table } from './table.tsx'
 
 interface ListPageProps<Row> {
@@ -44,10 +44,10 @@ interface ListPageProps<Row> {
 export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
   const { noun, title, keyOf, bulk, filters, actions } = props
   const columns = relevantColumns(props.columns)
-  const [chosen, setChosen] = useState(() => chosenColumns(noun))
+  const [chosen, setChosen] = useState(() => savedColumns(noun))
   const [selected, select] = useState<ReadonlySet<string>>(new Set())
   const shown = shownColumns(columns, chosen)
-  const wanted = selectionOf(address.value.query, props.sort)
+  const wanted = selectionInAddress(address.value.query, props.sort)
   const { live, page, error } = usePage(props, shown, wanted)
   const { rows, isOld, release, watch } = useFrozenRows(page?.items ?? [], keyOf, JSON.stringify([live.path, wanted]))
   const picked = rows.filter((row) => selected.has(keyOf(row)))

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { pageLocally, selectionOf, selectionQuery } from './selection.ts'
+import { pageLocally, selectionInAddress, selectionQuery } from './selection.ts'
 
 const rows = [{ name: 'Orders.paid', ready: 5 }, { name: 'emails', ready: 40 }, { name: 'orders.dead' }]
 const found = (query: Readonly<Record<string, string>>) =>
-  pageLocally(rows, selectionOf(query), ({ name }) => name).items.map(({ name }) => name)
+  pageLocally(rows, selectionInAddress(query), ({ name }) => name).items.map(({ name }) => name)
 
 test('a filter is a case-insensitive substring or a pattern', () => {
   expect(found({ name: 'ORDERS' })).toEqual(['Orders.paid', 'orders.dead'])
@@ -17,7 +17,7 @@ test('rows without a value sort last in both directions', () => {
 })
 
 test('the selection is converted to API parameters', () => {
-  const query = selectionQuery(selectionOf({ name: '/^a/', sort: '-messages', page: '3' }))
+  const query = selectionQuery(selectionInAddress({ name: '/^a/', sort: '-messages', page: '3' }))
   expect(query).toEqual({
     page: '3',
     page_size: '100',
@@ -26,5 +26,5 @@ test('the selection is converted to API parameters', () => {
     sort: 'messages',
     sort_reverse: 'true',
   })
-  expect(selectionOf({ page: 'x' }).page).toBe(1)
+  expect(selectionInAddress({ page: 'x' }).page).toBe(1)
 })

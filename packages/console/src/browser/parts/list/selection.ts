@@ -14,7 +14,7 @@ const PAGE_SIZE = 100
 /** Larger tables take too long to re-render. */
 export const ROWS_MAX = 200
 
-export function selectionOf(query: Readonly<Record<string, string>>, preset = ''): Selection {
+export function selectionInAddress(query: Readonly<Record<string, string>>, preset = ''): Selection {
   const page = Number(query['page'])
   return {
     name: query['name'] ?? '',

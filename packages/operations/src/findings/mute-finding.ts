@@ -1,0 +1,115 @@
+/** Mutes and unmutes a finding about one object, for the whole cluster. */
+
+import { present, type QueueName, type VhostName } from '@warren/kernel'
+import { z } from 'zod'
+import type { Place } from '../node/node-control.ts'
+import { defineAction, refusal } from '../registry/action.ts'
+import { MONITORING } from '../registry/entry-points.ts'
+import { VHOST } from '../registry/fields.ts'
+import { memberNamed, proposeAll } from '../registry/run-action.ts'
+import { listFederationLinks, listShovels } from '../shovels/cluster-shovels.ts'
+import { seesObject } from './diagnosis.ts'
+import { type FindingCode, findingType } from './finding.ts'
+import { muteName, mutesIn } from './mutes.ts'
+
+/** Mutes are replicated metadata, and outlive the objects that they name. */
+const MUTES_MAX = 1_000
+/** Alarms and a lost quorum affect every client, so they cannot be muted. */
+const MUTABLE_CODES = [
+  ...(['not_served', 'lacks_replicas', 'damaged', 'dead_letters_blocked', 'no_consumers', 'stuck'] as const),
+  ...(['in_circles', 'too_slow', 'old_transaction', 'commits_blocked', 'node_down', 'partition'] as const),
+  ...(['under_replicated', 'zone_critical', 'no_zone', 'paused', 'shovel_down', 'link_down'] as const),
+]
+
+type MuteSubject = 'queue' | 'node' | 'zone' | 'shovel' | 'federation link'
+
+/** The other mutable findings are about queues. */
+const MUTE_SUBJECTS: Partial<Record<FindingCode, MuteSubject>> = {
+  shovel_down: 'shovel',
+  link_down: 'federation link',
+  node_down: 'node',
+  partition: 'node',
+  no_zone: 'node',
+  zone_critical: 'zone',
+}
+
+const FINDING_ARGUMENTS = [
+  { name: 'code', text: 'Type or code of the finding, as shown by list_findings' },
+  { name: 'name', text: 'Name of the queue, node, zone, shovel or federation link, as shown by list_findings' },
+] as const
+
+export const muteFinding = defineAction({
+  name: 'muteFinding',
+  summary: 'Mute or unmute a finding',
+  input: z.object({
+    code: z.enum([...MUTABLE_CODES, ...MUTABLE_CODES.map(findingType)]).describe('The type or the code of the finding'),
+    name: z.string().describe('The name of the queue, node, zone, shovel or federation link that the finding is about'),
+    vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, shovel or federation link'),
+    muted: z.boolean(),
+  }),
+  permission: { tag: 'policymaker' },
+  runsOn: 'thisNode',
+  async run(context, { code: given, name, vhost, muted }) {
+    const { app, user } = context
+    // Nodes of every version look a mute up by its code.
+    const code = present(MUTABLE_CODES.find((one) => one === given || findingType(one) === given))
+    const subject = MUTE_SUBJECTS[code] ?? 'queue'
+    const hasVhost = subject !== 'node' && subject !== 'zone'
+    const seesSubject = user === undefined || subject === 'queue' || user.isMonitor
+    const isVisible = seesSubject && (!hasVhost || seesObject({ vhost }, (one) => user?.seesVhost(one) ?? true))
+    const object = await objectNamed(context, subject, { vhost, name })
+    // The mute of a deleted object can still be removed.
+    if (!isVisible || (muted && object === undefined))
+      return refusal('missing', `no ${subject} '${name}'${hasVhost ? ` in vhost '${vhost}'` : ''}`)
+    const parameterOf = (name: string) =>
+      ({ component: '', vhost: '', name: muteName(code, hasVhost ? { vhost, name } : { name }) }) as const
+    // `name` may be a former name of the queue. Findings have its current name, and an earlier mute may have either.
+    const parameter = parameterOf(object?.name ?? name)
+    if (!muted) {
+      const keys = object === undefined || object.name === name ? [parameter] : [parameter, parameterOf(name)]
+      return proposeAll(
+        context,
+        keys.map((key) => ({ kind: 'clearParameter', ...key })),
+      )
+    }
+    const mutes = mutesIn(app.metadata)
+    if (mutes.length >= MUTES_MAX && !mutes.some((mute) => mute.name === parameter.name))
+      return refusal('rejected', `at most ${MUTES_MAX} findings can be muted: unmute some first`)
+    return proposeAll(context, [{ kind: 'setParameter', ...parameter, value: JSON.stringify(code) }])
+  },
+  route: { at: 'PUT /findings/mute', section: 'Troubleshooting' },
+  commands: [
+    {
+      name: 'mute_finding',
+      section: MONITORING,
+      summary: 'Hides a finding on all nodes until it is unmuted',
+      arguments: FINDING_ARGUMENTS,
+      fixed: { muted: true },
+      banner: "Muting finding <code> for '<name>' ...",
+      catchesUp: true,
+    },
+    {
+      name: 'unmute_finding',
+      section: MONITORING,
+      summary: 'Shows a muted finding again',
+      arguments: FINDING_ARGUMENTS,
+      fixed: { muted: false },
+      banner: "Unmuting finding <code> for '<name>' ...",
+      catchesUp: true,
+    },
+  ],
+})
+
+async function objectNamed(
+  place: Place,
+  subject: MuteSubject,
+  { vhost, name }: { readonly vhost: VhostName; readonly name: string },
+): Promise<{ readonly name: string } | undefined> {
+  const { metadata } = place.app
+  if (subject === 'queue') return metadata.queue(vhost, name as QueueName) // The name is only looked up.
+  if (subject === 'node') return memberNamed(place, name)
+  if (subject === 'zone')
+    return [...metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name) ? { name } : undefined
+  const running = subject === 'shovel' ? await listShovels(place) : await listFederationLinks(place)
+  return running.find((one) => one.vhost === vhost && one.name === name)
+}
