@@ -23,7 +23,7 @@ test('every argument, option and fixed value reaches an input field, unless an a
     return fields.some((field) => !(field in action.input.shape))
   })
   expect(incomplete.map(({ command }) => command.name).sort()).toEqual([
-    ...['add_super_stream', 'cancel_scheduled_messages', 'change_queue', 'clear_user_limits'],
+    ...['add_super_stream', 'cancel_scheduled_messages', 'clear_user_limits'],
     ...['grow', 'import_definitions', 'list_stream_tracking', 'move_messages', 'redrive', 'restore_dropped'],
     ...['set_user_limits', 'set_vhost_limits', 'shrink'],
   ])
@@ -45,5 +45,6 @@ test('a route takes its vhost from the path, where the API checks it, unless the
     ({ route, input, permission }) =>
       'vhost' in input.shape && permission.tag !== 'administrator' && route?.at.includes('/:vhost') === false,
   )
-  expect(elsewhere.map(({ name }) => name)).toEqual(['muteFinding'])
+  // `checkPermission` only tells users about themselves.
+  expect(elsewhere.map(({ name }) => name)).toEqual(['checkPermission', 'muteFinding'])
 })

@@ -1,6 +1,6 @@
 // Every list that documents paging responds with a page.
 import { type ApiClient, apiClient } from '@warren/testkit/http'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { RESOURCES } from '../../../packages/management/src/route-table.ts'
 import type { Broker } from '../../../packages/server/src/embedded/api.ts'
 import { startBroker } from '../../../packages/server/src/embedded/start-broker.ts'
@@ -20,7 +20,7 @@ beforeAll(async () => {
     await ask('POST', '/exchanges/%2F/amq.default/messages', { messages: [message, message] })
     await ask('POST', `/queues/%2F/${name}/messages/move`, { select: 'all', to: { nowhere: true } })
   }
-  await expect.poll(async () => (await ask('GET', '/dropped')).json.length, { timeout: 10_000 }).toBe(3)
+  await vi.waitUntil(async () => (await ask('GET', '/dropped')).json.length === 3, 10_000)
 })
 afterAll(() => broker.stop())
 

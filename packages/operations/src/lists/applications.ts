@@ -53,7 +53,7 @@ export function applicationFacts({ name, user, connections }: Application): Appl
 }
 
 /** Sorted by number of connections, descending. */
-function applicationsOf(rows: readonly Row[]): readonly Application[] {
+export function applicationsOf(rows: readonly Row[]): readonly Application[] {
   const groups = grouped(rows, (row) => JSON.stringify([applicationOf(String(row['user_provided_name'])), row['user']]))
   const applications = Array.from(groups, ([key, connections]) => {
     const [name, user] = JSON.parse(key) as [string, string] // Encoded above.
