@@ -1,14 +1,6 @@
 /** The steps of a migration as operator actions. They handle another broker's credentials, so they need an administrator. */
 import { ok, type Result } from '@warren/kernel'
-import {
-  type ActionContext,
-  defineAction,
-  JSON_OBJECT,
-  NO_INPUT,
-  type Outcome,
-  refusal,
-  unavailable,
-} from '@warren/operations'
+import { type ActionContext, defineAction, JSON_OBJECT, type Outcome, refusal, unavailable } from '@warren/operations'
 import { z } from 'zod'
 import { finishMigration, prepareMigration, startMigration, takeDefinitions } from './migrate.ts'
 import type { MigrationPlan } from './migration-plan.ts'
@@ -47,16 +39,16 @@ const REQUEST = z
     '"vhost" requires "definitions"',
   )
 
-const STEP = { permission: { tag: 'administrator' }, runsOn: 'thisNode' } as const
+const permission = { tag: 'administrator' } as const
 const ROUTE = { section: 'Migration', responds: 'json' } as const
 const FLAG = z.boolean().default(false)
 
 /** With `if-any`, the result is null instead of an error if no migration is in progress, for clients that poll. */
 export const statusStep = defineAction({
-  ...STEP,
   name: 'migrationStatus',
   summary: 'Get the status of the migration',
   input: z.object({ 'if-any': FLAG }),
+  permission,
   async run(context, input): Promise<Outcome<MigrationStatus | null>> {
     if (input['if-any'] && migrationOf(context.app.metadata) === undefined) return ok(null)
     return inProgress(context, await migrationStatus(context))
@@ -65,10 +57,10 @@ export const statusStep = defineAction({
 })
 
 export const planStep = defineAction({
-  ...STEP,
   name: 'planMigration',
   summary: 'Plan a migration without starting it',
   input: REQUEST,
+  permission,
   async run(context, { definitions, vhost = '/', ...input }): Promise<Outcome<{ readonly plan: MigrationPlan }>> {
     if (definitions !== undefined)
       return orRejected(await takeDefinitions(context, definitions, { vhost, isDryRun: true }))
@@ -82,10 +74,10 @@ export const planStep = defineAction({
 
 /** Nothing is changed if the plan has obstacles. */
 export const startStep = defineAction({
-  ...STEP,
   name: 'startMigration',
   summary: 'Start a migration from or to RabbitMQ',
   input: REQUEST,
+  permission,
   async run(context, { definitions, vhost = '/', ...input }) {
     const started = await (definitions === undefined
       ? startMigration(context, requestOf(context, input))
@@ -96,19 +88,18 @@ export const startStep = defineAction({
 })
 
 export const verifyStep = defineAction({
-  ...STEP,
   name: 'verifyMigration',
   summary: 'Verify the migration',
-  input: NO_INPUT,
+  permission,
   run: async (context) => inProgress(context, await verifyMigration(context)),
   route: { ...ROUTE, at: 'GET /migration/verification' },
 })
 
 export const finishStep = defineAction({
-  ...STEP,
   name: 'finishMigration',
   summary: 'Finish the migration',
   input: z.object({ force: FLAG, 'ignore-uncounted-delayed': FLAG }),
+  permission,
   async run(context, { force: isForced, 'ignore-uncounted-delayed': ignoresUncountedDelayed }) {
     const finished = await finishMigration(context, { isForced, ignoresUncountedDelayed })
     return finished.ok ? finished : refusal(finished.error === NO_MIGRATION ? 'missing' : 'conflict', finished.error)

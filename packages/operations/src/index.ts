@@ -35,7 +35,7 @@ export { moveSessionsAway } from './queues/move-sessions.ts'
 export { synchronise } from './queues/replica-progress.ts'
 export * from './registry/action.ts'
 export * from './registry/entry-points.ts'
-export { exchangeName, fieldType, isJsonObject, JSON_OBJECT, type JsonObject, NO_INPUT } from './registry/fields.ts'
+export { exchangeName, fieldType, isJsonObject, JSON_OBJECT, type JsonObject } from './registry/fields.ts'
 export {
   memberNamed,
   membersOf,

@@ -1,11 +1,10 @@
 /** Reads message properties, field tables and flags from a request body. A value that AMQP cannot carry is refused, never wrapped or cut. */
 import { type BasicProperties, type FieldTable, plainToTable } from '@warren/codec'
 import { type Json, tableProblem } from '@warren/model'
-import { NUMBER_PROPERTIES, TEXT_PROPERTIES } from '@warren/operations'
+import { JSON_OBJECT, NUMBER_PROPERTIES, TEXT_PROPERTIES } from '@warren/operations'
 import { z } from 'zod'
 import { badRequest } from '../http/http-error.ts'
 import { isObject, type JsonObject, textOf } from '../http/request-body.ts'
-import { FREE_OBJECT } from './endpoint.ts'
 
 const SHORT_STRING_BYTES_MAX = 255
 const NUMBER_MAX: { readonly [name in keyof typeof NUMBER_PROPERTIES]: bigint } = {
@@ -23,7 +22,7 @@ export const PROPERTIES = z.preprocess(
   z.strictObject({
     ...Object.fromEntries(Object.keys(TEXT_PROPERTIES).map((name) => [name, TEXT.nullish()])),
     ...Object.fromEntries(Object.keys(NUMBER_PROPERTIES).map((name) => [name, NUMBER.nullish()])),
-    headers: FREE_OBJECT.nullish(),
+    headers: JSON_OBJECT.nullish(),
   }),
 ) as unknown as z.ZodType<JsonObject> // The fields are read by `readProperties`.
 

@@ -1,8 +1,3 @@
-/**
- * The declaration of a route. It is plain data, from which the router, input validation and the OpenAPI document are
- * all derived. RabbitMQ's routes use `endpoint`; Warren's own use `strictEndpoint`.
- */
-import { isJsonObject } from '@warren/operations'
 import { z } from 'zod'
 import type { UserTag } from '../access/caller.ts'
 import { badRequest } from '../http/http-error.ts'
@@ -90,8 +85,6 @@ export const RATES_QUERY: QueryShape = {
 
 export const PAGED_RATES_QUERY: QueryShape = { ...PAGE_QUERY, ...RATES_QUERY }
 
-/** A JSON object whose keys the user chooses: headers, arguments. It is passed on as it is, `__proto__` included. */
-export const FREE_OBJECT = z.custom<JsonObject>(isJsonObject, 'expected an object').meta({ type: 'object' })
 export const TAG_LIST = z.union([z.array(z.string()), z.string()]).describe('A list, or names separated by commas')
 
 const NO_BODY = z.strictObject({})

@@ -2,14 +2,13 @@
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
-import { EXCHANGE_COLUMNS, exchangeName, gatherRows } from '@warren/operations'
+import { EXCHANGE_COLUMNS, exchangeName, gatherRows, JSON_OBJECT } from '@warren/operations'
 import type { Exchange } from '@warren/operations/types'
 import { z } from 'zod'
 import { flag, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
-  FREE_OBJECT,
   type Items,
   listEndpoint,
   PAGED_RATES_QUERY,
@@ -38,9 +37,9 @@ const EXCHANGE_BODY = z.object({
   durable: z.boolean().default(false),
   auto_delete: z.boolean().default(false),
   internal: z.boolean().default(false),
-  arguments: FREE_OBJECT.optional(),
+  arguments: JSON_OBJECT.optional(),
 })
-const BINDING_BODY = z.object({ routing_key: z.string().default(''), arguments: FREE_OBJECT.optional() })
+const BINDING_BODY = z.object({ routing_key: z.string().default(''), arguments: JSON_OBJECT.optional() })
 const IF_UNUSED = QUERY_FLAG.describe('Refuse if the exchange has bindings')
 
 const LIST = { GET: endpoint('management', 'List exchanges', listExchanges, { query: PAGED_RATES_QUERY }) }

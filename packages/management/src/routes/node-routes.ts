@@ -8,6 +8,7 @@ import {
   featureFlagFacts,
   followRoute,
   gatherRows,
+  JSON_OBJECT,
   loginRows,
   memberNamed,
   type NodeTotals,
@@ -33,7 +34,6 @@ import { PROPERTIES, readProperties, readTable, shortString } from '../endpoint/
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
-  FREE_OBJECT,
   type Items,
   listEndpoint,
   QUERY_FLAG,
@@ -73,7 +73,7 @@ const ETS_TABLES = { GET: endpoint('monitoring', 'Get ETS table memory (Warren h
 /** Also takes the body of a publish, so that a form can show the route of the message that it is about to send. */
 const ROUTE_BODY = z.strictObject({
   routing_key: z.string().default(''),
-  headers: FREE_OBJECT.optional(),
+  headers: JSON_OBJECT.optional(),
   properties: PROPERTIES.optional(),
   payload: z.string().optional(),
   payload_encoding: z.enum(['string', 'base64']).optional(),

@@ -14,6 +14,7 @@ import {
   findingsByQueue,
   gatherRows,
   growQueues,
+  JSON_OBJECT,
   listReplicas,
   memberNamed,
   membersOf,
@@ -30,7 +31,6 @@ import { flag, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
-  FREE_OBJECT,
   type Items,
   listEndpoint,
   PAGED_RATES_QUERY,
@@ -80,7 +80,7 @@ const DELETE_QUERY = {
 const QUEUE_BODY = z.object({
   durable: z.boolean().default(false),
   auto_delete: z.boolean().default(false),
-  arguments: FREE_OBJECT.optional(),
+  arguments: JSON_OBJECT.optional(),
   node: z.string().optional().describe("The node for the queue's leader"),
 })
 const ACTION_BODY = z.object({ action: z.enum(['sync', 'cancel_sync']) })

@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ok } from '@warren/kernel'
-import { defineAction, gatherRows, NO_INPUT, type Place, runOnAllNodes } from '@warren/operations'
+import { defineAction, gatherRows, type Place, runOnAllNodes } from '@warren/operations'
 import type { BodySample } from '@warren/shovel'
 import { queueOfShovel } from '../carrying/carried-queue.ts'
 import { lossesName, storedLosses, storeLosses } from '../carrying/missing-messages.ts'
@@ -44,7 +44,6 @@ const COUNTS = ['confirmed', 'counted', 'open', 'doubtful', 'consumed', 'expired
 export const carriedByNode = defineAction({
   name: 'carried',
   summary: "Count the messages that a node's shovels have moved",
-  input: NO_INPUT,
   permission: { tag: 'administrator' },
   runsOn: 'allNodes',
   async run(place) {

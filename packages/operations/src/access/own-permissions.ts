@@ -4,7 +4,7 @@ import { ok, present, type VhostName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../registry/action.ts'
-import { exchangeName, NO_INPUT, VHOST } from '../registry/fields.ts'
+import { exchangeName, VHOST } from '../registry/fields.ts'
 
 type Granted = Readonly<Record<Access, boolean>>
 /** `look` is the former name of `has_access`. */
@@ -20,9 +20,7 @@ const NO_NAME = new Set(['', '^$'])
 export const listOwnPermissions = defineAction({
   name: 'listOwnPermissions',
   summary: 'List your permissions in each virtual host',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   run({ app: { metadata }, user }) {
     const { principal, isMonitor, seesVhost } = present(user)
     const all = Array.from(metadata.vhosts(), ({ name: vhost }): VhostPermissions => {
@@ -49,7 +47,6 @@ function showPermissions(kind: 'queue' | 'exchange', noun: string) {
     summary: `Get your permissions on ${noun}`,
     input: z.object({ vhost: VHOST, name: z.string() }),
     permission: { tag: 'management' },
-    runsOn: 'thisNode',
     async run(context, { vhost, name }) {
       const own = await grantedOn(context, { vhost, kind, name: kind === 'queue' ? name : exchangeName(name) })
       // Publishing to a queue by name uses the default exchange.

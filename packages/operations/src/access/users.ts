@@ -23,7 +23,6 @@ export const addUser = defineAction({
   summary: 'Create a user',
   input: z.object({ name: USER, ...CREDENTIALS, tags: STRINGS }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run({ app, node }, { name, password, passwordHash = '', tags }) {
     const hash = password === undefined ? ok(passwordHash) : hashOf(node, password)
     return hash.ok ? app.propose({ kind: 'addUser', name, passwordHash: hash.value, tags: [...new Set(tags)] }) : hash
@@ -53,7 +52,6 @@ export const updateUser = defineAction({
   summary: "Change a user's password or tags",
   input: z.object({ name: USER, ...CREDENTIALS, tags: STRINGS.optional() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run(place, { name, password, passwordHash, tags }) {
     const hash = password === undefined ? ok(passwordHash) : hashOf(place.node, password)
     if (!hash.ok) return hash
@@ -108,7 +106,6 @@ export const deleteUser = defineAction({
   summary: 'Delete a user',
   input: z.object({ name: USER }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, { name }) => app.propose({ kind: 'deleteUser', name }),
   commands: [
     {
@@ -128,7 +125,6 @@ export const setPermissions = defineAction({
   summary: "Set a user's permissions in a virtual host",
   input: z.object({ ...SUBJECT, configure: z.string(), write: z.string(), read: z.string() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, input) => app.propose({ kind: 'setPermissions', ...input }),
   commands: [
     {
@@ -151,7 +147,6 @@ export const clearPermissions = defineAction({
   summary: "Clear a user's permissions in a virtual host",
   input: z.object(SUBJECT),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, input) => app.propose({ kind: 'clearPermissions', ...input }),
   commands: [
     {
@@ -170,7 +165,6 @@ export const setTopicPermissions = defineAction({
   summary: "Set a user's topic permissions on an exchange",
   input: z.object({ ...SUBJECT, exchange: EXCHANGE, write: z.string(), read: z.string() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, input) => app.propose({ kind: 'setTopicPermissions', ...input }),
   commands: [
     {
@@ -193,7 +187,6 @@ export const clearTopicPermissions = defineAction({
   summary: "Clear a user's topic permissions in a virtual host",
   input: z.object({ ...SUBJECT, exchange: EXCHANGE.exactOptional() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, input) => app.propose({ kind: 'clearTopicPermissions', ...input }),
   commands: [
     {

@@ -5,13 +5,11 @@ import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import type { NodeSnapshot, NodeTotals } from '../node/node-reports.ts'
 import { defineAction } from '../registry/action.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 import { runOnAllNodes, runOnNode } from '../registry/run-action.ts'
 
 export const nodeSnapshot = defineAction({
   name: 'node',
   summary: "Get a node's process state",
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ node }) => ok(node.snapshot()),
@@ -20,7 +18,6 @@ export const nodeSnapshot = defineAction({
 export const nodeTotals = defineAction({
   name: 'totals',
   summary: "Get a node's counters",
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.totals()),
@@ -29,7 +26,6 @@ export const nodeTotals = defineAction({
 export const resetLoginCounts = defineAction({
   name: 'forgetLogins',
   summary: "Reset a node's authentication counters",
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'namedNode',
   run: ({ app }) => ok(app.forgetLogins()),
@@ -39,7 +35,6 @@ export const resetLoginCounts = defineAction({
 export const checkResources = defineAction({
   name: 'checkResources',
   summary: "Compare a node's memory and disk use with the limits",
-  input: NO_INPUT,
   permission: { tag: 'administrator' },
   runsOn: 'namedNode',
   run: async ({ app }) => ok(await app.checkResources()),

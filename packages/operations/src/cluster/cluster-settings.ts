@@ -22,7 +22,6 @@ export const setClusterName = defineAction({
   summary: 'Set the cluster name',
   input: z.object({ name: z.string() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, { name }) => app.propose({ kind: 'setClusterName', name }),
   commands: [
     {
@@ -41,7 +40,6 @@ export const enableFeatureFlag = defineAction({
   summary: 'Enable a feature flag, or all',
   input: z.object({ name: z.string() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   async run({ app, log }, { name }) {
     if (name === COMPATIBILITY_FLAG.name) return ok(undefined)
     if (name !== 'all' && !FEATURE_FLAG_NAMES.includes(name)) return refusal('invalid', 'unsupported')

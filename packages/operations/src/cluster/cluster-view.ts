@@ -7,7 +7,6 @@ import type { AppControl, Place } from '../node/node-control.ts'
 import type { NodeSnapshot, NodeView } from '../node/node-reports.ts'
 import { isUnreplicatedSession } from '../queues/queue-view.ts'
 import { defineAction, seesVhost } from '../registry/action.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
 import { type FailureDomains, failureDomains } from './failure-domains.ts'
@@ -116,7 +115,6 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
 export const nodeView = defineAction({
   name: 'view',
   summary: "Get a node's view of the cluster",
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.view()),
@@ -174,9 +172,7 @@ function stateOf(snapshot: NodeSnapshot | undefined): Json {
 export const showCluster = defineAction({
   name: 'showCluster',
   summary: 'Get the state of the cluster as each node sees it',
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
-  runsOn: 'thisNode',
   run: async (context) => ok(await clusterFacts(context, (vhost) => seesVhost(context, vhost))),
   route: { at: 'GET /cluster', section: 'Cluster and nodes', responds: 'json' },
   commands: [

@@ -6,7 +6,6 @@ import type { Place } from '../node/node-control.ts'
 import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from '../node/node-reports.ts'
 import { isMirrored } from '../queues/queue-view.ts'
 import { defineAction } from '../registry/action.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
 
 export interface NodeAlarm {
@@ -83,9 +82,7 @@ export type Alarm = {
 export const listAlarms = defineAction({
   name: 'listAlarms',
   summary: 'List resource alarms',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context) {
     const { alarms } = await clusterAlarms(context)
     return ok(alarms.map(({ node, resource, sinceMs = null }): Alarm => ({ node, resource, since: sinceMs })))

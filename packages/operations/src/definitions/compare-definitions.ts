@@ -53,7 +53,6 @@ export const compareDocument = defineAction({
   summary: 'Compare definitions with the current ones, without importing them',
   input: DEFINITIONS_INPUT,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: async (context, { document, vhost }) =>
     ok(await compareDefinitions(context, document, optionsOf(context, vhost))),
   commands: [

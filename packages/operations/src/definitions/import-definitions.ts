@@ -56,7 +56,6 @@ export const importDocument = defineAction({
   summary: 'Import definitions',
   input: DEFINITIONS_INPUT,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   async run(context, { document, vhost }) {
     const outcome = await importDefinitions(context, document, optionsOf(context, vhost))
     if (outcome.ok) return ok(outcome.value.warnings)

@@ -13,7 +13,7 @@ import { holdersOf } from '../queues/queue-clients.ts'
 import { isQueueDown, messagesIn } from '../queues/queue-view.ts'
 import { defineAction, defineQueueAction, type Outcome, seesUser } from '../registry/action.ts'
 import { type CommandRows, MONITORING } from '../registry/entry-points.ts'
-import { NO_INPUT, VHOST } from '../registry/fields.ts'
+import { VHOST } from '../registry/fields.ts'
 import { membersOf, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { type Finding, type FindingType, findingOf, findingType, worstFirst } from './finding.ts'
 import {
@@ -143,9 +143,7 @@ export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord
 export const diagnosis = defineQueueAction({
   name: 'diagnosis',
   summary: 'Explain why a queue is growing',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, _input, queue): Promise<Outcome<readonly ListedFinding[]>> {
     const found = await diagnoseQueue(context, queue, (user) => seesUser(context, user))
     const isMuted = mutedTest(context.app.metadata)
@@ -171,7 +169,6 @@ export const diagnosis = defineQueueAction({
 export const flowOfQueue = defineQueueAction({
   name: 'findings',
   summary: "Analyse a queue's recent rates on its leader",
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'queueLeader',
   run({ app }, _input, uid) {
@@ -183,7 +180,6 @@ export const flowOfQueue = defineQueueAction({
 export const findingsOnNode = defineAction({
   name: 'attention',
   summary: "List the problems of a node's queues, shovels and federation links",
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   async run(place) {
@@ -207,7 +203,6 @@ export const listFindings = defineAction({
     includesMuted: z.boolean().default(false).describe('Also list muted findings'),
   }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, { vhost, includesMuted }) {
     const { user } = context
     const findings = await clusterFindings(context, {
@@ -231,7 +226,6 @@ export const listFindings = defineAction({
       sentAs: 'attention',
       section: MONITORING,
       summary: 'Lists problems that were detected in the cluster, most severe first',
-      usage: '[--muted] [<column> ...]',
       options: [{ flags: '--muted', text: 'lists the muted findings instead', field: 'includesMuted' }],
       banner: 'Listing findings ...',
       output: {

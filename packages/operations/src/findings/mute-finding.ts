@@ -48,7 +48,6 @@ export const muteFinding = defineAction({
     muted: z.boolean(),
   }),
   permission: { tag: 'policymaker' },
-  runsOn: 'thisNode',
   async run(context, { code: given, name, vhost, muted }) {
     const { app, user } = context
     // Nodes of every version look a mute up by its code.

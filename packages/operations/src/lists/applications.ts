@@ -70,7 +70,6 @@ export const listApplications = defineAction({
   summary: 'List connections grouped by application',
   input: z.object({ vhost: VHOST.optional() }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, { vhost }) {
     const { rows, warnings } = await gatherRows(context, { what: 'connections', columns: COLUMNS })
     const visible = rows.filter(

@@ -113,7 +113,6 @@ export const browseMessages = defineQueueAction({
     isBackwards: z.boolean(),
   }),
   permission: { tag: 'management', queue: 'read' },
-  runsOn: 'thisNode',
   run(place, { from, truncate = LIST_BYTES, contains, ...query }, queue) {
     if (query.count < 1 || query.count > MESSAGES_MAX)
       return refusal('invalid', `count must be from 1 to ${MESSAGES_MAX}`)
@@ -154,7 +153,6 @@ export const showMessage = defineQueueAction({
   summary: 'Get one message without consuming it',
   input: z.object({ ...PAYLOAD_FORM, index: z.int() }),
   permission: { tag: 'management', queue: 'read' },
-  runsOn: 'thisNode',
   async run(place, { index, truncate = BODY_BYTES_MAX, isBase64 }, queue) {
     const bytesMax = Math.min(truncate, BODY_BYTES_MAX)
     const page = await readMessagePage(place, queue, { from: index, isBackwards: false, count: 1, bytesMax, isBase64 })

@@ -3,7 +3,6 @@
 import { forgetLost } from '@warren/broker'
 import { ok } from '@warren/kernel'
 import { defineAction, defineQueueAction, seesVhost } from '../registry/action.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 
 /** A run of consecutive messages of one queue. */
@@ -24,7 +23,6 @@ export type DamagedRow = {
 export const damagedOnNode = defineAction({
   name: 'damaged',
   summary: 'List the damaged messages of the queues that a node leads',
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run({ app }) {
@@ -41,7 +39,6 @@ export const damagedOnNode = defineAction({
 export const forgetDamaged = defineQueueAction({
   name: 'forgetDamaged',
   summary: 'Clear the list of damaged messages of a queue',
-  input: NO_INPUT,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run({ app }, _input, uid) {
@@ -63,9 +60,7 @@ export const forgetDamaged = defineQueueAction({
 export const listDamaged = defineAction({
   name: 'listDamaged',
   summary: 'List messages damaged on disk',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context) {
     const { answers, warnings } = await runOnAllNodes(context, damagedOnNode, {})
     const rows = answers.flatMap(({ value }) => value).filter(({ vhost }) => seesVhost(context, vhost))
@@ -86,9 +81,7 @@ export const listDamaged = defineAction({
 export const listDamagedOfQueue = defineQueueAction({
   name: 'listDamagedOfQueue',
   summary: 'List the damaged messages of a queue',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, _input, { vhost, name }) {
     const { answers } = await runOnAllNodes(context, damagedOnNode, {})
     return ok(answers.flatMap(({ value }) => value).filter((row) => row.vhost === vhost && row.queue === name))

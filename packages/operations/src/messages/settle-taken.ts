@@ -41,7 +41,6 @@ export const settleTaken = defineAction({
   summary: 'Settle fetched messages; an empty body acknowledges all',
   input: z.object({ token: z.string(), answer: ANSWER }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   run: (context, { token, answer }) => settle(context, token, answer),
   route: {
     at: 'POST /taken/:token',
@@ -62,7 +61,6 @@ export const requeueTaken = defineAction({
   summary: 'Requeue fetched messages',
   input: z.object({ token: z.string() }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   run: (context, { token }) => settle(context, token, { ack: [], requeue: 'all', reject: [] }),
   route: { at: 'DELETE /taken/:token', section: 'Messages', responds: 'json' },
 })

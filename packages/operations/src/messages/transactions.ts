@@ -135,7 +135,6 @@ export const showTransaction = defineQueueAction({
   input: SHOW_INPUT,
   permission: { tag: 'management', exchange: 'read' },
   queueOf: transactionQueue,
-  runsOn: 'thisNode',
   async run(context, input, queue): Promise<Outcome<TransactionView>> {
     const found = await runOnQueue(context, transactionOnLeader, queue, input)
     if (!found.ok) return found
@@ -178,7 +177,6 @@ export const decideTransaction = defineQueueAction({
   input: DECIDE_INPUT,
   permission: { tag: 'management', exchange: 'write' },
   queueOf: transactionQueue,
-  runsOn: 'thisNode',
   async run(context, input, queue): Promise<Outcome<null>> {
     const standing = await runOnQueue(context, decideOnLeader, queue, input)
     if (!standing.ok) return standing

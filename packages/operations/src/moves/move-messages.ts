@@ -17,7 +17,6 @@ import {
   seesVhost,
   unavailable,
 } from '../registry/action.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 import { runningNodeNamed, runOnAllNodes, runOnNode, runOnQueue } from '../registry/run-action.ts'
 import { MOVE_FORM } from './move-bodies.ts'
 import { forecastMove, MoveJob } from './move-job.ts'
@@ -49,7 +48,6 @@ export const moveMessages = defineQueueAction({
     resources: ({ to }) => toPublishTo(to),
     text: 'read the queue and publish to the destination',
   },
-  runsOn: 'thisNode',
   async run(context, input, queue): Promise<Outcome<JobFacts | MoveForecast>> {
     // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
     if (context.user?.principal.permissions !== undefined && dependsOnMessage(context.app.metadata, queue, input.to)) {
@@ -180,7 +178,6 @@ async function startJob({ app, node }: Place, order: MoveOrder, uid: QueueUid): 
 export const jobsOnNode = defineAction({
   name: 'jobs',
   summary: "List a node's jobs",
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.jobs.list()),
@@ -234,9 +231,7 @@ export function jobShortfall(job: JobFacts, select: MoveSelection): readonly str
 export const listJobs = defineAction({
   name: 'listJobs',
   summary: 'List jobs',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   run: async (context) => ok(await visibleJobs(context)),
   route: { at: 'GET /jobs', section: 'Messages', responds: 'paged' },
   commands: [
@@ -260,7 +255,6 @@ export const showJob = defineAction({
   summary: 'Get a job',
   input: z.object({ id: z.string() }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   run: (context, { id }) => visibleJob(context, id),
   route: { at: 'GET /jobs/:id', section: 'Messages', responds: 'json', hasPlainNotFound: true },
 })
@@ -270,7 +264,6 @@ export const stopJob = defineAction({
   summary: 'Stop a job',
   input: z.object({ id: z.string() }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, { id }): Promise<Outcome<void>> {
     const { user } = context
     if (user !== undefined) {

@@ -17,7 +17,7 @@ import { BROWSE_OPTIONS, BROWSE_USAGE, JOB_OPTIONS, MESSAGE_COLUMNS } from '../m
 import type { Place } from '../node/node-control.ts'
 import { messagesIn, queueNumbers } from '../queues/queue-view.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
-import { NO_INPUT, VHOSTS } from '../registry/fields.ts'
+import { VHOSTS } from '../registry/fields.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 import { JOB_FORM, RESTORE_FORM } from './move-bodies.ts'
 import { moveMessages, toPublishTo } from './move-messages.ts'
@@ -75,7 +75,6 @@ export const restoreDropped = defineQueueAction({
     resources: (_input, _metadata, { name }) => toPublishTo(originOf(name)),
     text: 'read and publish to the queue',
   },
-  runsOn: 'thisNode',
   run(context, input, { vhost, name }) {
     const retained = context.app.metadata.queue(vhost, droppedQueueName(name))
     if (retained === undefined) return refusal('missing', `queue '${name}' has no retained dropped messages`)
@@ -100,7 +99,6 @@ export const restoreDropped = defineQueueAction({
 export const endRetryDelays = defineQueueAction({
   name: 'endPauses', // The name is sent to other nodes, so it must not change.
   summary: 'End the retry delay of all delayed messages in a queue',
-  input: NO_INPUT,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run: ({ app }, _input, uid) => ok(app.leaderQueue(uid)?.endRetryDelays() ?? 0),
@@ -136,7 +134,6 @@ export const listDropped = defineAction({
   summary: 'List retained dropped messages',
   input: z.object({ vhosts: VHOSTS }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, { vhosts }) {
     const queues = vhosts.toSorted().flatMap((vhost) => {
       const retaining = [...context.app.metadata.queues(vhost)].filter(({ name }) => retainedFrom(name) !== undefined)
@@ -153,7 +150,6 @@ export const browseScheduled = defineQueueAction({
   summary: 'Browse the scheduled messages of a delayed exchange',
   input: browseMessages.input,
   permission: { tag: 'management', exchange: 'read' },
-  runsOn: 'thisNode',
   queueOf: scheduleQueue,
   run: (context, input, queue) => runOnQueue(context, browseMessages, queue, input),
   commands: [
@@ -182,7 +178,6 @@ export const cancelScheduled = defineQueueAction({
   summary: 'Cancel scheduled messages',
   input: JOB_INPUT,
   permission: { tag: 'management', exchange: 'read' },
-  runsOn: 'thisNode',
   queueOf: scheduleQueue,
   run: (context, input, queue) =>
     runOnQueue(context, moveMessages, queue, { ...input, to: { kind: 'nowhere' }, isCopy: false }),

@@ -57,7 +57,6 @@ export const showMqttSession = defineAction({
   summary: "Get an MQTT client's subscriptions, undelivered messages and last disconnect",
   input: CLIENT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, { vhost, clientId }) {
     const mqtt = mqttOf(context.app, vhost)
     if (!mqtt.ok) return mqtt

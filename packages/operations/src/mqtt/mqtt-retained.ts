@@ -44,7 +44,6 @@ export const listMqttRetained = defineAction({
   summary: 'List retained MQTT messages',
   input: z.object({ vhosts: VHOSTS, filter: FILTER.optional().describe('An MQTT topic filter') }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   async run({ app }, { vhosts, filter }) {
     const rows: MqttRetainedRow[] = []
     const warnings: string[] = []
@@ -92,7 +91,6 @@ export const showMqttRetained = defineAction({
   summary: 'Get the retained MQTT message of a topic',
   input: showMessage.input.omit({ index: true }).extend({ vhost: VHOST, topic: TOPIC }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   async run(context, { vhost, topic, ...form }) {
     const listed = await askRetained(context.app, vhost, topic, false)
     if (!listed.ok) return listed
@@ -127,7 +125,6 @@ export const deleteMqttRetained = defineAction({
   summary: 'Delete the retained MQTT messages that match a topic filter',
   input: z.object({ vhost: VHOST, filter: FILTER }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   async run({ app }, { vhost, filter }) {
     const deleted = await askRetained(app, vhost, filter, true)
     return deleted.ok ? ok(deleted.value.total) : deleted

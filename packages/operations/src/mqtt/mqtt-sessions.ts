@@ -60,7 +60,6 @@ export const listMqttSessions = defineAction({
   summary: 'List MQTT sessions',
   input: SEARCH.extend({ vhosts: VHOSTS }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, { vhosts, ...given }) {
     const { app, user } = context
     // The user of a session is known only after the merge, so the nodes cannot limit or count one user's sessions.
@@ -114,7 +113,6 @@ export const deleteMqttSession = defineAction({
   summary: 'Disconnect an MQTT client and delete its session',
   input: z.object({ vhost: VHOST, clientId: z.string() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, { vhost, clientId }) =>
     askMqtt<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done)),
   route: { at: 'DELETE /mqtt/sessions/:vhost/:name', section: 'MQTT', parameters: { name: 'clientId' } },

@@ -101,7 +101,6 @@ export const setParameter = defineAction({
   summary: 'Set a runtime parameter',
   input: z.object({ ...PARAMETER, value: JSON_VALUE }),
   permission: { tag: 'policymaker' },
-  runsOn: 'thisNode',
   run({ app, user }, parameter) {
     const command = componentCommand(app.metadata, parameter, user?.principal)
     return command.ok ? app.propose(command.value) : refusal('rejected', command.error)
@@ -126,7 +125,6 @@ export const setGlobalParameter = defineAction({
   summary: 'Set a global parameter',
   input: z.object({ name: z.string(), value: JSON_VALUE }),
   permission: { tag: 'policymaker' },
-  runsOn: 'thisNode',
   run: ({ app, user }, { name, value }) =>
     muteRefusal(user, name) ??
     app.propose({ kind: 'setParameter', component: '', vhost: '', name, value: stringifyJson(value) }),
@@ -150,7 +148,6 @@ export const clearParameter = defineAction({
   summary: 'Delete a runtime parameter',
   input: z.object(PARAMETER),
   permission: { tag: 'policymaker' },
-  runsOn: 'thisNode',
   async run({ app, user }, parameter) {
     const problem = parameter.component === '' ? muteRefusal(user, parameter.name) : undefined
     if (problem !== undefined) return problem

@@ -16,7 +16,7 @@ import type { Row } from '../lists/columns.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, refusal } from '../registry/action.ts'
 import { MONITORING } from '../registry/entry-points.ts'
-import { isJsonObject, JSON_VALUE, type JsonObject, NO_INPUT, USER, VHOSTS } from '../registry/fields.ts'
+import { isJsonObject, JSON_VALUE, type JsonObject, USER, VHOSTS } from '../registry/fields.ts'
 
 export type LimitOwner = { readonly kind: 'vhost' | 'user'; readonly name: string }
 
@@ -68,7 +68,6 @@ export const setLimits = defineAction({
   summary: 'Set the limits of a virtual host or user',
   input: z.object({ owner: OWNER, limits: JSON_VALUE }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run({ app }, { owner, limits }) {
     const checked = checkLimits(owner.kind, limits)
     if (!checked.ok) return refusal('rejected', `Validation failed\n\n${checked.error}\n`)
@@ -109,7 +108,6 @@ export const clearLimits = defineAction({
   summary: 'Clear one or all limits of a virtual host or user',
   input: z.object({ owner: OWNER, limit: z.string().optional() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run({ app }, { owner, limit }) {
     const others = Object.entries(limitsOf(app.metadata, owner)).filter(
       ([name]) => limit !== undefined && name !== limit,
@@ -235,9 +233,7 @@ function numberOf(value: Json | undefined): number {
 export const listLimits = defineAction({
   name: 'listLimits',
   summary: 'Lists the limits of all virtual hosts and users with their usage, highest usage first',
-  input: NO_INPUT,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: async (place) => ok(await limitRows(place)),
   commands: [
     {
@@ -255,7 +251,6 @@ export const listVhostUsage = defineAction({
   summary: 'List virtual host limits and their usage',
   input: z.object({ vhosts: VHOSTS }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(place, { vhosts }) {
     const { usages } = await limitUsages(place, 'vhost', vhosts)
     return ok(usages.map(({ name, ...usage }) => ({ vhost: name, ...usage })))
@@ -268,7 +263,6 @@ export const listUserUsage = defineAction({
   summary: 'List user limits and their usage',
   input: z.object({ user: USER.optional() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   async run(place, { user }) {
     const { metadata } = place.app
     if (user !== undefined && metadata.user(user) === undefined) return refusal('missing', `no user '${user}'`)

@@ -29,7 +29,6 @@ export const setPolicy = defineAction({
   summary: 'Set a policy',
   input: POLICY_RULE,
   permission: { tag: 'policymaker' },
-  runsOn: 'thisNode',
   run: (place, rule) => set(place, { kind: 'setPolicy', ...rule }),
   commands: [
     {
@@ -53,7 +52,6 @@ export const setOperatorPolicy = defineAction({
   summary: 'Set an operator policy',
   input: POLICY_RULE,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: (place, rule) => set(place, { kind: 'setOperatorPolicy', ...rule }),
   commands: [
     {
@@ -81,7 +79,6 @@ export const clearPolicy = defineAction({
   summary: 'Delete a policy',
   input: POLICY_KEY,
   permission: { tag: 'policymaker' },
-  runsOn: 'thisNode',
   run: ({ app }, key) => app.propose({ kind: 'clearPolicy', ...key }),
   commands: [
     {
@@ -99,7 +96,6 @@ export const clearOperatorPolicy = defineAction({
   summary: 'Delete an operator policy',
   input: POLICY_KEY,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, key) => app.propose({ kind: 'clearOperatorPolicy', ...key }),
   commands: [
     {

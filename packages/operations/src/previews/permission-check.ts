@@ -49,7 +49,6 @@ export const checkPermission = defineAction({
   summary: 'Check whether a user has a permission',
   input: QUESTION,
   permission: { tag: 'management', user: ({ user }) => user },
-  runsOn: 'thisNode',
   run: ({ app }, question) => ok(decide(app.metadata, question)),
   route: {
     at: 'POST /permission-check',
@@ -123,7 +122,6 @@ export const previewPermission = defineAction({
   summary: 'List the objects that a permission pattern matches',
   input: z.object({ vhost: VHOST, pattern: z.string() }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, { vhost, pattern }) => matchedObjects(app.metadata, vhost, pattern),
   commands: [
     {
@@ -153,7 +151,6 @@ export const previewPermissions = defineAction({
   summary: 'List the objects that permission patterns match',
   input: z.object({ vhost: VHOST, configure: PATTERN, write: PATTERN, read: PATTERN }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run({ app }, { vhost, ...patterns }): Outcome<Partial<Record<Access, MatchedObjects>>> {
     if (app.metadata.vhost(vhost) === undefined) return refusal('missing', 'vhost_not_found')
     const matched: Partial<Record<Access, MatchedObjects>> = {}

@@ -64,7 +64,6 @@ export const previewPolicy = defineAction({
   summary: 'Preview the effects of a policy',
   input: POLICY_RULE.extend({ isOperator: z.boolean() }),
   permission: { tag: 'policymaker' },
-  runsOn: 'thisNode',
   run: (place, { isOperator, ...rule }) =>
     policyEffects(place, { kind: isOperator ? 'setOperatorPolicy' : 'setPolicy', ...rule }),
   commands: [

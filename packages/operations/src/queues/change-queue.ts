@@ -15,7 +15,7 @@ import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { type Converted, invalid } from '../registry/entry-points.ts'
-import { JSON_OBJECT, NO_INPUT } from '../registry/fields.ts'
+import { JSON_OBJECT } from '../registry/fields.ts'
 import { type ChangePreview, previewChange } from './change-preview.ts'
 
 /** An omitted field keeps its value. */
@@ -47,7 +47,6 @@ export const changeQueue = defineQueueAction({
       permissionsToChangeQueue(queue, change.name ?? queue.name, plainToTable(change.arguments ?? {})),
     text: 'configure the queue; a new name also needs read and write on both names',
   },
-  runsOn: 'thisNode',
   async run(place, change, queue): Promise<Outcome<ChangedQueue | ChangePreview>> {
     if (!change.dry_run) return applyChange(place, queue, change)
     const command = changeCommand(queue, change)
@@ -136,7 +135,6 @@ export const spreadQueue = defineQueueAction({
   summary: 'Spread a queue over several consumers by message group',
   input: z.object({ by: z.string().describe('header:NAME or routing-key') }),
   permission: { tag: 'management', queue: 'configure' },
-  runsOn: 'thisNode',
   run(context, { by }, queue) {
     const key = by === 'routing-key' ? GROUPS_BY_ROUTING_KEY : /^header:(.+)$/s.exec(by)?.[1]
     if (key === undefined) return refusal('invalid', '"by" must be header:NAME or routing-key')
@@ -161,9 +159,7 @@ export const spreadQueue = defineQueueAction({
 export const joinQueue = defineQueueAction({
   name: 'joinQueue',
   summary: 'Join a spread queue',
-  input: NO_INPUT,
   permission: { tag: 'management', queue: 'configure' },
-  runsOn: 'thisNode',
   run(context, _input, queue) {
     const before = beforeSpreading(queue)
     if (before === undefined) return refusal('rejected', 'the queue is not spread')
@@ -208,9 +204,7 @@ function plainOf(declared: FieldTable, name: string): Json {
 export const checkSpread = defineQueueAction({
   name: 'checkSpread',
   summary: 'Check whether a queue is spread',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   run: (_context, _input, queue) => ok(isSpread(queue)),
   route: { at: 'GET /queues/:vhost/:name/spread', section: 'Queues', responds: 'json', wrapIn: 'spread' },
 })

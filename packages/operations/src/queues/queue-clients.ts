@@ -8,7 +8,7 @@ import type { Row } from '../lists/columns.ts'
 import type { MessageHolder } from '../messages/message-view.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import { defineAction, defineQueueAction, seesUser } from '../registry/action.ts'
-import { NO_INPUT, QUEUE_UID } from '../registry/fields.ts'
+import { QUEUE_UID } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 
 /** Per node. */
@@ -93,9 +93,7 @@ async function publishersOf(place: Place, record: QueueRecord): Promise<readonly
 export const listHolders = defineQueueAction({
   name: 'listHolders',
   summary: "List the channels that hold a queue's unacknowledged messages",
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, _input, { uid }) {
     const holders = await holdersOf(context, uid)
     return ok<readonly Holder[]>(holders.filter(({ user }) => seesUser(context, user)))
@@ -118,9 +116,7 @@ export const listHolders = defineQueueAction({
 export const listPublishers = defineQueueAction({
   name: 'listPublishers',
   summary: 'List the channels that publish to a queue',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, _input, queue) {
     const publishers = await publishersOf(context, queue)
     return ok(publishers.filter(({ user }) => seesUser(context, user)))
@@ -151,9 +147,7 @@ export const listPublishers = defineQueueAction({
 export const listDeadLetterSources = defineQueueAction({
   name: 'listDeadLetterSources',
   summary: 'List the queues that dead-letter to a queue',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   run: ({ app }, _input, queue) => ok(deadLetterSources(app.metadata, queue)),
   route: { at: 'GET /queues/:vhost/:name/dead-letter-sources', section: 'Troubleshooting', responds: 'list' },
 })

@@ -5,16 +5,13 @@ import { droppedQueueName, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { type ActionContext, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { parseNode } from '../registry/entry-points.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 import { memberNamed } from '../registry/run-action.ts'
 import { moveEnded } from './replica-progress.ts'
 
 export const pauseQueue = defineQueueAction({
   name: 'pauseQueue',
   summary: "Pause a queue's deliveries",
-  input: NO_INPUT,
   permission: { tag: 'management', queue: 'configure' },
-  runsOn: 'thisNode',
   run: (context, _input, queue) => setPaused(context, queue, Date.now()),
   route: { at: 'POST /queues/:vhost/:name/pause', section: 'Queues' },
   commands: [
@@ -32,9 +29,7 @@ export const pauseQueue = defineQueueAction({
 export const resumeQueue = defineQueueAction({
   name: 'resumeQueue',
   summary: "Resume a queue's deliveries",
-  input: NO_INPUT,
   permission: { tag: 'management', queue: 'configure' },
-  runsOn: 'thisNode',
   run: (context, _input, queue) => setPaused(context, queue, undefined),
   route: { at: 'POST /queues/:vhost/:name/resume', section: 'Queues' },
   commands: [
@@ -70,7 +65,6 @@ export const moveQueue = defineQueueAction({
   summary: 'Start moving a queue, or the leader of a replicated queue, to another node',
   input: z.object({ node: z.string().describe("The queue's next leader; its current leader cancels a move") }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   async run(context, input, queue): Promise<Outcome<void>> {
     const { app, log } = context
     await app.barrier() // Best effort: the node may have joined a moment ago.

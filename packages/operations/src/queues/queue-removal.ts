@@ -6,7 +6,6 @@ import { z } from 'zod'
 import { logDeletedQueues } from '../node/deleted-queues.ts'
 import type { AppControl } from '../node/node-control.ts'
 import { defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 
 /** The result is the number of ready messages that were deleted. */
 export const deleteQueue = defineQueueAction({
@@ -14,7 +13,6 @@ export const deleteQueue = defineQueueAction({
   summary: 'Delete a queue',
   input: z.object({ ifUnused: z.boolean(), ifEmpty: z.boolean() }),
   permission: { tag: 'management', queue: 'configure' },
-  runsOn: 'thisNode',
   async run({ app, log }, options, queue) {
     if (!roleOf(queue.name).isDeletable) {
       const contents = isTransactionQueue(queue.name) ? 'transactions' : 'scheduled messages'
@@ -44,9 +42,7 @@ export const deleteQueue = defineQueueAction({
 export const purgeQueue = defineQueueAction({
   name: 'purgeQueue',
   summary: 'Purge a queue',
-  input: NO_INPUT,
   permission: { tag: 'management', queue: 'read' },
-  runsOn: 'thisNode',
   async run({ app }, _input, queue) {
     if (!roleOf(queue.name).isReadable) return refusal('rejected', 'Commit or roll back the transactions instead')
     const outcome = await app.purgeQueue(queue)

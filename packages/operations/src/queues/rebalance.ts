@@ -49,7 +49,6 @@ export const rebalanceQueues = defineAction({
   summary: 'Spread replicas over zones and machines, and rebalance queue leaders',
   input: z.object({ type: z.string(), repair: z.boolean().default(false), ...QUEUE_PATTERNS }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run(context, { type, repair, ...patterns }) {
     if (type !== 'all' && !isQueueType(type)) {
       return refusal('rejected', `type ${type} is not supported. Try one of all, classic, quorum, stream.`)

@@ -8,7 +8,6 @@ import type { AppControl, Place } from '../node/node-control.ts'
 import type { ReplicationFacts } from '../node/node-reports.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { parseNode } from '../registry/entry-points.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 import { memberNamed, membersOf, runningNodeNamed, runOnNode } from '../registry/run-action.ts'
 import { queueStatistics, quorumMembers } from './queue-view.ts'
 import { PATTERN_OPTIONS, QUEUE_PATTERNS, queueMatcher } from './rebalance.ts'
@@ -31,9 +30,7 @@ const NO_NODE = refusal('missing', 'node_not_running')
 export const listReplicas = defineQueueAction({
   name: 'listReplicas',
   summary: 'List the replicas of a quorum queue',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(place, _input, queue) {
     if (queue.settings.type !== 'quorum') return NOT_QUORUM
     const statistics = await runOnNode(place, queueStatistics, queue.leader, { uids: [queue.uid], contents: false })
@@ -86,7 +83,6 @@ export const addReplica = defineQueueAction({
   summary: 'Add a replica to a quorum queue or a stream',
   input: NODE,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: (place, { node }, queue) => changeReplica(place, 'addReplica', queue, node),
   commands: [
     {
@@ -114,7 +110,6 @@ export const removeReplica = defineQueueAction({
   summary: 'Remove a replica from a quorum queue or a stream',
   input: NODE,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: (place, { node }, queue) => changeReplica(place, 'removeReplica', queue, node),
   commands: [
     {
@@ -141,7 +136,6 @@ export const growQueues = defineAction({
   summary: 'Add replicas of matching quorum queues and streams to a node',
   input: NODE.extend({ strategy: z.string(), ...QUEUE_PATTERNS }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   async run(place, input) {
     const { strategy } = input
     if (strategy !== 'all' && strategy !== 'even')
@@ -181,7 +175,6 @@ export const shrinkQueues = defineAction({
   summary: 'Remove all replicas of quorum queues and streams from a node',
   input: NODE,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run(place, input) {
     const node = memberNamed(place, input.node)?.id
     if (node === undefined) return NO_NODE
@@ -205,7 +198,6 @@ export const transferLeader = defineQueueAction({
   summary: "Move a queue's leader to a node with an in-sync replica",
   input: NODE,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run(place, { node }, { uid }) {
     const to = memberNamed(place, node)?.id
     return to === undefined ? NO_NODE : place.app.propose({ kind: 'transferLeader', uid, to })

@@ -18,6 +18,7 @@ import {
 import type { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import type { CommandDeclaration, RouteDeclaration } from './entry-points.ts'
+import { NO_INPUT } from './fields.ts'
 
 export type Outcome<Value> = Result<Value, ActionError>
 type Returned<Value> = Outcome<Value> | Promise<Outcome<Value>>
@@ -67,7 +68,7 @@ interface Declaration<Schema extends z.ZodObject, Output, Subject> {
   readonly name: string
   readonly summary: string
   /** The input of a forwarded action is JSON and is parsed on both nodes, so its schema must not transform values. */
-  readonly input: Schema
+  readonly input?: Schema
   readonly permission: Permission<NoInfer<z.output<Schema>>, Subject>
   readonly route?: RouteDeclaration<
     NoInfer<FieldOf<z.input<Schema>>>,
@@ -92,15 +93,20 @@ interface QueueSubject<Schema extends z.ZodObject, Output> extends Declaration<S
 
 type NodeChoice = 'thisNode' | 'namedNode' | 'allNodes'
 
-export interface Action<Schema extends z.ZodObject, Output, On extends NodeChoice = 'thisNode'>
-  extends Declaration<Schema, Output, undefined> {
-  readonly runsOn: On
+interface NodeDeclaration<Schema extends z.ZodObject, Output, On> extends Declaration<Schema, Output, undefined> {
+  readonly runsOn?: On
   run(context: ActionContext, input: z.output<Schema>): Returned<Output>
+}
+
+export interface Action<Schema extends z.ZodObject, Output, On extends NodeChoice = 'thisNode'>
+  extends NodeDeclaration<Schema, Output, On> {
+  readonly input: Schema
+  readonly runsOn: On
 }
 
 /** Works on one queue, which the caller has looked up. */
 interface LocalQueueAction<Schema extends z.ZodObject, Output> extends QueueSubject<Schema, Output> {
-  readonly runsOn: 'thisNode'
+  readonly runsOn?: 'thisNode'
   run(context: ActionContext, input: z.output<Schema>, queue: QueueRecord): Returned<Output>
 }
 
@@ -114,6 +120,8 @@ type QueueDeclaration<Schema extends z.ZodObject, Output> =
   | LocalQueueAction<Schema, Output>
   | LeaderAction<Schema, Output>
 export type QueueAction<Schema extends z.ZodObject, Output> = QueueDeclaration<Schema, Output> & {
+  readonly input: Schema
+  readonly runsOn: 'thisNode' | 'queueLeader'
   readonly takesQueue: true
 }
 export type AnyAction = Action<z.ZodObject, unknown, NodeChoice> | QueueAction<z.ZodObject, unknown>
@@ -142,16 +150,21 @@ export type ActionOutput<Of extends { run(...given: never[]): unknown }> = Extra
   { readonly ok: true; readonly value: unknown }
 >['value']
 
-export function defineAction<Schema extends z.ZodObject, Output, On extends NodeChoice>(
-  action: Action<Schema, Output, On>,
-): Action<Schema, Output, On> {
-  return action
+/** Unless it says otherwise, an action has no input and runs on the node that received the request. */
+const DEFAULTS = { input: NO_INPUT, runsOn: 'thisNode' }
+
+export function defineAction<
+  Schema extends z.ZodObject = typeof NO_INPUT,
+  Output = unknown,
+  On extends NodeChoice = 'thisNode',
+>(action: NodeDeclaration<Schema, Output, On>): Action<Schema, Output, On> {
+  return { ...DEFAULTS, ...action } as Action<Schema, Output, On> // The type parameters have the same defaults.
 }
 
-export function defineQueueAction<Schema extends z.ZodObject, Output>(
+export function defineQueueAction<Schema extends z.ZodObject = typeof NO_INPUT, Output = unknown>(
   action: QueueDeclaration<Schema, Output>,
 ): QueueAction<Schema, Output> {
-  return { ...action, takesQueue: true }
+  return { ...DEFAULTS, ...action, takesQueue: true } as QueueAction<Schema, Output> // As above.
 }
 
 /**

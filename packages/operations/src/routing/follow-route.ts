@@ -57,7 +57,6 @@ export const followRoute = defineAction({
   summary: 'Show how a message would be routed, without publishing it',
   input: SAMPLE_MESSAGE,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   run: followed,
   commands: [
     {

@@ -67,7 +67,6 @@ export const searchObjects = defineAction({
   summary: 'Search for objects by name',
   input: z.object({ text: z.string().default('').describe('A part of a name') }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, { text }) {
     if (context.user !== undefined && text.length > TEXT_LENGTH_MAX)
       return refusal('invalid', `the search text exceeds the limit of ${TEXT_LENGTH_MAX} characters`)

@@ -5,7 +5,6 @@ import { type FederationLinkStatus, NO_VHOST, type ShovelStatus } from '@warren/
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import { defineAction } from '../registry/action.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 import { type NodeAnswers, runOnAllNodes } from '../registry/run-action.ts'
 
 export type ListedShovel = ShovelStatus & { readonly node: string; readonly type: 'static' | 'dynamic' }
@@ -14,7 +13,6 @@ export type ListedLink = FederationLinkStatus & { readonly node: string }
 export const shovelsOnNode = defineAction({
   name: 'shovels',
   summary: "List a node's shovels",
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.shovels.list()),
@@ -23,7 +21,6 @@ export const shovelsOnNode = defineAction({
 export const linksOnNode = defineAction({
   name: 'federationLinks',
   summary: "List a node's federation links",
-  input: NO_INPUT,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.federationLinks.list()),

@@ -46,7 +46,6 @@ export const listStreamGroups = defineAction({
     group: GROUP.optional().describe('Only this group'),
   }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(context, { vhost, stream, group }) {
     const { app, user } = context
     if (stream !== undefined && vhost === undefined) return refusal('invalid', '"stream" needs "vhost"')
@@ -188,7 +187,6 @@ export const rewindStreamGroup = defineAction({
     }),
   }),
   permission: TO_CHANGE_GROUP,
-  runsOn: 'thisNode',
   async run(context, { to, ...named }) {
     const streams = await streamsOfGroup(context, named)
     if (!streams.ok) return streams
@@ -245,7 +243,6 @@ export const deleteStreamGroup = defineAction({
   summary: 'Delete the stored offsets of a consumer group that has no members',
   input: z.object(GROUP_OF_STREAM),
   permission: TO_CHANGE_GROUP,
-  runsOn: 'thisNode',
   async run(context, named) {
     const streams = await streamsOfGroup(context, named)
     if (!streams.ok) return streams
@@ -277,7 +274,6 @@ export const activateStreamConsumer = defineAction({
   summary: "Deactivate a group's active consumer, and choose and activate one again",
   input: z.object(GROUP_OF_STREAM),
   permission: TO_CHANGE_GROUP,
-  runsOn: 'thisNode',
   async run(context, named) {
     const streams = await streamsOfGroup(context, named)
     if (!streams.ok) return streams

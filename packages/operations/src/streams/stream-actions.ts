@@ -4,7 +4,6 @@ import { ok } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS, isReservedName, NAME_BYTES_MAX } from '@warren/model'
 import { z } from 'zod'
 import { defineQueueAction, refusal } from '../registry/action.ts'
-import { NO_INPUT } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { askStream } from './stream-access.ts'
 
@@ -14,9 +13,7 @@ const OFFSET = z.int().min(0)
 export const streamStatus = defineQueueAction({
   name: 'streamStatus',
   summary: 'Get the offsets, size and replicas of a stream',
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(place, _input, queue) {
     const found = await askStream<StreamStatus>(place, queue, (stream, done) => stream.status(done))
     if (!found.ok) return found
@@ -68,9 +65,7 @@ function replicaJson(
 export const streamTracking = defineQueueAction({
   name: 'streamTracking',
   summary: "List a stream's stored offsets and the sequences of its named publishers",
-  input: NO_INPUT,
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   async run(place, _input, queue) {
     const found = await askStream<StreamTracking>(place, queue, (stream, done) => stream.tracking(done))
     if (!found.ok) return found
@@ -101,7 +96,6 @@ export const resetStreamPublisher = defineQueueAction({
   summary: "Delete a named publisher's stored sequence, so that the stream accepts lower publishing ids again",
   input: z.object({ publisher: z.string().min(1).max(NAME_BYTES_MAX) }),
   permission: { tag: 'management', queue: 'configure' },
-  runsOn: 'thisNode',
   async run(place, { publisher }, queue) {
     // The broker's own sequences keep committed transactions and salvaged messages from being stored twice.
     if (isReservedName(publisher))
@@ -136,7 +130,6 @@ export const truncateStream = defineQueueAction({
     time: z.string().optional().describe('Instead of offset: the ISO 8601 time of the first message to keep'),
   }),
   permission: { tag: 'management', queue: 'configure' },
-  runsOn: 'thisNode',
   async run(place, { offset, time }, queue) {
     const timeMs = Date.parse(time ?? '')
     if ((offset === undefined) === (time === undefined)) return refusal('invalid', 'give either an offset or a time')
@@ -170,9 +163,7 @@ export const truncateStream = defineQueueAction({
 export const compactStream = defineQueueAction({
   name: 'compactStream',
   summary: "Compact a stream on its leader's node now",
-  input: NO_INPUT,
   permission: { tag: 'management', queue: 'configure' },
-  runsOn: 'thisNode',
   run: (place, _input, queue) => askStream<void>(place, queue, (stream, done) => stream.compact(done)),
   route: { at: 'POST /queues/:vhost/:name/compact', section: 'Streams' },
   commands: [

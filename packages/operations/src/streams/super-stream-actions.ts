@@ -44,7 +44,6 @@ export const addSuperStream = defineAction({
     resources: (input) => toCreatePartitions(input.name, bindingKeysOf(input)),
     text: TO_CREATE_PARTITIONS,
   },
-  runsOn: 'thisNode',
   async run(context, { partitions, binding_keys: bindingKeys, arguments: given = {}, ...superStream }) {
     if (partitions !== undefined && bindingKeys !== undefined)
       return refusal('invalid', 'give either partitions or binding keys')
@@ -102,7 +101,6 @@ export const deleteSuperStream = defineAction({
     },
     text: 'configure the exchange and its partitions',
   },
-  runsOn: 'thisNode',
   async run(context, superStream) {
     const { vhost, name } = superStream
     const partitions = partitionsOf(context, superStream)
@@ -148,7 +146,6 @@ export const addPartitions = defineAction({
     },
     text: TO_CREATE_PARTITIONS,
   },
-  runsOn: 'thisNode',
   async run(context, { partitions: total, ...superStream }) {
     const found = partitionsOf(context, superStream)
     if (!found.ok) return found
@@ -300,7 +297,6 @@ export const listSuperStreams = defineAction({
   summary: 'List super streams',
   input: z.object({ vhosts: VHOSTS }),
   permission: { tag: 'management' },
-  runsOn: 'thisNode',
   run({ app: { metadata } }, { vhosts }) {
     const found = vhosts.toSorted().flatMap((vhost) => {
       const names = Array.from(metadata.exchanges(vhost), ({ name }) => name).sort()

@@ -21,7 +21,7 @@ import type { DeletedQueue } from '../node/deleted-queues.ts'
 import type { AppControl, NodeSettings } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { type Converted, parseName } from '../registry/entry-points.ts'
-import { NO_INPUT, STRINGS, VHOST } from '../registry/fields.ts'
+import { STRINGS, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
 
 export interface VhostFacts {
@@ -114,7 +114,6 @@ export const addVhost = defineAction({
   summary: 'Create a virtual host',
   input: z.object({ name: VHOST, description: z.string(), tags: STRINGS, defaultQueueType: QUEUE_TYPE }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run(place, { defaultQueueType, ...vhost }) {
     const obstacle = vhostLimitReached(place, vhost.name)
     if (obstacle !== undefined) return refusal('rejected', obstacle)
@@ -151,7 +150,6 @@ export const updateVhost = defineAction({
     isProtected: z.boolean().optional(),
   }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run(place, { name, ...changes }) {
     const { metadata } = place.app
     if (metadata.vhost(name) === undefined) return fail({ kind: 'noSuchVhost', vhost: name })
@@ -248,7 +246,6 @@ export const deleteVhost = defineAction({
   summary: 'Delete a virtual host',
   input: z.object({ name: VHOST }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   async run({ app }, { name }): Promise<Outcome<readonly DeletedQueue[]>> {
     const isProtected = [...app.metadata.parameters()].some(
       (one) => one.component === VHOST_PROTECTION && one.vhost === name,
@@ -290,7 +287,6 @@ export const enableEventExchange = defineAction({
   summary: 'Enable the event exchange',
   input: z.object({ vhost: VHOST }),
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run: ({ app }, { vhost }) => enableEvents(app, vhost),
 })
 
@@ -311,9 +307,7 @@ export async function enableEvents(
 export const disableEventExchange = defineAction({
   name: 'disableEventExchange',
   summary: 'Delete the event exchange with its bindings',
-  input: NO_INPUT,
   permission: { tag: 'administrator' },
-  runsOn: 'thisNode',
   run(place) {
     const vhosts = eventExchangeVhosts(place.app.metadata)
     return proposeAll(

@@ -6,8 +6,8 @@ const QUEUES = 'packages/broker/src/queues/queue-maintenance.test.ts'
 const MODEL = 'packages/model/src/apply/queue-maintenance.test.ts'
 const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
 const ACTIONS = 'packages/operations/src/queues/queue-maintenance.ts'
-const CONFIGURE = "permission: { tag: 'management', queue: 'configure' },\n  runsOn: 'thisNode',\n"
-const ANY_QUEUE = "permission: { tag: 'management' },\n  runsOn: 'thisNode',\n"
+const CONFIGURE = "permission: { tag: 'management', queue: 'configure' },\n"
+const ANY_QUEUE = "permission: { tag: 'management' },\n"
 const PAUSE = '  run: (context, _input, queue) => setPaused(context, queue, Date.now())'
 const RESUME = '  run: (context, _input, queue) => setPaused(context, queue, undefined)'
 

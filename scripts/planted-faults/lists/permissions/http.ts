@@ -51,12 +51,12 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/messages/browse-messages.ts', HTTP, {
     'browses-any-queue': [
-      "  permission: { tag: 'management', queue: 'read' },\n  runsOn: 'thisNode',\n  run(place, { from",
-      "  permission: { tag: 'management' },\n  runsOn: 'thisNode',\n  run(place, { from",
+      "  permission: { tag: 'management', queue: 'read' },\n  run(place, { from",
+      "  permission: { tag: 'management' },\n  run(place, { from",
     ],
     'shows-any-message': [
-      "  permission: { tag: 'management', queue: 'read' },\n  runsOn: 'thisNode',\n  async run(place, { index",
-      "  permission: { tag: 'management' },\n  runsOn: 'thisNode',\n  async run(place, { index",
+      "  permission: { tag: 'management', queue: 'read' },\n  async run(place, { index",
+      "  permission: { tag: 'management' },\n  async run(place, { index",
     ],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/messages/message-routes.ts', HTTP, {

@@ -7,6 +7,7 @@ import {
   actionErrorText,
   clearOperatorPolicy,
   clearPolicy,
+  JSON_OBJECT,
   policyDefinition,
   previewPolicy,
   setOperatorPolicy,
@@ -21,14 +22,7 @@ import {
   withWarnings,
 } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
-import {
-  endpoint,
-  FREE_OBJECT,
-  type Items,
-  listEndpoint,
-  type Resource,
-  type Resources,
-} from '../../endpoint/endpoint.ts'
+import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
 import { vhostsOf } from '../../endpoint/lookups.ts'
 import { badRequest, escaped, existing, type HttpError } from '../../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../../http/reply.ts'
@@ -43,7 +37,7 @@ const POLICY_ACTIONS = {
 
 export const POLICY_BODY = z.object({
   pattern: z.string().describe('A regular expression for the names of queues and exchanges'),
-  definition: FREE_OBJECT,
+  definition: JSON_OBJECT,
   priority: z.union([z.number(), z.string()]).optional(),
   'apply-to': z.string().optional().describe('all, queues, classic_queues, quorum_queues, streams or exchanges'),
 })

@@ -2,11 +2,11 @@
 import { exactInteger } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { addSuperStream, deleteSuperStream, streamTracking } from '@warren/operations'
+import { addSuperStream, deleteSuperStream, JSON_OBJECT, streamTracking } from '@warren/operations'
 import { z } from 'zod'
 import { actionEndpoint, deletedQueuesReply } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
-import { FREE_OBJECT, parseInput, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
+import { parseInput, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
 import { queueViews } from '../../endpoint/lookups.ts'
 import { badRequest, existing } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
@@ -16,7 +16,7 @@ import { queueJson } from '../../views/queue-json.ts'
 const SUPER_STREAM_BODY = z.object({
   partitions: z.union([z.int(), z.string()]).optional(),
   'binding-keys': z.string().optional().describe('Instead of partitions: keys separated by commas'),
-  arguments: FREE_OBJECT.optional(),
+  arguments: JSON_OBJECT.optional(),
 })
 export const STREAM_ROUTES: Resources = {
   '/stream/:vhost/:name/tracking': {
