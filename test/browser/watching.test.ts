@@ -298,7 +298,9 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     }
     let isForgotten = false
     await page.route('**/queues/%2F/mails/diagnosis', (route) =>
-      route.fulfill({ json: isForgotten ? [] : [{ code: 'damaged', severity: 'error', object, since: null, facts }] }),
+      route.fulfill({
+        json: isForgotten ? [] : [{ type: 'damaged', code: 'damaged', severity: 'error', object, since: null, facts }],
+      }),
     )
     await page.route('**/damaged-messages/%2F/mails', async (route) => {
       isForgotten ||= route.request().method() === 'DELETE'

@@ -44,7 +44,7 @@ export function separations({ members }: ClusterFacts): readonly Separation[] {
   const running = members.filter((member) => member.running).map(({ name }) => name)
   return members.flatMap(({ name, view }) => {
     const missing =
-      view === null ? [] : running.filter((other) => other !== name && !view.reachable_nodes.includes(other))
+      view === null ? [] : running.filter((other) => other !== name && view.reachable_nodes?.includes(other) === false)
     if (missing.length === 0) return []
     const times = missing.flatMap((other) => view?.unreachable_since?.[other] ?? [])
     const sinceMs = times.length === 0 ? undefined : Math.min(...times)

@@ -200,7 +200,8 @@ export function findingLabel(type: string): string {
   return LABELS.get(type) ?? type.replaceAll('_', ' ')
 }
 
-export function findingText({ type, facts }: Finding): FindingText {
+/** Behind a load balancer, a node that has not been upgraded yet may respond with the code only. */
+export function findingText({ code, type = code as Finding['type'], facts }: Finding): FindingText {
   const text = Object.hasOwn(TEXTS, type) ? TEXTS[type] : undefined
   // A newer node may report a type that this version does not know.
   return text?.(facts) ?? { title: type.replaceAll('_', ' '), advice: JSON.stringify(facts) }

@@ -143,11 +143,13 @@ function QueueHealth({ queue }: { readonly queue: Queue }): JSX.Element {
   const [worst] = findings
   const state = stateOf(queue)
   return (
-    <div class="health" title={findings.map(({ type }) => findingLabel(type)).join(', ') || undefined}>
+    <div class="health" title={findings.map(({ type, code }) => findingLabel(type ?? code)).join(', ') || undefined}>
       {worst === undefined || worst.type === 'queue_unavailable' || state === 'syncing' || state === 'paused' ? (
         <State state={state} />
       ) : (
-        <span class={`state ${worst.severity === 'error' ? 'bad' : 'fair'}`}>{findingLabel(worst.type)}</span>
+        <span class={`state ${worst.severity === 'error' ? 'bad' : 'fair'}`}>
+          {findingLabel(worst.type ?? worst.code)}
+        </span>
       )}
     </div>
   )
