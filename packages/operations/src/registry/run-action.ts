@@ -42,7 +42,7 @@ export async function runOnQueue<Schema extends z.ZodObject, Output>(
   queue: QueueRecord,
   input: z.input<Schema>,
 ): Promise<Outcome<Output>> {
-  const parsed = parseActionInput(action.input, input)
+  const parsed = parseActionInput<Schema>(action.input, input)
   if (!parsed.ok) return parsed
   if (action.runsOn === 'thisNode') return action.run(place, parsed.value, queue)
   if (queue.leader === place.node.id) return action.run(place, parsed.value, queue.uid)
