@@ -1,7 +1,8 @@
 /**
  * The two priorities of a quorum queue in RabbitMQ 4.0 to 4.2. Of every three deliveries, two go to high-priority
  * messages if there are any and the third goes to the oldest message, so normal messages never starve. Requeued
- * messages precede both.
+ * messages precede both. Until the first message of high priority arrives, every consumer receives the messages in
+ * arrival order, in which a requeued message follows the older ones that a selector has skipped.
  *
  * All messages share one arrival order, and a ring lists those of high priority, so a queue without any pays one
  * branch. `DeliveryReach` sees a single priority, so a backlog that was overtaken is marked redelivered after a
@@ -47,6 +48,7 @@ export class QuorumOrder extends ArrivalOrder {
   }
 
   override scanLevels(deliveries: number): readonly ScanLevel[] {
+    if (!this.#hasHadHigh) return super.scanLevels(deliveries)
     this.#scanLevels ??= [
       this.#level(
         this.requeues,

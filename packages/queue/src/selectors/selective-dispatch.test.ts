@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { NORMAL_PRIORITY_MAX } from '../order/quorum-order.ts'
 import { QueueMachine } from '../queue-machine.ts'
 import { SCAN_BUDGET } from './selective-dispatch.ts'
 
@@ -102,6 +103,18 @@ describe.each([
     }
   })
 
+  test('SELECT-1, QUEUE-2: a requeued message does not overtake the older ones that another selector had skipped', () => {
+    const { machine, consume, publish, settle } = open(order)
+    publish(4)
+    const first = consume(isEven)
+    settle()
+    machine.removeConsumer(first.consumer)
+    for (const index of first.got) machine.settle(index, 'requeue', 0)
+    const successor = consume(() => true)
+    settle()
+    expect(successor.got).toEqual([1, 2, 3, 4])
+  })
+
   test('SELECT-1: every consumer takes its first match, and none that has credit leaves a match behind', () => {
     const step = fc.tuple(fc.nat(5), fc.nat(1_000))
     fc.assert(
@@ -115,7 +128,8 @@ describe.each([
           const { take } = sink
           sink.take = (index) => {
             const matches = [...ready].filter(accepts).sort((one, other) => rank(one) - rank(other))
-            expect(order.isQuorum ? matches : matches.slice(0, 1)).toContain(index)
+            const hasTwoPriorities = order.isQuorum && priorities.some((priority) => priority > NORMAL_PRIORITY_MAX)
+            expect(hasTwoPriorities ? matches : matches.slice(0, 1)).toContain(index)
             ready.delete(index)
             unacked.push(index)
             take(index)
@@ -170,6 +184,18 @@ test('a quorum queue gives a selector its requeued messages, and then two of hig
   const even = consume(isEven)
   settle()
   expect(even.got).toEqual([14, 6, 2, 8, 10, 4, 12])
+})
+
+test('SELECT-1: a search in a quorum queue misses nothing when the first message of high priority arrives', () => {
+  const { machine, consume, publish, settle } = open({ isQuorum: true })
+  publish(6)
+  const even = consume(isEven, 1)
+  settle()
+  machine.settle(2, 'requeue', 0)
+  publish(2, 9)
+  even.grant(10)
+  settle()
+  expect(even.got).toEqual([2, 2, 4, 8, 6])
 })
 
 test('SELECT-4: a search that never ends starves neither a plain consumer nor another selector', () => {

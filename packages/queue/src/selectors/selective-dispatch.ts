@@ -4,7 +4,7 @@
  *
  * SELECT-1 A consumer receives only messages that match its selector, in the queue's order.
  * SELECT-2 A selector examines a message once, and again only after a requeue or a reorder. (In a quorum queue, a message
- * of high priority is in two levels.)
+ * of high priority is in two levels, and the first such message counts as a reorder.)
  * SELECT-3 The work between two calls of `renewBudget` is bounded, whatever the length of the queue.
  * SELECT-4 A consumer that cannot take a message blocks no other consumer. It is parked until the next `begin`.
  * SELECT-5 QUEUE-8 and QUEUE-10 apply to the message that each consumer would take, wherever it is in the queue.

@@ -16,6 +16,14 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   {
+    name: 'selectors/requeued-message-overtakes-skipped-ones',
+    rules: ['SELECT-1', 'QUEUE-2'],
+    file: 'packages/queue/src/order/quorum-order.ts',
+    original: 'if (!this.#hasHadHigh) return super.scanLevels(deliveries)',
+    faulty: '',
+    test: DISPATCH_TEST,
+  },
+  {
     name: 'selectors/match-is-delivered-beyond-the-watermark',
     rules: ['SELECT-5', 'QUEUE-8'],
     file: DISPATCH,
