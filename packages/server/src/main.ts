@@ -24,6 +24,8 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 const argv = process.argv.slice(2).filter((word) => !DETACHED_FLAGS.includes(word))
 const isDetached = argv.length < process.argv.length - 2
 
+/** The files that the configuration came from, including those that hold a password or passphrase. */
+const readFiles = new Set<string>()
 const loaded = loadConfig({
   argv,
   environment: process.env,
@@ -32,6 +34,11 @@ const loaded = loadConfig({
   workingDirectory: process.cwd(),
   memoryBytes: memoryBytes(),
   ...FILES,
+  readFile(file) {
+    const content = FILES.readFile(file)
+    if (content.ok) readFiles.add(file)
+    return content
+  },
 })
 
 if (!loaded.ok) {
@@ -54,7 +61,7 @@ if (!loaded.ok) {
 } else {
   const { config } = loaded.value
   // Configuration that came through a pipe cannot be read a second time.
-  if (config.configFiles.every((file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true))
+  if ([...readFiles].every((file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true))
     restartWithFlags(heapFlagsFor(memoryLimitBytes(config)), allocatorVariablesFor(memoryLimitBytes(config)))
   if (usesStreams(config)) enlargeThreadPool()
   // Imported late, so that a process that starts again has not loaded the whole node.
