@@ -29,3 +29,10 @@ test('a process that has grown gets one thorough collection after six samples wi
   expect(dueSamples(30, 130, 0.01)).toEqual([6])
   expect([dueSamples(30, 110, 0.01), dueSamples(30, 130, 0.05), dueSamples(100, 200, 0.01)]).toEqual([[], [], []])
 })
+
+test('a backlog that grows under light traffic causes no further thorough collection until the next load', () => {
+  const idle = new IdleProcess()
+  const samples = Array.from({ length: 60 }, (_, i) => i)
+  const due = samples.filter((i) => idle.isDue(30 * MIB, (100 + 5 * i) * MIB, i % 40 === 0 ? 0.9 : 0.01))
+  expect(due).toEqual([6, 46])
+})

@@ -46,14 +46,18 @@ export class IdleProcess {
   /** The lowest resident memory since the last thorough collection. */
   #leastBytes = Number.POSITIVE_INFINITY
   #idleSamples = 0
+  /** Without this, a backlog that grows under light traffic would stall its clients again for every 16 MiB. */
+  #hasWorked = false
 
-  /** After true, the next call starts to measure the growth again. */
+  /** After true, the next call starts to measure the growth again, and the process must be busy again first. */
   isDue(heapBytes: number, residentBytes: number, busyShare: number): boolean {
     this.#idleSamples = busyShare <= THOROUGH.busyShareMax ? this.#idleSamples + 1 : 0
+    if (this.#idleSamples === 0) this.#hasWorked = true
     this.#leastBytes = Math.min(this.#leastBytes, residentBytes)
-    const hasGrown = residentBytes - this.#leastBytes >= THOROUGH.grownBytes
+    const hasGrown = this.#hasWorked && residentBytes - this.#leastBytes >= THOROUGH.grownBytes
     if (!hasGrown || this.#idleSamples < THOROUGH.samples || heapBytes > THOROUGH.heapBytesMax) return false
     this.#leastBytes = Number.POSITIVE_INFINITY
+    this.#hasWorked = false
     return true
   }
 }
