@@ -27,7 +27,7 @@ const CONSOLE_TARGETS = { answerMs: 150, clickMs: 500, packedBytes: 15_000, held
 const USAGE = `Usage: npm run bench -- scale [--only rates|size|watched|consoles|failover|backlog] [--pairs N] [--seconds N] [--queues N]
   [--bindings N] [--users N] [--connections N] [--millions N] [--failovers N]
 Each N is 1 to 1,000,000; default 5 pairs of 6 seconds, 10,000 queues, 50,000 bindings, 1,000 users, 2,000 connections,
-a backlog of 3 million messages, and 1 failover of a node that leads all queues`
+a backlog of 3 million messages, and 1 failover each of a node that leads a third and all of the queues`
 
 const values = readFlags(USAGE, {
   only: { type: 'string' },
@@ -70,8 +70,9 @@ if (isAsked('consoles')) {
 }
 
 if (isAsked('failover')) {
-  const runs = ['a third', ...Array.from({ length: count(values.failovers) }, () => 'all' as const)] as const
-  for (const led of runs) printFailover(await failoverOfMany(count(values.queues), led))
+  for (let run = 0; run < count(values.failovers); run += 1) {
+    for (const led of ['a third', 'all'] as const) printFailover(await failoverOfMany(count(values.queues), led))
+  }
 }
 
 if (isAsked('backlog')) {
