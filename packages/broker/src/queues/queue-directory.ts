@@ -345,10 +345,6 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#links.close()
   }
 
-  publisherTo(queues: readonly QueueRecord[]): ReturnType<PublishingDependencies['publisherTo']> {
-    return this.publishing.publisherTo(queues)
-  }
-
   /** For the log's compaction: true only when the queue certainly does not hold the message any more. */
   #isSettled(uid: QueueUid, index: LogIndex): boolean {
     const queue = this.#local.find(uid)
