@@ -108,11 +108,11 @@ export class MetadataService implements MetadataAccess {
       watch: this.#watch,
       ownVitals: () => this.#ownVitals(),
       isDiskFull: (node) => this.#isDiskFull(node),
-      goAlone: (lineage, apart) => this.#goAlone(lineage, { forgotten: [], apart }),
+      startOwnLineage: (lineage, apart) => this.#startOwnLineage(lineage, { forgotten: [], apart }),
       isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
       isYielding: () => this.#partition.isYielding,
       isSeparate: (lineage) => this.#partition.isSeparate(lineage),
-      isPartitioned: () => this.#partition.others().length > 0,
+      isPartitioned: () => this.#partition.membersOfOtherLineages().length > 0,
     })
     this.#watch.onReachable((node, isReachable) => {
       if (isReachable || node !== this.leaderId) return
@@ -313,7 +313,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   /** Sends heartbeats now, so that the peers learn of changed vitals at once. */
-  tellVitals(): void {
+  sendVitals(): void {
     this.#watch.beat()
   }
 
@@ -370,7 +370,7 @@ export class MetadataService implements MetadataAccess {
       lineage: replica.appliedLineage,
       isPaused: partition.isPaused,
       servesAlone: partition.servesAlone,
-      partitioned: partition.others().map(({ id }) => id),
+      partitioned: partition.membersOfOtherLineages().map(({ id }) => id),
       quorumAdvice: partition.quorumAdvice,
       members,
     }
@@ -390,12 +390,12 @@ export class MetadataService implements MetadataAccess {
         to: lineage,
         forgotten,
       })
-      this.#goAlone(lineage, { forgotten, takesOver: true })
+      this.#startOwnLineage(lineage, { forgotten, takesOver: true })
     } else log.error('the start cannot be forced', { reason: obstacle })
   }
 
-  #goAlone(lineage: Lineage, how: LineageStart): void {
-    this.#replica.goAlone(lineage, how)
+  #startOwnLineage(lineage: Lineage, how: LineageStart): void {
+    this.#replica.startOwnLineage(lineage, how)
     this.#watch.beat() // Peers must learn the new lineage before its first Raft message.
   }
 

@@ -353,7 +353,7 @@ class Pair {
     if (!endings.next()) return
     const { nextIndex, nextEnding } = endings
     if (isSafe) endings.leave(nextIndex, nextEnding)
-    else endings.again(nextIndex, nextEnding, endings.nextTurn)
+    else endings.scheduleRetry(nextIndex, nextEnding, endings.nextTurn)
   }
 
   check(): void {

@@ -36,7 +36,7 @@ export class DeadLetterContents {
   }
 
   /** Whether the first waiting message is available. If not, it is read or copied and `onArrival` is called. */
-  isFirstHere(): boolean {
+  ensureFirstLoaded(): boolean {
     const first = this.#endings.waitingAt(0)
     if (first === undefined || this.#isFetching) return false
     const position = this.#positionOf(first)
@@ -53,7 +53,7 @@ export class DeadLetterContents {
     return typeof content === 'object' && this.#copyBody(first, position)
   }
 
-  /** Returns the content of the message for which `isFirstHere` returned true. */
+  /** Returns the content of the message for which `ensureFirstLoaded` returned true. */
   take(index: LogIndex, position: Position): LocatedMessage {
     const content = this.#locate(index, position)
     this.#apart.delete(index)

@@ -162,7 +162,7 @@ export class DeadLetterWriter {
   #isNextHere(): boolean {
     const index = this.#endings.waitingAt(0)
     if (index === undefined || this.#isPausing || this.#failing.size > 0) return false
-    return (!this.#isForDroppedStore(index) || this.#keepDropped.isReady()) && this.#contents.isFirstHere()
+    return (!this.#isForDroppedStore(index) || this.#keepDropped.isReady()) && this.#contents.ensureFirstLoaded()
   }
 
   #isForDroppedStore(index: number): boolean {
@@ -252,14 +252,14 @@ export class DeadLetterWriter {
   /** DEADLETTER-3 */
   #retain({ index, ending, turn }: DeadMessage): void {
     this.#unroutable.add(index)
-    if (!this.#endings.again(index, ending, turn)) this.#notes.forget(turn)
+    if (!this.#endings.scheduleRetry(index, ending, turn)) this.#notes.forget(turn)
     this.#source.mark()
   }
 
   #repeat({ index, ending, turn }: DeadMessage, reached: readonly QueueUid[]): void {
     if (reached.length > 0) this.#reached.set(index, reached)
     this.#failing.delete(index)
-    if (this.#endings.again(index, ending, turn)) this.#refused.add(index)
+    if (this.#endings.scheduleRetry(index, ending, turn)) this.#refused.add(index)
     else this.#notes.forget(turn)
     if (this.#isPausing) return
     this.#source.mark() // DEADLETTER-4

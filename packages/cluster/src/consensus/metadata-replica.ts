@@ -221,7 +221,7 @@ export class MetadataReplica {
   }
 
   /** Unsafe: starts a new lineage in which this node is the only voter and the other members are learners. */
-  goAlone(lineage: Lineage, how: LineageStart): void {
+  startOwnLineage(lineage: Lineage, how: LineageStart): void {
     const { self, clock, settings } = this.#options
     this.#copy.begins(lineage)
     const { forgotten } = how
@@ -313,7 +313,7 @@ export class MetadataReplica {
       apply: (entry) => this.#apply(entry),
       beginRestore: (snapshot) => this.#copy.beginRestore(snapshot, () => this.#restored()),
       beginSnapshot: () => this.metadata.beginSnapshot(),
-      turned: (ready) => this.#turned(ready),
+      readyHandled: (ready) => this.#readyHandled(ready),
       failed: (error) => {
         this.stop()
         this.#options.onFailure(error)
@@ -358,7 +358,7 @@ export class MetadataReplica {
     this.visibility.restored()
   }
 
-  #turned(ready: Ready): void {
+  #readyHandled(ready: Ready): void {
     for (const state of ready.readStates) this.#barrier.confirmed(state)
     for (const context of ready.readsLost) this.#barrier.lost(context)
     this.#barrier.applied(this.appliedIndex)
@@ -370,7 +370,7 @@ export class MetadataReplica {
       this.visibility.leaderChanged()
       this.#options.leaderChanged(leader as NodeId | undefined)
     }
-    this.visibility.turned()
+    this.visibility.entriesApplied()
     this.#barrier.advance(this.#options.clock.nowMs())
   }
 

@@ -14,7 +14,7 @@ const QUIET_HOST: Omit<RaftDriverHost, 'apply'> = {
   send: () => undefined,
   beginRestore: () => ({ step: () => true }),
   beginSnapshot: () => ({ next: () => undefined }),
-  turned: () => undefined,
+  readyHandled: () => undefined,
   failed: (error) => {
     throw error
   },

@@ -30,7 +30,7 @@ export interface RaftDriverHost {
   /** Starts encoding the state as of the last applied entry. */
   beginSnapshot(): SnapshotParts
   /** Reports the role, leader, configuration and read states of a Ready, after its entries were applied. */
-  turned(ready: Ready): void
+  readyHandled(ready: Ready): void
   failed(error: Error): void
 }
 
@@ -230,7 +230,7 @@ export class RaftDriver {
   }
 
   #applied(ready: Ready): void {
-    this.#host.turned(ready)
+    this.#host.readyHandled(ready)
     if (this.#isStopped) return
     // A changed commit index alone is only a hint, and is persisted with the next sync.
     if (!isToBeWritten(ready)) this.#send(ready.messages)

@@ -21,7 +21,7 @@ interface HostParts {
   /** Whether the node is reachable, and its Raft log has used up its spare space. */
   isDiskFull(node: NodeId): boolean
   /** Makes this node the only voter of a new lineage. Unsafe unless the partition policy has decided it. */
-  goAlone(lineage: Lineage, apart: readonly NodeIncarnation[]): void
+  startOwnLineage(lineage: Lineage, apart: readonly NodeIncarnation[]): void
   /** Whether this incarnation of the node has announced a planned stop. */
   isStopping(node: NodeId, incarnation: number): boolean
   /** Whether this lineage is about to be abandoned, so that no node may join it. */

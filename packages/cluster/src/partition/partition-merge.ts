@@ -94,7 +94,7 @@ export class PartitionMerge {
   #checkRemoved(peer: NodeId, done: (isRemoved: boolean | undefined) => void): void {
     const host = this.#host
     const lineage = host.vitals(peer)?.lineage
-    if (isMember(host, peer) || this.others().some(({ id }) => host.vitals(id)?.lineage === lineage)) {
+    if (isMember(host, peer) || this.membersOfOtherLineages().some(({ id }) => host.vitals(id)?.lineage === lineage)) {
       done(false)
       return
     }
@@ -132,7 +132,7 @@ export class PartitionMerge {
   }
 
   /** The reachable members that follow another lineage. */
-  others(): readonly Peer[] {
+  membersOfOtherLineages(): readonly Peer[] {
     const host = this.#host
     return peersInOtherLineages(host).filter(({ id }) => isMember(host, id))
   }
@@ -152,7 +152,7 @@ export class PartitionMerge {
       this.#askToJoin(winners)
       return
     }
-    const others = this.#joinable(this.others())
+    const others = this.#joinable(this.membersOfOtherLineages())
     if (others.length === 0) this.#awaitsComparisonSinceMs = undefined
     if (!isRunning && this.#isLeftBehind(others)) {
       this.#askToJoin(others.filter(({ id }) => isAhead(host, id)))
@@ -250,7 +250,7 @@ export class PartitionMerge {
     if (this.#removedBy === removedBy) return
     this.#removedBy = removedBy
     this.#host.log.error('the other side of a partition has removed this side: continuing as a separate cluster', {
-      otherSide: this.others().map(({ name }) => name),
+      otherSide: this.membersOfOtherLineages().map(({ name }) => name),
       help: 'before you restart a node of this side, run forget_cluster_node on this node for each node of the other side',
     })
   }
@@ -310,7 +310,7 @@ export class PartitionMerge {
     this.#host.log.error(
       'the sides of a partition cannot be merged without losing changes: staying a separate cluster',
       {
-        otherSide: this.others().map(({ name }) => name),
+        otherSide: this.membersOfOtherLineages().map(({ name }) => name),
         help: 'choose the cluster to keep, move the definitions and messages to it, and reset the nodes of the other',
       },
     )

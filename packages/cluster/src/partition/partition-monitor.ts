@@ -45,7 +45,7 @@ export class PartitionMonitor {
     this.#partitionMerge = new PartitionMerge(host, events)
     this.#quorumAdvice = new QuorumLossAdvice(host)
     const isCutOff = () => this.#policy.isCutOff
-    this.#election = new SideElection(host, isCutOff, () => this.#goAlone())
+    this.#election = new SideElection(host, isCutOff, () => this.#startOwnLineage())
   }
 
   get isPaused(): boolean {
@@ -57,7 +57,7 @@ export class PartitionMonitor {
   }
 
   get servesAlone(): boolean {
-    return this.isCutOff && !this.isPaused && this.others().length === 0
+    return this.isCutOff && !this.isPaused && this.membersOfOtherLineages().length === 0
   }
 
   /** Whether this lineage is about to be abandoned, so that no node may join it. */
@@ -70,8 +70,8 @@ export class PartitionMonitor {
   }
 
   /** The reachable members that follow another lineage. */
-  others(): readonly Peer[] {
-    return this.#partitionMerge.others()
+  membersOfOtherLineages(): readonly Peer[] {
+    return this.#partitionMerge.membersOfOtherLineages()
   }
 
   /** Whether this node is a disc node or can reach one, so that its confirms do not depend on ram nodes alone. */
@@ -96,7 +96,7 @@ export class PartitionMonitor {
     this.#noteCutOff(nowMs)
     if (action === 'pause') this.#events.paused()
     else if (action === 'resume') this.#events.resumed()
-    else if (action === 'goAlone') this.#election.tick(nowMs)
+    else if (action === 'startOwnLineage') this.#election.tick(nowMs)
   }
 
   #noteCutOff(nowMs: number): void {
@@ -116,13 +116,13 @@ export class PartitionMonitor {
     this.#events.refusing(mustRefuse)
   }
 
-  #goAlone(): void {
+  #startOwnLineage(): void {
     const host = this.#host
     // Members that lack the feature flag could not decode the start of a lineage.
     if (!this.#policy.isCutOff || !host.metadata.featureFlags.has(FORCED_LINEAGE_FLAG)) return
     const lineage = drawLineage(host.random)
     host.log.warn('partition detected: continuing without the other side', { from: host.lineage, to: lineage })
-    host.goAlone(lineage, this.#apart())
+    host.startOwnLineage(lineage, this.#apart())
   }
 
   /** The unreachable disc members that are not known to have exited. They may continue in another lineage. */
@@ -155,7 +155,7 @@ export class PartitionMonitor {
       hasLeader: this.#isLed(),
       members,
       reachable: this.#reachable(),
-      reachesOtherLineage: this.#partitionMerge.others().length > 0,
+      reachesOtherLineage: this.#partitionMerge.membersOfOtherLineages().length > 0,
     }
   }
 

@@ -20,7 +20,7 @@ export interface PartitionView {
   readonly reachesOtherLineage: boolean
 }
 
-type PartitionAction = 'pause' | 'resume' | 'goAlone'
+type PartitionAction = 'pause' | 'resume' | 'startOwnLineage'
 
 /** Peers that are cut off together are suspected at slightly different times. */
 const SETTLE_MS = 300
@@ -67,7 +67,7 @@ export class PartitionPolicy {
       handling.kind === 'autoheal' || (handling.kind === 'pauseIfAllDown' && handling.recover === 'autoheal')
     if (!heals || !view.isDisc || !isOver(this.#minoritySinceMs, SETTLE_MS, nowMs)) return undefined
     if (view.reachesOtherLineage && !isOver(this.#minoritySinceMs, OTHERS_FIRST_MS, nowMs)) return undefined
-    return 'goAlone'
+    return 'startOwnLineage'
   }
 
   #observe(view: PartitionView, nowMs: number): void {

@@ -165,7 +165,7 @@ export class Endings {
   }
 
   /** Schedules another attempt, at the message's original position (`nextTurn`). Returns false if it is gone. */
-  again(index: LogIndex, ending: DeadEnding, turn: number): boolean {
+  scheduleRetry(index: LogIndex, ending: DeadEnding, turn: number): boolean {
     if (!this.table.has(index)) return false
     const place = this.#retries.findLastIndex((retry) => retry.turn < turn) + 1
     this.#retries.splice(place, 0, { index, ending, turn })

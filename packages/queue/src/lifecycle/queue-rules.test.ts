@@ -181,7 +181,7 @@ test('what is to be dead-lettered is held until its letter is safe (QUEUE-9)', (
   expect([machine.readyCount, machine.unackedCount, machine.stored.has(1 as LogIndex)]).toEqual([2, 0, true])
   const { endings } = machine
   expect([endings.next(), endings.nextIndex, endings.nextEnding, endings.next()]).toEqual([true, 1, 'rejected', false])
-  endings.again(1 as LogIndex, 'rejected', endings.nextTurn)
+  endings.scheduleRetry(1 as LogIndex, 'rejected', endings.nextTurn)
   expect([endings.next(), endings.nextIndex]).toEqual([true, 1])
   endings.leave(1 as LogIndex, 'rejected')
   machine.purge()

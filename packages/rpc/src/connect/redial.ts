@@ -154,7 +154,7 @@ export class Redial {
         if (this.#isStopped) return
         this.#options.listener.onClosed(end)
         this.#beginProbe()
-        this.#again()
+        this.#scheduleDial()
       },
     }
   }
@@ -170,7 +170,7 @@ export class Redial {
     if (this.#isStopped) return
     if (this.#probeAttempts <= PROBE_DELAYS_MS.length) {
       if (this.#probeAttempts > 1) this.#options.listener.onFailed(reasonOf(error))
-      this.#again()
+      this.#scheduleDial()
       return
     }
     this.#wrongNodes = error.kind === 'wrongNode' ? this.#wrongNodes + 1 : 0
@@ -178,10 +178,10 @@ export class Redial {
     this.#options.listener.onFailed(reasonOf(error))
     this.#failures += 1
     if (this.#failures >= FAILURES_BEFORE_SEARCH) void this.#tryOtherAddress()
-    this.#again()
+    this.#scheduleDial()
   }
 
-  #again(): void {
+  #scheduleDial(): void {
     if (this.#isStopped) return
     const delayMs = PROBE_DELAYS_MS[this.#probeAttempts] ?? this.#backOff()
     this.#probeAttempts += 1

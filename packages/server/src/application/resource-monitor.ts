@@ -307,7 +307,7 @@ async function diskFreeBytes(directory: string): Promise<number | undefined> {
 
 /** Exchanges alarms with the other nodes. */
 export function otherNodes(service: MetadataService, self: NodeId): OtherNodes {
-  return { alarms: () => alarmsOfOthers(service, self), tell: () => service.tellVitals() }
+  return { alarms: () => alarmsOfOthers(service, self), tell: () => service.sendVitals() }
 }
 
 /** Only reachable members count, so that a node that went down blocks no publishers. */

@@ -111,7 +111,7 @@ export class ReplicaFeed {
     this.#stopReading()
   }
 
-  have({ endIndex, syncedIndex, isPartial, isOnlyCut }: Have): void {
+  positionReported({ endIndex, syncedIndex, isPartial, isOnlyCut }: Have): void {
     this.#stopReading()
     this.hasReported = true
     this.acknowledged = syncedIndex

@@ -152,7 +152,7 @@ export class StreamLeader {
       this.#endSession(from, feed) // The next tick starts another.
       return
     }
-    if (message.kind === 'have') feed.have(message)
+    if (message.kind === 'have') feed.positionReported(message)
     else feed.acknowledge(message.syncedIndex)
     this.#advance()
     if (message.kind === 'have' || this.#changes.isJoining(from)) this.#changes.grow(from, feed)

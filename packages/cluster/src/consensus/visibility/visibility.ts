@@ -120,11 +120,11 @@ export class Visibility {
   /** Called when a snapshot has replaced the replica. */
   restored(): void {
     this.#isReportDue = true
-    this.turned()
+    this.entriesApplied()
   }
 
   /** Called when all committed entries have been applied. */
-  turned(): void {
+  entriesApplied(): void {
     if (!this.#isReportDue) return
     this.#isReportDue = false
     if (this.#leading === undefined) this.#report()

@@ -23,8 +23,8 @@ export class DiskPacer {
     this.#sharing = sharing
   }
 
-  /** Books `costMs` for an operation. Returns a promise if the operation must wait for its turn. */
-  book(costMs: number): Promise<void> | undefined {
+  /** Reserves `costMs` for an operation. Returns a promise if the operation must wait for its turn. */
+  reserveTime(costMs: number): Promise<void> | undefined {
     const sharing = this.#sharing
     if (sharing === undefined) return undefined
     const nowMs = this.#clock.nowMs()

@@ -55,7 +55,7 @@ export class SharedResources {
   }
 
   paceRead(bytes: number): Promise<void> | undefined {
-    return this.#readPacer.book(bytes / READ_BYTES_PER_MS)
+    return this.#readPacer.reserveTime(bytes / READ_BYTES_PER_MS)
   }
 
   fail(error: unknown): void {
