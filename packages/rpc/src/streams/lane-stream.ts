@@ -14,9 +14,8 @@ export class LaneStream implements ByteStream {
   readonly #session: ClientHttp2Session
   readonly #stream: ClientHttp2Stream
   #isGathering = false
-  #isOver = false
-  #isConnected = false
-  #isAnswered = false
+  /** `answered`: the server has sent its headers. */
+  #state: 'connecting' | 'connected' | 'answered' | 'closed' = 'connecting'
   #end: StreamEnd | undefined = undefined
 
   constructor(
@@ -31,7 +30,7 @@ export class LaneStream implements ByteStream {
   ) {
     this.#session = session
     session.once('connect', () => {
-      this.#isConnected = true
+      if (this.#state === 'connecting') this.#state = 'connected'
     })
     session.on('error', (error) => this.#broke(textOf(error)))
     session.on('goaway', (code) => {
@@ -53,7 +52,7 @@ export class LaneStream implements ByteStream {
       messageBytesMax: options.messageBytesMax,
       isBorrowed: options.isBorrowed,
       onMessage: (message) => {
-        if (!this.#isOver) this.listener?.onMessage(message)
+        if (this.#state !== 'closed') this.listener?.onMessage(message)
       },
       onBroken: (end) => {
         this.#ended(end)
@@ -63,21 +62,22 @@ export class LaneStream implements ByteStream {
     stream.on('end', () => session.destroy()) // The server has sent everything.
     stream.on('error', (error) => this.#broke(textOf(error)))
     stream.on('close', () => {
-      this.#isOver = true
-      this.listener?.onEnd(this.#end ?? this.#broke('the other side is gone'))
+      const end = this.#end ?? this.#broke('the other side is gone')
+      this.#state = 'closed'
+      this.listener?.onEnd(end)
       session.destroy()
     })
   }
 
   /** The messages of one turn are written together, so that the receiver wakes up only once. */
   send(message: Uint8Array, sent?: () => void): void {
-    if (this.#isOver || this.#stream.writableEnded) return
+    if (this.#state === 'closed' || this.#stream.writableEnded) return
     this.#gather()
     if (!writeMessage(this.#stream, message, sent)) this.abort()
   }
 
   end(): void {
-    if (!this.#isOver) this.#stream.end()
+    if (this.#state !== 'closed') this.#stream.end()
   }
 
   abort(): void {
@@ -96,7 +96,7 @@ export class LaneStream implements ByteStream {
   }
 
   #readHeaders(headers: IncomingHttpHeaders & { readonly ':status'?: number | undefined }): void {
-    this.#isAnswered = true
+    if (this.#state !== 'closed') this.#state = 'answered'
     const httpStatus = headers[':status'] ?? 200
     const code = headers['grpc-status']
     if (httpStatus !== 200) this.#ended({ code: status.INTERNAL, text: `HTTP status ${httpStatus}` })
@@ -104,7 +104,7 @@ export class LaneStream implements ByteStream {
   }
 
   #broke(text: string): StreamEnd {
-    const isUnanswered = this.#isConnected && !this.#isAnswered
+    const isUnanswered = this.#state === 'connected'
     return this.#ended({ code: status.UNAVAILABLE, text: isUnanswered ? `${UNANSWERED_TEXT}: ${text}` : text })
   }
 
