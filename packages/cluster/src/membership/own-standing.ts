@@ -13,8 +13,8 @@ interface OwnStandingOptions {
 export class OwnStanding {
   readonly #options: OwnStandingOptions
   readonly #listeners = new Set<(reason: DeclaredDown) => void>()
-  #isStarted = false
-  #isAnnounced = false
+  /** `declaredDown` is final: the node continues only as a new incarnation. */
+  #state: 'catchingUp' | 'caughtUp' | 'announced' | 'declaredDown' = 'catchingUp'
   #isRemoved = false
   #isStopping = false
 
@@ -24,12 +24,12 @@ export class OwnStanding {
 
   /** Whether the node has caught up and has not been declared down since. */
   get isStarted(): boolean {
-    return this.#isStarted
+    return this.#state === 'caughtUp' || this.#state === 'announced'
   }
 
   /** Whether the node has announced itself and has not been declared down since. */
   get isAnnounced(): boolean {
-    return this.#isAnnounced
+    return this.#state === 'announced'
   }
 
   /** Whether the node is no longer a member of its lineage, so that it need not announce its stop. */
@@ -38,11 +38,11 @@ export class OwnStanding {
   }
 
   caughtUp(): void {
-    this.#isStarted = true
+    if (this.#state === 'catchingUp') this.#state = 'caughtUp'
   }
 
   announced(): void {
-    this.#isAnnounced = true
+    if (this.#state !== 'declaredDown') this.#state = 'announced'
   }
 
   /** Called when the node abandons its lineage. */
@@ -63,13 +63,12 @@ export class OwnStanding {
     const { id, incarnation } = this.#options.self
     const record = this.#options.metadata().member(id)
     if (record === undefined) this.declareDown('removed')
-    else if (this.#isAnnounced && !(record.running && record.incarnation === incarnation)) this.declareDown('down')
+    else if (this.isAnnounced && !(record.running && record.incarnation === incarnation)) this.declareDown('down')
   }
 
   declareDown(reason: DeclaredDown): void {
-    if (!this.#isStarted || this.#isStopping) return
-    this.#isStarted = false
-    this.#isAnnounced = false
+    if (!this.isStarted || this.#isStopping) return
+    this.#state = 'declaredDown'
     this.#isRemoved = reason === 'removed'
     const { incarnation } = this.#options.self
     this.#options.log.error('this node was declared down', { reason, incarnation })
