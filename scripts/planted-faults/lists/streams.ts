@@ -307,7 +307,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/queues/mirror/sync-set-changes.ts',
     original: 'for (const node of this.#growing.keys()) safe = Math.min(safe, replicas.reachedBy(node))',
     faulty: '',
-    test: SIMULATION,
+    test: 'packages/broker/src/streams/stream-replication.test.ts',
   },
   {
     name: 'stream/replica-without-its-log-stays-in-sync',
