@@ -206,7 +206,8 @@ export class QueuePump implements TurnMember {
     if (machine.endings.waitingCount > 0) this.#writeDeadLetters()
     if (this.#host.end !== undefined) return
     this.writeSettlements()
-    if (machine.nextDeadlineMs < this.#wakesAtMs) {
+    // A blocked queue expires nothing, so a past deadline would fire again at once. It is flushed when it is unblocked.
+    if (isDelivering && machine.nextDeadlineMs < this.#wakesAtMs) {
       this.#wakesAtMs = machine.nextDeadlineMs
       this.#dependencies.times.setDeadline(this.#queue.uid, this.#wakesAtMs)
     }
