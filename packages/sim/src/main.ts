@@ -22,7 +22,7 @@ import { SimulationError } from './world/world.ts'
 const USAGE = `Usage: npm run sim -- [--kind KIND] [--seeds N] [--from SEED] [--mode MODE] [--trace N] [--failures N]
 KIND is one of these, or all (the default):
   raft       bare Raft nodes
-  metadata   changes of the metadata and the membership, in all partition modes
+  metadata   changes of the metadata and the membership, in all partition modes (alias: stored)
   mirror     mirrored queues
   quorum     quorum queues
   once       both queue types with deduplication
@@ -114,7 +114,7 @@ const options = readOptions()
 
 function readOptions() {
   const { kind, mode, seeds, from, trace, failures } = parse()
-  const kinds = kind === 'all' ? Object.keys(RUNS) : [kind]
+  const kinds = kind === 'all' ? Object.keys(RUNS) : [kind === 'stored' ? 'metadata' : kind]
   const numbers = {
     seeds: Number(seeds),
     from: Number(from),
