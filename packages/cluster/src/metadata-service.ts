@@ -24,7 +24,7 @@ import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type M
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
 import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
-import { fullDisk } from './host/full-disk.ts'
+import { fullDisk, isWithheld } from './host/full-disk.ts'
 import type { OwnVitals, Peer, PeerVitals } from './interfaces/control.ts'
 import {
   type BarrierDone,
@@ -156,7 +156,10 @@ export class MetadataService implements MetadataAccess {
       lineage: lineage ?? FOUNDING_LINEAGE,
       isSameLineage: (node) => this.#watch.isReachable(node),
       fullDisk: () => fullDisk(this.#host),
-      send: (message) => lanes.send(message.to as NodeId, { kind: 'raft', lineage: this.#replica.lineage, message }),
+      send: (message) => {
+        if (isWithheld(this.#host, message)) return
+        lanes.send(message.to as NodeId, { kind: 'raft', lineage: this.#replica.lineage, message })
+      },
       tell: (node, message) => lanes.send(node, message),
       membersChanged: () => this.#membersChanged(),
       leaderChanged: (leader) => {

@@ -110,6 +110,11 @@ export class RaftNode {
     return this.#state.log.commitIndex
   }
 
+  /** See `setWriteBehind`. */
+  get isWriteBehind(): boolean {
+    return this.#state.isWriteBehind
+  }
+
   /** Updated by `advance`. */
   get appliedIndex(): number {
     return this.#state.log.appliedIndex

@@ -59,6 +59,7 @@ export function whyNotForced(hasMetadata: boolean, recovery: RaftRecovery): stri
 /**
  * Applies the log after `appliedIndex` to `metadata`, committed or not; the caller must own `metadata`. A node confirms
  * a message only after its log holds the entry that allowed it, so the result covers everything the node confirmed.
+ * The exception is an entry that waited for disk space (DRIVER-7), during which the disk alarm blocks publishers.
  */
 export function endOfHistory(metadata: Metadata, appliedIndex: number, recovery: RaftRecovery): Metadata {
   for (const { index, data } of recovery.entries) {

@@ -1,5 +1,5 @@
 import type { Command } from '@warren/model'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 
 const PROPAGATION_MS = 5_000
@@ -112,4 +112,55 @@ test('the disk of an unreachable node is no obstacle', () => {
   b.crash()
   cluster.run(60_000)
   expect(a.commit(addVhost('after')).ok).toBe(true)
+})
+
+test('a node catches up after its restart has brought back entries that were replaced', () => {
+  const { cluster, nodes } = threeNodes()
+  const [a, b, c] = nodes
+  for (const other of [b, c]) {
+    cluster.network.cut(a.id, other.id)
+    cluster.network.cut(other.id, a.id)
+  }
+  for (let i = 0; i < 30; i += 1) a.propose(addVhost(`uncommitted${i}`))
+  cluster.run(100)
+  a.crash()
+  cluster.until(() => cluster.leader() !== undefined, 'a new leader')
+  cluster.network.heal()
+  fill(a)
+  a.start()
+  expect(b.commit(addVhost('committed')).ok).toBe(true)
+  cluster.run(PROPAGATION_MS)
+  a.crash()
+  a.start()
+  expect(vhostsOf(a)).toEqual(['committed'])
+})
+
+test('a node acknowledges no unstored entry while its leader may be of an older version', () => {
+  const { cluster, nodes } = threeNodes({ featureFlags: [] })
+  const [a, b] = nodes
+  const send = vi.spyOn(b.lanes, 'send')
+  b.disk.fill()
+  expect(a.commit(addVhost('unstored')).ok).toBe(true)
+  cluster.run(PROPAGATION_MS)
+  expect(send.mock.calls.filter(([, { message }]) => message?.accepted)).toEqual([])
+})
+
+test('a leader with a full disk stays if its successor would need its vote', () => {
+  const cluster = new TestCluster()
+  const [a] = cluster.running('a', 'b') as readonly [TestNode, TestNode]
+  a.disk.fill()
+  a.propose(addVhost('blocked'))
+  cluster.run(PROPAGATION_MS)
+  expect(cluster.leader()?.node.name).toBe(a.name)
+})
+
+test('the operator is not advised to force a node whose newest entries are only in memory', () => {
+  const cluster = new TestCluster()
+  const [a, b, ...lost] = cluster.running('a', 'b', 'c', 'd', 'e') as readonly [TestNode, TestNode, ...TestNode[]]
+  fill(a)
+  cluster.run(PROPAGATION_MS)
+  expect(b.commit(addVhost('unstored')).ok).toBe(true)
+  for (const node of lost) node.crash()
+  cluster.run(20_000)
+  expect(b.service.status().quorumAdvice).toContain(b.name)
 })

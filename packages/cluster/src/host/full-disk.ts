@@ -1,16 +1,30 @@
 import type { NodeId, NodeName } from '@warren/kernel'
 import { FULL_DISK_TOLERANCE } from '@warren/model'
+import type { Message } from '@warren/raft'
 import type { ClusterHost } from './cluster-host.ts'
 
 /**
  * Returns a voter whose Raft log has used up its spare space, if the other reachable voters are no majority. The
- * metadata may then not grow, so that the remaining space is left for elections, deletions and failovers.
+ * metadata may then not grow, so that the remaining space is left for elections, deletions and failovers. While
+ * older versions may be members, any disc node with a full disk has that effect.
  */
 export function fullDisk({ self, node, metadata, canReach, isDiskFull }: ClusterHost): NodeName | undefined {
+  if (!metadata.featureFlags.has(FULL_DISK_TOLERANCE.name)) {
+    return [...metadata.members()].find(({ id, role }) => role === 'disc' && isDiskFull(id))?.name
+  }
   const voters = node.configuration.voters as readonly NodeId[]
   const full = voters.find(isDiskFull)
   if (full === undefined) return undefined
   const withSpace = voters.filter((id) => (id === self.id || canReach(id)) && !isDiskFull(id))
-  const isTolerated = withSpace.length * 2 > voters.length && metadata.featureFlags.has(FULL_DISK_TOLERANCE.name)
-  return isTolerated ? undefined : metadata.member(full)?.name
+  return withSpace.length * 2 > voters.length ? undefined : metadata.member(full)?.name
+}
+
+/**
+ * Whether the message must be dropped because it acknowledges entries that may not be stored (DRIVER-7). A leader of an
+ * older version never lowers a voter's match index, and so would not send them again after a restart of this node.
+ */
+export function isWithheld({ node, metadata }: ClusterHost, message: Message): boolean {
+  if (!node.isWriteBehind || metadata.featureFlags.has(FULL_DISK_TOLERANCE.name)) return false
+  if (message.kind === 'installSnapshotReply') return message.installed
+  return message.kind === 'appendEntriesReply' && message.accepted
 }

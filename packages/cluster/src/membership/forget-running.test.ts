@@ -54,3 +54,12 @@ test('a node that runs on the other side of a healed partition is not removed', 
   cluster.run(10)
   expect(a.service.metadata.member(b.id)).toBeDefined()
 })
+
+test.each(['is killed', 'vanishes from the network'])('a node that %s can be removed once it is down', (how) => {
+  const cluster = new TestCluster()
+  const [a, b, c] = cluster.running('a', 'b', 'c') as Trio
+  if (how === 'is killed') a.crash()
+  else for (const other of [b, c]) cut(cluster, a, other)
+  cluster.until(() => b.service.metadata.member(a.id)?.running === false, 'a is down')
+  expect(forget(cluster, b, a)).toBeUndefined()
+})

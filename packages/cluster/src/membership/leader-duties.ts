@@ -8,6 +8,7 @@
 import type { NodeId } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
+import { fullDisk } from '../host/full-disk.ts'
 import { voterToRestore } from './membership-rules.ts'
 
 /** Nodes notice a partition at slightly different times, so a report that a node is reachable must last this long. */
@@ -62,6 +63,8 @@ export class LeaderDuties {
   #yieldIfDiskFull(): void {
     const { node, self, clock, log, isDiskFull } = this.#host
     if (!isDiskFull(self.id) || clock.nowMs() - this.#yieldedAtMs < HANDING_MS) return
+    // A successor would need this node's vote, which may not fit on the disk.
+    if (fullDisk(this.#host) !== undefined) return
     const successor = this.#host.successor()
     if (successor === undefined || isDiskFull(successor)) return
     this.#yieldedAtMs = clock.nowMs()

@@ -28,7 +28,8 @@ export class SideElection {
 
   position(): PositionAnswer {
     const { node, lineage } = this.#host
-    const index = node.lastIndex
+    // A node that cannot store its log cannot start a lineage, and a forced start would lose its newest entries.
+    const index = node.isWriteBehind ? 0 : node.lastIndex
     const voters = node.configuration.voters as readonly NodeId[]
     return { lineage, isCutOff: this.#isCutOff(), term: node.termAt(index) ?? 0, index, voters }
   }

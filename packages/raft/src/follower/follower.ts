@@ -64,10 +64,14 @@ export class Follower {
 
   heartbeat(message: Heartbeat): void {
     const { id, term, log } = this.#state
-    if (log.termAt(message.commitIndex) === message.commitTerm) log.commitTo(message.commitIndex)
+    const isMatch = log.termAt(message.commitIndex) === message.commitTerm
+    if (isMatch) log.commitTo(message.commitIndex)
+    // A restart after `setWriteBehind` can bring back entries that were replaced. Only committed ones are certain then.
+    const isReplaced = !isMatch && message.commitTerm > 0 && message.commitIndex > log.commitIndex
+    const lastIndex = isReplaced && log.lastIndex >= message.commitIndex ? log.commitIndex : log.lastIndex
     const { readRound, from: to } = message
     this.#sendDeferred(to, Number.POSITIVE_INFINITY) // Do not defer indefinitely: the leader's disk may stay slow.
-    this.#state.send({ kind: 'heartbeatReply', from: id, to, term, readRound, lastIndex: log.lastIndex })
+    this.#state.send({ kind: 'heartbeatReply', from: id, to, term, readRound, lastIndex })
   }
 
   /** Raft §7. If the log already contains the snapshot's last entry, the snapshot is ignored and the log is kept. */
