@@ -170,6 +170,14 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/cluster/src/host/full-disk.test.ts',
   },
   {
+    name: 'cluster/full-disk-counts-for-a-commit',
+    rules: ['DRIVER-7'],
+    file: 'packages/cluster/src/consensus/raft-driver.ts',
+    original: 'if (this.#behindBytes === 0) this.#host.send(message)',
+    faulty: 'if (this.#behindBytes >= 0) this.#host.send(message)',
+    test: 'test/sim/full-disk.test.ts',
+  },
+  {
     name: 'cluster/full-disk-infers-commits',
     rules: ['DRIVER-7'],
     file: 'packages/raft/src/follower/follower.ts',

@@ -20,7 +20,7 @@ export interface WatchedNode {
   /** The lineage that its identity names. */
   readonly remembered: Lineage | undefined
   /** Undefined for one that keeps its log in memory. */
-  readonly durable: DurableLog | undefined
+  readonly durable: (DurableLog & { readonly written: DurableLog }) | undefined
   /** The reason that allows this node to start its own history, or undefined if it may not. */
   mayGoAlone(): string | undefined
 }
@@ -28,6 +28,8 @@ export interface WatchedNode {
 export class ClusterSafety {
   readonly tree: LineageTree
   readonly metadata: MetadataSafety
+  /** How often a node with a full disk has applied an entry that it had not stored. */
+  appliedUnstored = 0
   readonly #world: World
   readonly #rafts = new Map<Lineage, RaftSafety>()
   /** The last observed lineage of each node. */
@@ -88,7 +90,7 @@ export class ClusterSafety {
       default:
         break
     }
-    raft.sent(message, durable)
+    raft.sent(message, durable, node.commitIndex)
   }
 
   /** Entries are being written. `termBefore` is the term of the preceding entry, if known. */
@@ -105,7 +107,8 @@ export class ClusterSafety {
   /** `index` is the last that the node has applied. */
   applied(node: WatchedNode, index: number, metadata: Metadata): void {
     const lineage = this.lineageOf(node)
-    const term = node.durable?.termAt(index)
+    const term = node.durable?.written.termAt(index)
+    if (index > (node.durable?.lastIndex ?? index)) this.appliedUnstored += 1
     const committer = this.tree.committerOf(lineage, index)
     if (term !== undefined) this.#raft(committer).committedAt(node.name, index, term, node.term)
     this.metadata.stateAt(node.name, lineage, index, metadata)
@@ -130,7 +133,7 @@ export class ClusterSafety {
       if (lineage !== this.lineageOf(node) || this.tree.makerOf(lineage, entry.index) === lineage) continue
       const terms = new Map<number, number>()
       for (let index = node.commitIndex + 1; index < entry.index; index += 1) {
-        const term = entries.find((other) => other.index === index)?.term ?? node.durable?.termAt(index)
+        const term = entries.find((other) => other.index === index)?.term ?? node.durable?.written.termAt(index)
         if (term !== undefined) terms.set(index, term)
       }
       this.tree.begins(lineage, entry.index, terms)

@@ -12,15 +12,21 @@ export class DurableRaftLog implements DurableLog {
   firstIndex = 1
   lastIndex = 0
   readonly #terms = new Map<number, number>()
+  /** The log including its unfinished writes, which a node with a full disk applies (DRIVER-7). */
+  written: DurableRaftLog = this
 
   /** Starts from the recovered state, and follows the writes to the store. */
   static observe({ store, recovery }: RaftSource, onAppend: OnAppend): DurableRaftLog {
     const { hardState, snapshot, entries } = recovery
     const durable = new DurableRaftLog()
-    durable.#note({ hardState, snapshot, entries: entries.filter(({ index }) => index > (snapshot?.index ?? 0)) })
+    const written = new DurableRaftLog()
+    durable.written = written
+    const recovered = { hardState, snapshot, entries: entries.filter(({ index }) => index > (snapshot?.index ?? 0)) }
+    for (const log of [durable, written]) log.#note(recovered)
     const persist = store.persist.bind(store)
     store.persist = (parts, done) => {
-      durable.#reportAppend(parts, onAppend)
+      written.#reportAppend(parts, onAppend)
+      written.#note(parts)
       persist(parts, (error) => {
         if (error === undefined) durable.#note(parts)
         done(error)

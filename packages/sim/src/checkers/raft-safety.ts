@@ -118,8 +118,12 @@ export class RaftSafety {
     else if (known !== hash) this.#world.fail(`${node} has another state at ${index}: ${hash}, not ${known}`)
   }
 
-  /** Persist, then send: a vote or an acknowledgement on the wire is on the disk. */
-  sent(message: Message, disk: DurableRaft): void {
+  /**
+   * Persist, then send: a vote or an acknowledgement on the wire is on the disk. A node with a full disk may
+   * acknowledge up to `committed` without that (DRIVER-7).
+   */
+  sent(message: Message, disk: DurableRaft, committed = 0): void {
+    const safeIndex = Math.max(disk.lastIndex, committed)
     switch (message.kind) {
       case 'requestVote':
         if (!message.preVote) this.#mustHaveTerm(message, disk, message.from)
@@ -133,12 +137,12 @@ export class RaftSafety {
         this.#mustHaveTerm(message, disk, message.from)
         return
       case 'appendEntriesReply':
-        if (message.accepted && disk.lastIndex < message.matchIndex && disk.hardState.term <= message.term) {
+        if (message.accepted && safeIndex < message.matchIndex && disk.hardState.term <= message.term) {
           this.#world.fail(`${message.from} acknowledged ${message.matchIndex}, its disk ends at ${disk.lastIndex}`)
         }
         return
       case 'installSnapshotReply':
-        if (message.installed && disk.lastIndex < message.snapshotIndex) {
+        if (message.installed && safeIndex < message.snapshotIndex) {
           this.#world.fail(`${message.from} acknowledged a snapshot that its disk does not hold`)
         }
         return

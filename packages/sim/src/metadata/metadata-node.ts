@@ -9,7 +9,6 @@ import type { Identity, IdentityStore, RaftSource, StartOptions } from '@warren/
 import { changedQueues } from '../checkers/changed-queues.ts'
 import type { ClusterSafety, WatchedNode } from '../checkers/cluster-safety.ts'
 import { DurableRaftLog } from '../checkers/durable-raft-log.ts'
-import type { DurableLog } from '../checkers/raft-safety.ts'
 import { blankIdentity, joinThrough, type Seed } from '../cluster/node-installation.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -132,7 +131,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     return this.service?.status().term ?? 0
   }
 
-  get durable(): DurableLog | undefined {
+  get durable(): DurableRaftLog | undefined {
     return this.role === 'disc' ? this.#durable : undefined
   }
 

@@ -3,6 +3,7 @@
  * and are cut off. After healing, all members must serve in one history, and every replica must have the changes that
  * this history confirmed.
  */
+import type { VhostName } from '@warren/kernel'
 import { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { FaultSchedule } from '../faults/fault-schedule.ts'
@@ -20,12 +21,18 @@ const FORMATION_MS = 60_000
 const FAULTS_MS = 40_000
 /** Long enough for a side to continue alone, and for clients to change the same users on both sides. */
 const PARTITION_MS = 7_000
+const FULL_MS_MIN = 2_000
+/** Together these entries exceed the reserve of a simulated Raft log. */
+const FILLERS = 30
+const FILLER = 'x'.repeat(1000)
 
 type MetadataRunReport = {
   readonly seed: number
   readonly mode: Mode
   readonly events: number
   readonly applied: number
+  /** The entries that nodes with a full disk applied without storing them. */
+  readonly unstored: number
   readonly confirmed: number
   readonly refused: number
   readonly unavailable: number
@@ -83,6 +90,7 @@ export class MetadataRun {
     this.#workload.start(this.plan.workPauseMs)
     if (this.plan.hasTrueClocks) this.#reads.start()
     if (this.plan.isSteady && this.plan.mode === 'autoheal') await this.#partition()
+    if (this.plan.hasFullDisk) await this.#fillDisk()
     const faults = new FaultSchedule(this.#world, {
       targets: () => this.#members(),
       network: this.#network,
@@ -119,6 +127,19 @@ export class MetadataRun {
     cluster.network.healAll()
   }
 
+  /** Random faults rarely keep a disk full until the Raft log's writes block. */
+  async #fillDisk(): Promise<void> {
+    const full = this.#world.pick(this.#nodes.filter(({ role }) => role === 'disc'))
+    full?.node.fillDisk()
+    const other = this.#nodes.find((node) => node !== full) ?? full
+    for (let i = 0; i < FILLERS; i += 1) {
+      const name = `filler-${i}` as VhostName
+      other?.service?.propose({ kind: 'addVhost', name, description: FILLER, tags: [] }, () => {})
+    }
+    this.#world.schedule(this.#world.between(FULL_MS_MIN, FAULTS_MS), () => full?.node.repairDisk())
+    await this.#cluster.pass(FULL_MS_MIN)
+  }
+
   #report(recoveryMs: number): MetadataRunReport {
     const [anyone] = this.#members()
     return {
@@ -126,6 +147,7 @@ export class MetadataRun {
       mode: this.plan.mode,
       events: this.#world.ran,
       applied: anyone === undefined ? 0 : this.#safety.metadata.highestApplied(anyone.lineage),
+      unstored: this.#safety.appliedUnstored,
       confirmed: this.#workload.confirmed,
       refused: this.#workload.refused,
       unavailable: this.#workload.unavailable,

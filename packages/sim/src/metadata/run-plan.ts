@@ -9,6 +9,8 @@ export type Mode = (typeof MODES)[number]
 
 /** One seed in this many is steady. */
 const STEADY_EVERY = 3
+/** One seed in this many has a full disk from the start. None of them is steady. */
+const FULL_DISK_EVERY = 6
 
 export interface RunPlan {
   readonly mode: Mode
@@ -22,6 +24,8 @@ export interface RunPlan {
   readonly oldFlags: readonly string[]
   /** Membership and software do not change, so every change that any side confirmed must be present at the end. */
   readonly isSteady: boolean
+  /** One node's Raft log has used up its reserve when the faults begin. */
+  readonly hasFullDisk: boolean
   readonly faultPauseMs: number
   readonly workPauseMs: number
   /** Clocks run at nearly the same rate, which leases require. The other guarantees hold with any clock. */
@@ -40,6 +44,7 @@ export function drawPlan(world: World): RunPlan {
     snapshotLogBytes: world.pick([2000, 20_000, 1_000_000]) ?? 20_000,
     oldFlags: FEATURE_FLAG_NAMES.filter((flag) => flag !== missing),
     isSteady: missing === undefined && world.seed % STEADY_EVERY === 0,
+    hasFullDisk: world.seed % FULL_DISK_EVERY === 1,
     faultPauseMs: world.pick([300, 1000, 3000]) ?? 1000,
     workPauseMs: world.pick([20, 100, 400]) ?? 100,
     hasTrueClocks: world.chance(0.7),
