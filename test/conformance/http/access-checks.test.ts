@@ -213,6 +213,7 @@ test.each([
   ['/stream-groups', 'secret-group'],
   ['/search?q=untagged', 'untagged'],
   ['/connections', 'bobs-app'],
+  ['/applications', 'bobs-app'],
   ['/consumers', 'bobs-tag'],
   ['/queues/v/WR/holders', 'bobs-tag'],
   ['/queues/v/WR/publishers', '"bob"'],
