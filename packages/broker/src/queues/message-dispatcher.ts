@@ -111,12 +111,13 @@ export class MessageDispatcher {
     }
     const publisher = this.#publisher
     const parts = publisher.publishTo(local, message)
+    const localCount = parts.count
     if (tracker !== undefined) {
-      tracker.expect(seqNo, parts + clientCount + resendCount + (verdict === 'refused' ? 1 : 0))
-      if (parts > 0) publisher.awaitParts(tracker, seqNo)
+      tracker.expect(seqNo, localCount + clientCount + resendCount + (verdict === 'refused' ? 1 : 0))
+      if (localCount > 0) parts.reportTo(tracker, seqNo)
       if (verdict === 'refused') tracker.partFailed(seqNo)
     }
-    let gate = parts > 0 ? publisher.shutGate : undefined
+    let gate = localCount > 0 ? publisher.shutGate : undefined
     for (let i = 0; i < clientCount; i += 1) {
       const client = this.#clients[i] as PeerClient // i < linkCount.
       client.publish(message, tracker, seqNo)

@@ -3,8 +3,7 @@
  * each. Local channels (through the dispatcher) and other nodes (through `PeerServer`) both publish here.
  *
  * A publish is safe when all its parts are: the log's sync, if it is needed, and the mirrors of each mirrored queue.
- * Each method that publishes returns the number of parts. A caller that confirms then calls `awaitParts` before the next
- * publish. The parts are kept here between the two calls, so that a publish allocates nothing.
+ * Each method that publishes returns the parts, and a caller that confirms has them reported to its tracker.
  */
 import type { Clock, LogIndex, MessageRef, NodeId } from '@warren/kernel'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
@@ -60,6 +59,40 @@ export class AdmittedTargets {
   }
 }
 
+/** The parts of a publish. They are valid until the next publish, which reuses the object so that it allocates nothing. */
+export interface LocalParts {
+  readonly count: number
+  /** Hot. Reports each part to `tracker` once that part is safe. */
+  reportTo(tracker: ConfirmParts, seqNo: number): void
+}
+
+class ReusedParts implements LocalParts {
+  /** The log sequence that the publish waits for, or 0. */
+  logSequence = 0
+  /** The first `mirroredCount` are the queues whose mirrors the publish waits for. */
+  readonly mirrored: LocalQueue[] = []
+  mirroredCount = 0
+  /** The queues from this position in `mirrored` on already had the message. */
+  joinedFrom = Number.POSITIVE_INFINITY
+  readonly #pending: PendingParts
+
+  constructor(pending: PendingParts) {
+    this.#pending = pending
+  }
+
+  get count(): number {
+    return this.mirroredCount + (this.logSequence > 0 ? 1 : 0)
+  }
+
+  reportTo(tracker: ConfirmParts, seqNo: number): void {
+    if (this.logSequence > 0) this.#pending.add(this.logSequence, tracker, seqNo)
+    for (let i = 0; i < this.mirroredCount; i += 1) {
+      const queue = this.mirrored[i] as LocalQueue // i < mirroredCount.
+      queue.mirrors?.await(queue.lastIndex, i < this.joinedFrom ? tracker : new RepeatedPublish(tracker), seqNo)
+    }
+  }
+}
+
 export class LocalPublisher {
   /** Shut while the log has too many unsynced bytes. */
   readonly #logGate = new FlowGate()
@@ -70,13 +103,7 @@ export class LocalPublisher {
   readonly #unsyncedBytesMax: number
   readonly time: TurnTime
   readonly #pending = new PendingParts()
-  /** The log sequence that the last publish waits for, or 0. */
-  #logSequence = 0
-  /** The queues whose mirrors the last publish waits for. */
-  readonly #mirrored: LocalQueue[] = []
-  #mirroredCount = 0
-  /** The queues from this position in `#mirrored` on already had the message. */
-  #joinedFrom = Number.POSITIVE_INFINITY
+  readonly #parts = new ReusedParts(this.#pending)
   #fullMirror: FlowGate | undefined = undefined
   readonly #onlyAdmitted: AdmittedMessage[] = []
   readonly #only: LocalQueue[] = []
@@ -89,14 +116,14 @@ export class LocalPublisher {
   }
 
   /** Hot. Enqueues the message in the queues that take it. The parts that it returns include those of the duplicates. */
-  publishTo(targets: AdmittedTargets, message: MessageRef): number {
+  publishTo(targets: AdmittedTargets, message: MessageRef): LocalParts {
     const { admitted, admittedCount, duplicates, duplicateCount } = targets
     const parts = this.publish(admitted, admittedCount, message)
     return duplicateCount === 0 ? parts : this.#join(duplicates, duplicateCount, message.isPersistent)
   }
 
   /**
-   * Hot. Enqueues the message in the queues of the first `count` of `admitted`, and returns the number of parts. `producer` and
+   * Hot. Enqueues the message in the queues of the first `count` of `admitted`, and returns the parts. `producer` and
    * `sequence` identify a publish that may be sent again; `flags` are those of message-meta.ts.
    */
   publish(
@@ -106,10 +133,11 @@ export class LocalPublisher {
     producer?: Producer,
     sequence = 0,
     flags = 0,
-  ): number {
-    this.#logSequence = 0
-    this.#mirroredCount = 0
-    if (count === 0) return 0
+  ): LocalParts {
+    const parts = this.#parts
+    parts.logSequence = 0
+    parts.mirroredCount = 0
+    if (count === 0) return parts
     const { recordBytes, isPersistent: persistent, source, contentEnd } = message
     let durableCount = 0
     for (let i = 0; i < count; i += 1) {
@@ -141,14 +169,14 @@ export class LocalPublisher {
     }
     const logSequence = messageLog.endMessage()
     if (count > 1) messageLog.retain(position, count - 1)
-    this.#joinedFrom = Number.POSITIVE_INFINITY
+    parts.joinedFrom = Number.POSITIVE_INFINITY
     this.#fullMirror = undefined
     for (let i = 0; i < count; i += 1) {
       const { queue, isOverflow } = admitted[i] as AdmittedMessage // i < count.
       queue.enqueue(position, message, (persistent && queue.isDurable ? MESSAGE_LOGGED : 0) | flags, isOverflow)
       const { mirrors } = queue
       if (mirrors === undefined) continue
-      this.#mirrored[this.#mirroredCount++] = queue
+      parts.mirrored[parts.mirroredCount++] = queue
       if (queue.isClosed) continue // The queue has released the message.
       const full = mirrors.append(
         queue.lastIndex,
@@ -160,11 +188,11 @@ export class LocalPublisher {
       )
       if (full !== undefined) this.#shut(full)
     }
-    if (durableCount === 0) return this.#mirroredCount
-    this.#logSequence = logSequence
+    if (durableCount === 0) return parts
+    parts.logSequence = logSequence
     this.#turn.logDirty()
     if (messageLog.unsyncedBytes > this.#unsyncedBytesMax) this.#logGate.shut()
-    return this.#mirroredCount + (logSequence > 0 ? 1 : 0)
+    return parts
   }
 
   /**
@@ -177,7 +205,7 @@ export class LocalPublisher {
     sequence: number,
     message: MessageRef,
     redelivered: boolean,
-  ): number {
+  ): LocalParts {
     const { queue } = admitted
     producer.take(sequence, message.isPersistent && queue.isDurable)
     this.#onlyAdmitted[0] = admitted
@@ -195,35 +223,27 @@ export class LocalPublisher {
   }
 
   /** A publish of a message that the queue already has. It is safe when everything in the queue is. */
-  repeat(queue: LocalQueue, persistent: boolean): number {
-    this.#logSequence = 0
-    this.#mirroredCount = 0
+  repeat(queue: LocalQueue, persistent: boolean): LocalParts {
+    this.#parts.logSequence = 0
+    this.#parts.mirroredCount = 0
     this.#only[0] = queue
     return this.#join(this.#only, 1, persistent)
   }
 
   /** Adds the first `count` of `queues`, which already have the message, to the last publish. Returns all its parts. */
-  #join(queues: readonly LocalQueue[], count: number, persistent: boolean): number {
+  #join(queues: readonly LocalQueue[], count: number, persistent: boolean): LocalParts {
+    const parts = this.#parts
     const { appendedSequence, durableSequence } = this.#messageLog
-    let last = this.#logSequence
-    this.#joinedFrom = this.#mirroredCount
+    let last = parts.logSequence
+    parts.joinedFrom = parts.mirroredCount
     for (let i = 0; i < count; i += 1) {
       const queue = queues[i] as LocalQueue // i < count.
       if (persistent && queue.isDurable && appendedSequence > durableSequence) last = appendedSequence
-      if (queue.mirrors !== undefined) this.#mirrored[this.#mirroredCount++] = queue
+      if (queue.mirrors !== undefined) parts.mirrored[parts.mirroredCount++] = queue
     }
-    if (last > this.#logSequence) this.#turn.logDirty()
-    this.#logSequence = last
-    return this.#mirroredCount + (last > 0 ? 1 : 0)
-  }
-
-  /** Hot. Reports each part of the last publish to `tracker` once that part is safe. */
-  awaitParts(tracker: ConfirmParts, seqNo: number): void {
-    if (this.#logSequence > 0) this.#pending.add(this.#logSequence, tracker, seqNo)
-    for (let i = 0; i < this.#mirroredCount; i += 1) {
-      const queue = this.#mirrored[i] as LocalQueue // i < #mirroredCount.
-      queue.mirrors?.await(queue.lastIndex, i < this.#joinedFrom ? tracker : new RepeatedPublish(tracker), seqNo)
-    }
+    if (last > parts.logSequence) this.#turn.logDirty()
+    parts.logSequence = last
+    return parts
   }
 
   /** Calls `done` once the queue's present messages are safe, or with false if this node stops leading it first. */
@@ -234,8 +254,9 @@ export class LocalPublisher {
       if (isSafe && !queue.isClosed && queue.isDurable) queue.pump.notes.safeUpTo(lastIndex)
       done(isSafe && !queue.isClosed)
     })
-    tracker.expect(0, this.repeat(queue, true) + 1)
-    this.awaitParts(tracker, 0)
+    const parts = this.repeat(queue, true)
+    tracker.expect(0, parts.count + 1)
+    parts.reportTo(tracker, 0)
     tracker.partDone()
   }
 

@@ -222,11 +222,10 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       else if (this.#served.isKnown(uid)) targets.addUnavailable() // The queue has another leader.
     }
     const { verdict } = targets
-    const publisher = this.#publisher
-    const parts = verdict === 'unavailable' && isAnswered ? 0 : publisher.publishTo(targets, message)
+    const parts = verdict === 'unavailable' && isAnswered ? undefined : this.#publisher.publishTo(targets, message)
     message.dropSource()
-    if (isAnswered && verdict !== 'accepted') this.partFailed(sequence)
-    else if (isAnswered) this.#parts.await(this, sequence, publisher, parts)
+    if (parts === undefined || (isAnswered && verdict !== 'accepted')) this.partFailed(sequence)
+    else if (isAnswered) this.#parts.await(this, sequence, parts)
     this.considerFlow()
     return true
   }

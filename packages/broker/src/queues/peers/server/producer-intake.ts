@@ -44,27 +44,26 @@ export class ProducerIntake implements ConfirmParts {
     const fate = this.#fateOf(sequence, firstEpoch, flags, origin)
     if (fate === 'taken') {
       this.#producer.take(sequence, isPersistent && queue.isDurable)
-      this.#parts.await(this, sequence, this.#publisher, this.#publisher.repeat(queue, isPersistent))
+      this.#parts.await(this, sequence, this.#publisher.repeat(queue, isPersistent))
       return
     }
     const isLate = (flags & PRODUCE_LATE) !== 0 // hand-on.ts, FORWARD-3
     const isConfirmed = (flags & PRODUCE_CONFIRMED) !== 0
     const admitted = fate === 'unknown' || isLate ? 'refused' : queue.admit(message, isConfirmed)
     if (admitted === 'duplicate') {
-      this.#parts.await(this, sequence, this.#publisher, this.#publisher.repeat(queue, isPersistent))
+      this.#parts.await(this, sequence, this.#publisher.repeat(queue, isPersistent))
       return
     }
     const isNacked = typeof admitted !== 'object' || admitted.isNacked
     if (isNacked) this.#answer(sequence, true)
     if (typeof admitted !== 'object') return
-    const publisher = this.#publisher
     // An earlier leader may have delivered the message before any mirror had it. If that leader forwards the message
     // itself, it says whether it did.
     const isHad = (flags & PRODUCE_HAD) !== 0
     const wasDelivered = isHad ? (flags & PRODUCE_REDELIVERED) !== 0 : firstEpoch < queue.epoch
     const producer = this.#producer
-    const parts = publisher.produce(admitted, producer, sequence, message, wasDelivered)
-    if (!isNacked) this.#parts.await(this, sequence, publisher, parts)
+    const parts = this.#publisher.produce(admitted, producer, sequence, message, wasDelivered)
+    if (!isNacked) this.#parts.await(this, sequence, parts)
   }
 
   #fateOf(sequence: number, firstEpoch: number, flags: number, origin: number): SequenceFate {

@@ -3,17 +3,18 @@
  */
 import { NumberMap } from '@warren/kernel'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
-import type { LocalPublisher } from '../../local/local-publisher.ts'
+import type { LocalParts } from '../../local/local-publisher.ts'
 
 export class PublishParts {
   /** The outstanding parts by sequence, negative once a part has failed. A publish with one part has no entry. */
   readonly #left = new NumberMap()
 
-  /** Has each part of the last publish of `publisher` reported to `tracker` once it is safe. */
-  await(tracker: ConfirmParts, sequence: number, publisher: LocalPublisher, parts: number): void {
-    if (parts > 1) this.#left.set(sequence, parts)
-    if (parts === 0) tracker.partDone(sequence)
-    else publisher.awaitParts(tracker, sequence)
+  /** Has each part reported to `tracker` once it is safe. */
+  await(tracker: ConfirmParts, sequence: number, parts: LocalParts): void {
+    const { count } = parts
+    if (count > 1) this.#left.set(sequence, count)
+    if (count === 0) tracker.partDone(sequence)
+    else parts.reportTo(tracker, sequence)
   }
 
   /** Hot. Returns true if this was the last part and none has failed. */
