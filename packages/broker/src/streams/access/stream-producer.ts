@@ -86,11 +86,11 @@ export class StreamProducer {
   #answered = 0
   /** When a tick first found the stream without a leader or a majority. */
   #stalledSinceMs: number | undefined = undefined
-  #hasGivenUp = false
+  /** `refusing`: writes fail until the stream has a leader and a majority again (PRODUCER-2). */
+  #state: 'accepting' | 'refusing' | 'closed' = 'accepting'
   /** An entry was refused since the last `confirm`, and so are those that follow it. */
   #hasDropped = false
   #isSealDue = false
-  #isClosed = false
 
   constructor(node: StreamNode, link: LeaderLink, pool: ProducerPool) {
     this.#node = node
@@ -99,7 +99,7 @@ export class StreamProducer {
   }
 
   get takesWrites(): boolean {
-    return !this.#hasGivenUp && this.#unansweredBytes < STREAM_BYTES_MAX
+    return this.#state === 'accepting' && this.#unansweredBytes < STREAM_BYTES_MAX
   }
 
   /** Hot. Returns false if the message is refused. */
@@ -207,15 +207,15 @@ export class StreamProducer {
   /** PRODUCER-2. Called periodically, and when the metadata or a lane has changed. */
   check(nowMs: number): void {
     const { record, isConnected } = this.#link
-    if (this.#isClosed) return
+    if (this.#state === 'closed') return
     if (isConnected && !isBelowMinimum(record)) {
       this.#stalledSinceMs = undefined
-      this.#hasGivenUp = false
+      this.#state = 'accepting'
       return
     }
     this.#stalledSinceMs ??= nowMs
     const isHopeless = record.state === 'down' || nowMs - this.#stalledSinceMs >= LEADERLESS_MS_MAX
-    this.#hasGivenUp = isHopeless
+    this.#state = isHopeless ? 'refusing' : 'accepting'
     if (!isHopeless) return
     if (this.#unanswered.length > 0) {
       const fields = { vhost: record.vhost, stream: record.name }
@@ -226,8 +226,7 @@ export class StreamProducer {
 
   /** If the stream was deleted on request, pending publishes are confirmed, as for a queue. */
   close(error: QueueError, confirmsAll: boolean): void {
-    this.#isClosed = true
-    this.#hasGivenUp = true
+    this.#state = 'closed'
     if (confirmsAll) this.#confirms.settle(Number.POSITIVE_INFINITY)
     this.#answerAll(error)
   }
@@ -237,7 +236,8 @@ export class StreamProducer {
     const builder = this.#builder
     const { lengthLimits } = this.#node
     const { vhost, declaredBy } = this.#link.record
-    if (this.#hasGivenUp || (lengthLimits.isOn && !lengthLimits.takes(vhost, declaredBy, bytes))) return false
+    if (this.#state !== 'accepting') return false
+    if (lengthLimits.isOn && !lengthLimits.takes(vhost, declaredBy, bytes)) return false
     if (publisher !== this.#publisher || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
     if (builder.entries === 0) {
       this.#pooled = this.#pool.buffers.take(this.#expectedBytes)
