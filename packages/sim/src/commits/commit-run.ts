@@ -16,6 +16,8 @@ import { World } from '../world/world.ts'
 import { CommitClient, TARGETS } from './commit-client.ts'
 import { CommitLedger } from './commit-ledger.ts'
 
+/** The clients connect and commit before the first fault, so that no seed is without commits. */
+const LEAD_IN_MS = 100
 const FAULT_MS = 2_000
 /** Includes the two minutes for which a coordinator remembers a commit whose client's node has crashed. */
 const RECOVERY_MS_MAX = 240_000
@@ -52,6 +54,7 @@ export class CommitRun {
     this.#phase = 'running'
     for (const host of cluster.hosts) this.#serve(host)
     this.#moveLeaders()
+    await cluster.pass(LEAD_IN_MS)
     cluster.faults.begin(this.faultMode)
     if (this.faultMode === 'all-faults') cluster.faults.crashOnReconnect()
     await cluster.pass(FAULT_MS)
