@@ -13,8 +13,8 @@ import { type System, startRabbitmq, startWarren, startWatchedWarren } from './s
 import { startTlsSystems } from './tls-systems.ts'
 
 /**
- * V8 optimises a function after thousands of calls, which takes longer at a low message rate. Even at a high rate,
- * three nodes that share two cores with their compiler threads need about 4 s.
+ * V8 optimises a function after thousands of calls, which takes longer at a low message rate. Three nodes that share two
+ * cores with their compiler threads need longer too, so some rows set their own time.
  */
 const WARM_UP_SECONDS = { rate: 6, confirmP50Ms: 10, confirmP99Ms: 10, longestGapMs: 0 } as const
 

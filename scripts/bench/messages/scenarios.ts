@@ -20,7 +20,7 @@ export interface Scenario {
   readonly isBareClient?: true
   /** warren-perf declares this many quorum queues, and its clients use all nodes. */
   readonly queueCount?: number
-  /** Replaces the default for a row whose rate is too low to warm a broker up in that time. */
+  /** Replaces the default for a row in which a broker needs longer to reach its steady rate. */
   readonly warmUpSeconds?: number
   /** The figure that is compared. A higher rate or a shorter time is better. */
   readonly figure: 'rate' | 'confirmP50Ms' | 'confirmP99Ms' | 'longestGapMs'
@@ -139,6 +139,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'quorum',
+    warmUpSeconds: 15,
     text: 'three nodes, quorum queue, confirms (window 1000), manual acks, 1 KiB',
     nodes: 3,
     durable: true,
@@ -173,7 +174,7 @@ export const SCENARIOS: readonly Scenario[] = [
     figure: 'rate',
     load: ['--persistent', '--confirm', '1', '--prefetch', '1', '--publishers', '200', '--consumers', '200'],
     queueCount: 200,
-    warmUpSeconds: 10,
+    warmUpSeconds: 20,
   },
   {
     name: 'mirrored',

@@ -13,8 +13,8 @@ import { startRabbitmq, startWarren } from './stream-brokers.ts'
 /** Bounds the disk space of a sample. */
 const STREAM_BYTES_MAX = 2_000_000_000
 const REPLAYED_BYTES = 250_000_000
-/** The load beside a queue runs this long before the queue is measured. */
-const LEAD_IN_MS = 300
+/** The load beside a queue has this long to declare its publishers and reach its rate before the queue is measured. */
+const LEAD_IN_MS = 1000
 /** A node finishes the work of a load within this time, so that none of it falls into the next sample alone. */
 const LEAD_OUT_MS = 1000
 const NO_FIGURES = { rate: 0, processorMicros: 0, confirmP50Ms: 0, confirmP99Ms: 0, longestGapMs: 0, toolCoreShare: 0 }

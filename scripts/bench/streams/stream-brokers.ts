@@ -99,7 +99,8 @@ async function keepBusy(port: number, isOver: () => boolean): Promise<number> {
 async function queueLatency(uri: string, seconds: number): Promise<Latency> {
   const queue = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000']
   const { confirmLatencyMs } = await runPerf(['--uri', uri, ...queue, '--time', String(seconds)]).done
-  return confirmLatencyMs ?? { p50: 0, p99: 0 }
+  if (!confirmLatencyMs) throw new Error('the queue confirmed no message during the sample')
+  return confirmLatencyMs
 }
 
 function frameOf(publisherId: number, load: Pick<PublishLoad, 'messageBytes' | 'messagesPerFrame'>): Buffer {
