@@ -12,7 +12,7 @@ import type { ClusterUnderTest, QueuePlaces } from './cluster-under-test.ts'
 const ASK_MS = 5_000
 /** The queue workload alone needs only AMQP 0-9-1. */
 const PORTS = { mqtt: 1883, stomp: 61_613, stream: 5552 }
-const MERGE_EVENT = /^(partition detected:|partition healed:|salvage: republish)/
+const MERGE_EVENT = /^(partition detected:|partition healed:|salvage: republish(ed|ing started|ing finished))/
 const NOTHING_CUT = { kind: 'split', text: '', sides: undefined, victim: undefined, isLost: () => false } as const
 
 export class WarrenUnderTest implements ClusterUnderTest {
