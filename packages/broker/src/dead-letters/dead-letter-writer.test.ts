@@ -210,3 +210,36 @@ test.each([
   await cluster.pass(3_000)
   expect(await drain(after, 'new')).toEqual(kept)
 })
+
+const AT_LEAST_ONCE = {
+  'x-queue-type': 'quorum',
+  'x-dead-letter-strategy': 'at-least-once',
+  'x-overflow': 'reject-publish',
+  'x-message-ttl': 10,
+}
+
+test.each([2, 300])('%i messages that wait for a target fill their queue until it exists', async (count) => {
+  const cluster = await BrokerCluster.open()
+  const client = await clientOf(cluster)
+  await declare(client, 'source', { ...AT_LEAST_ONCE, ...to('target'), 'x-max-length': count })
+  const bodies = Array.from({ length: count }, (_, at) => String(at))
+  for (const body of bodies) client.publish(1, 'source', body)
+  await cluster.pass(3_000)
+  client.publish(1, 'source', 'refused')
+  await cluster.pass(3_000)
+  await declare(client, 'target')
+  await cluster.pass(3_000)
+  client.publish(1, 'source', 'accepted')
+  await cluster.pass(3_000)
+  expect(await drain(client, 'target')).toEqual([...bodies, 'accepted'])
+})
+
+test('a message that its target can never take does not block at-least-once dead-lettering', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await clientOf(cluster)
+  await declare(client, 'target', { 'x-max-length-bytes': 5, 'x-overflow': 'reject-publish' })
+  await declare(client, 'source', { ...AT_LEAST_ONCE, ...to('target') })
+  for (const body of ['too large', 'small']) client.publish(1, 'source', body)
+  await cluster.pass(3_000)
+  expect(await drain(client, 'target')).toEqual(['small'])
+})

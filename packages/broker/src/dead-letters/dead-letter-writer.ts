@@ -8,7 +8,7 @@
  * until every refused message is back in its place; the target refuses those that were already under way
  * (`RefusedSources`).
  * DEADLETTER-3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it
- * waits like a refused one if the queue `keepsUnroutable`, and is dropped if not.
+ * is dropped, unless the queue `keepsUnroutable`. It then waits, counts towards the length limits, and may be overtaken.
  * DEADLETTER-4 While dead-lettering is blocked, and only then, the waiting messages are recorded for the next leader.
  */
 import {
@@ -57,6 +57,8 @@ const STALLED_MS = 1_000
 const DEAD_LETTERS_AT_ONCE = 256
 /** Twice as many as can expire in one pump, so that the record catches up. Takes a few milliseconds. */
 const RECORDED_AT_ONCE = 8192
+/** With more messages without a target, all dead-lettering waits, which bounds the work of each retry. */
+const POSTPONED_MAX = 256
 const DEFAULT_EXCHANGE = '' as ExchangeName
 
 /** The routing of a dead-lettered message, which may differ from the address in its content. */
@@ -91,6 +93,8 @@ export class DeadLetterWriter {
   readonly #failing = new Set<LogIndex>()
   /** The messages that reached no queue, and go to the retention queue next (DEADLETTER-3). */
   readonly #unroutable = new Set<number>()
+  /** The messages that reached no queue, until their next attempt (DEADLETTER-3). */
+  readonly #postponed: DeadMessage[] = []
   /** When a message last left, or the first one died. Infinity while there is none. */
   #progressAtMs = Number.POSITIVE_INFINITY
   #stallTimer: Timer | undefined = undefined
@@ -149,7 +153,7 @@ export class DeadLetterWriter {
     }
     const max = Math.min(RECORDED_AT_ONCE, this.#notes.capacity)
     const messages = this.#endings.after(this.#notes.lastTurn, max, () =>
-      this.#publisher.pending().map(({ dead }) => dead),
+      this.#postponed.concat(this.#publisher.pending().map(({ dead }) => dead)),
     )
     this.#notes.add(messages)
     if (messages.length === RECORDED_AT_ONCE) this.#source.mark()
@@ -233,7 +237,7 @@ export class DeadLetterWriter {
         if (!isSafe) this.#repeat(dead, reached)
         else if (reached.length > 0 || isRetained) this.#leave(dead)
         else if (this.#keepDropped.settings !== undefined) this.#retain(dead)
-        else if (this.#source.record.settings.keepsUnroutable) this.#repeat(dead, reached)
+        else if (this.#source.record.settings.keepsUnroutable) this.#postpone(dead)
         else this.#leave(dead)
       },
     }
@@ -243,6 +247,7 @@ export class DeadLetterWriter {
     this.#reached.delete(index)
     this.#refused.delete(index)
     this.#unroutable.delete(index)
+    if (this.#refused.size === 0) this.#endings.lacksTarget = false
     this.#endings.leave(index, ending)
     this.#notes.forget(turn)
     this.#progressAtMs = this.#endings.table.size === 0 ? Number.POSITIVE_INFINITY : this.#dependencies.clock.nowMs()
@@ -253,6 +258,25 @@ export class DeadLetterWriter {
   #retain({ index, ending, turn }: DeadMessage): void {
     this.#unroutable.add(index)
     if (!this.#endings.scheduleRetry(index, ending, turn)) this.#notes.forget(turn)
+    this.#source.mark()
+  }
+
+  /** DEADLETTER-3 */
+  #postpone(dead: DeadMessage): void {
+    this.#endings.lacksTarget = true
+    this.#refused.add(dead.index)
+    this.#postponed.push(dead)
+    if (this.#isPausing || this.#postponed.length > POSTPONED_MAX) {
+      for (const each of this.#postponed.splice(0)) this.#repeat(each, [])
+    } else if (this.#postponed.length === 1) {
+      this.#source.mark() // DEADLETTER-4
+      this.#dependencies.timers.after(RETRY_MS, () => this.#isClosed || this.#retryPostponed())
+    }
+  }
+
+  #retryPostponed(): void {
+    for (const dead of this.#postponed.splice(0))
+      if (!this.#endings.again(dead.index, dead.ending, dead.turn)) this.#leave(dead)
     this.#source.mark()
   }
 

@@ -32,7 +32,9 @@ export class Drops {
   /** True if a publish of this size must be rejected, given the number and the bytes of all ready messages. */
   isFullFor(bodyBytes: number, readyCount: number, readyBytes: number): boolean {
     const { size, bytes } = this.#delayed
-    return this.limits.refuse(readyCount + size, readyBytes + bytes, bodyBytes)
+    const { lacksTarget, table } = this.#endings
+    if (!lacksTarget) return this.limits.refuse(readyCount + size, readyBytes + bytes, bodyBytes)
+    return this.limits.refuse(readyCount + size + table.size, readyBytes + bytes + table.bytes, bodyBytes)
   }
 
   /** Ends the expired messages up to index `last`. Returns true if more may remain than one call handles. */

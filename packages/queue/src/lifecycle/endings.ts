@@ -48,6 +48,8 @@ class RestoredEndings {
 export class Endings {
   readonly table = new MessageTable()
   isDeadLettering = false
+  /** A dead-lettered message has no target. That can last indefinitely, so `table` counts towards the length limits. */
+  lacksTarget = false
   readonly #host: EndingHost
   readonly #returns: Returns
   /** Undefined if the queue has no message groups. */
