@@ -1,8 +1,10 @@
 // What queues drop is kept, listed by any node and brought back, after the node that had it was killed.
 
+import { once } from 'node:events'
 import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
 import { queueFacts, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
+import rhea from 'rhea'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
 const KEPT = 'amq.dropped.jobs'
@@ -128,4 +130,22 @@ test.each([
   await client.close()
   await restore(internal, 2, {})
   await until('it is routed', async () => (await messages(name, 2)) === 1)
+})
+
+test('restore_dropped routes an unroutable scheduled message through its own exchange', async () => {
+  const policy = { pattern: '^warren', definition: { 'retain-dropped': 3_600_000 }, 'apply-to': 'exchanges' }
+  await cluster.ask(2, '/policies/%2F/scheduled', 'PUT', policy)
+  const address = { host: '127.0.0.1', port: Number(new URL(cluster.node(2).uri).port) }
+  const login = { username: 'guest', password: 'guest', reconnect: false }
+  const client = rhea.create_container().connect({ ...address, ...login })
+  const sender = client.open_sender('/exchanges/amq.direct/late')
+  await once(sender, 'sendable')
+  sender.send({ body: 'scheduled', message_annotations: { 'x-opt-delivery-delay': 500 }, durable: true })
+  await once(sender, 'accepted')
+  client.close()
+  await until('it is kept', async () => (await messages('amq.dropped.amq.delayed.warren.scheduled', 2)) === 1)
+  await cluster.ask(2, '/queues/%2F/late', 'PUT', { durable: true })
+  await cluster.ask(2, '/bindings/%2F/e/amq.direct/q/late', 'POST', { routing_key: 'late' })
+  await restore('amq.delayed.warren.scheduled', 2, {})
+  await until('it is routed', async () => (await messages('late', 2)) === 1)
 })

@@ -12,6 +12,7 @@ import {
   routingSource,
 } from '@warren/broker'
 import {
+  contentExchange,
   contentRoutingKey,
   type FieldTable,
   type FieldValue,
@@ -28,7 +29,9 @@ import {
   isDelayQueue,
   type Metadata,
   type QueueRecord,
+  retainedFrom,
   routedHeaders,
+  SCHEDULE_QUEUE,
 } from '@warren/model'
 import { matchesFilter, stringsIn } from '../messages/message-view.ts'
 import type { Job, JobFacts, JobState, MoveDestination, MoveObstacle, SkipReason } from '../node/jobs.ts'
@@ -197,7 +200,11 @@ function planOf(
 ): MovePlan | MoveObstacle | 'not_matched' {
   const filter = 'filter' in order.select ? order.select.filter : undefined
   if (filter !== undefined && !matchesFilter(message, filter)) return 'not_matched'
-  return planMove(metadata, record, order, message, Date.now())
+  if (order.to.kind !== 'origin' || retainedFrom(record.name) !== SCHEDULE_QUEUE)
+    return planMove(metadata, record, order, message, Date.now())
+  // The origin of a scheduled message is the exchange to which it was published.
+  const to = { kind: 'exchange', name: contentExchange(message.source, message.contentStart) } as const
+  return planMove(metadata, record, { ...order, to }, message, Date.now())
 }
 
 /**

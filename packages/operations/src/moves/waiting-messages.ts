@@ -14,6 +14,7 @@ import {
 import { z } from 'zod'
 import { browseMessages, pageRows } from '../messages/browse-messages.ts'
 import { BROWSE_OPTIONS, BROWSE_USAGE, JOB_OPTIONS, MESSAGE_COLUMNS } from '../messages/message-options.ts'
+import type { MoveDestination } from '../node/jobs.ts'
 import type { Place } from '../node/node-control.ts'
 import { messagesIn, queueNumbers } from '../queues/queue-view.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
@@ -60,8 +61,9 @@ export async function listRetained(
 }
 
 /** Nothing can be published to the queue of a delayed or transactional exchange, so its messages go to that exchange. */
-function originOf(name: string): { readonly kind: 'queue' | 'exchange'; readonly name: string } {
-  const served = name === SCHEDULE_QUEUE ? undefined : servedResource(name)
+function originOf(name: string): MoveDestination {
+  if (name === SCHEDULE_QUEUE) return { kind: 'origin' } // Each message has an exchange of its own.
+  const served = servedResource(name)
   return served?.kind === 'exchange' ? { kind: 'exchange', name: served.name } : { kind: 'queue', name }
 }
 
