@@ -179,6 +179,6 @@ export class StagedCommit {
 
 function declareCommitQueue(vhost: VhostName, leader: DeclareQueue['leader']): DeclareQueue {
   const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: true }
-  const type = { name: 'x-queue-type', value: longstr('quorum') }
+  const type = { name: 'x-queue-type', value: longstr('classic') }
   return { kind: 'declareQueue', vhost, name: COMMIT_QUEUE, ...flags, leader, mirrors: [], arguments: [type] }
 }

@@ -55,7 +55,7 @@ function transactionEntry(
   const headers = [{ name: TRANSACTION_ID, value: longstr(id) }]
   if (outcome !== undefined) headers.push({ name: TRANSACTION_OUTCOME, value: longstr(outcome) })
   const content = new ByteWriter()
-  encodeContent({ exchange, routingKey, properties: { headers }, body }, content)
+  encodeContent({ exchange, routingKey, properties: { headers, deliveryMode: 2 }, body }, content)
   return content.view()
 }
 

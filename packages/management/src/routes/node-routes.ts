@@ -342,7 +342,9 @@ const FEATURES: readonly DeprecatedFeature[] = [
   {
     name: 'classic_queue_mirroring',
     description: 'Classic queues that a policy mirrors',
-    isUsed: anyQueue((queue) => !needsMajority(queue) && queue.settings.mirroring !== undefined),
+    isUsed: anyQueue(
+      (queue) => queue.policy !== undefined && !needsMajority(queue) && queue.settings.mirroring !== undefined,
+    ),
   },
   {
     name: 'global_qos',

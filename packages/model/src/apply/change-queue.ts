@@ -146,7 +146,8 @@ export function changedQueue(
   const type = queueTypeOf(command.arguments)
   const policy = state.policies.get(vhost)?.match(type, command.name)?.record.name
   const operatorPolicy = state.operatorPolicies.get(vhost)?.match(type, command.name)?.record.name
-  const settings = queueSettings(command.arguments, state.definitionFor({ vhost, policy, operatorPolicy }), false)
+  const definition = state.definitionFor({ vhost, name: command.name, policy, operatorPolicy })
+  const settings = queueSettings(command.arguments, definition, false)
   const named = { ...before, name: command.name, arguments: command.arguments, policy, operatorPolicy, settings }
   const queue = { ...named, former: formerOf(before, named, index, command.forgets) }
   if (needsMajority(queue) && needsMajority(before)) return place(state, queue, index)

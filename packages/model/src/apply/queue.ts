@@ -172,7 +172,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
   const type = queueTypeOf(command.arguments)
   const policy = state.policies.get(vhost)?.match(type, name)?.record.name
   const operatorPolicy = state.operatorPolicies.get(vhost)?.match(type, name)?.record.name
-  const definition = state.definitionFor({ vhost, policy, operatorPolicy })
+  const definition = state.definitionFor({ vhost, name, policy, operatorPolicy })
   const leader = state.sharedId(command.leader)
   return {
     uid: queueUid(state.lineage, index),

@@ -140,7 +140,7 @@ export function readFormer(message: Read<'FormerQueue'>): FormerQueue {
 export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRecord {
   const vhost = state.sharedVhost(message.vhost as VhostName)
   const [policy, operatorPolicy] = [policyName(message.policy), policyName(message.operatorPolicy)]
-  const definition = state.definitionFor({ vhost, policy, operatorPolicy })
+  const definition = state.definitionFor({ vhost, name: message.name as QueueName, policy, operatorPolicy })
   const declared = bytesToTable(message.arguments)
   const exclusiveOwner = message.exclusiveOwner ?? undefined
   return {

@@ -19,6 +19,7 @@ import { mergedDefinition } from '../policies/policy-definition.ts'
 import type { PolicyTable } from '../policies/policy-table.ts'
 import type { QueueNode } from '../routing/graph/node.ts'
 import type { RoutingCounter, VhostTopology } from '../routing/topology.ts'
+import { COMMIT_QUEUE } from '../schema/names.ts'
 import type {
   ExchangeRecord,
   LineageRecord,
@@ -32,6 +33,12 @@ import type {
 } from '../schema/record.ts'
 import { ProposerSessions } from './proposer-sessions.ts'
 import { RecentDefinitions } from './recent-definitions.ts'
+
+/**
+ * The commit queue must be available whenever the targets of a commit are. A quorum queue is not: it stops with one node
+ * of a pair, and does not grow with the cluster.
+ */
+const COMMIT_QUEUE_POLICY: PolicyDefinition = { 'ha-mode': 'all', 'ha-sync-mode': 'automatic' }
 
 const NO_NODES: readonly NodeId[] = []
 
@@ -197,10 +204,12 @@ export class MetadataState {
 
   /** Returns the queue's policy merged with its operator policy. Undefined if it has neither. */
   definitionFor({
+    name: queue,
     operatorPolicy,
     policy,
     vhost,
-  }: Pick<QueueRecord, 'operatorPolicy' | 'policy' | 'vhost'>): PolicyDefinition | undefined {
+  }: Pick<QueueRecord, 'name' | 'operatorPolicy' | 'policy' | 'vhost'>): PolicyDefinition | undefined {
+    if (queue === COMMIT_QUEUE) return COMMIT_QUEUE_POLICY
     const named = (tables: ReadonlyMap<VhostName, PolicyTable>, name: PolicyName | undefined) =>
       name === undefined ? undefined : tables.get(vhost)?.get(name)?.record.definition
     return mergedDefinition(named(this.policies, policy), named(this.operatorPolicies, operatorPolicy))
