@@ -1,6 +1,7 @@
 /** The frames that Qpid JMS sends for queues, topics, browsers, transactions and delivery delay. */
 import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { declareStream, openClient, StreamConsumer } from '../../../amqp/test-support/stream-clients.ts'
 import { declareMirrored, failNodeA } from '../../../session/test-support/test-channel.ts'
 import { connect } from '../../test-support/connect.ts'
 import { described, symbol, symbolMap, symbols, typed } from '../../test-support/test-client.ts'
@@ -269,6 +270,18 @@ describe('a transacted session', () => {
     const id = discharge(false)
     expect(await client.events()).toEqual([`rejected amqp:transaction:rollback ${id}`, 'message in'])
     expect(await ready('out')).toBe(0)
+  })
+
+  test('takes effect in a stream too', async () => {
+    const { cluster, client, act, ready, send, accept, discharge } = await transacted()
+    await declareStream(await openClient(cluster), 's')
+    const producer = await act(() => client.sender(target('s')))
+    await act(() => send(producer, text('m', 's')))
+    accept()
+    const id = discharge(false)
+    expect(await client.events()).toEqual([`accepted ${id}`])
+    const reader = await StreamConsumer.open(cluster, 's', { 'x-stream-offset': 'first' })
+    expect([await reader.bodies(), await ready('out')]).toEqual([expect.stringContaining('m'), 1])
   })
 
   test('is rolled back if one of its messages was refused', async () => {

@@ -87,8 +87,9 @@ export class Committer {
       return
     }
     const sources = loggedBytes <= GROUP_BYTES_MAX ? this.#localSources(commit, demands) : undefined
-    if (sources === undefined && this.#needsPhases(commit, targets)) {
-      this.#commitInPhases(commit, targets, copiedBytes > TWO_PHASE_BYTES_MAX, done)
+    const isLarge = copiedBytes > TWO_PHASE_BYTES_MAX
+    if (sources === undefined && this.#needsPhases(commit, targets, isLarge)) {
+      this.#commitInPhases(commit, targets, isLarge, done)
       return
     }
     const refusal = this.#admit(demands)
@@ -130,9 +131,11 @@ export class Committer {
   }
 
   /** COMMIT-5. A single publish needs no second phase, unless its leader may have to refuse it. */
-  #needsPhases(commit: Commit, targets: readonly QueueHandle[]): boolean {
+  #needsPhases(commit: Commit, targets: readonly QueueHandle[], isLarge: boolean): boolean {
     if (!this.#dependencies.metadata.metadata.featureFlags.has(ATOMIC_COMMITS.name)) return false
-    return !isSinglePublish(commit) || targets.some(({ kind, record }) => kind === 'remote' && this.#mayRefuse(record))
+    if (!isSinglePublish(commit)) return true
+    if (isLarge && targets.some(({ record }) => isTransactionQueue(record.name))) return false // It cannot be staged.
+    return targets.some(({ kind, record }) => kind === 'remote' && this.#mayRefuse(record))
   }
 
   #commitInPhases(commit: Commit, targets: readonly QueueHandle[], isLarge: boolean, done: CommitDone): void {

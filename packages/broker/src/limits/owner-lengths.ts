@@ -8,7 +8,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, NodeId, Timer, Timers } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { COMMIT_QUEUE, type QueueRecord } from '@warren/model'
 import { isSet, type LimitOwner, type LimitTable } from './limit-table.ts'
 import { answerUsage, askUsage } from './usage-requests.ts'
 
@@ -86,12 +86,12 @@ class OwnerLengths {
     return length
   }
 
-  /** O(queues). */
+  /** O(queues). Staged messages must not take the space that they wait for. */
   #count(name: string): number {
     const isOfVhost = this.#options.kind === 'vhost'
     let bytes = 0
     for (const { record, storedBytes } of this.#options.queues())
-      if ((isOfVhost ? record.vhost : record.declaredBy) === name) bytes += storedBytes
+      if ((isOfVhost ? record.vhost : record.declaredBy) === name && record.name !== COMMIT_QUEUE) bytes += storedBytes
     return bytes
   }
 

@@ -7,7 +7,7 @@ import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { ClearParameter, SetParameter } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import { RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
-import { EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER } from '../schema/names.ts'
+import { COMMIT_QUEUE, EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER } from '../schema/names.ts'
 import { LIMITS_NAME, limitIn, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
@@ -41,7 +41,8 @@ export function queueLimitReached(state: MetadataState, vhost: VhostName, name: 
   const limits = state.parameters.get(parameterKey({ component: VHOST_LIMITS, vhost, name: LIMITS_NAME }))
   if (limits === undefined) return undefined
   const max = limitIn(limits.value, 'max-queues')
-  const count = state.vhosts.get(vhost)?.queues.size ?? 0
+  const queues = state.vhosts.get(vhost)?.queues
+  const count = (queues?.size ?? 0) - (queues?.has(COMMIT_QUEUE) === true ? 1 : 0) // No client can delete that queue.
   return max === undefined || count < max ? undefined : { kind: 'queueLimitReached', queue: name, vhost, max }
 }
 

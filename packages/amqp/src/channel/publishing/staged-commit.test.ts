@@ -4,7 +4,7 @@ import { COMMIT_QUEUE } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { declareStream, openClient, StreamConsumer, streamOf } from '../../../test-support/stream-clients.ts'
-import type { TestClient } from '../../../test-support/test-client.ts'
+import { exchangeDeclare, type TestClient } from '../../../test-support/test-client.ts'
 
 const vhost = '/' as VhostName
 const COMMIT: Method = { kind: 'tx.commit' }
@@ -171,4 +171,61 @@ test('no client can publish to the commit queue or read it', async () => {
   own.publish(1, COMMIT_QUEUE, '["out"]\n', { properties: { headers: plainToTable({ 'x-transaction-id': 'id' }) } })
   expect(await own.refusal(1, { kind: 'basic.get', queue: COMMIT_QUEUE as QueueName, noAck: true })).toContain('403')
   expect(stagedCount()).toBe(0)
+})
+
+test('one node of a pair commits to its stream while the other is down', async () => {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  const client = await openClient(cluster)
+  await declareStream(client, 's', { 'x-initial-cluster-size': 1 })
+  await client.call(1, { kind: 'tx.select' })
+  const commit = async (...bodies: string[]): Promise<string[]> => {
+    for (const body of bodies) client.publish(1, 's', body)
+    client.send(1, COMMIT)
+    await cluster.pass(2_000)
+    return client.kinds()
+  }
+  expect(await commit('1', '2')).toEqual(['tx.commit-ok'])
+  await cluster.commit({ kind: 'nodeDown', node: 'b' as NodeId, incarnation: 1 as never })
+  expect(await commit('3', '4')).toEqual(['tx.commit-ok'])
+  expect((await StreamConsumer.open(cluster, 's', { 'x-stream-offset': 'first' })).bodies()).toBe('1 2 3 4')
+})
+
+test('a committed message that is still staged survives a crash', async () => {
+  const { cluster, begin, read, drain } = await open(['a'])
+  const client = await begin(['s', 'out'])
+  vi.spyOn(streamOf(cluster, 's'), 'publishAs').mockImplementation((_name, _id, _message, tracker) =>
+    tracker.partFailed(0),
+  )
+  client.send(1, COMMIT)
+  await cluster.pass(500)
+  expect(await drain('out')).toEqual(['out: 1'])
+  await cluster.restart('a', true)
+  await cluster.pass(3_000)
+  expect(await read('s')).toBe('0')
+})
+
+test('the commit queue takes nothing from the limits of its vhost', async () => {
+  const { cluster, own, begin, read } = await open(['a'])
+  const value = '{"max-length-bytes":1000,"max-queues":6}'
+  await cluster.commit({ kind: 'setParameter', vhost, component: 'vhost-limits', name: 'limits', value })
+  const client = await begin(['s', 's'], 'x'.repeat(400))
+  client.send(1, COMMIT)
+  await cluster.pass(3_000)
+  expect([await client.kinds(), (await read('s')).replaceAll('x', '')]).toEqual([['tx.commit-ok'], '0 1'])
+  expect(await own.declareQueue(1, 'sixth')).toBe('sixth')
+})
+
+test('above 16 MiB, a transactional exchange on another node takes one message per commit', async () => {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  const settings = plainToTable({ 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' })
+  const declaration = exchangeDeclare('tx', 'x-transactional', { durable: true, arguments: settings })
+  await (await openClient(cluster, 'b')).call(1, declaration)
+  const { leader } = cluster.node().metadata.metadata.queue(vhost, 'amq.transactions.tx' as QueueName)
+  const client = await openClient(cluster, leader === 'a' ? 'b' : 'a')
+  const options = { exchange: 'tx', properties: { headers: plainToTable({ 'x-transaction-id': 'id' }) } }
+  await client.call(1, { kind: 'tx.select' })
+  client.publish(1, '', 'x'.repeat(16 * 1024 ** 2), options)
+  expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+  for (let count = 0; count < 3; count += 1) client.publish(1, '', LARGE, options)
+  expect(await client.refusal(1, COMMIT)).toBe(ROLLED_BACK)
 })

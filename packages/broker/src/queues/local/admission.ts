@@ -1,7 +1,13 @@
 /** Decides whether a queue accepts a message. Every publish comes through here before anything is written. */
 
 import type { Brand, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
-import { isBelowMinimum, isTransactionQueue, type QueueRecord, type TransactionHeaders } from '@warren/model'
+import {
+  COMMIT_QUEUE,
+  isBelowMinimum,
+  isTransactionQueue,
+  type QueueRecord,
+  type TransactionHeaders,
+} from '@warren/model'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
 import { CommittedSequences } from '../deduplication/committed-sequences.ts'
 import {
@@ -291,14 +297,15 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return this.#askDeduplication(message)
   }
 
-  /** A decision is exempt from the length limits, because it makes room. */
+  /** A decision is exempt from the length limits, because it frees space. A staged message counts in its targets. */
   #askJudge(message: MessageRef): Admittance {
     const judge = this.#dependencies.judgeOf(this.#queue.record.uid)
     const admittance = judge?.judge(message, this.#isAdmitted) ?? 'unsafe'
     if (admittance !== 'taken') return admittance
     const decision = judge?.decision
     if (decision !== undefined && this.#isContraryToReserved(decision)) return 'refused'
-    return decision !== undefined ? 'taken' : this.#checkLengths(message.bodyBytes)
+    const isExempt = decision !== undefined || this.#queue.record.name === COMMIT_QUEUE
+    return isExempt ? 'taken' : this.#checkLengths(message.bodyBytes)
   }
 
   /**
