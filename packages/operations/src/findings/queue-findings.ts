@@ -1,7 +1,7 @@
 /** Derives the findings of one queue from its messages and its recent rates. The first finding is the main cause. */
 
 import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
-import { type QueueRecord, roleOf, servedResource } from '@warren/model'
+import { COMMIT_QUEUE, type QueueRecord, roleOf, servedResource } from '@warren/model'
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
 import { type Finding, type FindingCode, findingOf } from './finding.ts'
@@ -77,7 +77,7 @@ const MESSAGE_CHECKS: readonly Check[] = [
     return finding(record, 'commits_blocked', facts)
   },
   ({ record, transactions }) => {
-    if (transactions?.isOverdue !== true) return undefined
+    if (transactions?.isOverdue !== true || record.name === COMMIT_QUEUE) return undefined
     const facts = { exchange: servedResource(record.name)?.name ?? null, pending: transactions.pending }
     return finding(record, 'old_transaction', facts, transactions.oldestSinceMs ?? null)
   },

@@ -1,6 +1,7 @@
 /** Recognises the queues that are meant to hold messages without a consumer, so that they raise no warning. */
 import { grouped, type VhostName } from '@warren/kernel'
 import {
+  COMMIT_QUEUE,
   isMqttSubscriberQueue,
   type Metadata,
   MQTT_GROUP_PREFIX,
@@ -18,7 +19,7 @@ export function isDeviceQueue(record: QueueRecord): boolean {
 
 /** The queue stores retained, delayed or undecided messages, or an exchange's history. None waits for a consumer. */
 export function isStorageQueue({ name }: Pick<QueueRecord, 'name'>): boolean {
-  return name === MQTT_RETAINED_QUEUE || roleOf(name).serves === 'exchange'
+  return name === MQTT_RETAINED_QUEUE || name === COMMIT_QUEUE || roleOf(name).serves === 'exchange'
 }
 
 /** Returns a test for whether any queue dead-letters to a given one. Scans each vhost once, when first needed. */

@@ -1,7 +1,7 @@
 /** Deletes and purges queues for ctl. The HTTP API does both through a session of its user, as RabbitMQ does. */
 import type { QueueError } from '@warren/broker'
 import { assertNever } from '@warren/kernel'
-import { isTransactionQueue, type QueueRecord, roleOf } from '@warren/model'
+import { COMMIT_QUEUE, isTransactionQueue, type QueueRecord, roleOf } from '@warren/model'
 import { z } from 'zod'
 import { logDeletedQueues } from '../node/deleted-queues.ts'
 import type { AppControl } from '../node/node-control.ts'
@@ -14,6 +14,8 @@ export const deleteQueue = defineQueueAction({
   input: z.object({ ifUnused: z.boolean(), ifEmpty: z.boolean() }),
   permission: { tag: 'management', queue: 'configure' },
   async run({ app, log }, options, queue) {
+    if (queue.name === COMMIT_QUEUE)
+      return refusal('rejected', 'This queue holds the messages of commits in progress, and is deleted with its vhost')
     if (!roleOf(queue.name).isDeletable) {
       const contents = isTransactionQueue(queue.name) ? 'transactions' : 'scheduled messages'
       return refusal('rejected', `This queue holds the ${contents} of an exchange, and is deleted with that exchange`)

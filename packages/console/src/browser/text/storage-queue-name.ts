@@ -7,6 +7,9 @@ const PREFIXES = {
   transactions: 'amq.transactions.',
 } as const
 
+/** Holds the staged messages of a vhost's commits, and belongs to no exchange. */
+const COMMIT_QUEUE = 'amq.transactions.amq.commits'
+
 export interface StorageQueue {
   readonly kind: keyof typeof PREFIXES
   /** The queue or exchange that the messages belong to. */
@@ -22,5 +25,5 @@ export function parseStorageQueue(name: string): StorageQueue | undefined {
   const kind = (['dropped', 'delayed', 'history', 'transactions'] as const).find((one) =>
     name.startsWith(PREFIXES[one]),
   )
-  return kind === undefined ? undefined : { kind, owner: name.slice(PREFIXES[kind].length) }
+  return kind === undefined || name === COMMIT_QUEUE ? undefined : { kind, owner: name.slice(PREFIXES[kind].length) }
 }

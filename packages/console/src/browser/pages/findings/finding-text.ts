@@ -74,13 +74,13 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   }),
   commits_blocked: ({ exchange, messages }) => ({
     title: `routing is blocked for ${counted(number(messages), 'decided message')}`,
-    advice: `A queue behind exchange '${exchange}' is full or unavailable. Drain it, raise its length limit, or start its node.`,
+    advice: `${typeof exchange === 'string' ? `A queue behind exchange '${exchange}'` : 'A queue or stream of a transaction'} is full or unavailable. Drain it, raise its length limit, or start its node.`,
   }),
   dead_letters_blocked: ({ messages, exchange }) => ({
     title: `dead-lettering is blocked for ${counted(number(messages), 'message')}`,
     advice:
       typeof exchange === 'string'
-        ? `A queue behind the dead-letter exchange '${exchange}' is full or unavailable. Drain it, raise its length limit, or start its node.`
+        ? `A queue behind the dead-letter exchange '${exchange}' is full or unavailable, or no queue is bound. Drain it, raise its length limit, start its node, or add a binding.`
         : 'The queue that keeps dropped messages is unavailable. Check that a majority of the nodes is running.',
   }),
   redelivery_loop: ({ delivered_per_second: all, redelivered_per_second: again }) => ({
