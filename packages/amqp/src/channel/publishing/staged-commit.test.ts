@@ -187,7 +187,7 @@ test('one node of a pair commits to its stream while the other is down', async (
   expect(await commit('1', '2')).toEqual(['tx.commit-ok'])
   await cluster.commit({ kind: 'nodeDown', node: 'b' as NodeId, incarnation: 1 as never })
   expect(await commit('3', '4')).toEqual(['tx.commit-ok'])
-  expect((await StreamConsumer.open(cluster, 's', { 'x-stream-offset': 'first' })).bodies()).toBe('1 2 3 4')
+  expect(await (await StreamConsumer.open(cluster, 's', { 'x-stream-offset': 'first' })).bodies()).toBe('1 2 3 4')
 })
 
 test('a committed message that is still staged survives a crash', async () => {
