@@ -132,20 +132,25 @@ test.each([
   await until('it is routed', async () => (await messages(name, 2)) === 1)
 })
 
-test('restore_dropped routes an unroutable scheduled message through its own exchange', async () => {
+test('restore_dropped routes a dropped scheduled message through its own exchange', async () => {
   const policy = { pattern: '^warren', definition: { 'retain-dropped': 3_600_000 }, 'apply-to': 'exchanges' }
   await cluster.ask(2, '/policies/%2F/scheduled', 'PUT', policy)
+  const declareTarget = async (declared: object): Promise<void> => {
+    await cluster.ask(2, '/queues/%2F/late', 'PUT', { durable: true, arguments: declared })
+    await cluster.ask(2, '/bindings/%2F/e/amq.direct/q/late', 'POST', { routing_key: 'late' })
+  }
+  await declareTarget({ 'x-max-length': 0, 'x-overflow': 'reject-publish' })
   const address = { host: '127.0.0.1', port: Number(new URL(cluster.node(2).uri).port) }
   const login = { username: 'guest', password: 'guest', reconnect: false }
   const client = rhea.create_container().connect({ ...address, ...login })
   const sender = client.open_sender('/exchanges/amq.direct/late')
   await once(sender, 'sendable')
   sender.send({ body: 'scheduled', message_annotations: { 'x-opt-delivery-delay': 500 }, durable: true })
-  await once(sender, 'accepted')
+  await once(sender, 'accepted', { signal: AbortSignal.timeout(30_000) })
   client.close()
   await until('it is kept', async () => (await messages('amq.dropped.amq.delayed.warren.scheduled', 2)) === 1)
-  await cluster.ask(2, '/queues/%2F/late', 'PUT', { durable: true })
-  await cluster.ask(2, '/bindings/%2F/e/amq.direct/q/late', 'POST', { routing_key: 'late' })
+  await cluster.ask(2, '/queues/%2F/late', 'DELETE')
+  await declareTarget({})
   await restore('amq.delayed.warren.scheduled', 2, {})
   await until('it is routed', async () => (await messages('late', 2)) === 1)
 })
