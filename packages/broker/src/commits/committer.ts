@@ -16,7 +16,7 @@ import { ATOMIC_COMMITS, isBelowMinimum, isTransactionQueue, QUEUE_TYPES, type Q
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
-import type { Demand } from '../queues/local/admission.ts'
+import type { AdmittedDemand, Demand } from '../queues/local/admission.ts'
 import type { LocalQueue } from '../queues/local/local-queue.ts'
 import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
 import { CommitView } from '../queues/local/views/commit-view.ts'
@@ -92,10 +92,10 @@ export class Committer {
       this.#commitInPhases(commit, targets, isLarge, done)
       return
     }
-    const refusal = this.#admit(demands)
-    if (refusal !== undefined) done(refusal)
-    else if (sources !== undefined) this.#commitLocally(commit, demands, sources, done)
-    else this.#publish(commit, demands, new SinglePublish((isSafe) => done(isSafe ? COMMITTED : UNCONFIRMED)))
+    const admitted = this.#admit(demands)
+    if (!Array.isArray(admitted)) done(admitted)
+    else if (sources !== undefined) this.#commitLocally(commit, demands, admitted, sources, done)
+    else this.#publish(commit, admitted, new SinglePublish((isSafe) => done(isSafe ? COMMITTED : UNCONFIRMED)))
   }
 
   /** `copiedBytes` counts a message once for each of its queues. */
@@ -159,12 +159,15 @@ export class Committer {
   }
 
   /** COMMIT-1, as far as this node can decide it. */
-  #admit(demands: Demands): CommitOutcome | undefined {
+  #admit(demands: Demands): AdmittedDemand[] | CommitOutcome {
+    const admitted: AdmittedDemand[] = []
     for (const [target, demand] of demands) {
-      const admittance = target.kind === 'local' ? new CommitView(target).admitAll(demand) : 'taken'
-      if (admittance !== 'taken') return rolledBack(target.record, admittance)
+      if (target.kind !== 'local') continue
+      const answer = new CommitView(target).admitAll(demand)
+      if (typeof answer === 'string') return rolledBack(target.record, answer)
+      admitted.push(answer)
     }
-    return undefined
+    return admitted
   }
 
   /** Undefined unless COMMIT-3 applies. It does not to a rejection, which goes on to a dead-letter target. */
@@ -181,7 +184,13 @@ export class Committer {
     return sources
   }
 
-  #commitLocally(commit: Commit, demands: Demands, sources: readonly LocalSource[], done: CommitDone): void {
+  #commitLocally(
+    commit: Commit,
+    demands: Demands,
+    admitted: readonly AdmittedDemand[],
+    sources: readonly LocalSource[],
+    done: CommitDone,
+  ): void {
     const { messageLog } = this.#directory
     for (const [queue, { acks }] of demands.size > 0 ? sources : []) {
       const view = new CommitView(queue)
@@ -201,7 +210,7 @@ export class Committer {
     })
     const halves = new SplitPublish(tracker, 0, 2)
     messageLog.beginGroup()
-    this.#publish(commit, demands, halves)
+    this.#publish(commit, admitted, halves)
     const published = messageLog.appendedSequence
     for (const [queue, { acks }] of sources) {
       for (const index of acks) queue.remove(index)
@@ -235,11 +244,10 @@ export class Committer {
   }
 
   /** Passes the admitted messages to their queues. They are publish 0 of `tracker`. */
-  #publish({ publishes, client }: Commit, demands: Demands, tracker: ConfirmParts): void {
+  #publish({ publishes, client }: Commit, admitted: readonly AdmittedDemand[], tracker: ConfirmParts): void {
     const message = this.#message
     const parts = new SplitPublish(tracker, 0, publishes.length + 1) // The extra part delays the outcome until the end.
-    const queues = [...demands.keys()].filter((target) => target.kind === 'local')
-    CommitView.writeAdmitted(queues, () => {
+    CommitView.writeAdmitted(admitted, () => {
       for (const [place, publish] of publishes.entries()) {
         readPublish(publish, message)
         const gate = publishDelayed(this.#directory.dispatcher, publish.targets, message, publish.delayMs, parts, place)

@@ -51,7 +51,8 @@ export class PreparedPart {
   /** Undefined once the part is applied or aborted. */
   #work: Work | undefined
   #locked: LogIndex[] = []
-  #reservation: Reservation | undefined = undefined
+  /** Defined if the part was created with its work. */
+  readonly #reservation: Reservation | undefined = undefined
   readonly #holds: DeliveryHold[] = []
   /** Defined while the applied messages are not safe yet. */
   #waiting: ((isApplied: boolean) => void)[] | undefined = undefined
@@ -82,8 +83,8 @@ export class PreparedPart {
     if (directory.messageLog.isDiskFull) return 'diskFull'
     const work = workOf(directory, queue, text)
     const view = new CommitView(queue)
-    const admittance = work.part.records.length + work.demand.count === 0 ? 'taken' : view.admitAll(work.demand)
-    if (admittance !== 'taken') return admittance
+    const admitted = work.part.records.length + work.demand.count === 0 ? undefined : view.admitAll(work.demand)
+    if (typeof admitted === 'string') return admitted
     const removed = removedBy(work.part)
     if (removed.some((index) => view.isLocked(index))) return 'busy'
     if (work.part.isStrict && !removed.every((index) => view.isRemovable(index))) return 'removed' // COMMIT-4
@@ -138,7 +139,7 @@ export class PreparedPart {
     else {
       this.#waiting = [done]
       this.#remove(work.part)
-      this.#write(work.part)
+      this.#write(work.part, this.#reservation === undefined ? [] : [this.#reservation])
       whenStored(this.#directory, queue, (isSafe) => this.#applied(isSafe))
     }
   }
@@ -163,7 +164,6 @@ export class PreparedPart {
   #unlock(): void {
     for (const index of this.#locked.splice(0)) this.#view.unlock(index)
     this.#reservation?.release()
-    this.#reservation = undefined
   }
 
   #remove({ acks, discards }: Part): void {
@@ -184,7 +184,7 @@ export class PreparedPart {
     this.#unlock()
   }
 
-  #write(part: Part): void {
+  #write(part: Part, reservations: readonly Reservation[]): void {
     const { queue } = this
     const before = this.#head.indexes
     const first = queue.nextIndex
@@ -203,7 +203,7 @@ export class PreparedPart {
         this.#directory.enqueueRestored(admitted, message, isRedelivered ? MESSAGE_REDELIVERED : 0)
       } else this.#view.skipIndex()
     }
-    CommitView.writeAdmitted([queue], () => readMessages(this.#directory, part, write))
+    CommitView.writeAdmitted(reservations, () => readMessages(this.#directory, part, write))
   }
 
   /** PART-3 */

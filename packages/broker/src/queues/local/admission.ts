@@ -64,8 +64,13 @@ export interface Demand {
   entries?: TransactionHeaders[]
 }
 
-/** The space that a prepared commit needs in a queue. Release it once. */
-export interface Reservation {
+/** A queue has admitted a commit's messages, so `writeAdmitted` may write them. */
+export interface AdmittedDemand {
+  readonly admittedBy: Admission
+}
+
+/** The space that a prepared commit needs in a queue. A repeated release has no effect. */
+export interface Reservation extends AdmittedDemand {
   release(): void
 }
 
@@ -145,11 +150,11 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     this.isTransactional = isTransactionQueue(queue.record.name)
   }
 
-  /** Runs `write` for the messages of a commit that `askAll` has admitted. The length limits do not apply again. */
-  static writeAdmitted(admissions: readonly Admission[], write: () => void): void {
-    for (const admission of admissions) admission.#isAdmitted = true
+  /** Runs `write` for the admitted messages of a commit. The length limits do not apply again. */
+  static writeAdmitted(demands: readonly AdmittedDemand[], write: () => void): void {
+    for (const { admittedBy } of demands) admittedBy.#isAdmitted = true
     write()
-    for (const admission of admissions) admission.#isAdmitted = false
+    for (const { admittedBy } of demands) admittedBy.#isAdmitted = false
   }
 
   /** Restores the deduplication ids when the queue is opened. */
@@ -233,18 +238,23 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   }
 
   /** Whether the queue accepts all messages of a commit. Duplicates and filtered messages count like any other. */
-  askAll({ count, bodyBytes, entries }: Demand, needsReplicas: boolean): 'taken' | 'refused' | 'unsafe' {
+  askAll({ count, bodyBytes, entries }: Demand, needsReplicas: boolean): AdmittedDemand | 'refused' | 'unsafe' {
     if (needsReplicas && this.#lacksReplicas) return 'unsafe'
     if (entries !== undefined && this.#dependencies.judgeOf(this.#queue.record.uid)?.acceptsAll(entries) !== true)
       return 'refused'
     if (entries?.some((entry) => this.#isContraryToReserved(entry)) === true) return 'refused'
-    return count === 0 || this.#checkLengths(bodyBytes, count) === 'taken' ? 'taken' : 'refused'
+    return count === 0 || this.#checkLengths(bodyBytes, count) === 'taken' ? { admittedBy: this } : 'refused'
   }
 
   /** Reserves the space and the decisions of an admitted demand. */
   reserve(demand: Demand): Reservation {
     this.#count(demand, 1)
-    return { release: () => this.#count(demand, -1) }
+    let isReleased = false
+    const release = (): void => {
+      if (!isReleased) this.#count(demand, -1)
+      isReleased = true
+    }
+    return { admittedBy: this, release }
   }
 
   #count({ count, bodyBytes, entries = [] }: Demand, sign: 1 | -1): void {

@@ -1,7 +1,7 @@
 /** A `LocalQueue` as the commit of a client's transaction changes it. */
 
 import type { LogIndex } from '@warren/kernel'
-import { Admission, type Demand, type Reservation } from '../admission.ts'
+import { Admission, type AdmittedDemand, type Demand, type Reservation } from '../admission.ts'
 import { markNextRedelivered } from '../inheritance.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import type { DeliveryHold } from '../pump/delivery-notes.ts'
@@ -13,12 +13,9 @@ export class CommitView {
     this.#queue = queue
   }
 
-  /** Runs `write` for messages that `admitAll` has admitted. The length limits do not apply again. */
-  static writeAdmitted(queues: readonly LocalQueue[], write: () => void): void {
-    Admission.writeAdmitted(
-      queues.map(({ admission }) => admission),
-      write,
-    )
+  /** Runs `write` for the admitted messages of a commit. The length limits do not apply again. */
+  static writeAdmitted(demands: readonly AdmittedDemand[], write: () => void): void {
+    Admission.writeAdmitted(demands, write)
   }
 
   /** False while the queue of a transactional exchange loads its transactions. */
