@@ -230,7 +230,7 @@ async function untilInSync(asked: LocalNode, queue: string, mirrors: number): Pr
     const inSync = (await queueFacts(asked, queue, 'synchronised_mirrors'))?.synchronised_mirrors
     return Array.isArray(inSync) && inSync.length === mirrors
   }
-  await until(`${mirrors} mirrors are in step`, areInSync, PHASE_MS_MAX)
+  await until(`${mirrors} mirrors are in sync`, areInSync, PHASE_MS_MAX)
 }
 
 async function count(queue: string, column: string): Promise<number> {

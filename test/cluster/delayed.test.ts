@@ -102,7 +102,7 @@ test('what waits survives the node that keeps it, and comes when its time has co
   for (const queue of kept) {
     const isInSync = async (): Promise<boolean> =>
       ((await queueFacts(survivor, queue, 'sync_set'))?.sync_set as unknown[] | undefined)?.length === 3
-    await until(`${queue} is in step everywhere`, isInSync)
+    await until(`${queue} is in sync everywhere`, isInSync)
     const leader = (await queueFacts(survivor, queue, 'leader'))?.leader
     if (leader !== victim.name) await survivor.mustCtl('transfer_leader', queue, victim.name)
   }

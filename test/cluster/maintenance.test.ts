@@ -78,7 +78,7 @@ test('a drained node sends its clients away and passes on its queues, until it i
     expect(await maintenance(three)).toEqual([REGULAR, REGULAR, REGULAR])
     const { closed: closedAgain } = await client(one)
     await until(
-      'its mirror is in step',
+      'its mirror is in sync',
       async () => (await two.ctl('transfer_leader', 'ha.flow', one.name)).exitCode === 0,
     )
     await load.flows()

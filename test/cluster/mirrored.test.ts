@@ -10,7 +10,7 @@ interface Mirroring {
   readonly policy: string
 }
 
-/** As `via` lists it; the nodes in step are sorted. */
+/** As `via` lists it; the nodes in sync are sorted. */
 async function mirroring(via: LocalNode, queue: string): Promise<Mirroring | undefined> {
   const facts = await queueFacts(via, queue, 'leader', 'synchronised_mirrors', 'policy')
   if (facts === undefined) return undefined

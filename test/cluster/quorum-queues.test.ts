@@ -60,7 +60,7 @@ test('a quorum queue goes on while two of its three nodes run, whichever dies', 
     [one.name, 'follower'],
   ])
   expect(await one.mustCtl('grow', three.name, 'even', '--quiet')).toContain(`/\t${QUEUE}\t3\tok`)
-  await until('the new member is in step', () => isInSync(one, 3))
+  await until('the new member is in sync', () => isInSync(one, 3))
   const load = new ConfirmedLoad(QUEUE)
   for (const [victim, survivor] of [
     [two, one],
@@ -74,7 +74,7 @@ test('a quorum queue goes on while two of its three nodes run, whichever dies', 
     expect((await queueFacts(survivor, QUEUE, 'online'))?.online).toHaveLength(2)
     victim.start()
     await victim.ready()
-    await until('all three are in step', () => isInSync(one, 3))
+    await until('all three are in sync', () => isInSync(one, 3))
   }
   const leader = (await queueFacts(one, QUEUE, 'leader'))?.leader
   const [survivor = one] = nodes.filter(({ name }) => name !== leader)

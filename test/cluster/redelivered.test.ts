@@ -81,7 +81,7 @@ for (const queue of ['plain', 'ha.mirrored']) {
   test(`${queue}: seven of 50 were handed out, those are marked that come again`, async () => {
     await fill(queue, 50)
     if (queue.startsWith('ha.')) {
-      await until('the mirror is in step', async () => {
+      await until('the mirror is in sync', async () => {
         const facts = await queueFacts(other, queue, 'synchronised_mirrors')
         return (facts?.synchronised_mirrors as readonly string[] | undefined)?.length === 1
       })

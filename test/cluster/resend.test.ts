@@ -38,7 +38,7 @@ test('leaders are killed one after the other under a publisher elsewhere: no nac
     const load = new ConfirmedLoad(QUEUE)
     await load.start(three.uri)
     for (const [victim, heir] of [[one, two] as const, [two, one] as const]) {
-      await until('the mirror is in step', async () => (await inSync(heir)) === 1, SYNC_MS)
+      await until('the mirror is in sync', async () => (await inSync(heir)) === 1, SYNC_MS)
       expect((await queueFacts(heir, QUEUE, 'leader'))?.leader).toBe(victim.name)
       await load.flows(1_000)
       await victim.kill()
@@ -61,7 +61,7 @@ test('the queue passes from node to node under a publisher on one of them: no na
     const load = new ConfirmedLoad(QUEUE)
     await load.start(one.uri)
     for (const heir of [two, three, one, two]) {
-      await until('the mirrors are in step', async () => (await inSync(one)) === 2)
+      await until('the mirrors are in sync', async () => (await inSync(one)) === 2)
       await load.flows(1_000)
       await one.mustCtl('transfer_leader', QUEUE, heir.name)
       await load.flows(1_000)

@@ -90,7 +90,7 @@ async function split(context: TestContext, run: (cluster: NetworkCluster) => Pro
       await (await connection.createChannel()).assertQueue('on two')
     })
     await cluster.node(1).control('set_policy', ['all', '^mirrored$', '{"ha-mode":"all"}'])
-    await until('the mirror is in step', async () => {
+    await until('the mirror is in sync', async () => {
       const facts = await queueFacts(cluster.node(1), 'mirrored', 'synchronised_mirrors')
       return Array.isArray(facts?.synchronised_mirrors) && facts.synchronised_mirrors.length === 1
     })

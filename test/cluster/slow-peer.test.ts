@@ -59,7 +59,7 @@ test.each(['mirror', 'consumer'])('a slow %s costs its leader no memory, and oth
   reader?.stop()
   await readerEnded
   expect(highestMib - beforeMib).toBeLessThan(GROWTH_MIB_MAX)
-  // A mirror in step is waited for, and so are those who publish to its queue. Consumers hold nobody up.
+  // A mirror in sync is waited for, and so are those who publish to its queue. Consumers hold nobody up.
   expect(totals.confirmed * 16384).toBeGreaterThan(role === 'mirror' ? 0 : GROWTH_MIB_MAX * 1024 * 1024)
   expect(confirms).toBeGreaterThan(LOAD_S * 10)
   await until('the peer is back', async () => (await peer.control('await_startup', [])) !== undefined)

@@ -56,12 +56,12 @@ export class Place {
       })
   }
 
-  /** A classic queue with a replica in step on every node. */
+  /** A classic queue with a replica in sync on every node. */
   async mirror(queue: string): Promise<void> {
     await this.#put(`policies/${this.vhost}/ha-all`, { pattern: `^${queue}$`, definition: { 'ha-mode': 'all' } })
   }
 
-  /** How many replicas beside the leader are in step. */
+  /** How many replicas beside the leader are in sync. */
   async inSync(queue: string): Promise<number> {
     const answer = await this.#call('GET', `queues/${this.vhost}/${queue}`)
     const facts = (await answer.json()) as { synchronised_slave_nodes?: readonly string[]; online?: readonly string[] }

@@ -19,7 +19,7 @@ test('the frameworks outlive the node that they are connected to and that has th
   await place.mirror('celery')
   if (!isAlone)
     for (const queue of ['celery', 'bunny-audit'])
-      await until(`${queue} has replicas in step`, async () => (await place.inSync(queue)) === 2)
+      await until(`${queue} has replicas in sync`, async () => (await place.inSync(queue)) === 2)
 
   const known = [dying, other].map(({ amqpPort }) => `127.0.0.1:${amqpPort}`)
   const elsewhere: Program[] = []

@@ -20,7 +20,7 @@ export async function brokenPromises(scene: Scene, clients: readonly RandomClien
   await drain(scene, clients)
   const node = scene.pick(scene.running)
   const queue = scene.queueAt(node)
-  if (queue.state === 'down') return [] // Only the node that is down was in step: nobody is served.
+  if (queue.state === 'down') return [] // Only the node that is down was in sync: nobody is served.
   const observer = await cluster.open(node)
   await observer.channel(1)
   const broken = clients.flatMap(unanswered)

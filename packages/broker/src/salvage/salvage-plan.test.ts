@@ -58,7 +58,7 @@ test('a queue that led here, and does again after another one, gives up what cam
   expect(planSalvage(LEFT, lost(SELF, [SELF], [epoch(2, 50, SELF)]), there, SELF)).toEqual(plan)
 })
 
-test('of a queue that led here, and does until this node comes, what another one in step there lacks is kept', () => {
+test('of a queue that led here, and does until this node comes, what another one in sync there lacks is kept', () => {
   const there = found(SELF, [], 'when-synced', [OTHER])
   const own = { dropFrom: 2 * EPOCH, comparedBelow: 2 * EPOCH }
   expect(planSalvage(LEFT, lost(SELF, [SELF], [], EPOCH + 300), there, SELF)).toEqual({ ...own, keepFrom: EPOCH + 301 })
@@ -66,7 +66,7 @@ test('of a queue that led here, and does until this node comes, what another one
   expect(planSalvage(LEFT, lost(SELF, [SELF, OTHER], []), there, SELF)).toEqual({ ...own, keepFrom: 2 * EPOCH })
 })
 
-test('where the queue waits for one of the losing side, what another one in step there lacks is kept by its mirrors too', () => {
+test('where the queue waits for one of the losing side, what another one in sync there lacks is kept by its mirrors too', () => {
   const there = found(THIRD, [], 'when-synced', [SELF, OTHER])
   expect(planSalvage(LEFT, lost(THIRD, [THIRD, SELF], [], EPOCH + 300), there, SELF).keepFrom).toBe(EPOCH + 301)
 })

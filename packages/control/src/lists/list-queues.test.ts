@@ -12,7 +12,7 @@ beforeEach(() => {
   foundCluster(node)
 })
 
-/** Led by `leader`, with a mirror on the other node that is not in step. */
+/** Led by `leader`, with a mirror on the other node that is not in sync. */
 function mirrorLate(leader: 'a' | 'b', definition: object): void {
   declareQueue(node, 'q', { leader })
   mirrorAll(node, '', definition)
@@ -71,7 +71,7 @@ describe('the state of a queue', () => {
     expect(await states()).toEqual([{ state: ['syncing', 8] }])
   })
 
-  test('is minority as long as too few replicas are in step for a confirm', async () => {
+  test('is minority as long as too few replicas are in sync for a confirm', async () => {
     mirrorLate('a', { 'min-in-sync': 2 })
     expect(await states()).toEqual([{ state: 'minority' }])
     synchronise(node, 'q', 'b')

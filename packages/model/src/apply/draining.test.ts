@@ -18,7 +18,7 @@ import type { QueueRecord } from '../schema/record.ts'
 
 let replica: Replica
 
-/** On mole, with mirrors on hare and vole; only hare's is in step. And one without mirrors. */
+/** On mole, with mirrors on hare and vole; only hare's is in sync. And one without mirrors. */
 beforeEach(() => {
   replica = mirroredCluster(hare, mole, vole)
   replica.declareQueue('plain', { leader: mole })
@@ -37,14 +37,14 @@ function grow(node: NodeId): void {
   replica.do({ kind: 'growSyncSet', uid, epoch, node, mirrorsChangedAt })
 }
 
-test('a node that is drained passes its queues to mirrors in step, and keeps the rest', () => {
+test('a node that is drained passes its queues to mirrors in sync, and keeps the rest', () => {
   expect(replica.do(setDraining(mole, 1))).toEqual({ kind: 'done', changed: true })
   expect(replica.do(setDraining(mole, 1))).toEqual({ kind: 'done', changed: false })
   expect(queue()).toMatchObject({ leader: hare, epoch: 2, mirrors: [vole, mole], syncSet: [hare] })
   expect(queue('plain')).toMatchObject({ leader: mole, epoch: 1 })
 })
 
-test('a queue leaves it as soon as a mirror is in step', () => {
+test('a queue leaves it as soon as a mirror is in sync', () => {
   replica.do(setDraining(hare, 1))
   replica.do(setDraining(mole, 1))
   expect(queue()).toMatchObject({ leader: mole, syncSet: [mole, hare] })
@@ -68,7 +68,7 @@ test('it is given no mirror and no leadership until it is revived (PLACE-7)', ()
   expect(queue('q2').mirrors).toContain(vole)
 })
 
-test('it leads what nobody else in step can, rather than that anything be lost', () => {
+test('it leads what nobody else in sync can, rather than that anything be lost', () => {
   replica.do(setPolicy('ha', '^q', { 'ha-mode': 'all', 'ha-promote-on-failure': 'always' }))
   replica.do(setDraining(hare, 1))
   replica.do(nodeDown(mole, 1))

@@ -22,7 +22,7 @@ import type { QueueRecord } from '../schema/record.ts'
 const MEMBERS = [hare, mole, vole]
 let replica: Replica
 
-/** On mole, with mirrors on hare and vole that are not in step. */
+/** On mole, with mirrors on hare and vole that are not in sync. */
 beforeEach(() => {
   replica = mirroredCluster(...MEMBERS)
   replica.declareQueue('q', { leader: mole })
@@ -90,7 +90,7 @@ describe('the sync set', () => {
     expect(replica.refuse(late)).toEqual({ kind: 'mirrorsChanged', queue: 'q', vhost: '/' })
   })
 
-  test('is left alone by word of a mirror whose node has restarted since, in step before or not', () => {
+  test('is left alone by word of a mirror whose node has restarted since, in sync before or not', () => {
     for (const isInSync of [false, true]) {
       const late = growth(hare)
       if (isInSync) replica.do(late)
@@ -170,14 +170,14 @@ describe('when the leader is lost', () => {
     },
   )
 
-  test('one in step comes before an older one that is not, also with always', () => {
+  test('one in sync comes before an older one that is not, also with always', () => {
     replica.do(policy({ 'ha-promote-on-failure': 'always' }))
     replica.do(growth(vole))
     replica.do(nodeDown(mole, 1))
     expect(queue()).toMatchObject({ leader: vole, syncSet: [vole] })
   })
 
-  test('a transient queue without a mirror in step is gone', () => {
+  test('a transient queue without a mirror in sync is gone', () => {
     replica.declareQueue('t', { leader: mole, durable: false })
     replica.do(nodeDown(hare, 1))
     replica.do(nodeDown(vole, 1))

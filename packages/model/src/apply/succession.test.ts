@@ -11,7 +11,7 @@ import type { QueueRecord } from '../schema/record.ts'
 const ALL = { 'ha-mode': 'all' }
 let replica: Replica
 
-/** On mole, with a mirror in step on hare; vole is yet to come. */
+/** On mole, with a mirror in sync on hare; vole is yet to come. */
 beforeEach(() => {
   replica = mirroredCluster(hare, mole)
   replica.do(setPolicy('ha', '', ALL))
@@ -37,7 +37,7 @@ function force(node: NodeId, forgotten: readonly NodeId[] = []): Command {
 }
 
 describe('when a leader is taken out of the cluster', () => {
-  test('the queue waits for the mirror that was in step last, not for a new one that runs', () => {
+  test('the queue waits for the mirror that was in sync last, not for a new one that runs', () => {
     replica.do(nodeDown(hare, 1))
     joins(vole)
     replica.do(nodeDown(mole, 1))
@@ -56,7 +56,7 @@ describe('when a leader is taken out of the cluster', () => {
     expect(queue()).toMatchObject({ leader: vole, state: 'running', mirrors: [], syncSet: [vole], parted: [] })
   })
 
-  test('of several that were in step the last to leave is waited for, however early another one comes', () => {
+  test('of several that were in sync the last to leave is waited for, however early another one comes', () => {
     joins(vole)
     const { uid, epoch, mirrorsChangedAt } = queue()
     replica.do({ kind: 'growSyncSet', uid, epoch, node: vole, mirrorsChangedAt })
@@ -77,7 +77,7 @@ describe('when a leader is taken out of the cluster', () => {
       'another one has taken its place',
       () => replica.do(setPolicy('ha', '', { 'ha-mode': 'exactly', 'ha-params': 2 })),
     ],
-  ])('who was in step when it went down is not forgotten where %s', (_, change) => {
+  ])('who was in sync when it went down is not forgotten where %s', (_, change) => {
     joins(vole)
     replica.do(nodeDown(hare, 1))
     change()
@@ -86,7 +86,7 @@ describe('when a leader is taken out of the cluster', () => {
     expect(queue()).toMatchObject({ leader: hare, state: 'down' })
   })
 
-  test('a mirror that was in step, and is wanted no more, leads unless it has said that it lets go', () => {
+  test('a mirror that was in sync, and is wanted no more, leads unless it has said that it lets go', () => {
     replica.declareQueue('q2', { leader: mole })
     replica.do(clearPolicy('ha'))
     expect([queue(), queue('q2')]).toMatchObject([{ parted: [hare] }, { parted: [hare] }])
@@ -117,7 +117,7 @@ describe('when a leader is taken out of the cluster', () => {
     expect(queue()).toMatchObject({ mirrors: [hare], syncSet: [mole], parted: [hare] })
   })
 
-  test('a replica that runs leads at once where the policy says always, rather one that was in step', () => {
+  test('a replica that runs leads at once where the policy says always, rather one that was in sync', () => {
     joins(vole)
     replica.do(setPolicy('ha', '', { ...ALL, 'ha-promote-on-failure': 'always' }))
     replica.do(nodeDown(hare, 1))
@@ -138,7 +138,7 @@ describe('when a leader is taken out of the cluster', () => {
 })
 
 describe('a node that starts without the others', () => {
-  test('leads what it led and what it mirrored in step; the others are down', () => {
+  test('leads what it led and what it mirrored in sync; the others are down', () => {
     replica.declareQueue('own', { leader: hare })
     replica.do(force(hare))
     expect([...replica.metadata.members()].some(({ running }) => running)).toBe(false)
@@ -147,7 +147,7 @@ describe('a node that starts without the others', () => {
       expect(queue(name)).toMatchObject({ leader: hare, state: 'running', syncSet: [hare] })
   })
 
-  test('leads what it once had in step, and not what it never had', () => {
+  test('leads what it once had in sync, and not what it never had', () => {
     replica.do(nodeDown(hare, 1))
     joins(vole)
     const { uid, epoch, mirrorsChangedAt } = queue()
@@ -173,7 +173,7 @@ describe('a node that starts without the others', () => {
     expect(queue()).toMatchObject({ leader: hare, state: 'running', mirrors: [] })
   })
 
-  test('by a policy of partitions, goes on with what it has in step', () => {
+  test('by a policy of partitions, goes on with what it has in sync', () => {
     joins(vole)
     replica.do({ kind: 'startLineage', lineage: 5 as Lineage, node: hare, forgotten: [] })
     expect(queue()).toMatchObject({ leader: hare, state: 'running', syncSet: [hare], parted: [mole] })
@@ -204,7 +204,7 @@ describe('before all members know the rule', () => {
     expect(queue()).toMatchObject({ leader: vole, state: 'running' })
   })
 
-  test('and from then on a mirror that was down then may have been in step', () => {
+  test('and from then on a mirror that was down then may have been in sync', () => {
     replica.do({ kind: 'enableFeatureFlag', name: REPLICA_SUCCESSION.name })
     expect(queue().parted).toEqual([hare])
     replica.do(nodeDown(mole, 1))
@@ -215,11 +215,11 @@ describe('before all members know the rule', () => {
 
 /**
  * What each replica holds, by the rules of the queues: a leader gives what it takes in to every mirror that runs, a mirror lets go what
- * its leader has not, and who mirrors the queue no more lets go all, but not before it has said so if it was in step.
+ * its leader has not, and who mirrors the queue no more lets go all, but not before it has said so if it was in sync.
  */
 class Contents {
   readonly #held = new Map<string, Set<number>>()
-  /** Of each message, who was in step while it was there. */
+  /** Of each message, who was in sync while it was there. */
   readonly #inSync = new Map<number, Set<NodeId>>()
   #messages = 0
 
@@ -240,7 +240,7 @@ class Contents {
     for (const message of this.of(uid, leader)) this.of(uid, node).add(message)
   }
 
-  /** After a command. Returns what a member that had it in step had to let go although the leader has not got it. */
+  /** After a command. Returns what a member that had it in sync had to let go although the leader has not got it. */
   follow({ metadata }: Replica, nodes: readonly NodeId[], before: readonly QueueRecord[]): string[] {
     const lost: string[] = []
     for (const old of before) {
@@ -289,7 +289,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
   },
 )
 
-test('whatever members go, none that comes back has to let go what it had in step', () => {
+test('whatever members go, none that comes back has to let go what it had in sync', () => {
   fc.assert(
     fc.property(fc.array(steps, { minLength: 40, maxLength: 60 }), (history) => {
       const cluster = mirroredCluster(...MEMBERS.slice(0, 3))

@@ -46,7 +46,7 @@ function shrink(replica: Replica, node: NodeId): void {
 }
 
 describe('a quorum queue', () => {
-  test('has three replicas, all of them in step', () => {
+  test('has three replicas, all of them in sync', () => {
     const replica = withQueue(...NODES)
     expect(queue(replica)).toMatchObject({ leader: hare, mirrors: [mole, vole], syncSet: NODES, quorum: NODES })
     expect(replicasMin(queue(replica))).toBe(2)
@@ -58,7 +58,7 @@ describe('a quorum queue', () => {
     expect(isBelowMinimum(queue(replica))).toBe(false)
   })
 
-  test('keeps a place for a node that is down when it is declared, which counts once it has been in step (QUORUM-1, PLACE-8)', () => {
+  test('keeps a place for a node that is down when it is declared, which counts once it has been in sync (QUORUM-1, PLACE-8)', () => {
     const replica = mirroredCluster(...NODES)
     replica.do(nodeDown(vole, 1))
     replica.declareQueue('q', { arguments: QUORUM })

@@ -33,7 +33,7 @@ function cluster(...members: readonly NodeId[]): Replica {
 }
 
 describe('a new queue', () => {
-  test('has its running mirrors in step: it is empty', () => {
+  test('has its running mirrors in sync: it is empty', () => {
     const replica = cluster()
     replica.do(nodeDown(vole, 1))
     replica.do(ha(ALL))
@@ -76,7 +76,7 @@ describe('a new queue', () => {
 })
 
 describe('a policy that comes, changes or goes', () => {
-  test('adds mirrors that are not in step, and drops them at once', () => {
+  test('adds mirrors that are not in sync, and drops them at once', () => {
     const replica = cluster()
     replica.declareQueue('q', { leader: mole })
     replica.do(ha(ALL))
@@ -89,7 +89,7 @@ describe('a policy that comes, changes or goes', () => {
     expect(queue(replica)).toMatchObject({ epoch: 1, settings: { mirroring: undefined } })
   })
 
-  test('from all to exactly keeps the mirrors in step, then the oldest (PLACE-2)', () => {
+  test('from all to exactly keeps the mirrors in sync, then the oldest (PLACE-2)', () => {
     const replica = cluster(hare, mole, vole, stoat)
     replica.declareQueue('q', { leader: mole })
     replica.do(ha(ALL))
@@ -115,7 +115,7 @@ describe('a policy that comes, changes or goes', () => {
     })
   })
 
-  test('with a list: a leader that is not listed stays until a listed mirror is in step (PLACE-5)', () => {
+  test('with a list: a leader that is not listed stays until a listed mirror is in sync (PLACE-5)', () => {
     const replica = cluster(hare, mole, vole, stoat)
     replica.do(ha(nodes(hare, mole)))
     replica.declareQueue('q', { leader: hare })
@@ -127,7 +127,7 @@ describe('a policy that comes, changes or goes', () => {
     expect(queue(replica).epochs).toEqual([{ epoch: 2, begunAt: replica.index, leader: queue(replica).leader }])
   })
 
-  test('with a list: passes leadership at once when a listed mirror is in step', () => {
+  test('with a list: passes leadership at once when a listed mirror is in sync', () => {
     const replica = cluster()
     replica.do(ha(ALL))
     replica.declareQueue('q', { leader: hare })

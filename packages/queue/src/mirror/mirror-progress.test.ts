@@ -46,7 +46,7 @@ describe('the progress of a mirror', () => {
     expect(progress.syncedCount).toBe(undefined)
   })
 
-  test('what the operator wants holds until it is in step', () => {
+  test('what the operator wants holds until it is in sync', () => {
     const progress = new MirrorProgress()
     progress.opened(10)
     progress.compared(IndexRuns.of([2]), false)
@@ -77,7 +77,7 @@ describe('the progress of a mirror', () => {
     expect(progress.acknowledged).toBe(5)
   })
 
-  test('a mirror that is not filled is in step once what it lacks is gone', () => {
+  test('a mirror that is not filled is in sync once what it lacks is gone', () => {
     const progress = new MirrorProgress()
     progress.opened(9)
     progress.compared(IndexRuns.of([2, 3, 7]), false)
@@ -102,7 +102,7 @@ describe('the progress of a mirror', () => {
     expect(progress.setFilling(false)).toBe(false)
   })
 
-  test('has been sent what came after the stream began, and once it is in step whatever lives', () => {
+  test('has been sent what came after the stream began, and once it is in sync whatever lives', () => {
     const progress = new MirrorProgress()
     progress.opened(9)
     expect([progress.hasBeenSent(9), progress.hasBeenSent(10)]).toEqual([false, true])

@@ -53,7 +53,7 @@ test('a start is not forced while another member runs, nor where there is none',
   expect(await takeForcedStart({ ...disc, contacts: [] }, files)).toBeUndefined()
 })
 
-test('a node that was never in step with its cluster has nothing to go on with', async () => {
+test('a node that was never in sync with its cluster has nothing to go on with', async () => {
   const joined = { ...disc, lacksMetadata: true }
   for (const forget of [undefined, B]) {
     expect(await askForcedStart(joined, forget, files)).toMatchObject({ error: { kind: 'noMetadata' } })

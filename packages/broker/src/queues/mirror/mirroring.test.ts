@@ -1,4 +1,4 @@
-/** Mirrored queues over whole brokers in memory: what is confirmed is at every replica in step, and outlives the leader. */
+/** Mirrored queues over whole brokers in memory: what is confirmed is at every replica in sync, and outlives the leader. */
 import { plainToTable } from '@warren/codec'
 import type { Incarnation, NodeId, PolicyName, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** What a node does with a queue that it had in step, and mirrors no more. */
+/** What a node does with a queue that it had in sync, and mirrors no more. */
 import type { Incarnation, NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { QueueCluster, VHOST } from '../../../test-support/queue-cluster.ts'
@@ -6,7 +6,7 @@ import { QueueCluster, VHOST } from '../../../test-support/queue-cluster.ts'
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 const POLICY = { vhost: VHOST, name: 'ha' as PolicyName }
 
-/** Queue `q` of ten messages, led by a, with a mirror in step on b. */
+/** Queue `q` of ten messages, led by a, with a mirror in sync on b. */
 async function mirrored(): Promise<{ cluster: QueueCluster; uid: QueueUid }> {
   const cluster = await QueueCluster.open(a, b, c)
   const definition = '{"ha-mode":"nodes","ha-params":["n@a","n@b"],"ha-sync-mode":"automatic"}'

@@ -1,4 +1,4 @@
-/** A mirror that takes less than publishers give: they wait for it, whatever else the log syncs meanwhile, as long as it is in step. */
+/** A mirror that takes less than publishers give: they wait for it, whatever else the log syncs meanwhile, as long as it is in sync. */
 import type { NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { QueueCluster, VHOST } from '../../../test-support/queue-cluster.ts'
@@ -79,7 +79,7 @@ test('many publishers wait for the slower one of two mirrors', async () => {
   expect(published()).toBe(COUNT)
 })
 
-test('nobody waits for a mirror that is not in step', async () => {
+test('nobody waits for a mirror that is not in sync', async () => {
   const cluster = await QueueCluster.open(a, b)
   const uid = await cluster.declare('q', a)
   cluster.publish(a, [cluster.handle(a, uid)], 'before')

@@ -169,7 +169,7 @@ describe('a leader that passes its queue on', () => {
     cluster.node('a').metadata.isLagging = true
     pass(b)
     await cluster.quiet()
-    await cluster.pass(1000) // c is in step with b.
+    await cluster.pass(1000) // c is in sync with b.
     pass(c)
     await cluster.quiet()
     cluster.node('a').metadata.isLagging = false

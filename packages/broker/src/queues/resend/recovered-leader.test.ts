@@ -25,7 +25,7 @@ test.each(RESTARTS)(
   async ({ isCleared, isAnnounced }) => {
     const cluster = await QueueCluster.open('a', 'b', 'c')
     const uid = await cluster.declare('q', 'a')
-    cluster.network.port(b).hold(a) // Only the leader is in step: what it has on disk is all there is.
+    cluster.network.port(b).hold(a) // Only the leader is in sync: what it has on disk is all there is.
     const definition = JSON.stringify({ 'ha-mode': 'nodes', 'ha-params': ['n@a', 'n@b'] })
     cluster.shared.commit({
       kind: 'setPolicy',

@@ -140,7 +140,7 @@ describe('publishes of another node to a mirrored queue', () => {
     expect(await contents(cluster)).toEqual(['one', 'two', 'three'])
   })
 
-  test('when it is decided that nobody else is in step there is nothing to wait for', async () => {
+  test('when it is decided that nobody else is in sync there is nothing to wait for', async () => {
     const { cluster, client } = await open([])
     cluster.network.port(b).hold(a)
     cluster.network.port(c).hold(a)

@@ -12,7 +12,7 @@ beforeEach(() => {
   foundCluster(node, { members: ['a'] })
 })
 
-/** On this node, with a mirror on the other one that is not in step. */
+/** On this node, with a mirror on the other one that is not in sync. */
 function mirrorLate(name: string): void {
   declareQueue(node, name)
   mirrorAll(node)

@@ -11,7 +11,7 @@ beforeEach(() => {
   foundCluster(node)
 })
 
-test('sync_queue says what cannot be synchronised, and is done when all mirrors are in step', async () => {
+test('sync_queue says what cannot be synchronised, and is done when all mirrors are in sync', async () => {
   declareQueue(node, 'alone')
   declareQueue(node, 'mirrored', { mirrors: ['b'] })
   expect((await run(node, 'sync_queue', ['none'])).reply).toMatchObject({ kind: 'error', text: 'Error:\nnot_found' })
@@ -23,7 +23,7 @@ test('sync_queue says what cannot be synchronised, and is done when all mirrors 
   expect(node.running.mirrorSyncs).toEqual([])
 })
 
-test('sync_queue has a mirror filled that is not in step, until it is or is gone', async () => {
+test('sync_queue has a mirror filled that is not in sync, until it is or is gone', async () => {
   declareQueue(node, 'mirrored', { mirrors: ['b'] })
   const b = { node: IDS.b, incarnation: 1 as Incarnation }
   node.running.do({ kind: 'nodeDown', ...b })

@@ -247,7 +247,7 @@ describe('a mirrored queue', () => {
     expect(await cluster.texts(cluster.handle(c, uid), 6)).toEqual(['m0*', 'm1*', 'm2*', 'm3', 'm4', ''])
   })
 
-  test('hands out nothing that its mirror in step does not know of (REPLICA-4)', async () => {
+  test('hands out nothing that its mirror in sync does not know of (REPLICA-4)', async () => {
     const { cluster, uid, queue } = await mirrored()
     await publish(cluster, uid, 2)
     cluster.network.port(a).hold(b)
