@@ -276,7 +276,7 @@ export class DeadLetterWriter {
 
   #retryPostponed(): void {
     for (const dead of this.#postponed.splice(0))
-      if (!this.#endings.again(dead.index, dead.ending, dead.turn)) this.#leave(dead)
+      if (!this.#endings.scheduleRetry(dead.index, dead.ending, dead.turn)) this.#leave(dead)
     this.#source.mark()
   }
 
