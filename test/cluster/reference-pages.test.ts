@@ -13,7 +13,7 @@ const METRICS = `# Metrics
 
 This list is generated from a running cluster. [Monitoring](monitoring.md#prometheus-metrics) describes the endpoints and the labels of the metrics that [the alerts](alerts.md) use.
 
-A metric is in both \`/metrics\` and \`/metrics/per-object\`, unless the column "only in" names an endpoint. \`/metrics/detailed\` has the per-object metrics of the requested families, with the prefix \`rabbitmq_detailed_\`. A metric without a subject is omitted, such as those of streams on a node that leads none.
+A metric is in both \`/metrics\` and \`/metrics/per-object\`, unless its type is followed by the only endpoint that has it. \`/metrics/detailed\` has the per-object metrics of the requested families, with the prefix \`rabbitmq_detailed_\`. A metric without a subject is omitted, such as those of streams on a node that leads none.
 `
 const FLAGS = `# Feature flags
 
@@ -45,14 +45,14 @@ test('metrics.md lists the metrics of a node with every kind of subject', async 
   const [aggregated, perObject] = [await scrape(''), await scrape('/per-object')]
   const detailed = await scrape('/detailed?family=vhost_status&family=exchange_names&family=exchange_bindings')
   const onlyIn = (name) => {
-    if (aggregated.has(name)) return perObject.has(name) ? '' : '`/metrics`'
-    return perObject.has(name) ? 'per-object' : 'detailed'
+    if (aggregated.has(name)) return perObject.has(name) ? '' : ', `/metrics`'
+    return perObject.has(name) ? ', per-object' : ', detailed'
   }
   const all = new Map([...detailed, ...perObject, ...aggregated])
   const rows = [...all.keys()]
     .sort()
-    .map((name) => [`\`${name}\``, all.get(name).type, onlyIn(name), all.get(name).help])
-  await expect(page(METRICS, ['metric', 'type', 'only in', 'meaning'], rows)).toMatchFileSnapshot(pathOf('metrics'))
+    .map((name) => [`\`${name}\``, all.get(name).type + onlyIn(name), all.get(name).help])
+  await expect(page(METRICS, ['metric', 'type', 'meaning'], rows)).toMatchFileSnapshot(pathOf('metrics'))
 })
 
 test('feature-flags.md lists the flags of this version', async () => {
