@@ -21,6 +21,8 @@ export interface WatchedNode {
   readonly remembered: Lineage | undefined
   /** Undefined for one that keeps its log in memory. */
   readonly durable: (DurableLog & { readonly written: DurableLog }) | undefined
+  /** Only such a node may acknowledge committed entries that it has not stored (DRIVER-7). */
+  readonly hasHadFullDisk: boolean
   /** The reason that allows this node to start its own history, or undefined if it may not. */
   mayGoAlone(): string | undefined
 }
@@ -90,7 +92,7 @@ export class ClusterSafety {
       default:
         break
     }
-    raft.sent(message, durable, node.commitIndex)
+    raft.sent(message, durable, node.hasHadFullDisk ? node.commitIndex : 0)
   }
 
   /** Entries are being written. `termBefore` is the term of the preceding entry, if known. */
@@ -108,7 +110,7 @@ export class ClusterSafety {
   applied(node: WatchedNode, index: number, metadata: Metadata): void {
     const lineage = this.lineageOf(node)
     const term = node.durable?.written.termAt(index)
-    if (index > (node.durable?.lastIndex ?? index)) this.appliedUnstored += 1
+    if (node.hasHadFullDisk && index > (node.durable?.lastIndex ?? index)) this.appliedUnstored += 1
     const committer = this.tree.committerOf(lineage, index)
     if (term !== undefined) this.#raft(committer).committedAt(node.name, index, term, node.term)
     this.metadata.stateAt(node.name, lineage, index, metadata)

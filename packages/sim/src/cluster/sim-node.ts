@@ -63,6 +63,7 @@ export class SimNode {
   featureFlags: readonly string[]
   /** Connections that it reports in addition to those of its broker. The side with more of them wins a merge. */
   idleConnections = 0
+  hasHadFullDisk = false
   /** Set from the time that a start has read the Raft log, until the next start or a crash. */
   service: MetadataService | undefined = undefined
   /** Set from the time that the queues are open until they begin to close. */
@@ -171,6 +172,7 @@ export class SimNode {
   fillDisk(): void {
     if (this.#isDiskFailing) return
     this.#world.note('disk full', this.id)
+    this.hasHadFullDisk = true
     this.#disk.fault = (operation) =>
       operation === 'grow' || operation === 'make' ? new DiskFullError('no room') : undefined
   }

@@ -131,6 +131,10 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     return this.service?.status().term ?? 0
   }
 
+  get hasHadFullDisk(): boolean {
+    return this.node.hasHadFullDisk
+  }
+
   get durable(): DurableRaftLog | undefined {
     return this.role === 'disc' ? this.#durable : undefined
   }
