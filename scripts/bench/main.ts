@@ -30,7 +30,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
 }
 
 /** Installed nodes run from the bundle, which starts faster and takes less memory than the sources. */
-const AS_INSTALLED = ['messages', 'memory', 'streams', 'stream-scale', 'backup', 'scale']
+const AS_INSTALLED = ['messages', 'memory', 'streams', 'stream-scale', 'backup', 'scale', 'protocols', 'sizing']
 
 const [first] = process.argv.slice(2)
 const name = first === undefined || first.startsWith('-') ? 'messages' : process.argv.splice(2, 1).join()

@@ -111,7 +111,11 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_TEST, {
-    'reserves-no-space': ['this.#reservation = this.#view.reserve(work.demand)', '', 'PART-1'],
+    'reserves-no-space': [
+      'this.#reservation = this.#view.reserve(work.demand)',
+      'this.#reservation = this.#view.reserve({ ...work.demand, count: 0, bodyBytes: 0 })',
+      'PART-1',
+    ],
   }),
   ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_TEST, {
     'delivers-before-the-sync': ['new CommitView(queue).withholdFrom(queue.nextIndex)', '', 'COMMIT-3', 'DELIVERY-8'],
