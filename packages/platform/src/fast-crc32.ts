@@ -17,7 +17,7 @@ const REACH_BYTES = 300 * VECTOR_BYTES
 const INPUT_BYTES_MIN = 32_768
 /** The input is copied in blocks that stay in the CPU's cache. */
 const BLOCK_BYTES = 49_152
-/** The memory is one page of 64 KiB: the removed bytes before the block, the block, and the rest for zlib. */
+/** The 64 KiB page holds three regions: the previous block's last folded bytes, the current block, and zlib's input. */
 const BLOCK_AT = REACH_BYTES
 const REST_AT = BLOCK_AT + BLOCK_BYTES
 /** With this seed, zlib starts from a remainder of 0. */
