@@ -112,13 +112,13 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('commits', `${COMMITS}/prepared-part.ts`, COMMIT_TEST, {
     'reserves-no-space': [
-      'this.#reservation = this.#view.reserve(work.demand)',
-      'this.#reservation = this.#view.reserve({ ...work.demand, count: 0, bodyBytes: 0 })',
+      'this.#reservation = queue.reserve(work.demand)',
+      'this.#reservation = queue.reserve({ ...work.demand, count: 0, bodyBytes: 0 })',
       'PART-1',
     ],
   }),
   ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_TEST, {
-    'delivers-before-the-sync': ['new CommitView(queue).withholdFrom(queue.nextIndex)', '', 'COMMIT-3', 'DELIVERY-8'],
+    'delivers-before-the-sync': ['queue.withholdFrom(queue.nextIndex)', '', 'COMMIT-3', 'DELIVERY-8'],
     'splits-the-block': ['messageLog.beginGroup()', '', 'COMMIT-3'],
   }),
   {
@@ -172,7 +172,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     name: 'commits/reports-an-absence-before-it-is-safe',
     rules: ['SERVE-2'],
     file: 'packages/broker/src/commits/commit-server.ts',
-    original: 'whenStored(this.directory, queue, (isSafe) => done(isSafe ? answer : UNKNOWN))',
+    original: 'queue.whenStored((isSafe) => done(isSafe ? answer : UNKNOWN))',
     faulty: 'done(answer)',
     test: 'packages/amqp/src/channel/publishing/atomic-commit.test.ts',
   },

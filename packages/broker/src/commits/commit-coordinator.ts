@@ -8,7 +8,6 @@
  * DECIDE-3 The decision is kept until every queue has applied its part, and the client's node cannot repeat the commit.
  */
 import type { QueueUid } from '@warren/kernel'
-import type { QueueDirectory } from '../queues/queue-directory.ts'
 import {
   type Answer,
   type Answered,
@@ -19,13 +18,12 @@ import {
   type Refused,
   UNKNOWN,
 } from './commit-protocol.ts'
-import { type PreparedPart, whenStored } from './prepared-part.ts'
+import type { PreparedPart } from './prepared-part.ts'
 
 /** DECIDE-3. A tick is a second, so this is four times as long as the client's node repeats a commit. */
 const REMEMBERED_TICKS = 120
 
 export interface CoordinatorHost {
-  readonly directory: QueueDirectory
   readonly ask: Ask
   /** Runs `action` outside the current call, in which a queue may be reporting its safe messages. */
   later(action: () => void): void
@@ -80,7 +78,7 @@ export class CommitCoordinator {
     else if (this.#state === 'decided') this.#apply()
     else if (this.#state === 'written') {
       this.#isBusy = true
-      whenStored(this.#host.directory, part.queue, (isSafe) => this.#stored(isSafe))
+      part.queue.whenStored((isSafe) => this.#stored(isSafe))
     } else if (part.ticks > REMEMBERED_TICKS) this.forget()
   }
 
@@ -91,7 +89,7 @@ export class CommitCoordinator {
   }
 
   get #isDeleted(): boolean {
-    return this.part.queue.closedWith?.kind === 'notFound'
+    return this.part.queue.isDeleted
   }
 
   #decide(text: string): void {
@@ -139,12 +137,12 @@ export class CommitCoordinator {
   /** The answer waits for the aborts, so that the client's next commit does not meet this one's locks. */
   #abort(prepared: readonly QueueUid[], refusal: Refused, isRepeated: boolean): void {
     const { part } = this
-    const { directory, ask } = this.#host
+    const { ask } = this.#host
     const requests = prepared.map((uid) => [uid, { kind: 'abort', id: part.id, attempt: part.head.attempt }] as const)
     part.release()
     askAll(ask, requests, () => {
       if (!isRepeated) this.#end(refusal)
-      else whenStored(directory, part.queue, (isSafe) => this.#end(isSafe ? refusal : UNKNOWN)) // SERVE-2
+      else part.queue.whenStored((isSafe) => this.#end(isSafe ? refusal : UNKNOWN)) // SERVE-2
     })
   }
 

@@ -8,8 +8,7 @@
  * SERVE-3 An attempt names the coordinator's epoch, so a delayed one cannot begin after a later one was refused.
  */
 import { assertNever, type QueueUid } from '@warren/kernel'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
-import { CommitView } from '../queues/local/views/commit-view.ts'
+import type { CommitQueue } from '../queues/local/commit-queue.ts'
 import type { CommitService } from '../queues/peers/server/peer-server.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import type { Obstacle } from './commit.ts'
@@ -26,10 +25,10 @@ import {
   UNKNOWN,
   UNSENT,
 } from './commit-protocol.ts'
-import { PreparedPart, whenStored } from './prepared-part.ts'
+import { PreparedPart } from './prepared-part.ts'
 
 export class CommitServer implements CommitService, CoordinatorHost {
-  readonly directory: QueueDirectory
+  readonly #directory: QueueDirectory
   readonly #dependencies: CommitDependencies
   /** Both by `keyOf`. An entry of a closed queue stays until it is replaced, or until the next tick. */
   readonly #coordinators = new Map<string, CommitCoordinator>()
@@ -39,7 +38,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
 
   constructor(dependencies: CommitDependencies) {
     this.#dependencies = dependencies
-    this.directory = dependencies.directory
+    this.#directory = dependencies.directory
   }
 
   /** The commits of which this node has a part or a decision. */
@@ -52,9 +51,9 @@ export class CommitServer implements CommitService, CoordinatorHost {
     const { metadata } = this.#dependencies.metadata
     const answered: Answered = (answer) => this.later(() => done(answer))
     const record = metadata.queueByUid(uid)
-    const queue = record && this.directory.get(record)
+    const queue = record && this.#directory.get(record)
     if (queue === undefined) answered(metadata.mayBeDeclaredLater(uid) ? UNSENT : DELETED)
-    else if (queue.kind === 'local') this.#handle(queue, request, answered)
+    else if (queue.kind === 'local') this.#handle(queue.commits, request, answered)
     else if (queue.kind === 'stream' || queue.isDown) answered(UNSENT)
     else {
       queue.commit(JSON.stringify(request), (result) => {
@@ -65,12 +64,12 @@ export class CommitServer implements CommitService, CoordinatorHost {
     }
   }
 
-  answer(queue: LocalQueue, text: string, done: (answer: string) => void): void {
+  answer(queue: CommitQueue, text: string, done: (answer: string) => void): void {
     this.#handle(queue, JSON.parse(text) as Request, (answer) => done(JSON.stringify(answer))) // As `ask` wrote it.
   }
 
-  opened(queue: LocalQueue): void {
-    for (const part of PreparedPart.recall(this.directory, queue)) {
+  opened(queue: CommitQueue): void {
+    for (const part of PreparedPart.recall(this.#directory, queue)) {
       if (part.head.others === undefined) {
         this.#addPart(part)
         this.later(() => this.#resolve(part))
@@ -109,7 +108,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
     if (this.#parts.get(key) === part) this.#parts.delete(key)
   }
 
-  #handle(queue: LocalQueue, request: Request, done: Answered): void {
+  #handle(queue: CommitQueue, request: Request, done: Answered): void {
     const key = keyOf(queue, request.id)
     const [decider, stored] = [this.#coordinators.get(key), this.#parts.get(key)]
     const coordinator = decider?.part.queue === queue ? decider : undefined
@@ -131,7 +130,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
         done(DONE)
         break
       case 'awaitRelease':
-        new CommitView(queue).whenReleased(request.id, (isReleased) => done(isReleased ? DONE : UNKNOWN))
+        queue.whenReleased(request.id, (isReleased) => done(isReleased ? DONE : UNKNOWN))
         break
       case 'prepare':
         if (known !== undefined) this.#resolve(known)
@@ -161,13 +160,13 @@ export class CommitServer implements CommitService, CoordinatorHost {
   }
 
   /** SERVE-2 */
-  #answerSafely(queue: LocalQueue, answer: Answer, done: Answered): void {
-    whenStored(this.directory, queue, (isSafe) => done(isSafe ? answer : UNKNOWN))
+  #answerSafely(queue: CommitQueue, answer: Answer, done: Answered): void {
+    queue.whenStored((isSafe) => done(isSafe ? answer : UNKNOWN))
   }
 
-  #commit(queue: LocalQueue, request: CommitRequest, done: Answered): void {
+  #commit(queue: CommitQueue, request: CommitRequest, done: Answered): void {
     const head = { attempt: request.attempt, coordinator: queue.uid, others: request.others.map(([uid]) => uid) }
-    const part = PreparedPart.admit(this.directory, queue, request.id, head, request.own)
+    const part = PreparedPart.admit(this.#directory, queue, request.id, head, request.own)
     if (typeof part !== 'string') {
       const coordinator = this.#addCoordinator(part)
       coordinator.await(done)
@@ -177,9 +176,9 @@ export class CommitServer implements CommitService, CoordinatorHost {
   }
 
   /** `isFirst`: the queue has no part of an earlier attempt. */
-  #prepare(queue: LocalQueue, request: Request & { kind: 'prepare' }, isFirst: boolean, done: Answered): void {
+  #prepare(queue: CommitQueue, request: Request & { kind: 'prepare' }, isFirst: boolean, done: Answered): void {
     const { id, attempt, coordinator, text } = request
-    const part = isFirst ? PreparedPart.admit(this.directory, queue, id, { attempt, coordinator }, text) : 'busy'
+    const part = isFirst ? PreparedPart.admit(this.#directory, queue, id, { attempt, coordinator }, text) : 'busy'
     if (typeof part === 'string') {
       done(refusal(queue.uid, part))
       return
@@ -234,7 +233,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
   }
 }
 
-function keyOf({ uid }: LocalQueue, id: string): string {
+function keyOf({ uid }: CommitQueue, id: string): string {
   return `${uid} ${id}`
 }
 

@@ -65,7 +65,7 @@ export function readPublish({ buffered, isReplacement }: CommitPublish, message:
 }
 
 /** Adds a message to the demand on `target`. */
-export function addDemand(demand: Demand, target: QueueHandle, message: MessageRef): void {
+export function addDemand(demand: Demand, target: { readonly record: QueueRecord }, message: MessageRef): void {
   if (isTransactionQueue(target.record.name)) {
     // The publisher has validated the headers.
     const read = readTransactionHeaders(headerLookup(message), message.bodyBytes, 'stored')

@@ -17,9 +17,8 @@ import { GROUP_BYTES_MAX } from '@warren/storage'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
 import type { AdmittedDemand, Demand } from '../queues/local/admission.ts'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
+import { CommitQueue } from '../queues/local/commit-queue.ts'
 import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
-import { CommitView } from '../queues/local/views/commit-view.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { publishDelayed } from '../routing/delayed-publish.ts'
@@ -50,7 +49,7 @@ const TOO_LARGE: CommitOutcome = {
 }
 
 type Demands = ReadonlyMap<QueueHandle, Demand>
-type LocalSource = readonly [queue: LocalQueue, removals: Removals]
+type LocalSource = readonly [queue: CommitQueue, removals: Removals]
 
 export class Committer {
   readonly #dependencies: CommitDependencies
@@ -163,7 +162,7 @@ export class Committer {
     const admitted: AdmittedDemand[] = []
     for (const [target, demand] of demands) {
       if (target.kind !== 'local') continue
-      const answer = new CommitView(target).admitAll(demand)
+      const answer = target.commits.admitAll(demand)
       if (typeof answer === 'string') return rolledBack(target.record, answer)
       admitted.push(answer)
     }
@@ -175,10 +174,9 @@ export class Committer {
     for (const target of demands.keys()) if (!isOnlyLocal(target)) return undefined
     const sources: LocalSource[] = []
     for (const [uid, removed] of removals) {
-      const queue = this.#directory.localQueue(uid)
-      if (queue === undefined || !isOnlyLocal(queue) || removed.discards.length > 0) return undefined
-      const view = new CommitView(queue)
-      if (removed.acks.some((index) => view.isLocked(index))) return undefined
+      const queue = this.#directory.localQueue(uid)?.commits
+      if (queue === undefined || queue.record.mirrors.length > 0 || removed.discards.length > 0) return undefined
+      if (removed.acks.some((index) => queue.isLocked(index))) return undefined
       sources.push([queue, removed])
     }
     return sources
@@ -193,18 +191,19 @@ export class Committer {
   ): void {
     const { messageLog } = this.#directory
     for (const [queue, { acks }] of demands.size > 0 ? sources : []) {
-      const view = new CommitView(queue)
-      if (acks.every((index) => view.isRemovable(index))) continue
+      if (acks.every((index) => queue.isRemovable(index))) continue
       done(rolledBack(queue.record, 'removed')) // COMMIT-4
       return
     }
-    const withheld = isSinglePublish(commit) ? [] : [...demands.keys()].filter(isOnlyLocal)
+    const withheld = isSinglePublish(commit)
+      ? []
+      : [...demands.keys()].filter(isOnlyLocal).map(({ commits }) => commits)
     const holds: DeliveryHold[] = []
-    for (const queue of withheld) holds.push(new CommitView(queue).withholdFrom(queue.nextIndex))
+    for (const queue of withheld) holds.push(queue.withholdFrom(queue.nextIndex))
     const tracker = new SinglePublish((isSafe) => {
       // A commit of transient messages can end before earlier commits are synced.
       if (isSafe && messageLog.durableSequence >= appended)
-        for (const [place, queue] of withheld.entries()) new CommitView(queue).safeUpTo(lastIndexes[place] ?? 0)
+        for (const [place, queue] of withheld.entries()) queue.safeUpTo(lastIndexes[place] ?? 0)
       for (const hold of holds) hold.release()
       done(isSafe ? COMMITTED : UNCONFIRMED)
     })
@@ -212,10 +211,7 @@ export class Committer {
     messageLog.beginGroup()
     this.#publish(commit, admitted, halves)
     const published = messageLog.appendedSequence
-    for (const [queue, { acks }] of sources) {
-      for (const index of acks) queue.remove(index)
-      new CommitView(queue).writeSettlements()
-    }
+    for (const [queue, { acks }] of sources) queue.acknowledge(acks)
     messageLog.endGroup()
     const appended = messageLog.appendedSequence
     const lastIndexes = withheld.map(({ lastIndex }) => lastIndex)
@@ -247,7 +243,7 @@ export class Committer {
   #publish({ publishes, client }: Commit, admitted: readonly AdmittedDemand[], tracker: ConfirmParts): void {
     const message = this.#message
     const parts = new SplitPublish(tracker, 0, publishes.length + 1) // The extra part delays the outcome until the end.
-    CommitView.writeAdmitted(admitted, () => {
+    CommitQueue.writeAdmitted(admitted, () => {
       for (const [place, publish] of publishes.entries()) {
         readPublish(publish, message)
         const gate = publishDelayed(this.#directory.dispatcher, publish.targets, message, publish.delayMs, parts, place)
@@ -259,7 +255,7 @@ export class Committer {
   }
 }
 
-function isOnlyLocal(queue: QueueHandle): queue is LocalQueue {
+function isOnlyLocal(queue: QueueHandle): queue is QueueHandle & { kind: 'local' } {
   return queue.kind === 'local' && queue.record.mirrors.length === 0
 }
 

@@ -8,11 +8,9 @@
  */
 
 import { type LogIndex, MessageRef } from '@warren/kernel'
-import { MESSAGE_REDELIVERED } from '@warren/queue'
 import type { Demand, Reservation } from '../queues/local/admission.ts'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
+import { CommitQueue } from '../queues/local/commit-queue.ts'
 import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
-import { CommitView } from '../queues/local/views/commit-view.ts'
 import { type CommitHead, commitHeads } from '../queues/notes/commit-notes.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
@@ -23,16 +21,6 @@ import type { Part } from './commit-protocol.ts'
 /** Far below the size at which a log entry needs a block of its own. */
 const CHUNK_CHARACTERS = 512 * 1024
 
-/** Calls `done` once the queue's notes, settlements and messages are safe, which proves that this node still leads it. */
-export function whenStored(directory: QueueDirectory, queue: LocalQueue, done: (isSafe: boolean) => void): void {
-  if (queue.isClosed) {
-    done(false)
-    return
-  }
-  if (queue.mirrors !== undefined) queue.note(NOTES.commitBarrier, '1', new CommitView(queue).skipIndex())
-  directory.whenSafe(queue, done)
-}
-
 interface Work {
   readonly part: Part
   readonly demand: Demand
@@ -41,13 +29,12 @@ interface Work {
 }
 
 export class PreparedPart {
-  readonly queue: LocalQueue
+  readonly queue: CommitQueue
   readonly id: string
   /** The maintenance ticks since the part was stored or recovered. */
   ticks = 0
   #head: CommitHead
   readonly #directory: QueueDirectory
-  readonly #view: CommitView
   /** Undefined once the part is applied or aborted. */
   #work: Work | undefined
   #locked: LogIndex[] = []
@@ -57,42 +44,40 @@ export class PreparedPart {
   /** Defined while the applied messages are not safe yet. */
   #waiting: ((isApplied: boolean) => void)[] | undefined = undefined
 
-  private constructor(directory: QueueDirectory, queue: LocalQueue, id: string, head: CommitHead, work?: Work) {
+  private constructor(directory: QueueDirectory, queue: CommitQueue, id: string, head: CommitHead, work?: Work) {
     this.#directory = directory
     this.queue = queue
-    this.#view = new CommitView(queue)
     this.id = id
     this.#head = head
     this.#work = work
     if (work === undefined) return
     directory.account.charge('transaction', work.heapBytes)
-    this.#locked = removedBy(work.part).filter((index) => this.#view.isRemovable(index)) // PART-1
-    for (const index of this.#locked) this.#view.lock(index)
-    this.#reservation = this.#view.reserve(work.demand)
+    this.#locked = removedBy(work.part).filter((index) => queue.isRemovable(index)) // PART-1
+    for (const index of this.#locked) queue.lock(index)
+    this.#reservation = queue.reserve(work.demand)
     if (head.indexes !== undefined) this.#withhold(head.indexes)
   }
 
   /** Admits a part, or returns why the queue cannot take it. Nothing is stored until `store`. */
   static admit(
     directory: QueueDirectory,
-    queue: LocalQueue,
+    queue: CommitQueue,
     id: string,
     head: Omit<CommitHead, 'chunks'>,
     text: string,
   ): PreparedPart | Obstacle {
     if (directory.messageLog.isDiskFull) return 'diskFull'
     const work = workOf(directory, queue, text)
-    const view = new CommitView(queue)
-    const admitted = work.part.records.length + work.demand.count === 0 ? undefined : view.admitAll(work.demand)
+    const admitted = work.part.records.length + work.demand.count === 0 ? undefined : queue.admitAll(work.demand)
     if (typeof admitted === 'string') return admitted
     const removed = removedBy(work.part)
-    if (removed.some((index) => view.isLocked(index))) return 'busy'
-    if (work.part.isStrict && !removed.every((index) => view.isRemovable(index))) return 'removed' // COMMIT-4
+    if (removed.some((index) => queue.isLocked(index))) return 'busy'
+    if (work.part.isStrict && !removed.every((index) => queue.isRemovable(index))) return 'removed' // COMMIT-4
     return new PreparedPart(directory, queue, id, { ...head, chunks: Math.ceil(text.length / CHUNK_CHARACTERS) }, work)
   }
 
   /** The parts that earlier leaders have left. Call it before the queue delivers anything. */
-  static recall(directory: QueueDirectory, queue: LocalQueue): readonly PreparedPart[] {
+  static recall(directory: QueueDirectory, queue: CommitQueue): readonly PreparedPart[] {
     const orphans = new Set(queue.notes.startingWith(NOTES.commitChunk).map(([key]) => key))
     const parts = commitHeads(queue.notes).map(([id, head]) => {
       const keys = chunkKeys(id, head)
@@ -116,12 +101,12 @@ export class PreparedPart {
     return this.#head.indexes !== undefined
   }
 
-  /** `text` is the one that was admitted. `done` is as in `whenStored`. */
+  /** `text` is the one that was admitted. `done` is as in `CommitQueue.whenStored`. */
   store(text: string, done: (isSafe: boolean) => void): void {
     for (const [place, key] of chunkKeys(this.id, this.#head).entries())
       this.queue.note(key, text.slice(place * CHUNK_CHARACTERS, (place + 1) * CHUNK_CHARACTERS))
     this.update({})
-    whenStored(this.#directory, this.queue, done)
+    this.queue.whenStored(done)
   }
 
   update(change: Partial<CommitHead>): void {
@@ -134,13 +119,13 @@ export class PreparedPart {
     const { queue } = this
     const work = this.#work
     if (this.#waiting !== undefined) this.#waiting.push(done)
-    else if (work === undefined) whenStored(this.#directory, queue, done)
-    else if (queue.isClosed || !this.#view.isReady) done(false)
+    else if (work === undefined) queue.whenStored(done)
+    else if (queue.isClosed || !queue.isReady) done(false)
     else {
       this.#waiting = [done]
       this.#remove(work.part)
       this.#write(work.part, this.#reservation === undefined ? [] : [this.#reservation])
-      whenStored(this.#directory, queue, (isSafe) => this.#applied(isSafe))
+      queue.whenStored((isSafe) => this.#applied(isSafe))
     }
   }
 
@@ -162,7 +147,7 @@ export class PreparedPart {
   }
 
   #unlock(): void {
-    for (const index of this.#locked.splice(0)) this.#view.unlock(index)
+    for (const index of this.#locked.splice(0)) this.queue.unlock(index)
     this.#reservation?.release()
   }
 
@@ -176,11 +161,11 @@ export class PreparedPart {
           queue.annotate(index, buffer.subarray(0, buffer.write(annotations, 'base64'))),
         )
       }
-      this.#view.unlock(index, 'discard')
+      queue.unlock(index, 'discard')
     }
-    for (const index of acks) if (locked.delete(index)) this.#view.unlock(index, 'ack')
+    for (const index of acks) if (locked.delete(index)) queue.unlock(index, 'ack')
     this.#locked = []
-    this.#view.flush() // Writes the settlements, and the notes of the dead letters.
+    queue.flush() // Writes the settlements, and the notes of the dead letters.
     this.#unlock()
   }
 
@@ -195,22 +180,19 @@ export class PreparedPart {
     this.update({ indexes })
     this.#withhold(indexes)
     const write = (message: MessageRef, place: number): void => {
-      const admitted = indexes[place] === queue.nextIndex ? queue.admit(message, false) : 'duplicate'
-      if (typeof admitted === 'object') {
-        // A restart loses a transient message, and may lose the deletion of the part that preceded its delivery.
-        const isRedelivered = before !== undefined && !message.isPersistent
-        if (isRedelivered) this.#view.markNextRedelivered()
-        this.#directory.enqueueRestored(admitted, message, isRedelivered ? MESSAGE_REDELIVERED : 0)
-      } else this.#view.skipIndex()
+      // A restart loses a transient message, and may lose the deletion of the part that preceded its delivery.
+      const isRedelivered = before !== undefined && !message.isPersistent
+      if (indexes[place] === queue.nextIndex) queue.write(message, isRedelivered)
+      else queue.skipIndex()
     }
-    CommitView.writeAdmitted(reservations, () => readMessages(this.#directory, part, write))
+    CommitQueue.writeAdmitted(reservations, () => readMessages(this.#directory, part, write))
   }
 
   /** PART-3 */
   #withhold(indexes: readonly LogIndex[]): void {
     if (indexes.length === 0) return
     const first = indexes.reduce((lowest, index) => Math.min(lowest, index), Number.POSITIVE_INFINITY)
-    this.#holds.push(this.#view.withholdFrom(first))
+    this.#holds.push(this.queue.withholdFrom(first))
   }
 
   #applied(isSafe: boolean): void {
@@ -236,7 +218,7 @@ function removedBy({ acks, discards }: Part): readonly LogIndex[] {
   return [...new Set([...acks, ...discards.map(([index]) => index)])]
 }
 
-function workOf(directory: QueueDirectory, queue: LocalQueue, text: string): Work {
+function workOf(directory: QueueDirectory, queue: CommitQueue, text: string): Work {
   const part = JSON.parse(text) as Part // As `TwoPhaseCommit` wrote it.
   const demand: Demand = { count: 0, bodyBytes: 0, ...part.staged }
   readMessages(directory, part, (message) => addDemand(demand, queue, message))

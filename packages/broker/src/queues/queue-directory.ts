@@ -279,7 +279,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.whenSafe(queue, done)
   }
 
-  /** Enqueues a message of a backup or a commit, which needs no confirm. `flags` are those of message-meta.ts. */
+  /** Enqueues a message of a backup, which needs no confirm. `flags` are those of message-meta.ts. */
   enqueueRestored(admitted: AdmittedMessage, message: MessageRef, flags: number): void {
     this.#publisher.publish([admitted], 1, message, undefined, 0, flags)
   }

@@ -340,7 +340,9 @@ test('a coordinator reports that it has no decision only once its mirror agrees 
   cluster.network.port('a').hold('b')
   const { directory } = cluster.node().broker
   const inquiry = JSON.stringify({ kind: 'inquire', id: 'id', attempt: 1 })
-  directory.commits.answer(directory.localQueue(uidOf('q')), inquiry, (text) => answers.push(JSON.parse(text).kind))
+  directory.commits.answer(directory.localQueue(uidOf('q')).commits, inquiry, (text) =>
+    answers.push(JSON.parse(text).kind),
+  )
   await cluster.quiet()
   expect(answers).toEqual([])
   cluster.network.port('a').release('b')
@@ -358,7 +360,7 @@ test('an attempt that was sent to an earlier epoch of the coordinator does not b
   for (const name of ['first', 'second']) await cluster.commit({ kind: 'transferLeader', uid: uidOf(name), to: 'c' })
   const { directory } = cluster.node('c').broker
   const answers: string[] = []
-  directory.commits.answer(directory.localQueue(uid), request, (text) => answers.push(JSON.parse(text).kind))
+  directory.commits.answer(directory.localQueue(uid).commits, request, (text) => answers.push(JSON.parse(text).kind))
   expect([JSON.parse(request).kind, answers]).toEqual(['commit', ['unsent']])
 })
 

@@ -45,8 +45,10 @@ import { AnnotationNotes } from '../notes/annotation-notes.ts'
 import { QueueNotes } from '../notes/queue-notes.ts'
 import type { TtlEras } from '../notes/ttl-eras.ts'
 import { Admission, type AdmissionDependencies, type Admitted, type NotAdmitted } from './admission.ts'
+import { CommitQueue } from './commit-queue.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
 import { hasLedSince, Inheritance, notePriority } from './inheritance.ts'
+import type { LocalPublisher } from './local-publisher.ts'
 import { MessageMover } from './message-mover.ts'
 import { MessagePeek } from './message-peek.ts'
 import { type HostDependencies, MachineHost } from './pump/machine-host.ts'
@@ -65,6 +67,7 @@ export interface LocalQueueDependencies
     DeletionDependencies,
     HostDependencies,
     PumpDependencies {
+  readonly publisher: LocalPublisher
   /** Starts replicating a queue that has mirrors. */
   lead(queue: LocalQueue): MirrorLeader
 }
@@ -96,6 +99,7 @@ export class LocalQueue implements QueueOperations {
   readonly #inheritance: Inheritance
   readonly #deletion: QueueDeletion
   #mover: MessageMover | undefined = undefined
+  #commits: CommitQueue | undefined = undefined
   #closedWith: QueueError | undefined = undefined
   #readyWhenClosed = 0
   #hasDroppedAnnotations = false
@@ -419,6 +423,11 @@ export class LocalQueue implements QueueOperations {
   get mover(): MessageMover {
     this.#mover ??= new MessageMover(this, this.#dependencies.publishing)
     return this.#mover
+  }
+
+  get commits(): CommitQueue {
+    this.#commits ??= new CommitQueue(this, this.#dependencies.publisher)
+    return this.#commits
   }
 
   /** An index is never reused, because its high part is the epoch in which it was assigned. */

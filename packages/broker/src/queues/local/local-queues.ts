@@ -20,6 +20,7 @@ import type { WillFences } from '../deduplication/will-fences.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { Replica } from '../mirror/replica.ts'
 import type { LengthLimiter, TransactionJudge } from './admission.ts'
+import type { CommitQueue } from './commit-queue.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueDependencies } from './local-queue.ts'
 import type { DepartureListener, WatchEndings } from './pump/machine-host.ts'
@@ -52,7 +53,7 @@ interface LocalQueuesOptions {
   /** Opens the queue, if this node leads it. */
   readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
   readonly transactions?: { judgeOf(uid: QueueUid): TransactionJudge | undefined }
-  readonly commits?: { opened(queue: LocalQueue): void } | undefined
+  readonly commits?: { opened(queue: CommitQueue): void } | undefined
   readonly watchEndings?: WatchEndings
   readonly tracer?: Tracer | undefined
 }
@@ -67,6 +68,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   readonly log: Log
   readonly lead: (queue: LocalQueue) => MirrorLeader
   readonly publishing: PublishingDependencies
+  readonly publisher: LocalPublisher
   readonly times: QueueTimes
   readonly time: TurnTime
   readonly watchEndings: WatchEndings | undefined
@@ -96,6 +98,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     this.publishing = options.publishing
     this.watchEndings = options.watchEndings
     this.tracer = options.tracer
+    this.publisher = options.publisher
     this.time = options.publisher.time
     this.#options = options
     this.times = new QueueTimes(options.clock, options.timers, this)
@@ -131,7 +134,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     const hold = queue.pump.notes.withholdFrom(queue.nextIndex)
     const flush = (): void => {
       this.#withholding.delete(queue.uid)
-      if (!queue.isClosed && !this.#isStopped) this.#options.publisher.whenSafe(queue, () => hold.release())
+      if (!queue.isClosed && !this.#isStopped) this.publisher.whenSafe(queue, () => hold.release())
     }
     this.turn.queueDirty({ marked: false, flush })
   }
@@ -149,7 +152,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     const queue = new LocalQueue(record, this, recovered, replica)
     this.#queues.set(record.uid, queue)
     if (recovered === undefined && replica === undefined) return queue
-    this.#options.commits?.opened(queue)
+    this.#options.commits?.opened(queue.commits)
     this.#options.collectClaims(queue)
     return queue
   }
@@ -189,7 +192,7 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
   }
 
   awaitDurable(sequence: number, tracker: ConfirmParts, seqNo: number): void {
-    this.#options.publisher.awaitDurable(sequence, tracker, seqNo)
+    this.publisher.awaitDurable(sequence, tracker, seqNo)
   }
 
   #idBytes(): number {

@@ -19,13 +19,15 @@ export interface CommitHead {
   readonly indexes?: readonly LogIndex[] | undefined
 }
 
-export function commitHeads(notes: QueueNotes): readonly (readonly [id: string, head: CommitHead])[] {
+export function commitHeads(
+  notes: Pick<QueueNotes, 'startingWith'>,
+): readonly (readonly [id: string, head: CommitHead])[] {
   return notes.startingWith(NOTES.commitHead).map(([key, text]) => {
     return [key.slice(NOTES.commitHead.length), JSON.parse(text) as CommitHead] // As `PreparedPart` wrote it.
   })
 }
 
 /** The messages that the next leader writes again from the notes, if it lacks them. */
-export function unsafelyCommitted(notes: QueueNotes): ReadonlySet<LogIndex> {
+export function unsafelyCommitted(notes: Pick<QueueNotes, 'startingWith'>): ReadonlySet<LogIndex> {
   return new Set(commitHeads(notes).flatMap(([, head]) => head.indexes ?? []))
 }

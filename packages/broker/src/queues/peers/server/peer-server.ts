@@ -31,6 +31,7 @@ import { SettleRanges } from '@warren/queue'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import type { GateWaiter } from '../../../flow-gate.ts'
 import type { CancelReason, Claim, GotMessage, QueueError } from '../../../queue-operations.ts'
+import type { CommitQueue } from '../../local/commit-queue.ts'
 import type { LocalConsumer } from '../../local/consumer-registry.ts'
 import { AdmittedTargets, type LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
@@ -72,9 +73,9 @@ import { takeSettles, UnackedMessages } from './unacked-messages.ts'
 
 /** The part of this node in two-phase commits. */
 export interface CommitService {
-  answer(queue: LocalQueue, request: string, done: (answer: string) => void): void
+  answer(queue: CommitQueue, request: string, done: (answer: string) => void): void
   /** The queue has opened with the notes of an earlier leader or run, and has delivered nothing yet. */
-  opened(queue: LocalQueue): void
+  opened(queue: CommitQueue): void
   /** Called every second. */
   tick(): void
 }
@@ -291,7 +292,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
         this.#answers.status(id, undefined)
         break
       case KIND_COMMIT:
-        this.#served.commits?.answer(queue, reader.longstr(), (answer) =>
+        this.#served.commits?.answer(queue.commits, reader.longstr(), (answer) =>
           this.#answers.status(id, undefined, (body) => body.longstr(answer)),
         )
         break

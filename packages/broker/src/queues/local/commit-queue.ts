@@ -1,0 +1,158 @@
+/**
+ * A queue that this node leads, as the commit of a client's transaction changes it. The commit code has no other access
+ * to the queue. A queue has one such object while it is open (`LocalQueue.commits`), so identity tells leaderships apart.
+ */
+
+import type { Epoch, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import { MESSAGE_REDELIVERED } from '@warren/queue'
+import { NOTES } from '../notes/note-kinds.ts'
+import type { QueueNotes } from '../notes/queue-notes.ts'
+import { Admission, type AdmittedDemand, type Demand, type Reservation } from './admission.ts'
+import { markNextRedelivered } from './inheritance.ts'
+import type { LocalPublisher } from './local-publisher.ts'
+import type { LocalQueue } from './local-queue.ts'
+import type { DeliveryHold } from './pump/delivery-notes.ts'
+
+export class CommitQueue {
+  readonly uid: QueueUid
+  readonly notes: Pick<QueueNotes, 'get' | 'startingWith'>
+  readonly #queue: LocalQueue
+  readonly #publisher: LocalPublisher
+
+  constructor(queue: LocalQueue, publisher: LocalPublisher) {
+    this.uid = queue.uid
+    this.notes = queue.notes
+    this.#queue = queue
+    this.#publisher = publisher
+  }
+
+  /** Runs `write` for the admitted messages of a commit. The length limits do not apply again. */
+  static writeAdmitted(demands: readonly AdmittedDemand[], write: () => void): void {
+    Admission.writeAdmitted(demands, write)
+  }
+
+  get record(): QueueRecord {
+    return this.#queue.record
+  }
+  get epoch(): Epoch {
+    return this.#queue.epoch
+  }
+  get nextIndex(): LogIndex {
+    return this.#queue.nextIndex
+  }
+  get lastIndex(): LogIndex {
+    return this.#queue.lastIndex
+  }
+  /** The queue has been deleted, or has another leader. */
+  get isClosed(): boolean {
+    return this.#queue.isClosed
+  }
+  get isDeleted(): boolean {
+    return this.#queue.closedWith?.kind === 'notFound'
+  }
+
+  /** False while the queue of a transactional exchange loads its transactions. */
+  get isReady(): boolean {
+    return this.#queue.admission.isReady
+  }
+
+  /** An empty text deletes the note. */
+  note(key: string, text: string): void {
+    this.#queue.note(key, text)
+  }
+
+  /** Calls `done` once the queue's notes, settlements and messages are safe, which proves that this node still leads it. */
+  whenStored(done: (isSafe: boolean) => void): void {
+    const queue = this.#queue
+    if (queue.isClosed) {
+      done(false)
+      return
+    }
+    if (queue.mirrors !== undefined) queue.note(NOTES.commitBarrier, '1', queue.machine.skipIndex())
+    this.#publisher.whenSafe(queue, done)
+  }
+
+  /** See `TransactionJudge.whenReleased`. */
+  whenReleased(id: string, done: (isReleased: boolean) => void): void {
+    const { judge } = this.#queue.admission
+    if (judge === undefined) done(false)
+    else judge.whenReleased(id, done)
+  }
+
+  /** As `LocalQueue.admit`, for all messages of a commit. */
+  admitAll(demand: Demand): ReturnType<Admission['askAll']> {
+    return this.#queue.admission.askAll(demand, this.#queue.mirrors?.awaitsFormerLeader !== true)
+  }
+
+  /** Reserves the space and the decisions of an admitted demand. */
+  reserve(demand: Demand): Reservation {
+    return this.#queue.admission.reserve(demand)
+  }
+
+  /** Whether the message is ready or unacknowledged. */
+  holds(index: LogIndex): boolean {
+    return this.#queue.holds(index)
+  }
+
+  /** Whether a commit can acknowledge or reject the message: nothing else has removed it, or is about to. */
+  isRemovable(index: LogIndex): boolean {
+    return this.#queue.holds(index) && !this.#queue.machine.endings.table.has(index)
+  }
+
+  /** Keeps a ready or unacknowledged message from being delivered or settled until `unlock`. */
+  lock(index: LogIndex): void {
+    this.#queue.consumerRegistry.lock(index)
+  }
+
+  isLocked(index: LogIndex): boolean {
+    return this.#queue.consumerRegistry.isLocked(index)
+  }
+
+  /** Without `committed`, the message continues as if it had never been locked. */
+  unlock(index: LogIndex, committed?: 'ack' | 'discard'): void {
+    this.#queue.consumerRegistry.unlock(index, committed)
+  }
+
+  /** See `LocalQueue.annotate`. */
+  annotate(index: LogIndex, annotations: Buffer): void {
+    this.#queue.annotate(index, annotations)
+  }
+
+  /** Acknowledges messages that are not locked, and writes the settlements to the log and the mirrors. */
+  acknowledge(indexes: readonly LogIndex[]): void {
+    for (const index of indexes) this.#queue.remove(index)
+    this.#queue.pump.writeSettlements()
+  }
+
+  /** Enqueues a message during `writeAdmitted`. It takes exactly one index, even if the queue discards the message. */
+  write(message: MessageRef, isRedelivered: boolean): void {
+    const admitted = this.#queue.admit(message, false)
+    if (typeof admitted === 'string') {
+      this.skipIndex()
+      return
+    }
+    if (isRedelivered) markNextRedelivered(this.#queue)
+    this.#publisher.publish([admitted], 1, message, undefined, 0, isRedelivered ? MESSAGE_REDELIVERED : 0)
+  }
+
+  /** Takes the next index without a message. */
+  skipIndex(): void {
+    this.#queue.machine.skipIndex()
+  }
+
+  /** No message from this index on is delivered until the hold is released. */
+  withholdFrom(index: number): DeliveryHold {
+    return this.#queue.pump.notes.withholdFrom(index)
+  }
+
+  /** The messages up to this index are synced. */
+  safeUpTo(index: number): void {
+    this.#queue.pump.notes.safeUpTo(index)
+  }
+
+  /** Makes the pending deliveries, and then writes the notes of the dead letters that are due, and the settlements. */
+  flush(): void {
+    this.#queue.pump.flush()
+  }
+}
