@@ -37,6 +37,14 @@ test('a line of text omits undefined fields, lets a field replace a base field, 
   ])
 })
 
+test('a line of JSON has a base field once, even if the event has it too', () => {
+  const lines: string[] = []
+  const log = openLog({ format: 'json', base: { node: 'a' }, sink: { write: (line) => lines.push(line) } })
+  log.info('application started', { node: 'a' })
+  log.scope('raft').info('term changed')
+  expect(lines.map((line) => line.match(/"node":"\w+"/g))).toEqual([['"node":"a"'], ['"node":"a"']])
+})
+
 test('an error is shown with its causes', () => {
   const { log, lines } = capture('text')
   log.error('disk failed', { error: new Error('write', { cause: new Error('ENOSPC') }) })

@@ -98,7 +98,7 @@ function jsonWriters(base: LogFields, target: LogSink): (scope: string) => Write
   const root = pino(
     {
       level: 'debug', // ScopedLog filters, because the level can change.
-      base: { ...base },
+      base: null, // Merged with the event's fields, because pino would write a name that both have twice.
       timestamp: stdTimeFunctions.isoTime,
       messageKey: 'text',
       formatters: { level: (label) => ({ level: label }) },
@@ -107,7 +107,7 @@ function jsonWriters(base: LogFields, target: LogSink): (scope: string) => Write
   )
   return (scope) => {
     const logger = scope === '' ? root : root.child({ scope })
-    return (level, text, fields) => logger[level](fields, text)
+    return (level, text, fields) => logger[level]({ ...base, ...fields }, text)
   }
 }
 
