@@ -6,13 +6,13 @@ import { quorumLossAdviceText } from './quorum-loss-advice.ts'
 const c = 'rabbit@c' as NodeName
 
 test.each([
-  [['rabbit@a'], 1, c, "start rabbit@a, or, if it is gone for good, run 'ctl -n rabbit@c force_boot'"],
+  [['rabbit@a'], 1, c, "start rabbit@a, or, if it is permanently lost, run 'ctl -n rabbit@c force_boot'"],
   [['rabbit@a', 'rabbit@b'], 2, undefined, 'start rabbit@a and rabbit@b'],
   [
     ['rabbit@a', 'rabbit@b', 'rabbit@d'],
     1,
     c,
-    "start 1 of rabbit@a, rabbit@b, rabbit@d, or, if they are gone for good, run 'ctl -n rabbit@c force_boot'",
+    "start 1 of rabbit@a, rabbit@b, rabbit@d, or, if they are permanently lost, run 'ctl -n rabbit@c force_boot'",
   ],
 ])('%j, of which %i have to start', (missing, needed, survivor, text) => {
   expect(quorumLossAdviceText(missing, needed, survivor)).toBe(text)
@@ -29,7 +29,7 @@ test('those who start without the last to stop name it, and which of them knows 
   expect(a.service.status().quorumAdvice).toBeUndefined()
   a.crash()
   const starts = [b, third].map((node) => node.boot())
-  const text = "start rabbit@a, or, if it is gone for good, run 'ctl -n rabbit@b force_boot'"
+  const text = "start rabbit@a, or, if it is permanently lost, run 'ctl -n rabbit@b force_boot'"
   for (const { service } of [b, third])
     cluster.until(() => service.status().quorumAdvice === text, 'it says what helps')
   a.start()

@@ -95,7 +95,7 @@ export function quorumLossAdviceText(
   const start =
     needed === missing.length ? `start ${missing.join(' and ')}` : `start ${needed} of ${missing.join(', ')}`
   if (survivor === undefined) return start
-  const gone = missing.length === 1 ? 'if it is gone for good' : 'if they are gone for good'
+  const gone = missing.length === 1 ? 'if it is permanently lost' : 'if they are permanently lost'
   return `${start}, or, ${gone}, run 'ctl -n ${survivor} force_boot'`
 }
 
