@@ -73,14 +73,14 @@ groups:
   - name: warren
     rules:
       - alert: BrokerNoMetadataQuorum
-        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code="no_majority"}) > 0
+        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="no_quorum"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: 'The cluster has no metadata quorum: declarations and failovers do not work'
           runbook: packages/docs/alerts.md#brokernometadataquorum
       - alert: BrokerQueueDown
-        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code="not_served", severity="error"}) > 0
+        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="queue_unavailable", severity="error"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -94,27 +94,27 @@ groups:
           summary: 'Replicated queues that one more failure would stop: {{ $value }}'
           runbook: packages/docs/alerts.md#brokerqueueatrisk
       - alert: BrokerReplicasMissing
-        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code=~"lacks_replicas|under_replicated", severity="warning"}) > 0
+        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type=~"replicas_out_of_sync|under_replicated", severity="warning"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: 'Queues have replicas that are missing or out of sync: when all nodes are running, run ctl rebalance all --repair'
           runbook: packages/docs/alerts.md#brokerreplicasmissing
       - alert: BrokerZoneCritical
-        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code=~"zone_critical|no_zone", severity="warning"}) > 0
+        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type=~"zone_critical|no_zone", severity="warning"}) > 0
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: 'The cluster would not survive the loss of a zone, or a node has no zone'
           runbook: packages/docs/alerts.md#brokerzonecritical
       - alert: BrokerMessagesDamaged
-        expr: sum without(code, severity) (rabbitmq_node_findings{code="damaged", severity="error"}) > 0
+        expr: sum without(type, code, severity) (rabbitmq_node_findings{type="damaged", severity="error"}) > 0
         labels: { severity: critical }
         annotations:
           summary: 'Queues on {{ $labels.instance }} have lost messages to disk corruption'
           runbook: packages/docs/alerts.md#brokermessagesdamaged
       - alert: BrokerQueueAbandoned
-        expr: sum without(instance, pod, code, severity) (rabbitmq_node_findings{code="no_consumers", severity="warning"}) > 0
+        expr: sum without(instance, pod, type, code, severity) (rabbitmq_node_findings{type="no_consumers", severity="warning"}) > 0
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -122,14 +122,14 @@ groups:
           runbook: packages/docs/alerts.md#brokerqueueabandoned
       # Rules with avg_over_time also catch a problem that is interrupted now and then.
       - alert: BrokerConsumersStuck
-        expr: sum without(instance, pod, code, severity) (avg_over_time(rabbitmq_node_findings{code=~"stuck|in_circles", severity=~"error|warning"}[10m])) > 0.5
+        expr: sum without(instance, pod, type, code, severity) (avg_over_time(rabbitmq_node_findings{type=~"stuck|redelivery_loop", severity=~"error|warning"}[10m])) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'Consumers do not acknowledge their messages, or keep requeueing them'
           runbook: packages/docs/alerts.md#brokerconsumersstuck
       - alert: BrokerBacklogGrowing
-        expr: sum without(instance, pod, code, severity) (avg_over_time(rabbitmq_node_findings{code="too_slow", severity="warning"}[10m])) > 0.5
+        expr: sum without(instance, pod, type, code, severity) (avg_over_time(rabbitmq_node_findings{type="slow_consumers", severity="warning"}[10m])) > 0.5
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -150,28 +150,28 @@ groups:
           summary: 'A stream consumer or consumer group on {{ $labels.instance }} keeps falling behind'
           runbook: packages/docs/alerts.md#brokerstreamlaggrowing
       - alert: BrokerRoutingBlocked
-        expr: sum without(instance, pod, code, severity) (rabbitmq_node_findings{code=~"dead_letters_blocked|commits_blocked|old_transaction", severity="warning"}) > 0
+        expr: sum without(instance, pod, type, code, severity) (rabbitmq_node_findings{type=~"dead_letters_blocked|commits_blocked|old_transaction", severity="warning"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: 'Dead-lettered or transactional messages cannot reach their queues'
           runbook: packages/docs/alerts.md#brokerroutingblocked
       - alert: BrokerQueuePaused
-        expr: max without(instance, pod, code, severity) (rabbitmq_cluster_findings{code="paused", severity="warning"}) > 0
+        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="paused", severity="warning"}) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
           summary: 'Queues that have been paused for over an hour: {{ $value }}'
           runbook: packages/docs/alerts.md#brokerqueuepaused
       - alert: BrokerShovelDown
-        expr: sum without(instance, pod, code, severity) (avg_over_time(rabbitmq_node_findings{code="shovel_down", severity="error"}[5m])) > 0.5
+        expr: sum without(instance, pod, type, code, severity) (avg_over_time(rabbitmq_node_findings{type="shovel_down", severity="error"}[5m])) > 0.5
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: 'A shovel is stopped or blocked, or keeps failing'
           runbook: packages/docs/alerts.md#brokershoveldown
       - alert: BrokerFederationLinkDown
-        expr: sum without(instance, pod, code, severity) (avg_over_time(rabbitmq_node_findings{code="link_down", severity="error"}[5m])) > 0.5
+        expr: sum without(instance, pod, type, code, severity) (avg_over_time(rabbitmq_node_findings{type="link_down", severity="error"}[5m])) > 0.5
         for: 5m
         labels: { severity: critical }
         annotations:

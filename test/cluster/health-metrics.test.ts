@@ -117,10 +117,10 @@ test('a shovel and a federation link that cannot connect are counted and named',
   const expected = [
     'rabbitmq_shovel_dynamic{status="terminated"}',
     'rabbitmq_shovel_state{vhost="/",shovel="s",status="terminated"}',
-    'rabbitmq_node_findings{code="shovel_down",severity="error"}',
-    'rabbitmq_finding_info{code="shovel_down",severity="error",vhost="/",kind="shovel",name="s"}',
+    'rabbitmq_node_findings{type="shovel_down",code="shovel_down",severity="error"}',
+    'rabbitmq_finding_info{type="shovel_down",code="shovel_down",severity="error",vhost="/",kind="shovel",name="s"}',
     'rabbitmq_federation_links{status="error"}',
-    'rabbitmq_node_findings{code="link_down",severity="error"}',
+    'rabbitmq_node_findings{type="link_down",code="link_down",severity="error"}',
   ]
   await until('one node reports each', async () => {
     const [one, other] = [await scrape(first, '/per-object'), await scrape(second, '/per-object')]
@@ -156,7 +156,9 @@ test('another node reports a queue whose node is down', async () => {
   expect([(await scrape(first, states))[running], (await scrape(second, states))[running]]).toEqual([undefined, 1])
   await second.kill()
   await until('the queue is down', async () => (await scrape(first))['rabbitmq_cluster_queues{state="down"}'] === 1)
-  expect(await scrape(first)).toMatchObject({ 'rabbitmq_cluster_findings{code="node_down",severity="warning"}': 1 })
+  expect(await scrape(first)).toMatchObject({
+    'rabbitmq_cluster_findings{type="node_down",code="node_down",severity="warning"}': 1,
+  })
   expect(await scrape(first, states)).toMatchObject({
     'rabbitmq_detailed_queue_state{vhost="/",queue="orders",state="down"}': 1,
     'rabbitmq_detailed_queue_replicas_in_sync{vhost="/",queue="orders"}': 0,

@@ -29,7 +29,7 @@ test('the way of a message is told before it is sent, near misses included', asy
   }
   expect((await cluster.ask(1, '/exchanges/%2F/nowhere/route', 'POST', {})).status).toBe(404)
   expect(await cluster.node(2).mustCtl('route', 'amq.default', 'eu', '-q')).toBe(
-    '+ amq.default: the key is the name of the queue\neu: taken\n',
+    '+ amq.default: the key is the name of the queue\neu: accepts the message\n',
   )
   expect((await cluster.ask(1, '/queues/%2F/eu?columns=messages')).value).toEqual({ messages: 0 })
 })

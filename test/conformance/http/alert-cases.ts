@@ -1,5 +1,7 @@
 // For each alert of deploy/prometheus-alerts.yml: metrics under which it fires, and similar ones under which it must not.
 
+import { type Finding, findingType } from '../../../packages/operations/src/index.ts'
+
 /** One value a minute, as promtool writes series. A series without an instance is that of the node `hare`. */
 type Series = Readonly<Record<string, string>>
 
@@ -30,14 +32,16 @@ const DAY = 86_400
 /** Present in three of four scrapes. */
 const INTERRUPTED = '1 1 1 0 '.repeat(12).trim()
 
+type Code = Finding['code']
+
 /** Both nodes report it, and it must count once. */
-function ofCluster(code: string, severity: string, values: string): Series {
-  const labels = `code="${code}",severity="${severity}"`
+function ofCluster(code: Code, severity: string, values: string): Series {
+  const labels = `type="${findingType(code)}",code="${code}",severity="${severity}"`
   return { [`rabbitmq_cluster_findings{${labels}}`]: values, [`rabbitmq_cluster_findings{${labels},${FOX}}`]: values }
 }
 
-function ofNode(code: string, severity: string, values: string): Series {
-  return { [`rabbitmq_node_findings{code="${code}",severity="${severity}"}`]: values }
+function ofNode(code: Code, severity: string, values: string): Series {
+  return { [`rabbitmq_node_findings{type="${findingType(code)}",code="${code}",severity="${severity}"}`]: values }
 }
 
 export const ALERT_CASES: readonly AlertCase[] = [
@@ -181,7 +185,7 @@ export const ALERT_CASES: readonly AlertCase[] = [
     alert: 'BrokerQueueAbandoned',
     fires: {
       ...ofNode('no_consumers', 'warning', '1x40'),
-      [`rabbitmq_node_findings{code="no_consumers",severity="warning",${FOX}}`]: '2x40',
+      [`rabbitmq_node_findings{type="no_consumers",code="no_consumers",severity="warning",${FOX}}`]: '2x40',
     },
     afterMinutes: 32,
     labels: WARNING,

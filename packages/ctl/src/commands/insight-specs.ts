@@ -42,11 +42,25 @@ function stopRisk(queues: Json | undefined, sessions: Json = 0): string {
   return `${queues} ${queues === 1 ? 'queue' : 'queues'} would become unavailable if it stopped${advice}`
 }
 
+/** The JSON output keeps the codes. */
+const OUTCOMES: Readonly<Record<string, string>> = {
+  taken: 'accepts the message',
+  drops_first: 'is full, and drops its oldest message',
+  expires: 'the message expires unless a consumer is waiting',
+  refused: 'is full, and rejects the message',
+  refused_dead_lettered: 'is full, and dead-letters the message',
+  unsafe: 'has too few in-sync replicas to confirm the message',
+  down: 'is down',
+  unknown: 'its leader did not respond',
+}
+
 function routeText(value: Json): string {
   const steps = rowsOf(value, 'steps').map(({ exchange, binding, matched, why }) => {
     const to = isFacts(binding ?? null) ? ` -> ${(binding as { readonly destination: Json }).destination}` : ''
     return `${matched === true ? '+' : '-'} ${exchange === '' ? 'amq.default' : exchange}${to}: ${why}\n`
   })
-  const queues = rowsOf(value, 'queues').map(({ name, outcome }) => `${name}: ${outcome}\n`)
+  const queues = rowsOf(value, 'queues').map(
+    ({ name, outcome }) => `${name}: ${OUTCOMES[String(outcome)] ?? outcome}\n`,
+  )
   return `${steps.join('')}${queues.length === 0 ? 'The message is unroutable.\n' : queues.join('')}`
 }

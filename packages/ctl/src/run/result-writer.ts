@@ -2,7 +2,7 @@
 import type { Json } from '@warren/rpc/client'
 import { factsTerm, showTerm } from '../output/erlang-term.ts'
 import { isFacts } from '../output/facts.ts'
-import { type Formatter, type ListWriter, listWriter, writeFlat } from '../output/list-writer.ts'
+import { type Formatter, type ListWriter, listWriter, type Row, writeFlat } from '../output/list-writer.ts'
 import type { Output } from '../output/terminal-safe.ts'
 import type { Invocation, Result } from '../spec/command-spec.ts'
 
@@ -55,12 +55,18 @@ export class ResultWriter {
 
   #openList(result: Extract<Result, { kind: 'list' }>): ListWriter {
     const { columns, formatter = 'table', hasHeader } = this.#invocation
+    const { preset, formerColumns = {} } = result
+    // Programs read the other formats, so each released column keeps its position there, and its successor is appended.
+    const isTable = formatter === 'table' || formatter === 'pretty_table'
+    const released = preset.map((column) => formerColumns[column] ?? column)
+    const defaults = isTable ? preset : [...released, ...Object.keys(formerColumns)]
     const shape = {
-      columns: columns.length > 0 ? columns : result.preset,
+      columns: columns.length > 0 ? columns : defaults,
       kinds: result.kinds ?? {},
       hasHeader: hasHeader && result.isHeaderless !== true,
     }
-    return listWriter(formatter, shape, (text) => this.#output.write(text))
+    const writer = listWriter(formatter, shape, (text) => this.#output.write(text))
+    return { row: (row) => writer.row(withCurrentColumns(row, formerColumns)), end: () => writer.end() }
   }
 
   #endDone(result: Extract<Result, { kind: 'done' }>, value: Json | undefined): void {
@@ -82,6 +88,12 @@ export class ResultWriter {
     else if (formatter === 'erlang') this.#output.write(result.term?.(value) ?? `${showTerm(factsTerm(value))}\n`)
     else this.#output.write(result.text(value, { invocation: this.#invocation, style: this.#output.style }))
   }
+}
+
+/** An older node sends only the former column. */
+function withCurrentColumns(row: Row, formerColumns: Readonly<Record<string, string>>): Row {
+  const current = Object.entries(formerColumns).map(([column, former]) => [column, row[former] ?? null])
+  return current.length === 0 ? row : { ...Object.fromEntries(current), ...row }
 }
 
 function withoutWarnings(value: Json | undefined): Json {

@@ -60,6 +60,8 @@ export type Result =
       readonly columns?: readonly string[]
       readonly preset: readonly string[]
       readonly kinds?: Readonly<Record<string, CellKind>>
+      /** The released column that each of these replaces. */
+      readonly formerColumns?: Readonly<Record<string, string>>
       /** As in RabbitMQ, its table has no header row. */
       readonly isHeaderless?: true
     }

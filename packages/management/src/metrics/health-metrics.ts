@@ -10,6 +10,7 @@ import {
   BACKUP_SCOPES,
   certifiedListeners,
   type FindingCount,
+  findingType,
   type HealthReport,
   lastBackupMs,
   membersOf,
@@ -84,7 +85,7 @@ export function findingInfoLines(
   const labels = problems.flatMap(({ code, severity, examples }) =>
     examples
       .filter((object) => !('vhost' in object) || isSelected(object, vhosts))
-      .map((object) => labelText({ code, severity, vhost: '', ...object })),
+      .map((object) => labelText({ type: findingType(code), code, severity, vhost: '', ...object })),
   )
   // An object can have a finding twice, such as a node with two alarms. Prometheus refuses duplicate series.
   const samples = Array.from(new Set(labels), (text) => ({ labels: text, value: 1 }))
@@ -135,8 +136,9 @@ function statusCounts(known: readonly string[], states: readonly string[]): read
   return known.map((status) => sample({ status }, states.filter((state) => state === status).length))
 }
 
+/** The label `code` is deprecated. It has the former name of six types. */
 function countSamples(counts: readonly FindingCount[]): readonly Sample[] {
-  return counts.map(({ code, severity, count }) => sample({ code, severity }, count))
+  return counts.map(({ code, severity, count }) => sample({ type: findingType(code), code, severity }, count))
 }
 
 function isSelected({ vhost }: { readonly vhost: string }, vhosts: readonly string[]): boolean {

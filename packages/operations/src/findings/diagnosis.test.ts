@@ -47,3 +47,10 @@ test.each([
   const attention = JSON.stringify(await clusterFindings(PLACE, { sees: () => true, isWhole: false, seesUser }))
   expect(attention.includes('amy')).toBe(own === 'amy')
 })
+
+test('a paused queue without a backlog is diagnosed as paused first', async () => {
+  const steady = { code: 'steady', severity: 'info', object: OBJECT, facts: {} }
+  const place = { ...PLACE, app: { ...PLACE.app, askPeer: async () => ok([steady]) } }
+  const found = await diagnoseQueue(place, { ...QUEUE, pausedAtMs: 1 } as unknown as QueueRecord)
+  expect(found).toMatchObject({ value: [{ code: 'paused' }, { code: 'steady' }] })
+})

@@ -52,7 +52,8 @@ export async function diagnoseQueue(
   if (!answer.ok) return answer
   const flow = answer.value
   const [stopping, lacking] = [ofReplicas.filter(isError), ofReplicas.filter((one) => !isError(one))]
-  const found = [...stopping, ...flow.map((one) => withoutHiddenConsumer(one, seesUser)), ...lacking]
+  const problems = flow.filter(({ code }) => code !== 'steady').map((one) => withoutHiddenConsumer(one, seesUser))
+  const found = [...stopping, ...problems, ...lacking, ...flow.filter(({ code }) => code === 'steady')]
   if (!found.some(({ code }) => code === 'stuck')) return ok(found)
   const holders = (await holdersOf(place, record.uid)).filter(({ user }) => seesUser(user)).slice(0, HOLDERS_MAX)
   return ok(found.map((one) => (one.code === 'stuck' ? { ...one, facts: { ...one.facts, holders } } : one)))
@@ -158,7 +159,8 @@ export const diagnosis = defineQueueAction({
       banner: "Diagnosing queue '<queue>' in vhost '{vhost}' ...",
       output: {
         kind: 'list',
-        preset: 'severity code since facts',
+        preset: 'severity type since facts',
+        formerColumns: { type: 'code' },
         columns: 'severity type code since facts',
         rows: findingRows,
       },
@@ -230,7 +232,8 @@ export const listFindings = defineAction({
       banner: 'Listing findings ...',
       output: {
         kind: 'list',
-        preset: 'severity code object since facts',
+        preset: 'severity type object since facts',
+        formerColumns: { type: 'code' },
         columns: 'severity type code object since facts',
         rows: (findings, { includesMuted }) =>
           findingRows(findings.filter(({ muted = false }) => muted === includesMuted)),

@@ -94,6 +94,8 @@ export type CommandOutput<ResultField = string, Input = unknown, Output = unknow
       readonly preset: string
       readonly columns?: string
       readonly kinds?: Readonly<Record<string, 'time'>>
+      /** The released column that each of these replaces. Older nodes send only that one, and programs still get it. */
+      readonly formerColumns?: Readonly<Record<string, string>>
       /** For a result that is not a list of rows itself. */
       rows?(result: Output, input: Input): CommandRows
     }

@@ -43,18 +43,24 @@ test.each([
   expect(await commandSentFor(line)).toBe(command)
 })
 
+const FINDING = { severity: 'warning', type: 'redelivery_loop', code: 'in_circles' }
+
 test.each([
-  ['list_findings', 'severity\tcode\tobject\tsince\tfacts'],
-  ['diagnosis q', 'severity\tcode\tsince\tfacts'],
-  ['list_findings type object', 'type\tobject'],
-  ['diagnosis q type', 'type'],
-])('%s prints the released columns, and the type only on request', async (line, header) => {
+  ['list_findings', FINDING, 'severity\ttype\tobject\tsince\tfacts\nwarning\tredelivery_loop\t'],
+  ['diagnosis q', FINDING, 'severity\ttype\tsince\tfacts\nwarning\tredelivery_loop\t'],
+  ['diagnosis q code', FINDING, 'code\nin_circles\n'],
+  ['diagnosis q --formatter csv', FINDING, '"severity","code","since","facts","type"\n"warning","in_circles"'],
+  ['diagnosis q --formatter json_stream', FINDING, '"code":"in_circles"'],
+  ['diagnosis q type', { code: 'in_circles' }, 'type\nin_circles\n'],
+  ['list_dropped', { kept_in: 'amq.dropped.q' }, 'message_bytes\tinternal_queue\n\t\t\tamq.dropped.q\n'],
+  ['list_dropped --formatter json', { kept_in: 'amq.dropped.q' }, '"kept_in":"amq.dropped.q"'],
+])('%s prints standard names in a table, and the released ones for programs: %j', async (line, row, text) => {
   const { out } = await captureRun({
     argv: [...line.split(' '), '-q', '--erlang-cookie', 'secret'],
     executeControl: async ({ onRow }) => {
-      onRow({ type: 'redelivery_loop', code: 'in_circles' })
+      onRow(row)
       return ok(undefined)
     },
   })
-  expect(out.split('\n')[0]).toBe(header)
+  expect(out).toContain(text)
 })

@@ -151,7 +151,8 @@ export const MESSAGE_SPECS = inSection('Queues', [
     summary: 'Lists queues that retain dropped messages (retain-dropped), with message counts',
     usage: '[--vhost <vhost>] [<column> ...]',
     banner: ({ vhost }) => `Listing retained dropped messages in vhost '${vhost}' ...`,
-    preset: 'queue messages message_bytes kept_in',
+    preset: 'queue messages message_bytes internal_queue',
+    formerColumns: { internal_queue: 'kept_in' },
     columns: 'queue messages message_bytes internal_queue kept_in',
   }),
 ])
