@@ -125,6 +125,9 @@ export class NodeMetadata implements MetadataAccess {
   isCurrent(): boolean {
     return this.hasLease
   }
+  isStored(): boolean {
+    return true
+  }
   onRestored(): () => void {
     return () => {}
   }

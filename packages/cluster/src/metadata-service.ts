@@ -19,7 +19,7 @@
  * - A partition: proposals and barriers on the minority side fail at their deadline.
  */
 
-import { fail, type Lineage, type NodeId, type Result } from '@warren/kernel'
+import { fail, type Lineage, type NodeId, type QueueUid, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
 import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
@@ -269,6 +269,10 @@ export class MetadataService implements MetadataAccess {
    */
   mayServe(nowMs: number): boolean {
     return this.isCurrent(nowMs) || this.#partition.isCutOff || this.#partition.isPaused
+  }
+
+  isStored(uid: QueueUid): boolean {
+    return this.#replica.isStored(uid)
   }
 
   confirmAbsence(done: BarrierDone): void {

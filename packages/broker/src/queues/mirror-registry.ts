@@ -203,6 +203,10 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     }
   }
 
+  isStored(uid: QueueUid): boolean {
+    return this.#options.metadata.isStored(uid)
+  }
+
   awaitSync(replica: Replica): void {
     if (replica.isListed) return
     replica.isListed = true
@@ -214,6 +218,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     for (const queue of this.#options.localQueues()) queue.mirrors?.tick(nowMs)
     this.#options.publisher.considerMirrors()
     this.parted.tick()
+    this.durable(this.messageLog.durableSequence) // For the replicas that have waited for `isStored`.
     for (const [uid, untilMs] of this.#leaving) if (untilMs <= nowMs) this.drop(uid)
   }
 

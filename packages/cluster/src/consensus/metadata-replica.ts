@@ -3,7 +3,17 @@
  * Upholds METADATA-1 to METADATA-5 of metadata-service.ts. It only sends messages to peers and does not track their
  * state.
  */
-import { assert, type Clock, fail, type Lineage, type Log, type NodeId, type Random, type Timers } from '@warren/kernel'
+import {
+  assert,
+  type Clock,
+  fail,
+  type Lineage,
+  type Log,
+  type NodeId,
+  type QueueUid,
+  type Random,
+  type Timers,
+} from '@warren/kernel'
 import {
   type Applied,
   type Command,
@@ -82,6 +92,8 @@ export class MetadataReplica {
   readonly #book: ProposalBook
   readonly #forwarder: ProposalForwarder
   readonly #barrier: ReadBarrier
+  /** While the applied state is ahead of the store: the queues that this node leads or mirrors in the stored state. */
+  #storedQueues: ReadonlySet<QueueUid> | undefined = undefined
   #isFlushScheduled = false
   #isStopped = false
 
@@ -153,6 +165,11 @@ export class MetadataReplica {
   /** The time from the local append to the commit, for the last sampled change. */
   get commitLatencyMs(): number {
     return this.#driver.commits.latencyMs
+  }
+
+  /** See `MetadataAccess.isStored`. */
+  isStored(uid: QueueUid): boolean {
+    return this.#storedQueues === undefined || this.#storedQueues.has(uid)
   }
 
   /** A sole voter campaigns at once instead of waiting for the election timeout. */
@@ -311,6 +328,9 @@ export class MetadataReplica {
     return {
       send: (message) => this.#options.send(message),
       apply: (entry) => this.#apply(entry),
+      setAheadOfStore: (isAhead) => {
+        this.#storedQueues = isAhead ? (this.#storedQueues ?? this.#ownQueues()) : undefined
+      },
       beginRestore: (snapshot) => this.#copy.beginRestore(snapshot, () => this.#restored()),
       beginSnapshot: () => this.metadata.beginSnapshot(),
       readyHandled: (ready) => this.#readyHandled(ready),
@@ -319,6 +339,14 @@ export class MetadataReplica {
         this.#options.onFailure(error)
       },
     }
+  }
+
+  #ownQueues(): ReadonlySet<QueueUid> {
+    const { id } = this.#options.self
+    const own = new Set<QueueUid>()
+    for (const { uid, leader, mirrors } of this.metadata.queues())
+      if (leader === id || mirrors.includes(id)) own.add(uid)
+    return own
   }
 
   #apply(entry: Entry): number {

@@ -13,6 +13,8 @@
  * DRIVER-7 The exception to DRIVER-1 to DRIVER-3: a follower whose store waits for disk space goes on without it, so that it
  * keeps applying changes and serving clients. Until those writes are durable, it sends no vote and acknowledges only
  * entries that are committed already. No majority therefore depends on state that its restart would lose.
+ * DRIVER-8 Such a node may restart without the others, and would then discard the messages of the queues that it leads
+ * or mirrors only by unstored entries. So no confirm depends on its copy of those queues (`MetadataAccess.isStored`).
  */
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
@@ -25,6 +27,8 @@ export interface RaftDriverHost {
   send(message: Message): void
   /** Returns the number of changes that the entry made. */
   apply(entry: Entry): number
+  /** Called with true before each unstored entry or snapshot is applied, and with false once all are stored. */
+  setAheadOfStore(isAhead: boolean): void
   /** Starts replacing the state with a snapshot from the leader. The replacement takes effect in the last step. */
   beginRestore(snapshot: Snapshot): RestoreSteps
   /** Starts encoding the state as of the last applied entry. */
@@ -80,6 +84,8 @@ export class RaftDriver {
   #writing: Ready | undefined = undefined
   /** The size of the unfinished writes that the driver no longer waits for (DRIVER-7). */
   #behindBytes = 0
+  /** The lowest index in those writes. */
+  #unstoredIndex = Number.POSITIVE_INFINITY
   #isStopped = false
 
   constructor(options: RaftDriverOptions) {
@@ -154,7 +160,10 @@ export class RaftDriver {
     const { role } = this.#node
     if (ready === undefined || role === 'leader' || role === 'candidate' || this.#behindBytes > BEHIND_BYTES_MAX) return
     this.#behindBytes += bytesOf(ready)
+    const firstIndex = ready.snapshot?.index ?? ready.entries[0]?.index ?? Number.POSITIVE_INFINITY
+    this.#unstoredIndex = Math.min(this.#unstoredIndex, firstIndex)
     this.#node.setWriteBehind(true)
+    if (ready.snapshot !== undefined) this.#host.setAheadOfStore(true)
     this.#written(ready)
   }
 
@@ -207,7 +216,9 @@ export class RaftDriver {
         this.#whenFree(() => this.#apply(ready, i))
         return
       }
-      const made = this.#host.apply(ready.committed[i] as Entry) // Within bounds.
+      const entry = ready.committed[i] as Entry // Within bounds.
+      if (entry.index >= this.#unstoredIndex) this.#host.setAheadOfStore(true)
+      const made = this.#host.apply(entry)
       this.#snapshots.applied(made)
       changes += made
       if (changes >= this.#turnChangesMax) this.#fillRound()
@@ -253,7 +264,10 @@ export class RaftDriver {
         return
       }
       this.#behindBytes -= bytesOf(ready)
-      this.#node.setWriteBehind(this.#behindBytes > 0)
+      if (this.#behindBytes > 0) return
+      this.#unstoredIndex = Number.POSITIVE_INFINITY
+      this.#node.setWriteBehind(false)
+      this.#host.setAheadOfStore(false)
     })
   }
 

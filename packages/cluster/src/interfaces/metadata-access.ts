@@ -1,5 +1,5 @@
 /** The cluster as the broker sees it. `MetadataService` implements it, and tests may use a simpler implementation. */
-import type { Incarnation, Lineage, NodeId, NodeName, Result } from '@warren/kernel'
+import type { Incarnation, Lineage, NodeId, NodeName, QueueUid, Result } from '@warren/kernel'
 import type { Command, CommandOk, DomainError, MemberRecord, MemberRole, Metadata, MetadataEvent } from '@warren/model'
 import type { Unsubscribe } from './subscription.ts'
 
@@ -98,6 +98,11 @@ export interface MetadataAccess {
   whenVisible(done: (error?: Unavailable) => void): void
   /** Whether this node holds its lease. The cluster declares a node down only after the lease has ended. */
   isCurrent(nowMs: number): boolean
+  /**
+   * For a queue that this node leads or mirrors: false while a full disk keeps the node from storing the change that made
+   * it do so. Its copy of the queue must then count for no confirm (DRIVER-8). Cheap.
+   */
+  isStored(uid: QueueUid): boolean
   /** Listeners are called once per command, in apply order, right after the replica has changed. */
   onEvents(listener: EventsListener): Unsubscribe
   /** Listeners are called when a snapshot has replaced the replica. They must rebuild all derived state. */

@@ -21,9 +21,9 @@ import type { WillFences } from '../deduplication/will-fences.ts'
 import { PublishFilter, type SelectorDependencies } from './selectors.ts'
 
 /**
- * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, so
- * the publisher must retry. `duplicate`: the queue already had the message, or its `PublishFilter` or `WillFences`
- * exclude it. The message is confirmed without being written.
+ * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, or
+ * this node has not stored the queue (DRIVER-8), so the publisher must retry. `duplicate`: the queue already had the
+ * message, or its `PublishFilter` or `WillFences` exclude it. The message is confirmed without being written.
  */
 export type Admittance = 'taken' | 'duplicate' | 'refused' | 'refusedAndDeadLettered' | 'unsafe'
 
@@ -93,6 +93,8 @@ export interface AdmissionDependencies extends DeduplicationDependencies, Select
   readonly willFences: WillFences
   judgeOf(uid: QueueUid): TransactionJudge | undefined
   isDeleted(uid: QueueUid): boolean
+  /** As in `MetadataAccess`. */
+  isStored(uid: QueueUid): boolean
   /** The queue delivers the messages that it gets in this turn only once they are safe. */
   withholdUntilSafe(uid: QueueUid): void
 }
@@ -296,7 +298,9 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   }
 
   get #lacksReplicas(): boolean {
-    return this.#isBelowMinimum || this.#queue.mirrors?.cannotForm === true
+    if (this.#isBelowMinimum || this.#queue.mirrors?.cannotForm === true) return true
+    const { uid, durable } = this.#queue.record
+    return durable && !this.#dependencies.isStored(uid)
   }
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {

@@ -119,6 +119,10 @@ export class LocalQueues implements LocalQueueDependencies, TimedQueues {
     return this.#options.transactions?.judgeOf(uid)
   }
 
+  isStored(uid: QueueUid): boolean {
+    return this.#options.metadata.isStored(uid)
+  }
+
   isDeleted(uid: QueueUid): boolean {
     const { metadata } = this.#options.metadata
     return metadata.queueByUid(uid) === undefined && !metadata.mayBeDeclaredLater(uid)

@@ -55,6 +55,8 @@ export interface ReplicaHost {
   readonly nodeId: NodeId
   readonly messageLog: MessageLog
   readonly turn: Turn
+  /** As in `MetadataAccess`. */
+  isStored(uid: QueueUid): boolean
   /** Acknowledges `index` to the leader, in the current replication session. */
   acknowledge(replica: Replica, index: number): void
   acknowledgeFill(replica: Replica): void
@@ -328,7 +330,7 @@ export class Replica implements TurnMember {
 
   /** The log has synced everything up to `upTo`. */
   durable(upTo: number): void {
-    if (this.#isClosed) return
+    if (this.#isClosed || (this.#isDurable && !this.#host.isStored(this.uid))) return // DRIVER-8
     if (this.#marks.durable(upTo) && this.#marks.reached <= this.#streamed) {
       this.#host.acknowledge(this, this.#marks.reached)
     }

@@ -17,6 +17,8 @@ export const NOTHING_COMMITTED: CommitPoint = { index: 0, endOffset: 0, chunkOff
 
 /** A repair of more than this would not fit a record between nodes. */
 const REPAIR_BYTES_MAX = 536_870_912
+/** As often as a full disk is checked for space. */
+const STORED_CHECK_MS = 1_000
 
 export class LocalReplica {
   readonly uid: QueueUid
@@ -90,6 +92,12 @@ export class LocalReplica {
   /** Only for a task. */
   async open(): Promise<StreamLog> {
     if (this.#log !== undefined) return this.#log
+    const { metadata, timers } = this.#node
+    // DRIVER-8. Without a log, this replica neither leads nor acknowledges.
+    while (this.record !== undefined && !metadata.isStored(this.uid)) {
+      await new Promise<void>((resolve) => timers.after(STORED_CHECK_MS, resolve))
+      if (this.#isClosed) throw new Error('the replica is closed')
+    }
     try {
       this.#log = await this.#node.store.openLog(this.#name, logSettings(this.record))
     } catch (error) {
