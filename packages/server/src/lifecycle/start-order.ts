@@ -33,6 +33,7 @@ import {
   type Random,
   type Result,
   type Timer,
+  type Timers,
 } from '@warren/kernel'
 import type { MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
@@ -70,6 +71,8 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly messageLog: Pick<LogOptions, Extract<keyof LogOptions, `${string}Bytes`>>
   readonly streams: Pick<StoreOptions, 'threads' | Extract<keyof StoreOptions, `${string}Bytes`>>
   readonly salvage: NonNullable<StreamOptions['salvage']>
+  /** For tests that stop the time of the broker and its logs while Raft goes on. Default: `clock` and `timers`. */
+  readonly brokerTime?: { readonly clock: Clock; readonly timers: Timers }
   /** For the simulator's checks: called before the Raft log is used. */
   readonly onRaftSource?: (source: RaftSource) => void
   /** Called as soon as there is a metadata service that can be stopped. */
@@ -173,12 +176,13 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const metadata = started.value
   await restoreLostDefinitions(disk, metadata, timers, log.scope('cluster'))
   let queueWrites = (): number => 0
-  const streams = await openStreams(options, onStop, () => queueWrites())
-  const { messageLog, recovered } = await openMessageLog(options, metadata, onStop)
+  const brokerOptions = { ...options, ...options.brokerTime }
+  const streams = await openStreams(brokerOptions, onStop, () => queueWrites())
+  const { messageLog, recovered } = await openMessageLog(brokerOptions, metadata, onStop)
   queueWrites = () => messageLog.durableSequence
   const stored = { metadata, messageLog, streams }
   const opened = host.openServices(
-    { ...stored, raft, openBroker: (own) => openBroker(options, { ...own, ...stored, recovered }, onStop) },
+    { ...stored, raft, openBroker: (own) => openBroker(brokerOptions, { ...own, ...stored, recovered }, onStop) },
     onStop,
   )
   const { broker } = opened

@@ -86,7 +86,7 @@ export class ClusterFaults {
     this.#world.note('heal')
     this.#network.healAll()
     this.#network.conditions = CALM_NETWORK
-    this.#fabric.windowBytes = 200_000
+    this.#fabric.lanes.windowBytes = 200_000
     for (const node of this.#nodes()) {
       node.repairDisk()
       node.slowDisk(0)
@@ -197,7 +197,7 @@ export class ClusterFaults {
   }
 
   #setWindow(bytes: number): void {
-    this.#fabric.windowBytes = bytes
+    this.#fabric.lanes.windowBytes = bytes
   }
 
   #weather(): void {

@@ -1,45 +1,48 @@
 /**
- * Simulates cluster's `DataLanes` (LANE-1 to LANE-4). Batches arrive in order and late. Cuts and stopped processes
- * stall a lane and fill its window. A lane breaks at one or both ends, at once or later, and reconnects.
+ * Drives a `LaneNetwork` at random. Batches arrive in order and late. Cuts and stopped processes stall a lane and fill
+ * its window. A lane breaks at one or both ends, at once or later, and reconnects.
  */
-import { type DataLaneListener, type DataLanes, LANE_PREFIX_BYTES } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import type { SimNetwork } from '../network/sim-network.ts'
 import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
+import { type LaneEnd, LaneNetwork, type LanePort } from './lane-network.ts'
 
 /** A lane to an unreachable peer breaks after at most this time. */
 const SILENCE_MS_MAX = 5_000
 const RECONNECT_MS = 60
 const STALLED_MS = 15
+const WINDOW_BYTES = 20_000
 
-type Direction = { readonly batches: Uint8Array[]; bytes: number; isFull: boolean; isPumping: boolean }
-type End = { readonly port: LanePort; isUp: boolean; life: number; out: Direction }
-type Session = { readonly a: End; readonly b: End; unreachableSinceMs: number | undefined }
+type Session = { readonly a: LaneEnd; readonly b: LaneEnd; unreachableSinceMs: number | undefined }
 
 export class LaneFabric {
-  /** A lane is full with this many bytes in flight. */
-  windowBytes = 20_000
-  /** Called when a lane breaks at that node's end. */
-  onBroken: (node: NodeId) => void = () => {}
+  readonly lanes = new LaneNetwork()
   /** A new session between the two nodes has begun. */
   onConnected: (a: NodeId, b: NodeId) => void = () => {}
   /** Two nodes that can reach each other reconnect within this time. */
   reconnectMs = RECONNECT_MS
   readonly #world: World
   readonly #network: SimNetwork
-  readonly #ports = new Map<NodeId, LanePort>()
+  readonly #isManual: boolean
   readonly #sessions = new Map<string, Session>()
+  /** The ends whose next delivery is scheduled. */
+  readonly #pumping = new Set<LaneEnd>()
 
-  constructor(world: World, network: SimNetwork) {
+  /** If `isManual`, the fabric connects and delivers nothing, and a test drives `lanes`. */
+  constructor(world: World, network: SimNetwork, isManual = false) {
     this.#world = world
     this.#network = network
+    this.#isManual = isManual
+    if (isManual) return
+    this.lanes.windowBytes = WINDOW_BYTES
+    this.lanes.onSend = (end) => this.#pump(end)
   }
 
   port(node: NodeId, process: SimProcess): LanePort {
-    const port = new LanePort(node, process, this)
-    for (const other of this.#ports.values()) this.#watch(other, port)
-    this.#ports.set(node, port)
+    const others = this.#isManual ? [] : [...this.lanes.ports]
+    const port = this.lanes.add(node, process)
+    for (const other of others) this.#watch(other, port)
     return port
   }
 
@@ -49,10 +52,10 @@ export class LaneFabric {
     if (session === undefined) return
     this.#world.note('lane breaks', a, b)
     const first = this.#world.chance(0.5) ? session.a : session.b
-    this.#lose(first)
+    first.lose()
     if (this.#world.chance(0.7)) {
       const other = first === session.a ? session.b : session.a
-      this.#world.schedule(this.#world.chance(0.5) ? 0 : this.#world.between(0, 300), () => this.#lose(other))
+      this.#world.schedule(this.#world.chance(0.5) ? 0 : this.#world.between(0, 300), () => other.lose())
     }
   }
 
@@ -62,75 +65,36 @@ export class LaneFabric {
       if (session.a.port.node !== node && session.b.port.node !== node) continue
       const [own, other] = session.a.port.node === node ? [session.a, session.b] : [session.b, session.a]
       own.isUp = false
-      this.#world.schedule(this.#world.between(0, 40), () => this.#lose(other))
+      this.#world.schedule(this.#world.between(0, 40), () => other.lose())
     }
   }
 
-  end(from: NodeId, to: NodeId): End | undefined {
-    const session = this.#sessions.get(nameOf(from, to))
-    if (session === undefined) return undefined
-    const end = session.a.port.node === from ? session.a : session.b
-    return end.isUp ? end : undefined
+  #pump(sender: LaneEnd): void {
+    if (!this.#pumping.has(sender) && sender.bytes > 0) this.#arriveAfter(this.#network.delayMs(), sender)
   }
 
-  send(from: NodeId, to: NodeId, batch: Uint8Array): boolean {
-    const end = this.end(from, to)
-    if (end === undefined) return true
-    end.out.batches.push(batch)
-    end.out.bytes += batch.length
-    end.out.isFull = end.out.bytes > this.windowBytes
-    this.#pump(from, to, end.out)
-    return !end.out.isFull
-  }
-
-  #pump(from: NodeId, to: NodeId, out: Direction): void {
-    if (out.isPumping || out.batches.length === 0) return
-    out.isPumping = true
-    this.#world.schedule(this.#network.delayMs(), () => {
-      out.isPumping = false
-      this.#arrive(from, to, out)
+  #arriveAfter(delayMs: number, sender: LaneEnd): void {
+    this.#pumping.add(sender)
+    this.#world.schedule(delayMs, () => {
+      this.#pumping.delete(sender)
+      this.#arrive(sender)
     })
   }
 
-  #arrive(from: NodeId, to: NodeId, out: Direction): void {
-    const session = this.#sessions.get(nameOf(from, to))
-    if (session === undefined) return
-    const [sender, receiver] = session.a.port.node === from ? [session.a, session.b] : [session.b, session.a]
-    if (sender.out !== out || !receiver.isUp) return // The batch belongs to an earlier session.
+  #arrive(sender: LaneEnd): void {
+    const session = this.#sessions.get(nameOf(sender.port.node, sender.peer))
+    if (session?.a !== sender && session?.b !== sender) return // The batch belongs to an earlier session.
+    const receiver = session.a === sender ? session.b : session.a
+    if (sender.bytes === 0 || !receiver.isUp) return
     if (this.#network.isCut(sender.port.process.name, receiver.port.process.name) || receiver.port.process.isStopped) {
-      out.isPumping = true
-      this.#world.schedule(STALLED_MS, () => {
-        out.isPumping = false
-        this.#arrive(from, to, out)
-      })
+      this.#arriveAfter(STALLED_MS, sender)
       return
     }
     // Batches that are due within a short time arrive together.
-    for (let count = 1 + this.#world.random.below(4); count > 0 && sender.out === out && receiver.isUp; count -= 1) {
-      const batch = out.batches.shift()
-      if (batch === undefined) break
-      out.bytes -= batch.length
-      const lent = Buffer.from(batch.subarray(LANE_PREFIX_BYTES))
-      receiver.port.process.run(() => receiver.port.listener?.onBatch(from, lent))
-      lent.fill(0xee) // Overwriting the buffer exposes a receiver that keeps a view of it.
-      batch.fill(0xee)
-      if (sender.isUp) sender.port.process.run(() => sender.port.listener?.onSent?.(batch))
-    }
-    if (out.isFull && out.bytes <= this.windowBytes / 2 && sender.isUp) {
-      out.isFull = false
-      sender.port.process.run(() => sender.port.listener?.onWritable(to))
-    }
-    this.#pump(from, to, out)
-  }
-
-  #lose(end: End): void {
-    const { port } = end
-    const peer = port.peerOf(end)
-    if (!end.isUp) return
-    end.isUp = false
-    end.out = direction()
-    this.onBroken(port.node)
-    if (end.life === port.process.life) port.process.run(() => port.listener?.onDown(peer))
+    let count = 1 + this.#world.random.below(4)
+    while (count > 0 && receiver.isUp && sender.deliver(receiver.port)) count -= 1
+    sender.notifyIfWritable()
+    this.#pump(sender)
   }
 
   /** Connects the two nodes whenever possible, and breaks the lane to an unreachable one. */
@@ -152,8 +116,8 @@ export class LaneFabric {
     if (session !== undefined && isUnreachable) {
       session.unreachableSinceMs ??= this.#world.nowMs + this.#world.between(0, SILENCE_MS_MAX / 2)
       if (this.#world.nowMs - session.unreachableSinceMs < SILENCE_MS_MAX / 2) return
-      this.#lose(session.a)
-      this.#lose(session.b)
+      session.a.lose()
+      session.b.lose()
       return
     }
     if (session !== undefined) session.unreachableSinceMs = undefined
@@ -164,62 +128,18 @@ export class LaneFabric {
 
   #connect(name: string, before: Session | undefined, a: LanePort, b: LanePort): void {
     if (before !== undefined) {
-      this.#lose(before.a)
-      this.#lose(before.b)
+      before.a.lose()
+      before.b.lose()
     }
-    const session: Session = { a: endOf(a), b: endOf(b), unreachableSinceMs: undefined }
+    const session: Session = { a: a.open(b.node), b: b.open(a.node), unreachableSinceMs: undefined }
     this.#sessions.set(name, session)
-    a.join(session.a, b.node)
-    b.join(session.b, a.node)
     this.#world.note('lane', a.node, b.node)
-    a.process.run(() => a.listener?.onUp(b.node))
-    b.process.run(() => b.listener?.onUp(a.node))
+    session.a.notifyUp()
+    session.b.notifyUp()
     this.onConnected(a.node, b.node)
-  }
-}
-
-export class LanePort implements DataLanes {
-  listener: DataLaneListener | undefined = undefined
-  readonly node: NodeId
-  readonly process: SimProcess
-  readonly #fabric: LaneFabric
-  readonly #peers = new WeakMap<End, NodeId>()
-
-  constructor(node: NodeId, process: SimProcess, fabric: LaneFabric) {
-    this.node = node
-    this.process = process
-    this.#fabric = fabric
-  }
-
-  send(peer: NodeId, batch: Uint8Array): boolean {
-    return this.#fabric.send(this.node, peer, batch)
-  }
-
-  isUp(peer: NodeId): boolean {
-    return this.#fabric.end(this.node, peer) !== undefined
-  }
-
-  /** Only the fabric calls this. */
-  join(end: End, peer: NodeId): void {
-    this.#peers.set(end, peer)
-  }
-
-  /** Only the fabric calls this. */
-  peerOf(end: End): NodeId {
-    const peer = this.#peers.get(end)
-    if (peer === undefined) throw new Error('an end of no session')
-    return peer
   }
 }
 
 function nameOf(a: NodeId, b: NodeId): string {
   return a < b ? `${a}-${b}` : `${b}-${a}`
-}
-
-function direction(): Direction {
-  return { batches: [], bytes: 0, isFull: false, isPumping: false }
-}
-
-function endOf(port: LanePort): End {
-  return { port, isUp: true, life: port.process.life, out: direction() }
 }

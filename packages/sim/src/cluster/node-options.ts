@@ -2,7 +2,7 @@
 import type { WatchEndings } from '@warren/broker'
 import type { MetadataService, PartitionHandling } from '@warren/cluster'
 import type { MemberRole } from '@warren/model'
-import type { CoreOptions, IdentityStore, RaftSource } from '@warren/server/lifecycle'
+import type { CoreOptions, IdentityStore, RaftSource, StoredParts } from '@warren/server/lifecycle'
 import type { MessageLog, StreamStore } from '@warren/storage'
 import type { ControlFabric } from '../network/control-fabric.ts'
 import type { World } from '../world/world.ts'
@@ -17,6 +17,8 @@ export interface NodeSettings {
   readonly heartbeatMs: number
   /** No node continues alone or is force-started. Only then is there one committed metadata for checks to read. */
   readonly hasOneHistory: boolean
+  /** The data lanes connect and deliver only when a test asks for it. */
+  readonly hasManualLanes?: boolean
   readonly cluster?: CoreOptions['cluster']['settings']
 }
 
@@ -26,6 +28,8 @@ export interface NodeHooks {
   readonly featureFlags: readonly string[]
   /** Runs before each start of the application, and says whether the start is forced. */
   readonly prepare?: (identity: IdentityStore) => Promise<CoreOptions['forced']>
+  /** Replaces options of a start. */
+  readonly configure?: (options: CoreOptions) => CoreOptions
   /** Called before the Raft log is removed. */
   readonly onRaftRemoved?: () => void
   readonly onRaftSource?: (source: RaftSource) => void
@@ -33,6 +37,8 @@ export interface NodeHooks {
   readonly onMetadata?: (service: MetadataService) => void
   /** Called when the cluster no longer knows the starting node. Without this hook, that fails the run. */
   readonly onRefused?: () => void
+  /** Replaces the simulator's broker options, whose limits and slices are small. */
+  readonly brokerOptions?: () => Parameters<StoredParts['openBroker']>[0]
   /** Called when the start has ended, and the node accepts clients. */
   readonly onServing: (host: SimBroker, node: SimNode) => void
   /** Called when a message leaves a queue. */

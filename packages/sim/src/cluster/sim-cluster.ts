@@ -20,7 +20,7 @@ const SETTLE_MS_MAX = 120_000
 /** The conditions of `until` are checked after each event, but those of `poll` and `settle` only at this interval. */
 const POLL_MS = 20
 
-const DEFAULT_SETTINGS: NodeSettings = {
+export const DEFAULT_SETTINGS: NodeSettings = {
   partitionHandling: { kind: 'pauseMinority' },
   heartbeatMs: 250, // As with `net_ticktime = 1`: an unreachable node is declared down after a second.
   hasOneHistory: true,
@@ -53,7 +53,7 @@ export class SimCluster {
     this.#settings = settings
     this.#world = world
     this.network = new SimNetwork(world)
-    this.fabric = new LaneFabric(world, this.network)
+    this.fabric = new LaneFabric(world, this.network, settings.hasManualLanes)
     this.control = new ControlFabric(world, this.network)
     this.metadata = new ClusterMetadata(world, this.nodes)
     this.faults = new ClusterFaults(world, this.network, this.fabric, () => [...this.nodes.values()])

@@ -35,7 +35,7 @@ import type { SimControlLanes } from '../network/control-fabric.ts'
 import { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 import { checksum } from './checksum.ts'
-import type { LanePort } from './lane-fabric.ts'
+import type { LanePort } from './lane-network.ts'
 import { blankIdentity, found, identityFiles, joinThrough, type Seed } from './node-installation.ts'
 import type { SimNodeOptions } from './node-options.ts'
 import { SimBroker } from './sim-broker.ts'
@@ -354,7 +354,7 @@ export class SimNode {
         hooks.onMetadata?.(service)
       },
     }
-    return startInOrder(core, {
+    return startInOrder(hooks.configure?.(core) ?? core, {
       openServices: (parts, onStop) => {
         const host = this.#openBroker(parts, onStop)
         const { broker } = host
@@ -388,9 +388,10 @@ export class SimNode {
       secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
       hash: { verify: (_hash, password) => password === 'guest' },
       watchEndings: hooks.onGone && ((...gone) => hooks.onGone?.(this, messageLog, ...gone)),
+      ...hooks.brokerOptions?.(),
     })
     onStop('checks', () => this.#stopping())
-    lowerSlices(broker.turn, random)
+    if (hooks.brokerOptions === undefined) lowerSlices(broker.turn, random)
     this.#host = new SimBroker({ id, incarnation, process, random, broker, metadata, messageLog, streams })
     this.application = this.#host
     return this.#host

@@ -117,7 +117,7 @@ export class MirrorRun {
     rules.isRepeating = isRepeating
     this.#ledger.isRepeating = isRepeating
     this.#workload = new MirrorWorkload(this.#metadata, dependencies, rules, nodes)
-    this.#cluster.fabric.onBroken = (node) => this.#ledger.laneBroke(node)
+    this.#cluster.fabric.lanes.onBroken = (node) => this.#ledger.laneBroke(node)
     const jumpedMs = () => this.#cluster.faults.jumpedMs
     this.#losses = new Losses(world, this.#nodes)
     this.#rot = isRotting === true ? new RottingDisks(world, this.#ledger, nodes) : undefined

@@ -49,6 +49,11 @@ export class World {
     return this.#ran
   }
 
+  /** When the next event is due. It may be a cancelled one. */
+  get nextEventMs(): number {
+    return this.#events.peek()?.atMs ?? Number.POSITIVE_INFINITY
+  }
+
   /** Setting the returned event's `run` to undefined cancels it. */
   schedule(delayMs: number, run: () => void): Event {
     assert(delayMs >= 0, 'time does not go back')
