@@ -32,6 +32,11 @@ const QUEUE_PARTS = {
   use: /\b(?:queue|local|target)\??\.(?:machine|pump|admission|consumerRegistry)\b|\{[^{}]*\b(?:machine|pump|admission|consumerRegistry)\b[^{}]*\}(?:: LocalQueue| = queue\b| of .*[qQ]ueues\b)/,
   forbiddenIn: /^packages\/(?!sim\/|broker\/src\/queues\/local\/)[^/]+\/src\/(?!.*\.test\.ts$)/,
 }
+/** Other product code has a `QueueHandle`, a `CommitQueue`, a `LeaderQueue` or a view instead of the class. */
+const WHOLE_QUEUE = {
+  use: /\bLocalQueue\b/,
+  forbiddenIn: /^packages\/(?!sim\/|broker\/src\/(?:queues\/|index\.ts))[^/]+\/src\/(?!.*\.test\.ts$)/,
+}
 /** The source of the product, in which a class name has one meaning. */
 const PRODUCT_SOURCE = /^packages\/(?!sim\/|testkit\/)[^/]+\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
 const EXPORTED_CLASS = /^export (?:abstract )?class (\w+)/gm
@@ -99,6 +104,8 @@ function checkSource(file: string): void {
   }
   if (QUEUE_PARTS.forbiddenIn.test(file) && QUEUE_PARTS.use.test(text))
     problems.push(`${file}: uses a part of a LocalQueue; add what it needs to a view in queues/local/views`)
+  if (WHOLE_QUEUE.forbiddenIn.test(file) && WHOLE_QUEUE.use.test(text))
+    problems.push(`${file}: names LocalQueue; use one of the narrow types that local-queue.ts lists`)
   if (PRODUCT_SOURCE.test(file)) checkClassNames(file, text)
   if (CHARGED_SOURCE.test(file)) checkAllocations(file, text.match(ALLOCATION)?.length ?? 0)
   for (const mark of MARKS) {

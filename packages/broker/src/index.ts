@@ -73,22 +73,17 @@ export { contentMessageId } from './queues/deduplication/message-id.ts'
 export { mqttClientKey, WILL_FENCE_MS } from './queues/deduplication/will-fences.ts'
 export type { DeliveryHolder, UnackedSource } from './queues/delivery-claims.ts'
 export type { DeduplicationFacts } from './queues/local/admission.ts'
+export { addToSums, type LeaderQueue } from './queues/local/leader-queue.ts'
 export type { LocalQueue } from './queues/local/local-queue.ts'
 export type { MessageMover, MoveOutcome, MoveTarget } from './queues/local/message-mover.ts'
 export type { MessagePeek, PeekedMessage } from './queues/local/message-peek.ts'
 export type { WatchEndings } from './queues/local/pump/machine-host.ts'
 export type { QueueWaits } from './queues/local/pump/message-waits.ts'
 export type { PumpedQueue } from './queues/local/pump/pumped-queue.ts'
-export { IDLE_STATISTICS, type QueueContents } from './queues/local/queue-statistics.ts'
+export { IDLE_STATISTICS, type QueueContents } from './queues/local/pump/queue-statistics.ts'
 export type { UnlistedQueue } from './queues/local/views/noting-queue.ts'
-export {
-  addToSums,
-  deduplicationFactsOf,
-  type LeaderQueue,
-  lacksConsumerCredit,
-} from './queues/local/views/operator-view.ts'
 export type { MessageDispatcher, QueueHandle } from './queues/message-dispatcher.ts'
-export { forgetLost, type LostMessages, lostMessages } from './queues/notes/damage-notes.ts'
+export { type LostMessages, lostMessages } from './queues/notes/damage-notes.ts'
 export { QueueDirectory } from './queues/queue-directory.ts'
 export { isAnyDelaying, publishDelayed } from './routing/delayed-publish.ts'
 export { isReplyName, REPLY_NAME_PREFIX } from './routing/reply-names.ts'

@@ -191,9 +191,10 @@ export class BackupService {
   #queueRestore({ uid, restore }: Question<'claim'>): QueueRestore | undefined {
     const { broker, clock } = this.dependencies
     const { directory } = broker
-    const queue = directory.localQueue(uid)
-    if (queue === undefined) return undefined
-    const retained = queue.record.name === MQTT_RETAINED_QUEUE ? this.dependencies.retained.indexOf(uid) : undefined
-    return new QueueRestore(queue, restore, { directory, clock, retained, transactions: broker.transactions.of(uid) })
+    const sink = directory.restoreSink(uid)
+    if (sink === undefined) return undefined
+    const retained =
+      sink.queue.record.name === MQTT_RETAINED_QUEUE ? this.dependencies.retained.indexOf(uid) : undefined
+    return new QueueRestore(sink, restore, { directory, clock, retained, transactions: broker.transactions.of(uid) })
   }
 }

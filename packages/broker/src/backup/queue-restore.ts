@@ -17,8 +17,7 @@ import { isBelowMinimum, QUEUE_TYPES, roleOf } from '@warren/model'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
 import type { RetainedIndex } from '../mqtt/retained-index.ts'
 import { hasSessionOwner } from '../mqtt/session-notes.ts'
-import type { LocalQueue } from '../queues/local/local-queue.ts'
-import { RestoreSink } from '../queues/local/views/backup-views.ts'
+import type { RestoreSink } from '../queues/local/views/backup-views.ts'
 import type { QueueSafety } from '../queues/local/views/noting-queue.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import { parseProgress, progressText } from '../queues/notes/restore-notes.ts'
@@ -64,9 +63,9 @@ export class QueueRestore {
   readonly #merge: RetainedMerge | undefined
   readonly #message = new MessageRef()
 
-  constructor(queue: LocalQueue, restoreId: string, dependencies: RestoreDependencies) {
-    this.#sink = new RestoreSink(queue, dependencies.clock)
-    this.#queue = this.#sink.queue
+  constructor(sink: RestoreSink, restoreId: string, dependencies: RestoreDependencies) {
+    this.#sink = sink
+    this.#queue = sink.queue
     this.#key = NOTES.restoreProgress + restoreId
     this.#dependencies = dependencies
     this.#merge = dependencies.retained && new RetainedMerge(dependencies.retained, restoreId)

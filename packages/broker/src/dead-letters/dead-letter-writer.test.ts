@@ -58,7 +58,7 @@ test('a message that is moved back with its headers passes the same wait queue a
   await cluster.pass(2_000)
   const work = present([...cluster.node().broker.directory.localQueues()][0])
   const outcomes: string[] = []
-  work.mover.move({
+  work.operator.mover.move({
     index: work.machine.firstIndex,
     isCopy: false,
     targetOf: ({ source, contentStart }) => {

@@ -28,6 +28,7 @@ import { LocalPublisher } from './local/local-publisher.ts'
 import type { AdmittedMessage, LocalQueue } from './local/local-queue.ts'
 import { LocalQueues } from './local/local-queues.ts'
 import type { DepartureListener, WatchEndings } from './local/pump/machine-host.ts'
+import { RestoreSink } from './local/views/backup-views.ts'
 import { noteInOrder } from './local/views/cluster-views.ts'
 import type { UnlistedQueue } from './local/views/noting-queue.ts'
 import { MessageDispatcher, publishingThrough, type QueueHandle } from './message-dispatcher.ts'
@@ -277,6 +278,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   noteSafely(queue: LocalQueue, note: Note, done: (isSafe: boolean) => void): void {
     noteInOrder(queue, note)
     this.whenSafe(queue, done)
+  }
+
+  /** As `localQueue`, for a restore. */
+  restoreSink(uid: QueueUid): RestoreSink | undefined {
+    const queue = this.localQueue(uid)
+    return queue && new RestoreSink(queue, this.#local.clock)
   }
 
   /** Enqueues a message of a backup, which needs no confirm. `flags` are those of message-meta.ts. */

@@ -71,7 +71,7 @@ export class SharedGroups {
       const isLed = isCurrent && record.leader === nodeId && record.state === 'running'
       const hasMember = metadata.metadata.hasMqttGroupMember(record.vhost, sharedFilterOf(record.name))
       const queue = isLed && !hasMember ? directory.get(record) : undefined
-      const isEmpty = queue?.kind === 'local' && queue.consumerCount === 0
+      const isEmpty = queue?.kind === 'local' && queue.numbers().consumers === 0
       this.#groups.set(uid, isEmpty && seconds < GRACE_SECONDS ? seconds + 1 : 0)
       if (isEmpty && seconds === GRACE_SECONDS) queue.delete({ ifUnused: true, ifEmpty: false }, () => {})
     }

@@ -1,6 +1,5 @@
 /** Messages that were damaged on disk and have no other replica. Their queue lists them until an operator clears the list. */
 
-import { forgetLost } from '@warren/broker'
 import { ok } from '@warren/kernel'
 import { defineAction, defineQueueAction, seesVhost } from '../registry/action.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
@@ -41,10 +40,7 @@ export const forgetDamaged = defineQueueAction({
   summary: 'Clear the list of damaged messages of a queue',
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
-  run({ app }, _input, uid) {
-    const queue = app.leaderQueue(uid)
-    return ok(queue === undefined ? 0 : forgetLost(queue))
-  },
+  run: ({ app }, _input, uid) => ok(app.leaderQueue(uid)?.forgetLost() ?? 0),
   route: { at: 'DELETE /damaged-messages/:vhost/:name', section: 'Messages' },
   commands: [
     {

@@ -221,7 +221,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
   #partedMirrors(): LeftHistory['partedOf'] {
     const state = this.#state
     const queues = state.kind === 'running' ? [...state.application.broker.directory.localQueues()] : []
-    const parted = new Map(queues.map(({ uid, mirrors }) => [uid, mirrors?.parted ?? []]))
+    const parted = new Map(queues.map(({ uid, operator }) => [uid, operator.mirrors?.parted ?? []]))
     return (uid) => parted.get(uid) ?? []
   }
 

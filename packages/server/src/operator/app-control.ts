@@ -3,12 +3,9 @@
 import { BackupService } from '@warren/backup'
 import {
   type Credentials,
-  deduplicationFactsOf,
   IDLE_STATISTICS,
-  type LocalQueue,
+  type LeaderQueue,
   type LoginError,
-  lacksConsumerCredit,
-  lostMessages,
   type MessagePeek,
   type Principal,
   type QueueConsumerFacts,
@@ -37,7 +34,6 @@ import {
   type LeaderStatistics,
   type NodeTotals,
   type NodeView,
-  type ReplicationFacts,
   type ScrapedFacts,
   type ShovelControl,
   TakenMessages,
@@ -273,17 +269,17 @@ export class RunningApp implements AppControl {
       directory.get(record).statistics(resolve)
     })
     if (!statistics.ok) return undefined
-    const queue = directory.localQueue(uid)
+    const queue = directory.localQueue(uid)?.operator
     const syncing = queue?.mirrors?.syncedCount
     const recent = directory.counts.trends.recent(uid)
     // A list may cover ten thousand queues, and a spread costs several times as much as `Object.assign`.
     return Object.assign(
-      Object.assign({}, statistics.value, queue?.waits.facts(), queue && deduplicationFactsOf(queue)),
+      Object.assign({}, statistics.value, queue?.waits.facts(), queue?.deduplicationFacts),
       contents ? queue?.contents() : undefined,
       syncing === undefined ? undefined : { syncing },
       queue?.mirrors?.isMovePaused === true ? { isMovePaused: true } : undefined,
       recent === undefined ? undefined : { recent },
-      record.settings.type === 'quorum' && queue !== undefined ? { replication: replicationOf(queue) } : undefined,
+      record.settings.type === 'quorum' && queue !== undefined ? { replication: queue.replication() } : undefined,
     )
   }
 
@@ -294,21 +290,21 @@ export class RunningApp implements AppControl {
 
   *ledQueues(): Iterable<LeaderQueueState> {
     const { broker } = this.#application
-    for (const queue of [...broker.directory.localQueues()]) if (!queue.isClosed) yield sightOf(queue, broker)
+    for (const queue of [...broker.directory.localQueues()]) if (!queue.isClosed) yield sightOf(queue.operator, broker)
   }
 
   streamDamage(): readonly StreamDamageFacts[] {
     return this.#application.broker.directory.streams.damage()
   }
 
-  leaderQueue(uid: QueueUid): LocalQueue | undefined {
-    return this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)
+  leaderQueue(uid: QueueUid): LeaderQueue | undefined {
+    return this.#ledHere(uid) && this.#application.broker.directory.localQueue(uid)?.operator
   }
 
   messages(uid: QueueUid): MessagePeek | undefined {
     const record = this.#ledHere(uid)
     const { directory } = this.#application.broker
-    return record === undefined || directory.isIdle(record) ? undefined : directory.localQueue(uid)?.peek()
+    return record === undefined || directory.isIdle(record) ? undefined : directory.localQueue(uid)?.operator.peek()
   }
 
   queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>> {
@@ -348,17 +344,8 @@ export function awaitedBy({ service, waitsFor }: Booting, contacts: readonly Pee
   return awaited(service, contacts) ?? (waitsFor === undefined ? undefined : `waiting for ${waitsFor}`)
 }
 
-function replicationOf({ lastIndex, mirrors, record }: LocalQueue): ReplicationFacts {
-  const reached = record.mirrors.map((node) => [node, mirrors?.reachedBy(node) ?? 0] as const)
-  return {
-    last: lastIndex,
-    safe: Math.min(lastIndex, mirrors?.safe ?? lastIndex),
-    reached: Object.fromEntries(reached),
-  }
-}
-
 /** The state of a queue that this node leads, for diagnosing why it grows. */
-function sightOf(queue: LocalQueue, { directory, transactions }: Broker): LeaderQueueState {
+function sightOf(queue: LeaderQueue, { directory, transactions }: Broker): LeaderQueueState {
   const { record } = queue
   const numbers = queue.numbers()
   const trend = directory.counts.trends.of(queue.uid)
@@ -366,9 +353,9 @@ function sightOf(queue: LocalQueue, { directory, transactions }: Broker): Leader
     record,
     numbers,
     trend,
-    lacksConsumerCredit: lacksConsumerCredit(queue),
+    lacksConsumerCredit: queue.lacksConsumerCredit,
     isOneServed: record.settings.singleActiveConsumer,
-    lost: lostMessages(queue.notes),
+    lost: queue.lostMessages(),
     transactions: transactions.of(queue.uid)?.summary,
   }
 }

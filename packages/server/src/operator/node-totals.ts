@@ -46,7 +46,6 @@ function queueSums(broker: Broker) {
     enqueued,
     diskWrites,
   }
-  // The loop allocates nothing, because there may be ten thousand queues.
   for (const queue of broker.directory.localQueues()) addToSums(sums, queue)
   return sums
 }

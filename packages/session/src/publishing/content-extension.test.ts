@@ -57,7 +57,7 @@ test('an extension survives tracing and a move', async () => {
   const { broker, metadata } = cluster.node('a')
   const queue = broker.directory.localQueue(metadata.metadata.queue('/', 'q').uid)
   const target = { exchange: '', routingKey: 'moved', extraKeys: [], headers: plainToTable({ moved: true }) }
-  queue.mover.move({ index: queue.lastIndex, isCopy: true, targetOf: () => target, done() {} })
+  queue.operator.mover.move({ index: queue.lastIndex, isCopy: true, targetOf: () => target, done() {} })
   for (const name of ['q', 'moved']) await client.subscribe(name)
   client.channel.settle(0, true, 'ack')
   expect(await client.take()).toMatchObject(Array(2).fill({ body: 'm', extension }))

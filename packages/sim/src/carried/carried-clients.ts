@@ -131,7 +131,7 @@ export class CarriedClients implements ConfirmParts {
     const first = isEnding ? 0 : world.random.below(waiting.length + 1)
     const to = isEnding ? DUE : world.pick([DUE, DUE, DUE, FULL, 'nowhere', undefined] as const)
     for (const index of isEnding ? waiting : waiting.slice(first, first + MOVED_AT_ONCE)) {
-      if (local.mover.hasCapacity()) local.mover.move(this.#request(index, to))
+      if (local.operator.mover.hasCapacity()) local.operator.mover.move(this.#request(index, to))
     }
   }
 

@@ -125,7 +125,8 @@ export class Operator {
       return { exchange: '' as ExchangeName, routingKey: queue.name, extraKeys: [], headers: [...remaining, ...moved] }
     }
     for (const index of local.peek().near(0, false, MOVED_AT_ONCE)) {
-      if (local.mover.hasCapacity()) local.mover.move({ index, isCopy: false, targetOf, done: () => {} })
+      if (local.operator.mover.hasCapacity())
+        local.operator.mover.move({ index, isCopy: false, targetOf, done: () => {} })
     }
   }
 

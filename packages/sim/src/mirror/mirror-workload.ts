@@ -203,7 +203,7 @@ export class MirrorWorkload {
     if (queue === undefined || queue.isClosed) return
     this.#world.note('end pauses', name)
     this.#dependencies.retryDelays.ended(queue)
-    queue.endRetryDelays()
+    queue.operator.endRetryDelays()
   }
 
   #operatorLater(): void {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { answer, consume, get, QueueCluster, TestSink, TestTracker } from '../../../test-support/queue-cluster.ts'
 import type { QueueStatistics } from '../../queue-operations.ts'
-import { IDLE_STATISTICS } from './queue-statistics.ts'
+import { IDLE_STATISTICS } from './pump/queue-statistics.ts'
 
 async function open(facts: { durable?: boolean; autoDelete?: boolean } = {}) {
   const cluster = await QueueCluster.open('a')
@@ -229,16 +229,16 @@ test('an auto-delete that finds no majority is tried again while nobody consumes
 test('a look at the contents tells of persistent messages, and how old the first one is', async () => {
   const { cluster, uid, node } = await open()
   const queue = node.directory.localQueue(uid)
-  expect(queue?.contents()).toEqual({ messagesPersistent: 0, messageBytesPersistent: 0, diskWrites: 0 })
+  expect(queue?.operator.contents()).toEqual({ messagesPersistent: 0, messageBytesPersistent: 0, diskWrites: 0 })
   cluster.publish('a', [cluster.handle('a', uid)], 'one', {
     persistent: false,
     properties: { timestamp: 1_700_000_000 },
   })
   cluster.publish('a', [cluster.handle('a', uid)], 'two')
   const counts = { messagesPersistent: 1, messageBytesPersistent: 32, diskWrites: 1 }
-  expect(queue?.contents()).toEqual({ ...counts, headTimestamp: 1_700_000_000 })
+  expect(queue?.operator.contents()).toEqual({ ...counts, headTimestamp: 1_700_000_000 })
   cluster.handle('a', uid).get(true, () => undefined)
-  expect(queue?.contents()).toEqual(counts)
+  expect(queue?.operator.contents()).toEqual(counts)
 })
 
 test('a queue that nobody has used is idle, and says when it is opened what is said of it before', async () => {
@@ -250,9 +250,11 @@ test('a queue that nobody has used is idle, and says when it is opened what is s
   expect(directory.isIdle(cluster.record('a', uid))).toBe(false)
   queue.statistics((statistics) => {
     const opened = directory.localQueue(uid)
-    expect({ ...(statistics.ok && statistics.value), ...opened?.contents(), ...opened?.waits.facts() }).toEqual(
-      IDLE_STATISTICS,
-    )
+    expect({
+      ...(statistics.ok && statistics.value),
+      ...opened?.operator.contents(),
+      ...opened?.operator.waits.facts(),
+    }).toEqual(IDLE_STATISTICS)
   })
   expect.assertions(3)
 })

@@ -8,7 +8,8 @@
  * - `ConsumerRegistry` has the consumers, `basic.get` and settlements.
  * - `Inheritance` loads the messages from the log or a replica; `QueueDeletion` deletes the queue.
  *
- * Only this folder uses those parts (check-style.ts). Commits, backups, MQTT, operators and other nodes use `views/`.
+ * Only this folder uses those parts, and only `queues/` names this class (check-style.ts). Clients see a
+ * `QueueOperations`, commits a `CommitQueue`, operators a `LeaderQueue`, and backups and MQTT the types in `views/`.
  */
 
 import {
@@ -48,14 +49,13 @@ import { Admission, type AdmissionDependencies, type Admitted, type NotAdmitted 
 import { CommitQueue } from './commit-queue.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
 import { hasLedSince, Inheritance, notePriority } from './inheritance.ts'
+import { LeaderQueue } from './leader-queue.ts'
 import type { LocalPublisher } from './local-publisher.ts'
-import { MessageMover } from './message-mover.ts'
 import { MessagePeek } from './message-peek.ts'
 import { type HostDependencies, MachineHost } from './pump/machine-host.ts'
-import type { MessageWaits } from './pump/message-waits.ts'
 import { type PumpDependencies, QueuePump } from './pump/queue-pump.ts'
+import { statisticsOf } from './pump/queue-statistics.ts'
 import { type DeletionDependencies, obstacleTo, QueueDeletion } from './queue-deletion.ts'
-import { contentsOf, type QueueContents, statisticsOf } from './queue-statistics.ts'
 
 const NOT_FOUND: QueueError = { kind: 'notFound' }
 const LEADER_DOWN: QueueError = { kind: 'leaderDown' }
@@ -82,7 +82,6 @@ export class LocalQueue implements QueueOperations {
   /** Persistent messages are logged. False for an exclusive queue, which ends with its connection. */
   readonly isDurable: boolean
   readonly notes: QueueNotes
-  readonly annotations: AnnotationNotes
   readonly machine: QueueMachine<LocalRequest>
   readonly pump: QueuePump
   readonly admission: Admission<LocalQueue>
@@ -95,10 +94,11 @@ export class LocalQueue implements QueueOperations {
   mirrors: MirrorLeader | undefined = undefined
   #record: QueueRecord
   readonly #dependencies: LocalQueueDependencies
+  readonly #annotations: AnnotationNotes
   readonly #host: MachineHost
   readonly #inheritance: Inheritance
   readonly #deletion: QueueDeletion
-  #mover: MessageMover | undefined = undefined
+  #operator: LeaderQueue | undefined = undefined
   #commits: CommitQueue | undefined = undefined
   #closedWith: QueueError | undefined = undefined
   #readyWhenClosed = 0
@@ -114,9 +114,9 @@ export class LocalQueue implements QueueOperations {
     this.uid = record.uid
     this.isDurable = record.durable && record.exclusiveOwner === undefined
     this.#dependencies = dependencies
-    this.annotations = new AnnotationNotes(this, dependencies.account)
+    this.#annotations = new AnnotationNotes(this, dependencies.account)
     this.#deletion = new QueueDeletion(this, dependencies)
-    this.#host = new MachineHost(this, dependencies)
+    this.#host = new MachineHost(this, this.#annotations, dependencies)
     this.machine = this.#host.machine
     this.pump = new QueuePump(this, this.#host, dependencies)
     this.consumerRegistry = new ConsumerRegistry(this, this.#host, this.#deletion, dependencies)
@@ -126,12 +126,12 @@ export class LocalQueue implements QueueOperations {
     this.admission.update(record)
     const notes = recovered === undefined ? replica?.notes : undefined
     this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, dependencies, new ProducerTable(record.epoch))
-    this.producers.since = Math.min(this.producers.since, record.epoch)
+    this.notes.producers.since = Math.min(this.notes.producers.since, record.epoch)
     if (recovered !== undefined) this.notes.recover(recovered.notes)
     this.#inheritance = new Inheritance(this)
     this.pump.notes.begin(this.#inheritance.adopt(this.machine, dependencies, recovered, replica))
     this.pump.loadInSlices()
-    this.annotations.recall()
+    this.#annotations.recall()
     this.admission.recall({ lastIndex: this.lastIndex, isRestart: recovered !== undefined })
     this.#beginEpoch()
     this.#updateMirrors()
@@ -143,9 +143,6 @@ export class LocalQueue implements QueueOperations {
 
   get record(): QueueRecord {
     return this.#record
-  }
-  get producers(): ProducerTable {
-    return this.notes.producers
   }
   get epoch(): Epoch {
     return this.#record.epoch
@@ -166,18 +163,12 @@ export class LocalQueue implements QueueOperations {
   get readyCount(): number {
     return this.machine.readyCount
   }
-  get consumerCount(): number {
-    return this.machine.consumerCount
-  }
   /** The mean size of the ready messages. */
   estimateNextBytes(): number {
     return this.machine.readyBytes / Math.max(1, this.machine.readyCount)
   }
   get storedBytes(): number {
     return this.machine.readyBytes + this.machine.delayed.bytes + this.machine.unackedBytes
-  }
-  get waits(): MessageWaits {
-    return this.#host.waits
   }
   get ttlEras(): TtlEras {
     return this.#inheritance.eras
@@ -294,7 +285,7 @@ export class LocalQueue implements QueueOperations {
 
   /** Adds an encoded AMQP 1.0 map to the annotations of a message that is about to be requeued or rejected. */
   annotate(index: LogIndex, annotations: Buffer): void {
-    if (this.isClosed || this.annotations.add(index, annotations) || this.#hasDroppedAnnotations) return
+    if (this.isClosed || this.#annotations.add(index, annotations) || this.#hasDroppedAnnotations) return
     this.#hasDroppedAnnotations = true
     const { vhost, name: queue } = this.#record
     this.#dependencies.publishing.log.warn('too many annotated messages: further annotations are dropped', {
@@ -357,10 +348,6 @@ export class LocalQueue implements QueueOperations {
     return { ...statisticsOf(this.machine, this.pump), diskWrites: this.machine.counts.logged }
   }
 
-  contents(): QueueContents {
-    return contentsOf(this.machine, this.#dependencies.messageLog)
-  }
-
   consumers(done: (result: Result<readonly ConsumerFacts[], QueueError>) => void): void {
     done(this.isClosed ? fail(NOT_FOUND) : ok(this.consumerRegistry.facts()))
   }
@@ -378,11 +365,11 @@ export class LocalQueue implements QueueOperations {
     }
     this.consumerRegistry.close()
     this.admission.close()
-    this.annotations.close()
+    this.#annotations.close()
     const isDeleted = reason === 'queueDeleted'
     if (!isDemoted) this.notes.close(isDeleted)
     this.mirrors?.close(isDeleted)
-    this.#mover?.close()
+    this.#operator?.abandonMoves()
     this.pump.close(isDeleted ? 'deleted' : isDemoted ? 'demoted' : 'moved')
   }
 
@@ -395,21 +382,13 @@ export class LocalQueue implements QueueOperations {
     this.pump.stop()
     this.consumerRegistry.close()
     this.admission.close()
-    this.#mover?.close()
+    this.#operator?.abandonMoves()
   }
 
   /** Acknowledges a message, whether it is ready or a consumer holds it. */
   remove(index: LogIndex): void {
     this.machine.pull(index)
     this.settle(index, 'ack')
-  }
-
-  /** Makes all messages ready that wait for a retry, and returns their number. */
-  endRetryDelays(): number {
-    const count = this.machine.delayed.endRetryDelays()
-    this.pump.deliverNow()
-    this.pump.mark()
-    return count
   }
 
   peek(): MessagePeek {
@@ -420,9 +399,9 @@ export class LocalQueue implements QueueOperations {
     this.peek().page(from, max, (page) => done(this.#closedWith === undefined ? ok(page) : fail(this.#closedWith)))
   }
 
-  get mover(): MessageMover {
-    this.#mover ??= new MessageMover(this, this.#dependencies.publishing)
-    return this.#mover
+  get operator(): LeaderQueue {
+    this.#operator ??= new LeaderQueue(this, this.#host.waits, this.#dependencies.publishing)
+    return this.#operator
   }
 
   get commits(): CommitQueue {

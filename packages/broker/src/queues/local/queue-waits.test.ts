@@ -10,7 +10,7 @@ async function open() {
     cluster.time.advance(ms)
     await cluster.quiet()
   }
-  const waits = (of: QueueUid = uid) => directory.localQueue(of)?.waits.facts()
+  const waits = (of: QueueUid = uid) => directory.localQueue(of)?.operator.waits.facts()
   return { cluster, directory, uid, queue: cluster.handle('a', uid), pass, waits }
 }
 

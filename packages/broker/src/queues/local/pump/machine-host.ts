@@ -11,6 +11,7 @@ import type { LocalRequest } from '../../../queue-operations.ts'
 import { QueueTraces } from '../../../tracing/queue-traces.ts'
 import type { Tracer } from '../../../tracing/tracer.ts'
 import type { Turn } from '../../../turn.ts'
+import type { AnnotationNotes } from '../../notes/annotation-notes.ts'
 import { returnsNote, returnsText } from '../../notes/return-notes.ts'
 import { orderOf, rulesOf } from './machine-settings.ts'
 import { MessageWaits, type WaitDependencies } from './message-waits.ts'
@@ -60,13 +61,15 @@ export class MachineHost implements QueueHost<LocalRequest> {
   /** Undefined while the queue is open. */
   end: QueueEnd | undefined = undefined
   readonly #queue: PumpedQueue
+  readonly #annotations: AnnotationNotes
   readonly #dependencies: HostDependencies
   /** The messages that are gone, and still have a note of their requeues. */
   readonly #staleNotes: LogIndex[] = []
 
-  constructor(queue: PumpedQueue, dependencies: HostDependencies) {
+  constructor(queue: PumpedQueue, annotations: AnnotationNotes, dependencies: HostDependencies) {
     const { messageLog, turn } = dependencies
     this.#queue = queue
+    this.#annotations = annotations
     this.#dependencies = dependencies
     this.settled = new SettleJournal(queue, messageLog, turn)
     this.machine = new QueueMachine({ host: this, contents: messageLog, ...orderOf(queue.record, messageLog) })
@@ -132,7 +135,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
 
   /** The content with the annotations that consumers have added, or `stored` itself. */
   annotated(index: LogIndex, stored: Content): Content {
-    const buffer = this.#queue.annotations.apply(index, stored.buffer, stored.contentStart, stored.contentEnd)
+    const buffer = this.#annotations.apply(index, stored.buffer, stored.contentStart, stored.contentEnd)
     return buffer === undefined ? stored : { buffer, contentStart: 0, contentEnd: buffer.length }
   }
 
@@ -149,7 +152,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
     if (this.end === undefined) {
       this.#queue.mirrors?.settled(index)
       if (logged) this.settled.add(index)
-      this.#queue.annotations.forget(index)
+      this.#annotations.forget(index)
     }
     if (this.end !== 'demoted') messageLog.release(position)
   }

@@ -125,7 +125,7 @@ test('what an operator carries elsewhere arrives in order, although some of it c
   const outcomes: string[] = []
   for (const index of local?.peek().near(0, false, COUNT) ?? []) {
     const way = { exchange: '' as ExchangeName, routingKey: 'r', extraKeys: [], headers: [] }
-    local?.mover.move({ index, isCopy: false, targetOf: () => way, done: (outcome) => outcomes.push(outcome) })
+    local?.operator.mover.move({ index, isCopy: false, targetOf: () => way, done: (outcome) => outcomes.push(outcome) })
   }
   await cluster.quiet()
   expect(outcomes).toEqual(names.map(() => 'moved'))
@@ -167,7 +167,9 @@ test('a queue tells about how many of its messages are only on disk, and another
   await fill(cluster, cluster.handle('a', deep))
   cluster.publish('a', [cluster.handle('a', fresh)], 'new')
   const { directory, messageLog } = cluster.node('a')
-  const [told = 0, other] = [deep, fresh].map((uid) => directory.localQueue(uid)?.waits.facts().messagesPagedOut)
+  const [told = 0, other] = [deep, fresh].map(
+    (uid) => directory.localQueue(uid)?.operator.waits.facts().messagesPagedOut,
+  )
   expect(messageLog.paging.pagedOutMessages).toBeGreaterThan(COUNT / 2)
   expect(Math.abs(told - messageLog.paging.pagedOutMessages)).toBeLessThan(COUNT / 20)
   expect(other).toBeUndefined()

@@ -3,7 +3,6 @@ import type { QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import type { MirrorLeader } from '../../mirror/mirror-leader.ts'
-import type { AnnotationNotes } from '../../notes/annotation-notes.ts'
 import type { QueueNotes } from '../../notes/queue-notes.ts'
 
 /** All that the parts in this folder know about the `LocalQueue` they belong to. */
@@ -17,7 +16,6 @@ export interface PumpedQueue {
   readonly mirrors: MirrorLeader | undefined
   readonly isClosed: boolean
   readonly notes: QueueNotes
-  readonly annotations: AnnotationNotes
   /** Stores a note in the log and on the mirrors; an empty text deletes it. `index`: see `MirrorLeader.noted`. */
   note(key: string, text: string, index?: LogIndex): void
 }

@@ -10,7 +10,8 @@ import type { LocalQueue } from '../local-queue.ts'
 import type { DeliveryHold } from '../pump/delivery-notes.ts'
 
 /** Finds or adds a producer. The mirrors learn of a new one before its first message. */
-export function admitProducer({ producers, mirrors }: LocalQueue, node: NodeId, incarnation: number): Producer {
+export function admitProducer({ notes, mirrors }: LocalQueue, node: NodeId, incarnation: number): Producer {
+  const { producers } = notes
   const known = producers.find(node, incarnation)
   if (known !== undefined) return known
   const producer = producers.admit(node, incarnation)

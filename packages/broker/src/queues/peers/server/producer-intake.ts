@@ -67,7 +67,7 @@ export class ProducerIntake implements ConfirmParts {
   }
 
   #fateOf(sequence: number, firstEpoch: number, flags: number, origin: number): SequenceFate {
-    const { producers } = this.queue
+    const { producers } = this.queue.notes
     const fate = this.#producer.fateOf(sequence)
     if (fate !== 'new') return fate
     if ((flags & PRODUCE_HAD) !== 0) return producers.fateOfIndex(firstEpoch, origin)

@@ -2,9 +2,9 @@
 import { readContentProperties } from '@warren/codec'
 import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { LocalRequest, QueueStatistics } from '../../queue-operations.ts'
-import type { QueueWaits } from './pump/message-waits.ts'
-import type { QueuePump } from './pump/queue-pump.ts'
+import type { LocalRequest, QueueStatistics } from '../../../queue-operations.ts'
+import type { QueueWaits } from './message-waits.ts'
+import type { QueuePump } from './queue-pump.ts'
 
 export function statisticsOf(
   machine: QueueMachine<LocalRequest>,

@@ -1,0 +1,129 @@
+/**
+ * A queue that this node leads, as operator actions and statistics see it. They have no other access to the queue. A
+ * queue has one such object while it is open (`LocalQueue.operator`).
+ */
+
+import type { NodeId, QueueUid } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
+import type { QueueStatistics } from '../../queue-operations.ts'
+import type { MirrorLeader } from '../mirror/mirror-leader.ts'
+import { forgetLost, type LostMessages, lostMessages } from '../notes/damage-notes.ts'
+import type { DeduplicationFacts } from './admission.ts'
+import type { LocalQueue } from './local-queue.ts'
+import { MessageMover } from './message-mover.ts'
+import type { MessagePeek } from './message-peek.ts'
+import type { MessageWaits } from './pump/message-waits.ts'
+import { contentsOf, type QueueContents } from './pump/queue-statistics.ts'
+
+export class LeaderQueue {
+  readonly uid: QueueUid
+  readonly waits: MessageWaits
+  readonly #queue: LocalQueue
+  readonly #publishing: PublishingDependencies
+  #mover: MessageMover | undefined = undefined
+
+  constructor(queue: LocalQueue, waits: MessageWaits, publishing: PublishingDependencies) {
+    this.uid = queue.uid
+    this.waits = waits
+    this.#queue = queue
+    this.#publishing = publishing
+  }
+
+  get record(): QueueRecord {
+    return this.#queue.record
+  }
+
+  /** Undefined if the queue has had no mirrors since it was opened. */
+  get mirrors(): Pick<MirrorLeader, 'sync' | 'cancelSync' | 'syncedCount' | 'isMovePaused' | 'parted'> | undefined {
+    return this.#queue.mirrors
+  }
+
+  get mover(): MessageMover {
+    this.#mover ??= new MessageMover(this.#queue, this.#publishing)
+    return this.#mover
+  }
+
+  /** Empty if the queue does not deduplicate. */
+  get deduplicationFacts(): DeduplicationFacts {
+    return this.#queue.admission.deduplicationFacts
+  }
+
+  /** Messages are ready, and no consumer has credit for one. */
+  get lacksConsumerCredit(): boolean {
+    const { machine } = this.#queue
+    return machine.readyCount > 0 && !machine.canPump
+  }
+
+  numbers(): QueueStatistics & { readonly diskWrites: number } {
+    return this.#queue.numbers()
+  }
+
+  contents(): QueueContents {
+    return contentsOf(this.#queue.machine, this.#publishing.messageLog)
+  }
+
+  /** The queue's last index, its last safe index, and the index that each mirror has acknowledged. */
+  replication(): { readonly last: number; readonly safe: number; readonly reached: Record<NodeId, number> } {
+    const { lastIndex, mirrors, record } = this.#queue
+    const reached = record.mirrors.map((node) => [node, mirrors?.reachedBy(node) ?? 0] as const)
+    return {
+      last: lastIndex,
+      safe: Math.min(lastIndex, mirrors?.safe ?? lastIndex),
+      reached: Object.fromEntries(reached),
+    }
+  }
+
+  peek(): MessagePeek {
+    return this.#queue.peek()
+  }
+
+  /** The records of the messages that were dropped because their content was damaged. */
+  lostMessages(): readonly LostMessages[] {
+    return lostMessages(this.#queue.notes)
+  }
+
+  /** Deletes those records, and returns the number of messages that they listed. */
+  forgetLost(): number {
+    return forgetLost(this.#queue)
+  }
+
+  /** Makes all messages ready that wait for a retry, and returns their number. */
+  endRetryDelays(): number {
+    const { machine, pump } = this.#queue
+    const count = machine.delayed.endRetryDelays()
+    pump.deliverNow()
+    pump.mark()
+    return count
+  }
+
+  /** The queue has closed, or the application stops. */
+  abandonMoves(): void {
+    this.#mover?.close()
+  }
+}
+
+interface QueueSums {
+  messagesReady: number
+  messagesUnacknowledged: number
+  messagesDelayed: number
+  messagesDeadLettered: number
+  messageBytesReady: number
+  messageBytesUnacknowledged: number
+  queueConsumers: number
+  enqueued: number
+  diskWrites: number
+}
+
+/** Allocates nothing, because a node may have ten thousand queues. */
+export function addToSums(sums: QueueSums, { machine, pump }: LocalQueue): void {
+  sums.messagesReady += machine.readyCount
+  sums.messagesUnacknowledged += machine.unackedCount
+  sums.messagesDelayed += machine.delayed.size
+  sums.messagesDeadLettered += pump.blockedDeadLetterCount
+  sums.messageBytesReady += machine.readyBytes + machine.delayed.bytes
+  sums.messageBytesUnacknowledged += machine.unackedBytes
+  sums.queueConsumers += machine.consumerCount
+  sums.enqueued += machine.counts.published
+  sums.diskWrites += machine.counts.logged
+}
