@@ -12,8 +12,8 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'dead-letter/repeats-to-targets-that-have-the-message',
-    file: 'packages/broker/src/dead-letters/dead-letter-writer.ts',
-    original: '!reached.includes(queue.uid) && ',
+    file: 'packages/broker/src/publishing/internal-publisher.ts',
+    original: 'reached?.has(queue.uid) !== true && ',
     faulty: '',
     test: 'packages/broker/src/dead-letters/dead-letter-writer.test.ts',
   },

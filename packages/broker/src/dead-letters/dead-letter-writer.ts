@@ -86,7 +86,7 @@ export class DeadLetterWriter {
   readonly #keepDropped: DroppedStore
   readonly #contents: DeadLetterContents
   /** For each message that only some of its targets have accepted, those targets. */
-  readonly #reached = new Map<LogIndex, readonly QueueUid[]>()
+  readonly #reached = new Map<LogIndex, Set<QueueUid>>()
   /** The messages that were refused at least once, and are still in the queue. */
   readonly #refused = new Set<number>()
   /** The messages that one target has refused, while another has yet to answer. */
@@ -223,19 +223,19 @@ export class DeadLetterWriter {
     bodyBytes: number,
     isRetained: boolean,
   ): OutgoingDeadLetter {
-    const reached: QueueUid[] = [...(this.#reached.get(dead.index) ?? [])]
+    const reached = this.#reached.get(dead.index) ?? new Set()
     return {
       ...deadLetter,
       ...route,
       dead,
       vhost: this.#source.record.vhost,
       isDeadLetter: true,
-      goesTo: (queue) => !reached.includes(queue.uid) && !this.#isSkipped(deadLetter, route, bodyBytes, queue),
-      reached: (queue) => reached.push(queue),
+      goesTo: (queue) => !this.#isSkipped(deadLetter, route, bodyBytes, queue),
+      reached,
       refused: () => this.#failing.add(dead.index),
       ended: (isSafe) => {
         if (!isSafe) this.#repeat(dead, reached)
-        else if (reached.length > 0 || isRetained) this.#leave(dead)
+        else if (reached.size > 0 || isRetained) this.#leave(dead)
         else if (this.#keepDropped.settings !== undefined) this.#retain(dead)
         else if (this.#source.record.settings.keepsUnroutable) this.#postpone(dead)
         else this.#leave(dead)
@@ -267,7 +267,7 @@ export class DeadLetterWriter {
     this.#refused.add(dead.index)
     this.#postponed.push(dead)
     if (this.#isPausing || this.#postponed.length > POSTPONED_MAX) {
-      for (const each of this.#postponed.splice(0)) this.#repeat(each, [])
+      for (const each of this.#postponed.splice(0)) this.#repeat(each)
     } else if (this.#postponed.length === 1) {
       this.#source.mark() // DEADLETTER-4
       this.#dependencies.timers.after(RETRY_MS, () => this.#isClosed || this.#retryPostponed())
@@ -280,8 +280,8 @@ export class DeadLetterWriter {
     this.#source.mark()
   }
 
-  #repeat({ index, ending, turn }: DeadMessage, reached: readonly QueueUid[]): void {
-    if (reached.length > 0) this.#reached.set(index, reached)
+  #repeat({ index, ending, turn }: DeadMessage, reached?: Set<QueueUid>): void {
+    if (reached !== undefined && reached.size > 0) this.#reached.set(index, reached)
     this.#failing.delete(index)
     if (this.#endings.scheduleRetry(index, ending, turn)) this.#refused.add(index)
     else this.#notes.forget(turn)

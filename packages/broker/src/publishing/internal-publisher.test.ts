@@ -27,7 +27,6 @@ test.each([undefined, { kind: 'unavailable' }])(
       headers: EMPTY_TABLE,
       isDeadLetter: true,
       goesTo: () => true,
-      reached: () => {},
       ended: (isSafe: boolean) => ended.push(isSafe),
     }
     const content = Buffer.alloc(MIB)

@@ -1,7 +1,7 @@
 /**
  * Publishes on behalf of the broker (decision 0055): through an exchange as a client would or to given queues, with
- * confirms, and within a window. Each target queue gets a publish of its own, so that the caller learns which queues
- * have the message and retries only the others.
+ * confirms, and within a window. Each target queue gets a publish of its own, so that a retry goes only to the
+ * queues that lack the message (`Publication.reached`).
  */
 
 import type { MetadataAccess } from '@warren/cluster'
@@ -34,8 +34,10 @@ export interface Publication {
   readonly recentDeaths?: number
   /** A TTL for the message that consumers do not see. */
   readonly ttlMs?: number
-  /** The queue has confirmed the message. */
-  reached?(queue: QueueUid): void
+  /** The queues that have the message, and are skipped. Each confirm adds its queue, so a retry passes the same set. */
+  readonly reached?: Set<QueueUid>
+  /** Filters the other target queues. */
+  goesTo?(queue: QueueRecord): boolean
   /** A queue has refused the message, or the outcome is unknown. Other queues may have yet to answer. */
   refused?(): void
   /**
@@ -52,10 +54,7 @@ interface Address {
 }
 
 /** A publication that an exchange routes. */
-export interface OutgoingMessage extends Publication, Address {
-  /** Filters the queues to which the message is routed. */
-  goesTo?(queue: QueueRecord): boolean
-}
+export interface OutgoingMessage extends Publication, Address {}
 
 /** The dependencies of every component that publishes on behalf of the broker. */
 export interface PublishingDependencies {
@@ -129,11 +128,12 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
       this.#retryAfterBarrier(message, Buffer.from(source.subarray(start, end)))
       return
     }
-    this.publishTo(records?.filter((record) => message.goesTo?.(record) !== false) ?? [], message, source, start, end)
+    this.publishTo(records ?? [], message, source, start, end)
   }
 
   /** As `publish`, for a caller that has chosen the queues. */
-  publishTo(queues: readonly QueueRecord[], message: Message, source: Buffer, start: number, end: number): void {
+  publishTo(targets: readonly QueueRecord[], message: Message, source: Buffer, start: number, end: number): void {
+    const queues = wantedOf(targets, message)
     const publish = { message, left: queues.length, hasFailed: false }
     for (const record of queues) this.#send(publish, record, source, start, end)
     if (queues.length === 0) message.ended(true)
@@ -215,7 +215,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     const unconfirmed = (this.#partCounts.get(queue) ?? 1) - 1
     if (unconfirmed === 0) this.#partCounts.delete(queue)
     else this.#partCounts.set(queue, unconfirmed)
-    if (isSafe) publish.message.reached?.(queue)
+    if (isSafe) publish.message.reached?.add(queue)
     else publish.hasFailed = true
     publish.left -= 1
     if (publish.left === 0) publish.message.ended(!publish.hasFailed)
@@ -240,4 +240,10 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
       this.#window.notifyIfWritable()
     })
   }
+}
+
+function wantedOf(targets: readonly QueueRecord[], message: Publication): readonly QueueRecord[] {
+  const { reached } = message
+  if (reached === undefined && message.goesTo === undefined) return targets
+  return targets.filter((queue) => reached?.has(queue.uid) !== true && message.goesTo?.(queue) !== false)
 }

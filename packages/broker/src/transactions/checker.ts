@@ -3,6 +3,7 @@
  * the check queue has accepted counts. A transaction that cannot be dead-lettered stays pending.
  */
 import { ByteWriter, rewriteContent } from '@warren/codec'
+import type { QueueUid } from '@warren/kernel'
 import { DEFAULT_EXCHANGE } from '@warren/model'
 import { InternalPublisher } from '../publishing/internal-publisher.ts'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
@@ -73,16 +74,14 @@ export class Checker {
     content.reset()
     const { source, contentStart, contentEnd } = message
     rewriteContent(source, contentStart, contentEnd, { headers, isWithoutExpiration: true }, content)
-    let isAccepted = false
+    const reached = new Set<QueueUid>()
     const check = {
       vhost: queue.record.vhost,
       exchange: DEFAULT_EXCHANGE,
       routingKey: settings.checkQueue,
       headers,
-      reached: () => {
-        isAccepted = true
-      },
-      ended: () => this.#asked(transaction, isAccepted),
+      reached,
+      ended: () => this.#asked(transaction, reached.size > 0),
     }
     this.#publisher.publish(check, content.buffer, 0, content.length)
   }

@@ -120,12 +120,11 @@ export class NodePublisher {
       )
     }
     const route = (): void => {
-      /** The queues that have not confirmed the message yet. */
-      let left: Map<QueueUid, QueueRecord> | undefined
-      const reached = (queue: QueueUid): void => void left?.delete(queue)
+      let targets: readonly QueueRecord[] | undefined
+      const reached = new Set<QueueUid>()
       insist((ended) => {
-        left ??= new Map(this.#route(space, content).map((queue) => [queue.uid, queue]))
-        this.#publisher.publishTo([...left.values()], { reached, ended }, content, 0, content.length)
+        targets ??= this.#route(space, content)
+        this.#publisher.publishTo(targets, { reached, ended }, content, 0, content.length)
       }, done)
     }
     if (retain && !isStored && !space.discardsRetained)

@@ -4,7 +4,7 @@
  * both places.
  */
 import { ByteWriter, type FieldTable, rewriteContent } from '@warren/codec'
-import type { ExchangeName, LogIndex } from '@warren/kernel'
+import type { ExchangeName, LogIndex, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { InternalPublisher, type PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { MessagePeek, PeekedMessage } from './message-peek.ts'
@@ -123,15 +123,13 @@ export class MessageMover {
     const content = this.#content
     content.reset()
     rewriteContent(source, contentStart, contentEnd, { ...address, headers }, content)
-    let reached = 0
+    const reached = new Set<QueueUid>()
     const message = {
       ...route,
       headers,
       vhost: this.#queue.record.vhost,
-      reached: () => {
-        reached += 1
-      },
-      ended: (isSafe: boolean) => end(isSafe && reached > 0 ? 'moved' : 'refused'),
+      reached,
+      ended: (isSafe: boolean) => end(isSafe && reached.size > 0 ? 'moved' : 'refused'),
     }
     this.#publisher.publish(message, content.buffer, 0, content.length)
   }

@@ -22,12 +22,12 @@ export class RejectedMessages {
   constructor(dependencies: ConsumerDependencies, contents: ContentCache) {
     this.#dependencies = dependencies
     this.#contents = contents
-    this.#publisher = new InternalPublisher({ ...dependencies, onCapacity: () => {} })
+    this.#publisher = new InternalPublisher(dependencies)
   }
 
   /**
-   * `ended` gets true once every target queue has the message, and at once without a dead-letter exchange. `reached`
-   * collects the queues that have it, which a retry omits.
+   * `ended` gets true once every target queue has the message, and at once without a dead-letter exchange. `reached` is
+   * as in `Publication`.
    */
   publish(
     message: StreamMessage,
@@ -61,8 +61,7 @@ export class RejectedMessages {
       vhost,
       exchange,
       isDeadLetter: true,
-      goesTo: ({ uid }) => !reached.has(uid),
-      reached: (uid) => reached.add(uid),
+      reached,
       ended,
     }
     this.#publisher.publish(outgoing, writer.buffer, 0, writer.length)
