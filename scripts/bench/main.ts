@@ -16,17 +16,10 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   sizing: ['./sizing.ts', 'CPU time per message on each node, with local and forwarded clients, replicas and TLS'],
   backlog: ['./backlog.ts', 'memory, disk and start time with a large backlog'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
-  'live-sync': ['./live-sync.ts', 'confirm latency while a new mirror is synchronised'],
   devices: ['./protocols/devices/main.ts', 'the cost of MQTT sessions beside Mosquitto; mass reconnects and failover'],
-  shovels: ['./shovels.ts', "shovel throughput, beside RabbitMQ's"],
-  delayed: ['./features/delayed.ts', 'publish rate and punctuality of delayed messages'],
   transactional: ['./features/transactional.ts', 'transactions per second, and the memory of pending ones'],
   backup: ['./features/backup.ts', 'time, confirm latency and memory of a backup under load, and its restore'],
-  redrive: ['./features/redrive.ts', 'time to move dead-lettered messages back'],
-  deduplication: ['./features/deduplication.ts', 'throughput with and without deduplication'],
-  crowds: ['../crowds/main.ts', 'confirm latency while thousands of clients connect'],
-  scale: ['../scale/main.ts', 'metadata changes, lists and the console with many objects'],
-  floor: ['./floor.ts', 'the lowest replicated confirm latency of this machine, without a broker'],
+  scale: ['./scale/main.ts', 'leader changes with many queues, and with a large backlog'],
 }
 
 /** Installed nodes run from the bundle, which starts faster and takes less memory than the sources. */

@@ -8,7 +8,7 @@ import { logIn, RawClient } from '@warren/testkit/clients'
 import { type LocalNode, queueFacts, residentMib, runPerf, startCluster, until } from '@warren/testkit/nodes'
 import { connect, type GetMessage } from 'amqplib'
 import { readFlags, stop, wholeNumber } from '../command-line.ts'
-import { StallWatch } from '../scale/stall-watch.ts'
+import { StallWatch } from './scale/stall-watch.ts'
 
 const HELD = 1_000_000
 const MIRRORED = 2_000_000

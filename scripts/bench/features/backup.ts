@@ -1,22 +1,19 @@
 // Measures a backup of a large quorum queue under live traffic: its duration, the confirm latency of that traffic before and
 // during it, and memory. The backup is then restored into a cluster of another size, and compared message by message.
-// `--floor` also measures that latency beside a bare copy of the file, which is the least work that any backup must do.
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempSync, renameSync, rmSync, statSync } from 'node:fs'
-import { open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { crc32 } from 'node:zlib'
 import { type LocalNode, type ProcessCluster, residentMib, runPerf, startCluster, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { readFlags, wholeNumber } from '../../command-line.ts'
 import { withRange } from '../messages/report.ts'
 
 const USAGE = `Usage: npm run bench -- backup [--messages N] [--size BYTES] [--rate N] [--nodes N] [--restore-nodes N]
-  [--mib-per-second N] [--pairs N] [--floor]`
+  [--mib-per-second N] [--pairs N]`
 const QUEUE = 'backlog'
 const QUORUM = { 'x-queue-type': 'quorum' }
 const WINDOW = 2_000
@@ -34,7 +31,6 @@ const flags = readFlags(USAGE, {
   'restore-nodes': { type: 'string', default: '1' },
   'mib-per-second': { type: 'string' },
   pairs: { type: 'string', default: '1' },
-  floor: { type: 'boolean', default: false },
 })
 const number = (given: string, min: number, max: number): number => wholeNumber(given, { min, max, usage: USAGE })
 const [count, bodyBytes] = [number(flags.messages, 1, 1e8), number(flags.size, 8, 2 ** 20)]
@@ -111,44 +107,21 @@ async function measureBackup(cluster: ProcessCluster): Promise<void> {
   await fill(node)
   await underLoad(node, () => sleep(SETTLE_MS))
   const limit = flags['mib-per-second'] === undefined ? [] : ['--mib-per-second', flags['mib-per-second']]
-  const ratios: Record<'backup' | 'copy', number[]> = { backup: [], copy: [] }
+  const ratios: number[] = []
   for (let pair = 0; pair < pairs; pair += 1) {
     const before = await underLoad(node, () => sleep(baselineMs))
-    let backupMs = 0
     const during = await underLoad(node, async () => {
-      const startedMs = performance.now()
       const facts = await timedCtl(node, 'backup', file, ...limit)
-      backupMs = performance.now() - startedMs
       console.log(`backup of ${count} messages of ${bodyBytes} bytes on ${cluster.nodes.length} nodes: ${facts}`)
     })
     console.log(`  file: ${Math.round(statSync(file).size / 2 ** 20)} MiB`)
     console.log(`  live traffic: ${before.rate} msg/s before, ${during.rate} msg/s during`)
     console.log(`  p99 confirm latency: ${before.p99} ms before, ${during.p99} ms during`)
-    ratios.backup.push(during.p99 / before.p99)
-    if (flags.floor) {
-      const { p99 } = await underLoad(node, () => copyFile(`${file}-copy-${pair}`, backupMs))
-      console.log(`  p99 confirm latency beside a bare copy: ${p99} ms`)
-      ratios.copy.push(p99 / before.p99)
-    }
+    ratios.push(during.p99 / before.p99)
     // Deleting a large file can stall the disk, so the files stay until the end.
     if (pair < pairs - 1) renameSync(file, `${file}-${pair}`)
   }
-  console.log(`p99 during a backup, ${pairs} pairs: ${withRange(ratios.backup, 2)} times that before`)
-  if (flags.floor) console.log(`p99 beside a bare copy: ${withRange(ratios.copy, 2)} times`)
-}
-
-/** Reads, checksums, writes and syncs the file's bytes, evenly over `durationMs`. Like ctl, it stores them uncompressed. */
-async function copyFile(copy: string, durationMs: number): Promise<void> {
-  const [source, target] = await Promise.all([open(file), open(copy, 'w')])
-  const [block, { size }, startedMs] = [Buffer.alloc(2 ** 20), statSync(file), performance.now()]
-  for (let at = 0; at < size; at += block.length) {
-    const bytes = block.subarray(0, (await source.read(block, 0, block.length, at)).bytesRead)
-    crc32(bytes)
-    await target.appendFile(bytes)
-    await target.datasync()
-    await sleep(Math.max(0, startedMs + (durationMs * at) / size - performance.now()))
-  }
-  await Promise.all([source.close(), target.close()])
+  console.log(`p99 during a backup, ${pairs} pairs: ${withRange(ratios, 2)} times that before`)
 }
 
 async function measureRestore(cluster: ProcessCluster): Promise<void> {

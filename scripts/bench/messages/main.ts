@@ -4,7 +4,6 @@
 import { residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
-import { FLOOR_ROWS, startFloor } from './floor-system.ts'
 import { ARGUMENTS, startOther, startWithArguments } from './own-systems.ts'
 import { report, type Series } from './report.ts'
 import { takeSample } from './sample.ts'
@@ -26,8 +25,6 @@ const USAGE = `Usage: npm run bench -- [OPTIONS]. npm run bench -- list shows th
   --only NAME,...   some of ${NAMES.join(', ')}
   --together        loads both brokers at the same time, so that other work on the machine affects both alike
   --json            prints one JSON object per row
-  --floor           adds a peer that does only the unavoidable socket and disk I/O, in the rows
-                    ${FLOOR_ROWS.join(', ')}
 The peer is RabbitMQ 4.2, or the release whose sbin folder COMPARED_RABBITMQ names, or one of these:
   --alone           no other broker
   --against FOLDER  another checkout of Warren
@@ -42,7 +39,6 @@ const values = readFlags(USAGE, {
   only: { type: 'string', default: NAMES.join(',') },
   together: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
-  floor: { type: 'boolean', default: false },
   alone: { type: 'boolean', default: false },
   watched: { type: 'boolean', default: false },
   tls: { type: 'boolean', default: false },
@@ -68,7 +64,6 @@ for (const nodes of values.watched || sharesNodes ? ([1] as const) : ([1, 3] as 
   for (let start = 1; start <= starts && rows.length > 0; start += 1) {
     const systems = await startSystems(nodes)
     try {
-      if (values.floor) systems.push(await startFloor(nodes))
       for (const { scenario, series } of rows) {
         await runScenario(scenario, systems, series)
         if (start === starts) report(scenario, series, { seconds, json: values.json })
@@ -93,7 +88,6 @@ async function startSystems(nodes: 1 | 3): Promise<System[]> {
 async function runScenario(scenario: Scenario, systems: readonly System[], allSeries: Series[]): Promise<void> {
   const runs = systems
     .filter((system) => system.hasMirroredQueues || !isMirrored(scenario))
-    .filter((system) => system.rows?.includes(scenario.name) ?? true)
     .map((system, i) => {
       const series = allSeries[i] ?? { system: system.name, samples: [], residentMib: '' }
       allSeries[i] = series

@@ -21,8 +21,6 @@ export interface System {
   readonly plainUri?: string
   readonly authority?: string
   readonly hasMirroredQueues: boolean
-  /** If present, the system takes part only in these rows. */
-  readonly rows?: readonly string[]
   /** Additional arguments of the measured queue. */
   readonly queueArguments?: Readonly<Record<string, number>>
   processIds(): readonly (number | undefined)[]

@@ -25,13 +25,10 @@ export interface PublishLoad {
 export interface StreamSystem {
   readonly name: string
   readonly processId: number | undefined
-  /** Publishing is not the work of that process, so it has no CPU figure. */
-  readonly publishesInLoad?: true
   /** Replaces the stream with an empty one. */
   reset(): Promise<void>
   publish(load: PublishLoad): Promise<number>
-  /** Absent if the system does not speak AMQP 0-9-1. */
-  readonly amqpUri?: string
+  readonly amqpUri: string
   /** Reads the stream's `messages` from the first. */
   replay(messages: number): Promise<number>
   /** The confirm latency of a durable queue at 2,000 persistent messages per second, in milliseconds. */

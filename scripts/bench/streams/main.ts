@@ -1,4 +1,4 @@
-// The `streams` benchmark: Warren, RabbitMQ and a bare Node process take turns under the same load.
+// The `streams` benchmark: Warren and RabbitMQ take turns under the same load.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { processorMs, residentMib, runPerf } from '@warren/testkit/nodes'
 import { median } from '@warren/testkit/operator'
@@ -6,7 +6,6 @@ import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { readFlags, stop, wholeNumber } from '../../command-line.ts'
 import { report, type Series } from '../messages/report.ts'
 import type { Sample } from '../messages/sample.ts'
-import { startBareNode } from './bare-node.ts'
 import { BATCHED, type PublishLoad, STREAM, type StreamSystem } from './load.ts'
 import { startRabbitmq, startWarren } from './stream-brokers.ts'
 
@@ -47,7 +46,6 @@ const ROWS: Readonly<Record<string, Row>> = {
   'publish-one': publishing({ messageBytes: 100, messagesPerFrame: 1, unconfirmedMax: 1 }),
   'publish-amqp': {
     text: 'AMQP 0-9-1 into a stream, confirmed, 100 B',
-    appliesTo: ({ amqpUri }) => amqpUri !== undefined,
     run: publishOverAmqp,
   },
   'replay-1k': replaying(1024),
@@ -63,16 +61,11 @@ const ROWS: Readonly<Record<string, Row>> = {
     beside: (system, isOver) => system.keepBusy(isOver),
   },
 }
-const PEERS: Readonly<Record<string, () => Promise<StreamSystem | undefined>>> = {
-  rabbitmq: async () => (rabbitmqInstalled() ? startRabbitmq() : undefined),
-  floor: startBareNode,
-}
+
 const USAGE = `Usage: npm run bench -- streams [OPTIONS]
   --pairs N          samples per system (default 5)
   --seconds N        length of a sample (default 1); a sample also ends after 2 GB, and one of latency is twice as long
   --only NAME,...    some of ${Object.keys(ROWS).join(', ')}
-  --peers NAME,...   some of ${Object.keys(PEERS).join(', ')}. The floor is a bare Node process that writes
-                     and syncs the same bytes, or sends them from a file. Only Warren and the floor sync.
   --alone            measures only Warren
   --json             prints one JSON object per comparison`
 
@@ -80,22 +73,17 @@ const flags = readFlags(USAGE, {
   pairs: { type: 'string', default: '5' },
   seconds: { type: 'string', default: '1' },
   only: { type: 'string', default: Object.keys(ROWS).join(',') },
-  peers: { type: 'string', default: Object.keys(PEERS).join(',') },
   alone: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
 })
 const count = (text: string): number => wholeNumber(text, { min: 1, max: 1000, usage: USAGE })
 const [pairs, seconds] = [count(flags.pairs), count(flags.seconds)]
 const rows = select(ROWS, flags.only)
-const peers = flags.alone ? [] : select(PEERS, flags.peers)
 
 const systems = [await startWarren()]
 try {
-  for (const [name, start] of peers) {
-    const peer = await start()
-    if (peer === undefined) console.error(`${name} is not installed: skipping it`)
-    else systems.push(peer)
-  }
+  if (!flags.alone && rabbitmqInstalled()) systems.push(await startRabbitmq())
+  else if (!flags.alone) console.error('RabbitMQ is not installed: measuring Warren alone')
   for (const [name, row] of rows) await runRow(name, row)
 } finally {
   for (const system of systems) await system.stop()
@@ -121,7 +109,7 @@ async function runRow(name: string, row: Row): Promise<void> {
 
 async function compareRates(name: string, row: RateRow, measured: readonly StreamSystem[]): Promise<void> {
   const runs = measured.map((system) => ({ system, samples: [] as Sample[] }))
-  for (const system of measured) await sampleRate(row, system, system.publishesInLoad ? 0.25 : 1.5) // The warm-up.
+  for (const system of measured) await sampleRate(row, system, 1.5) // The warm-up.
   for (let pair = 0; pair < pairs; pair += 1) {
     // A sample leaves work behind, such as dirty pages, so the order alternates.
     for (const { system, samples } of pair % 2 === 0 ? runs : runs.toReversed())
@@ -154,7 +142,7 @@ async function sampleRate(row: RateRow, system: StreamSystem, sampleSeconds: num
   const isPublishing = row.replayedBytes === undefined
   const [startMs, usedBeforeMs] = [performance.now(), processorMs([system.processId])]
   const { messages, rate = (messages * 1000) / (performance.now() - startMs) } = await row.run(system, sampleSeconds)
-  const usedMs = system.publishesInLoad && isPublishing ? 0 : processorMs([system.processId]) - usedBeforeMs
+  const usedMs = processorMs([system.processId]) - usedBeforeMs
   if (isPublishing) await system.reset()
   return { ...NO_FIGURES, rate, processorMicros: (usedMs * 1000) / messages }
 }
@@ -175,7 +163,7 @@ async function sampleBeside(row: InterferenceRow, system: StreamSystem, sampleSe
     })
   const [sample, messages] = await Promise.all([latency, row.beside(system, () => isOver)])
   const rate = (messages * 1000) / (performance.now() - startMs)
-  if (row.replayedBytes === undefined && system.amqpUri !== undefined) await sleep(LEAD_OUT_MS)
+  if (row.replayedBytes === undefined) await sleep(LEAD_OUT_MS)
   return { ...sample, rate }
 }
 
@@ -190,7 +178,7 @@ function publishing(shape: Omit<PublishLoad, 'messagesMax' | 'endMs'>): RateRow 
   }
 }
 
-async function publishOverAmqp({ amqpUri = '' }: StreamSystem, sampleSeconds: number): ReturnType<RateRow['run']> {
+async function publishOverAmqp({ amqpUri }: StreamSystem, sampleSeconds: number): ReturnType<RateRow['run']> {
   const target = ['--uri', amqpUri, '--queue', STREAM, '--no-declare', '--no-delete', '--consumers', '0']
   const load = ['--size', '100', '--persistent', '--confirm', '1000', '--time', String(Math.ceil(sampleSeconds))]
   const { confirmRate, totals } = await runPerf([...target, ...load]).done

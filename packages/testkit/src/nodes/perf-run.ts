@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { programFile } from './programs.ts'
 
 /** The fields of the last `--json` line that are compared. */
-export interface PerfSummary {
+interface PerfSummary {
   readonly deliverRate: number
   readonly confirmRate: number
   readonly confirmLatencyMs: Readonly<Record<'p50' | 'p99' | 'p999' | 'max', number>> | null
