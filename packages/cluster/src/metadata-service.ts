@@ -242,10 +242,12 @@ export class MetadataService implements MetadataAccess {
     else this.#filter(0, command, done)
   }
 
-  #filter(at: number, command: Command, done: ProposeDone): void {
+  #filter(at: number, command: Command, done: ProposeDone, countMax?: number): void {
     const filter = this.#options.proposalFilters?.[at]
-    if (filter === undefined) this.#replica.propose(command, done)
-    else filter(command, done, { metadata: this.metadata, propose: (next, then) => this.#filter(at + 1, next, then) })
+    const propose = (next: Command, then: ProposeDone, max = next === command ? countMax : undefined): void =>
+      this.#filter(at + 1, next, then, max)
+    if (filter === undefined) this.#replica.propose(command, done, countMax)
+    else filter(command, done, { metadata: this.metadata, propose })
   }
 
   barrier(done: BarrierDone): void {

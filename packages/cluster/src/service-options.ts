@@ -8,11 +8,14 @@ import type { RaftRecovery, RaftStore } from './interfaces/raft-store.ts'
 import type { RebuildSettings } from './membership/replica-rebuilder.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
 
-/** Intercepts a command before it is proposed. A filter calls `next.propose`, or calls `done` asynchronously. */
+/**
+ * Intercepts a command before it is proposed. A filter calls `next.propose`, or calls `done` asynchronously. `countMax`
+ * is that of `Proposal`, and stays with its command through the later filters.
+ */
 export type ProposalFilter = (
   command: Command,
   done: ProposeDone,
-  next: { readonly metadata: Metadata; propose(command: Command, done: ProposeDone): void },
+  next: { readonly metadata: Metadata; propose(command: Command, done: ProposeDone, countMax?: number): void },
 ) => void
 
 export interface MetadataServiceOptions {

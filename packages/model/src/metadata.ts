@@ -49,7 +49,7 @@ import type {
   SetPolicy,
 } from './schema/command.ts'
 import type { DomainError } from './schema/domain-error.ts'
-import { disabledFlagOf } from './schema/feature-flags.ts'
+import { disabledFlagOf, EXACT_LIMITS } from './schema/feature-flags.ts'
 import type { MetadataEvent } from './schema/metadata-event.ts'
 import { DEFAULT_QUEUE_TYPE } from './schema/parameters.ts'
 import { QUEUE_TYPE_NAMES } from './schema/queue-types.ts'
@@ -69,6 +69,7 @@ import type {
   VhostRecord,
 } from './schema/record.ts'
 import { Change } from './state/change.ts'
+import { countLimitRefusal } from './state/count-limit.ts'
 import { partitionRefusal } from './state/partition-rules.ts'
 import { parseProposer } from './state/proposer-sessions.ts'
 import { memberKey } from './state/recent-definitions.ts'
@@ -113,6 +114,9 @@ export class Metadata {
     const decision = decide(state, proposal.command)
     if (!decision.ok) return { outcome: decision, events: NO_EVENTS, duplicate: false }
     if (decision.kind === 'keep') return { outcome: ok(decision.value), events: NO_EVENTS, duplicate: false }
+    const countMax = state.featureFlags.has(EXACT_LIMITS.name) ? proposal.countMax : undefined
+    const refusal = countMax === undefined ? undefined : countLimitRefusal(state, proposal.command, countMax)
+    if (refusal !== undefined) return { outcome: fail(refusal), events: NO_EVENTS, duplicate: false }
     const change = new Change(state, index)
     noteDefinition(state, proposal, index)
     const value = decision.perform(change)
@@ -126,6 +130,11 @@ export class Metadata {
     const decision = decide(this.#state, valid.value)
     if (!decision.ok) return decision
     return decision.kind === 'keep' ? ok(decision.value) : undefined
+  }
+
+  /** Returns an error if the command creates an object, and `max` objects of its kind exist. */
+  countLimitRefusal(command: Command, max: number): DomainError | undefined {
+    return countLimitRefusal(this.#state, command, max)
   }
 
   /** Returns the effect that the policy would have. O(queues and exchanges of its vhost). */
@@ -266,11 +275,9 @@ export class Metadata {
     return this.#state.queuesByUid.size
   }
 
-  /** O(vhosts). */
-  get exchangeCount(): number {
-    let count = 0
-    for (const { exchanges } of this.#state.vhosts.values()) count += exchanges.size
-    return count
+  /** The queues that count towards the vhost's `max-queues`. */
+  clientQueueCountIn(vhost: VhostName): number {
+    return this.#state.vhosts.get(vhost)?.clientQueueCount ?? 0
   }
 
   queueCountIn(vhost: VhostName): number {

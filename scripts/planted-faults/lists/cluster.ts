@@ -202,6 +202,20 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/sim/src/disk/unstored-queue.test.ts',
   },
   {
+    name: 'cluster/limit-without-its-flag',
+    file: 'packages/model/src/metadata.ts',
+    original: 'state.featureFlags.has(EXACT_LIMITS.name) ? proposal.countMax : undefined',
+    faulty: 'proposal.countMax',
+    test: 'packages/model/src/state/count-limit.test.ts',
+  },
+  {
+    name: 'cluster/proposal-without-its-limit',
+    file: 'packages/cluster/src/consensus/metadata-replica.ts',
+    original: 'pending.countMax = countMax',
+    faulty: '',
+    test: 'packages/server/src/settings/configured-limits.test.ts',
+  },
+  {
     name: 'cluster/full-disk-infers-commits',
     rules: ['DRIVER-7'],
     file: 'packages/raft/src/follower/follower.ts',

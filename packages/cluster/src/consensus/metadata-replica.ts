@@ -179,7 +179,7 @@ export class MetadataReplica {
     this.#driver.wake()
   }
 
-  propose(given: Command, done: ProposeDone): void {
+  propose(given: Command, done: ProposeDone, countMax?: number): void {
     const { clock, settings } = this.#options
     if (this.#isStopped) {
       this.#failSoon(done, STOPPING_TEXT)
@@ -211,6 +211,7 @@ export class MetadataReplica {
       this.#failSoon(done, 'too many metadata changes are pending')
       return
     }
+    pending.countMax = countMax
     this.#flushSoon()
   }
 

@@ -10,7 +10,8 @@ function limit(key: string, example: number, text: string) {
 }
 
 const allowed = (key: string, text: string) => single({ key, type: BOOLEAN, default: true, text })
-const CHECKED = 'Each node checks the requests that it receives, so set the same value on all nodes.'
+const CHECKED =
+  'A request is checked against the value of the node that receives it, so set the same value on all nodes.'
 
 const DECLARATION_LIMIT_SETTINGS = {
   vhostsMax: limit('vhost_max', 100, `Maximum number of virtual hosts in the cluster. ${CHECKED}`),

@@ -4,10 +4,11 @@
  */
 
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
+import type { VhostTopology } from '../routing/topology.ts'
 import type { ClearParameter, SetParameter } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
-import { COMMIT_QUEUE, EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER } from '../schema/names.ts'
+import { EXACT_LIMITS, RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
+import { COMMIT_QUEUE, EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER, retainedFrom, roleOf } from '../schema/names.ts'
 import { LIMITS_NAME, limitIn, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
@@ -37,13 +38,22 @@ export function decideClearParameter(state: MetadataState, command: ClearParamet
 }
 
 /** Returns an error if the vhost has reached its `max-queues` limit. */
-export function queueLimitReached(state: MetadataState, vhost: VhostName, name: QueueName): DomainError | undefined {
+export function queueLimitReached(
+  state: MetadataState,
+  topology: VhostTopology,
+  name: QueueName,
+): DomainError | undefined {
+  const vhost = topology.record.name
   const limits = state.parameters.get(parameterKey({ component: VHOST_LIMITS, vhost, name: LIMITS_NAME }))
   if (limits === undefined) return undefined
   const max = limitIn(limits.value, 'max-queues')
-  const queues = state.vhosts.get(vhost)?.queues
-  const count = (queues?.size ?? 0) - (queues?.has(COMMIT_QUEUE) === true ? 1 : 0) // No client can delete that queue.
-  return max === undefined || count < max ? undefined : { kind: 'queueLimitReached', queue: name, vhost, max }
+  const { queues, clientQueueCount } = topology
+  const isExact = state.featureFlags.has(EXACT_LIMITS.name)
+  const isExempt = isExact ? roleOf(name).isInternal : name === COMMIT_QUEUE || retainedFrom(name) !== undefined
+  const count = isExact ? clientQueueCount : queues.size - Number(queues.has(COMMIT_QUEUE))
+  return max === undefined || isExempt || count < max
+    ? undefined
+    : { kind: 'queueLimitReached', queue: name, vhost, max }
 }
 
 /**

@@ -10,7 +10,6 @@ import type { ConnectionClosed, DeclareQueue, DeleteQueue, SetQueuePaused } from
 import type { DomainError } from '../schema/domain-error.ts'
 import type { QueueDeletedReason } from '../schema/metadata-event.ts'
 import {
-  COMMIT_QUEUE,
   droppedQueueName,
   isReservedName,
   isTransactionQueue,
@@ -57,7 +56,7 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
     // Its node was declared down after the proposer had placed the queue there.
     return refuse({ kind: 'homeNodeDown', node: state.nodeName(command.leader), queue: name, vhost })
   }
-  const limit = source === undefined && name !== COMMIT_QUEUE ? queueLimitReached(state, vhost, name) : undefined
+  const limit = queueLimitReached(state, topology, name)
   if (limit !== undefined) return refuse(limit)
   return changeTo((target) => ({ kind: 'queueDeclared', changed: true, queue: addQueue(target, command) }))
 }

@@ -14,8 +14,9 @@ export interface EncodingError {
 }
 
 export function encodeProposal(proposal: Proposal): Uint8Array {
-  const { proposer, sequence, floor, command } = proposal
-  return warren.metadata.Proposal.encode({ proposer, sequence, floor, command: writeCommand(command) }).finish()
+  const { proposer, sequence, floor, countMax = null } = proposal
+  const command = writeCommand(proposal.command)
+  return warren.metadata.Proposal.encode({ proposer, sequence, floor, command, countMax }).finish()
 }
 
 /**
@@ -35,6 +36,7 @@ export function decodeProposal(
       sequence: wireInteger(message.sequence),
       floor: wireInteger(message.floor),
       command,
+      ...(typeof message.countMax === 'number' && { countMax: message.countMax }),
     })
   } catch (error) {
     // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.

@@ -6,7 +6,7 @@
 
 import { assertNever, type ExchangeName, type QueueName } from '@warren/kernel'
 import { routingType } from '../arguments/exchange-arguments.ts'
-import { delayQueueName, historyQueueName, transactionQueueName } from '../schema/names.ts'
+import { delayQueueName, historyQueueName, roleOf, transactionQueueName } from '../schema/names.ts'
 import type { BindingDestination, BindingRecord, ExchangeRecord, QueueRecord, VhostRecord } from '../schema/record.ts'
 import { bindingIdentity } from './graph/binding-identity.ts'
 import { BindingNode, ExchangeNode, type Matcher, QueueNode, type RouteTarget } from './graph/node.ts'
@@ -36,6 +36,7 @@ export class VhostTopology {
   readonly #counter: RoutingCounter
   readonly #featureFlags: ReadonlySet<string>
   #version: number
+  #internalQueueCount = 0
 
   /** `featureFlags` is the cluster's own set, so that routing changes with the command that enables a flag. */
   constructor(record: VhostRecord, counter: RoutingCounter, featureFlags: ReadonlySet<string>) {
@@ -57,6 +58,11 @@ export class VhostTopology {
 
   target(destination: BindingDestination): RouteTarget | undefined {
     return destination.kind === 'queue' ? this.queue(destination.name) : this.exchanges.get(destination.name)
+  }
+
+  /** The queues that count towards limits: all but the broker's internal ones. */
+  get clientQueueCount(): number {
+    return this.queues.size - this.#internalQueueCount
   }
 
   /** Ordered by destination: exchanges, then queues, each in order of creation. */
@@ -91,6 +97,7 @@ export class VhostTopology {
   /** A new queue has no bindings and the default exchange is never cached, so the version stays. */
   addQueue(record: QueueRecord): QueueNode {
     const node = new QueueNode(record)
+    if (roleOf(record.name).isInternal) this.#internalQueueCount += 1
     this.queues.set(record.name, node)
     for (const name of record.former?.names ?? []) this.#renamed.set(name, node)
     return node
@@ -126,6 +133,7 @@ export class VhostTopology {
 
   /** The queue's bindings must have been removed. */
   removeQueue(node: QueueNode): void {
+    if (roleOf(node.record.name).isInternal) this.#internalQueueCount -= 1
     this.queues.delete(node.record.name)
     for (const name of node.record.former?.names ?? []) this.#renamed.delete(name)
   }

@@ -402,6 +402,8 @@ export interface Proposal {
   /** The proposer has the outcome of every sequence up to this one, and never resends them. */
   readonly floor: number
   readonly command: Command
+  /** The proposer's limit on the number of objects of the kind that the command creates. Needs `EXACT_LIMITS`. */
+  readonly countMax?: number | undefined
 }
 
 /** Commands that add or set something. The others keep the cluster running, or free space. */

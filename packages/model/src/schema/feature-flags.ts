@@ -237,6 +237,9 @@ export const SALVAGE_DEDUPLICATION = stableFlag(
   'Messages of named stream publishers are deduplicated when they are republished after a partition',
 )
 
+/** Older members would ignore `Proposal.countMax`, and would count internal queues towards `max-queues`. */
+export const EXACT_LIMITS = stableFlag('exact_limits', 'Simultaneous declarations cannot exceed a cluster limit')
+
 /** An older member with a full disk would stop applying changes, and would keep the Raft leadership. */
 export const FULL_DISK_TOLERANCE = stableFlag(
   'full_disk_tolerance',
@@ -296,6 +299,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   QUEUE_MAINTENANCE,
   SALVAGE_DEDUPLICATION,
   FULL_DISK_TOLERANCE,
+  EXACT_LIMITS,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

@@ -219,7 +219,7 @@ function usedOf(
     if (limit.endsWith('-per-second') && limits[limit] === undefined) continue
     used[limit] =
       limit === 'max-queues'
-        ? metadata.queueCountIn(name as VhostName) // Only looked up.
+        ? metadata.clientQueueCountIn(name as VhostName) // Only looked up.
         : rows.reduce((sum, row) => sum + numberOf(row[limit]), 0)
   }
   return used

@@ -51,6 +51,46 @@ test('cluster_queue_limit holds for concurrent declares, on another node, and fo
   expect((await api(other, 'PUT', 'queues/%2F/more', { durable: true })).status).toBe(201)
 })
 
+test('simultaneous requests to three nodes do not exceed a limit', async () => {
+  const limits = { cluster_queue_limit: 1, cluster_exchange_limit: 8, vhost_max: 2 }
+  const { nodes } = await start({ ...limits, 'runtime_parameters.limits.federation-upstream': 1 }, 3)
+  for (const [path, body, reason] of [
+    ['queues/%2F', { durable: true }, 'queue limit in cluster (1)'],
+    ['exchanges/%2F', { type: 'direct' }, 'exchange limit of 8'],
+    ['parameters/federation-upstream/%2F', { value: { uri: 'amqp://' } }, 'is limited to 1'],
+    ['vhosts', {}, 'vhost limit of 2'],
+  ] as const) {
+    const responses = await Promise.all(nodes.map((node, at) => api(node, 'PUT', `${path}/n${at}`, body)))
+    expect(responses.filter(({ status }) => status !== 201)).toEqual([refusal(reason), refusal(reason)])
+  }
+})
+
+test('internal queues count towards no limit, and no limit refuses them', async () => {
+  const broker = await start({ cluster_queue_limit: 2 })
+  await api(broker, 'PUT', 'vhost-limits/%2F/max-queues', { value: 2 })
+  const put = async (path: string, body: object) => (await api(broker, 'PUT', path, body)).status
+  const delayed = { type: 'x-delayed-message', durable: true, arguments: { 'x-delayed-type': 'direct' } }
+  expect(await put('exchanges/%2F/delayed', delayed)).toBe(201)
+  expect(await put('queues/%2F/stream', { durable: true, arguments: { 'x-queue-type': 'stream' } })).toBe(201)
+  expect(await put('queues/%2F/q', { durable: true })).toBe(201)
+  const connection = await connect(broker.url)
+  onTestFinished(() => connection.close())
+  await commitTo(await connection.createChannel(), 'stream')
+  expect((await api(broker, 'GET', 'queues/%2F')).body).toHaveLength(4)
+  await api(broker, 'DELETE', 'queues/%2F/q')
+  expect([await put('queues/%2F/r', { durable: true }), await put('queues/%2F/s', { durable: true })]).toEqual([
+    201, 400,
+  ])
+})
+
+/** A commit of several messages to a stream is staged in an internal queue. amqplib has no methods for transactions. */
+async function commitTo(channel, stream: string): Promise<void> {
+  const [select, commit] = [(90 << 16) + 10, (90 << 16) + 20]
+  await channel.rpc(select, {}, select + 1)
+  for (const body of ['a', 'b']) channel.sendToQueue(stream, Buffer.from(body))
+  await channel.rpc(commit, {}, commit + 1)
+}
+
 test('the limits on exchanges, virtual hosts and parameters, and disabled types', async () => {
   const broker = await start({
     cluster_exchange_limit: 8,

@@ -1,7 +1,7 @@
 /**
  * Enforces the configured limits on virtual hosts, queues, exchanges and parameters for every change that this node
- * proposes, whatever its entry point. Pending proposals count towards a limit, so concurrent requests to one node cannot
- * exceed it. As in RabbitMQ, simultaneous requests to different nodes can.
+ * proposes, whatever its entry point. The limit travels in the proposal and is checked again when that is applied. The
+ * check here spares the Raft log most refused commands, and is the only one until `exact_limits` is enabled.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { ProposalFilter } from '@warren/cluster'
@@ -16,37 +16,13 @@ import {
   roleOf,
 } from '@warren/model'
 
-/** A command that creates one more object of a limited kind. */
-interface Creation {
-  readonly kind: string
-  /** Tells objects of that kind apart. */
-  readonly id: string
-  readonly max: number
-  readonly count: number
-  /** The refusal, in RabbitMQ's words. */
-  readonly text: string
-}
-
 export function declarationLimitsFilter(limits: DeclarationLimits, timers: Timers): ProposalFilter {
-  /** The pending creations, by kind and id. */
-  const pending = new Map<string, Map<string, Command>>()
   return (command, done, { metadata, propose }) => {
-    const refuse = (text: string): void => timers.soon(() => done(fail({ kind: 'refusedByConfiguration', text })))
-    const disabled = disabledFeature(limits, metadata, command)
-    const creation = creationOf(limits, metadata, command)
-    if (disabled !== undefined) return refuse(disabled)
-    if (creation === undefined) return propose(command, done)
-    const { kind, id, max, count, text } = creation
-    const others = pending.get(kind) ?? new Map<string, Command>()
-    if (others.has(id)) return propose(command, done)
-    // A proposal stays pending for a moment after it was applied, and must not count twice.
-    const isFull = (): boolean => count + [...others.values()].filter((other) => isNew(metadata, other)).length >= max
-    if (count + others.size >= max && isFull()) return refuse(text)
-    pending.set(kind, others.set(id, command))
-    return propose(command, (outcome) => {
-      others.delete(id)
-      done(outcome)
-    })
+    const text = disabledFeature(limits, metadata, command)
+    if (text !== undefined) return timers.soon(() => done(fail({ kind: 'refusedByConfiguration', text })))
+    const countMax = countMaxOf(limits, command)
+    const refusal = countMax === undefined ? undefined : metadata.countLimitRefusal(command, countMax)
+    return refusal === undefined ? propose(command, done, countMax) : timers.soon(() => done(fail(refusal)))
   }
 }
 
@@ -81,44 +57,11 @@ function isNew(metadata: Metadata, command: Command): boolean {
   }
 }
 
-function creationOf(limits: DeclarationLimits, metadata: Metadata, command: Command): Creation | undefined {
-  const { vhostsMax, queuesMax, exchangesMax, parametersMax } = limits
-  if (command.kind === 'addVhost' && vhostsMax !== undefined && isNew(metadata, command)) {
-    const text = `cannot create vhost '${command.name}': vhost limit of ${vhostsMax} is reached`
-    return { kind: command.kind, id: command.name, max: vhostsMax, count: [...metadata.vhosts()].length, text }
-  }
-  if (command.kind === 'declareQueue' && queuesMax !== undefined && isNew(metadata, command)) {
-    const text = `cannot declare queue '${command.name}': queue limit in cluster (${queuesMax}) is reached`
-    return {
-      kind: command.kind,
-      id: `${command.vhost}\0${command.name}`,
-      max: queuesMax,
-      count: metadata.queueCount,
-      text,
-    }
-  }
-  if (command.kind === 'declareExchange' && exchangesMax !== undefined && isNew(metadata, command)) {
-    const text = `cannot declare exchange '${command.name}' in vhost '${command.vhost}': exchange limit of ${exchangesMax} is reached`
-    return {
-      kind: command.kind,
-      id: `${command.vhost}\0${command.name}`,
-      max: exchangesMax,
-      count: metadata.exchangeCount,
-      text,
-    }
-  }
-  if (command.kind !== 'setParameter') return undefined
-  const { component, vhost, name } = command
-  const max = parametersMax?.get(component)
-  if (max === undefined || !isNew(metadata, command)) return undefined
-  const count = [...metadata.parameters()].filter((parameter) => parameter.component === component).length
-  return {
-    kind: `parameter ${component}`,
-    id: `${vhost}\0${name}`,
-    max,
-    count,
-    text: `component ${component} is limited to ${max}`,
-  }
+function countMaxOf(limits: DeclarationLimits, command: Command): number | undefined {
+  if (command.kind === 'addVhost') return limits.vhostsMax
+  if (command.kind === 'declareQueue') return limits.queuesMax
+  if (command.kind === 'declareExchange') return limits.exchangesMax
+  return command.kind === 'setParameter' ? limits.parametersMax?.get(command.component) : undefined
 }
 
 function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command: Command): string | undefined {

@@ -14,6 +14,8 @@ export interface PendingProposal {
   readonly done: ProposeDone
   /** The leader appended the proposal with a configuration change. Such a proposal is never resent. */
   readonly isConfiguration: boolean
+  /** As in `Proposal`. */
+  countMax: number | undefined
   /** The term in which the proposal was sent to the leader, or 0 if unsent. A later leader may not have it. */
   sentInTerm: number
   /** The earliest time of the next send. */
@@ -53,6 +55,7 @@ export class ProposalBook {
       deadlineMs,
       done,
       isConfiguration,
+      countMax: undefined,
       sentInTerm: 0,
       retryAtMs: 0,
       batch: undefined,
@@ -63,8 +66,8 @@ export class ProposalBook {
 
   /** Builds the proposal to send, with the current floor. */
   proposalOf(pending: PendingProposal): Proposal {
-    const { sequence, command } = pending
-    return { proposer: this.#proposer, sequence, floor: this.#floor(), command }
+    const { sequence, command, countMax } = pending
+    return { proposer: this.#proposer, sequence, floor: this.#floor(), command, countMax }
   }
 
   /** The proposals that are due and have not been sent in `term`, oldest first. */
