@@ -81,3 +81,28 @@ test('nothing is lost when the broker that gets the messages dies, nor when the 
   victim.start()
   await victim.ready()
 })
+
+test('the node that takes a shovel over continues its count for src-delete-after (SHOVEL-7)', async () => {
+  const ends = { 'src-uri': other.uri, 'src-queue': 'counted', 'dest-uri': other.uri, 'dest-queue': 'four' }
+  await withChannel(other, async (channel) => {
+    await channel.assertQueue('counted')
+    await channel.assertQueue('four', { arguments: { 'x-max-length': 4, 'x-overflow': 'reject-publish' } })
+    for (let i = 0; i < 20; i += 1) channel.sendToQueue('counted', Buffer.from(String(i)))
+    await channel.waitForConfirms()
+    await define(cluster.node(1), 'counted', { ...ends, 'src-delete-after': 10 })
+    await until('the destination is full', async () => (await channel.checkQueue('four')).messageCount === 4)
+    const { node: name } = await runs(cluster.node(1), 'counted')
+    const owner = cluster.nodes.find((node) => node.name === name) ?? other
+    const via = cluster.node(owner === cluster.node(1) ? 2 : 1)
+    await owner.mustCtl('stop_app')
+    expect(await via.mustCtl('list_parameters')).not.toContain('progress')
+    let moved = 0
+    await until('the shovel has finished', async () => {
+      const isFinished = !(await via.mustCtl('list_parameters')).includes('counted')
+      moved += (await channel.purgeQueue('four')).messageCount
+      return isFinished
+    })
+    expect(moved).toBe(10)
+    await owner.mustCtl('start_app')
+  })
+})

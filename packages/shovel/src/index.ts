@@ -1,3 +1,4 @@
+export { SHOVEL } from '@warren/model'
 export type { TlsWishes } from './addresses/broker-address.ts'
 export { type BrokerAddress, parseBrokerAddress, shownAddress } from './addresses/broker-address.ts'
 export { SPARE_DELIVERIES } from './amqp10/inspecting-source.ts'
@@ -13,7 +14,6 @@ export {
   NO_VHOST,
   ON_DEMAND,
   readShovel,
-  SHOVEL,
   type StaticShovel,
   shovelFaults,
 } from './parameters/shovel-parameter.ts'

@@ -216,6 +216,14 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/server/src/settings/configured-limits.test.ts',
   },
   {
+    name: 'cluster/shovel-counts-from-zero',
+    rules: ['SHOVEL-7'],
+    file: 'packages/shovel/src/shovels/shovels.ts',
+    original: 'left: storedLeft(metadata(), parameter)',
+    faulty: 'left: undefined',
+    test: 'packages/server/src/links/shovel-progress.test.ts',
+  },
+  {
     name: 'cluster/full-disk-infers-commits',
     rules: ['DRIVER-7'],
     file: 'packages/raft/src/follower/follower.ts',

@@ -12,6 +12,7 @@ import {
   type PermissionRecord,
   policyDefinitionText,
   type QueueRecord,
+  SHOVEL_PROGRESS,
   TRACING,
   VHOST_DESCRIPTION,
   VHOST_LIMITS,
@@ -232,6 +233,7 @@ const HIDDEN_COMPONENTS: ReadonlySet<string> = new Set([
   VHOST_DESCRIPTION,
   EVENT_EXCHANGE_PARAMETER,
   VHOST_PROTECTION,
+  SHOVEL_PROGRESS,
 ])
 
 function listParameters({ app, request }: AppContext): Listed {

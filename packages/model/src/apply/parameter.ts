@@ -7,9 +7,9 @@ import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { VhostTopology } from '../routing/topology.ts'
 import type { ClearParameter, SetParameter } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { EXACT_LIMITS, RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
+import { EXACT_LIMITS, RABBITMQ_4_DEFINITIONS, SHOVEL_PROGRESS_FLAG } from '../schema/feature-flags.ts'
 import { COMMIT_QUEUE, EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER, retainedFrom, roleOf } from '../schema/names.ts'
-import { LIMITS_NAME, limitIn, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
+import { LIMITS_NAME, limitIn, SHOVEL, SHOVEL_PROGRESS, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
@@ -21,8 +21,11 @@ export function decideSetParameter(state: MetadataState, command: SetParameter):
   if (component === USER_LIMITS && !state.users.has(name as UserName)) return refuse({ kind: 'noSuchUser', user: name })
   const known = state.parameters.get(parameterKey(command))
   if (known?.value === value) return keep()
+  const isProgress = component === SHOVEL_PROGRESS && state.featureFlags.has(SHOVEL_PROGRESS_FLAG.name)
+  if (isProgress && !state.parameters.has(parameterKey({ component: SHOVEL, vhost, name }))) return keep()
   return change((target) => {
     target.putParameter({ component, vhost, name, value })
+    if (component === SHOVEL) removeProgress(target, command)
     if (component === EVENT_EXCHANGE_PARAMETER) addEventExchange(target, vhost as VhostName) // The vhost exists.
   })
 }
@@ -33,8 +36,16 @@ export function decideClearParameter(state: MetadataState, command: ClearParamet
   if (known === undefined) return keep()
   return change((target) => {
     target.removeParameter(known)
+    if (known.component === SHOVEL) removeProgress(target, command)
     if (known.component === EVENT_EXCHANGE_PARAMETER) removeEventExchange(target, known.vhost as VhostName)
   })
+}
+
+/** A shovel that is changed, or deleted and defined again, counts from zero. */
+function removeProgress(target: Change, { vhost, name }: SetParameter | ClearParameter): void {
+  const { featureFlags, parameters } = target.state
+  const progress = parameters.get(parameterKey({ component: SHOVEL_PROGRESS, vhost, name }))
+  if (progress !== undefined && featureFlags.has(SHOVEL_PROGRESS_FLAG.name)) target.removeParameter(progress)
 }
 
 /** Returns an error if the vhost has reached its `max-queues` limit. */

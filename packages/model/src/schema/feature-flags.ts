@@ -240,6 +240,12 @@ export const SALVAGE_DEDUPLICATION = stableFlag(
 /** Older members would ignore `Proposal.countMax`, and would count internal queues towards `max-queues`. */
 export const EXACT_LIMITS = stableFlag('exact_limits', 'Simultaneous declarations cannot exceed a cluster limit')
 
+/** Older members would keep the parameter `SHOVEL_PROGRESS` when its shovel is changed or deleted. */
+export const SHOVEL_PROGRESS_FLAG = stableFlag(
+  'shovel_progress',
+  'A restarted shovel continues its count for src-delete-after',
+)
+
 /** An older member with a full disk would stop applying changes, and would keep the Raft leadership. */
 export const FULL_DISK_TOLERANCE = stableFlag(
   'full_disk_tolerance',
@@ -300,6 +306,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   SALVAGE_DEDUPLICATION,
   FULL_DISK_TOLERANCE,
   EXACT_LIMITS,
+  SHOVEL_PROGRESS_FLAG,
   stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
 ]
 

@@ -24,6 +24,12 @@ export const VHOST_PROTECTION = 'vhost-protection'
 /** Per vhost, under the component's own name: the type of queues that are declared without one. */
 export const DEFAULT_QUEUE_TYPE = 'default-queue-type'
 
+/** Per vhost: the dynamic shovels. */
+export const SHOVEL = 'shovel'
+
+/** Under a shovel's name: its count for `src-delete-after`, until the shovel changes. It is neither listed nor exported. */
+export const SHOVEL_PROGRESS = 'shovel-progress'
+
 /** Global, under the backup's scope: the time of the last backup. It is neither listed nor exported. */
 export const LAST_BACKUP = 'last-backup'
 

@@ -69,6 +69,7 @@ export function startShovels({ metadata, broker, self, staticShovels, log }: Nod
     ...parts,
     log: log.scope('shovel'),
     staticShovels,
+    saveProgress: (parameter) => metadata.propose({ kind: 'setParameter', ...parameter }, () => {}),
     finished: ({ component, vhost, name }) =>
       metadata.propose({ kind: 'clearParameter', component, vhost, name }, (outcome) => {
         if (!outcome.ok)

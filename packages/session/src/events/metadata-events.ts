@@ -6,6 +6,7 @@ import {
   type ParameterRecord,
   type PolicyRecord,
   type QueueRecord,
+  SHOVEL_PROGRESS,
   type UserRecord,
   VHOST_LIMITS,
 } from '@warren/model'
@@ -60,9 +61,9 @@ export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
     case 'operatorPolicyCleared':
       return [['policy.cleared', { vhost: event.policy.vhost, name: event.policy.name }]]
     case 'parameterSet':
-      return [parameterEvent(event.parameter, 'set')]
     case 'parameterCleared':
-      return [parameterEvent(event.parameter, 'cleared')]
+      if (event.parameter.component === SHOVEL_PROGRESS) return []
+      return [parameterEvent(event.parameter, event.kind === 'parameterSet' ? 'set' : 'cleared')]
     default:
       return []
   }

@@ -24,7 +24,6 @@ import {
   type Rules,
 } from './field-rules.ts'
 
-export const SHOVEL = 'shovel'
 export const ACK_MODES = ['no-ack', 'on-publish', 'on-confirm'] as const
 export type AckMode = (typeof ACK_MODES)[number]
 

@@ -25,6 +25,8 @@ interface RunOwner {
   running(sourceAddress: string, destinationAddress: string): void
   /** The run holds a message until the destination has confirmed it (SHOVEL-5 in carrier.ts). */
   waiting(reason: string): void
+  /** Called after `stop`, never inside it, when the outstanding confirms have arrived or the wait is over. */
+  stopped(left: number | undefined): void
   /** Called once, unless the run is stopped. */
   ended(end: Pick<Past, 'left' | 'rotation'> & { readonly reason: string | undefined }): void
 }
@@ -72,13 +74,23 @@ export class ShovelRun {
     return this.#carrier?.isBlocked ?? false
   }
 
+  /** As in `Past`. */
+  get left(): number | undefined {
+    return this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
+  }
+
   /** Briefly waits for outstanding confirms before it closes the connections. */
   stop(): void {
     this.#isOver = true
     this.#pause?.cancel()
     this.#demand?.stop()
-    if (this.#carrier === undefined) this.#connections.close()
-    else this.#carrier.drain(() => this.#connections.close())
+    const close = (): void => {
+      const { left } = this
+      this.#connections.close()
+      this.#parts.timers.soon(() => this.#owner.stopped(left))
+    }
+    if (this.#carrier === undefined) close()
+    else this.#carrier.drain(close)
   }
 
   async #begin(): Promise<void> {
@@ -195,7 +207,7 @@ export class ShovelRun {
 
   #end(reason: string | undefined): void {
     if (this.#isOver) return
-    const left = this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
+    const { left } = this
     const { failedAttempts } = this.#past.recovery
     this.#subscription?.failed(this.#carrier?.deliveries ?? 0)
     // RabbitMQ closes the connection if it cannot convert the first message, which AMQP 1.0 may deliver.

@@ -1,8 +1,10 @@
 /** A shovel on the node that runs it. After a failure it restarts once its reconnect delay has passed. */
+import type { Timer } from '@warren/kernel'
 import { Rotation } from '../amqp10/rotation.ts'
 import type { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { type LinkParts, RecurringRun } from './recurring-run.ts'
+import { PROGRESS_MS } from './shovel-progress.ts'
 import { type Past, type ShovelIdentity, ShovelRun } from './shovel-run.ts'
 
 /** The addresses of the source and the destination. */
@@ -14,6 +16,10 @@ interface Ends {
 interface ShovelOwner {
   /** Keeps counting across runs. */
   readonly tally: Tally
+  /** The messages still to move, if the shovel has a limit and has run before. */
+  readonly left: number | undefined
+  /** Reports the messages still to move, at the times of SHOVEL-7. The last call may come after `stop`. */
+  counted(left: number): void
   /** Called when the shovel has moved all the messages that it was meant to. */
   done(): void
 }
@@ -22,12 +28,18 @@ export class Shovel {
   readonly #identity: ShovelIdentity
   readonly #settings: ShovelSettings
   readonly #life: RecurringRun<Ends, ShovelRun>
+  readonly #owner: ShovelOwner
   #past: Pick<Past, 'left' | 'rotation'>
+  #countTimer: Timer | undefined
+  /** Set while a stopped run waits for its last confirms, which the next run must not count again. */
+  #afterStop: 'restart' | 'end' | undefined
 
-  constructor(identity: ShovelIdentity, settings: ShovelSettings, parts: LinkParts, { tally, done }: ShovelOwner) {
+  constructor(identity: ShovelIdentity, settings: ShovelSettings, parts: LinkParts, owner: ShovelOwner) {
+    const { tally, left, done } = owner
+    this.#owner = owner
     this.#identity = identity
     this.#settings = settings
-    this.#past = { left: undefined, rotation: settings.keepsProtocol?.inspects === true ? new Rotation() : undefined }
+    this.#past = { left, rotation: settings.keepsProtocol?.inspects === true ? new Rotation() : undefined }
     tally.source.restart()
     const { timers, clock, log } = parts
     const { reconnectMs: pauseMs } = settings
@@ -41,6 +53,14 @@ export class Shovel {
           running: (source, destination) => {
             log.info('shovel started', { ...identity, source, destination })
             running({ source, destination })
+            this.#report()
+          },
+          stopped: (leftAtStop) => {
+            const isRestart = this.#afterStop === 'restart'
+            this.#afterStop = undefined
+            this.#past = { ...this.#past, left: leftAtStop }
+            this.#report()
+            if (isRestart) this.#life.restart()
           },
           waiting: (reason) => {
             log.warn('shovel blocked: the destination has not accepted a message', {
@@ -57,6 +77,13 @@ export class Shovel {
           },
         }),
     })
+    const reportLater = (): void => {
+      this.#countTimer = timers.after(PROGRESS_MS, () => {
+        reportLater()
+        this.#report()
+      })
+    }
+    if (settings.source.endsAfter !== undefined) reportLater()
   }
 
   get status(): ShovelStatus {
@@ -84,11 +111,24 @@ export class Shovel {
   }
 
   restart(): void {
-    this.#life.restart()
+    if (this.#afterStop !== undefined) return
+    if (this.#life.run?.left === undefined) this.#life.restart()
+    else {
+      this.#afterStop = 'restart'
+      this.#life.stop()
+    }
   }
 
   stop(): void {
+    this.#countTimer?.cancel()
+    this.#report()
+    this.#afterStop = 'end'
     this.#life.stop()
+  }
+
+  #report(): void {
+    const left = this.#life.run?.left ?? this.#past.left
+    if (left !== undefined) this.#owner.counted(left)
   }
 }
 

@@ -3,14 +3,15 @@
  * metadata, so each dynamic shovel has one owner. When the owner is declared down, another node takes over.
  */
 import type { NodeId } from '@warren/kernel'
-import type { Json, Metadata, ParameterRecord } from '@warren/model'
+import { type Json, type Metadata, type ParameterRecord, SHOVEL } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import { type BodySample, Tally } from '../carrying/tally.ts'
 import { isObject } from '../parameters/field-rules.ts'
-import { NO_VHOST, readShovel, SHOVEL, type ShovelSettings, type StaticShovel } from '../parameters/shovel-parameter.ts'
+import { NO_VHOST, readShovel, type ShovelSettings, type StaticShovel } from '../parameters/shovel-parameter.ts'
 import { ownerOf } from './owner-of.ts'
 import type { LinkParts } from './recurring-run.ts'
 import { Shovel, type ShovelStatus } from './shovel.ts'
+import { progressOf, storedLeft } from './shovel-progress.ts'
 import type { ShovelIdentity } from './shovel-run.ts'
 
 interface ShovelsOptions extends LinkParts {
@@ -19,6 +20,8 @@ interface ShovelsOptions extends LinkParts {
   metadata(): Metadata
   /** False while the node refuses clients. Another node may then be running its shovels. */
   mayRun(): boolean
+  /** Proposes the parameter with a shovel's count. A running shovel repeats the call if the proposal fails. */
+  saveProgress(parameter: ParameterRecord): void
   /** Called when a shovel has moved its limit of messages, so that its parameter is deleted. */
   finished(parameter: ParameterRecord): void
 }
@@ -29,6 +32,8 @@ export class Shovels {
   /** By name. A static shovel that has reached its `delete_after` is in neither of these. */
   readonly #staticWanted: Map<string, StaticShovel>
   readonly #staticRunning = new Map<string, Shovel>()
+  /** By name: the messages that a static shovel with `delete_after` has yet to move. */
+  readonly #staticLeft = new Map<string, number>()
   readonly #tallies: Tallies
   #isOver = false
 
@@ -56,8 +61,8 @@ export class Shovels {
     this.#tallies.keep((vhost, name) => defined.has(keyOf(vhost, name)))
     for (const [key, { value, shovel }] of this.#running) {
       if (wanted.get(key)?.value === value) continue
-      shovel.stop()
       this.#running.delete(key)
+      shovel.stop()
     }
     for (const [key, parameter] of wanted) if (!this.#running.has(key)) this.#start(key, parameter)
   }
@@ -96,10 +101,9 @@ export class Shovels {
         this.#staticWanted.delete(name)
         this.follow()
       }
-      this.#staticRunning.set(
-        name,
-        new Shovel({ vhost: NO_VHOST, name }, settings, this.#options, { tally: new Tally(), done }),
-      )
+      const counted = (left: number): void => void this.#staticLeft.set(name, left)
+      const owner = { tally: new Tally(), left: this.#staticLeft.get(name), counted, done }
+      this.#staticRunning.set(name, new Shovel({ vhost: NO_VHOST, name }, settings, this.#options, owner))
     }
   }
 
@@ -108,8 +112,16 @@ export class Shovels {
     const given = JSON.parse(value) as Json // Validated when the parameter was set.
     if (!isObject(given)) return
     const [identity, settings] = [{ vhost, name }, readShovel(given)]
-    const shovel = new Shovel(identity, settings, this.#options, {
+    const { metadata, saveProgress } = this.#options
+    const shovel: Shovel = new Shovel(identity, settings, this.#options, {
       tally: this.#tallies.of(identity, settings),
+      left: storedLeft(metadata(), parameter),
+      counted: (left) => {
+        // A shovel that was deleted and defined again has another record, even if its value is the same.
+        const isDefined = metadata().parameter(parameter) === parameter || this.#running.get(key)?.shovel === shovel
+        const progress = isDefined ? progressOf(metadata(), parameter, left) : undefined
+        if (progress !== undefined) saveProgress(progress)
+      },
       done: () => this.#options.finished(parameter),
     })
     this.#running.set(key, { value, shovel })

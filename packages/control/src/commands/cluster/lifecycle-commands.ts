@@ -9,6 +9,7 @@ import {
   LAST_BACKUP,
   type MemberRole,
   type Metadata,
+  SHOVEL_PROGRESS,
 } from '@warren/model'
 import {
   type ChangeRoleRefusal,
@@ -71,7 +72,12 @@ const WAIT_ADVICE =
 const RESET_ADVICE = "run 'stop_app', 'reset', 'join_cluster' and 'start_app'."
 
 /** The parameters that the broker writes for itself. Bindings to the event exchange do count as data. */
-const NOT_DATA: ReadonlySet<string> = new Set([EVENT_EXCHANGE_PARAMETER, IMPORTED_DEFINITIONS, LAST_BACKUP])
+const NOT_DATA: ReadonlySet<string> = new Set([
+  EVENT_EXCHANGE_PARAMETER,
+  IMPORTED_DEFINITIONS,
+  LAST_BACKUP,
+  SHOVEL_PROGRESS,
+])
 
 const ROLES: ReadonlyMap<string, MemberRole> = new Map([
   ['disc', 'disc'],
