@@ -220,7 +220,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   reorder(options: OrderOptions, priorityOf: PriorityOf): void {
     const { groups, levels, ready } = chooseOrder(options, this.#contents)
     this.stored.load()
-    moveMessages(this.#ready, ready, priorityOf)
+    moveMessages(this.#ready, ready, priorityOf, options.hasHighPriorities === true)
     this.#isSettling = options.singleActiveConsumer || (this.groups !== undefined && groups === undefined)
     this.#setOrder(ready, groups)
     this.#unacked.reorder(priorityOf, groups)

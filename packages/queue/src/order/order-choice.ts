@@ -14,6 +14,8 @@ export interface OrderOptions {
    * Applies a quorum queue's rules for message priorities (unless it has groups) and single active consumer priorities.
    */
   readonly isQuorum?: boolean
+  /** Whether a message of the backlog may have a priority above `NORMAL_PRIORITY_MAX`. Only a reorder reads this. */
+  readonly hasHighPriorities?: boolean
   /** Undefined for a queue without priorities. */
   readonly priorityMax?: number | undefined
   /** Set for a queue with message groups. Such a queue has no priorities. */
@@ -39,10 +41,17 @@ export function chooseOrder({ groupOf, priorityMax, isQuorum }: OrderOptions, co
 
 /**
  * Moves all messages of `from` to the empty `to`; `from` must not be used afterwards. Usually O(1) if neither has
- * priorities. Otherwise O(n), or O(n log n) with deadlines.
+ * priorities, and a quorum queue has none without `hasHighPriorities`. Otherwise O(n), or O(n log n) with deadlines.
  */
-export function moveMessages(from: ReadyOrder, to: ReadyOrder, priorityOf: PriorityOf): void {
-  if (from instanceof ArrivalOrder && to instanceof ArrivalOrder && to.takeOver(from)) return
+export function moveMessages(
+  from: ReadyOrder,
+  to: ReadyOrder,
+  priorityOf: PriorityOf,
+  hasHighPriorities: boolean,
+): void {
+  // A new message of high priority would otherwise overtake older ones of the same priority.
+  const needsPriorities = hasHighPriorities && to instanceof QuorumOrder
+  if (!needsPriorities && from instanceof ArrivalOrder && to instanceof ArrivalOrder && to.takeOver(from)) return
   const hasDeadlines = from.nextDeadlineMs !== NO_DEADLINE
   mergeMessages(from.cursors(), (index, position, meta) => {
     const deadlineMs = hasDeadlines && from.find(index) ? from.takenDeadlineMs : NO_DEADLINE

@@ -78,6 +78,22 @@ test.each([
   expect([tracker.state, cluster.record(a, uid).syncSet]).toEqual(['a', [a, b]])
 })
 
+test.each([
+  ['a classic queue', {}],
+  ['a quorum queue with groups', { 'x-queue-type': 'quorum', 'x-message-group-key': 'group' }],
+  ['a quorum queue', { 'x-queue-type': 'quorum', 'x-single-active-consumer': true }],
+])('the backlog of %s has its high priorities in the quorum queue that it becomes', async (_, declared) => {
+  const { cluster, uid, queue, publish } = await open(declared)
+  await publish({ normal: {}, high1: { priority: 5 } })
+  await change(cluster, uid, { 'x-queue-type': 'quorum' })
+  await elapse(cluster)
+  await publish({ high2: { priority: 5 } })
+  const sink = new TestSink(9)
+  consume(queue, sink)
+  await cluster.quiet()
+  expect(sink.seen).toEqual(['high1', 'high2', 'normal'])
+})
+
 async function elapse(cluster: QueueCluster): Promise<void> {
   for (let step = 0; step < 50; step += 1) {
     cluster.time.advance(100)

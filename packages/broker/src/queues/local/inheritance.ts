@@ -52,7 +52,9 @@ export class Inheritance {
   ): string | undefined {
     const { messageLog, time, turn } = dependencies
     const { record, notes } = this.#queue
-    const hasPriorities = record.settings.priorityMax !== undefined || notes.get(NOTES.priorities) !== undefined
+    const { priorityMax, type } = record.settings
+    const hasHigh = QUEUE_TYPES[type].hasBuiltInPriorities && notes.get(NOTES.priorities) !== undefined
+    const hasPriorities = priorityMax !== undefined || hasHigh
     const inherited = recovered === undefined ? replica?.watermark : ownWatermark(notes.get(NOTES.delivered), record)
     const watermark = ofThisOrder(inherited, record)
     if (watermark !== undefined) machine.reach.read(watermark)
@@ -76,9 +78,12 @@ export class Inheritance {
   }
 }
 
-/** Must precede the message's enqueue. Otherwise the next leader of a quorum queue ignores a high priority. */
+/**
+ * Must precede the message's enqueue. Otherwise the next leader of a quorum queue ignores a high priority, and so does a
+ * queue that becomes a quorum queue later.
+ */
 export function notePriority(queue: InheritingQueue, priority: number): void {
-  if (priority <= NORMAL_PRIORITY_MAX || !QUEUE_TYPES[queue.record.settings.type].hasBuiltInPriorities) return
+  if (priority <= NORMAL_PRIORITY_MAX || !queue.record.durable) return
   if (queue.notes.get(NOTES.priorities) === undefined) queue.note(NOTES.priorities, '1')
 }
 

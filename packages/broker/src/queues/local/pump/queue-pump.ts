@@ -127,7 +127,8 @@ export class QueuePump implements TurnMember {
     const { messageLog } = this.#dependencies
     this.deliverNow()
     if (this.#host.end !== undefined) return
-    this.#machine.reorder(orderOf(this.#queue.record, messageLog), priorityIn(messageLog))
+    const hasHighPriorities = this.#queue.notes.get(NOTES.priorities) !== undefined
+    this.#machine.reorder({ ...orderOf(this.#queue.record, messageLog), hasHighPriorities }, priorityIn(messageLog))
     this.notes.reordered()
     this.mark()
   }
