@@ -44,6 +44,7 @@ export class CombinedRun {
       plans: drawQueuePlans(world),
       ledger: new MessageLedger(world, this.#disturbances),
       order: new OrderChecker(world, this.#disturbances),
+      disturbances: this.#disturbances,
       isDraining: false,
     }
   }

@@ -7,6 +7,8 @@ const CLOCK_TOLERANCE_MS = 65
 
 export class Disturbances {
   readonly faults: FaultMode
+  /** The queues that the operator has tried to convert to quorum queues. */
+  readonly converted = new Set<string>()
   readonly #world: World
   readonly #jumpedMs: () => number
   readonly #crashTimes: number[] = []

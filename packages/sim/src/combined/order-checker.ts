@@ -1,6 +1,7 @@
 /**
  * Checks each delivery against the ordering guarantees. A stream is the messages of one publisher to one queue with the same
- * priority, and with the same group where the queue has groups.
+ * priority, and with the same group where the queue has groups. In a quorum queue all priorities form one stream, in
+ * which a message of high priority may overtake those of normal priority, but not the reverse.
  *
  * SIM-ORDER-1 A consumer receives the messages of a stream in publish order, unless they are marked as redelivered.
  * SIM-ORDER-2 With a single active consumer or groups, SIM-ORDER-1 also covers redelivered messages that the consumer
@@ -17,6 +18,7 @@
  * SIM-ORDER-10 A consumer receives only messages that match its selector.
  */
 import type { FieldTable } from '@warren/codec'
+import { NORMAL_PRIORITY_MAX } from '@warren/queue'
 import type { World } from '../world/world.ts'
 import type { Disturbances } from './disturbances.ts'
 import { deathReason, type Message, type Publish } from './message-ledger.ts'
@@ -171,19 +173,30 @@ export class OrderChecker {
   }
 
   /** `path` lists the queues that the message has been in. Each of them may order by priority or by group. */
-  #checkStream(rule: string, { subscription, publish }: Delivery, path: readonly QueuePlan[], reason: string): void {
+  #checkStream(rule: string, delivery: Delivery, path: readonly QueuePlan[], reason: string): void {
+    const { subscription, publish, isRedelivered } = delivery
     const { publisher, sequence, message } = publish
     const hasGroups = path.some(({ ordering }) => ordering === 'groups' || ordering === 'spread')
     if (hasGroups && message.group === undefined) return
     const priorities = path.map((plan) => priorityIn(plan, publish))
     const stream = [publisher, message.queue.name, reason, ...priorities, hasGroups ? message.group : ''].join('/')
-    const last = subscription.lastOfStream.get(stream)
-    if (last !== undefined && last.sequence > sequence) {
+    const isHigh = message.priority > NORMAL_PRIORITY_MAX
+    const mayBeOvertaken = !isHigh && path.some((plan) => this.#mayHaveQuorumOrder(plan))
+    for (const level of mayBeOvertaken ? ['normal'] : ['normal', 'high']) {
+      const last = subscription.lastOfStream.get(`${stream}/${level}`)
+      if (last === undefined || last.sequence <= sequence) continue
       this.#world.fail(
         `${rule}: ${subscription.tag} received ${publish.name} after ${last.name} from ${subscription.queue}`,
       )
     }
-    subscription.lastOfStream.set(stream, publish)
+    // A quorum queue delivers a requeued message first, even before older ones that its last consumer's selector skipped.
+    if (isRedelivered && path.some((plan) => plan.hasSelectors && this.#mayHaveQuorumOrder(plan))) return
+    subscription.lastOfStream.set(`${stream}/${isHigh ? 'high' : 'normal'}`, publish)
+  }
+
+  #mayHaveQuorumOrder({ name, type, ordering, priorityMax }: QueuePlan): boolean {
+    if (ordering === 'groups' || priorityMax !== undefined) return false
+    return type === 'quorum' || this.#disturbances.converted.has(name)
   }
 
   #checkGroup({ subscription, publish }: Delivery, plan: QueuePlan): void {

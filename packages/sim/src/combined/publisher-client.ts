@@ -9,6 +9,8 @@ import { BODY_BYTES_MAX, DELAYED_EXCHANGE, GROUP_HEADER, type QueuePlan } from '
 
 const CHANNEL = 1
 const GROUP_COUNT = 4
+/** Both sides of each `x-max-priority` and of a quorum queue's threshold. The selectors match 1 and 2. */
+const PRIORITIES = [0, 1, 1, 2, 2, 3, 4, 5, 9, 10, 254, 255]
 
 export class PublisherClient implements ClientListener {
   readonly #name: string
@@ -87,7 +89,7 @@ export class PublisherClient implements ClientListener {
       bodyBytes: world.chance(0.1) ? BODY_BYTES_MAX : 30 + world.random.below(300),
       // An id is only as durable as its message.
       isPersistent: queue.deduplication !== undefined || world.chance(0.85),
-      priority: world.random.below(5),
+      priority: world.pick(PRIORITIES) ?? 0,
       group: world.chance(0.9) ? `g${world.random.below(GROUP_COUNT)}` : undefined,
       expirationMs: mayExpire && !isDelayed && world.chance(0.1) ? 20 + world.random.below(400) : undefined,
       delayMs,

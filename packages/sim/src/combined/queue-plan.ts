@@ -68,7 +68,7 @@ function drawQueuePlan(world: World, name: QueueName, later: readonly QueuePlan[
     name,
     type,
     ordering,
-    priorityMax: maybe(mayHavePriorities ? 0.4 : 0, 3),
+    priorityMax: maybe(mayHavePriorities ? 0.4 : 0, world.pick([1, 3, 3, 9, 255])),
     ttlMs: maybe(isWaitQueue ? 0.9 : mayDrop ? 0.3 : 0, 30 + world.random.below(600)),
     limits: maybe(0.35, drawLimits(world, mayDrop, type)) ?? {},
     deliveryLimit: maybe(mayDrop ? 0.3 : 0, world.random.below(4)),
