@@ -21,8 +21,11 @@ export interface WatchedNode {
   readonly remembered: Lineage | undefined
   /** Undefined for one that keeps its log in memory. */
   readonly durable: (DurableLog & { readonly written: DurableLog }) | undefined
-  /** Only such a node may acknowledge committed entries that it has not stored (DRIVER-7). */
-  readonly hasHadFullDisk: boolean
+  /**
+   * Its disk is full, or it has not stored everything since the disk was. Only such a node may apply and acknowledge
+   * committed entries that it has not stored (DRIVER-7).
+   */
+  readonly mayWriteBehind: boolean
   /** The reason that allows this node to start its own history, or undefined if it may not. */
   mayGoAlone(): string | undefined
 }
@@ -92,7 +95,7 @@ export class ClusterSafety {
       default:
         break
     }
-    raft.sent(message, durable, node.hasHadFullDisk ? node.commitIndex : 0)
+    raft.sent(message, durable, node.mayWriteBehind ? node.commitIndex : 0)
   }
 
   /** Entries are being written. `termBefore` is the term of the preceding entry, if known. */
@@ -110,7 +113,10 @@ export class ClusterSafety {
   applied(node: WatchedNode, index: number, metadata: Metadata): void {
     const lineage = this.lineageOf(node)
     const term = node.durable?.written.termAt(index)
-    if (node.hasHadFullDisk && index > (node.durable?.lastIndex ?? index)) this.appliedUnstored += 1
+    if (index > (node.durable?.lastIndex ?? index)) {
+      if (!node.mayWriteBehind) this.#world.fail(`DRIVER-3: ${node.name} applied ${index} before it was durable`)
+      this.appliedUnstored += 1
+    }
     const committer = this.tree.committerOf(lineage, index)
     if (term !== undefined) this.#raft(committer).committedAt(node.name, index, term, node.term)
     this.metadata.stateAt(node.name, lineage, index, metadata)

@@ -15,8 +15,8 @@ export class DurableRaftLog implements DurableLog {
   /** The log including its unfinished writes, which a node with a full disk applies (DRIVER-7). */
   written: DurableRaftLog = this
 
-  /** Starts from the recovered state, and follows the writes to the store. */
-  static observe({ store, recovery }: RaftSource, onAppend: OnAppend): DurableRaftLog {
+  /** Starts from the recovered state, and follows the writes. `onStored` is called whenever all have finished. */
+  static observe({ store, recovery }: RaftSource, onAppend: OnAppend, onStored: () => void): DurableRaftLog {
     const { hardState, snapshot, entries } = recovery
     const durable = new DurableRaftLog()
     const written = new DurableRaftLog()
@@ -24,11 +24,15 @@ export class DurableRaftLog implements DurableLog {
     const recovered = { hardState, snapshot, entries: entries.filter(({ index }) => index > (snapshot?.index ?? 0)) }
     for (const log of [durable, written]) log.#note(recovered)
     const persist = store.persist.bind(store)
+    let unfinished = 0
     store.persist = (parts, done) => {
+      unfinished += 1
       written.#reportAppend(parts, onAppend)
       written.#note(parts)
       persist(parts, (error) => {
         if (error === undefined) durable.#note(parts)
+        unfinished -= 1
+        if (unfinished === 0) onStored()
         done(error)
       })
     }

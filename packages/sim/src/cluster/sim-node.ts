@@ -46,6 +46,7 @@ const RAFT_LOG_SIZES = { reserveBytes: 10_000, spareBytes: 0 }
 const SNAPSHOT_LOG_BYTES = [3_000, 1_000_000]
 const JOIN_RETRY_MS = 100
 const RESTART_MS_MAX = 1_000
+const INJECTED_FAILURE = 'injected I/O error'
 
 type Started = ApplicationCore & { readonly host: SimBroker }
 
@@ -63,7 +64,7 @@ export class SimNode {
   featureFlags: readonly string[]
   /** Connections that it reports in addition to those of its broker. The side with more of them wins a merge. */
   idleConnections = 0
-  hasHadFullDisk = false
+  isDiskFull = false
   /** Set from the time that a start has read the Raft log, until the next start or a crash. */
   service: MetadataService | undefined = undefined
   /** Set from the time that the queues are open until they begin to close. */
@@ -83,7 +84,6 @@ export class SimNode {
   #host: SimBroker | undefined = undefined
   #disk: SimDisk
   #isBroken = false
-  #isDiskFailing = false
 
   constructor(name: string, options: SimNodeOptions) {
     const { world, data, hooks, role, seed } = options
@@ -99,7 +99,7 @@ export class SimNode {
     const error = (text: string, fields?: object): void => {
       note(text, fields)
       // The server continues after such a failure, so that the process can end.
-      if (text === 'application stop step failed' && !this.#isDiskFailing)
+      if (text === 'application stop step failed' && !JSON.stringify(fields).includes(INJECTED_FAILURE))
         world.abort(`${text}: ${JSON.stringify(fields)}`)
     }
     this.#log = { ...SILENT_LOG, warn: note, error, scope: () => this.#log }
@@ -163,22 +163,22 @@ export class SimNode {
   /** The next write or sync fails; the node then stops, as it must. */
   failDisk(): void {
     if (!this.process.isAlive) return
-    this.#isDiskFailing = true
+    this.isDiskFull = false
     this.#disk.fault = (operation) =>
-      operation === 'write' || operation === 'sync' ? new Error(`${operation} failed`) : undefined
+      operation === 'write' || operation === 'sync' ? new Error(`${operation}: ${INJECTED_FAILURE}`) : undefined
   }
 
   /** Operations that need disk space wait from now on. */
   fillDisk(): void {
-    if (this.#isDiskFailing) return
     this.#world.note('disk full', this.id)
-    this.hasHadFullDisk = true
+    this.isDiskFull = true
     this.#disk.fault = (operation) =>
       operation === 'grow' || operation === 'make' ? new DiskFullError('no room') : undefined
   }
 
   /** Cancels disk faults that have not occurred yet. */
   repairDisk(): void {
+    this.isDiskFull = false
     this.#disk.fault = () => undefined
   }
 
@@ -205,7 +205,6 @@ export class SimNode {
     this.process.crash()
     this.#disk = this.#world.chance(0.5) ? this.#disk.crash() : this.#disk.restart()
     this.repairDisk()
-    this.#isDiskFailing = false
     this.#lanes.listener = undefined
     this.#options.data.ended(this.#lanes.node)
     this.#runtime = undefined
@@ -424,18 +423,14 @@ export class SimNode {
   /** A start may fail because of the disk or an unavailable cluster. Any other error fails the run. */
   #describe(error: unknown): string {
     const text = errorMessage(error)
-    if (!this.#isDiskFault(error) && !/^cannot (announce|restore the definitions)/.test(text)) this.#world.abort(error)
+    if (!isDiskFault(error) && !/^cannot (announce|restore the definitions)/.test(text)) this.#world.abort(error)
     return text
-  }
-
-  #isDiskFault(error: unknown): boolean {
-    return this.#isDiskFailing || error instanceof DiskFullError
   }
 
   /** An injected disk failure ends the process. Promises can report it after that process has crashed. */
   #failed(error: unknown, life: number): void {
     if (this.process.life !== life) return
-    if (this.#isDiskFault(error)) this.#exit(life)
+    if (isDiskFault(error)) this.#exit(life)
     else this.#world.abort(error)
   }
 
@@ -448,4 +443,10 @@ export class SimNode {
       this.#world.schedule(this.#world.between(1, RESTART_MS_MAX), () => this.start())
     })
   }
+}
+
+/** Whether the error is one that the disk has returned, or reports such an error. Any other error is a bug. */
+function isDiskFault(error: unknown): boolean {
+  if (error instanceof DiskFullError || errorMessage(error).includes(INJECTED_FAILURE)) return true
+  return error instanceof Error && error.cause !== undefined && isDiskFault(error.cause)
 }

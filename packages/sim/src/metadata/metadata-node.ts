@@ -50,6 +50,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   membership: Membership = 'blank'
   /** It has asked to leave, and may have been removed without learning of it. */
   hasUnansweredLeave = false
+  mayWriteBehind = false
   readonly #options: MetadataNodeOptions
   readonly #world: World
   /** What the operator has asked of the application. A command includes the stop that precedes it. */
@@ -129,10 +130,6 @@ export class MetadataNode implements FaultTarget, WatchedNode {
 
   get term(): number {
     return this.service?.status().term ?? 0
-  }
-
-  get hasHadFullDisk(): boolean {
-    return this.node.hasHadFullDisk
   }
 
   get durable(): DurableRaftLog | undefined {
@@ -269,9 +266,14 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   failSync(): void {
     if (this.#world.chance(0.5)) this.node.failDisk()
     else {
-      this.node.fillDisk()
+      this.fillDisk()
       this.#world.schedule(this.#world.between(100, FULL_MS_MAX), () => this.node.repairDisk())
     }
+  }
+
+  fillDisk(): void {
+    this.node.fillDisk()
+    this.mayWriteBehind = true
   }
 
   repairDisk(): void {
@@ -334,7 +336,12 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     if (this.role !== 'disc') return
     const [term, before] = [source.recovery.hardState.term, this.#durable.hardState.term]
     if (term < before) this.#world.fail(`${this.name} restarts in term ${term}, after ${before}`)
-    this.#durable = DurableRaftLog.observe(source, (...appended) => this.#options.safety.appended(this, ...appended))
+    const stored = (): void => {
+      this.mayWriteBehind = this.node.isDiskFull
+    }
+    stored()
+    const { safety } = this.#options
+    this.#durable = DurableRaftLog.observe(source, (...appended) => safety.appended(this, ...appended), stored)
   }
 
   #observe(service: MetadataService): void {

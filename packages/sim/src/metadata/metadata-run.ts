@@ -130,7 +130,7 @@ export class MetadataRun {
   /** Random faults rarely keep a disk full until the Raft log's writes block. */
   async #fillDisk(): Promise<void> {
     const full = this.#world.pick(this.#nodes.filter(({ role }) => role === 'disc'))
-    full?.node.fillDisk()
+    full?.fillDisk()
     const other = this.#nodes.find((node) => node !== full) ?? full
     for (let i = 0; i < FILLERS; i += 1) {
       const name = `filler-${i}` as VhostName
