@@ -57,7 +57,7 @@ export class SimCluster {
     this.control = new ControlFabric(world, this.network)
     this.metadata = new ClusterMetadata(world, this.nodes)
     this.faults = new ClusterFaults(world, this.network, this.fabric, () => [...this.nodes.values()])
-    this.streams = new StreamSyncCheck(world, this.metadata)
+    this.streams = new StreamSyncCheck(world, this.nodes, settings.hasOneHistory ? this.metadata : undefined)
   }
 
   /** The applications whose queues are open. */
@@ -99,7 +99,8 @@ export class SimCluster {
       control: this.control,
       data: this.fabric,
       settings,
-      onMetadata: (service) => settings.hasOneHistory && this.metadata.observe(service),
+      onMetadata: (service) =>
+        settings.hasOneHistory ? this.metadata.observe(service) : this.streams.follow(node.id, service),
       onStreamStore: (store) => this.streams.observe(node.id, store),
     })
     this.nodes.set(node.id, node)

@@ -1,19 +1,28 @@
 /**
  * Checks STREAM-2 where it applies, in every workload: when a chunk is committed, which releases its confirms, every
  * member of the committed sync set has synced it. So has a replica when it joins the set.
+ *
+ * Each lineage has its own sync sets and commit points. A member that follows another lineage is exempt, because the
+ * leader of that lineage may truncate its log.
  */
-import type { NodeId, QueueUid } from '@warren/kernel'
-import type { MetadataEvent, QueueRecord } from '@warren/model'
+import type { MetadataService } from '@warren/cluster'
+import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
+import { FOUNDING_LINEAGE, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { StreamLog, StreamStore } from '@warren/storage'
 import type { World } from '../world/world.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
+import type { SimNode } from './sim-node.ts'
+
+interface CommitPoint {
+  readonly index: number
+  /** The epoch of the last committed chunk. */
+  readonly epoch: number | undefined
+}
 
 interface Replicas {
   /** The log that each node opened last. A crashed node's log keeps the state that it had reported. */
   readonly logs: Map<NodeId, StreamLog>
-  commitIndex: number
-  /** The epoch of the last committed chunk. */
-  epoch: number | undefined
+  readonly commits: Map<Lineage, CommitPoint>
 }
 
 export class StreamSyncCheck {
@@ -21,15 +30,34 @@ export class StreamSyncCheck {
   readonly damaged = new Set<NodeId>()
   /** Called once for each log that a node opens. */
   onLog: (record: QueueRecord, log: StreamLog) => void = () => {}
+  /** The number of commits and joins that were checked in lineages after the founding one. */
+  checkedAfterFork = 0
   readonly #world: World
-  readonly #metadata: ClusterMetadata
+  readonly #nodes: ReadonlyMap<NodeId, SimNode>
+  readonly #onlyHistory: ClusterMetadata | undefined
   readonly #streams = new Map<QueueUid, Replicas>()
+  /** The lineage of the last change that each node has applied. */
+  readonly #lineages = new Map<NodeId, Lineage>()
+  /** The highest index that any node has applied in each lineage. */
+  readonly #appliedIndexes = new Map<Lineage, number>()
 
-  constructor(world: World, metadata: ClusterMetadata) {
+  /** Without `onlyHistory`, the caller must pass each node's service to `follow`. */
+  constructor(world: World, nodes: ReadonlyMap<NodeId, SimNode>, onlyHistory: ClusterMetadata | undefined) {
     this.#world = world
-    this.#metadata = metadata
-    metadata.onCommitted((_command, events) => {
-      for (const event of events) this.#checkJoined(event)
+    this.#nodes = nodes
+    this.#onlyHistory = onlyHistory
+    onlyHistory?.onCommitted((_command, events) => this.#checkJoined(FOUNDING_LINEAGE, events))
+  }
+
+  /** Observes the changes that a node applies, in whichever lineage. */
+  follow(node: NodeId, service: MetadataService): void {
+    service.onRestored(({ lineage }) => this.#lineages.set(node, lineage))
+    service.onEvents((events, index) => {
+      const { lineage } = service.metadata
+      this.#lineages.set(node, lineage)
+      if (index <= (this.#appliedIndexes.get(lineage) ?? 0)) return
+      this.#appliedIndexes.set(lineage, index)
+      this.#checkJoined(lineage, events)
     })
   }
 
@@ -37,46 +65,69 @@ export class StreamSyncCheck {
     const openLog = store.openLog.bind(store)
     store.openLog = async (name, settings) => {
       const log = await openLog(name, settings)
-      const record = this.#metadata.committed.queueByUid(Number(name) as QueueUid)
+      const metadata = this.#onlyHistory?.committed ?? this.#nodes.get(node)?.service?.metadata
+      const record = metadata?.queueByUid(Number(name) as QueueUid)
       if (record !== undefined) this.#opened(node, record, log)
       return log
     }
   }
 
   #opened(node: NodeId, record: QueueRecord, log: StreamLog): void {
-    const replicas = this.#streams.get(record.uid) ?? { logs: new Map(), commitIndex: 0, epoch: undefined }
+    const replicas: Replicas = this.#streams.get(record.uid) ?? { logs: new Map(), commits: new Map() }
     this.#streams.set(record.uid, replicas)
     if (replicas.logs.get(node) === log) return
     replicas.logs.set(node, log)
     const commit = log.commit.bind(log)
     log.commit = (index) => {
-      const now = this.#metadata.committed.queueByUid(record.uid)
-      if (index > replicas.commitIndex && now !== undefined) {
-        replicas.commitIndex = index
-        replicas.epoch = epochBefore(log, index)
-        this.#check(now, replicas, now.syncSet)
+      const lineage = this.#lineageOf(node)
+      const isNew = index > (replicas.commits.get(lineage)?.index ?? 0)
+      const now = isNew ? this.#recordAtCommit(node, record.uid) : undefined
+      if (now !== undefined) {
+        replicas.commits.set(lineage, { index, epoch: epochBefore(log, index) })
+        this.#check(lineage, now, now.syncSet)
       }
       commit(index)
     }
     this.onLog(record, log)
   }
 
-  #checkJoined(event: MetadataEvent): void {
-    if (event.kind !== 'queueChanged') return
-    const { before, queue } = event
-    const replicas = this.#streams.get(queue.uid)
-    const joined = queue.syncSet.filter((node) => !before.syncSet.includes(node))
-    if (replicas !== undefined && replicas.commitIndex > 0) this.#check(queue, replicas, joined)
+  /**
+   * The newest record in the lineage of the committing node. With several lineages only the leader's commits count,
+   * because a replica may receive a commit point from a lineage whose start it has not applied yet.
+   */
+  #recordAtCommit(node: NodeId, uid: QueueUid): QueueRecord | undefined {
+    if (this.#onlyHistory !== undefined) return this.#onlyHistory.committed.queueByUid(uid)
+    let newest = this.#nodes.get(node)?.metadata
+    if (newest?.queueByUid(uid)?.leader !== node) return undefined
+    for (const { metadata } of this.#nodes.values())
+      if (metadata?.lineage === newest.lineage && metadata.appliedIndex > newest.appliedIndex) newest = metadata
+    return newest.queueByUid(uid)
   }
 
-  #check({ name }: QueueRecord, { logs, commitIndex, epoch }: Replicas, members: readonly NodeId[]): void {
+  #lineageOf(node: NodeId): Lineage {
+    return this.#lineages.get(node) ?? FOUNDING_LINEAGE
+  }
+
+  #checkJoined(lineage: Lineage, events: readonly MetadataEvent[]): void {
+    for (const event of events) {
+      if (event.kind !== 'queueChanged') continue
+      const joined = event.queue.syncSet.filter((node) => !event.before.syncSet.includes(node))
+      if (joined.length > 0) this.#check(lineage, event.queue, joined)
+    }
+  }
+
+  #check(lineage: Lineage, { uid, name }: QueueRecord, members: readonly NodeId[]): void {
+    const replicas = this.#streams.get(uid)
+    const point = replicas?.commits.get(lineage)
+    if (replicas === undefined || point === undefined) return
+    if (lineage !== FOUNDING_LINEAGE) this.checkedAfterFork += 1
+    const { index, epoch } = point
     for (const node of members) {
-      const log = logs.get(node)
-      if (this.damaged.has(node)) continue
+      const log = replicas.logs.get(node)
+      if (this.damaged.has(node) || this.#lineageOf(node) !== lineage) continue
       // A replica that started over behind the leader's retention has no epoch for the removed chunks.
-      if (log !== undefined && log.syncedIndex >= commitIndex && (epochBefore(log, commitIndex) ?? epoch) === epoch)
-        continue
-      const found = `has synced ${log?.syncedIndex ?? 'nothing'} of ${commitIndex}`
+      if (log !== undefined && log.syncedIndex >= index && (epochBefore(log, index) ?? epoch) === epoch) continue
+      const found = `has synced ${log?.syncedIndex ?? 'nothing'} of ${index} in lineage ${lineage}`
       // A commit may be called from a promise.
       this.#world.abort(`STREAM-2: ${node} is in the sync set of ${name} and lacks a committed chunk: it ${found}`)
     }

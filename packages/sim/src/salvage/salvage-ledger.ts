@@ -39,6 +39,8 @@ export class SalvageLedger {
   failed = 0
   given = 0
   again = 0
+  /** The sides on which a publish was confirmed. */
+  readonly confirmingSides = new Set<SideName>()
   readonly #world: World
   /** A message is settled once it was delivered or its queue was deleted. */
   readonly #messages = new Ledger<Facts>((reason) => this.#world.fail(reason))
@@ -55,7 +57,9 @@ export class SalvageLedger {
   }
 
   confirm(queue: string, id: string): void {
-    this.#messages.get(keyOf(queue, id)).isConfirmed = true
+    const message = this.#messages.get(keyOf(queue, id))
+    message.isConfirmed = true
+    this.confirmingSides.add(message.side)
     this.confirmed += 1
   }
 

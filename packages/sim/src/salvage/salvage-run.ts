@@ -18,8 +18,10 @@ import { takeAll } from './take-all.ts'
 const OLD_FLAGS = ['policies', 'mirrored_queues', 'forced_lineage']
 const VHOST = '/' as VhostName
 const SERVE_MS_MAX = 60_000
-/** Without other faults, a side continues alone within this time. */
+/** Without other faults, a side usually continues alone within this time. */
 const GO_ALONE_MS = 2_000
+/** A node that restarts on a side without a quorum has to wait, so early crashes often leave only one side serving. */
+const EARLY_FAULTS_CHANCE = 0.15
 const FAULTS_MS_MAX = 20_000
 /** Clients keep running this long after the last fault. */
 const CLIENTS_LINGER_MS = 2_000
@@ -84,7 +86,8 @@ export class SalvageRun {
     await this.#stream?.check()
     const { published, confirmed, failed, given, again } = this.#ledger
     const counts = { published, confirmed, failed, given, again, named: this.#stream?.confirmed ?? 0, ...this.#counts }
-    return { seed: world.seed, events: world.ran, rounds, ...counts, recoveryMs }
+    const { checkedAfterFork } = cluster.streams
+    return { seed: world.seed, events: world.ran, rounds, ...counts, checkedAfterFork, recoveryMs }
   }
 
   #serve(host: SimBroker): void {
@@ -141,6 +144,7 @@ export class SalvageRun {
   /** Cuts the cluster, lets both sides continue, heals it, and starts salvage under faults. */
   async #partition(): Promise<void> {
     const [world, cluster] = [this.#world, this.#cluster]
+    await cluster.poll('all nodes serve', SERVE_MS_MAX, () => cluster.areServing())
     const ids = [...cluster.nodes.keys()]
     const drawn = ids.filter(() => world.chance(0.5))
     const part = drawn.length === 0 || drawn.length === ids.length ? [cluster.pickNode()] : drawn
@@ -152,11 +156,14 @@ export class SalvageRun {
     }
     world.note('cut', part)
     cluster.isolate(part)
+    const areFaultsEarly = world.chance(EARLY_FAULTS_CHANCE)
+    if (!areFaultsEarly) await cluster.poll('both sides serve', SERVE_MS_MAX, () => this.#haveForked())
     const faults = this.#faultsUntil(world.nowMs + FAULTS_MS_MAX)
-    await cluster.pass(GO_ALONE_MS + world.between(300, 2_500))
+    await cluster.pass((areFaultsEarly ? GO_ALONE_MS : 0) + world.between(300, 2_500))
     if (world.chance(0.15)) this.#deleteOnOneSide()
     await cluster.pass(world.between(100, 800))
-    if (this.#haveForked()) this.#counts.forks += 1
+    const haveBothConfirmed = [...this.#sides.values()].every((side) => this.#ledger.confirmingSides.has(side))
+    if (haveBothConfirmed && (!areFaultsEarly || this.#haveForked())) this.#counts.forks += 1
     world.note('heal')
     this.#isCut = false
     cluster.network.healAll()
