@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts'
 import type { LaneFabric } from './lane-fabric.ts'
 import type { SimNode } from './sim-node.ts'
 
-/** `all-faults` adds partitions, frozen processes, broken lanes, lagging metadata, disk faults and clock jumps to `crashes`. */
+/** `all-faults` adds partitions, false suspicions, frozen processes, broken lanes, lag, disk faults and clock jumps to `crashes`. */
 export type FaultMode = 'none' | 'crashes' | 'all-faults'
 
 const GAP_MS_MAX = 1_400
@@ -13,6 +13,13 @@ const LENGTH_MS_MAX = 4_000
 const CRASHES_ONLY_GAP_FACTOR = 3
 /** The greeting, the comparison and the first missing messages take about this long on a calm network. */
 const CATCH_UP_MS = 8
+const SUSPICION_GAP_MS_MAX = 2_500
+/** Enough for a heartbeat to break each control lane, and for two refused connections. */
+const SUSPICION_MS_MAX = 900
+/** Half of `net_ticktime`. A node that was declared down behind a firewall serves until its lease ends. */
+const LEASE_MS = 500
+const SUSPICION_WAIT_MS = 100
+const SUSPICION_POLL_MS = 10
 
 export class ClusterFaults {
   readonly #world: World
@@ -27,6 +34,8 @@ export class ClusterFaults {
   crashes = 0
   stops = 0
   cuts = 0
+  /** How often a node was declared down while its application ran and its data lanes worked. */
+  falseSuspicions = 0
   /** The sum of all clock jumps. */
   jumpedMs = 0
   readonly #areClocksSteady: boolean
@@ -47,12 +56,8 @@ export class ClusterFaults {
   begin(mode: FaultMode): void {
     if (mode === 'none') return
     this.#isActive = true
-    const kinds = mode === 'crashes' ? 'crashes' : 'all'
-    const gapMsMax = kinds === 'all' ? this.#gapMsMax : this.#gapMsMax * CRASHES_ONLY_GAP_FACTOR
-    this.#later(this.#world.between(0, gapMsMax), () => {
-      this.#strike(kinds)
-      this.begin(mode)
-    })
+    this.#strikeLater(mode === 'crashes' ? 'crashes' : 'all')
+    if (mode === 'all-faults') this.#suspectLater()
   }
 
   /**
@@ -96,6 +101,14 @@ export class ClusterFaults {
     }
   }
 
+  #strikeLater(kinds: 'all' | 'crashes'): void {
+    const gapMsMax = kinds === 'all' ? this.#gapMsMax : this.#gapMsMax * CRASHES_ONLY_GAP_FACTOR
+    this.#later(this.#world.between(0, gapMsMax), () => {
+      this.#strike(kinds)
+      this.#strikeLater(kinds)
+    })
+  }
+
   #strike(kinds: 'all' | 'crashes'): void {
     const choice = this.#world.random.below(kinds === 'all' ? 100 : 27)
     const node = this.#world.pick(this.#nodes())
@@ -130,6 +143,51 @@ export class ClusterFaults {
         () => node.repairDisk(),
       )
     else if (node.application !== undefined) node.failDisk()
+  }
+
+  /** Waits until the Raft leader has a majority without some follower, because only then can it declare that one down. */
+  #suspectLater(delayMs = this.#world.between(0, SUSPICION_GAP_MS_MAX)): void {
+    this.#later(delayMs, () => {
+      const nodes = this.#nodes()
+      const serving = nodes.filter(({ isHealthy, application }) => isHealthy && application?.takesRequests === true)
+      const leader = serving.find(({ service }) => service?.isLeader)
+      const followers = serving.filter((node) => node !== leader && leader?.service?.reachable(node.id))
+      const node = followers.length * 2 > nodes.length ? this.#world.pick(followers) : undefined
+      if (node === undefined) this.#suspectLater(SUSPICION_WAIT_MS)
+      else this.#suspectFalsely(node)
+    })
+  }
+
+  /**
+   * A firewall resets the control lanes of a running node until the cluster has declared that node down. The node keeps
+   * its lease, its clients and its data lanes, so it still acts as a leader while its successor takes over.
+   */
+  #suspectFalsely(node: SimNode): void {
+    const others = this.#nodes().filter((other) => other !== node)
+    const { id, application, incarnation } = node
+    const refuse = (isRefusing: boolean): void => {
+      this.#world.note(isRefusing ? 'firewall refuses' : 'firewall accepts', id)
+      for (const other of others) {
+        this.#network.setRefusing(id, other.id, isRefusing)
+        this.#network.setRefusing(other.id, id, isRefusing)
+      }
+    }
+    const untilMs = this.#world.nowMs + SUSPICION_MS_MAX
+    const poll = (): void => {
+      const records = others.map(({ metadata }) => metadata?.member(id))
+      const isDown = records.some((record) => record?.incarnation === incarnation && !record.running)
+      const isRunning = node.application === application
+      if (application !== undefined) application.falselyDownUntilMs = this.#world.nowMs + SUSPICION_POLL_MS + LEASE_MS
+      if (isDown && isRunning) this.falseSuspicions += 1
+      if (!isDown && isRunning && this.#world.nowMs < untilMs) {
+        this.#later(SUSPICION_POLL_MS, poll)
+        return
+      }
+      refuse(false)
+      this.#suspectLater()
+    }
+    refuse(true)
+    poll()
   }
 
   /** A forward jump models a suspended machine, and a backward jump a clock that was set. */

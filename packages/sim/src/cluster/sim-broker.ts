@@ -50,6 +50,8 @@ export class SimBroker {
   /** Set before the listeners open. */
   fence: Fence | undefined = undefined
   salvager: Salvager | undefined = undefined
+  /** Until this true time it may serve although it was declared down, because a firewall made it look as if it had exited. */
+  falselyDownUntilMs = Number.NEGATIVE_INFINITY
   readonly #random: Random
   #clientCount = 0
   #isEnded = false

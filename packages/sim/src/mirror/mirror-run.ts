@@ -74,6 +74,9 @@ export class MirrorRun {
   readonly #workload: MirrorWorkload
   readonly #flags: readonly string[]
   #epochs = 0
+  #broken = 0
+  /** Whether a configuration with three voters was committed. A majority then survives the loss of any node. */
+  #hasThreeVoters = false
   readonly #isRepeating: boolean
   readonly #isZoned: boolean
   readonly #isMaintained: boolean
@@ -166,7 +169,7 @@ export class MirrorRun {
     await this.#empty()
     await this.#cluster.until('unused queues have expired', RECOVERY_MS_MAX, () => this.#haveExpired())
     const { confirmed, deadLetters, failed, delivered, excused } = this.#ledger
-    const { crashes, stops, cuts } = this.#cluster.faults
+    const { crashes, stops, cuts, falseSuspicions } = this.#cluster.faults
     const { published } = this.#workload
     const clients = { published, confirmed, letters: deadLetters, failed, delivered, excused }
     const counts = {
@@ -180,6 +183,8 @@ export class MirrorRun {
       crashes,
       stops,
       cuts,
+      falseSuspicions,
+      broken: this.#broken,
     }
     return { seed: world.seed, events: world.ran, epochs: this.#epochs, ...counts, recoveryMs }
   }
@@ -206,17 +211,21 @@ export class MirrorRun {
     }
   }
 
-  /** A node loses its disk permanently. It is removed, and a new node joins. */
+  /** A member loses its disk permanently, whether it serves, is paused, starts or is down. A new node replaces it. */
   #breakOne(): void {
     const node = this.#world.pick([...this.#nodes.values()])
-    // The remaining voters must be a majority, and a node that is still joining is no voter.
-    if (node?.isServing !== true || (node.application?.service.status().voters.length ?? 0) < 3) return
+    if (node === undefined || !this.#hasThreeVoters || this.#metadata.committed.member(node.id) === undefined) return
+    this.#broken += 1
     this.#world.note('breaks for good', node.id)
     node.break()
     this.#world.schedule(this.#world.between(0, 1_000), () => this.#cluster.forget(node, () => this.#cluster.join()))
   }
 
   #committed(command: Command, events: readonly MetadataEvent[]): void {
+    this.#hasThreeVoters ||= this.#cluster.hosts.some(({ service }) => {
+      const { voters, commitIndex, lastIndex } = service.status()
+      return voters.length >= 3 && commitIndex === lastIndex
+    })
     const joined = command.kind === 'growSyncSet' ? command.node : undefined
     const by = { isForced: command.kind === 'removeMember', joined }
     const changed: QueueUid[] = []

@@ -4,9 +4,10 @@
  * SIM-GROUP-1 The group skips nothing: a member gets a message only when each earlier one of the partition has been
  * acknowledged, has gone to this member, or may have been removed.
  * SIM-GROUP-2 A partition is never at two members at once. A member on a node that was declared down does not count,
- * but gets nothing beyond the deliveries that were already on their way.
+ * but gets nothing beyond the deliveries that were already on their way, or behind a firewall once its lease has ended.
  * SIM-GROUP-3 The messages that one connection published with one key arrive in order, also when partitions are added.
  */
+import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { World } from '../world/world.ts'
 import type { StreamHistory } from './stream-history.ts'
 import type { StreamLedger } from './stream-ledger.ts'
@@ -18,6 +19,7 @@ export interface Member {
   readonly name: string
   /** Whether the cluster counts the member's node as running. */
   isOnRunningNode(): boolean
+  readonly host: Pick<SimBroker, 'falselyDownUntilMs'>
 }
 
 class Partition {
@@ -83,6 +85,7 @@ export class GroupChecker {
   #checkAlone(member: Member, partition: Partition, place: string): void {
     const world = this.#world
     if (!member.isOnRunningNode()) {
+      if (world.nowMs < member.host.falselyDownUntilMs) return
       const lateAtMs = this.#lateAtMs.get(member) ?? world.nowMs
       this.#lateAtMs.set(member, lateAtMs)
       if (world.nowMs > lateAtMs + TURN_MS)

@@ -12,15 +12,15 @@ export class GroupMember implements ClientListener, Member {
   readonly name: string
   readonly isOnRunningNode: () => boolean
   isClosed = false
-  readonly #host: SimBroker
+  readonly host: SimBroker
   readonly #context: StreamContext
   readonly #client: AmqpClient
   readonly #holdMsMax: number
 
-  constructor({ name, isOnRunningNode }: Member, host: SimBroker, context: StreamContext) {
+  constructor({ name, isOnRunningNode }: Omit<Member, 'host'>, host: SimBroker, context: StreamContext) {
     this.name = name
     this.isOnRunningNode = isOnRunningNode
-    this.#host = host
+    this.host = host
     this.#context = context
     this.#holdMsMax = context.world.pick([5, 40, 400]) ?? 0
     this.#client = new AmqpClient(host, this)
@@ -32,7 +32,7 @@ export class GroupMember implements ClientListener, Member {
     const delayMs = world.chance(0.5) ? 0 : world.between(1, 300)
     world.note('leave', this.name, delayMs)
     if (delayMs > 0) this.#client.send(CHANNEL, { kind: 'basic.cancel', consumerTag: this.name, noWait: false })
-    this.#host.timers.after(delayMs, () => this.#client.destroy())
+    this.host.timers.after(delayMs, () => this.#client.destroy())
   }
 
   opened(): void {
@@ -64,7 +64,7 @@ export class GroupMember implements ClientListener, Member {
       ledger.find(id).stored ?? world.fail(`SIM-STREAM-1: ${this.name} got ${id}, which is not committed`)
     world.note('deliver', this.name, history.name, offset, id)
     group.delivered(this, history, offset, id)
-    this.#host.timers.after(world.between(0, this.#context.isDraining ? 2 : this.#holdMsMax), () => {
+    this.host.timers.after(world.between(0, this.#context.isDraining ? 2 : this.#holdMsMax), () => {
       if (this.isClosed) return
       const { deliveryTag } = method
       const outcome = this.#context.isDraining || world.chance(0.9) ? 'ack' : 'requeue'
