@@ -7,13 +7,13 @@ import type { FlowGate } from '../flow-gate.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import type { Stream } from '../stream-operations.ts'
 import { AdmittedTargets, type LocalPublisher } from './local/local-publisher.ts'
-import type { LocalQueue } from './local/local-queue.ts'
+import type { LocalHandle, LocalQueue } from './local/local-queue.ts'
 import type { PeerClient } from './peers/client/peer-client.ts'
 import type { RemoteQueue } from './remote-queue.ts'
 import type { ResendBuffer } from './resend/resend-buffer.ts'
 
 /** Every implementation of `QueueOperations`, distinguished by `kind`. */
-export type QueueHandle = LocalQueue | RemoteQueue | Stream
+export type QueueHandle = LocalHandle | RemoteQueue | Stream
 
 /** A log entry and a publish record both count their target queues in 16 bits. */
 const TARGETS_MAX = 65_535
@@ -84,7 +84,8 @@ export class MessageDispatcher {
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
       if (target.kind === 'local') {
-        local.add(target, target.admit(message, tracker !== undefined))
+        const queue = target as LocalQueue // The only implementation.
+        local.add(queue, queue.admit(message, tracker !== undefined))
         continue
       }
       const resendBuffer = target.kind === 'stream' ? target : target.resendBuffer

@@ -9,7 +9,7 @@
  * - `Inheritance` loads the messages from the log or a replica; `QueueDeletion` deletes the queue.
  *
  * Only this folder uses those parts, and only `queues/` names this class (check-style.ts). Clients see a
- * `QueueOperations`, commits a `CommitQueue`, operators a `LeaderQueue`, and backups and MQTT the types in `views/`.
+ * `LocalHandle`, commits a `CommitQueue`, operators a `LeaderQueue`, and backups and MQTT the types in `views/`.
  */
 
 import {
@@ -70,6 +70,13 @@ export interface LocalQueueDependencies
   readonly publisher: LocalPublisher
   /** Starts replicating a queue that has mirrors. */
   lead(queue: LocalQueue): MirrorLeader
+}
+
+/** All that a client's channel sees of the queue, as one kind of `QueueHandle`. */
+export interface LocalHandle
+  extends QueueOperations,
+    Pick<LocalQueue, 'uid' | 'annotate' | 'browse' | 'estimateNextBytes' | 'numbers' | 'commits'> {
+  readonly kind: 'local'
 }
 
 export type AdmittedMessage = Admitted<LocalQueue>
