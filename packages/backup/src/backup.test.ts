@@ -414,7 +414,7 @@ test('malformed records are refused, whichever byte of a message or chunk is wro
   const target = await site({})
   const check = async (changed: readonly Buffer[]) => {
     const running = target.startRestore(changed, { isDryRun: true })
-    target.cluster.shared.step()
+    await target.cluster.shared.step()
     return (await running).error
   }
   expect(await check(records.slice(0, -1))).toContain('the backup ends in record')

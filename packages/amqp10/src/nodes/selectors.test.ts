@@ -457,7 +457,7 @@ describe('a client id', () => {
       const error = ['amqp:invalid-field', expect.stringContaining("'app'"), { 'invalid-field': 'container-id' }]
       expect(fieldsOf(second, 'close')).toEqual([{ error }])
     }
-    await cluster.commit({ kind: 'addVhost', name: 'other' })
+    await cluster.commit({ kind: 'addVhost', name: 'other', description: '', tags: [] })
     await cluster.commit({ kind: 'setPermissions', user: 'guest', vhost: 'other', ...ALL })
     expect(await (await open('a', 'app', { vhost: 'other' })).events()).toEqual([])
     expect(await (await connect(cluster, 'a', { open: { 0: 'app' } })).events()).toEqual([])

@@ -1,5 +1,5 @@
 import { type FieldValue, longstr, type Method } from '@warren/codec'
-import type { NodeId, QueueName, VhostName } from '@warren/kernel'
+import type { QueueName, VhostName } from '@warren/kernel'
 import { DEFAULT_QUEUE_TYPE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
@@ -62,8 +62,8 @@ test('a vhost says what type queues have that are declared without one, where th
   await cluster.commit({ kind: 'setParameter', ...place, value: '"quorum"' })
   for (let time = 0; time < 2; time += 1) await client.declareQueue(1, 'q', { durable: true })
   await client.declareQueue(1, 'plain', { durable: false })
-  const metadata = cluster.shared.node('a' as NodeId)?.metadata
-  const typeOf = (name: string) => metadata?.queue('/' as VhostName, name as QueueName)?.settings.type
+  const metadata = cluster.node().metadata.metadata
+  const typeOf = (name: string) => metadata.queue('/' as VhostName, name as QueueName)?.settings.type
   expect([typeOf('q'), typeOf('plain')]).toEqual(['quorum', 'classic'])
   const named = await client.call(1, queueDeclare('', { durable: true }))
   expect(named.method).toMatchObject({ replyText: expect.stringContaining('server-named queue') })

@@ -364,7 +364,7 @@ test('the alternate exchange gets no undecided message while the internal queue 
   await client.call(1, bindOf('dead', 'amq.fanout', ''))
   cluster.shared.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
   const { metadata } = cluster.node().metadata
-  cluster.node().metadata.catchUp()
+  await cluster.shared.step()
   const targets = []
   metadata.router.route('/', 'tx', 'orders.new', () => [], targets)
   expect(targets).toMatchObject([{ name: PENDING, state: 'down' }])
@@ -504,9 +504,9 @@ test('an exchange whose last replica is removed is deleted, so that it confirms 
   cluster.shared.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
   cluster.shared.commit({ kind: 'addMember', id: 'b', name: 'rabbit@b', role: 'disc', host: 'b', clusterPort: 1 })
   cluster.shared.commit({ kind: 'removeMember', id: 'a' })
-  const other = cluster.shared.join('b')
-  other.catchUp()
-  expect([other.metadata.queue('/', PENDING), other.metadata.exchange('/', 'tx')]).toEqual([undefined, undefined])
+  await cluster.shared.step()
+  const { committed } = cluster.shared
+  expect([committed.queue('/', PENDING), committed.exchange('/', 'tx')]).toEqual([undefined, undefined])
 })
 
 test('deleting an exchange with pending transactions is logged', async () => {
