@@ -1,8 +1,12 @@
-/** The start, stop and restart of a node's application. This folder performs no I/O of its own, so the simulator runs it. */
+/**
+ * The start, stop and restart of a node's application, and the changes of its membership. This folder performs no I/O of
+ * its own, so the simulator runs it.
+ */
 export { ApplicationRunner, type StartOptions } from './application-runner.ts'
 export type { Fence } from './fence.ts'
-export { IDENTITY_FILE, type Identity, readAnyIdentity } from './identity-file.ts'
+export { IDENTITY_FILE, type Identity, isBlank, readAnyIdentity } from './identity-file.ts'
 export { type IdentityFiles, IdentityStore } from './identity-store.ts'
+export { OwnMembership } from './own-membership.ts'
 export { takeOwnName } from './own-name.ts'
 export type { RaftSource } from './raft-source.ts'
 export {

@@ -41,10 +41,11 @@ import type { PeerState } from '../formation/formation-rules.ts'
 import { ApplicationRunner, type Booting, type Running, type StartOptions } from '../lifecycle/application-runner.ts'
 import { type Identity, isBlank } from '../lifecycle/identity-file.ts'
 import { type IdentityFiles, IdentityStore } from '../lifecycle/identity-store.ts'
+import { OwnMembership } from '../lifecycle/own-membership.ts'
 import { takeOwnName } from '../lifecycle/own-name.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { type InterNode, localMember } from '../membership/identity.ts'
-import { OwnMembership } from '../membership/own-membership.ts'
+import { formByDiscovery, membershipPorts } from '../membership/membership-ports.ts'
 import { awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
@@ -96,7 +97,7 @@ export class NodeRuntime implements NodeControl {
   constructor(options: NodeRuntimeOptions) {
     this.#options = options
     this.#identity = new IdentityStore(options, options.identity)
-    this.#membership = new OwnMembership(options, this.#identity)
+    this.#membership = new OwnMembership(membershipPorts(options), this.#identity)
     this.name = options.config.nodeName
     this.cookie = options.cookie
     this.settings = options.settings
@@ -237,9 +238,10 @@ export class NodeRuntime implements NodeControl {
 
   async #prepare(state: Booting): Promise<Result<StartOptions['forced'], StartRefusal>> {
     this.#ramMetadata = undefined
-    const formed = await this.#membership.form((waitsFor) => {
+    const onWait = (waitsFor: string): void => {
       state.waitsFor = waitsFor
-    }, state.stopAsked.signal)
+    }
+    const formed = await formByDiscovery(this.#membership, this.#options, onWait, state.stopAsked.signal)
     if (!formed.ok) return formed
     state.waitsFor = undefined
     return ok(await takeForcedStart(this.#identity.now, this.#forcedStartFiles()))

@@ -1,12 +1,5 @@
-/** How a simulated node gets its identity, by founding or joining a cluster, and how it removes its data. */
-import {
-  foundCluster,
-  joinCluster,
-  type LocalMember,
-  type Peer,
-  type RaftRecovery,
-  type RaftStore,
-} from '@warren/cluster'
+/** How a simulated node gets its identity, how it founds a cluster, and how it removes its data. */
+import { foundCluster, type LocalMember, type Peer, type RaftRecovery, type RaftStore } from '@warren/cluster'
 import type { Disk, Incarnation, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
 import { IDENTITY_FILE, type Identity, type IdentityFiles } from '@warren/server/lifecycle'
@@ -28,21 +21,6 @@ export function found(
     const founder = { self, store, ...state }
     const recovery = foundCluster(founder, (error) => (error === undefined ? resolve(recovery) : reject(error)))
   })
-}
-
-/** Returns `blank` as the identity of a member, or undefined if the cluster did not accept it. */
-export function joinThrough(
-  question: Parameters<typeof joinCluster>[0],
-  blank: Identity,
-): Promise<Identity | undefined> {
-  return new Promise((resolve) =>
-    joinCluster(question, (joined) => {
-      if (!joined.ok) return resolve(undefined)
-      const { members, lineage } = joined.value
-      const contacts = members.filter(({ id }) => id !== blank.id)
-      resolve({ ...blank, contacts, isOnlyDisc: false, lineage, lacksMetadata: true })
-    }),
-  )
 }
 
 /** The removals take one file at a time, so that a crash can interrupt them. */

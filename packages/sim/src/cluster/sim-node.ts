@@ -6,6 +6,7 @@ import type { LocalMember, MetadataService, Peer } from '@warren/cluster'
 import {
   DiskFullError,
   errorMessage,
+  fail,
   type Incarnation,
   type Log,
   type NodeId,
@@ -13,7 +14,7 @@ import {
   type Result,
   SILENT_LOG,
 } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
+import type { MemberRole, Metadata } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import {
   type ApplicationCore,
@@ -23,6 +24,7 @@ import {
   type Identity,
   IdentityStore,
   type OnStop,
+  OwnMembership,
   readAnyIdentity,
   type StartOptions,
   type StoredParts,
@@ -36,7 +38,7 @@ import { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 import { checksum } from './checksum.ts'
 import type { LanePort } from './lane-network.ts'
-import { blankIdentity, found, identityFiles, joinThrough, type Seed } from './node-installation.ts'
+import { blankIdentity, found, identityFiles } from './node-installation.ts'
 import type { SimNodeOptions } from './node-options.ts'
 import { SimBroker } from './sim-broker.ts'
 import { lowerSlices, messageLogSizes, STREAM_SIZES, UNSYNCED_BYTES_MAX } from './storage-sizes.ts'
@@ -54,8 +56,11 @@ type Started = ApplicationCore & { readonly host: SimBroker }
 interface Runtime {
   readonly runner: ApplicationRunner<Started, Started>
   readonly life: number
-  readonly identity: IdentityStore
+  readonly membership: OwnMembership
 }
+
+/** An operator's command that needs the application to be stopped, such as reset. */
+type NodeCommand = (membership: OwnMembership) => Promise<void>
 
 export class SimNode {
   readonly process: SimProcess
@@ -75,7 +80,8 @@ export class SimNode {
   #lanes: LanePort
   /** The identity in memory. After a crash, this is the last one that the process had. */
   #identity: Pick<IdentityStore, 'now'>
-  #seed: Seed | undefined
+  /** The number of ids that the node has had. */
+  #ids = 1
   #labels: Pick<LocalMember, 'zone' | 'machine'> = {}
   /** The description of the latest start. */
   #self: LocalMember | undefined = undefined
@@ -86,9 +92,8 @@ export class SimNode {
   #isBroken = false
 
   constructor(name: string, options: SimNodeOptions) {
-    const { world, data, hooks, role, seed } = options
+    const { world, data, hooks, role } = options
     this.#identity = { now: blankIdentity(name as NodeId, name, role) }
-    this.#seed = seed
     this.featureFlags = hooks.featureFlags
     this.#options = options
     this.#world = world
@@ -188,11 +193,7 @@ export class SimNode {
   }
 
   start(): void {
-    if (this.process.isAlive || this.#isBroken) return
-    this.process.start()
-    this.#world.note('start', this.id)
-    const { life } = this.process
-    this.#run(life).catch((error: unknown) => this.#failed(error, life))
+    this.#startProcess(() => this.startApp())
   }
 
   /**
@@ -214,29 +215,25 @@ export class SimNode {
     this.#options.hooks.onCrashed?.()
   }
 
-  /** The node fails, and does not start again unless it is reinstalled. */
+  /** The node fails, and does not start again until `startForCommand`. */
   break(): void {
     this.#isBroken = true
     this.crash()
   }
 
-  /** Replaces the disk with an empty one. At its next start the node joins through `seed`. */
-  reinstall(identity: Identity, seed: Seed): void {
-    this.crash()
+  /** Starts the process of a broken node without its application, and runs `command`. */
+  startForCommand(command: NodeCommand): void {
     this.#isBroken = false
-    this.#disk = this.#newDisk()
-    this.#identity = { now: identity }
-    this.#seed = seed
-    this.#options.hooks.onRaftRemoved?.()
+    this.#startProcess(() => this.stopApp(command))
   }
 
   /** Runs stop_app, and then `command` before any other start. Returns false if the process takes no commands yet. */
-  stopApp(command: (identity: IdentityStore, lanes: SimControlLanes) => Promise<void>): boolean {
+  stopApp(command: NodeCommand): boolean {
     if (this.#runtime === undefined) return false
-    const { runner, identity, life } = this.#runtime
+    const { runner, membership, life } = this.#runtime
     const stopped = runner.stop(() => {
       this.service = undefined
-      return command(identity, this.#openControlLanes(identity.now.incarnation))
+      return command(membership)
     })
     stopped.catch((error: unknown) => this.#failed(error, life))
     return true
@@ -257,28 +254,39 @@ export class SimNode {
   }
 
   /** The description of this node for the cluster, under the given identity. */
-  member({ id, name, role, incarnation }: Identity): LocalMember {
+  #member({ id, name, role, incarnation }: Identity): LocalMember {
     const { featureFlags } = this
     return { ...this.peer, id, name, role, incarnation, amqpPort: 2, version: '0', featureFlags, ...this.#labels }
   }
 
+  #startProcess(onStarted: () => void): void {
+    if (this.process.isAlive || this.#isBroken) return
+    this.process.start()
+    this.#world.note('start', this.id)
+    const { life } = this.process
+    this.#run(life, onStarted).catch((error: unknown) => this.#failed(error, life))
+  }
+
   /** One run of the process. */
-  async #run(life: number): Promise<void> {
+  async #run(life: number, onStarted: () => void): Promise<void> {
     const { disk, process } = this
     const { hooks } = this.#options
     const stored = await readAnyIdentity(disk)
     const files = identityFiles(disk, () => hooks.onRaftRemoved?.())
-    const identity = new IdentityStore(files, stored ?? (await this.#join()))
+    const blank = blankIdentity(process.name as NodeId, process.name, this.#options.role)
+    const identity = new IdentityStore(files, stored ?? blank)
     this.#identity = identity
+    const membership = this.#openMembership(identity)
     const runner = new ApplicationRunner<Started, Started>({
       identity,
       disk,
       timers: process,
       log: this.#log,
       describeError: (error) => this.#describe(error),
-      prepare: async () => {
+      prepare: async ({ stopAsked }) => {
         this.service = undefined
-        return ok(await hooks.prepare?.(identity))
+        const formed = await this.#form(membership, stopAsked.signal)
+        return formed.ok ? ok(await hooks.prepare?.(identity)) : formed
       },
       start: async (booted, options) => {
         const started = await this.#startApplication(booted, options)
@@ -296,28 +304,51 @@ export class SimNode {
       onStopped: () => {},
       onFailure: (error) => this.#failed(error, life),
     })
-    this.#runtime = { runner, identity, life }
-    this.startApp()
+    this.#runtime = { runner, membership, life }
+    onStarted()
   }
 
-  /** Returns the identity of a new node, once it is a member. The first start writes it. */
-  async #join(): Promise<Identity> {
-    const blank = { ...this.identity, incarnation: 0 as Incarnation }
-    const seed = this.#seed
-    if (seed === undefined) return blank
-    const question = { lanes: this.#openControlLanes(0), self: this.member(blank), formerId: blank.id }
-    for (; ; await new Promise<void>((resolve) => this.process.after(JOIN_RETRY_MS, resolve))) {
-      const member = seed()
-      const joined = member && (await joinThrough({ ...question, seed: member }, blank))
-      if (joined !== undefined) return joined
+  #openMembership(identity: IdentityStore): OwnMembership {
+    const { name: host } = this.process
+    const newIdentity = (role: MemberRole = 'disc', contacts: readonly Peer[] = []): Identity => {
+      this.#ids += 1
+      const blank = blankIdentity(`${host}-${this.#ids}` as NodeId, host, role)
+      return { ...blank, name: identity.now.name, contacts, isOnlyDisc: contacts.length === 0 }
     }
+    return new OwnMembership(
+      {
+        allowsRamNode: true,
+        lanes: { ask: (...question) => this.#openControlLanes(identity.now.incarnation).ask(...question) },
+        log: this.#log,
+        newIdentity,
+        describe: (next) => this.#member(next),
+        identify: () => {},
+        locate: async (node) => ok({ host: node.slice(node.indexOf('@') + 1), clusterPort: this.peer.clusterPort }),
+        resolves: async () => true,
+      },
+      identity,
+    )
+  }
+
+  /** A new node joins as with peer discovery, and keeps its id. Without a seed it founds the cluster. */
+  async #form(membership: OwnMembership, stopAsked: AbortSignal): ReturnType<OwnMembership['form']> {
+    const { seed, role } = this.#options
+    if (seed === undefined) return ok(undefined)
+    return membership.form(role, async (join) => {
+      for (; !stopAsked.aborted; await new Promise<void>((resolve) => this.process.after(JOIN_RETRY_MS, resolve))) {
+        const member = seed()
+        const joined = member && (await join(member))
+        if (joined?.ok === true) return joined
+      }
+      return fail({ kind: 'stopped' })
+    })
   }
 
   #startApplication(identity: Identity, options: StartOptions): Promise<Result<Started, ApplicationRefusal>> {
     const { world, data, settings, hooks, onMetadata } = this.#options
     const { process } = this
     const { random } = world
-    const self = this.member(identity)
+    const self = this.#member(identity)
     this.#self = self
     this.incarnation = identity.incarnation
     data.ended(this.#lanes.node) // The lanes of the previous incarnation are closed.

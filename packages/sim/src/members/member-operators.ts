@@ -191,11 +191,15 @@ export class MemberOperators {
   #reset(node: MetadataNode): void {
     if (!node.isServing || this.#members().filter(({ isServing }) => isServing).length < 2) return
     const { givenUp } = this.#options
+    const { id } = node
     this.counts.resets += 1
     this.#world.note(node.name, 'is reset')
     node.stopApp(() => {
       givenUp.ask(node.node)
-      node.leave(() => this.#joinAgain(node))
+      node.reset(() => {
+        givenUp.done(id)
+        this.#joinAgain(node)
+      })
     })
   }
 

@@ -2,24 +2,31 @@
  * A node of the simulated cluster whose membership changes. This class runs the operator's commands on it, and shows
  * its Raft log and its metadata to `ClusterSafety`.
  */
-import { leaveCluster, type MetadataService, type PartitionHandling, type Peer } from '@warren/cluster'
+import type { MetadataService, PartitionHandling, Peer } from '@warren/cluster'
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
 import { FOUNDING_LINEAGE, type MemberRole } from '@warren/model'
-import type { Identity, IdentityStore, RaftSource, StartOptions } from '@warren/server/lifecycle'
+import {
+  type Identity,
+  type IdentityStore,
+  isBlank,
+  type OwnMembership,
+  type RaftSource,
+  type StartOptions,
+} from '@warren/server/lifecycle'
 import { changedQueues } from '../checkers/changed-queues.ts'
 import type { ClusterSafety, WatchedNode } from '../checkers/cluster-safety.ts'
 import { DurableRaftLog } from '../checkers/durable-raft-log.ts'
-import { blankIdentity, joinThrough, type Seed } from '../cluster/node-installation.ts'
+import type { Seed } from '../cluster/node-installation.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import type { FaultTarget } from '../faults/fault-schedule.ts'
-import type { SimControlLanes } from '../network/control-fabric.ts'
 import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
 import { mayGoAlone } from './run-plan.ts'
 
 const FULL_MS_MAX = 5_000
+const JOIN_RETRY_MS = 300
 
 interface MetadataNodeOptions {
   readonly world: World
@@ -42,7 +49,6 @@ interface MetadataNodeOptions {
 
 /** `blank`: in no cluster. `member`: in the cluster, running or not. `gone`: removed or broken, until it is reset. */
 type Membership = 'blank' | 'member' | 'gone'
-type LeaveAnswer = Parameters<Parameters<typeof leaveCluster>[1]>[0]
 
 export class MetadataNode implements FaultTarget, WatchedNode {
   readonly name: string
@@ -58,7 +64,6 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   #durable = new DurableRaftLog()
   #isRefusing = false
   #isForced = false
-  #ids = 1
   /** For the next start: force_boot, forget_cluster_node --offline. */
   #forced: StartOptions['forced'] = undefined
   /** For the next start: rename_cluster_node, update_cluster_nodes. */
@@ -86,6 +91,8 @@ export class MetadataNode implements FaultTarget, WatchedNode {
         onCrashed: () => {
           this.#application = 'started'
           onCrashed?.()
+          // A reset or a join was interrupted. The start of a blank node would found a second cluster.
+          if (this.membership === 'blank' || isBlank(this.identity)) this.retire()
         },
       },
     })
@@ -214,33 +221,32 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     if (this.service !== undefined) this.#command(async () => stopped)
   }
 
-  /** The first half of a reset: asks another member to remove this one. The node starts again if that fails. */
-  leave(left: () => void = () => undefined): void {
-    this.#command(async (_identity, lanes) => {
-      const answer = await this.#askToLeave(lanes)
-      this.hasUnansweredLeave = !answer.ok && answer.error.kind === 'noRunningClusterNodes'
-      if (!answer.ok) return () => this.restart()
+  /** reset. The node starts again if that fails, and otherwise stays down until `rejoin`. */
+  reset(done: () => void = () => undefined): void {
+    this.#command(async (membership) => {
+      // A node without contacts would be reset without asking, and may be the whole cluster.
+      const outcome = this.identity.contacts.length === 0 ? undefined : await membership.reset()
+      this.#world.note(this.name, 'reset', outcome)
+      this.hasUnansweredLeave = outcome === undefined || (!outcome.ok && outcome.error.kind !== 'onlyDiscNode')
+      if (outcome?.ok !== true) return () => this.restart()
       return () => {
         this.retire()
-        left()
+        done()
       }
     })
   }
 
   /** change_cluster_node_type. If no contact takes the node back, the operator makes it join. */
   changeRole(role: MemberRole, done: () => void): void {
-    this.#command(async (identity, lanes) => {
-      const { id: formerId, contacts } = identity.now
-      if (!(await this.#askToLeave(lanes)).ok) return done
-      const blank = this.#nextIdentity(role)
-      for (const seed of contacts) {
-        const joined = await joinThrough({ lanes, self: this.node.member(blank), formerId, seed }, blank)
-        if (joined === undefined) continue
-        await identity.become(joined)
-        return done
-      }
+    this.#command(async (membership) => {
+      const outcome = await membership.changeRole(role)
+      this.#world.note(this.name, 'changes type', outcome)
+      const refusal = outcome.ok ? undefined : outcome.error.kind
+      if (outcome.ok || refusal === 'noRunningClusterNodes') this.hasUnansweredLeave = !outcome.ok
+      if (refusal !== 'notTakenBack') return done
       return () => {
-        this.#joinAs(blank)
+        this.#becomeBlank()
+        this.node.stopApp((same) => this.#join(same, role))
         done()
       }
     })
@@ -252,10 +258,14 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     this.node.break()
   }
 
-  /** Wipes the node, and makes it join under a new identity. */
+  /** Runs join_cluster on a retired node. One that has data is reset first, with force_reset if its cluster is gone. */
   rejoin(role: MemberRole): void {
-    if (this.membership !== 'blank') this.#options.onReset?.()
-    this.#joinAs(this.#nextIdentity(role))
+    if (!isBlank(this.identity)) this.#options.onReset?.()
+    this.#becomeBlank()
+    this.node.startForCommand(async (membership) => {
+      if (!isBlank(this.identity) && !(await membership.reset()).ok) await membership.forceReset()
+      await this.#join(membership, role)
+    })
   }
 
   setSyncMs(syncMsMax: number): void {
@@ -285,25 +295,29 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     return this.#world.pick(this.#options.members().filter(({ service }) => service !== undefined))?.node.peer
   }
 
-  #nextIdentity(role: MemberRole): Identity {
-    this.#ids += 1
-    return { ...blankIdentity(`${this.name}-${this.#ids}` as NodeId, this.name, role), name: this.identity.name }
-  }
-
-  #joinAs(blank: Identity): void {
+  #becomeBlank(): void {
     this.membership = 'blank'
     this.hasUnansweredLeave = false
     this.#forced = undefined
     this.#changes = undefined
-    this.node.reinstall(blank, this.#seed)
-    this.node.start()
+  }
+
+  /** Repeats join_cluster until it succeeds, usually with the same seed, and starts the application. */
+  async #join(membership: OwnMembership, role: MemberRole): Promise<void> {
+    let seed = this.#seed()
+    while (seed === undefined || !(await membership.join(seed.name, role)).ok) {
+      await new Promise<void>((resolve) => this.process.after(JOIN_RETRY_MS, resolve))
+      if (seed === undefined || this.#world.chance(0.3)) seed = this.#seed()
+    }
+    this.#application = 'started'
+    this.node.startApp()
   }
 
   /** Stops the application and runs a command. The function that the command returns is called afterwards. */
-  #command(run: (identity: IdentityStore, lanes: SimControlLanes) => Promise<() => void>): void {
+  #command(run: (membership: OwnMembership) => Promise<() => void>): void {
     if (this.membership !== 'member' || this.process.isStopped || this.#application === 'command') return
-    const isAccepted = this.node.stopApp(async (identity, lanes) => {
-      const then = await run(identity, lanes)
+    const isAccepted = this.node.stopApp(async (membership) => {
+      const then = await run(membership)
       this.#later(() => {
         this.#application = 'stopped'
         then()
@@ -312,13 +326,6 @@ export class MetadataNode implements FaultTarget, WatchedNode {
     if (!isAccepted) return
     this.#world.note(this.name, 'stops')
     this.#application = 'command'
-  }
-
-  async #askToLeave(lanes: SimControlLanes): Promise<LeaveAnswer> {
-    const { id, contacts } = this.identity
-    const answer = await new Promise<LeaveAnswer>((resolve) => leaveCluster({ lanes, id, contacts }, resolve))
-    this.#world.note(this.name, 'leave', answer)
-    return answer
   }
 
   async #prepare(identity: IdentityStore): Promise<StartOptions['forced']> {

@@ -75,7 +75,7 @@ export class Operators {
       const others = this.#members().filter((other) => other !== node)
       if (others.some((other) => other.lists(node.id))) continue
       // An operator retries a failed reset. A node that is alone is reset without asking the cluster.
-      if (node.identity.contacts.length > 0) node.leave()
+      if (node.identity.contacts.length > 0) node.reset()
       else if (others.some(({ isServing }) => isServing)) node.retire()
     }
   }
@@ -118,7 +118,7 @@ export class Operators {
     if (this.#isUpgrading() && world.chance(0.4)) this.#upgrade()
     else if (roll < 0.36 && isSteady) node?.stopGracefully(world.between(100, 5000))
     else if (roll < 0.18 && this.#options.nodes.length < NODES_MAX) this.#options.addJoining()
-    else if (roll < 0.26) node?.leave()
+    else if (roll < 0.26) node?.reset()
     else if (roll < 0.36) this.#changeRole(node)
     else if (roll < 0.41) this.#rename(node)
     else if (roll < 0.55) this.#enableFlag()
@@ -130,7 +130,9 @@ export class Operators {
   }
 
   #changeRole(node: MetadataNode | undefined): void {
-    node?.leave(() => node.rejoin(node.role === 'disc' ? 'ram' : 'disc'))
+    const role = node?.role === 'disc' ? 'ram' : 'disc'
+    if (this.#world.chance(0.5)) node?.changeRole(role, () => node.restart())
+    else node?.reset(() => node.rejoin(role))
   }
 
   #rename(node: MetadataNode | undefined): void {

@@ -5,15 +5,17 @@
 import {
   type AskMembersError,
   askMembers,
+  type ControlLanes,
   type JoinError,
   type Joined,
   joinCluster,
   type LeaveError,
+  type LocalMember,
   leaveCluster,
   type Peer,
   type PeerAddress,
+  type PeerIdentity,
 } from '@warren/cluster'
-import type { Config } from '@warren/config'
 import { fail, type Log, type NodeId, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
 import type {
@@ -23,77 +25,68 @@ import type {
   StartRefusal,
   UpdateContactsRefusal,
 } from '@warren/operations'
-import { resolves } from '@warren/platform'
-import { findNode } from '@warren/rpc/client'
-import { formCluster } from '../formation/form-cluster.ts'
-import type { PeerState } from '../formation/formation-rules.ts'
-import { discoverPeers } from '../formation/peer-discovery.ts'
-import { type Identity, isBlank } from '../lifecycle/identity-file.ts'
-import type { IdentityStore } from '../lifecycle/identity-store.ts'
-import { type InterNode, localMember, newIdentity } from './identity.ts'
+import { type Identity, isBlank } from './identity-file.ts'
+import type { IdentityStore } from './identity-store.ts'
 
 const RAM_DENIED = 'the deprecated feature ram_node_type is not permitted'
 
-interface OwnMembershipOptions {
-  readonly config: Config
-  readonly interNode: InterNode
-  /** Never rejects. */
-  readonly probePeer: (peer: NodeName) => Promise<PeerState>
+export interface MembershipPorts {
+  readonly allowsRamNode: boolean
+  readonly lanes: Pick<ControlLanes, 'ask'>
   readonly log: Log
+  /** Creates an identity with this node's name and a new id. */
+  newIdentity(role?: MemberRole, contacts?: readonly Peer[]): Identity
+  /** This node's description for the cluster, under the given identity. */
+  describe(identity: Identity): LocalMember
+  /** Presents the node to the others under a new identity. */
+  identify(self: PeerIdentity): void
+  locate(node: NodeName): Promise<Result<PeerAddress, { readonly text: string }>>
+  /** Whether the host name has an address. */
+  resolves(host: string): Promise<boolean>
 }
 
+/** Decides whether a blank node founds a cluster, or uses `join` to join one. */
+type Formation = (
+  join: (member: PeerAddress) => Promise<Result<Joined, JoinError>>,
+) => Promise<Result<Joined | { readonly kind: 'founder' }, StartRefusal>>
+
 export class OwnMembership {
-  readonly #options: OwnMembershipOptions
-  readonly #name: NodeName
+  readonly #ports: MembershipPorts
   readonly #identity: IdentityStore
   /** The identity and seeds of the last join attempt, which may have succeeded although its response was lost. */
   #joining: { readonly seeds: readonly string[]; readonly identity: Identity } | undefined = undefined
 
-  constructor(options: OwnMembershipOptions, identity: IdentityStore) {
-    this.#options = options
-    this.#name = options.config.nodeName
+  constructor(ports: MembershipPorts, identity: IdentityStore) {
+    this.#ports = ports
     this.#identity = identity
   }
 
   /** A blank node with peer discovery configured forms or joins a cluster before it starts. */
-  async form(onWait: (waitsFor: string) => void, stopAsked: AbortSignal): Promise<Result<void, StartRefusal>> {
-    const { config, log, probePeer } = this.#options
-    const { formation, nodeName: self } = config
+  async form(role: MemberRole, formation: Formation): Promise<Result<void, StartRefusal>> {
     const { now } = this.#identity
-    if (formation === undefined || !isBlank(now)) return ok(undefined)
-    const identity: Identity = { ...now, role: this.#permittedRole(formation.nodeType) }
-    const formed = await formCluster(
-      {
-        self,
-        config: formation,
-        log: log.scope('formation'),
-        onWait,
-        discover: () => discoverPeers(formation, self),
-        probe: probePeer,
-        join: (member) => this.#askToJoin(identity, now.id, member),
-      },
-      stopAsked,
-    )
+    if (!isBlank(now)) return ok(undefined)
+    const identity: Identity = { ...now, role: this.#permittedRole(role) }
+    const formed = await formation((member) => this.#askToJoin(identity, now.id, member))
     if (!formed.ok) return formed
     if (formed.value.kind === 'founder') return ok(undefined)
     const { members, lineage } = formed.value
     const contacts = members.filter(({ id }) => id !== now.id)
     await this.#identity.keep({ ...identity, contacts, isOnlyDisc: false, lineage, lacksMetadata: true })
-    log.info('node joined a cluster', { node: self, id: now.id, role: identity.role })
+    this.#ports.log.info('node joined a cluster', { node: this.#name, id: now.id, role: identity.role })
     return ok(undefined)
   }
 
   async reset(): Promise<Result<void, ResetRefusal>> {
     const left = await this.#leave()
     if (!left.ok) return left
-    await this.#become(newIdentity(this.#name))
-    this.#options.log.info('node was reset', { node: this.#name, id: this.#id })
+    await this.#become(this.#ports.newIdentity())
+    this.#ports.log.info('node was reset', { node: this.#name, id: this.#id })
     return ok(undefined)
   }
 
   async forceReset(): Promise<void> {
-    await this.#become(newIdentity(this.#name))
-    this.#options.log.warn('node was force-reset without notifying its cluster', {
+    await this.#become(this.#ports.newIdentity())
+    this.#ports.log.warn('node was force-reset without notifying its cluster', {
       node: this.#name,
       id: this.#id,
     })
@@ -102,54 +95,54 @@ export class OwnMembership {
   async changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>> {
     const { contacts, isOnlyDisc } = this.#identity.now
     if (this.#identity.now.role === role) return ok('same')
-    if (role === 'ram' && !this.#options.config.allowsRamNode) return fail({ kind: 'unavailable', text: RAM_DENIED })
+    if (role === 'ram' && !this.#ports.allowsRamNode) return fail({ kind: 'unavailable', text: RAM_DENIED })
     if (contacts.length === 0) return fail({ kind: 'notClustered' })
     if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
     const left = await this.#leave()
     if (!left.ok) return left
-    const next = newIdentity(this.#name, role)
+    const next = this.#ports.newIdentity(role)
     const joined = await this.#joinAny(next, contacts)
-    await this.#become(joined.ok ? (joined.value ?? next) : newIdentity(this.#name))
+    await this.#become(joined.ok ? (joined.value ?? next) : this.#ports.newIdentity())
     if (!joined.ok) {
       this.#joining = { seeds: contacts.map(({ name }) => name), identity: next }
       return fail({ kind: 'notTakenBack', reason: joined.error.kind })
     }
-    this.#options.log.info('node changed its type', { node: this.#name, id: this.#id, role })
+    this.#ports.log.info('node changed its type', { node: this.#name, id: this.#id, role })
     return ok('changed')
   }
 
   async join(seed: NodeName, requested: MemberRole): Promise<Result<'joined' | 'alreadyMember', JoinRefusal>> {
     const role = this.#permittedRole(requested)
-    const location = await findNode(seed)
+    const location = await this.#ports.locate(seed)
     if (!location.ok) return fail({ kind: 'incompatible', text: location.error.text })
-    const address: PeerAddress = { host: location.value.host, clusterPort: location.value.port }
+    const address = location.value
     if (this.#identity.now.contacts.length > 0 && this.#identity.now.isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
-    if (!(await resolves(address.host))) {
+    if (!(await this.#ports.resolves(address.host))) {
       return fail({ kind: 'unreachable', host: address.host, port: address.clusterPort, reason: 'unknownHost' })
     }
     const before = this.#joining
     const isAgain = before?.seeds.includes(withoutPort(seed)) === true && before.identity.role === role
-    const next = isAgain ? before.identity : newIdentity(this.#name, role)
+    const next = isAgain ? before.identity : this.#ports.newIdentity(role)
     this.#joining = { seeds: [withoutPort(seed)], identity: next }
     const joined = await this.#joinThrough(next, address)
     if (!joined.ok) {
-      this.#options.log.error('node could not join a cluster', { seed, ...joined.error })
+      this.#ports.log.error('node could not join a cluster', { seed, ...joined.error })
       return joined
     }
     if (joined.value === undefined) return ok('alreadyMember')
     await this.#become(joined.value)
-    this.#options.log.info('node joined a cluster', { node: this.#name, id: this.#id, seed, role })
+    this.#ports.log.info('node joined a cluster', { node: this.#name, id: this.#id, seed, role })
     return ok('joined')
   }
 
   /** Replaces the stored contacts with the members that `seed` lists. */
   async updateContacts(seed: NodeName): Promise<Result<void, UpdateContactsRefusal>> {
-    const location = await findNode(seed)
+    const location = await this.#ports.locate(seed)
     if (!location.ok) return fail({ kind: 'seedNotRunning' })
-    const address = { host: location.value.host, clusterPort: location.value.port }
+    const address = location.value
     const { id } = this.#identity.now
     const members = await new Promise<Result<readonly Peer[], AskMembersError>>((resolve) => {
-      askMembers({ lanes: this.#options.interNode.control, id, seed: address }, resolve)
+      askMembers({ lanes: this.#ports.lanes, id, seed: address }, resolve)
     })
     if (!members.ok) {
       if (members.error.kind === 'notMember') return fail({ kind: 'notMember' })
@@ -160,13 +153,17 @@ export class OwnMembership {
     return ok(undefined)
   }
 
+  get #name(): NodeName {
+    return this.#identity.now.name
+  }
+
   get #id(): NodeId {
     return this.#identity.now.id
   }
 
   #permittedRole(role: MemberRole): MemberRole {
-    if (role === 'disc' || this.#options.config.allowsRamNode) return role
-    this.#options.log.warn('node type ram ignored: the node joins as a disc node', { reason: RAM_DENIED })
+    if (role === 'disc' || this.#ports.allowsRamNode) return role
+    this.#ports.log.warn('node type ram ignored: the node joins as a disc node', { reason: RAM_DENIED })
     return 'disc'
   }
 
@@ -176,7 +173,7 @@ export class OwnMembership {
     if (contacts.length === 0) return ok(undefined)
     if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
     const left = await new Promise<Result<undefined, LeaveError>>((resolve) => {
-      leaveCluster({ lanes: this.#options.interNode.control, id, contacts }, resolve)
+      leaveCluster({ lanes: this.#ports.lanes, id, contacts }, resolve)
     })
     if (left.ok) return ok(undefined)
     if (left.error.kind === 'noRunningClusterNodes') return fail({ kind: 'noRunningClusterNodes' })
@@ -184,10 +181,8 @@ export class OwnMembership {
   }
 
   #askToJoin(next: Identity, formerId: NodeId, seed: PeerAddress): Promise<Result<Joined, JoinError>> {
-    const self = localMember(next, this.#options)
-    return new Promise((resolve) =>
-      joinCluster({ lanes: this.#options.interNode.control, self, formerId, seed }, resolve),
-    )
+    const self = this.#ports.describe(next)
+    return new Promise((resolve) => joinCluster({ lanes: this.#ports.lanes, self, formerId, seed }, resolve))
   }
 
   /** Returns the identity to adopt after joining as `next`, or undefined if the node was already a member. */
@@ -199,7 +194,7 @@ export class OwnMembership {
     if (joined.value.kind === 'alreadyMember' && !isSelf) return ok(undefined)
     const contacts = joined.value.members.filter(({ id }) => id !== next.id)
     const { lineage } = joined.value
-    return ok({ ...newIdentity(this.#name, next.role, contacts), id: next.id, lineage, lacksMetadata: true })
+    return ok({ ...this.#ports.newIdentity(next.role, contacts), id: next.id, lineage, lacksMetadata: true })
   }
 
   /** Joins through the first contact that accepts the node. */
@@ -219,7 +214,7 @@ export class OwnMembership {
     this.#joining = undefined
     await this.#identity.become(identity)
     const { id, name, incarnation } = identity
-    this.#options.interNode.identify({ id, name, incarnation })
+    this.#ports.identify({ id, name, incarnation })
   }
 }
 
