@@ -1,14 +1,11 @@
-import { type Method, plainToTable } from '@warren/codec'
+import { plainToTable } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
+import { beginTransaction, COMMIT, drainQueues, PERSISTENT, ROLLED_BACK } from '../../../test-support/commit-clients.ts'
 import { closeText, type TestClient } from '../../../test-support/test-client.ts'
 
 const vhost = '/' as VhostName
-const COMMIT: Method = { kind: 'tx.commit' }
-const ACK: Method = { kind: 'basic.ack', deliveryTag: 1, multiple: false }
-const PERSISTENT = { properties: { deliveryMode: 2 } }
-const ROLLED_BACK = 'channel 90/20: 406 PRECONDITION_FAILED - partial tx completion'
 const ONE_MESSAGE = { 'x-max-length': 1, 'x-overflow': 'reject-publish' }
 
 type Arguments = Parameters<typeof plainToTable>[0]
@@ -37,25 +34,14 @@ async function open(places: Record<string, string>, declared: Record<string, Arg
       await other.all()
     },
     /** A transaction that acknowledges the first message of `source`, if given, and publishes to `targets`. */
-    async begin(source: string | undefined, targets: readonly string[], node = 'a'): Promise<TestClient> {
-      const client = await connect(node)
-      client.send(1, { kind: 'tx.select' })
-      if (source !== undefined) client.send(1, { kind: 'basic.get', queue: source, noAck: false }, ACK)
-      for (const queue of targets) client.publish(1, queue, 'result', PERSISTENT)
-      await client.all()
-      return client
-    },
-    async drain(...queues: string[]): Promise<string[]> {
-      const found: string[] = []
-      for (const queue of queues) {
-        for (;;) {
-          const { method, body } = await other.call(1, { kind: 'basic.get', queue, noAck: true })
-          if (method.kind !== 'basic.get-ok') break
-          found.push(`${queue}: ${body}`)
-        }
-      }
-      return found
-    },
+    begin: (source: string | undefined, targets: readonly string[], node = 'a') =>
+      beginTransaction(
+        cluster,
+        source,
+        targets.map((queue) => [queue, 'result']),
+        node,
+      ),
+    drain: (...queues: string[]) => drainQueues(other, queues),
     uidOf: (name: string) => cluster.node().metadata.metadata.queue(vhost, name as QueueName)?.uid as never,
   }
 }

@@ -1,18 +1,20 @@
-import { type Method, plainToTable } from '@warren/codec'
+import { plainToTable } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
 import { COMMIT_QUEUE } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
+import {
+  beginTransaction,
+  COMMIT,
+  drainQueues,
+  LARGE,
+  PERSISTENT,
+  ROLLED_BACK,
+} from '../../../test-support/commit-clients.ts'
 import { declareStream, openClient, StreamConsumer, streamOf } from '../../../test-support/stream-clients.ts'
-import { exchangeDeclare, type TestClient } from '../../../test-support/test-client.ts'
+import { exchangeDeclare } from '../../../test-support/test-client.ts'
 
 const vhost = '/' as VhostName
-const COMMIT: Method = { kind: 'tx.commit' }
-const ACK: Method = { kind: 'basic.ack', deliveryTag: 1, multiple: false }
-const PERSISTENT = { properties: { deliveryMode: 2 } }
-const ROLLED_BACK = 'channel 90/20: 406 PRECONDITION_FAILED - partial tx completion'
-/** Three of these exceed what a two-phase commit can hold. */
-const LARGE = 'x'.repeat(6 * 1024 ** 2)
 
 /** Clients use node a. The other nodes lead the queues `in`, `out` and `limited`, and the streams `s` and `t`. */
 async function open(nodes = ['a', 'b', 'c']) {
@@ -35,24 +37,13 @@ async function open(nodes = ['a', 'b', 'c']) {
     own,
     commitQueue,
     /** Acknowledges the message in `in`. The bodies are numbered. */
-    async begin(targets: readonly string[], padding = ''): Promise<TestClient> {
-      const client = await openClient(cluster)
-      client.send(1, { kind: 'tx.select' }, { kind: 'basic.get', queue: 'in', noAck: false }, ACK)
-      for (const [place, queue] of targets.entries()) client.publish(1, queue, `${place}${padding}`, PERSISTENT)
-      await client.all()
-      return client
-    },
-    async drain(...queues: string[]): Promise<string[]> {
-      const found: string[] = []
-      for (const queue of queues) {
-        for (;;) {
-          const { method, body } = await own.call(1, { kind: 'basic.get', queue, noAck: true })
-          if (method.kind !== 'basic.get-ok') break
-          found.push(`${queue}: ${String(body).replace(LARGE, ' large')}`)
-        }
-      }
-      return found
-    },
+    begin: (targets: readonly string[], padding = '') =>
+      beginTransaction(
+        cluster,
+        'in',
+        targets.map((queue, place) => [queue, `${place}${padding}`]),
+      ),
+    drain: (...queues: string[]) => drainQueues(own, queues),
     read: async (stream: string) =>
       (await StreamConsumer.open(cluster, stream, { 'x-stream-offset': 'first' })).bodies(),
     stagedCount(): number {
