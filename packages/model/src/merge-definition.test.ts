@@ -616,3 +616,24 @@ describe('a merge restores no access (MERGE-2)', () => {
     expect(won.metadata.user(user)).toBeUndefined()
   })
 })
+
+test('a rename of a merged copy reaches the original queue, also while its leader is absent', () => {
+  const whole = founded()
+  const copyHolder = new Replica()
+  copyHolder.metadata = Metadata.restore(whole.metadata.snapshot())
+  copyHolder.index = whole.index
+  copyHolder.name = 'copy'
+  copyHolder.do({ kind: 'startLineage', lineage: 7 as Lineage, node: mole, forgotten: [] })
+  const { uid } = whole.declareQueue('q', { leader: mole })
+  ;[won, lost] = [copyHolder, whole]
+  merge()
+  const copy = present(copyHolder.queue('q'))
+  copyHolder.do({ kind: 'changeQueue', uid: copy.uid, name: queueName('renamed'), arguments: [], forgets: false })
+  // A third node still has the first history, and wins against the side that has the copy.
+  whole.do(nodeDown(mole, 1))
+  copyHolder.do(nodeDown(mole, 1))
+  ;[won, lost] = [whole, copyHolder]
+  merge()
+  merge()
+  expect([...won.metadata.queues()].map((queue) => [queue.uid, queue.name])).toEqual([[uid, 'renamed']])
+})

@@ -34,6 +34,7 @@ import { StateHash } from './encoding/state-hash.ts'
 import { includes, mayBeDeclaredLater, type PlaceInHistory, placeOf } from './history/lineage.ts'
 import { withoutKnownDeletions } from './history/recreated-users.ts'
 import { type MergeOrigin, mergeOriginOf, type PreparedMerge, prepareMerge } from './merge/prepare-merge.ts'
+import { withDeclarations } from './merge/queue-copies.ts'
 import { changesReplacement, currentDefinition, noteDefinition } from './merge-definition.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
 import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
@@ -451,7 +452,7 @@ export class Metadata {
       }
       add(now, seen, isRecreated || changesReplacement(this.#state, now), changedAt)
     }
-    return withoutKnownDeletions(definitions, shared)
+    return withDeclarations(this.#state, withoutKnownDeletions(definitions, shared))
   }
 
   /** Accompanies `recentDefinitions` to the winning side. */

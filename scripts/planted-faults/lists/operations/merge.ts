@@ -20,6 +20,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   ),
   ...faultsIn('merge', 'packages/model/src/merge/prepare-merge.ts', MODEL_TEST, {
     'late-node-restores-definitions': ['recent.sharedUpTo >= fork', 'false'],
+    'change-of-a-copy-misses-the-original': ['withOwnUids(state, withoutKnown', '(withoutKnown'],
   }),
   ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', 'test/sim/merge.test.ts', {
     'conflict-restores-a-deleted-user': ['isAnotherUser ? undefined : overriding', 'undefined', 'MERGE-2'],
