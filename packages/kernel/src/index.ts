@@ -14,6 +14,7 @@ export {
   HEAD_HAS_TTL,
   HEAD_HIDDEN_KEYS,
   HEAD_PERSISTENT,
+  HEAD_REPLACES,
   headArrival,
   headBodyBytes,
   headFlags,

@@ -40,12 +40,15 @@ import { TwoPhaseCommit } from './two-phase-commit.ts'
 const TWO_PHASE_BYTES_MAX = 16 * 1024 ** 2
 /** An upper bound for the bytes that each queue adds to a message's entry in the log. */
 const TARGET_BYTES = 32
+/** The JSON around the id of a message for a transactional exchange, in the demand of a staged commit. */
+const ENTRY_BYTES = 10
 const FULL_DISK_CHECK_MS = 500
 
 const UNCONFIRMED: CommitOutcome = { kind: 'unknown', reason: 'a queue did not confirm a message' }
 const TOO_LARGE: CommitOutcome = {
   kind: 'rolledBack',
-  reason: 'its messages for transactional exchanges, and those that replace a deduplicated message, exceed 16 MiB',
+  reason:
+    'its transaction ids and decisions for transactional exchanges exceed 16 MiB; commit fewer messages at a time',
 }
 
 type Demands = ReadonlyMap<QueueHandle, Demand>
@@ -87,7 +90,7 @@ export class Committer {
     }
     const sources = loggedBytes <= GROUP_BYTES_MAX ? this.#localSources(commit, demands) : undefined
     const isLarge = copiedBytes > TWO_PHASE_BYTES_MAX
-    if (sources === undefined && this.#needsPhases(commit, targets, isLarge)) {
+    if (sources === undefined && this.#needsPhases(commit, targets)) {
       this.#commitInPhases(commit, targets, isLarge, done)
       return
     }
@@ -98,11 +101,19 @@ export class Committer {
   }
 
   /** `copiedBytes` counts a message once for each of its queues. */
-  #measure({ publishes, staged = new Map() }: Commit): { demands: Demands; loggedBytes: number; copiedBytes: number } {
+  #measure({ publishes, staged = new Map<QueueHandle, Demand>() }: Commit): {
+    demands: Demands
+    loggedBytes: number
+    copiedBytes: number
+  } {
     const demands = new Map<QueueHandle, Demand>()
-    for (const [target, demand] of staged) demands.set(target, { ...demand })
     const message = this.#message
     let [loggedBytes, copiedBytes] = [0, 0]
+    for (const [target, demand] of staged) {
+      const { entries } = demand
+      demands.set(target, { ...demand, ...(entries && { entries: [...entries] }) })
+      for (const { id } of entries ?? []) copiedBytes += id.length + ENTRY_BYTES
+    }
     for (const publish of publishes) {
       const { targets } = publish
       readPublish(publish, message)
@@ -130,10 +141,9 @@ export class Committer {
   }
 
   /** COMMIT-5. A single publish needs no second phase, unless its leader may have to refuse it. */
-  #needsPhases(commit: Commit, targets: readonly QueueHandle[], isLarge: boolean): boolean {
+  #needsPhases(commit: Commit, targets: readonly QueueHandle[]): boolean {
     if (!this.#dependencies.metadata.metadata.featureFlags.has(ATOMIC_COMMITS.name)) return false
     if (!isSinglePublish(commit)) return true
-    if (isLarge && targets.some(({ record }) => isTransactionQueue(record.name))) return false // It cannot be staged.
     return targets.some(({ kind, record }) => kind === 'remote' && this.#mayRefuse(record))
   }
 

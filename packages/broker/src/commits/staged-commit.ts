@@ -10,14 +10,24 @@
  * STAGED-3 Only the first staged message begins a transaction. So the rest of a commit that was rolled back as abandoned
  * cannot be committed.
  * STAGED-4 The commit succeeds only when every target has confirmed, so that later publishes do not overtake it.
+ * STAGED-5 A staged message goes to the queues to which it was routed, also if they are renamed before its release.
+ * STAGED-6 A decision for a transactional exchange is part of the atomic commit, so that no contrary one overtakes it. It
+ * is also staged behind its messages, because the exchange may forget it before they arrive.
  */
 import { longstr } from '@warren/codec'
 import { MessageRef, NO_TTL, type VhostName } from '@warren/kernel'
-import { COMMIT_QUEUE, type DeclareQueue, isTransactionQueue, type QueueRecord } from '@warren/model'
+import {
+  COMMIT_QUEUE,
+  type DeclareQueue,
+  isTransactionQueue,
+  type QueueRecord,
+  TRANSACTION_OUTCOME,
+} from '@warren/model'
 import { SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { Demand } from '../queues/local/admission.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { decisionEntry, entryMessage, stagedEntry } from '../transactions/staged-message.ts'
+import { headerLookup } from '../transactions/transaction-messages.ts'
 import {
   addDemand,
   COMMITTED,
@@ -61,14 +71,14 @@ export class StagedCommit {
     this.#done = done
     const message = new MessageRef()
     for (const publish of commit.publishes) {
-      // A transaction queue does not recognise a repeated release, and a replacement depends on its acknowledgement.
-      const isStaged = ({ kind, record }: QueueHandle): boolean =>
-        kind === 'stream' || (isLarge && publish.isReplacement !== true && !isTransactionQueue(record.name))
-      const targets = publish.targets.filter(isStaged)
-      if (targets.length > 0) this.#staged.push({ ...publish, targets })
-      if (targets.length < publish.targets.length)
-        this.#rest.push({ ...publish, targets: publish.targets.filter((target) => !isStaged(target)) })
       readPublish(publish, message)
+      const isStaged = ({ kind }: QueueHandle): boolean => kind === 'stream' || isLarge
+      const isDecision = ({ record }: QueueHandle): boolean =>
+        isTransactionQueue(record.name) && headerLookup(message)(TRANSACTION_OUTCOME) !== undefined // STAGED-6
+      const targets = publish.targets.filter(isStaged)
+      const rest = publish.targets.filter((target) => !isStaged(target) || isDecision(target))
+      if (targets.length > 0) this.#staged.push({ ...publish, targets })
+      if (rest.length > 0) this.#rest.push({ ...publish, targets: rest })
       for (const target of targets.filter(({ record }) => host.mayRefuse(record))) {
         const demand = this.#demands.get(target) ?? { count: 0, bodyBytes: 0 }
         this.#demands.set(target, demand)
@@ -104,7 +114,7 @@ export class StagedCommit {
     let bytes = 0
     for (let at = from; at < this.#staged.length && bytes < BATCH_BYTES; at += 1) {
       const publish = this.#staged[at] as CommitPublish // Within bounds.
-      const targets = publish.targets.map(({ record }) => record.name)
+      const targets = publish.targets.map(({ record }) => record)
       readPublish(publish, message)
       entries.push(stagedEntry(this.#host.directory, { id: this.#id, isFirst: at === 0, targets }, message))
       bytes += entries.at(-1)?.length ?? 0

@@ -30,6 +30,8 @@ export interface Publication {
   /** A target stores a numbered message once, however often it is sent. */
   readonly number?: MessageNumber
   readonly isDeadLetter?: boolean
+  /** See `HEAD_REPLACES`. */
+  readonly isReplacement?: boolean
   /** For a dead-lettered message: see `headRecentDeaths`. */
   readonly recentDeaths?: number
   /** A TTL for the message that consumers do not see. */
@@ -208,6 +210,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     if (isDelayQueue(queue.name)) message.limitTo(this.#options.delayFor(headers ?? acceptedHeaders(source, start)))
     if (ttlMs !== undefined) message.limitTo(ttlMs)
     if (isDeadLetter === true) message.markAsDeadLetter(recentDeaths)
+    if (publication.isReplacement === true) message.markAsReplacement()
     if (hiddenKeys !== undefined && hiddenKeys.length > 0) message.hideKeys(hiddenKeys)
   }
 

@@ -76,7 +76,7 @@ export class ExchangeTransactions implements TransactionJudge {
     const isCutOff = this.stored.holdsCommits && isContinuation(message) && !this.table.pending.has(read.value.id)
     if (isCutOff && !message.isDeadLetter) return 'refused' // `StagedCommit`, STAGED-3
     const admittance = this.table.judge(read.value, isAdmitted)
-    if (admittance !== 'refused' || !message.isDeadLetter) return admittance
+    if (admittance !== 'refused' || !(message.isDeadLetter || message.isCommitted)) return admittance
     // Its source would retry a refusal indefinitely, so a void decision is discarded and a message follows its decision.
     if (read.value.outcome !== undefined) return 'duplicate'
     return this.table.decisions.has(read.value.id) ? 'taken' : 'refused'
@@ -96,6 +96,10 @@ export class ExchangeTransactions implements TransactionJudge {
 
   get decision(): TransactionHeaders | undefined {
     return this.#admitted?.outcome === undefined ? undefined : this.#admitted
+  }
+
+  pendingIndexes(): readonly LogIndex[] {
+    return [...this.table.pending.values()].flatMap(({ first, more = [] }) => [first, ...more])
   }
 
   written(index: LogIndex, wallMs: number): void {
@@ -140,7 +144,9 @@ export class ExchangeTransactions implements TransactionJudge {
 
   #rollBackAbandoned(): void {
     const abandoned = this.table.takeDue(this.stored.dependencies.clock.wallMs(), ABANDONED_AT_ONCE)
-    for (const { id } of abandoned) this.decide(id, 'rollback', () => {}) // A refused one is due again later.
+    // A backup has only decided commits, so a restored one waits until the restore reaches its decision.
+    for (const { id, first } of abandoned)
+      if (!this.stored.hasRestoredTargets(first)) this.decide(id, 'rollback', () => {}) // A refused one is due again later.
   }
 
   close(): void {

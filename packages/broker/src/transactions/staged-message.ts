@@ -1,6 +1,6 @@
 /**
- * The entries of a vhost's commit queue. A staged message is wrapped in an entry whose body has the names of its targets
- * as JSON, a line feed, and the message's record.
+ * The entries of a vhost's commit queue. A staged message is wrapped in an entry whose body has the names and uids of its
+ * targets as JSON, a line feed, and the message's record.
  */
 import {
   ByteWriter,
@@ -12,8 +12,14 @@ import {
   longstr,
   readU32,
 } from '@warren/codec'
-import { contentStartOf, isRecord, MessageRef, type QueueName } from '@warren/kernel'
-import { TRANSACTION_ID, TRANSACTION_OUTCOME, type TransactionOutcome } from '@warren/model'
+import { contentStartOf, isRecord, MessageRef, type QueueName, type QueueUid, type VhostName } from '@warren/kernel'
+import {
+  type Metadata,
+  type QueueRecord,
+  TRANSACTION_ID,
+  TRANSACTION_OUTCOME,
+  type TransactionOutcome,
+} from '@warren/model'
 import type { PeekedMessage } from '../queues/local/message-peek.ts'
 import { takeContent } from '../take-content.ts'
 import { withBuffer } from './with-buffer.ts'
@@ -23,17 +29,23 @@ type BufferSource = Parameters<typeof withBuffer>[0]
 /** The routing key of each staged message of a commit but the first. */
 const CONTINUATION = 'continued'
 
+/** Entries of earlier versions have no uid. */
+export type StagedTarget = readonly [name: QueueName, uid?: QueueUid]
+
+type Content = Pick<PeekedMessage, 'source' | 'contentStart' | 'contentEnd'>
+type Unstaged<Entry> = Entry & Pick<HeldMessage, 'recordStart' | 'targets'>
+
 export interface HeldMessage extends PeekedMessage {
   /** Only for a staged message, which was routed when it was published. */
-  readonly targets?: readonly QueueName[]
+  readonly targets?: readonly StagedTarget[]
 }
 
 export function stagedEntry(
   pool: BufferSource,
-  head: { readonly id: string; readonly isFirst: boolean; readonly targets: readonly QueueName[] },
+  head: { readonly id: string; readonly isFirst: boolean; readonly targets: readonly QueueRecord[] },
   message: MessageRef,
 ): Buffer {
-  const names = `${JSON.stringify(head.targets)}\n`
+  const names = `${JSON.stringify(head.targets.map(({ name, uid }): StagedTarget => [name, uid]))}\n`
   const bytes = Buffer.byteLength(names) + message.recordBytes
   return withBuffer(pool, bytes, (body) => {
     message.write(body, body.write(names))
@@ -70,10 +82,10 @@ export function isContinuation({ source, contentStart }: MessageRef): boolean {
 }
 
 /** Lends the message in an entry. It is undefined if the entry is malformed, as one from an edited backup may be. */
-export function withUnstaged<Value>(
+export function withUnstaged<Entry extends Content, Value>(
   pool: BufferSource,
-  entry: PeekedMessage,
-  use: (message: HeldMessage | undefined) => Value,
+  entry: Entry,
+  use: (message: Unstaged<Entry> | undefined) => Value,
 ): Value {
   const { source, contentStart, contentEnd } = entry
   return withBuffer(pool, contentEnd - contentStart, (body) => {
@@ -87,18 +99,44 @@ export function withUnstaged<Value>(
   })
 }
 
-function messageIn(entry: PeekedMessage, source: Buffer): HeldMessage | undefined {
+function messageIn<Entry extends Content>(entry: Entry, source: Buffer): Unstaged<Entry> | undefined {
   const recordStart = source.indexOf('\n') + 1
-  const targets = parseNames(source.toString('utf8', 0, recordStart))
+  const targets = parseTargets(source.toString('utf8', 0, recordStart))
   if (targets === undefined || !isRecord(source, recordStart, source.length)) return undefined
   const contentStart = contentStartOf(source, recordStart)
   return { ...entry, source, recordStart, contentStart, contentEnd: source.length, targets }
 }
 
-function parseNames(text: string): readonly QueueName[] | undefined {
+/**
+ * The queues that exist for these targets (`StagedCommit`, STAGED-5). A merge can give a queue a new uid, so the name
+ * applies if the uid is unknown. Undefined if a target is unknown, unless the metadata `isFresh`.
+ */
+export function queuesOf(
+  targets: readonly StagedTarget[],
+  metadata: Metadata,
+  vhost: VhostName,
+  isFresh: boolean,
+): readonly QueueRecord[] | undefined {
+  const queues = new Set<QueueRecord>()
+  for (const [name, uid] of targets) {
+    const known = uid === undefined ? metadata.queue(vhost, name) : metadata.queueByUid(uid)
+    if (known === undefined && !isFresh) return undefined
+    const queue = known?.vhost === vhost ? known : metadata.queue(vhost, name)
+    if (queue !== undefined) queues.add(queue)
+  }
+  return [...queues]
+}
+
+function parseTargets(text: string): readonly StagedTarget[] | undefined {
   try {
-    const names: unknown = JSON.parse(text)
-    return Array.isArray(names) ? names.map((name) => String(name) as QueueName) : undefined // Only looked up.
+    const targets: unknown = JSON.parse(text)
+    if (!Array.isArray(targets)) return undefined
+    // The values are only looked up.
+    return targets.map((target) =>
+      Array.isArray(target)
+        ? [String(target[0]) as QueueName, Number(target[1]) as QueueUid]
+        : [String(target) as QueueName],
+    )
   } catch {
     return undefined
   }

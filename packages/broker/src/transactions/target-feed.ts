@@ -6,7 +6,7 @@
  * TARGET-2 A batch ends at its first failure. A stream remembers only its highest sequence, so it must see no gap.
  */
 import { ByteWriter, type FieldTable } from '@warren/codec'
-import { NO_TTL, type QueueUid } from '@warren/kernel'
+import { HEAD_REPLACES, headFlags, NO_TTL, type QueueUid } from '@warren/kernel'
 import { type QueueRecord, retainedFrom } from '@warren/model'
 import { writeDeadLetter } from '../dead-letters/dead-letter.ts'
 import { InternalPublisher, type Publication } from '../publishing/internal-publisher.ts'
@@ -41,7 +41,15 @@ export class ReleaseWriter {
     const sender = `${queue.uid}.${planned.plan.lineage}` // Releaser, RELEASE-4
     const number = { sender, sequence: planned.sequence, floor }
     const ttl = retainedFrom(target.name) === queue.record.name && { ttlMs: dropped.settings?.ms ?? NO_TTL }
-    this.#publisher.publishTo([target], { number, headers, hiddenKeys, ended, ...ttl }, source, start, end)
+    const isReplacement =
+      read.recordStart !== undefined && (headFlags(read.source, read.recordStart) & HEAD_REPLACES) !== 0
+    this.#publisher.publishTo(
+      [target],
+      { number, headers, hiddenKeys, isReplacement, ended, ...ttl },
+      source,
+      start,
+      end,
+    )
   }
 
   /** `headers` is given if the message is routed by others than those of `read`. */

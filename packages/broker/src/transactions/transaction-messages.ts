@@ -18,7 +18,7 @@ import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { acceptedHeaders, routingSource } from '../take-content.ts'
-import { type HeldMessage, withUnstaged } from './staged-message.ts'
+import { type HeldMessage, queuesOf, withUnstaged } from './staged-message.ts'
 
 export interface TransactionDependencies extends PublishingDependencies {
   readonly directory: QueueSafety &
@@ -136,18 +136,16 @@ export class TransactionMessages {
     if (exchange === undefined) return records
     const restored = this.#restoredTargets(message.index)
     if (restored !== undefined) return restored
-    if (message.targets !== undefined) {
-      const known = this.#queuesNamed(message.targets)
-      return isFresh || known.length === message.targets.length ? known : records
-    }
+    const { metadata } = this.dependencies.metadata
+    const { vhost } = this.queue.record
+    if (message.targets !== undefined) return queuesOf(message.targets, metadata, vhost, isFresh) ?? records
     const hasCopies = readContentHeader(source, contentStart, 'CC') !== undefined
     const newKey = outcome === 'commit' ? undefined : deadLetterRoutingKey
     const extraKeys =
       newKey === undefined ? [...(hasCopies ? keysOf(headersOf(message), 'CC') : []), ...hiddenKeysOf(message)] : []
     const partOf = routingSource(source, contentStart, () => headersOf(message))
     const key = newKey ?? contentRoutingKey(source, contentStart)
-    const { router } = this.dependencies.metadata.metadata
-    const { vhost } = this.queue.record
+    const { router } = metadata
     if (outcome === 'commit') router.routeCommitted(vhost, exchange, key, partOf, records, extraKeys)
     else router.routeInternally(vhost, exchange, key, partOf, records, extraKeys)
     return records.filter(({ name }) => !isTransactionQueue(name))
@@ -156,10 +154,14 @@ export class TransactionMessages {
   /** Removes a message whose targets all have it. */
   remove(index: LogIndex): void {
     this.queue.remove(index)
-    if (this.#restoredTargets(index) !== undefined) this.queue.note(NOTES.restoredTargets + index, '')
+    if (this.hasRestoredTargets(index)) this.queue.note(NOTES.restoredTargets + index, '')
   }
 
-  /** For a restored message that some of its targets had received when it was backed up: the other targets. */
+  hasRestoredTargets(index: LogIndex): boolean {
+    return this.queue.notes.get(NOTES.restoredTargets + index) !== undefined
+  }
+
+  /** For a restored message that was staged, or that some targets had received at the backup: the targets that lack it. */
   #restoredTargets(index: LogIndex): readonly QueueRecord[] | undefined {
     const text = this.queue.notes.get(NOTES.restoredTargets + index)
     if (text === undefined) return undefined

@@ -51,8 +51,9 @@ export class TransactionTable {
     const first = this.decisions.get(id)?.outcome
     if (first !== undefined && outcome !== undefined) return first === outcome ? 'duplicate' : 'refused' // TRANSACTION-1
     if (first !== undefined) return first === 'commit' ? 'taken' : 'refused' // TRANSACTION-2
-    const hasCapacity = isAdmitted || this.pending.size < PENDING_MAX
-    return this.pending.has(id) || (outcome === undefined && hasCapacity) ? 'taken' : 'refused'
+    // An admitted decision may precede its messages (`StagedCommit`, STAGED-6).
+    const isOpen = isAdmitted || this.pending.has(id)
+    return isOpen || (outcome === undefined && this.pending.size < PENDING_MAX) ? 'taken' : 'refused'
   }
 
   /** Applies an entry of the queue. Returns false for a second decision, which has no effect. */

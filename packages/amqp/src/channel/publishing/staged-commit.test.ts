@@ -1,6 +1,6 @@
 import { plainToTable } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import { COMMIT_QUEUE } from '@warren/model'
+import { COMMIT_QUEUE, type Command } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import {
@@ -12,7 +12,6 @@ import {
   ROLLED_BACK,
 } from '../../../test-support/commit-clients.ts'
 import { declareStream, openClient, StreamConsumer, streamOf } from '../../../test-support/stream-clients.ts'
-import { exchangeDeclare } from '../../../test-support/test-client.ts'
 
 const vhost = '/' as VhostName
 
@@ -206,17 +205,22 @@ test('the commit queue takes nothing from the limits of its vhost', async () => 
   expect(await own.declareQueue(1, 'sixth')).toBe('sixth')
 })
 
-test('above 16 MiB, a transactional exchange on another node takes one message per commit', async () => {
-  const cluster = await BrokerCluster.open(['a', 'b'])
-  const settings = plainToTable({ 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' })
-  const declaration = exchangeDeclare('tx', 'x-transactional', { durable: true, arguments: settings })
-  await (await openClient(cluster, 'b')).call(1, declaration)
-  const { leader } = cluster.node().metadata.metadata.queue(vhost, 'amq.transactions.tx' as QueueName)
-  const client = await openClient(cluster, leader === 'a' ? 'b' : 'a')
-  const options = { exchange: 'tx', properties: { headers: plainToTable({ 'x-transaction-id': 'id' }) } }
-  await client.call(1, { kind: 'tx.select' })
-  client.publish(1, '', 'x'.repeat(16 * 1024 ** 2), options)
-  expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
-  for (let count = 0; count < 3; count += 1) client.publish(1, '', LARGE, options)
-  expect(await client.refusal(1, COMMIT)).toBe(ROLLED_BACK)
-})
+test.each(['stream', 'queue'])(
+  'a %s that is renamed after the staging receives its messages (STAGED-5)',
+  async (type) => {
+    const { cluster, begin, read, drain, commitQueue, stagedCount } = await open()
+    const [name, other] = (type === 'stream' ? ['s', 't'] : ['out', 'limited']) as [QueueName, QueueName]
+    const client = await begin([name, name, name], type === 'stream' ? '' : LARGE)
+    client.send(1, COMMIT)
+    while (commitQueue() === undefined || stagedCount() === 0) await cluster.step()
+    const rename = (from: QueueName, to: string): Command => {
+      const { uid, arguments: declared } = cluster.node().metadata.metadata.queue(vhost, from)
+      return { kind: 'changeQueue', uid, name: to as QueueName, arguments: declared, forgets: true }
+    }
+    await Promise.all([rename(name, 'renamed'), rename(other, name)].map((command) => cluster.commit(command)))
+    await cluster.pass(2_000)
+    expect(await client.kinds()).toEqual(['tx.commit-ok'])
+    if (type === 'stream') expect([await read('renamed'), await read(name)]).toEqual(['0 1 2', ''])
+    else expect(await drain('renamed', name)).toEqual([0, 1, 2].map((place) => `renamed: ${place} large`))
+  },
+)

@@ -82,6 +82,8 @@ export interface TransactionJudge {
   acceptsAll(entries: readonly TransactionHeaders[]): boolean
   /** The headers of the message that was judged last, if it is a commit or a rollback. */
   readonly decision: TransactionHeaders | undefined
+  /** The indexes of the messages whose transactions are undecided. */
+  pendingIndexes(): readonly LogIndex[]
   /** The message that was judged last is about to be written. */
   written(index: LogIndex, wallMs: number): void
   /** For a committed transaction: `done` receives true once all targets have its messages, or false to ask again. */
@@ -305,8 +307,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
     if (isConfirmed && this.#lacksReplicas) return 'unsafe'
-    if (this.isTransactional) return this.#askJudge(message)
     if (message.isCommitted) return this.#askOnce(message)
+    if (this.isTransactional) return this.#askJudge(message)
     if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn) return this.#checkLengths(message.bodyBytes)
     return this.#askDeduplication(message)
   }
@@ -329,7 +331,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #askOnce(message: MessageRef): Admittance {
     this.#sequences ??= new CommittedSequences(this.#queue, this.#dependencies)
     if (this.#sequences.isDuplicate(message)) return 'duplicate'
-    const admittance = this.#askDeduplication(message)
+    const admittance = this.isTransactional ? this.#askJudge(message) : this.#askDeduplication(message)
     if (!isWritten(admittance)) return admittance
     this.#sequences.note()
     this.#dependencies.withholdUntilSafe(this.#queue.record.uid)
