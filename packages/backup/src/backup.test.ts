@@ -8,9 +8,12 @@ import {
   plainToTable,
   tableToPlain,
 } from '@warren/codec'
+import { COMMIT_QUEUE } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
+import { beginTransaction, COMMIT } from '../../amqp/test-support/commit-clients.ts'
+import { openClient, StreamConsumer, streamOf } from '../../amqp/test-support/stream-clients.ts'
 import { bindOf, consumeOf, exchangeDeclare } from '../../amqp/test-support/test-client.ts'
 import { MqttWorld } from '../../mqtt/test-support/test-client.ts'
 import { listBackup } from './format/backup-contents.ts'
@@ -648,4 +651,112 @@ test('a queue whose node fails before it is read is named at the end of the back
   const records = await source.backUp(fail, { maySkip: true })
   expect(await listed(records)).toMatchObject({ messages: 1, skipped: [{ name: 'lost' }] })
   expect((await (await site({})).restore(records)).value.missing).toMatchObject([{ name: 'lost' }])
+})
+
+/** Two of these are in separate records of a backup. */
+const PADDING = ' '.repeat(300_000)
+
+/** A decided commit has acknowledged the message in `in` and published to `out`. The stream `s` still refuses its part. */
+async function unreleasedCommit() {
+  const source = await site({ in: {}, out: {}, s: STREAM })
+  await source.publish('in', ['order'])
+  vi.spyOn(streamOf(source.cluster, 's'), 'publishAs').mockImplementation((_name, _id, _message, tracker, seqNo = 0) =>
+    tracker.partFailed(seqNo),
+  )
+  const client = await beginTransaction(source.cluster, 'in', [
+    ['s', `1${PADDING}`],
+    ['s', `2${PADDING}`],
+    ['out', '3'],
+  ])
+  client.send(1, COMMIT)
+  await source.cluster.pass(1_000)
+  expect([await client.kinds(), source.handle('out').readyCount]).toEqual([[], 1])
+  return source
+}
+
+async function expectWholeCommit(target: Awaited<ReturnType<typeof site>>, stream: string): Promise<void> {
+  await target.cluster.pass(3_000)
+  const streamed = await (await StreamConsumer.open(target.cluster, stream, { 'x-stream-offset': 'first' })).bodies()
+  expect([streamed.replaceAll(PADDING, ''), await target.bodies('out')]).toEqual(['1 2', ['3']])
+  expect([await target.bodies('in'), target.handle(COMMIT_QUEUE).readyCount]).toEqual([[], 0])
+}
+
+test('a restore releases a staged commit by the names that its targets had at the backup', async () => {
+  const source = await unreleasedCommit()
+  const { uid, arguments: declared } = source.record('s')
+  await source.cluster.commit({ kind: 'changeQueue', uid, name: 'renamed', arguments: declared, forgets: true })
+  const target = await site({ renamed: STREAM, in: {}, other: {} })
+  expect(target.record('other').uid).toBe(uid)
+  await target.restore(await source.backUp(), { messageBytesMax: 1_000_000 })
+  await expectWholeCommit(target, 'renamed')
+})
+
+test('a restored staged message waits for its decision, however slow the restore is', async () => {
+  const records = await (await unreleasedCommit()).backUp()
+  const target = await site({ in: {}, s: STREAM })
+  const options = { messageBytesMax: 1_000_000 }
+  const firstStaged = records.findIndex((record) => record.includes(PADDING.slice(0, 100)))
+  expect((await target.restore(records.slice(0, firstStaged + 1), options)).ok).toBe(false)
+  target.cluster.clocksAheadMs.set('a', 125_000)
+  await target.cluster.pass(5_000)
+  expect((await target.restore(records, options)).ok).toBe(true)
+  await expectWholeCommit(target, 's')
+})
+
+test('a backup omits the staged messages of an undecided commit', async () => {
+  const source = await site({ in: {}, s: STREAM })
+  await source.publish('in', ['order'])
+  const client = await beginTransaction(source.cluster, 'in', [
+    ['s', '1'],
+    ['s', '2'],
+  ])
+  const { directory } = source.cluster.node().broker
+  const publish = directory.dispatcher.publish.bind(directory.dispatcher)
+  vi.spyOn(directory.dispatcher, 'publish').mockImplementation((targets, count, message) =>
+    publish(targets, count, message, undefined, 0),
+  )
+  client.send(1, COMMIT)
+  await source.cluster.quiet()
+  expect(source.handle(COMMIT_QUEUE).readyCount).toBe(2)
+  const target = await site({})
+  await target.restore(await source.backUp())
+  expect([await target.bodies('in'), target.handle(COMMIT_QUEUE).readyCount]).toEqual([['order'], 0])
+})
+
+/** A decided commit has acknowledged the message in `in`. `out`, on the node `late`, has yet to apply its part. */
+async function halfAppliedCommit(early: string, late: string) {
+  const source = await site({}, ['a', 'b'])
+  for (const [node, queue] of [
+    [early, 'in'],
+    [late, 'out'],
+  ]) {
+    await (await openClient(source.cluster, node)).declareQueue(1, queue, { durable: true })
+    await source.publish(queue, ['old'])
+  }
+  const { commits } = source.cluster.node(late).broker
+  const answer = commits.answer.bind(commits)
+  const delayed = vi
+    .spyOn(commits, 'answer')
+    .mockImplementation((queue, text, done) =>
+      JSON.parse(text).kind === 'apply' ? done('{"kind":"unknown"}') : answer(queue, text, done),
+    )
+  ;(await beginTransaction(source.cluster, 'in', [['out', 'result']])).send(1, COMMIT)
+  await source.cluster.quiet()
+  return { source, delayed }
+}
+
+test('a backup waits until every queue has applied its part of a decided commit (SNAPSHOT-3)', async () => {
+  const { source, delayed } = await halfAppliedCommit('a', 'b')
+  source.cluster.time.after(5_000, () => delayed.mockRestore())
+  const target = await site({ in: {}, out: {} })
+  await target.restore(await source.backUp())
+  expect([await target.bodies('in'), await target.bodies('out')]).toEqual([[], ['old', 'result']])
+})
+
+test('a backup does not skip a queue because the coordinator of its commit is down', async () => {
+  const { source } = await halfAppliedCommit('b', 'a')
+  await source.cluster.commit({ kind: 'nodeDown', node: 'b', incarnation: 1 })
+  const target = await site({ out: {} })
+  await target.restore(await source.backUp(undefined, { maySkip: true }))
+  expect(await target.bodies('out')).toEqual(['old'])
 })

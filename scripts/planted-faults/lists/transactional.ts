@@ -4,6 +4,9 @@ import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 const SIMULATION = 'test/sim/transactional.test.ts'
 const COMMIT_SIMULATION = 'test/sim/commits.test.ts'
 const COMMIT_TEST = 'packages/amqp/src/channel/publishing/atomic-commit.test.ts'
+const STAGED_TEST = 'packages/amqp/src/channel/publishing/staged-commit.test.ts'
+const LARGE_TEST = 'packages/amqp/src/channel/publishing/large-commit.test.ts'
+const BACKUP_TEST = 'packages/backup/src/backup.test.ts'
 const COMMITS = 'packages/broker/src/commits'
 const FOLDER = 'packages/broker/src/transactions'
 
@@ -196,9 +199,9 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     name: 'commits/publishes-to-a-stream-before-the-decision',
     rules: ['STAGED-1'],
     file: 'packages/broker/src/commits/staged-commit.ts',
-    original: "kind === 'stream' || (isLarge &&",
-    faulty: '(isLarge &&',
-    test: 'packages/amqp/src/channel/publishing/staged-commit.test.ts',
+    original: "kind === 'stream' || isLarge",
+    faulty: 'isLarge',
+    test: STAGED_TEST,
   },
   {
     name: 'commits/stages-without-asking-the-targets',
@@ -206,7 +209,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/commits/staged-commit.ts',
     original: "if (target.kind !== 'stream') staged.set(target, demand)",
     faulty: "if (target.kind === 'stream') staged.set(target, demand)",
-    test: 'packages/amqp/src/channel/publishing/staged-commit.test.ts',
+    test: STAGED_TEST,
   },
   {
     name: 'commits/continues-an-abandoned-commit',
@@ -214,7 +217,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/commits/staged-commit.ts',
     original: 'isFirst: at === 0',
     faulty: 'isFirst: true',
-    test: 'packages/amqp/src/channel/publishing/staged-commit.test.ts',
+    test: STAGED_TEST,
   },
   {
     name: 'commits/succeeds-before-the-release',
@@ -222,8 +225,23 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/commits/staged-commit.ts',
     original: 'this.#awaitRelease(queue)',
     faulty: 'this.#done(outcome)',
-    test: 'packages/amqp/src/channel/publishing/staged-commit.test.ts',
+    test: STAGED_TEST,
   },
+  ...faultsIn('commits', 'packages/broker/src/transactions/staged-message.ts', STAGED_TEST, {
+    'releases-by-name': ['uid === undefined ? metadata', 'true ? metadata', 'STAGED-5'],
+  }),
+  ...faultsIn('commits', `${COMMITS}/staged-commit.ts`, LARGE_TEST, {
+    'stages-a-decision-only': [' || isDecision(target)', '', 'STAGED-6'],
+  }),
+  ...faultsIn('commits', 'packages/broker/src/transactions/target-feed.ts', LARGE_TEST, {
+    'discards-a-staged-replacement': ['& HEAD_REPLACES) !== 0', '& HEAD_REPLACES) < 0'],
+  }),
+  ...faultsIn('commits', 'packages/broker/src/transactions/exchange-transactions.ts', BACKUP_TEST, {
+    'abandons-a-restored-commit': ['!this.stored.hasRestoredTargets(first)', 'true'],
+  }),
+  ...faultsIn('commits', 'packages/backup/src/node/backup-service.ts', BACKUP_TEST, {
+    'backs-up-half-a-commit': [' || waiting.has(uid)', '', 'SNAPSHOT-3'],
+  }),
   {
     name: 'transactional/drops-despite-retain-dropped',
     file: 'packages/broker/src/transactions/releaser.ts',

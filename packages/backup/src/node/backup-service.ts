@@ -1,5 +1,6 @@
 /** A node's part in backups and restores: it answers the questions of `questions.ts`, and asks them of other nodes. */
 import {
+  type CommitServer,
   NodeSnapshot,
   type NodeTransactions,
   type QueueDirectory,
@@ -23,6 +24,9 @@ import type { Answer, Question, QuestionKind } from './questions.ts'
 export const SNAPSHOT_LEASE_MS = 60_000
 /** Each snapshot adds work to every acknowledgement. */
 const SNAPSHOTS_MAX = 8
+/** A commit takes a few syncs. If a part waits longer than this, the backup takes another snapshot. */
+const PARTS_WAIT_MS = 2_000
+const PARTS_POLL_MS = 2
 
 const DONE = { kind: 'answered', value: true } as const
 const NO_LEADER = { kind: 'unavailable', text: 'it has no leader, or too few replicas are in sync' } as const
@@ -38,6 +42,7 @@ interface BackupDependencies {
   readonly metadata: MetadataAccess
   readonly broker: {
     readonly directory: QueueDirectory
+    readonly commits: Pick<CommitServer, 'pendingParts'>
     readonly transactions: NodeTransactions
     readonly isBlocked: boolean
     readonly isStopped: boolean
@@ -90,12 +95,14 @@ export class BackupService {
 
   readonly #handlers: Handlers = {
     open: ({ backup }) => this.#open(backup),
-    seal: ({ backup, queues }) => {
+    seal: async ({ backup, queues }) => {
+      const parts = this.dependencies.broker.commits.pendingParts(new Set(queues.map(([uid]) => uid)))
+      const waiting = parts.length === 0 ? new Set() : await this.#awaitParts(parts)
       const snapshot = this.#renewed(backup)
-      if (snapshot === undefined) return NO_SNAPSHOT
+      if (snapshot === undefined || this.dependencies.broker.isStopped) return NO_SNAPSHOT
       const value = queues.map(([uid, epoch]) => {
         const record = this.dependencies.metadata.metadata.queueByUid(uid)
-        return (record && snapshot.seal(record, epoch)) ?? null
+        return record === undefined || waiting.has(uid) ? null : (snapshot.seal(record, epoch) ?? null)
       })
       return { kind: 'answered', value }
     },
@@ -150,6 +157,18 @@ export class BackupService {
       const value = await this.#streamRestore(question)?.finish(question.state)
       return value === undefined ? NO_LEADER : { kind: 'answered', value }
     },
+  }
+
+  /** `NodeSnapshot`, SNAPSHOT-3. Resolves to the queues whose parts are still pending at the deadline. */
+  async #awaitParts(pending: ReturnType<CommitServer['pendingParts']>): Promise<ReadonlySet<QueueUid>> {
+    const { clock, timers } = this.dependencies
+    const deadlineMs = clock.nowMs() + PARTS_WAIT_MS
+    let parts = pending
+    while (parts.length > 0 && clock.nowMs() < deadlineMs) {
+      await new Promise<void>((resolve) => timers.after(PARTS_POLL_MS, resolve))
+      parts = parts.filter(({ isPending }) => isPending)
+    }
+    return new Set(parts.map(({ queue }) => queue.uid))
   }
 
   #open(backup: string): Answer<'open'> {

@@ -96,7 +96,7 @@ export class ClusterSnapshot {
       for (const [place, record] of records.entries()) {
         const sealed = answer.value[place] ?? undefined
         if (sealed === undefined) {
-          if (!(await this.#isDeleted(record))) this.unavailable.set(record, 'it has no leader')
+          if (!(await this.#isDeleted(record))) this.unavailable.set(record, 'it has no leader, or waits for a commit')
           continue
         }
         if (!sealed.isEmpty) this.queues.set(record.uid, { record, sealed })

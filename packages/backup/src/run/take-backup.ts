@@ -3,6 +3,7 @@ import type { SealedStream } from '@warren/broker'
 import { ByteWriter, encodeTable } from '@warren/codec'
 import type { Result } from '@warren/kernel'
 import {
+  COMMIT_QUEUE,
   isDelayQueue,
   isMqttQueue,
   isRetaining,
@@ -221,7 +222,7 @@ function isBackedUp({ exclusiveOwner, name }: QueueRecord): boolean {
 /** A queue that passes messages on is restored after its possible targets, so that their own messages stay first. */
 function rankOf(queue: QueueRecord): number {
   if (isStream(queue)) return 0
-  if (isTransactionQueue(queue.name)) return 4
+  if (isTransactionQueue(queue.name)) return queue.name === COMMIT_QUEUE ? 5 : 4
   if (isDelayQueue(queue.name)) return 3
   return queue.settings.deadLetterExchange !== undefined || isRetaining(queue) ? 2 : 1
 }

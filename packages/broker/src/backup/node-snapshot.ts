@@ -6,10 +6,12 @@
  * afterwards.
  * SNAPSHOT-2 From its seal on, a queue's snapshot retains every message that leaves before it is read. So it survives
  * consumers, a purge, the deletion of the queue and a leader change. It does not survive this node.
+ * SNAPSHOT-3 A queue is sealed only after it has applied or aborted the parts of commits that it had when all nodes were
+ * open. So a commit that had changed any queue before the opening is complete in the backup, unless a queue is skipped.
  */
 
 import type { Clock, QueueUid } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { COMMIT_QUEUE, type QueueRecord } from '@warren/model'
 import type { DepartureListener } from '../queues/local/pump/machine-host.ts'
 import { SnapshotSource } from '../queues/local/views/backup-views.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
@@ -36,7 +38,9 @@ export class NodeSnapshot {
     if (this.#directory.isIdle(record)) return EMPTY
     const queue = this.#directory.localQueue(record.uid)
     if (queue?.epoch !== epoch || queue.isClosed) return undefined
-    const sealed = this.#of(record.uid).seal(new SnapshotSource(queue), this.#clock.wallMs())
+    const source = new SnapshotSource(queue)
+    if (record.name === COMMIT_QUEUE && !source.isReady) return undefined
+    const sealed = this.#of(record.uid).seal(source, this.#clock.wallMs())
     if (!sealed.isEmpty) this.#wanted.add(record.uid)
     return sealed
   }

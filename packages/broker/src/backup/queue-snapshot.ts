@@ -14,13 +14,14 @@ import {
   PositionTable,
   type Result,
 } from '@warren/kernel'
-import { isDelayQueue, isTransactionQueue, type Metadata } from '@warren/model'
+import { COMMIT_QUEUE, isDelayQueue, isTransactionQueue, type Metadata } from '@warren/model'
 import { type DeadEnding, type Ending, isDeadEnding } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { SnapshotSource } from '../queues/local/views/backup-views.ts'
 import type { NotingQueue } from '../queues/local/views/noting-queue.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { TtlEras } from '../queues/notes/ttl-eras.ts'
+import { queuesOf, withUnstaged } from '../transactions/staged-message.ts'
 import { type EntryDetails, writeEntry } from './message-entry.ts'
 import {
   type ReceivedByTargets,
@@ -64,6 +65,8 @@ interface Sealed {
   readonly eras: TtlEras
   /** The targets of transactional messages that an earlier restore has fixed. */
   readonly targets: ReadonlyMap<string, string>
+  /** Only for the commit queue: the staged messages without a decision, which the backup omits. */
+  readonly undecided: ReadonlySet<LogIndex> | undefined
 }
 
 export class QueueSnapshot {
@@ -110,7 +113,8 @@ export class QueueSnapshot {
     const { queue } = source
     const notes = new SnapshotNotes(source, wallMs)
     const targets = new Map(queue.notes.startingWith(NOTES.restoredTargets))
-    this.#sealed = { source, wallMs, notes, eras: queue.ttlEras, targets }
+    const undecided = queue.record.name === COMMIT_QUEUE ? new Set(source.pendingIndexes()) : undefined
+    this.#sealed = { source, wallMs, notes, eras: queue.ttlEras, targets, undecided }
     this.#last = queue.lastIndex
     // A queue that leaves this node deletes its notes before it releases its messages.
     if (isTransactionQueue(queue.record.name)) this.#released.readPlans(queue, this.#last)
@@ -156,7 +160,7 @@ export class QueueSnapshot {
       }
       entries += 1
       if (position !== undefined) found += 1
-      const details = this.#detailsOf(sealed, index, received, metadata)
+      const details = this.#detailsOf(sealed, index, position, received, metadata)
       if (position !== undefined && details?.targets?.length !== 0) {
         this.#write(writer, sealed, index, position, details)
         messages += 1
@@ -203,15 +207,27 @@ export class QueueSnapshot {
   #detailsOf(
     sealed: Sealed,
     index: LogIndex,
+    position: Position | undefined,
     received: ReceivedByTargets,
     metadata: Metadata,
   ): EntryDetails | undefined {
     const details = sealed.notes.detailsOf(index)
     const fixed = sealed.targets.size === 0 ? undefined : sealed.targets.get(NOTES.restoredTargets + index)
-    // The restore has written the note.
     const targets =
-      this.#released.missingTargets(index, received, metadata) ?? (fixed && (JSON.parse(fixed) as string[]))
-    return targets === undefined || targets === '' ? details : { ...details, targets }
+      this.#released.missingTargets(index, received, metadata) ??
+      (fixed === undefined ? this.#stagedTargets(sealed, index, position, metadata) : (JSON.parse(fixed) as string[])) // The restore has written the note.
+    return targets === undefined ? details : { ...details, targets }
+  }
+
+  /** The present names of a staged message's targets, because its uids mean something else in another cluster. */
+  #stagedTargets(sealed: Sealed, index: LogIndex, at: Position | undefined, metadata: Metadata): string[] | undefined {
+    if (sealed.undecided === undefined || at === undefined) return undefined
+    if (sealed.undecided.has(index)) return []
+    const messageLog = this.#messageLog
+    messageLog.locate(at)
+    const { buffer: source, contentStart, contentEnd } = messageLog.located
+    const targets = withUnstaged({ messageLog }, { source, contentStart, contentEnd }, (message) => message?.targets)
+    return targets && queuesOf(targets, metadata, sealed.source.queue.record.vhost, true)?.map(({ name }) => name)
   }
 
   #write(writer: ByteWriter, sealed: Sealed, index: LogIndex, at: Position, details: EntryDetails | undefined): void {

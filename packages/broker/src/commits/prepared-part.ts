@@ -101,6 +101,11 @@ export class PreparedPart {
     return this.#head.indexes !== undefined
   }
 
+  /** The part is neither applied nor aborted. */
+  get isPending(): boolean {
+    return this.#work !== undefined
+  }
+
   /** `text` is the one that was admitted. `done` is as in `CommitQueue.whenStored`. */
   store(text: string, done: (isSafe: boolean) => void): void {
     for (const [place, key] of chunkKeys(this.id, this.#head).entries())

@@ -47,6 +47,16 @@ export class SnapshotSource {
     endings.forEachWaiting((index, ending) => take(index, ending))
   }
 
+  /** False while a transaction queue loads its transactions. */
+  get isReady(): boolean {
+    return this.#local.admission.isReady
+  }
+
+  /** For a transaction queue: the messages whose transactions are undecided. */
+  pendingIndexes(): readonly LogIndex[] {
+    return this.#local.admission.judge?.pendingIndexes() ?? []
+  }
+
   standingIds(): Iterable<ScopedId> {
     return this.#local.admission.standingIds()
   }
