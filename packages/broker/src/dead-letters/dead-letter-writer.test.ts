@@ -243,3 +243,27 @@ test('a message that its target can never take does not block at-least-once dead
   await cluster.pass(3_000)
   expect(await drain(client, 'target')).toEqual(['small'])
 })
+
+test.each([
+  ['vhost', { component: 'vhost-limits', vhost: '/', name: 'limits' }, {}],
+  ['user', { component: 'user-limits', vhost: '', name: 'guest' }, {}],
+  ['vhost', { component: 'vhost-limits', vhost: '/', name: 'limits' }, { 'x-queue-type': 'stream' }],
+])(
+  'messages that wait for a target fill the limit of their %s, which still lets them go on',
+  async (_, owner, target) => {
+    const cluster = await BrokerCluster.open(['a', 'b'])
+    const client = await clientOf(cluster)
+    await cluster.commit({ kind: 'setParameter', ...owner, value: '{"max-length-bytes":10000}' })
+    await declare(client, 'source', { ...AT_LEAST_ONCE, ...to('target') })
+    for (let count = 0; count < 3; count += 1) {
+      client.publish(1, 'source', 'x'.repeat(4_000))
+      await cluster.pass(2_000)
+    }
+    const { broker, metadata } = cluster.node()
+    const waiting = () => broker.queue(metadata.metadata.queue('/', 'source')).machine.endings.table.size
+    expect([waiting(), broker.listLimitUsage().map(({ lengthBytes }) => lengthBytes)]).toEqual([2, [8_000, 8_000]])
+    await declare(client, 'target', target)
+    await cluster.pass(5_000)
+    expect(waiting()).toBe(0)
+  },
+)

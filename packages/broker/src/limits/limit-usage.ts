@@ -36,10 +36,11 @@ export function limitUsage({ connectionLimiter, meters, queues }: UsageSources):
   for (const { place, granted } of connectionLimiter.granted())
     if (place.kind !== 'client') usageOf(place)[place.what] = granted
   for (const { owner, used } of meters.used()) Object.assign(usageOf(owner), used)
-  for (const { record, storedBytes } of queues) {
-    if (storedBytes === 0) continue
-    usageOf({ kind: 'vhost', name: record.vhost }).lengthBytes += storedBytes
-    if (record.declaredBy !== undefined) usageOf({ kind: 'user', name: record.declaredBy }).lengthBytes += storedBytes
+  for (const { record, storedBytes, deadLetterBytes = 0 } of queues) {
+    const bytes = storedBytes + deadLetterBytes
+    if (bytes === 0) continue
+    usageOf({ kind: 'vhost', name: record.vhost }).lengthBytes += bytes
+    if (record.declaredBy !== undefined) usageOf({ kind: 'user', name: record.declaredBy }).lengthBytes += bytes
   }
   return [...found.vhost.values(), ...found.user.values()]
 }

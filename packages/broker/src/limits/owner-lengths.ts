@@ -5,6 +5,9 @@
  *
  * Only incoming messages are counted. When that count reaches the limit, it is replaced by the real size of the local
  * queues. The sizes on other nodes are up to a second old.
+ *
+ * Messages that wait for their dead-letter target count too, but not against a dead-lettered message, which would
+ * otherwise wait for the space that it takes itself.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, NodeId, Timer, Timers } from '@warren/kernel'
@@ -17,6 +20,8 @@ export interface HoldingQueue {
   readonly record: QueueRecord
   /** The body bytes of ready, delayed and unacknowledged messages. */
   readonly storedBytes: number
+  /** The body bytes of the messages that wait for their dead-letter target. */
+  readonly deadLetterBytes?: number
 }
 
 interface OwnerLengthsOptions {
@@ -38,8 +43,15 @@ interface Length {
   /** The last measured local size, plus the bytes accepted since. */
   here: number
   elsewhere: number
+  /** The last measured sizes of the messages that wait for their dead-letter target. */
+  deadHere: number
+  deadElsewhere: number
   fullUntilMs: number
   isAsked: boolean
+}
+
+function usedBytes({ here, elsewhere, deadHere, deadElsewhere }: Length, isDeadLetter: boolean): number {
+  return here + elsewhere + (isDeadLetter ? 0 : deadHere + deadElsewhere)
 }
 
 class OwnerLengths {
@@ -50,28 +62,28 @@ class OwnerLengths {
   constructor(options: OwnerLengthsOptions) {
     this.#options = options
     options.limits.onChange(() => this.#lengths.clear())
-    answerUsage(options.metadata, REQUESTS[options.kind], (name) => [this.#count(name)])
+    answerUsage(options.metadata, REQUESTS[options.kind], (name) => this.#count(name))
   }
 
   /** Counts a message that is about to be accepted. Returns false if it would exceed the limit of `name`. */
-  takes(name: string, bodyBytes: number): boolean {
+  takes(name: string, bodyBytes: number, isDeadLetter: boolean): boolean {
     const { kind, limits } = this.#options
     const max = limits.of({ kind, name })?.lengthBytes ?? Number.POSITIVE_INFINITY
     if (!isSet(max)) return true
     const length = this.#lengthOf(name)
     length.isAsked = true
     this.#askLater()
-    if (length.here + length.elsewhere + bodyBytes > max && !this.#hasCapacity(name, length, max - bodyBytes))
-      return false
+    const free = max - bodyBytes
+    if (usedBytes(length, isDeadLetter) > free && !this.#hasCapacity(name, length, free, isDeadLetter)) return false
     length.here += bodyBytes
     return true
   }
 
-  #hasCapacity(name: string, length: Length, max: number): boolean {
+  #hasCapacity(name: string, length: Length, max: number, isDeadLetter: boolean): boolean {
     const nowMs = this.#options.clock.nowMs()
     if (nowMs < length.fullUntilMs) return false
-    length.here = this.#count(name)
-    if (length.here + length.elsewhere <= max) return true
+    ;[length.here, length.deadHere] = this.#count(name)
+    if (usedBytes(length, isDeadLetter) <= max) return true
     length.fullUntilMs = nowMs + RECOUNT_MS
     return false
   }
@@ -79,7 +91,8 @@ class OwnerLengths {
   #lengthOf(name: string): Length {
     let length = this.#lengths.get(name)
     if (length === undefined) {
-      length = { here: this.#count(name), elsewhere: 0, fullUntilMs: 0, isAsked: true }
+      const [here, deadHere] = this.#count(name)
+      length = { here, elsewhere: 0, deadHere, deadElsewhere: 0, fullUntilMs: 0, isAsked: true }
       this.#lengths.set(name, length)
       this.#ask()
     }
@@ -87,12 +100,15 @@ class OwnerLengths {
   }
 
   /** O(queues). Staged messages must not take the space that they wait for. */
-  #count(name: string): number {
+  #count(name: string): [stored: number, deadLetters: number] {
     const isOfVhost = this.#options.kind === 'vhost'
-    let bytes = 0
-    for (const { record, storedBytes } of this.#options.queues())
-      if ((isOfVhost ? record.vhost : record.declaredBy) === name && record.name !== COMMIT_QUEUE) bytes += storedBytes
-    return bytes
+    let [stored, deadLetters] = [0, 0]
+    for (const { record, storedBytes, deadLetterBytes = 0 } of this.#options.queues()) {
+      if ((isOfVhost ? record.vhost : record.declaredBy) !== name || record.name === COMMIT_QUEUE) continue
+      stored += storedBytes
+      deadLetters += deadLetterBytes
+    }
+    return [stored, deadLetters]
   }
 
   #askLater(): void {
@@ -112,6 +128,7 @@ class OwnerLengths {
         if (length === undefined) return
         length.isAsked = false
         length.elsewhere = answers.reduce((sum, { list }) => sum + (list[i]?.[0] ?? 0), 0)
+        length.deadElsewhere = answers.reduce((sum, { list }) => sum + (list[i]?.[1] ?? 0), 0)
       })
     })
   }
@@ -135,8 +152,8 @@ export class LengthLimits {
   }
 
   /** Counts a message that is about to be accepted. Returns false if it would exceed a limit. */
-  takes(vhost: string, declaredBy: string | undefined, bodyBytes: number): boolean {
-    if (!this.#vhosts.takes(vhost, bodyBytes)) return false
-    return declaredBy === undefined || this.#users.takes(declaredBy, bodyBytes)
+  takes(vhost: string, declaredBy: string | undefined, bodyBytes: number, isDeadLetter = false): boolean {
+    if (!this.#vhosts.takes(vhost, bodyBytes, isDeadLetter)) return false
+    return declaredBy === undefined || this.#users.takes(declaredBy, bodyBytes, isDeadLetter)
   }
 }

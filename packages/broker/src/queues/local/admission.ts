@@ -53,7 +53,7 @@ function isWritten(admittance: Admittance): admittance is Exclude<Admittance, No
 /** The `max-length-bytes` limits of vhosts and users. `takes` counts the message if it fits. */
 export interface LengthLimiter {
   readonly isOn: boolean
-  takes(vhost: string, declaredBy: string | undefined, bodyBytes: number): boolean
+  takes(vhost: string, declaredBy: string | undefined, bodyBytes: number, isDeadLetter?: boolean): boolean
 }
 
 /** The messages that one commit publishes to a queue. */
@@ -309,7 +309,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     if (isConfirmed && this.#lacksReplicas) return 'unsafe'
     if (message.isCommitted) return this.#askOnce(message)
     if (this.isTransactional) return this.#askJudge(message)
-    if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn) return this.#checkLengths(message.bodyBytes)
+    if (!this.#deduplicates && !this.#dependencies.deduplicating.isOn)
+      return this.#checkLengths(message.bodyBytes, 1, message)
     return this.#askDeduplication(message)
   }
 
@@ -321,7 +322,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     const decision = judge?.decision
     if (decision !== undefined && this.#isContraryToReserved(decision)) return 'refused'
     const isExempt = decision !== undefined || this.#queue.record.name === COMMIT_QUEUE
-    return isExempt ? 'taken' : this.#checkLengths(message.bodyBytes)
+    return isExempt ? 'taken' : this.#checkLengths(message.bodyBytes, 1, message)
   }
 
   /**
@@ -341,8 +342,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #askDeduplication(message: MessageRef): Admittance {
     this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
     if (this.#deduplication.isDuplicate(message)) return 'duplicate'
-    const { bodyBytes, isCommitted } = message
-    const admittance = this.guard?.(message) === false ? 'refused' : this.#checkLengths(bodyBytes, 1, isCommitted)
+    const admittance = this.guard?.(message) === false ? 'refused' : this.#checkLengths(message.bodyBytes, 1, message)
     if (admittance !== 'taken') this.#deduplication.refused()
     return admittance
   }
@@ -356,13 +356,17 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     this.#dependencies.judgeOf(record.uid)?.written(nextIndex, this.#dependencies.time.wallMs)
   }
 
-  #checkLengths(bodyBytes: number, count = 1, isCommitted = false): Admittance {
+  #checkLengths(bodyBytes: number, count: number, message?: MessageRef): Admittance {
     if (this.#isAdmitted) return 'taken'
-    if (this.#lengthLimits.isOn && !this.#lengthLimits.takes(this.#vhost, this.#declaredBy, bodyBytes)) return 'refused'
+    if (
+      this.#lengthLimits.isOn &&
+      !this.#lengthLimits.takes(this.#vhost, this.#declaredBy, bodyBytes, message?.isDeadLetter)
+    )
+      return 'refused'
     if (this.#whenFull === 'taken' || !this.#isFullFor(bodyBytes, count)) return 'taken'
     this.#queue.deliverNow()
     if (!this.#isFullFor(bodyBytes, count)) return 'taken'
-    if (isCommitted && this.#fitsBehindWithheld(bodyBytes)) return 'taken'
+    if (message?.isCommitted === true && this.#fitsBehindWithheld(bodyBytes)) return 'taken'
     return this.#whenFull
   }
 

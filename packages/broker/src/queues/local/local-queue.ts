@@ -174,6 +174,9 @@ export class LocalQueue implements QueueOperations {
   estimateNextBytes(): number {
     return this.machine.readyBytes / Math.max(1, this.machine.readyCount)
   }
+  get deadLetterBytes(): number {
+    return this.machine.endings.table.bytes
+  }
   get storedBytes(): number {
     return this.machine.readyBytes + this.machine.delayed.bytes + this.machine.unackedBytes
   }

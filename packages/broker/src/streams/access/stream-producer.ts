@@ -104,7 +104,7 @@ export class StreamProducer {
 
   /** Hot. Returns false if the message is refused. */
   publish(message: MessageRef, publisher = ''): boolean {
-    if (!this.#begin(publisher, message.bodyBytes)) return false
+    if (!this.#begin(publisher, message.bodyBytes, message.isDeadLetter)) return false
     const { source } = message
     const { converter } = this.#pool
     const builder = this.#builder
@@ -232,12 +232,12 @@ export class StreamProducer {
   }
 
   /** Hot. Makes room for an entry, and returns false if it must be dropped. */
-  #begin(publisher: string, bytes: number): boolean {
+  #begin(publisher: string, bytes: number, isDeadLetter = false): boolean {
     const builder = this.#builder
     const { lengthLimits } = this.#node
     const { vhost, declaredBy } = this.#link.record
     if (this.#state !== 'accepting') return false
-    if (lengthLimits.isOn && !lengthLimits.takes(vhost, declaredBy, bytes)) return false
+    if (lengthLimits.isOn && !lengthLimits.takes(vhost, declaredBy, bytes, isDeadLetter)) return false
     if (publisher !== this.#publisher || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
     if (builder.entries === 0) {
       this.#pooled = this.#pool.buffers.take(this.#expectedBytes)
