@@ -1,14 +1,16 @@
 // The endpoints and ctl commands that do not follow from an action's declaration alone, each with its reason. Declare a
 // new one with its action (packages/docs/contributing.md): these lists may only shrink.
 import { expect, test } from 'vitest'
+import { requestNames } from '../../packages/control/src/adapter/action-command.ts'
 import { HAND_WRITTEN_COMMANDS } from '../../packages/control/src/control-commands.ts'
+import { ACTION_SPECS } from '../../packages/ctl/src/commands/actions/action-specs.ts'
 import { HAND_WRITTEN_SPECS } from '../../packages/ctl/src/commands/command-table.ts'
 import { SIGN_IN_ROUTES } from '../../packages/management/src/access/sign-in.ts'
 import { HAND_WRITTEN_ROUTES } from '../../packages/management/src/route-table.ts'
 import { ACTIONS } from '../../packages/operations/src/index.ts'
 
 const ENDPOINTS_MAX = 167
-const COMMANDS_MAX = 186
+const COMMANDS_MAX = 170
 
 /** An endpoint that has several paths is listed with the first. */
 const ENDPOINTS = {
@@ -75,6 +77,29 @@ const ENDPOINTS = {
     POST /session/provider`,
 }
 
+/** The hand-written endpoints that do not take their permission from an action. */
+const OWN_PERMISSION = {
+  "an AMQP method in a session of the caller, which checks it like any client's; ctl has no such command": `
+    PUT /exchanges/:vhost/:name, DELETE /exchanges/:vhost/:name, POST /bindings/:vhost/e/:source/:kind/:destination,
+    DELETE /bindings/:vhost/e/:source/:kind/:destination/:props, POST /exchanges/:vhost/:name/publish,
+    POST /queues/:vhost/:name/get, GET /aliveness-test/:vhost, POST /exchanges/:vhost/:name/messages,
+    POST /queues/:vhost/:name/messages/take`,
+  'the rates that only the HTTP API samples':
+    'GET /overview, GET /vhosts/:vhost/overview, DELETE /reset, DELETE /reset/:node',
+  'a read that ctl does not have, or a constant response': `
+    GET /cluster-name, GET /extensions, GET /whoami, GET /deprecated-features, GET /deprecated-features/used,
+    GET /health/checks/virtual-hosts, GET /health/checks/metadata-store/initialized,
+    GET /health/checks/metadata-store/initialized/with-data, GET /healthchecks/node, GET /healthchecks/node/:node`,
+  'a read that also works while the application is stopped, over HTTP or in ctl; an action needs the application': `
+    GET /config/effective, GET /auth/hash_password/:password, GET /version, GET /health/checks/is-in-service,
+    GET /health/checks/below-node-connection-limit, GET /health/checks/ready-to-serve-clients,
+    GET /health/checks/reached-target-cluster-size`,
+  'authentication itself': ENDPOINTS['authentication itself'],
+}
+const OWN_PERMISSION_MAX = 36
+
+const ONLY_PRINTING = 'declared by an action, except for a banner or a report that ctl prints'
+
 /** On the node, in ctl, or both. The names that only occur in a request are included. */
 const COMMANDS = {
   "RabbitMQ's own command, with its shape and wording": `
@@ -86,33 +111,32 @@ const COMMANDS = {
     check_if_new_quorum_queue_replicas_have_finished_initial_sync check_if_node_is_mirror_sync_critical
     check_if_node_is_quorum_critical check_local_alarms check_port_connectivity check_port_listener
     check_protocol_listener check_running check_virtual_hosts cipher_suites clear_password clear_permissions
-    clear_topic_permissions clear_user_limits clear_vhost_limits close_all_connections close_all_user_connections
-    close_connection cluster_status command_line_arguments coordinator_status delete_member delete_queue delete_replica
-    delete_shovel delete_super_stream delete_vhost drain enable_feature_flag environment erlang_cookie_hash eval
-    export_definitions federation_status force_boot force_gc force_reset forget_cluster_node grow hash_password help
-    hipe_compile import_definitions is_booting is_running join_cluster list_amqp10_connections list_bindings
-    list_channels list_connections list_consumers list_deprecated_features list_exchanges list_feature_flags
-    list_global_parameters list_mqtt_connections list_network_interfaces list_node_auth_attempt_stats
-    list_operator_policies list_parameters list_permissions list_policies list_queues list_stomp_connections
-    list_stream_connections list_stream_consumer_groups list_stream_consumers list_stream_group_consumers
-    list_stream_publishers list_stream_tracking list_topic_permissions list_unresponsive_queues list_user_limits
-    list_user_permissions list_user_topic_permissions list_users list_vhost_limits list_vhosts list_web_mqtt_connections
-    list_web_stomp_connections listeners log_location log_tail log_tail_stream memory_breakdown node_health_check os_env
-    peek ping plugins post_upgrade purge_queue quorum_status rebalance reclaim_quorum_memory reconcile_vhosts
-    rename_cluster_node report reset reset_node_auth_attempt_metrics reset_offset resolve_hostname
-    restart_federation_link restart_shovel restart_stream restart_vhost resume_listeners revive rotate_logs
-    server_version set_disk_free_limit set_log_level set_operator_policy set_permissions set_permissions_globally
-    set_policy set_topic_permissions set_user_limits set_vhost_limits set_vhost_tags set_vm_memory_high_watermark
-    shovel_status shrink shutdown start_app status stop stop_app stream_status suspend_listeners sync_queue tls_versions
-    trace_off trace_on update_cluster_nodes update_vhost_metadata version wait`,
+    clear_topic_permissions clear_user_limits clear_vhost_limits close_all_connections cluster_status
+    command_line_arguments coordinator_status delete_member delete_queue delete_replica delete_shovel
+    delete_super_stream delete_vhost drain enable_feature_flag environment erlang_cookie_hash eval export_definitions
+    federation_status force_boot force_gc force_reset forget_cluster_node grow hash_password help hipe_compile
+    import_definitions is_booting is_running join_cluster list_amqp10_connections list_bindings list_channels
+    list_connections list_consumers list_deprecated_features list_exchanges list_feature_flags list_mqtt_connections
+    list_network_interfaces list_node_auth_attempt_stats list_queues list_stomp_connections list_stream_connections
+    list_stream_consumer_groups list_stream_consumers list_stream_group_consumers list_stream_publishers
+    list_stream_tracking list_unresponsive_queues list_user_limits list_user_permissions list_user_topic_permissions
+    list_vhost_limits list_vhosts list_web_mqtt_connections list_web_stomp_connections listeners log_location log_tail
+    log_tail_stream memory_breakdown node_health_check os_env peek ping plugins post_upgrade purge_queue quorum_status
+    rebalance reclaim_quorum_memory reconcile_vhosts rename_cluster_node report reset reset_node_auth_attempt_metrics
+    reset_offset resolve_hostname restart_stream restart_vhost resume_listeners revive rotate_logs server_version
+    set_disk_free_limit set_log_level set_operator_policy set_permissions set_permissions_globally set_policy
+    set_topic_permissions set_user_limits set_vhost_limits set_vhost_tags set_vm_memory_high_watermark shrink shutdown
+    start_app status stop stop_app stream_status suspend_listeners sync_queue tls_versions trace_off trace_on
+    update_cluster_nodes update_vhost_metadata version wait`,
   "RabbitMQ's wording of a health check, a missing stream or an unknown node": `
     check_if_any_zone_is_critical compact_stream reset_stream_publisher transfer_leader truncate_stream`,
   'streamed data or progress': `
     backup backup_written list_backup restore cancel_scheduled_messages move_messages move_messages_strict redrive
     restore_dropped restore_dropped_strict`,
   'authentication itself': 'rotate_cookie',
-  'a released report, wait or request name that a declaration cannot express': `
-    change_queue check_queue_change cluster formation_state list_dropped migrate move_queue repair_and_rebalance route`,
+  [ONLY_PRINTING]: 'change_queue cluster route',
+  'a choice among the actions of @warren/migration, by its first argument': 'migrate',
+  "no command: ctl's own question to a node whose application may be stopped": 'formation_state',
 }
 
 function listed(byReason: Readonly<Record<string, string>>, separator: RegExp): string[] {
@@ -121,7 +145,7 @@ function listed(byReason: Readonly<Record<string, string>>, separator: RegExp): 
     .sort()
 }
 
-function handWrittenEndpoints(): Map<{ isStrict?: boolean }, string> {
+function handWrittenEndpoints(): Map<{ isStrict?: boolean; action?: string }, string> {
   const names = new Map()
   for (const [path, resource] of [...Object.values(HAND_WRITTEN_ROUTES), SIGN_IN_ROUTES].flatMap(Object.entries)) {
     for (const [method, endpoint] of Object.entries(resource)) {
@@ -143,10 +167,22 @@ test("none of Warren's own endpoints is listed as RabbitMQ's", () => {
   expect(listed({ ofRabbitmq }, /,\s+/).filter((name) => own.includes(name))).toEqual([])
 })
 
+test('every endpoint takes its permission from an action, or is listed with a reason', () => {
+  const names = [...handWrittenEndpoints()].filter(([{ action }]) => action === undefined).map(([, name]) => name)
+  expect(names.sort()).toEqual(listed(OWN_PERMISSION, /,\s+/))
+  expect(names.length).toBeLessThanOrEqual(OWN_PERMISSION_MAX)
+})
+
+test.each(COMMANDS[ONLY_PRINTING].split(' '))('ctl %s adds only printing to its declaration', (name) => {
+  const [declared, adapted] = [ACTION_SPECS, HAND_WRITTEN_SPECS].map((specs) => specs.find((one) => one.name === name))
+  const replaced = Object.keys(adapted).filter((part) => adapted[part] !== declared[part])
+  expect(['banner', 'result']).toEqual(expect.arrayContaining(replaced))
+})
+
 test('every hand-written command is listed with a reason', () => {
   const declared = ACTIONS.flatMap(({ commands = [] }) => commands)
   const onNode = Object.keys(HAND_WRITTEN_COMMANDS).map(
-    (name) => declared.find(({ sentAs }) => sentAs === name)?.name ?? name,
+    (name) => declared.find((command) => requestNames(command).includes(name))?.name ?? name,
   )
   const names = [...new Set([...onNode, ...HAND_WRITTEN_SPECS.map(({ name }) => name)])].sort()
   expect(names).toEqual(listed(COMMANDS, /\s+/))

@@ -17,9 +17,7 @@ import { USER_COMMANDS, VHOST_COMMANDS } from './commands/access-commands.ts'
 import { BACKUP_COMMANDS } from './commands/cluster/backup-commands.ts'
 import { CLUSTER_COMMANDS, DEFINITION_COMMANDS } from './commands/cluster/cluster-commands.ts'
 import { LIFECYCLE_COMMANDS } from './commands/cluster/lifecycle-commands.ts'
-import { LINK_COMMANDS } from './commands/links/link-commands.ts'
 import { MIGRATE_COMMANDS } from './commands/links/migrate-command.ts'
-import { CONNECTION_COMMANDS } from './commands/node/connection-commands.ts'
 import { EVAL_COMMANDS } from './commands/node/eval-command.ts'
 import { HEALTH_COMMANDS } from './commands/node/health-commands.ts'
 import { MACHINE_COMMANDS } from './commands/node/machine-commands.ts'
@@ -59,9 +57,7 @@ export const HAND_WRITTEN_COMMANDS: ControlCommandTable = {
   ...STREAM_COMMANDS,
   ...GROUP_COMMANDS,
   ...MESSAGE_COMMANDS,
-  ...LINK_COMMANDS,
   ...MIGRATE_COMMANDS,
-  ...CONNECTION_COMMANDS,
   ...HEALTH_COMMANDS,
   ...MAINTENANCE_COMMANDS,
 }

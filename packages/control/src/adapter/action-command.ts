@@ -1,8 +1,10 @@
 /** The adapter between ctl and the registry of operator actions: arguments in, RabbitMQ's texts and exit codes out. */
 
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { assert, type ExchangeName, type QueueName, type VhostName } from '@warren/kernel'
 import type { ExchangeRecord, QueueRecord } from '@warren/model'
 import {
+  type Action,
   type ActionError,
   type AnyAction,
   actionErrorText,
@@ -54,12 +56,16 @@ interface Adapter<Input, Output> {
 /** The commands that actions declare, by the name in the request. A table with an adapter replaces its entry. */
 export function declaredCommands(actions: readonly AnyAction[]): ControlCommandTable {
   const entries = actions.flatMap((action) =>
-    (action.commands ?? []).map(({ name, sentAs = name }) => {
+    (action.commands ?? []).flatMap(requestNames).map((name) => {
       assert(isEntryAction(action), `action ${action.name} has a command, so it must run on this node or take a queue`)
-      return [sentAs, actionCommand(action)] as const
+      return [name, actionCommand(action)] as const
     }),
   )
   return Object.fromEntries(entries)
+}
+
+export function requestNames({ name, sentAs = name, options = [] }: CommandDeclaration): readonly string[] {
+  return [sentAs, ...options.flatMap((option) => option.sentAs ?? [])]
 }
 
 /** Runs the action's command that the request names. A further name for it in a table runs its first command. */
@@ -75,8 +81,8 @@ export function actionCommand<Schema extends z.ZodObject, Output>(
     needs: 'running',
     async run(context) {
       const { app, request } = context
-      const command = commands.find(({ name, sentAs = name }) => sentAs === request.command) ?? first
-      if (command.catchesUp === true) await app.barrier()
+      const command = commands.find((one) => requestNames(one).includes(request.command)) ?? first
+      const stale = command.catchesUp === undefined ? [] : await catchUp(app)
       checkRequest(untyped, command, request)
       const declared = declaredInput(untyped, command, request) as z.input<Schema> // The action validates it.
       const input = adapter.input?.(context, declared) ?? declared
@@ -87,9 +93,8 @@ export function actionCommand<Schema extends z.ZodObject, Output>(
         outcome = await runOnQueue(context, action, queue, input)
       } else outcome = await runAction(context, action, input)
       if (!outcome.ok) return adapter.refused?.(outcome.error, context) ?? declaredFailure(command, outcome.error)
-      return (
-        adapter.reply?.(outcome.value, context, input, queue) ?? declaredReply(command, outcome.value, input, context)
-      )
+      if (adapter.reply !== undefined) return adapter.reply(outcome.value, context, input, queue)
+      return declaredReply(command, outcome.value, input, context, command.catchesUp === 'orWarns' ? stale : [])
     },
   }
 }
@@ -114,14 +119,15 @@ function declaredReply(
   result: unknown,
   input: unknown,
   context: AppContext,
-): ControlReply {
+  stale: readonly string[],
+): ControlReply | Promise<ControlReply> {
   if (output === undefined || (output.kind === 'text' && !output.text.includes('{value'))) return DONE
   const listed = output.kind === 'list' ? output.rows?.(result, input) : undefined
-  if (listed !== undefined) return rowsReply(context, listed.rows, listed.warnings)
+  if (listed !== undefined) return listReply(context, listed.rows, [...stale, ...(listed.warnings ?? [])])
   const fields = result as JsonObject & { readonly warnings?: readonly string[] } // Results are JSON.
   const value = (output.field === undefined ? result : fields[output.field]) as Json
   const warnings = (output.field === undefined ? undefined : fields.warnings) ?? []
-  if (output.kind === 'list') return rowsReply(context, value as readonly Json[], warnings)
+  if (output.kind === 'list') return listReply(context, value as readonly Json[], [...stale, ...warnings])
   return done(warnings.length > 0 && isJsonObject(value) ? { ...value, warnings } : value)
 }
 
@@ -129,6 +135,21 @@ function declaredReply(
 export function accepted<Value>(outcome: Outcome<Value>): Value {
   if (outcome.ok) return outcome.value
   throw new CommandRefusal(changeRefused(outcome.error))
+}
+
+/** The result of an action, for a command that only formats it. Throws CommandRefusal. */
+export async function resultOf<Schema extends z.ZodObject, Output>(
+  context: AppContext,
+  action: Action<Schema, Output>,
+  input: NoInfer<z.input<Schema>>,
+): Promise<Output> {
+  return accepted(await runAction(context, action, input))
+}
+
+/** Applies the changes that were committed before the request. Returns a warning if the node cannot. */
+export async function catchUp(app: AppContext['app']): Promise<readonly string[]> {
+  const barrier = await app.barrier()
+  return barrier.ok ? [] : [`this may be out of date: ${barrier.error.text}`]
 }
 
 /** The queue that the first argument names. Throws CommandRefusal. */
@@ -160,7 +181,25 @@ export function queueOrNotFound(context: AppContext): Promise<QueueRecord> {
   return queueArgument(context, refused('not_found'))
 }
 
-/** Sends the rows of a list. */
+/** Sending this many rows blocks the event loop for a few milliseconds. */
+const EMITTED_AT_ONCE = 1000
+
+/** Sends a list of any length, over several turns. */
+export async function listReply(
+  context: AppContext,
+  rows: Iterable<Json>,
+  warnings: readonly string[],
+): Promise<ControlReply> {
+  let emitted = 0
+  for (const row of rows) {
+    if (emitted > 0 && emitted % EMITTED_AT_ONCE === 0) await nextTurn()
+    context.emitRow(row)
+    emitted += 1
+  }
+  return rowsReply(context, [], warnings)
+}
+
+/** Sends a few rows at once. */
 export function rowsReply(context: AppContext, rows: Iterable<Json>, warnings: readonly string[] = []): ControlReply {
   for (const row of rows) context.emitRow(row)
   return warnings.length === 0 ? DONE : done({ warnings })

@@ -34,7 +34,7 @@ export function declaredInput(action: AnyAction, command: CommandDeclaration, re
     const { field = name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()), flags } = option
     const text = textOption(request, name)
     if (!Object.hasOwn(shape, field)) continue
-    if (!/[<[]/.test(flags)) input[field] = flagOption(request, name)
+    if (!/[<[]/.test(flags)) input[field] = request.command === option.sentAs || flagOption(request, name)
     else if (text === undefined) continue
     else if (option.isNumber === true) input[field] = numberOption(request, name)
     else input[field] = option.isInteger === true ? integerOption(name, text) : parsed(text, option.parse)

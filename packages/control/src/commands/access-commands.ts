@@ -1,5 +1,3 @@
-/** The commands on users, their passwords, permissions and authentication attempts, and on virtual hosts. */
-import type { VhostName } from '@warren/kernel'
 import {
   type ActionError,
   type ActionInput,
@@ -7,15 +5,20 @@ import {
   clearPermissions,
   clearTopicPermissions,
   deleteVhost,
+  listPermissions,
+  listTopicPermissions,
   loginRows,
+  resetLoginCounts,
   runAction,
+  runOnNode,
   setPermissions,
   setTopicPermissions,
+  startVhost,
   updateUser,
   updateVhost,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { actionCommand, deletedQueuesReply } from '../adapter/action-command.ts'
+import { accepted, actionCommand, deletedQueuesReply } from '../adapter/action-command.ts'
 import {
   type AppContext,
   type CommandContext,
@@ -46,15 +49,19 @@ export const USER_COMMANDS: ControlCommandTable = {
   list_node_auth_attempt_stats: { needs: 'running', arguments: 0, run: listLogins },
   reset_node_auth_attempt_metrics: { needs: 'running', arguments: 0, run: forgetLogins },
   hash_password: { needs: 'anything', arguments: 1, run: hashPassword },
-  clear_password: actionCommand(updateUser, {
-    refused: (error) => (error.kind === 'noSuchUser' ? noSuchUserTerm(error.user) : undefined),
-  }),
+  clear_password: actionCommand(updateUser, { refused: userTerm }),
+  list_user_permissions: actionCommand(listPermissions, { refused: userTerm }),
+  list_user_topic_permissions: actionCommand(listTopicPermissions, { refused: userTerm }),
   authenticate_user: { needs: 'running', arguments: 2, run: authenticateUser },
   set_permissions: actionCommand(setPermissions, { refused: permissionRefused }),
   set_permissions_globally: { needs: 'running', run: setPermissionsGlobally },
   clear_permissions: actionCommand(clearPermissions, { refused: permissionRefused }),
   set_topic_permissions: actionCommand(setTopicPermissions, { refused: permissionRefused }),
   clear_topic_permissions: actionCommand(clearTopicPermissions, { refused: permissionRefused }),
+}
+
+function userTerm(error: ActionError): Failure | undefined {
+  return error.kind === 'noSuchUser' ? noSuchUserTerm(error.user) : undefined
 }
 
 async function authenticateUser({ app }: AppContext, name: string, password: string): Promise<ControlReply> {
@@ -70,8 +77,8 @@ async function listLogins({ app, node }: AppContext): Promise<ControlReply> {
   return done({ attempts: [...loginRows(app.totals())], node: node.name, result: 'ok' })
 }
 
-async function forgetLogins({ app }: AppContext): Promise<ControlReply> {
-  app.forgetLogins()
+async function forgetLogins(context: AppContext): Promise<ControlReply> {
+  accepted(await runOnNode(context, resetLoginCounts, context.node.id, {}))
   return DONE
 }
 
@@ -117,7 +124,13 @@ export const VHOST_COMMANDS: ControlCommandTable = {
       error.kind === 'noSuchVhost' ? refused(`Virtual host "${error.vhost}" does not exist`, EXIT_BAD_DATA) : undefined,
   }),
   update_vhost_metadata: actionCommand(updateVhost, { input: withChange }),
-  restart_vhost: { needs: 'running', arguments: 0, run: restartVhost },
+  restart_vhost: actionCommand(startVhost, {
+    refused: (_, { node, request }) => {
+      const name = vhostOption(request)
+      const reason = `{:no_such_vhost, ${JSON.stringify(name)}}`
+      return refused(`Failed to start vhost '${name}' on node '${node.name}'Reason: ${reason}`, EXIT_SOFTWARE)
+    },
+  }),
   trace_on: TRACING,
   trace_off: TRACING,
 }
@@ -128,14 +141,4 @@ const PROTECTED_TEXT =
 function withChange(_: AppContext, input: ActionInput<typeof updateVhost>): ActionInput<typeof updateVhost> {
   if (Object.keys(input).length > 1) return input
   throw new CommandRefusal(usage('not enough arguments.'))
-}
-
-/** Only checks that the vhost exists, because a vhost cannot stop separately from the application. */
-async function restartVhost({ app, node, request }: AppContext): Promise<ControlReply> {
-  const name = vhostOption(request)
-  if (app.metadata.vhost(name as VhostName) !== undefined) return DONE // Only looked up.
-  return refused(
-    `Failed to start vhost '${name}' on node '${node.name}'Reason: {:no_such_vhost, ${JSON.stringify(name)}}`,
-    EXIT_SOFTWARE,
-  )
 }

@@ -1,59 +1,30 @@
 /** The list_* commands. */
 
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { UserName, VhostName } from '@warren/kernel'
-import {
-  type BindingRecord,
-  DEFAULT_QUEUE_TYPE,
-  EVENT_EXCHANGE_PARAMETER,
-  type ExchangeRecord,
-  type MemberRecord,
-  type Metadata,
-  type PermissionRecord,
-  policyDefinitionText,
-  type QueueRecord,
-  SHOVEL_PROGRESS,
-  TRACING,
-  VHOST_DESCRIPTION,
-  VHOST_LIMITS,
-  VHOST_PROTECTION,
-  VHOST_TAGS,
-} from '@warren/model'
+import type { BindingRecord, ExchangeRecord, MemberRecord, QueueRecord } from '@warren/model'
 import {
   ABSENT,
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
   CONSUMER_COLUMNS,
   type Columns,
-  type FeatureFlagFacts,
-  featureFlagFacts,
-  gatherRows,
-  listRetained,
-  localRows,
+  listBindings,
+  listClients,
+  listConsumers,
+  listExchanges,
+  listFeatureFlags,
+  listVhosts,
   type Row,
-  shownParameterValue,
   toRow,
   typedTable,
   type VhostFacts,
-  vhostFacts,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
-import {
-  type AppContext,
-  CommandRefusal,
-  type ControlCommandTable,
-  DONE,
-  done,
-  exactArguments,
-  vhostOption,
-} from '../adapter/command.ts'
-import { noSuchUserTerm, noSuchVhost } from '../adapter/failures.ts'
+import { catchUp, listReply, resultOf } from '../adapter/action-command.ts'
+import { type AppContext, type ControlCommandTable, vhostOption } from '../adapter/command.ts'
 import { chosenColumns, type Listed } from './columns.ts'
 import { listProtocolConnections, PROTOCOL_LISTS } from './list-protocol-connections.ts'
-import { listQueues, listUnresponsiveQueues } from './list-queues.ts'
+import { listUnresponsiveQueues, queueList } from './list-queues.ts'
 
-/** Sending this many rows blocks the event loop for a few milliseconds. */
-const EMITTED_AT_ONCE = 1000
 const CONNECTION_PRESET = ['user', 'peer_host', 'peer_port', 'state']
 const CHANNEL_PRESET = ['pid', 'user', 'consumer_count', 'messages_unacknowledged']
 const CONSUMER_PRESET = [
@@ -67,23 +38,11 @@ const CONSUMER_PRESET = [
 ]
 
 export const LIST_COMMANDS: ControlCommandTable = {
-  list_queues: list(listQueues),
+  list_queues: list(queueList),
   list_unresponsive_queues: list(listUnresponsiveQueues),
-  list_dropped: list((context) =>
-    listRetained(context, context.app.metadata.queues(vhostOption(context.request) as VhostName)),
-  ),
-  list_exchanges: list(listExchanges),
-  list_bindings: list(listBindings),
-  list_policies: list((context) => listPolicies(context, 'policies')),
-  list_operator_policies: list((context) => listPolicies(context, 'operatorPolicies')),
-  list_parameters: list(listParameters),
-  list_global_parameters: list(listGlobalParameters),
-  list_vhosts: list(listVhosts),
-  list_users: list(listUsers),
-  list_permissions: list(listPermissions),
-  list_user_permissions: list(listUserPermissions),
-  list_topic_permissions: list(listTopicPermissions),
-  list_user_topic_permissions: list(listUserTopicPermissions),
+  list_exchanges: list(exchangeList),
+  list_bindings: list(bindingList),
+  list_vhosts: list(vhostList),
   list_connections: list((context) => listLive(context, 'connections', CONNECTION_COLUMNS, CONNECTION_PRESET)),
   ...Object.fromEntries(
     Object.entries(PROTOCOL_LISTS).map(([name, one]) => [
@@ -92,25 +51,17 @@ export const LIST_COMMANDS: ControlCommandTable = {
     ]),
   ),
   list_channels: list((context) => listLive(context, 'channels', CHANNEL_COLUMNS, CHANNEL_PRESET)),
-  list_consumers: list(listConsumers),
-  list_feature_flags: list(listFeatureFlags),
+  list_consumers: list(consumerList),
+  list_feature_flags: list(featureFlagList),
 }
 
 function list(rowsOf: (context: AppContext) => Listed | Promise<Listed>): ControlCommandTable[string] {
   return {
     needs: 'running',
     async run(context): Promise<ControlReply> {
-      // Every node gives the same rows once it has applied the changes that were committed before the request.
-      const barrier = await context.app.barrier()
+      const stale = await catchUp(context.app)
       const { rows, warnings } = await rowsOf(context)
-      let emitted = 0
-      for (const row of rows) {
-        if (emitted > 0 && emitted % EMITTED_AT_ONCE === 0) await nextTurn()
-        context.emitRow(row)
-        emitted += 1
-      }
-      const all = barrier.ok ? warnings : [`this may be out of date: ${barrier.error.text}`, ...warnings]
-      return all.length === 0 ? DONE : done({ warnings: all })
+      return listReply(context, rows, [...stale, ...warnings])
     },
   }
 }
@@ -122,18 +73,13 @@ async function listLive<Item>(
   preset: readonly string[],
 ): Promise<Listed> {
   const columns = chosenColumns(context.request.columns, Object.keys(known), preset)
-  const query = { what, columns } as const
-  if (context.request.options['local'] === true) return { rows: await localRows(context, query), warnings: [] }
-  return gatherRows(context, query)
+  return resultOf(context, listClients, { what, columns, isLocal: context.request.options['local'] === true })
 }
 
-async function listConsumers(context: AppContext): Promise<Listed> {
+async function consumerList(context: AppContext): Promise<Listed> {
   const columns = chosenColumns(context.request.columns, Object.keys(CONSUMER_COLUMNS), CONSUMER_PRESET)
-  const query = { what: 'consumers', columns: [...columns, 'vhost'] } as const
-  const { rows, warnings } = await gatherRows(context, query)
-  const vhost = vhostOption(context.request)
-  const wanted = rows.filter((row) => row['vhost'] === vhost).map((row) => only(row, columns))
-  return { rows: wanted, warnings }
+  const { rows, warnings } = await resultOf(context, listConsumers, { vhosts: [vhostOption(context.request)], columns })
+  return { rows: rows.map((row) => only(row, columns)), warnings }
 }
 
 function only(row: Row, columns: readonly string[]): Row {
@@ -178,19 +124,20 @@ const VHOST_COLUMNS: Columns<VhostItem> = {
   cluster_state: ({ members }) => members.map((member) => [member.name, member.running ? 'running' : 'stopped']),
 }
 
-function listExchanges({ app, request }: AppContext): Listed {
-  const columns = chosenColumns(request.columns, Object.keys(EXCHANGE_COLUMNS), ['name', 'type'])
-  const exchanges = [...app.metadata.exchanges(vhostOption(request) as VhostName)] // Only looked up.
+async function exchangeList(context: AppContext): Promise<Listed> {
+  const columns = chosenColumns(context.request.columns, Object.keys(EXCHANGE_COLUMNS), ['name', 'type'])
+  const exchanges = await resultOf(context, listExchanges, { vhosts: [vhostOption(context.request)] })
   return listed(exchanges.map((exchange) => toRow(exchange, EXCHANGE_COLUMNS, columns)))
 }
 
-/** The implicit bindings to the default exchange come first, as in RabbitMQ. A queue that is down has none. */
-function listBindings({ app, request }: AppContext): Listed {
+/** The implicit bindings to the default exchange come first, as in RabbitMQ. */
+async function bindingList(context: AppContext): Promise<Listed> {
   const preset = Object.keys(BINDING_COLUMNS)
-  const columns = chosenColumns(request.columns, preset, preset)
-  const vhost = vhostOption(request) as VhostName // Only looked up.
-  const queues = [...app.metadata.queues(vhost)].filter((queue) => queue.state !== 'down')
-  return { rows: bindingRows(queues, [...app.metadata.bindings(vhost)], columns), warnings: [] }
+  const columns = chosenColumns(context.request.columns, preset, preset)
+  const [{ queues = [], bindings = [] } = {}] = await resultOf(context, listBindings, {
+    vhosts: [vhostOption(context.request)],
+  })
+  return { rows: bindingRows(queues, bindings, columns), warnings: [] }
 }
 
 function* bindingRows(
@@ -207,127 +154,20 @@ function* bindingRows(
   }
 }
 
-/** Sorted by ascending priority, as in RabbitMQ, and then by name. */
-function listPolicies({ app, request }: AppContext, table: 'policies' | 'operatorPolicies'): Listed {
-  exactArguments(request, 0)
-  const policies = [...app.metadata[table](knownVhost({ app, request }))]
-  policies.sort((left, right) => left.priority - right.priority || (left.name < right.name ? -1 : 1))
-  return listed(
-    policies.map(({ vhost, name, pattern, applyTo, definition, priority }) => ({
-      vhost,
-      name,
-      pattern,
-      'apply-to': applyTo,
-      definition: policyDefinitionText(definition),
-      priority,
-    })),
-  )
-}
-
-/** The parameter components that other commands show. */
-const HIDDEN_COMPONENTS: ReadonlySet<string> = new Set([
-  DEFAULT_QUEUE_TYPE,
-  VHOST_LIMITS,
-  TRACING,
-  VHOST_TAGS,
-  VHOST_DESCRIPTION,
-  EVENT_EXCHANGE_PARAMETER,
-  VHOST_PROTECTION,
-  SHOVEL_PROGRESS,
-])
-
-function listParameters({ app, request }: AppContext): Listed {
-  exactArguments(request, 0)
-  const vhost = knownVhost({ app, request })
-  const own = [...app.metadata.parameters()].filter(
-    (one) => one.vhost === vhost && !HIDDEN_COMPONENTS.has(one.component),
-  )
-  return listed(own.map((one) => ({ component: one.component, name: one.name, value: shownParameterValue(one) })))
-}
-
-function listGlobalParameters({ app, request }: AppContext): Listed {
-  exactArguments(request, 0)
-  const own = [...app.metadata.parameters()].filter(({ component }) => component === '')
-  return listed(own.map(({ name, value }) => ({ name, value })))
-}
-
-function listVhosts({ app, request }: AppContext): Listed {
+async function vhostList(context: AppContext): Promise<Listed> {
+  const { app, request } = context
   const columns = chosenColumns(request.columns, Object.keys(VHOST_COLUMNS), ['name'])
   const members = [...app.metadata.members()]
-  const vhosts = vhostFacts(app.metadata, app.metadata.vhosts())
+  const vhosts = await resultOf(context, listVhosts, {})
   return listed(vhosts.map((vhost) => toRow({ vhost, members }, VHOST_COLUMNS, columns)))
 }
 
-function listUsers({ app, request }: AppContext): Listed {
-  exactArguments(request, 0)
-  return listed([...app.metadata.users()].map((user) => ({ user: user.name, tags: user.tags })))
-}
-
-function listPermissions({ app, request }: AppContext): Listed {
-  exactArguments(request, 0)
-  const vhost = knownVhost({ app, request })
-  const permissions = [...app.metadata.permissions()].filter((permission) => permission.vhost === vhost)
-  return listed(permissions.map((permission) => ({ user: permission.user, ...patterns(permission) })))
-}
-
-function listUserPermissions({ app, request }: AppContext): Listed {
-  const user = knownUser({ app, request })
-  const permissions = [...app.metadata.permissions()].filter((permission) => permission.user === user)
-  return listed(permissions.map((permission) => ({ vhost: permission.vhost, ...patterns(permission) })))
-}
-
-function listTopicPermissions({ app, request }: AppContext): Listed {
-  exactArguments(request, 0)
-  const vhost = knownVhost({ app, request })
-  const permissions = [...app.metadata.topicPermissions()].filter((permission) => permission.vhost === vhost)
-  return listed(permissions.map(({ user, exchange, write, read }) => ({ user, exchange, write, read })))
-}
-
-function listUserTopicPermissions({ app, request }: AppContext): Listed {
-  const name = knownUser({ app, request })
-  const permissions = [...app.metadata.topicPermissions()].filter(({ user }) => user === name)
-  return listed(permissions.map(({ vhost, exchange, write, read }) => ({ vhost, exchange, write, read })))
-}
-
-function knownVhost({ app, request }: Pick<AppContext, 'app' | 'request'>): VhostName {
-  const vhost = vhostOption(request) as VhostName // Only looked up.
-  if (app.metadata.vhost(vhost) === undefined) throw new CommandRefusal(noSuchVhost(vhost))
-  return vhost
-}
-
-function knownUser({ app, request }: Pick<AppContext, 'app' | 'request'>): string {
-  const [user = ''] = exactArguments(request, 1)
-  // Only looked up.
-  if (app.metadata.user(user as UserName) === undefined) throw new CommandRefusal(noSuchUserTerm(user))
-  return user
-}
-
-function patterns({ configure, write, read }: PermissionRecord): Row {
-  return { configure, write, read }
+async function featureFlagList(context: AppContext): Promise<Listed> {
+  const flags = await resultOf(context, listFeatureFlags, {})
+  const columns = chosenColumns(context.request.columns, Object.keys(flags[0] ?? {}), ['name', 'state'])
+  return listed(flags.map((flag) => only(flag, columns)))
 }
 
 function listed(rows: readonly Row[]): Listed {
   return { rows, warnings: [] }
-}
-
-const FEATURE_FLAG_COLUMNS: Columns<FeatureFlagFacts> = {
-  name: (flag) => flag.name,
-  state: (flag) => flag.state,
-  stability: (flag) => flag.stability,
-  provided_by: () => 'warren',
-  desc: (flag) => flag.description,
-  doc_url: () => '',
-}
-
-function listFeatureFlags({ app, request }: AppContext): Listed {
-  const columns = chosenColumns(request.columns, Object.keys(FEATURE_FLAG_COLUMNS), ['name', 'state'])
-  return { rows: featureFlagRows(app.metadata, columns), warnings: [] }
-}
-
-/** Sorted by name. The default is all columns. */
-export function featureFlagRows(
-  metadata: Metadata,
-  columns: readonly string[] = Object.keys(FEATURE_FLAG_COLUMNS),
-): readonly Row[] {
-  return featureFlagFacts(metadata).map((flag) => toRow(flag, FEATURE_FLAG_COLUMNS, columns))
 }

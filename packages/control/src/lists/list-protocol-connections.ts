@@ -1,5 +1,7 @@
 /** The commands that list the connections of one protocol, with the columns of RabbitMQ's plugins. */
-import { ABSENT, CONNECTION_COLUMNS, gatherRows, isJsonObject, type Row } from '@warren/operations'
+
+import { ABSENT, CONNECTION_COLUMNS, isJsonObject, listClients, type Row } from '@warren/operations'
+import { resultOf } from '../adapter/action-command.ts'
 import type { AppContext } from '../adapter/command.ts'
 import { chosenColumns, type Listed } from './columns.ts'
 
@@ -45,7 +47,7 @@ export async function listProtocolConnections(context: AppContext, list: Protoco
   const columns = chosenColumns(context.request.columns, known, list.preset)
   const common = columns.filter((column) => !list.details.includes(column)).map((column) => ALIASES[column] ?? column)
   const query = { what: 'connections', columns: [...common, 'protocol_label', 'web_socket', 'details'] } as const
-  const { rows, warnings } = await gatherRows(context, query)
+  const { rows, warnings } = await resultOf(context, listClients, query)
   const isListed = (row: Row): boolean =>
     row['protocol_label'] === list.label && (list.isWeb === undefined || row['web_socket'] === list.isWeb)
   const shown = (row: Row): Row => {

@@ -2,6 +2,7 @@
  * `list_queues`. The queues come from the metadata, and their leaders are queried only if a column needs statistics.
  * Those columns are blank for a queue that is down or whose leader does not respond.
  */
+
 import type { NodeId, VhostName } from '@warren/kernel'
 import { policyDefinitionText, type QueueRecord } from '@warren/model'
 import {
@@ -12,6 +13,7 @@ import {
   gatherRows,
   isMirrored,
   isQueueDown,
+  listQueues,
   mayBeSyncing,
   membersOf,
   messagesIn,
@@ -30,6 +32,7 @@ import {
   typedTable,
 } from '@warren/operations'
 import type { Json } from '@warren/rpc'
+import { resultOf } from '../adapter/action-command.ts'
 import { type AppContext, flagOption, vhostOption } from '../adapter/command.ts'
 import { chosenColumns, type Listed } from './columns.ts'
 
@@ -116,13 +119,14 @@ const COLUMNS: Columns<QueueItem> = {
   ),
 }
 const PRESET = ['name', 'messages']
-export async function listQueues(context: AppContext): Promise<Listed> {
+export async function queueList(context: AppContext): Promise<Listed> {
   const { app, request } = context
   const columns = chosenColumns(request.columns, Object.keys(COLUMNS), PRESET)
   const members = membersOf({ app })
   const isDown = (record: QueueRecord): boolean => isQueueDown(record, members)
   const vhost = vhostOption(request) as VhostName // Only looked up.
-  const records = [...app.metadata.queues(vhost)].filter((record) => isWanted(context, record, isDown(record)))
+  const all = await resultOf(context, listQueues, { vhosts: [vhost] })
+  const records = all.filter((record) => isWanted(context, record, isDown(record)))
   const warnings: string[] = []
   const up = records.filter((record) => !isDown(record))
   const asked = columns.some((column) => Object.hasOwn(LIVE_COLUMNS, column))

@@ -60,16 +60,6 @@ export const VHOST_SPECS = inSection('Virtual hosts', [
         ? { exitCode: EXIT_USAGE, text: 'not enough arguments.' }
         : named('vhost')(invocation, hostName),
   }),
-  {
-    name: 'restart_vhost',
-    summary: 'Has no effect: in Warren a virtual host cannot stop separately from its node',
-    usage: '[--vhost <vhost>]',
-    banner: ({ vhost, node }) => `Trying to restart vhost '${vhost}' on node '${node}' ...`,
-    result: {
-      kind: 'done',
-      text: (_value, { invocation: { vhost, node } }) => `Vhost '${vhost}' is already running on node '${node}'`,
-    },
-  },
 ])
 
 /** The first argument as the banners show it: in quotes, nothing escaped. */

@@ -42,6 +42,8 @@ export interface OptionSpec {
   /** `-e, --if-empty`, `--limit <limit>` */
   readonly flags: string
   readonly text: string
+  /** With this flag, the command of an action is sent under this name. */
+  readonly sentAs?: string
   /** Refuses anything but a whole number of 0 or more. */
   readonly isNumber?: true
   /** Refuses anything but a whole number, which may be negative. */

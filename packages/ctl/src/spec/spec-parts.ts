@@ -80,5 +80,5 @@ export interface ActionCommand
   readonly output?:
     | { readonly kind: 'text'; readonly text: string; readonly isAdvice?: true }
     | { readonly kind: 'json'; readonly text?: string }
-    | ({ readonly kind: 'list' } & Pick<ListEntry, 'preset' | 'columns' | 'kinds' | 'formerColumns'>)
+    | ({ readonly kind: 'list' } & Pick<ListEntry, 'preset' | 'columns' | 'kinds' | 'formerColumns' | 'isHeaderless'>)
 }

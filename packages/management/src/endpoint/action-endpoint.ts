@@ -1,4 +1,5 @@
 /** The adapter between HTTP and the registry of operator actions: a request in, RabbitMQ's statuses and JSON out. */
+
 import type { VhostName } from '@warren/kernel'
 import type { Access, QueueRecord } from '@warren/model'
 import {
@@ -20,9 +21,18 @@ import { hasTag, maySee, requireTag } from '../access/caller.ts'
 import { badRequest, HttpError, missing, notAuthorised, notFound, unavailable } from '../http/http-error.ts'
 import { CREATED, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
+import { selected } from '../views/selection.ts'
 import type { Call } from './call.ts'
-import { type Endpoint, type EndpointSpec, endpoint, type Run, strictEndpoint } from './endpoint.ts'
-import { exchangeOf, queueOf } from './lookups.ts'
+import {
+  type Endpoint,
+  type EndpointSpec,
+  endpoint,
+  type Items,
+  type Run,
+  SORT_QUERY,
+  strictEndpoint,
+} from './endpoint.ts'
+import { exchangeOf, queueOf, vhostsOf } from './lookups.ts'
 import { importRefusals, requireAccess, requireResources } from './permissions.ts'
 
 /** Returns RabbitMQ's response where a route has its own, and undefined for the usual one. */
@@ -58,28 +68,46 @@ export function actionEndpoint<Schema extends z.ZodObject, Output>(
   return adapterEndpoint(action, run, spec)
 }
 
+/** One of RabbitMQ's routes that needs nothing but its path, and responds with 204. */
+export function pathEndpoint<Schema extends z.ZodObject, Output>(
+  action: EntryAction<Schema, Output>,
+  spec: AdapterSpec<z.ZodObject> = {},
+): Endpoint {
+  return adapterEndpoint(action, (call) => performAtPath(call, action).then(() => NO_CONTENT), spec)
+}
+
 export type Declared = { readonly name: string; readonly summary: string; readonly permission: Permission }
 type AdapterSpec<Schema> = EndpointSpec<Schema> & { readonly summary?: string }
 
 /** One of RabbitMQ's routes with the action's tag and documentation. `run` checks the rest, usually with `perform`. */
 export function adapterEndpoint(action: Declared, run: Run, spec: AdapterSpec<z.ZodObject> = {}): Endpoint {
-  return endpoint(action.permission.tag, spec.summary ?? action.summary, run, { ...spec, ...documented(action) })
+  return { ...endpoint(action.permission.tag, spec.summary ?? action.summary, run, spec), ...documented(action) }
 }
 
-/** The same for one of Warren's own routes. */
+/** One of RabbitMQ's lists without paging. The response is sorted and projected as the query asks. */
+export function listEndpoint(
+  action: Declared,
+  items: (call: Call) => Items | Promise<Items>,
+  { query, ...spec }: AdapterSpec<z.ZodObject> = {},
+): Endpoint {
+  const run = async (call: Call) => selected(await items(call), call.query)
+  return adapterEndpoint(action, run, { ...spec, query: { ...SORT_QUERY, ...query } })
+}
+
+/** Like `adapterEndpoint`, for one of Warren's own routes. */
 export function strictAdapterEndpoint<Body = unknown>(
   action: Declared,
   run: Run<Body>,
   spec: AdapterSpec<z.ZodType<Body>> = {},
 ): Endpoint {
-  return strictEndpoint(action.permission.tag, spec.summary ?? action.summary, run, { ...spec, ...documented(action) })
+  return { ...strictEndpoint(action.permission.tag, spec.summary ?? action.summary, run, spec), ...documented(action) }
 }
 
-function documented({ permission }: Declared): Pick<EndpointSpec, 'permissions'> {
+function documented({ name, permission }: Declared): Pick<Endpoint, 'action' | 'permissions'> {
   const { queue, exchange } = permission
   const onSubject = (access: Access, kind: string): string => `${access === 'write' ? 'write to' : access} the ${kind}`
   const text = permission.text ?? (queue && onSubject(queue, 'queue')) ?? (exchange && onSubject(exchange, 'exchange'))
-  return text === undefined ? {} : { permissions: text }
+  return { action: name, ...(text !== undefined && { permissions: text }) }
 }
 
 /**
@@ -108,6 +136,17 @@ export async function perform<Schema extends z.ZodObject, Output>(
   const queue = await permittedSubject(call, action)
   const given = await permittedInput(action.permission, queue)
   return accepted(await runOnQueue(contextOf(call), action, queue, given), refused)
+}
+
+/** Performs an action whose input is the path: its parameters, and `vhosts` as for a declared route. Throws HttpError. */
+export function performAtPath<Schema extends z.ZodObject, Output>(
+  call: Call,
+  action: EntryAction<Schema, Output>,
+  others: NoInfer<Partial<z.input<Schema>>> = {},
+): Promise<Output> {
+  const vhosts = 'vhosts' in action.input.shape ? vhostsOf(call) : undefined
+  const input = { ...call.parameters, vhosts, ...others } as z.input<Schema> // The action validates it.
+  return perform(call, action, input, (error) => (error.kind === 'noSuchUser' ? notFound() : PLAIN_NOT_FOUND(error)))
 }
 
 function contextOf(call: Call): ActionContext {

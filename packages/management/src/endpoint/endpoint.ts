@@ -3,7 +3,6 @@ import type { UserTag } from '../access/caller.ts'
 import { badRequest } from '../http/http-error.ts'
 import type { Reply } from '../http/reply.ts'
 import { type JsonObject, jsonObject } from '../http/request-body.ts'
-import { selected } from '../views/selection.ts'
 import type { Call } from './call.ts'
 
 export type HttpMethod = 'GET' | 'PUT' | 'POST' | 'DELETE'
@@ -31,6 +30,8 @@ export interface EndpointSpec<Schema = z.ZodType> {
 export interface EndpointInfo extends EndpointSpec {
   readonly needs: UserTag | 'nobody'
   readonly summary: string
+  /** The name of the action that the permission comes from. Absent: the endpoint states its own. */
+  readonly action?: string
   /** Whether unknown fields and query parameters are refused. */
   readonly isStrict?: boolean
   /** The media type of the body, unless it is JSON. */
@@ -102,17 +103,6 @@ export function endpoint(needs: UserTag, summary: string, run: Run, spec: Endpoi
     summary,
     run: (call) => run(call, typeof body === 'object' ? withRequiredKeys(jsonObject(call.raw), body) : {}),
   }
-}
-
-/** One of RabbitMQ's lists without paging. The response is sorted and projected as the query asks. */
-export function listEndpoint(
-  needs: UserTag,
-  summary: string,
-  items: (call: Call) => Items | Promise<Items>,
-  query: QueryShape = {},
-): Endpoint {
-  const run = async (call: Call) => selected(await items(call), call.query)
-  return endpoint(needs, summary, run, { query: { ...SORT_QUERY, ...query } })
 }
 
 /** One of Warren's own routes: an unknown, mistyped or repeated field is refused. Use `z.strictObject` at every level. */

@@ -1,6 +1,6 @@
 /** Looks up the objects that a path names. The API's read barrier has made the metadata current. */
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
-import type { ExchangeRecord, Metadata, QueueRecord, UserRecord } from '@warren/model'
+import type { ExchangeRecord, QueueRecord, UserRecord } from '@warren/model'
 import {
   exchangeName,
   isQueueDown,
@@ -19,36 +19,6 @@ export function vhostsOf({ app, caller, vhost }: Call): readonly VhostName[] {
   return [...app.metadata.vhosts()].map(({ name }) => name).filter((name) => maySee(app, caller, name))
 }
 
-interface Ordered {
-  readonly appliedIndex: number
-  readonly records: readonly QueueRecord[]
-}
-
-/**
- * The sorted list is cached until the metadata changes, because sorting thousands of queues would dominate the cost of
- * a page.
- */
-const ordered = new WeakMap<Metadata, Ordered>()
-
-/** The queues of `vhostsOf`, sorted by vhost and name. */
-export function queuesOf(call: Call): readonly QueueRecord[] {
-  const { metadata } = call.app
-  let known = ordered.get(metadata)
-  if (known?.appliedIndex !== metadata.appliedIndex) {
-    const records = [...metadata.queues()].sort(byVhostAndName)
-    known = { appliedIndex: metadata.appliedIndex, records }
-    ordered.set(metadata, known)
-  }
-  const vhosts = new Set(vhostsOf(call))
-  const seesAll = [...metadata.vhosts()].every(({ name }) => vhosts.has(name))
-  return seesAll ? known.records : known.records.filter(({ vhost }) => vhosts.has(vhost))
-}
-
-export function byVhostAndName<Named extends QueueRecord | ExchangeRecord>(left: Named, right: Named): number {
-  if (left.vhost !== right.vhost) return left.vhost < right.vhost ? -1 : 1
-  return left.name < right.name ? -1 : 1
-}
-
 export function queueOf(call: Call): QueueRecord {
   return existing(call.app.metadata.queue(call.vhost, parameter(call, 'name') as QueueName)) // Looked up only.
 }
@@ -59,12 +29,6 @@ export function exchangeOf(call: Call, name = 'name'): ExchangeRecord {
 
 export function userOf(call: Call): UserRecord {
   return existing(call.app.metadata.user(parameter(call, 'user') as UserName)) // Looked up only.
-}
-
-/** The user in the path, or all users. */
-export function usersOf(call: Call): readonly UserName[] {
-  const users = call.parameters['user'] === undefined ? call.app.metadata.users() : [userOf(call)]
-  return Array.from(users, ({ name }) => name)
 }
 
 /** Gathers the statistics of the queues that are not down from their leaders. */

@@ -3,7 +3,6 @@ import { mayAccess, publishRefusal, type ResourceKind } from '@warren/broker'
 import type { ExchangeName, UserName } from '@warren/kernel'
 import type { Access } from '@warren/model'
 import type { ActingUser, RequiredAccess } from '@warren/operations'
-import { hasTag } from '../access/caller.ts'
 import { type HttpError, missing, notAuthorised } from '../http/http-error.ts'
 import type { Call } from './call.ts'
 
@@ -54,12 +53,6 @@ async function settled<Refusal>({ caller }: Call, check: () => Refusal | undefin
     refusal = check()
   }
   return refusal
-}
-
-/** A user sees their own connections, channels and consumers; the `monitoring` tag shows those of all users. */
-export function userFilter({ caller }: Pick<Call, 'caller'>): (user: unknown) => boolean {
-  const seesAll = hasTag(caller, 'monitoring')
-  return (user) => seesAll || user === caller.user.name
 }
 
 export const PROTECTED_USER = 'Protected users cannot be modified via the HTTP API'

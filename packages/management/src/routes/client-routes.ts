@@ -9,32 +9,38 @@ import {
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
   CONSUMER_COLUMNS,
-  closeClientConnection,
+  closeConnections,
   gatherRows,
   type ListQuery,
   listApplications,
+  listClients,
+  listConsumers,
   listPublishers,
   parseProcessId,
   type Row,
   sessionsOf,
+  showClient,
 } from '@warren/operations'
 import type { Rate, Traffic } from '@warren/operations/types'
-import { hasTag } from '../access/caller.ts'
-import { accepted, perform, strictAdapterEndpoint } from '../endpoint/action-endpoint.ts'
+import {
+  accepted,
+  adapterEndpoint,
+  listEndpoint,
+  perform,
+  performAtPath,
+  strictAdapterEndpoint,
+} from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
-  endpoint,
   type Items,
-  listEndpoint,
   PAGED_RATES_QUERY,
   QUERY_TEXT,
   RATES_QUERY,
   type Resources,
   SORT_QUERY,
 } from '../endpoint/endpoint.ts'
-import { consumerTimeouts, vhostsOf } from '../endpoint/lookups.ts'
-import { userFilter } from '../endpoint/permissions.ts'
-import { badRequest, existing, notAuthorised, notFound } from '../http/http-error.ts'
+import { consumerTimeouts } from '../endpoint/lookups.ts'
+import { badRequest, existing } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { channelEnds, channelJson, connectionJson, consumerJson, nodeOf } from '../views/live-json.ts'
@@ -59,14 +65,18 @@ const CONNECTIONS_QUERY = {
 }
 const CONSUMERS_QUERY = { ...RATES_QUERY, queue: QUERY_TEXT.describe('Only consumers of this queue') }
 const LIST_CONNECTIONS = {
-  GET: endpoint('management', 'List connections', (call) => listClients(call, 'connections'), {
+  GET: adapterEndpoint(listClients, (call) => clientsReply(call, 'connections'), {
+    summary: 'List connections',
     query: CONNECTIONS_QUERY,
   }),
 }
 const LIST_CHANNELS = {
-  GET: endpoint('management', 'List channels', (call) => listClients(call, 'channels'), { query: PAGED_RATES_QUERY }),
+  GET: adapterEndpoint(listClients, (call) => clientsReply(call, 'channels'), {
+    summary: 'List channels',
+    query: PAGED_RATES_QUERY,
+  }),
 }
-const LIST_CONSUMERS = { GET: listEndpoint('management', 'List consumers', listConsumers, CONSUMERS_QUERY) }
+const LIST_CONSUMERS = { GET: listEndpoint(listConsumers, consumersJson, { query: CONSUMERS_QUERY }) }
 const APPLICATIONS = {
   GET: strictAdapterEndpoint(listApplications, applications, { query: CONNECTIONS_QUERY }),
 }
@@ -75,22 +85,29 @@ export const CLIENT_ROUTES: Resources = {
   '/connections': LIST_CONNECTIONS,
   '/vhosts/:vhost/connections': LIST_CONNECTIONS,
   '/connections/:name': {
-    GET: endpoint('management', 'Get a connection', showConnection, { query: RATES_QUERY }),
-    DELETE: endpoint('management', 'Close a connection; the X-Reason header gives the reason', closeNamedConnection),
+    GET: adapterEndpoint(showClient, showConnection, { summary: 'Get a connection', query: RATES_QUERY }),
+    DELETE: adapterEndpoint(closeConnections, closeAtPath, {
+      summary: 'Close a connection; the X-Reason header gives the reason',
+    }),
   },
   '/connections/:name/channels': {
-    GET: listEndpoint('management', 'List the channels of a connection', connectionChannels, RATES_QUERY),
+    GET: listEndpoint(showClient, connectionChannels, {
+      summary: 'List the channels of a connection',
+      query: RATES_QUERY,
+    }),
   },
   '/connections/:name/sessions': {
-    GET: endpoint('management', 'List the sessions of an AMQP 1.0 connection', connectionSessions),
+    GET: adapterEndpoint(showClient, connectionSessions, { summary: 'List the sessions of an AMQP 1.0 connection' }),
   },
   '/connections/username/:user': {
-    GET: listEndpoint('management', 'List the connections of a user', userConnections, RATES_QUERY),
-    DELETE: endpoint('management', 'Close all connections of a user', closeOfUser),
+    GET: listEndpoint(listClients, userConnections, { summary: 'List the connections of a user', query: RATES_QUERY }),
+    DELETE: adapterEndpoint(closeConnections, closeAtPath, { summary: 'Close all connections of a user' }),
   },
   '/channels': LIST_CHANNELS,
   '/vhosts/:vhost/channels': LIST_CHANNELS,
-  '/channels/:name': { GET: endpoint('management', 'Get a channel', showChannel, { query: RATES_QUERY }) },
+  '/channels/:name': {
+    GET: adapterEndpoint(showClient, showChannel, { summary: 'Get a channel', query: RATES_QUERY }),
+  },
   '/consumers': LIST_CONSUMERS,
   '/consumers/:vhost': LIST_CONSUMERS,
   '/applications': APPLICATIONS,
@@ -126,7 +143,7 @@ const PLAIN_KEYS: { readonly [what in What]: ReadonlySet<string> } = {
   ]),
 }
 
-async function listClients(call: Call, what: What): Promise<Reply> {
+async function clientsReply(call: Call, what: What): Promise<Reply> {
   const { query, growthOf } = call
   const show = what === 'connections' ? connectionJson : channelJson
   const page = pageOf(query)
@@ -150,18 +167,13 @@ async function listClients(call: Call, what: What): Promise<Reply> {
   return pageReply(page, items, { filtered: wanted.length, total: all.length })
 }
 
-/** Returns the caller's own rows, or all rows with the monitoring tag. */
 async function rowsOf(
   call: Call,
   what: What,
   asked: Pick<ListQuery, 'columns' | 'pids'> = { columns: COLUMNS[what] },
 ): Promise<readonly Row[]> {
-  const { rows } = await gatherRows(call, { what, ...asked })
-  const isVisible = userFilter(call)
-  const isMeant = what === 'connections' ? applicationFilter(call.query) : () => true
-  return rows.filter(
-    (row) => isVisible(row['user']) && (call.vhost === '' || row['vhost'] === call.vhost) && isMeant(row),
-  )
+  const { rows } = await performAtPath(call, listClients, { what, ...asked })
+  return what === 'connections' ? rows.filter(applicationFilter(call.query)) : rows
 }
 
 /** Filters by the query parameters `application` and `user`. */
@@ -172,17 +184,13 @@ function applicationFilter(query: URLSearchParams): (row: Row) => boolean {
     (application === null || applicationOf(String(row['user_provided_name'])) === application)
 }
 
-async function listConsumers(call: Call): Promise<Items> {
-  const consumers = await gatherRows(call, { what: 'consumers', columns: COLUMNS.consumers })
-  await nextTurn()
-  const channels = await gatherRows(call, { what: 'channels', columns: ['name', 'user'] })
-  const users = new Map<string, Json>(channels.rows.map((row) => [String(row['name']), row['user'] ?? '']))
-  const vhosts = new Set<unknown>(vhostsOf(call))
-  const isVisible = userFilter(call)
-  const isShown = (row: Row): boolean => isVisible(users.get(String(row['channel_name']))) && vhosts.has(row['vhost'])
+async function consumersJson(call: Call): Promise<Items> {
+  const { rows, users } = await performAtPath(call, listConsumers, { columns: COLUMNS.consumers })
   const queue = call.query.get('queue')
-  const rows = consumers.rows.filter((row) => (queue === null || row['queue_name'] === queue) && isShown(row))
-  return mapInBatches(rows, consumerFormatter(call, users))
+  return mapInBatches(
+    rows.filter((row) => queue === null || row['queue_name'] === queue),
+    consumerFormatter(call, users),
+  )
 }
 
 function consumerFormatter(call: Call, users: ReadonlyMap<string, Json>): (row: Row) => JsonObject {
@@ -193,20 +201,12 @@ function consumerFormatter(call: Call, users: ReadonlyMap<string, Json>): (row: 
   }
 }
 
-/** Finds the connection or channel in the path. Access to another user's needs the tag `seeing`. */
-async function named(call: Call, what: What, seeing: 'monitoring' | 'administrator'): Promise<Row> {
-  const { rows } = await gatherRows(call, { what, columns: COLUMNS[what] })
-  const row = existing(rows.find((one) => one['name'] === parameter(call, 'name')))
-  if (row['user'] === call.caller.user.name || hasTag(call.caller, seeing)) return row
-  throw notAuthorised('User not authorised to access object')
-}
-
 async function showConnection(call: Call): Promise<Reply> {
-  return json(connectionJson(await named(call, 'connections', 'monitoring'), call.growthOf))
+  return json(connectionJson(await performAtPath(call, showClient, { what: 'connections' }), call.growthOf))
 }
 
 async function showChannel(call: Call): Promise<Reply> {
-  const row = await named(call, 'channels', 'monitoring')
+  const row = await performAtPath(call, showClient, { what: 'channels' })
   const { rows } = await gatherRows(call, { what: 'consumers', columns: COLUMNS.consumers })
   const users = new Map([[String(row['name']), row['user'] ?? '']])
   const own = rows.filter((one) => one['channel_name'] === row['name']).map(consumerFormatter(call, users))
@@ -215,14 +215,14 @@ async function showChannel(call: Call): Promise<Reply> {
 }
 
 async function connectionChannels(call: Call): Promise<Items> {
-  const connection = await named(call, 'connections', 'monitoring')
+  const connection = await performAtPath(call, showClient, { what: 'connections' })
   const rows = (await rowsOf(call, 'channels')).filter((row) => row['connection'] === connection['pid'])
   return rows.map((row) => channelJson(row, call.growthOf))
 }
 
 /** Only AMQP 1.0 has sessions. */
 async function connectionSessions(call: Call): Promise<Reply> {
-  const connection = await named(call, 'connections', 'monitoring')
+  const connection = await performAtPath(call, showClient, { what: 'connections' })
   const parsed = connection['protocol_label'] === 'amqp10' ? parseProcessId(String(connection['pid'])) : undefined
   if (parsed?.kind !== 'connection') throw badRequest('connection does not use AMQP 1.0')
   return json(existing(accepted(await sessionsOf(call, parsed.id)) ?? undefined))
@@ -233,25 +233,12 @@ async function userConnections(call: Call): Promise<Items> {
   return rows.map((row) => connectionJson(row, call.growthOf))
 }
 
-export async function closeNamedConnection(call: Call): Promise<Reply> {
-  await close(call, await named(call, 'connections', 'administrator'))
+/** Closes the connection that the path names, or those of its user that the same GET lists. */
+export async function closeAtPath(call: Call): Promise<Reply> {
+  const reason = String(call.request.headers['x-reason'] ?? 'Closed via management plugin')
+  const application = 'user' in call.parameters ? (call.query.get('application') ?? undefined) : undefined
+  await performAtPath(call, closeConnections, { reason, application })
   return NO_CONTENT
-}
-
-async function closeOfUser(call: Call): Promise<Reply> {
-  const user = parameter(call, 'user')
-  if (user !== call.caller.user.name && !hasTag(call.caller, 'administrator'))
-    throw notAuthorised('User not authorised to access object')
-  const rows = (await rowsOf(call, 'connections')).filter((row) => row['user'] === user)
-  for (const row of rows) await close(call, row)
-  return NO_CONTENT
-}
-
-async function close(call: Call, row: Row): Promise<void> {
-  const parsed = parseProcessId(String(row['pid']))
-  if (parsed?.kind !== 'connection') throw notFound()
-  const reason = call.request.headers['x-reason']
-  accepted(await closeClientConnection(call, parsed.id, String(reason ?? 'Closed via management plugin')))
 }
 
 /** Processing this many connections takes a few milliseconds. */

@@ -5,20 +5,26 @@ import {
   type ActionError,
   type ActionInput,
   compareDocument,
-  definitionDocument,
+  exportDefinitions,
   importDocument,
   parseDefinitions,
 } from '@warren/operations'
-import { actionEndpoint, perform, strictAdapterEndpoint, withWarnings } from '../endpoint/action-endpoint.ts'
+import {
+  actionEndpoint,
+  adapterEndpoint,
+  perform,
+  strictAdapterEndpoint,
+  withWarnings,
+} from '../endpoint/action-endpoint.ts'
 import type { Call } from '../endpoint/call.ts'
-import { endpoint, QUERY_TEXT, type Resource, type Resources } from '../endpoint/endpoint.ts'
-import { badRequest, HttpError, missing } from '../http/http-error.ts'
+import { QUERY_TEXT, type Resource, type Resources } from '../endpoint/endpoint.ts'
+import { HttpError, missing } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, parseBodyText } from '../http/request-body.ts'
 
 const DOWNLOAD = QUERY_TEXT.describe('A file name: the response is sent as an attachment')
 const OF_CLUSTER: Resource = {
-  GET: endpoint('administrator', 'Export definitions', exportDefinitions, { query: { download: DOWNLOAD } }),
+  GET: adapterEndpoint(exportDefinitions, exportReply, { query: { download: DOWNLOAD } }),
   POST: actionEndpoint(importDocument, definitionsInput, {
     body: 'definitions',
     status: [204],
@@ -47,15 +53,12 @@ function vhostOf({ parameters }: Call): VhostName | undefined {
   return parameters['of'] as VhostName | undefined // Looked up.
 }
 
-function exportDefinitions(call: Call): Reply {
-  const { app, node, query } = call
-  const vhost = vhostOf(call)
-  if (vhost !== undefined && app.metadata.vhost(vhost) === undefined) throw badRequest('vhost_not_found')
-  const file = query.get('download')
+async function exportReply(call: Call): Promise<Reply> {
+  const file = call.query.get('download')
   return {
     kind: 'text',
     type: 'application/json',
-    parts: definitionDocument(app.metadata, node.snapshot(), vhost),
+    parts: await perform(call, exportDefinitions, { vhost: vhostOf(call) }),
     ...(file === null
       ? {}
       : { headers: { 'content-disposition': `attachment; filename=${file.replace(/[^\w.@-]/g, '_')}` } }),

@@ -1,23 +1,31 @@
 /** Exchanges and bindings. */
+
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { ExchangeName, QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
-import { EXCHANGE_COLUMNS, exchangeName, gatherRows, JSON_OBJECT } from '@warren/operations'
+import {
+  EXCHANGE_COLUMNS,
+  exchangeName,
+  gatherRows,
+  JSON_OBJECT,
+  listBindings,
+  listExchanges,
+} from '@warren/operations'
 import type { Exchange } from '@warren/operations/types'
 import { z } from 'zod'
+import { adapterEndpoint, listEndpoint, performAtPath } from '../endpoint/action-endpoint.ts'
 import { flag, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
   type Items,
-  listEndpoint,
   PAGED_RATES_QUERY,
   QUERY_FLAG,
   RATES_QUERY,
   type Resources,
   SORT_QUERY,
 } from '../endpoint/endpoint.ts'
-import { byVhostAndName, exchangeOf, vhostsOf } from '../endpoint/lookups.ts'
+import { exchangeOf } from '../endpoint/lookups.ts'
 import { existing, notFound } from '../http/http-error.ts'
 import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
@@ -42,10 +50,10 @@ const EXCHANGE_BODY = z.object({
 const BINDING_BODY = z.object({ routing_key: z.string().default(''), arguments: JSON_OBJECT.optional() })
 const IF_UNUSED = QUERY_FLAG.describe('Refuse if the exchange has bindings')
 
-const LIST = { GET: endpoint('management', 'List exchanges', listExchanges, { query: PAGED_RATES_QUERY }) }
-const LIST_BINDINGS = { GET: endpoint('management', 'List bindings', listBindings, { query: SORT_QUERY }) }
+const LIST = { GET: adapterEndpoint(listExchanges, exchangesReply, { query: PAGED_RATES_QUERY }) }
+const LIST_BINDINGS = { GET: adapterEndpoint(listBindings, bindingsReply, { query: SORT_QUERY }) }
 const OF_BINDINGS = {
-  GET: listEndpoint('management', 'List the bindings between a source and a destination', bindingsBetween),
+  GET: listEndpoint(listBindings, bindingsBetween, { summary: 'List the bindings between a source and a destination' }),
   POST: endpoint('management', 'Create a binding', bind, {
     body: BINDING_BODY,
     status: [201],
@@ -53,7 +61,7 @@ const OF_BINDINGS = {
   }),
 }
 const OF_BINDING = {
-  GET: endpoint('management', 'Get a binding', showBinding),
+  GET: adapterEndpoint(listBindings, showBinding, { summary: 'Get a binding' }),
   DELETE: endpoint('management', 'Delete a binding', unbind, {
     permissions: 'read the source and write to the destination',
   }),
@@ -63,7 +71,7 @@ export const EXCHANGE_ROUTES: Resources = {
   '/exchanges': LIST,
   '/exchanges/:vhost': LIST,
   '/exchanges/:vhost/:name': {
-    GET: endpoint('management', 'Get an exchange', showExchange, { query: RATES_QUERY }),
+    GET: adapterEndpoint(listExchanges, showExchange, { summary: 'Get an exchange', query: RATES_QUERY }),
     PUT: endpoint('management', 'Declare an exchange', declareExchange, {
       body: EXCHANGE_BODY,
       permissions: 'configure the exchange',
@@ -74,12 +82,14 @@ export const EXCHANGE_ROUTES: Resources = {
     }),
   },
   '/exchanges/:vhost/:name/bindings/source': {
-    GET: listEndpoint('management', 'List the bindings from an exchange', (call) => exchangeBindings(call, 'source')),
+    GET: listEndpoint(listBindings, (call) => exchangeBindings(call, 'source'), {
+      summary: 'List the bindings from an exchange',
+    }),
   },
   '/exchanges/:vhost/:name/bindings/destination': {
-    GET: listEndpoint('management', 'List the bindings to an exchange', (call) =>
-      exchangeBindings(call, 'destination'),
-    ),
+    GET: listEndpoint(listBindings, (call) => exchangeBindings(call, 'destination'), {
+      summary: 'List the bindings to an exchange',
+    }),
   },
   '/bindings': LIST_BINDINGS,
   '/bindings/:vhost': LIST_BINDINGS,
@@ -120,9 +130,8 @@ async function exchangeCounts(call: Call): Promise<(exchange: ExchangeRecord) =>
   }
 }
 
-async function listExchanges(call: Call): Promise<Reply> {
-  const exchanges = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.exchanges(vhost)])
-  exchanges.sort(byVhostAndName)
+async function exchangesReply(call: Call): Promise<Reply> {
+  const exchanges = await performAtPath(call, listExchanges, { isSorted: true })
   const countsOf = await exchangeCounts(call)
   return selected(
     exchanges.map((exchange) => ({ ...exchangeJson(exchange), ...countsOf(exchange) })),
@@ -161,19 +170,14 @@ async function deleteExchange(call: Call): Promise<Reply> {
 }
 
 /** Every queue's binding to the default exchange comes first. */
-function listBindings(call: Call): Reply {
-  const { metadata } = call.app
+async function bindingsReply(call: Call): Promise<Reply> {
+  const parts = await performAtPath(call, listBindings)
   const items = function* (): Iterable<JsonObject> {
     for (const { queues, bindings } of parts) {
       for (const queue of queues) yield defaultBindingJson(queue)
       for (const binding of bindings) yield bindingJson(binding)
     }
   }
-  // The lists are copied first, because the metadata may change while a long response is sent.
-  const parts = vhostsOf(call).map((vhost) => ({
-    queues: [...metadata.queues(vhost)].filter(({ state }) => state === 'running'),
-    bindings: [...metadata.bindings(vhost)],
-  }))
   if (call.query.has('sort') || call.query.has('sort_reverse')) return selected([...items()], call.query)
   return list(mapped(items(), withColumns(call.query)))
 }

@@ -1,61 +1,78 @@
 /** Health checks for load balancers, orchestrators and monitors. A failed check responds with 503. */
 
-import { isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
+import type { Json, QueueRecord } from '@warren/model'
 import {
-  alarmsOf,
-  clusterAlarms,
-  criticalDomains,
+  type Alarm,
+  actionErrorText,
+  byVhostAndName,
+  checkZones,
   criticalReasons,
   expiringListeners,
-  failureDomains,
   isPeriodUnit,
-  isQueueDown,
+  listAlarms,
+  listCriticalQueues,
+  listLeaderlessQueues,
+  localHealth,
   memberNamed,
-  membersOf,
-  mirrorCriticalQueues,
-  type NodeAlarm,
   type NodeControl,
   PERIOD_UNITS,
   protocolName,
-  quorumCriticalQueues,
 } from '@warren/operations'
+import { adapterEndpoint, type Declared, perform, performAtPath } from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import { endpoint, type Resource, type Resources, type Run } from '../endpoint/endpoint.ts'
-import { queuesOf } from '../endpoint/lookups.ts'
 import { badRequest, existing, HttpError } from '../http/http-error.ts'
 import { json, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { nameMatcher } from '../views/name-matcher.ts'
 
-const check = (summary: string, run: Run) => ({ GET: endpoint('management', summary, run) })
+const check = (action: Declared, summary: string, run: Run) => ({ GET: adapterEndpoint(action, run, { summary }) })
+/** A check of the metadata that ctl does not have, or that passes whenever the application runs. */
+const plainCheck = (summary: string, run: Run) => ({ GET: endpoint('management', summary, run) })
 const OK: Reply = json({ status: 'ok' })
+const SINGLE_NODE: Reply = json({ status: 'ok', reason: 'single node cluster' })
 const LEADERLESS = '/health/checks/quorum-queues-without-elected-leaders'
-const LEADERS = check('Check that quorum queues have a leader', checkLeaders)
+const LEADERS = check(listLeaderlessQueues, listLeaderlessQueues.summary, checkLeaders)
 /** Returns the details of a failure, or undefined. */
 type Check = (node: NodeControl) => JsonObject | undefined
 
 export const HEALTH_ROUTES: Resources = {
-  '/health/checks/alarms': check('Check for alarms in the cluster', checkAlarms),
-  '/health/checks/local-alarms': check('Check for alarms on this node', ({ node }) =>
-    alarmReply(alarmsOf([node.snapshot()]), 'on this node'),
+  '/health/checks/alarms': check(listAlarms, 'Check for alarms in the cluster', checkAlarms),
+  '/health/checks/local-alarms': check(localHealth, 'Check for alarms on this node', async (call) =>
+    alarmReply((await perform(call, localHealth, {})).alarms, 'on this node'),
   ),
-  '/health/checks/port-listener/:port': check('Check for a listener on a port', checkPort),
-  '/health/checks/protocol-listener/:protocol': check('Check for listeners of protocols', checkProtocol),
+  '/health/checks/port-listener/:port': check(localHealth, 'Check for a listener on a port', checkPort),
+  '/health/checks/protocol-listener/:protocol': check(localHealth, 'Check for listeners of protocols', checkProtocol),
   // A running node serves all virtual hosts.
-  '/health/checks/virtual-hosts': check('Check that all virtual hosts are running', () => OK),
-  '/health/checks/certificate-expiration/:within/:unit': check('Check for expiring certificates', checkCertificates),
-  '/health/checks/node-is-mirror-sync-critical': check('Check if this node is mirror critical', checkMirrors),
-  '/health/checks/node-is-quorum-critical': check('Check if this node is quorum critical', checkQuorum),
-  '/health/checks/zone-is-critical': check('Check that the cluster would survive the loss of each zone', checkZones),
+  '/health/checks/virtual-hosts': plainCheck('Check that all virtual hosts are running', () => OK),
+  '/health/checks/certificate-expiration/:within/:unit': check(
+    localHealth,
+    'Check for expiring certificates',
+    checkCertificates,
+  ),
+  '/health/checks/node-is-mirror-sync-critical': check(
+    listCriticalQueues,
+    'Check if this node is mirror critical',
+    checkMirrors,
+  ),
+  '/health/checks/node-is-quorum-critical': check(
+    listCriticalQueues,
+    'Check if this node is quorum critical',
+    checkQuorum,
+  ),
+  '/health/checks/zone-is-critical': check(checkZones, checkZones.summary, zonesReply),
   // The application does not start without its metadata.
-  '/health/checks/metadata-store/initialized': check('Check that the metadata store is initialised', () => OK),
-  '/health/checks/metadata-store/initialized/with-data': check('Check that the metadata store has data', checkMetadata),
+  '/health/checks/metadata-store/initialized': plainCheck('Check that the metadata store is initialised', () => OK),
+  '/health/checks/metadata-store/initialized/with-data': plainCheck(
+    'Check that the metadata store has data',
+    checkMetadata,
+  ),
   [`${LEADERLESS}/all-vhosts`]: LEADERS,
   [`${LEADERLESS}/all-vhosts/pattern/:pattern`]: LEADERS,
   [`${LEADERLESS}/vhost/:vhost`]: LEADERS,
   [`${LEADERLESS}/vhost/:vhost/pattern/:pattern`]: LEADERS,
-  '/healthchecks/node': check('Check this node (deprecated)', () => OK),
-  '/healthchecks/node/:node': check('Check that a node is running (deprecated)', checkNode),
+  '/healthchecks/node': plainCheck('Check this node (deprecated)', () => OK),
+  '/healthchecks/node/:node': plainCheck('Check that a node is running (deprecated)', checkNode),
   '/version': {
     GET: {
       needs: 'nobody',
@@ -80,31 +97,33 @@ function failed(facts: { readonly [name: string]: Json }): HttpError {
 }
 
 async function checkAlarms(call: Call): Promise<Reply> {
-  const { alarms, warnings } = await clusterAlarms(call)
+  const { alarms, warnings } = await perform(call, listAlarms, {})
   if (alarms.length > 0 || warnings.length === 0) return alarmReply(alarms, 'in the cluster')
   // A node that does not respond may have an alarm.
   throw failed({ reason: warnings.join('; '), alarms: [] })
 }
 
-function alarmReply(alarms: readonly NodeAlarm[], where: string): Reply {
+function alarmReply(alarms: readonly Alarm[], where: string): Reply {
   if (alarms.length === 0) return OK
   const shown = alarms.map(({ resource, node }) => ({ resource, node }))
   throw failed({ reason: `There are alarms in effect ${where}`, alarms: shown })
 }
 
-function checkPort(call: Call): Reply {
+async function checkPort(call: Call): Promise<Reply> {
   const port = Number(parameter(call, 'port'))
   if (!Number.isSafeInteger(port)) throw badRequest('Invalid port')
-  const ports = call.node.snapshot().listeners.map((listener) => listener.port)
+  const ports = (await perform(call, localHealth, {})).listeners.map((listener) => listener.port)
   if (ports.includes(port)) return json({ status: 'ok', port })
   throw failed({ reason: 'No active listener', missing: port, ports })
 }
 
 /** Accepts several protocols, separated by commas. `missing` is then a list, as in RabbitMQ 4.1. */
-function checkProtocol(call: Call): Reply {
+async function checkProtocol(call: Call): Promise<Reply> {
   const given = parameter(call, 'protocol')
   const wanted = given.split(',').map(protocolName)
-  const protocols = [...new Set(call.node.snapshot().listeners.map((listener) => listener.protocol))].sort()
+  const protocols = [
+    ...new Set((await perform(call, localHealth, {})).listeners.map((listener) => listener.protocol)),
+  ].sort()
   const absent = wanted.filter((protocol) => !protocols.includes(protocol))
   const isSingle = wanted.length === 1
   if (absent.length === 0)
@@ -113,14 +132,14 @@ function checkProtocol(call: Call): Reply {
 }
 
 /** Checks the certificates of this node's listeners. */
-function checkCertificates(call: Call): Reply {
+async function checkCertificates(call: Call): Promise<Reply> {
   const unit = parameter(call, 'unit')
   const count = Number(parameter(call, 'within'))
   if (!isPeriodUnit(unit)) {
     throw badRequest(`Time unit not recognised. Supported units: ${PERIOD_UNITS.join(', ')}.`)
   }
   if (!Number.isSafeInteger(count)) throw badRequest('Invalid expiration value.')
-  const expired = expiringListeners(call.node.snapshot(), { count, unit }, Date.now())
+  const expired = expiringListeners(await perform(call, localHealth, {}), { count, unit }, Date.now())
   if (expired.length === 0) return OK
   const shown = expired.map(({ interface: address, port, protocol }) => ({
     interface: address,
@@ -132,18 +151,18 @@ function checkCertificates(call: Call): Reply {
 }
 
 /** Fails if stopping this node would leave a queue without a synchronised mirror. */
-function checkMirrors(call: Call): Reply {
-  if ([...call.app.metadata.members()].length === 1) return json({ status: 'ok', reason: 'single node cluster' })
-  const critical = mirrorCriticalQueues(call)
+async function checkMirrors(call: Call): Promise<Reply> {
+  const critical = await perform(call, listCriticalQueues, { type: 'mirrored' })
+  if (critical === null) return SINGLE_NODE
   if (critical.length === 0) return OK
   const queues = critical.map(({ name, vhost }) => ({ name, virtual_host: vhost, type: 'classic' }))
   throw failed({ reason: 'There are classic mirrored queues without online synchronised mirrors', queues })
 }
 
 /** Fails if stopping this node would leave a quorum queue without a majority. */
-function checkQuorum({ app, node }: Call): Reply {
-  if ([...app.metadata.members()].length === 1) return json({ status: 'ok', reason: 'single node cluster' })
-  const critical = quorumCriticalQueues(app.metadata.queues(), node.id)
+async function checkQuorum(call: Call): Promise<Reply> {
+  const critical = await perform(call, listCriticalQueues, { type: 'quorum' })
+  if (critical === null) return SINGLE_NODE
   if (critical.length === 0) return OK
   const queues = critical.map(quorumQueueJson)
   throw failed({
@@ -153,23 +172,20 @@ function checkQuorum({ app, node }: Call): Reply {
 }
 
 /** Names no queues, because the user may not have access to their vhosts. */
-async function checkZones({ app }: Call): Promise<Reply> {
-  const barrier = await app.barrier()
-  // Without a quorum, nodes that have failed still count as running.
-  if (!barrier.ok) throw failed({ reason: barrier.error.text, domains: [] })
-  const critical = criticalDomains(await failureDomains(app.metadata))
+async function zonesReply(call: Call): Promise<Reply> {
+  const { critical } = await perform(call, checkZones, {}, (error) =>
+    failed({ reason: actionErrorText(error), domains: [] }),
+  )
   if (critical.length === 0) return OK
   const domains = critical.map(({ examples: _, ...domain }) => domain)
   throw failed({ reason: critical.flatMap(criticalReasons).join('; '), domains })
 }
 
 /** Covers only the vhosts that the user has access to. */
-function checkLeaders(call: Call): Reply {
+async function checkLeaders(call: Call): Promise<Reply> {
   const matches = nameMatcher(call.parameters['pattern'] ?? '.*', (reason) => badRequest(`invalid pattern: ${reason}`))
-  const members = membersOf(call)
-  const queues = queuesOf(call)
-    .filter((queue) => queue.settings.type === 'quorum' && (isQueueDown(queue, members) || isBelowMinimum(queue)))
-    .filter(({ name }) => matches(name))
+  const leaderless = await performAtPath(call, listLeaderlessQueues, { includesMinority: true })
+  const queues = leaderless.filter(({ name }) => matches(name)).sort(byVhostAndName)
   if (queues.length === 0) return OK
   throw failed({ reason: 'Detected quorum queues without an elected leader', queues: queues.map(quorumQueueJson) })
 }

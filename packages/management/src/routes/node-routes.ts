@@ -5,13 +5,16 @@ import {
   actionErrorText,
   clusterTotals,
   enableFeatureFlag,
-  featureFlagFacts,
   followRoute,
   gatherRows,
   JSON_OBJECT,
+  listClients,
+  listFeatureFlags,
   loginRows,
   memberNamed,
   type NodeTotals,
+  nodeSnapshot,
+  nodeTotals,
   rebalanceQueues,
   resetLoginCounts,
   runAction,
@@ -26,8 +29,11 @@ import {
   accepted,
   actionEndpoint,
   adapterEndpoint,
+  listEndpoint,
   PLAIN_NOT_FOUND,
+  pathEndpoint,
   perform,
+  performAtPath,
   strictAdapterEndpoint,
 } from '../endpoint/action-endpoint.ts'
 import { PROPERTIES, readProperties, readTable, shortString } from '../endpoint/body-fields.ts'
@@ -35,14 +41,13 @@ import { type Call, parameter } from '../endpoint/call.ts'
 import {
   endpoint,
   type Items,
-  listEndpoint,
   QUERY_FLAG,
   RATES_QUERY,
   type Resources,
+  SORT_QUERY,
   strictEndpoint,
 } from '../endpoint/endpoint.ts'
 import { exchangeOf, statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
-import { userFilter } from '../endpoint/permissions.ts'
 import { badRequest, existing } from '../http/http-error.ts'
 import { json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
@@ -65,10 +70,13 @@ import {
 } from '../views/node-json.ts'
 import { hasActivity, queueCounters, queueLengths } from '../views/queue-json.ts'
 import type { Counters } from '../views/rates.ts'
+import { selected } from '../views/selection.ts'
 
 const NAME_BODY = z.object({ name: z.string() })
 const NODE_QUERY = { ...RATES_QUERY, memory: QUERY_FLAG.describe('Include the memory breakdown') }
-const ETS_TABLES = { GET: endpoint('monitoring', 'Get ETS table memory (Warren has no ETS tables)', showEtsTables) }
+const ETS_TABLES = {
+  GET: adapterEndpoint(nodeSnapshot, showEtsTables, { summary: 'Get ETS table memory (Warren has no ETS tables)' }),
+}
 
 /** Also takes the body of a publish, so that a form can show the route of the message that it is about to send. */
 const ROUTE_BODY = z.strictObject({
@@ -94,11 +102,13 @@ export const NODE_ROUTES: Resources = {
       status: [204],
     }),
   },
-  '/nodes': { GET: listEndpoint('monitoring', 'List nodes', listNodes, RATES_QUERY) },
-  '/nodes/:node': { GET: endpoint('monitoring', 'Get a node', showNode, { query: NODE_QUERY }) },
-  '/nodes/:node/memory': { GET: endpoint('monitoring', "Get a node's memory use in bytes", showMemory) },
+  '/nodes': { GET: listEndpoint(nodeSnapshot, listNodes, { summary: 'List nodes', query: RATES_QUERY }) },
+  '/nodes/:node': { GET: adapterEndpoint(nodeSnapshot, showNode, { summary: 'Get a node', query: NODE_QUERY }) },
+  '/nodes/:node/memory': {
+    GET: adapterEndpoint(nodeSnapshot, showMemory, { summary: "Get a node's memory use in bytes" }),
+  },
   '/nodes/:node/memory/relative': {
-    GET: endpoint('monitoring', "Get a node's memory use in percent", showMemoryShares),
+    GET: adapterEndpoint(nodeSnapshot, showMemoryShares, { summary: "Get a node's memory use in percent" }),
   },
   '/nodes/:node/memory/ets': ETS_TABLES,
   '/nodes/:node/memory/ets/relative': ETS_TABLES,
@@ -110,19 +120,23 @@ export const NODE_ROUTES: Resources = {
     }),
   },
   '/auth/attempts/:node': {
-    GET: listEndpoint('monitoring', "List a node's authentication attempts", listLogins),
+    GET: listEndpoint(nodeTotals, listLogins, { summary: "List a node's authentication attempts" }),
     DELETE: adapterEndpoint(resetLoginCounts, resetLogins),
   },
   // Counted by protocol only, which is RabbitMQ's default.
   '/auth/attempts/:node/source': {
-    GET: endpoint('monitoring', 'List authentication attempts by source (always empty)', () => json([])),
-    DELETE: endpoint('monitoring', 'Reset authentication attempts by source (no effect)', () => NO_CONTENT),
+    GET: adapterEndpoint(nodeTotals, () => json([]), {
+      summary: 'List authentication attempts by source (always empty)',
+    }),
+    DELETE: adapterEndpoint(resetLoginCounts, () => NO_CONTENT, {
+      summary: 'Reset authentication attempts by source (no effect)',
+    }),
   },
   '/reset': { DELETE: endpoint('administrator', 'Reset rates and their history', resetStatistics) },
   '/reset/:node': { DELETE: endpoint('administrator', 'Reset rates and their history', resetStatistics) },
-  '/feature-flags': { GET: listEndpoint('administrator', 'List feature flags', listFeatureFlags) },
+  '/feature-flags': { GET: listEndpoint(listFeatureFlags, (call) => perform(call, listFeatureFlags, {})) },
   '/feature-flags/:name/enable': {
-    PUT: actionEndpoint(enableFeatureFlag, (call) => ({ name: parameter(call, 'name') }), { status: [204] }),
+    PUT: pathEndpoint(enableFeatureFlag, { status: [204] }),
   },
   '/rebalance/queues': {
     POST: adapterEndpoint(rebalanceQueues, rebalance, {
@@ -139,11 +153,16 @@ export const NODE_ROUTES: Resources = {
   },
   '/exchanges/:vhost/:name/route': { POST: strictAdapterEndpoint(followRoute, route, { body: ROUTE_BODY }) },
   '/deprecated-features': {
-    GET: listEndpoint('management', 'List the features that RabbitMQ has deprecated', (call) =>
-      FEATURES.map((feature) => featureJson(feature, call)),
+    GET: endpoint(
+      'management',
+      'List the features that RabbitMQ has deprecated',
+      (call) => featuresReply(call, FEATURES),
+      { query: SORT_QUERY },
     ),
   },
-  '/deprecated-features/used': { GET: listEndpoint('management', 'List the deprecated features in use', listUsed) },
+  '/deprecated-features/used': {
+    GET: endpoint('management', 'List the deprecated features in use', listUsed, { query: SORT_QUERY }),
+  },
 }
 
 /** Covers one vhost if the path names one. Churn and listeners are always those of the cluster. */
@@ -197,11 +216,8 @@ async function overview(call: Call): Promise<Reply> {
   } satisfies Overview & JsonObject)
 }
 
-/** Without the monitoring tag, only the caller's own are counted. */
 async function visibleCount(call: Call, what: 'channels' | 'connections'): Promise<number> {
-  const { rows } = await gatherRows(call, { what, columns: ['user', 'vhost'] })
-  const isVisible = userFilter(call)
-  return rows.filter(({ user, vhost }) => isVisible(user) && (call.vhost === '' || vhost === call.vhost)).length
+  return (await performAtPath(call, listClients, { what, columns: ['user', 'vhost'] })).rows.length
 }
 
 /** Sums the statistics of the queues in the caller's vhosts. */
@@ -277,17 +293,6 @@ function resetStatistics(call: Call): Reply {
   if (node !== undefined) existing(memberNamed(call, node))
   call.clearRates()
   return NO_CONTENT
-}
-
-function listFeatureFlags({ app }: Call): Items {
-  return featureFlagFacts(app.metadata).map(({ name, description, state, stability }) => ({
-    name,
-    desc: description,
-    doc_url: '',
-    state,
-    stability,
-    provided_by: 'warren',
-  }))
 }
 
 /** Responds immediately, as RabbitMQ does, because rebalancing can take long. */
@@ -375,9 +380,19 @@ function anyQueue(matches: (queue: QueueRecord) => boolean): (call: Call) => boo
   return ({ app }) => [...app.metadata.queues()].some(matches)
 }
 
-async function listUsed(call: Call): Promise<Items> {
+async function listUsed(call: Call): Promise<Reply> {
   const used = await Promise.all(FEATURES.map(({ isUsed }) => isUsed(call)))
-  return FEATURES.filter((_, at) => used[at]).map((feature) => featureJson(feature, call))
+  return featuresReply(
+    call,
+    FEATURES.filter((_, at) => used[at]),
+  )
+}
+
+function featuresReply(call: Call, features: readonly DeprecatedFeature[]): Reply {
+  return selected(
+    features.map((feature) => featureJson(feature, call)),
+    call.query,
+  )
 }
 
 function featureJson({ name, description }: DeprecatedFeature, { node }: Call): JsonObject {

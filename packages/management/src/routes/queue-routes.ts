@@ -1,20 +1,21 @@
 /** Listing, declaring, changing, deleting and purging queues, and managing their mirrors and replicas. */
 
-import { permissionsToDeclareQueue } from '@warren/broker'
-import type { FieldTable } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
-import { declarer, type QueueRecord, roleOf, withDefaultType } from '@warren/model'
+import { type QueueRecord, roleOf } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
   type ActionOutput,
   actionErrorText,
   addReplica,
+  declareQueue,
   deleteQueue,
   findingsByQueue,
   gatherRows,
   growQueues,
   JSON_OBJECT,
+  listBindings,
+  listQueues,
   listReplicas,
   memberNamed,
   membersOf,
@@ -26,21 +27,18 @@ import {
   syncMirrors,
 } from '@warren/operations'
 import { z } from 'zod'
-import { accepted, actionEndpoint, adapterEndpoint } from '../endpoint/action-endpoint.ts'
+import { actionEndpoint, adapterEndpoint, listEndpoint, perform, performAtPath } from '../endpoint/action-endpoint.ts'
 import { flag, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
-  endpoint,
   type Items,
-  listEndpoint,
   PAGED_RATES_QUERY,
   QUERY_FLAG,
   RATES_QUERY,
   type Resources,
   required,
 } from '../endpoint/endpoint.ts'
-import { consumerTimeouts, queueOf, queuesOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
-import { requireResources } from '../endpoint/permissions.ts'
+import { consumerTimeouts, queueOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
 import { badRequest, HttpError, notFound } from '../http/http-error.ts'
 import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
@@ -66,7 +64,7 @@ import {
 const CONTENTS_KEYS = /\b(?:messages_persistent|message_bytes_persistent|head_message_timestamp)\b/
 
 const LIST = {
-  GET: endpoint('management', 'List queues', listQueues, {
+  GET: adapterEndpoint(listQueues, queuesReply, {
     query: {
       ...PAGED_RATES_QUERY,
       hide_internal: QUERY_FLAG.describe('Omit the queues that the broker declares for its own use'),
@@ -96,14 +94,13 @@ export const QUEUE_ROUTES: Resources = {
   '/queues/detailed': LIST,
   '/queues/:vhost': LIST,
   '/queues/:vhost/:name': {
-    GET: endpoint('management', 'Get a queue', showQueue, { query: RATES_QUERY }),
-    PUT: endpoint('management', 'Declare a queue', declareQueue, {
-      body: QUEUE_BODY,
-      permissions: 'configure the queue',
-    }),
+    GET: adapterEndpoint(listQueues, showQueue, { summary: 'Get a queue', query: RATES_QUERY }),
+    PUT: adapterEndpoint(declareQueue, putQueue, { body: QUEUE_BODY }),
     DELETE: adapterEndpoint(deleteQueue, deleteAsUser, { query: DELETE_QUERY }),
   },
-  '/queues/:vhost/:name/bindings': { GET: listEndpoint('management', 'List the bindings of a queue', queueBindings) },
+  '/queues/:vhost/:name/bindings': {
+    GET: listEndpoint(listBindings, queueBindings, { summary: 'List the bindings of a queue' }),
+  },
   '/queues/:vhost/:name/contents': {
     DELETE: adapterEndpoint(purgeQueue, purgeAsUser),
   },
@@ -125,9 +122,10 @@ export const QUEUE_ROUTES: Resources = {
   },
 }
 
-async function listQueues(call: Call): Promise<Reply> {
+async function queuesReply(call: Call): Promise<Reply> {
   const { query, growthOf } = call
-  const records = query.get('hide_internal') === 'true' ? queuesOf(call).filter(isDeclaredByUser) : queuesOf(call)
+  const all = await performAtPath(call, listQueues, { isSorted: true })
+  const records = query.get('hide_internal') === 'true' ? all.filter(isDeclaredByUser) : all
   const isPlain = query.get('disable_stats') === 'true'
   const hasTotals = query.get('enable_queue_totals') === 'true'
   const ownerOf = await ownerDetails(call, isPlain ? [] : records)
@@ -235,44 +233,20 @@ async function showQueue(call: Call): Promise<Reply> {
   })
 }
 
-async function declareQueue(call: Call, body: JsonObject): Promise<Reply> {
-  const name = parameter(call, 'name')
-  const exists = call.app.metadata.queue(call.vhost, name as QueueName) !== undefined // Looked up only.
+async function putQueue(call: Call, body: JsonObject): Promise<Reply> {
+  const name = parameter(call, 'name') as QueueName // Checked by the metadata.
+  const exists = call.app.metadata.queue(call.vhost, name) !== undefined
   const queue = { durable: flag(body, 'durable'), autoDelete: flag(body, 'auto_delete'), arguments: tableOf(body) }
   const { node } = body
   if (node === undefined || node === call.node.name) {
     const spec = { queue: name, exclusive: false, ...queue }
     await requestAsUser(call, spec, (channel, done) => channel.declareQueue(spec, done))
-  } else await declareOn(call, textOf(node, 'node'), queue)
+  } else {
+    const member = memberNamed(call, textOf(node, 'node'))
+    if (member?.running !== true) throw badRequest(`Node ${textOf(node, 'node')} could not be contacted`)
+    await perform(call, declareQueue, { vhost: call.vhost, name, ...queue, leader: member.id })
+  }
   return exists ? NO_CONTENT : CREATED
-}
-
-async function declareOn(
-  call: Call,
-  node: string,
-  queue: { durable: boolean; autoDelete: boolean; arguments: FieldTable },
-): Promise<void> {
-  const { app, caller, vhost } = call
-  const name = parameter(call, 'name') as QueueName // Checked by the metadata.
-  const member = memberNamed(call, node)
-  if (member?.running !== true) throw badRequest(`Node ${node} could not be contacted`)
-  const isNew = app.metadata.queue(vhost, name) === undefined
-  await requireResources(call, () => permissionsToDeclareQueue(name, queue.arguments, isNew))
-  const type = app.metadata.defaultQueueType(vhost) ?? call.node.settings.defaultQueueType
-  const typed = withDefaultType(queue.arguments, type, { ...queue, exclusive: false })
-  const outcome = await app.propose({
-    kind: 'declareQueue',
-    vhost,
-    name,
-    ...queue,
-    arguments: typed,
-    exclusive: false,
-    serverNamed: false,
-    leader: member.id,
-    mirrors: [],
-    ...declarer(app.metadata.featureFlags, caller.user.name),
-  })
-  accepted(outcome)
 }
 
 /** A session checks the permission and deletes, because RabbitMQ responds with the errors of AMQP. */

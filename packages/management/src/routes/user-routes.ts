@@ -1,6 +1,6 @@
 /** Users and their permissions. */
 
-import type { UserName, VhostName } from '@warren/kernel'
+import type { UserName } from '@warren/kernel'
 import type { Json, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
 import {
   type ActionError,
@@ -13,18 +13,20 @@ import {
   gatherRows,
   hashingAlgorithm,
   LOGIN_COLUMNS,
+  listPermissions,
+  listTopicPermissions,
+  listUsers,
   setPermissions,
   setTopicPermissions,
-  sortedUsers,
   updateUser,
   userDefinition,
 } from '@warren/operations'
 import type { LastLogin, UserPermission } from '@warren/operations/types'
 import { z } from 'zod'
-import { actionEndpoint, adapterEndpoint, perform } from '../endpoint/action-endpoint.ts'
+import { actionEndpoint, adapterEndpoint, listEndpoint, perform, performAtPath } from '../endpoint/action-endpoint.ts'
 import { tagList } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
-import { endpoint, type Items, listEndpoint, type Resources, required, TAG_LIST } from '../endpoint/endpoint.ts'
+import { endpoint, type Items, type Resources, required, TAG_LIST } from '../endpoint/endpoint.ts'
 import { userOf } from '../endpoint/lookups.ts'
 import { isProtected, PROTECTED_USER } from '../endpoint/permissions.ts'
 import { badRequest, existing, type HttpError, notFound } from '../http/http-error.ts'
@@ -40,18 +42,18 @@ const USERS_BODY = z.object({ users: z.array(z.string()) })
 const PATTERN = z.string().describe('A regular expression')
 const PERMISSIONS_BODY = z.object({ configure: PATTERN, write: PATTERN, read: PATTERN })
 const TOPIC_BODY = z.object({ exchange: z.string(), write: PATTERN, read: PATTERN })
-const PERMISSIONS = { GET: listEndpoint('administrator', 'List permissions', listPermissions) }
-const TOPIC_PERMISSIONS = { GET: listEndpoint('administrator', 'List topic permissions', listTopicPermissions) }
+const PERMISSIONS = { GET: listEndpoint(listPermissions, async (call) => byUserAndVhost(await permissionsJson(call))) }
+const TOPIC_PERMISSIONS = { GET: listEndpoint(listTopicPermissions, topicPermissionsJson) }
 
 export const USER_ROUTES: Resources = {
-  '/users': { GET: listEndpoint('administrator', 'List users', listUsers) },
+  '/users': { GET: listEndpoint(listUsers, usersJson) },
   '/auth/hash_password/:password': {
     GET: endpoint('administrator', 'Hash a password', (call) =>
       json({ ok: call.node.hashPassword(parameter(call, 'password')) }),
     ),
   },
   '/users/without-permissions': {
-    GET: listEndpoint('administrator', 'List the users without permissions', usersWithoutPermissions),
+    GET: listEndpoint(listUsers, usersWithoutPermissions, { summary: 'List the users without permissions' }),
   },
   '/users/bulk-delete': {
     POST: adapterEndpoint(deleteUser, deleteUsers, {
@@ -61,21 +63,21 @@ export const USER_ROUTES: Resources = {
     }),
   },
   '/users/:user': {
-    GET: endpoint('administrator', 'Get a user', showUser),
+    GET: adapterEndpoint(listUsers, showUser, { summary: 'Get a user' }),
     PUT: adapterEndpoint(addUser, putUser, { summary: 'Create or update a user', body: USER_BODY }),
     DELETE: actionEndpoint(deleteUser, (call) => ({ name: unprotected(call, userOf(call).name) })),
   },
   '/users/:user/permissions': {
-    GET: listEndpoint('administrator', 'List the permissions of a user', (call) => userRows(call, 'permissions')),
+    GET: listEndpoint(listPermissions, permissionsJson, { summary: 'List the permissions of a user' }),
   },
   '/users/:user/topic-permissions': {
-    GET: listEndpoint('administrator', 'List the topic permissions of a user', (call) =>
-      userRows(call, 'topicPermissions'),
-    ),
+    GET: listEndpoint(listTopicPermissions, topicPermissionsJson, { summary: 'List the topic permissions of a user' }),
   },
   '/permissions': PERMISSIONS,
   '/permissions/:vhost/:user': {
-    GET: endpoint('administrator', "Get a user's permissions in a virtual host", showPermission),
+    GET: adapterEndpoint(listPermissions, async (call) => json(existing((await permissionsJson(call))[0])), {
+      summary: "Get a user's permissions in a virtual host",
+    }),
     PUT: actionEndpoint(setPermissions, permissionInput, {
       body: PERMISSIONS_BODY,
       exists: (call) => findPermission(call) !== undefined,
@@ -86,7 +88,15 @@ export const USER_ROUTES: Resources = {
   '/vhosts/:vhost/permissions': PERMISSIONS,
   '/topic-permissions': TOPIC_PERMISSIONS,
   '/topic-permissions/:vhost/:user': {
-    GET: listEndpoint('administrator', "List a user's topic permissions in a virtual host", listTopicPermissions),
+    GET: listEndpoint(
+      listTopicPermissions,
+      async (call) => {
+        const rows = await topicPermissionsJson(call)
+        if (rows.length === 0) throw notFound()
+        return rows
+      },
+      { summary: "List a user's topic permissions in a virtual host" },
+    ),
     PUT: actionEndpoint(setTopicPermissions, topicInput, {
       body: TOPIC_BODY,
       exists: (call, body) =>
@@ -111,10 +121,10 @@ async function lastLogins(call: Call): Promise<(user: UserRecord) => LastLogin> 
   return ({ name }) => ({ last_login: last.get(name) ?? null })
 }
 
-async function listUsers(call: Call): Promise<Items> {
-  const { metadata } = call.app
+async function usersJson(call: Call): Promise<Items> {
   const loginOf = await lastLogins(call)
-  return sortedUsers(metadata).map((user) => ({ ...userDefinition(metadata, user), ...loginOf(user) }))
+  const users = (await perform(call, listUsers, {})).sort((one, other) => (one.name < other.name ? -1 : 1))
+  return users.map((user) => ({ ...userDefinition(call.app.metadata, user), ...loginOf(user) }))
 }
 
 async function showUser(call: Call): Promise<Reply> {
@@ -167,19 +177,12 @@ async function deleteUsers(call: Call, body: JsonObject): Promise<Reply> {
   return NO_CONTENT
 }
 
-function permissionJson({ user, vhost, configure, write, read }: PermissionRecord): UserPermission {
-  return { user, vhost, configure, write, read }
+async function permissionsJson(call: Call): Promise<readonly UserPermission[]> {
+  return (await performAtPath(call, listPermissions)).map((one) => ({ ...one }))
 }
 
-function listPermissions(call: Call): Items {
-  const { vhost, app } = call
-  const permissions = [...app.metadata.permissions()].filter((one) => vhost === '' || one.vhost === vhost)
-  return byUserAndVhost(permissions).map(permissionJson)
-}
-
-function userRows(call: Call, table: 'permissions' | 'topicPermissions'): Items {
-  const { name } = userOf(call)
-  return [...call.app.metadata[table]()].filter(({ user }) => user === name).map((one) => ({ ...one }))
+async function topicPermissionsJson(call: Call): Promise<Items> {
+  return (await performAtPath(call, listTopicPermissions)).map((one) => ({ ...one }))
 }
 
 function findPermission(call: Call): PermissionRecord | undefined {
@@ -188,10 +191,6 @@ function findPermission(call: Call): PermissionRecord | undefined {
 
 function permissionOf(call: Call): PermissionRecord {
   return existing(findPermission(call))
-}
-
-function showPermission(call: Call): Reply {
-  return json(permissionJson(permissionOf(call)))
 }
 
 function permissionInput(call: Call, body: JsonObject): ActionInput<typeof setPermissions> {
@@ -205,16 +204,6 @@ function grantOf(call: Call, { write, read }: JsonObject): Omit<ActionInput<type
 function permissionRefused(error: ActionError): HttpError | undefined {
   if (error.kind === 'noSuchUser' || error.kind === 'noSuchVhost') return badRequest('vhost_or_user_not_found')
   return error.kind === 'invalidRegex' ? badRequest(['invalid_regexp', error.pattern, error.reason]) : undefined
-}
-
-/** Filters by the vhost and the user in the path. A user without topic permissions gives 404. */
-function listTopicPermissions(call: Call): Items {
-  const { vhost, parameters, app } = call
-  const isMeant = (one: { readonly vhost: VhostName; readonly user: UserName }): boolean =>
-    (vhost === '' || one.vhost === vhost) && (parameters['user'] === undefined || one.user === parameters['user'])
-  const rows = [...app.metadata.topicPermissions()].filter(isMeant)
-  if (rows.length === 0 && parameters['user'] !== undefined) throw notFound()
-  return rows.map(({ user, vhost: of, exchange, write, read }) => ({ user, vhost: of, exchange, write, read }))
 }
 
 function topicInput(call: Call, body: JsonObject): ActionInput<typeof setTopicPermissions> {

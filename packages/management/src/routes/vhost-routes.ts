@@ -9,20 +9,30 @@ import {
   clusterTotals,
   deleteVhost,
   gatherRows,
-  memberNamed,
+  listVhosts,
   membersOf,
   setPermissions,
+  showVhost,
+  startVhost,
   updateVhost,
+  type VhostFacts,
   vhostFacts,
 } from '@warren/operations'
 import type { Vhost } from '@warren/operations/types'
 import { z } from 'zod'
-import { hasTag } from '../access/caller.ts'
-import { actionEndpoint, adapterEndpoint, deletedQueuesReply, perform } from '../endpoint/action-endpoint.ts'
+import {
+  actionEndpoint,
+  adapterEndpoint,
+  deletedQueuesReply,
+  listEndpoint,
+  pathEndpoint,
+  perform,
+  performAtPath,
+} from '../endpoint/action-endpoint.ts'
 import { flag, tagList } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
-import { endpoint, type Items, listEndpoint, RATES_QUERY, type Resources, TAG_LIST } from '../endpoint/endpoint.ts'
-import { statisticsOf, vhostsOf } from '../endpoint/lookups.ts'
+import { RATES_QUERY, type Resources, TAG_LIST } from '../endpoint/endpoint.ts'
+import { statisticsOf } from '../endpoint/lookups.ts'
 import { badRequest, existing } from '../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
@@ -38,10 +48,14 @@ const VHOST_BODY = z.object({
 })
 
 export const VHOST_ROUTES: Resources = {
-  '/vhosts': { GET: listEndpoint('management', 'List virtual hosts', listVhosts, RATES_QUERY) },
+  '/vhosts': {
+    GET: listEndpoint(listVhosts, async (call) => vhostsJson(call, await perform(call, listVhosts, {})), {
+      query: RATES_QUERY,
+    }),
+  },
   // Not `:vhost`, because that must exist before the route runs.
   '/vhosts/:name': {
-    GET: endpoint('administrator', 'Get a virtual host', showVhost, { query: RATES_QUERY }),
+    GET: adapterEndpoint(showVhost, vhostReply, { query: RATES_QUERY }),
     PUT: adapterEndpoint(addVhost, putVhost, { summary: 'Create or update a virtual host', body: VHOST_BODY }),
     DELETE: actionEndpoint(deleteVhost, vhostOf, { reply: deletedQueuesReply }),
   },
@@ -55,37 +69,29 @@ export const VHOST_ROUTES: Resources = {
     }),
   },
   '/vhosts/:vhost/start/:node': {
-    POST: endpoint('administrator', 'Start a virtual host on a node', startVhost, { status: [204] }),
+    POST: pathEndpoint(startVhost, { status: [204] }),
   },
 }
 
-/** With the monitoring tag, all vhosts are listed, including those without permissions (RabbitMQ). */
-async function listVhosts(call: Call): Promise<Items> {
-  const visible = hasTag(call.caller, 'monitoring')
-    ? [...call.app.metadata.vhosts()].map(({ name }) => name)
-    : vhostsOf(call)
-  return vhostsJson(call, visible)
-}
-
-async function showVhost(call: Call): Promise<Reply> {
-  const [shown] = await vhostsJson(call, [vhostOf(call).name])
-  return json(shown ?? {})
+async function vhostReply(call: Call): Promise<Reply> {
+  const [shown = {}] = await vhostsJson(call, await performAtPath(call, showVhost))
+  return json(shown)
 }
 
 function vhostOf(call: Call): VhostRecord {
   return existing(call.app.metadata.vhost(parameter(call, 'name') as VhostName)) // Looked up only.
 }
 
-async function vhostsJson(call: Call, names: readonly VhostName[]): Promise<Vhost[]> {
+async function vhostsJson(call: Call, vhosts: readonly VhostFacts[]): Promise<Vhost[]> {
   const { app, query } = call
   const members = membersOf(call)
   const cluster_state = Object.fromEntries(
     [...members.values()].map(({ name, running }) => [name, running ? 'running' : 'stopped']),
   )
-  const records = names.flatMap((name) => app.metadata.vhost(name) ?? [])
+  const names = vhosts.map(({ name }) => name)
   const counted = query.get('disable_stats') === 'true' ? undefined : await messageCounts(call, names)
   const traffic = counted !== undefined && hasColumn(query, /_oct/) ? await trafficOf(call) : undefined
-  return vhostFacts(app.metadata, records).map(({ name, description, tags, isTraced, isProtected }) => ({
+  return vhosts.map(({ name, description, tags, isTraced, isProtected }) => ({
     cluster_state,
     default_queue_type: app.metadata.defaultQueueType(name) ?? 'undefined',
     description,
@@ -211,11 +217,4 @@ function typeIn(body: JsonObject): QueueType | undefined {
 
 function typeField(default_queue_type: string | undefined): JsonObject {
   return default_queue_type === undefined ? {} : { default_queue_type }
-}
-
-/** A vhost runs on every running node, so there is nothing to start. */
-function startVhost(call: Call): Reply {
-  const node = parameter(call, 'node')
-  if (memberNamed(call, node)?.running === true) return NO_CONTENT
-  throw badRequest(`Request to node ${node} failed with nodedown`)
 }

@@ -72,6 +72,39 @@ export const enableFeatureFlag = defineAction({
   ],
 })
 
+export const listFeatureFlags = defineAction({
+  name: 'listFeatureFlags',
+  summary: 'List feature flags',
+  permission: { tag: 'administrator' },
+  run: ({ app }) =>
+    ok(
+      featureFlagFacts(app.metadata).map(({ name, state, stability, description }) => ({
+        name,
+        state,
+        stability,
+        provided_by: 'warren',
+        desc: description,
+        doc_url: '',
+      })),
+    ),
+  commands: [
+    {
+      name: 'list_feature_flags',
+      section: 'Feature flags',
+      summary: 'Lists feature flags',
+      usage: '[<column> ...] [--timeout <timeout>]',
+      banner: 'Listing feature flags ...',
+      output: {
+        kind: 'list',
+        preset: 'name state',
+        columns: 'name state stability provided_by desc doc_url',
+        kinds: { state: 'atom', stability: 'atom', provided_by: 'atom' },
+      },
+      catchesUp: 'orWarns',
+    },
+  ],
+})
+
 /** Sorted by name. */
 export function featureFlagFacts(metadata: Metadata): readonly FeatureFlagFacts[] {
   const facts: FeatureFlagFacts[] = FEATURE_FLAGS.map((flag) => ({ ...flag, state: stateOf(flag.name, metadata) }))

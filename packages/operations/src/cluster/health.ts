@@ -1,12 +1,16 @@
 /** The health checks that ctl (exit codes) and the HTTP API (status 503) share. */
 
 import { ok } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isBelowMinimum, type QueueRecord } from '@warren/model'
+import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from '../node/node-reports.ts'
-import { isMirrored } from '../queues/queue-view.ts'
-import { defineAction } from '../registry/action.ts'
+import { isMirrored, isQueueDown, quorumCriticalQueues } from '../queues/queue-view.ts'
+import { defineAction, unavailable } from '../registry/action.ts'
+import { VHOSTS } from '../registry/fields.ts'
+import { membersOf } from '../registry/run-action.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
+import { criticalDomains, failureDomains } from './failure-domains.ts'
 
 export interface NodeAlarm {
   readonly node: string
@@ -19,14 +23,6 @@ export function alarmsOf(snapshots: readonly NodeSnapshot[]): readonly NodeAlarm
   return snapshots.flatMap(({ name: node, alarms, alarmsSinceMs }) =>
     alarms.map((resource) => ({ node, resource, sinceMs: alarmsSinceMs?.[resource] })),
   )
-}
-
-/** The alarms of all running nodes. A node that does not respond adds a warning, because it may have an alarm. */
-export async function clusterAlarms(
-  place: Place,
-): Promise<{ readonly alarms: readonly NodeAlarm[]; readonly warnings: readonly string[] }> {
-  const warnings: string[] = []
-  return { alarms: alarmsOf(await snapshotsOf(place, warnings)), warnings }
 }
 
 /** Converts a protocol name that an operator typed to the name that listeners use. */
@@ -83,9 +79,66 @@ export const listAlarms = defineAction({
   name: 'listAlarms',
   summary: 'List resource alarms',
   permission: { tag: 'management' },
-  async run(context) {
-    const { alarms } = await clusterAlarms(context)
-    return ok(alarms.map(({ node, resource, sinceMs = null }): Alarm => ({ node, resource, since: sinceMs })))
+  async run(place) {
+    // A node that does not respond adds a warning, because it may have an alarm.
+    const warnings: string[] = []
+    const found = alarmsOf(await snapshotsOf(place, warnings))
+    const alarms = found.map(({ node, resource, sinceMs = null }): Alarm => ({ node, resource, since: sinceMs }))
+    return ok({ alarms, warnings })
   },
-  route: { at: 'GET /alarms', section: 'Troubleshooting', responds: 'list' },
+  route: { at: 'GET /alarms', section: 'Troubleshooting', responds: 'list', field: 'alarms' },
+})
+
+/** Contacts no other node. */
+export const localHealth = defineAction({
+  name: 'localHealth',
+  summary: "List this node's alarms and listeners",
+  permission: { tag: 'management' },
+  run({ node }) {
+    const snapshot = node.snapshot()
+    return ok({ alarms: alarmsOf([snapshot]), listeners: snapshot.listeners })
+  },
+})
+
+/** The result is null on a single node, to which the check does not apply. */
+export const listCriticalQueues = defineAction({
+  name: 'listCriticalQueues',
+  summary: 'List the queues that would lose their quorum, or their only in-sync replica, if this node stopped',
+  input: z.object({ type: z.enum(['mirrored', 'quorum']) }),
+  permission: { tag: 'management' },
+  run(place, { type }) {
+    const { metadata } = place.app
+    if ([...metadata.members()].length === 1) return ok(null)
+    return ok(type === 'quorum' ? quorumCriticalQueues(metadata.queues(), place.node.id) : mirrorCriticalQueues(place))
+  },
+})
+
+export const checkZones = defineAction({
+  name: 'checkZones',
+  summary: 'Check that the cluster would survive the loss of each zone',
+  permission: { tag: 'management' },
+  async run({ app }) {
+    const barrier = await app.barrier()
+    // Without a quorum, nodes that have failed still count as running.
+    if (!barrier.ok) return unavailable(barrier.error.text)
+    const report = await failureDomains(app.metadata)
+    return ok({ hasDomains: report.domains.length > 0, critical: criticalDomains(report) })
+  },
+})
+
+/** With `includesMinority`, also the queues whose leader has too few in-sync replicas. */
+export const listLeaderlessQueues = defineAction({
+  name: 'listLeaderlessQueues',
+  summary: 'Check that quorum queues have a leader',
+  input: z.object({ vhosts: VHOSTS.optional(), includesMinority: z.boolean().default(false) }),
+  permission: { tag: 'management' },
+  run(place, { vhosts, includesMinority }) {
+    const members = membersOf(place)
+    const isLeaderless = (queue: QueueRecord) =>
+      isQueueDown(queue, members) || (includesMinority && isBelowMinimum(queue))
+    const queues = [...place.app.metadata.queues()].filter(
+      (queue) => queue.settings.type === 'quorum' && isLeaderless(queue),
+    )
+    return ok(queues.filter(({ vhost }) => vhosts?.includes(vhost) ?? true))
+  },
 })

@@ -4,7 +4,7 @@
  */
 
 import { type FieldTable, tableToPlain } from '@warren/codec'
-import { parseTrustedJson, stringifyJson, type VhostName } from '@warren/kernel'
+import { ok, parseTrustedJson, stringifyJson, type VhostName } from '@warren/kernel'
 import {
   type BindingRecord,
   type ExchangeRecord,
@@ -19,12 +19,14 @@ import {
   VHOST_LIMITS,
   type VhostRecord,
 } from '@warren/model'
+import { z } from 'zod'
 import { hashingAlgorithm } from '../access/users.ts'
 import type { NodeSnapshot } from '../node/node-reports.ts'
 import { COMPONENTS } from '../parameters/components.ts'
 import { limitsOf } from '../parameters/limits.ts'
 import { migrationShovel, shownParameterValue } from '../parameters/migration-shovel.ts'
-import type { JsonObject } from '../registry/fields.ts'
+import { defineAction, refusal } from '../registry/action.ts'
+import { type JsonObject, VHOST } from '../registry/fields.ts'
 import { type VhostFacts, vhostFacts } from '../vhosts/vhost-settings.ts'
 import { OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
 
@@ -35,6 +37,17 @@ interface DefinitionSection {
   readonly name: string
   readonly items: Iterable<JsonObject>
 }
+
+export const exportDefinitions = defineAction({
+  name: 'exportDefinitions',
+  summary: 'Export definitions',
+  input: z.object({ vhost: VHOST.optional() }),
+  permission: { tag: 'administrator' },
+  run: ({ app, node }, { vhost }) =>
+    vhost !== undefined && app.metadata.vhost(vhost) === undefined
+      ? refusal('rejected', 'vhost_not_found')
+      : ok(definitionDocument(app.metadata, node.snapshot(), vhost)),
+})
 
 /**
  * Yields the JSON text in pieces. The records are collected before the first section, so the caller may pause between
@@ -136,7 +149,7 @@ function accessSections(metadata: Metadata, vhosts: readonly VhostRecord[]): Def
   ]
 }
 
-export function sortedUsers(metadata: Metadata): readonly UserRecord[] {
+function sortedUsers(metadata: Metadata): readonly UserRecord[] {
   return [...metadata.users()].sort((left, right) => (left.name < right.name ? -1 : 1))
 }
 

@@ -37,7 +37,7 @@ type RetainedRow = {
 }
 
 /** One row for each of the queues that has retained a dropped message. */
-export async function listRetained(
+async function listRetained(
   place: Place,
   queues: Iterable<QueueRecord>,
 ): Promise<{ readonly rows: readonly RetainedRow[]; readonly warnings: readonly string[] }> {
@@ -141,9 +141,25 @@ export const listDropped = defineAction({
       const retaining = [...context.app.metadata.queues(vhost)].filter(({ name }) => retainedFrom(name) !== undefined)
       return retaining.sort((one, other) => (one.name < other.name ? -1 : 1))
     })
-    return ok((await listRetained(context, queues)).rows)
+    return ok(await listRetained(context, queues))
   },
-  route: { at: 'GET /dropped /dropped/:vhost', section: 'Messages', responds: 'paged' },
+  route: { at: 'GET /dropped /dropped/:vhost', section: 'Messages', responds: 'paged', field: 'rows' },
+  commands: [
+    {
+      name: 'list_dropped',
+      section: 'Queues',
+      summary: 'Lists queues that retain dropped messages (retain-dropped), with message counts',
+      banner: "Listing retained dropped messages in vhost '{vhost}' ...",
+      output: {
+        kind: 'list',
+        field: 'rows',
+        preset: 'queue messages message_bytes internal_queue',
+        columns: 'queue messages message_bytes internal_queue kept_in',
+        formerColumns: { internal_queue: 'kept_in' },
+      },
+      catchesUp: 'orWarns',
+    },
+  ],
 })
 
 /** Listing and cancelling need the read permission on the exchange, as getting and purging do on a queue. */

@@ -1,22 +1,57 @@
-/** Changes the name, type and arguments of a queue in place, with one metadata command. */
+/** Declares a queue. Changes the name, type and arguments of a queue in place, with one metadata command. */
 
-import { permissionsToChangeQueue } from '@warren/broker'
+import { permissionsToChangeQueue, permissionsToDeclareQueue } from '@warren/broker'
 import { type FieldTable, fieldToPlain, longstr, type PlainTable, plainToTable, tableLookup } from '@warren/codec'
-import { ok, type QueueName } from '@warren/kernel'
+import { type NodeId, ok, parseJson, type QueueName } from '@warren/kernel'
 import {
   type ChangeQueue,
+  declarer,
   GROUPS_BY_ROUTING_KEY,
   type Json,
   NAME_BYTES_MAX,
   type QueueRecord,
   tableProblem,
+  withDefaultType,
 } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
-import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
-import { type Converted, invalid } from '../registry/entry-points.ts'
-import { JSON_OBJECT } from '../registry/fields.ts'
+import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { type Converted, doubleQuoted, invalid } from '../registry/entry-points.ts'
+import { isJsonObject, JSON_OBJECT, VHOST } from '../registry/fields.ts'
 import { type ChangePreview, previewChange } from './change-preview.ts'
+
+/** Declares a queue on a chosen node. Without that choice, the HTTP API declares in a session, as a client does. */
+export const declareQueue = defineAction({
+  name: 'declareQueue',
+  summary: 'Declare a queue',
+  // The metadata validates the values.
+  input: z.object({
+    vhost: VHOST,
+    name: z.custom<QueueName>(),
+    durable: z.boolean(),
+    autoDelete: z.boolean(),
+    arguments: z.custom<FieldTable>(),
+    leader: z.custom<NodeId>(),
+  }),
+  permission: {
+    tag: 'management',
+    resources: ({ vhost, name, arguments: table }, metadata) =>
+      permissionsToDeclareQueue(name, table, metadata.queue(vhost, name) === undefined),
+    text: 'configure the queue',
+  },
+  run({ app, node, user }, declared) {
+    const queue = { ...declared, exclusive: false }
+    const type = app.metadata.defaultQueueType(queue.vhost) ?? node.settings.defaultQueueType
+    return app.propose({
+      kind: 'declareQueue',
+      ...queue,
+      arguments: withDefaultType(queue.arguments, type, queue),
+      serverNamed: false,
+      mirrors: [],
+      ...(user && declarer(app.metadata.featureFlags, user.principal.name)),
+    })
+  },
+})
 
 /** An omitted field keeps its value. */
 const QUEUE_CHANGE = z.object({
@@ -69,12 +104,14 @@ export const changeQueue = defineQueueAction({
         {
           flags: '--arguments <json>',
           text: 'arguments to change, such as {"x-max-priority":5}; null removes an argument',
+          parse: parseArguments,
         },
         { flags: '--forget', text: 'stops accepting the former names and arguments of the queue' },
         {
           flags: '--dry-run',
           text: 'validates the change and shows its result and effects without applying it',
           field: 'dry_run',
+          sentAs: 'check_queue_change',
         },
       ],
       refusesUnknownOptions: true,
@@ -83,6 +120,13 @@ export const changeQueue = defineQueueAction({
     },
   ],
 })
+
+function parseArguments(json: string): Converted<unknown> {
+  const parsed = parseJson(doubleQuoted(json))
+  if (!parsed.ok && parsed.error.kind !== 'syntax') return invalid(parsed.error.message)
+  if (parsed.ok && isJsonObject(parsed.value)) return parsed
+  return invalid('--arguments must be a JSON object, such as {"x-max-length":1000}')
+}
 
 /** Refuses a name or arguments that AMQP cannot carry. */
 function encodable(change: z.output<typeof CHANGE_INPUT>): Converted<typeof change> {

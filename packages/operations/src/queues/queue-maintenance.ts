@@ -59,11 +59,13 @@ async function setPaused(
   return ok(undefined)
 }
 
-/** Returns once the move has started. The queue that stores its dropped messages moves to the same node. */
+const MOVE = z.strictObject({ node: z.string().describe("The queue's next leader; its current leader cancels a move") })
+
+/** Returns once the move has started, or with `waits` once it has ended. The queue's dropped messages move too. */
 export const moveQueue = defineQueueAction({
   name: 'moveQueue',
   summary: 'Start moving a queue, or the leader of a replicated queue, to another node',
-  input: z.object({ node: z.string().describe("The queue's next leader; its current leader cancels a move") }),
+  input: MOVE.extend({ waits: z.boolean().default(false) }),
   permission: { tag: 'administrator' },
   async run(context, input, queue): Promise<Outcome<void>> {
     const { app, log } = context
@@ -78,9 +80,13 @@ export const moveQueue = defineQueueAction({
       const event = leader === member.id ? 'queue move cancelled' : 'queue move started'
       log?.info(event, { vhost, queue: name, from: app.metadata.member(leader)?.name, to: member.name })
     }
-    return ok(undefined)
+    return input.waits ? queueMoved(context, queue, input.node) : ok(undefined)
   },
-  route: { at: 'POST /queues/:vhost/:name/move', section: 'Queues' },
+  route: {
+    at: 'POST /queues/:vhost/:name/move',
+    section: 'Queues',
+    body: { schema: MOVE, toInput: (body: z.output<typeof MOVE>) => ok(body) },
+  },
   commands: [
     {
       name: 'move_queue',
@@ -90,6 +96,7 @@ export const moveQueue = defineQueueAction({
       arguments: [
         { name: 'node', text: 'Name of the new leader node; the current one cancels a move', parse: parseNode },
       ],
+      fixed: { waits: true },
       banner: "Moving queue '<queue>' in vhost '{vhost}' to node <node> ...",
       hasPlainErrors: true,
     },
@@ -97,7 +104,7 @@ export const moveQueue = defineQueueAction({
 })
 
 /** Waits for the moves that `moveQueue` has started. Fails unless `node` leads the queue afterwards. */
-export async function queueMoved(
+async function queueMoved(
   context: ActionContext,
   { uid, vhost, name }: QueueRecord,
   node: string,

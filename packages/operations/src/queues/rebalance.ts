@@ -72,6 +72,7 @@ export const rebalanceQueues = defineAction({
         {
           flags: '--repair',
           text: 'first adds and synchronises missing replicas, for example after a node was replaced',
+          sentAs: 'repair_and_rebalance',
         },
       ],
       output: { kind: 'json' },

@@ -73,6 +73,8 @@ export interface CommandOption<InputField = string> {
   readonly isNumber?: true
   /** A whole number, which may be negative. */
   readonly isInteger?: true
+  /** For a flag that an older node would ignore: the request then has this name, which that node refuses. */
+  readonly sentAs?: string
 }
 
 /**
@@ -93,7 +95,9 @@ export type CommandOutput<ResultField = string, Input = unknown, Output = unknow
       readonly kind: 'list'
       readonly preset: string
       readonly columns?: string
-      readonly kinds?: Readonly<Record<string, 'time'>>
+      readonly kinds?: Readonly<Record<string, 'time' | 'atom' | 'words'>>
+      /** As in RabbitMQ, the table has no header row. */
+      readonly isHeaderless?: true
       /** The released column that each of these replaces. Older nodes send only that one, and programs still get it. */
       readonly formerColumns?: Readonly<Record<string, string>>
       /** For a result that is not a list of rows itself. */
@@ -133,14 +137,21 @@ export interface CommandDeclaration<InputField = string, ResultField = string, I
   readonly refusesEmpty?: string
   /** For a destructive command: the node refuses an option of a newer ctl instead of ignoring it. */
   readonly refusesUnknownOptions?: true
-  /** The node first applies the metadata that the cluster has committed, as it does for every HTTP request. */
-  readonly catchesUp?: true
+  /**
+   * The node first applies the metadata that the cluster has committed, as it does for every HTTP request. With
+   * `orWarns`, a list warns that it may be out of date if that fails.
+   */
+  readonly catchesUp?: true | 'orWarns'
   /** With `--formatter json`, errors are printed as JSON too. */
   readonly hasJsonErrors?: true
 }
 
 /** The section of `ctl help` for commands that only report. */
 export const MONITORING = 'Monitoring, observability and health checks'
+
+/** The usage of RabbitMQ's lists. */
+export const LIST_USAGE = '[--no-table-headers] [--timeout <timeout>]'
+export const VHOST_LIST_USAGE = `[--vhost <vhost>] ${LIST_USAGE}`
 
 /** Drops the port that ctl accepts in a node name. */
 export const parseNode: Parse = (text) => ok(withoutPort(text))

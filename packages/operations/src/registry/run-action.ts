@@ -4,7 +4,7 @@
  * A query between nodes is `{ kind: <name>, ...input }`, with `uid` for a queue. The answer is the bare result, or
  * `{ actionError }`. A node fails a query that it does not know, and the caller sees that node as unavailable.
  */
-import { fail, type NodeId, ok } from '@warren/kernel'
+import { fail, type NodeId, ok, type VhostName } from '@warren/kernel'
 import type { Command, Json, MemberRecord, QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
@@ -134,6 +134,12 @@ export async function proposeAll({ app }: Place, commands: readonly Command[]): 
     if (!outcome.ok) return outcome
   }
   return ok(undefined)
+}
+
+/** Refuses a vhost that does not exist. */
+export function knownVhosts({ app }: Place, vhosts: readonly VhostName[]): Outcome<readonly VhostName[]> {
+  const vhost = vhosts.find((name) => app.metadata.vhost(name) === undefined)
+  return vhost === undefined ? ok(vhosts) : fail({ kind: 'noSuchVhost', vhost })
 }
 
 export function memberNamed({ app }: Place, name: string): MemberRecord | undefined {

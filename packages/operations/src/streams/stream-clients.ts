@@ -1,12 +1,14 @@
 /** Lists the connections, publishers and consumers of the stream protocol, with the columns of rabbitmq-streams. */
+
 import type { ConnectionFacts, StreamClientFacts, StreamConsumerFacts, StreamPublisherFacts } from '@warren/broker'
 import { ok } from '@warren/kernel'
 import { z } from 'zod'
-import { CONNECTION_COLUMNS, type Gathered, gathered, inTurns } from '../lists/clients.ts'
+import { CONNECTION_COLUMNS, gathered, inTurns } from '../lists/clients.ts'
 import { type Columns, toRow } from '../lists/columns.ts'
 import { showProcessId } from '../lists/process-id.ts'
 import type { Place } from '../node/node-control.ts'
-import { defineAction } from '../registry/action.ts'
+import { defineAction, seesUser } from '../registry/action.ts'
+import { VHOSTS } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 
 interface Client extends StreamClientFacts {
@@ -63,10 +65,12 @@ export const STREAM_CLIENT_COLUMNS = {
 }
 export type StreamClientKind = keyof typeof STREAM_CLIENT_COLUMNS
 
-export const listStreamClients = defineAction({
+const KIND = z.enum(['connections', 'publishers', 'consumers'])
+
+export const streamClientsOnNode = defineAction({
   name: 'listStreamClients',
   summary: "List a node's stream connections, publishers or consumers",
-  input: z.object({ what: z.enum(['connections', 'publishers', 'consumers']) }),
+  input: z.object({ what: KIND }),
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   async run(place, { what }) {
@@ -90,9 +94,21 @@ export const listStreamClients = defineAction({
   },
 })
 
-export async function gatherStreamClients(place: Place, what: StreamClientKind): Promise<Gathered> {
-  return gathered(place, await runOnAllNodes(place, listStreamClients, { what }))
-}
+/** A user sees their own, and with the monitoring tag those of all users. Without `vhosts`, those of all vhosts. */
+export const listStreamClients = defineAction({
+  name: 'listClusterStreamClients',
+  summary: 'List stream connections, publishers or consumers',
+  input: z.object({ what: KIND, vhosts: VHOSTS.optional() }),
+  permission: { tag: 'management' },
+  async run(context, { what, vhosts }) {
+    const { rows, warnings } = gathered(context, await runOnAllNodes(context, streamClientsOnNode, { what }))
+    const wanted = vhosts && new Set<unknown>(vhosts)
+    return ok({
+      rows: rows.filter(({ user, vhost }) => seesUser(context, user) && wanted?.has(vhost) !== false),
+      warnings,
+    })
+  },
+})
 
 export function localStreamClients({ node, app }: Place): readonly Client[] {
   const bySerial = new Map(app.streams.listStreamClients().map((client) => [client.connectionSerial, client]))

@@ -1,4 +1,4 @@
-/** Adds, updates and deletes vhosts. The settings that can change are stored as parameters of the vhost. */
+/** Lists, adds, updates and deletes vhosts. The settings that can change are stored as parameters of the vhost. */
 
 import { fail, ok, type VhostName } from '@warren/kernel'
 import {
@@ -22,7 +22,7 @@ import type { AppControl, NodeSettings } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { type Converted, parseName } from '../registry/entry-points.ts'
 import { STRINGS, VHOST } from '../registry/fields.ts'
-import { proposeAll } from '../registry/run-action.ts'
+import { knownVhosts, memberNamed, proposeAll } from '../registry/run-action.ts'
 
 export interface VhostFacts {
   readonly name: VhostName
@@ -108,6 +108,49 @@ const METADATA_OPTIONS = [
   { flags: '--tags <tags>', text: 'comma-separated list of tags', parse: parseTags },
 ] as const
 const VHOST_ARGUMENT = { name: 'vhost', text: 'Name of the virtual host', field: 'name' } as const
+
+/** With the monitoring tag, all vhosts are listed, including those without permissions (RabbitMQ). */
+export const listVhosts = defineAction({
+  name: 'listVhosts',
+  summary: 'List virtual hosts',
+  permission: { tag: 'management' },
+  run({ app: { metadata }, user }) {
+    const visible = [...metadata.vhosts()].filter(({ name }) => user?.isMonitor !== false || user.seesVhost(name))
+    return ok(vhostFacts(metadata, visible))
+  },
+})
+
+export const showVhost = defineAction({
+  name: 'showVhost',
+  summary: 'Get a virtual host',
+  input: z.object({ name: VHOST }),
+  permission: { tag: 'administrator' },
+  run({ app: { metadata } }, { name }): Outcome<readonly VhostFacts[]> {
+    const vhost = metadata.vhost(name)
+    return vhost === undefined ? refusal('missing', `no vhost '${name}'`) : ok(vhostFacts(metadata, [vhost]))
+  },
+})
+
+/** A vhost runs on every running node, so there is nothing to start. */
+export const startVhost = defineAction({
+  name: 'startVhost',
+  summary: 'Start a virtual host on a node',
+  input: z.object({ vhost: VHOST, node: z.string().optional() }),
+  permission: { tag: 'administrator' },
+  run: (place, { vhost, node }) =>
+    node === undefined || memberNamed(place, node)?.running === true
+      ? knownVhosts(place, [vhost])
+      : refusal('rejected', `Request to node ${node} failed with nodedown`),
+  commands: [
+    {
+      name: 'restart_vhost',
+      section: 'Virtual hosts',
+      summary: 'Has no effect: in Warren a virtual host cannot stop separately from its node',
+      banner: "Trying to restart vhost '{vhost}' on node '{node}' ...",
+      output: { kind: 'text', text: "Vhost '{vhost}' is already running on node '{node}'" },
+    },
+  ],
+})
 
 export const addVhost = defineAction({
   name: 'addVhost',

@@ -40,8 +40,11 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/broker/src/auth/authorize.ts', HTTP, {
     'renames-without-all-permissions': ['[...onBothNames, ...toDeclare]', 'toDeclare'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/queue-routes.ts', ALL_ROUTES, {
-    'declares-any-queue-on-another-node': ['permissionsToDeclareQueue(name, queue.arguments, isNew)', '[]'],
+  ...faultsIn('permissions/http', 'packages/operations/src/queues/change-queue.ts', ALL_ROUTES, {
+    'declares-any-queue-on-another-node': [
+      'permissionsToDeclareQueue(name, table, metadata.queue(vhost, name) === undefined)',
+      '[]',
+    ],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/queues/change-queue.ts', HTTP, {
     'changes-any-queue': [
@@ -88,16 +91,16 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     ],
     'decides-any-transaction': [", exchange: 'write'", ''],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/client-routes.ts', HTTP, {
-    'lists-the-connections-of-others': ["isVisible(row['user']) && ", ''],
-    'lists-the-consumers-of-others': ["isVisible(users.get(String(row['channel_name']))) && ", ''],
-    'lists-the-consumers-of-any-vhost': ["vhosts.has(row['vhost'])", 'true'],
-    'opens-the-connection-of-another': ['hasTag(call.caller, seeing)', 'true'],
-    'closes-the-connections-of-another': ["!hasTag(call.caller, 'administrator')", 'false'],
+  ...faultsIn('permissions/http', 'packages/operations/src/lists/client-actions.ts', HTTP, {
+    'lists-the-connections-of-others': ["seesUser(context, row['user']) && ", ''],
+    'lists-the-consumers-of-others': ["seesUser(context, users.get(String(row['channel_name']))) && ", ''],
+    'lists-the-consumers-of-any-vhost': ["wanted.has(row['vhost'])", 'true'],
+    'opens-the-connection-of-another': ['ok(row) : NOT_OWN', 'ok(row) : ok(row)'],
+    'closes-the-connections-of-another': ['user?.isAdministrator === false', 'false'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/streams/stream-client-routes.ts', HTTP, {
-    'lists-the-stream-clients-of-others': ["isVisible(row['user']) &&", ''],
-    'lists-the-stream-clients-of-any-vhost': ["vhosts.has(row['vhost'])", 'true'],
+  ...faultsIn('permissions/http', 'packages/operations/src/streams/stream-clients.ts', HTTP, {
+    'lists-the-stream-clients-of-others': ['seesUser(context, user) && ', ''],
+    'lists-the-stream-clients-of-any-vhost': ['wanted?.has(vhost) !== false', 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/search/find-objects.ts', HTTP, {
     'finds-any-vhost': ['seesVhost(place, name)', 'true'],
@@ -114,7 +117,6 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/node-routes.ts', HTTP, {
     'shows-the-whole-overview': ["const isMonitor = hasTag(caller, 'monitoring')", 'const isMonitor = true'],
-    'counts-the-connections-of-others': ['isVisible(user) && ', ''],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/user-routes.ts', HTTP, {
     'changes-a-protected-user': ['if (isProtected(call, name)) throw', 'if (false) throw'],
@@ -126,8 +128,8 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/operations/src/lists/applications.ts', HTTP, {
     'lists-the-applications-of-others': ["seesUser(context, row['user']) && ", ''],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/vhost-routes.ts', HTTP, {
-    'lists-all-vhosts': ["hasTag(call.caller, 'monitoring')", 'true'],
+  ...faultsIn('permissions/http', 'packages/operations/src/vhosts/vhost-settings.ts', HTTP, {
+    'lists-all-vhosts': ['user?.isMonitor !== false', 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/streams/super-stream-actions.ts', HTTP, {
     'configures-any-super-stream': [
@@ -159,9 +161,9 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/management/src/access/single-sign-on.ts', CONFIGURED, {
     'signs-in-an-untagged-token': ["!hasTag(caller, 'management')", 'false'],
   }),
-  ...faultsIn('permissions/http', 'packages/management/src/routes/links/shovel-routes.ts', CONFIGURED, {
-    'lists-static-shovels-for-any-user': ["call.caller.user.tags.includes('administrator')", 'true'],
-    'lists-the-shovels-of-any-vhost': ['vhosts.has(vhost)', 'true'],
+  ...faultsIn('permissions/http', 'packages/operations/src/shovels/cluster-shovels.ts', CONFIGURED, {
+    'lists-static-shovels-for-any-user': ['context.user?.isAdministrator !== false', 'true'],
+    'lists-the-shovels-of-any-vhost': [' && seesVhost(context, vhost)', ''],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/cluster/cluster-view.ts', CONFIGURED, {
     'names-the-endangered-queues-of-any-vhost': ['seesVhost(context, vhost)', 'true'],

@@ -7,11 +7,12 @@ import {
   type ActionInput,
   actionErrorText,
   type CookieStep,
-  definitionDocument,
   deletedQueueText,
   enableFeatureFlag,
+  exportDefinitions,
   failureDomains,
   importDocument,
+  listFeatureFlags,
   memberNamed,
   type NodeSnapshot,
   parseDefinitions,
@@ -21,7 +22,7 @@ import {
   watchRemoval,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
-import { actionCommand, warningsReply } from '../../adapter/action-command.ts'
+import { actionCommand, catchUp, resultOf, warningsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   argument,
@@ -44,7 +45,6 @@ import {
   onlyDiscNode,
   refused,
 } from '../../adapter/failures.ts'
-import { featureFlagRows } from '../../lists/list-commands.ts'
 import { alarmFact, listenerFact, quorumLossWarnings } from '../node/node-commands.ts'
 import { forgetFromOffline, onlineWithOfflineFlag } from './lifecycle-commands.ts'
 
@@ -74,11 +74,10 @@ const AWAIT_NODES_SECONDS = 300
 /** The value uses the field names of RabbitMQ's JSON output. */
 async function clusterStatus(context: AppContext): Promise<ControlReply> {
   const { app } = context
-  const barrier = await app.barrier()
+  const stale = await catchUp(app)
   const members = [...app.metadata.members()]
   const running = members.filter((member) => member.running)
-  const warnings: string[] = barrier.ok ? [] : [`this may be out of date: ${barrier.error.text}`]
-  warnings.push(...quorumLossWarnings(app.quorumAdvice))
+  const warnings = [...stale, ...quorumLossWarnings(app.quorumAdvice)]
   const snapshots = await snapshotsOf(context, warnings)
   const report = await failureDomains(app.metadata)
   return done({
@@ -86,7 +85,7 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
     cluster_name: app.metadata.clusterName,
     disk_nodes: namesOf(members.filter((member) => member.role === 'disc')),
     ...(report.domains.length === 0 ? {} : { failure_domains: report }), // RabbitMQ does not have this field.
-    feature_flags: [...featureFlagRows(app.metadata)],
+    feature_flags: await resultOf(context, listFeatureFlags, {}),
     listeners: byNode(snapshots, (node) => node.listeners.map((listener) => listenerFact(listener, node.name))),
     maintenance_status: Object.fromEntries(running.map((member) => [member.name, maintenanceText(member)])),
     partitions: Object.fromEntries(app.partitions().map(({ node, cannotReach }) => [node, cannotReach])),
@@ -212,7 +211,7 @@ async function rotateCookie({ node, app, log }: AppContext): Promise<ControlRepl
 
 /** ctl reads and writes the files. */
 export const DEFINITION_COMMANDS: ControlCommandTable = {
-  export_definitions: { needs: 'running', run: exportDefinitions },
+  export_definitions: { needs: 'running', run: exportInParts },
   import_definitions: actionCommand(importDocument, {
     input: documentArgument,
     reply: warningsReply,
@@ -224,10 +223,11 @@ export const DEFINITION_COMMANDS: ControlCommandTable = {
 const PART_LENGTH = 65_536
 
 /** Rows are the parts of one JSON text. */
-async function exportDefinitions({ app, node, emitRow }: AppContext): Promise<ControlReply> {
+async function exportInParts(context: AppContext): Promise<ControlReply> {
+  const { app, emitRow } = context
   await app.barrier()
   let part = ''
-  for (const piece of definitionDocument(app.metadata, node.snapshot())) {
+  for (const piece of await resultOf(context, exportDefinitions, {})) {
     part += piece
     if (part.length < PART_LENGTH) continue
     emitRow({ part })

@@ -2,15 +2,15 @@
 
 import { compilePattern, type QueueRecord } from '@warren/model'
 import {
-  alarmsOf,
-  clusterAlarms,
-  isQueueDown,
+  type Alarm,
   type ListenerSnapshot,
-  membersOf,
-  type NodeAlarm,
+  listAlarms,
+  listLeaderlessQueues,
+  localHealth,
   protocolName,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
+import { resultOf } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   type CommandContext,
@@ -98,7 +98,7 @@ interface Alarms {
 
 async function askAlarms(context: AppContext): Promise<Alarms> {
   const { node } = context
-  const { alarms, warnings } = await clusterAlarms(context)
+  const { alarms, warnings } = await resultOf(context, listAlarms, {})
   return {
     local: alarms.filter((alarm) => alarm.node === node.name).map(alarmLine),
     global: alarms.filter((alarm) => alarm.node !== node.name).map(alarmLine),
@@ -107,7 +107,7 @@ async function askAlarms(context: AppContext): Promise<Alarms> {
   }
 }
 
-function alarmLine({ node, resource }: NodeAlarm): string {
+function alarmLine({ node, resource }: Alarm): string {
   return `${ALARM_NAMES[resource] ?? `Alarm ${resource}`} on node ${node}`
 }
 
@@ -129,8 +129,9 @@ async function checkAlarms(context: AppContext): Promise<ControlReply> {
   return done({ message: `Node ${node} reported no alarms, local or clusterwide` })
 }
 
-async function checkLocalAlarms({ node }: AppContext): Promise<ControlReply> {
-  const lines = alarmsOf([node.snapshot()]).map(alarmLine)
+async function checkLocalAlarms(context: AppContext): Promise<ControlReply> {
+  const { node } = context
+  const lines = (await resultOf(context, localHealth, {})).alarms.map(alarmLine)
   return lines.length > 0 ? refused(lines.join('\n')) : done({ message: `Node ${node.name} reported no local alarms` })
 }
 
@@ -139,9 +140,10 @@ async function listeners({ node }: AppContext): Promise<ControlReply> {
   return done({ listeners: facts, node: node.name, result: 'ok' })
 }
 
-async function checkPortListener({ node, request }: AppContext): Promise<ControlReply> {
+async function checkPortListener(context: AppContext): Promise<ControlReply> {
+  const { node, request } = context
   const port = positiveArgument(request, 0)
-  const ports = node.snapshot().listeners.map((listener) => listener.port)
+  const ports = (await resultOf(context, localHealth, {})).listeners.map((listener) => listener.port)
   if (ports.includes(port)) return done({ message: `A listener for port ${port} is running on node ${node.name}.` })
   return failure(
     EXIT_UNAVAILABLE,
@@ -149,9 +151,10 @@ async function checkPortListener({ node, request }: AppContext): Promise<Control
   )
 }
 
-async function checkProtocolListener({ node }: AppContext, given: string): Promise<ControlReply> {
+async function checkProtocolListener(context: AppContext, given: string): Promise<ControlReply> {
+  const { node } = context
   const protocol = protocolName(given)
-  const protocols = node.snapshot().listeners.map((listener) => listener.protocol)
+  const protocols = (await resultOf(context, localHealth, {})).listeners.map((listener) => listener.protocol)
   if (protocols.includes(protocol)) {
     return done({ message: `A listener for protocol ${given} is running on node ${node.name}.` })
   }
@@ -212,17 +215,13 @@ async function checkInitialSync({ node, app }: AppContext): Promise<ControlReply
   )
 }
 
-async function checkLeaders({ node, app, request }: AppContext, text: string): Promise<ControlReply> {
+async function checkLeaders(context: AppContext, text: string): Promise<ControlReply> {
+  const { node, request } = context
   const pattern = compilePattern(text)
   if (!pattern.ok) return badArgument(`invalid pattern '${text}': ${pattern.error.reason}`)
-  const vhost = flagOption(request, 'across-all-vhosts') ? undefined : vhostOption(request)
-  const members = membersOf({ app })
-  const leaderless = quorumQueues(app).filter(
-    (queue) =>
-      (vhost === undefined || queue.vhost === vhost) &&
-      pattern.value.matches(queue.name) &&
-      isQueueDown(queue, members),
-  )
+  const vhosts = flagOption(request, 'across-all-vhosts') ? undefined : [vhostOption(request)]
+  const all = await resultOf(context, listLeaderlessQueues, { vhosts })
+  const leaderless = all.filter(({ name }) => pattern.value.matches(name))
   if (leaderless.length > 0) return refused(leaderless.map((queue) => `${nameOf(queue)} has no leader`).join('\n'))
   return done({ message: `Node ${node.name} reported all quorum queue as having responsive leader replicas` }) // Sic.
 }

@@ -1,14 +1,16 @@
 /** The commands for maintenance mode, and the checks before a node is stopped. */
+
 import {
   actionErrorText,
-  criticalDomains,
+  checkZones,
   criticalReasons,
-  failureDomains,
+  listCriticalQueues,
   mirrorCriticalQueues,
   moveSessionsAway,
   quorumCriticalQueues,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
+import { resultOf } from '../../adapter/action-command.ts'
 import { type AppContext, type ControlCommandTable, DONE, done, waitUntil } from '../../adapter/command.ts'
 import { changeRefused, EXIT_UNAVAILABLE, type Failure, failure, refused } from '../../adapter/failures.ts'
 
@@ -19,7 +21,7 @@ export const MAINTENANCE_COMMANDS: ControlCommandTable = {
   await_online_synchronized_mirror: { needs: 'running', arguments: 0, run: awaitMirrors },
   check_if_node_is_quorum_critical: { needs: 'running', arguments: 0, run: checkQuorum },
   await_online_quorum_plus_one: { needs: 'running', arguments: 0, run: awaitQuorum },
-  check_if_any_zone_is_critical: { needs: 'running', arguments: 0, run: checkZones },
+  check_if_any_zone_is_critical: { needs: 'running', arguments: 0, run: zonesReply },
 }
 
 const AWAIT_SECONDS = 120
@@ -65,10 +67,8 @@ async function mark({ app, node }: AppContext, isDraining: boolean): Promise<Fai
 async function checkCritical(context: AppContext): Promise<ControlReply> {
   const { app, node } = context
   await app.barrier() // Best effort.
-  if ([...app.metadata.members()].length === 1) {
-    return done({ message: alone(node.name) })
-  }
-  const critical = mirrorCriticalQueues(context)
+  const critical = await resultOf(context, listCriticalQueues, { type: 'mirrored' })
+  if (critical === null) return done({ message: alone(node.name) })
   if (critical.length === 0) {
     return done({
       message: `Node ${node.name} reported no classic mirrored queues without online synchronised mirrors`,
@@ -93,10 +93,11 @@ async function awaitMirrors(context: AppContext): Promise<ControlReply> {
   )
 }
 
-async function checkQuorum({ app, node }: AppContext): Promise<ControlReply> {
+async function checkQuorum(context: AppContext): Promise<ControlReply> {
+  const { app, node } = context
   await app.barrier() // Best effort.
-  if ([...app.metadata.members()].length === 1) return done({ message: alone(node.name) })
-  const critical = quorumCriticalQueues(app.metadata.queues(), node.id)
+  const critical = await resultOf(context, listCriticalQueues, { type: 'quorum' })
+  if (critical === null) return done({ message: alone(node.name) })
   if (critical.length === 0) {
     return done({ message: `Node ${node.name} reported no quorum queues with minimum quorum` })
   }
@@ -129,14 +130,11 @@ function isMetadataCritical({ app, node }: AppContext): boolean {
   return disc.filter(({ id, running }) => running && id !== node.id).length <= disc.length / 2
 }
 
-async function checkZones({ app }: AppContext): Promise<ControlReply> {
-  const barrier = await app.barrier()
-  if (!barrier.ok) return refused(barrier.error.text) // Without a quorum, nodes that have failed still count as running.
-  const report = await failureDomains(app.metadata)
-  const reasons = criticalDomains(report).flatMap(criticalReasons)
+async function zonesReply(context: AppContext): Promise<ControlReply> {
+  const { hasDomains, critical } = await resultOf(context, checkZones, {})
+  const reasons = critical.flatMap(criticalReasons)
   if (reasons.length > 0) return failure(EXIT_UNAVAILABLE, reasons.join('\n'))
-  if (report.domains.length === 0)
-    return done({ message: 'No node has a zone or a machine, so the check does not apply' })
+  if (!hasDomains) return done({ message: 'No node has a zone or a machine, so the check does not apply' })
   return done({ message: 'The metadata quorum and all replicated queues would survive the loss of any one zone' })
 }
 

@@ -12,11 +12,12 @@ import {
   expiringListeners,
   isPeriodUnit,
   type ListenerSnapshot,
+  localHealth,
   PERIOD_UNITS,
   runAction,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
-import { accepted } from '../../adapter/action-command.ts'
+import { accepted, resultOf } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   type CommandContext,
@@ -185,12 +186,13 @@ async function certificates({ node }: AppContext): Promise<ControlReply> {
   return done({ certificates: certifiedListeners(node.snapshot()).map(certificateFact) })
 }
 
-async function checkCertificates({ node, request }: AppContext): Promise<ControlReply> {
+async function checkCertificates(context: AppContext): Promise<ControlReply> {
+  const { request } = context
   const count = numberOption(request, 'within') ?? WITHIN
   const unit = textOption(request, 'unit') ?? 'weeks'
   if (!isPeriodUnit(unit))
     return usage(`unit '${unit}' is not supported. Please use one of: ${PERIOD_UNITS.join(', ')}`)
-  const expiring = expiringListeners(node.snapshot(), { count, unit }, Date.now())
+  const expiring = expiringListeners(await resultOf(context, localHealth, {}), { count, unit }, Date.now())
   if (expiring.length === 0) return done({ message: `No certificates are expiring within ${count} ${unit}.` })
   const lines = expiring.map(
     ({ interface: address, port, expiresAtMs }) =>

@@ -1,17 +1,21 @@
-/** The commands on policies and limits. The metadata validates the policies. */
+/** The commands on policies, parameters and limits. The metadata validates the policies. */
 
 import type { UserName, VhostName } from '@warren/kernel'
 import {
   clearLimits,
+  clearParameter,
   type LimitOwner,
   limitsOf,
+  listUserLimits,
+  listVhostLimits,
+  noShovelText,
   parseDocument,
   setLimits,
   setOperatorPolicy,
   setPolicy,
 } from '@warren/operations'
 import type { ControlReply, ControlRequest, Json } from '@warren/rpc'
-import { accepted, actionCommand, warningsReply } from '../../adapter/action-command.ts'
+import { accepted, actionCommand, resultOf, warningsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   argument,
@@ -22,11 +26,15 @@ import {
   textOption,
   vhostOption,
 } from '../../adapter/command.ts'
-import { noSuchUserTerm, noSuchVhost } from '../../adapter/failures.ts'
+import { noSuchUserTerm, noSuchVhost, refused } from '../../adapter/failures.ts'
 
 export const POLICY_COMMANDS: ControlCommandTable = {
   set_policy: actionCommand(setPolicy, { reply: warningsReply }),
   set_operator_policy: actionCommand(setOperatorPolicy, { reply: warningsReply }),
+  delete_shovel: actionCommand(clearParameter, {
+    refused: ({ kind }, context) =>
+      kind === 'missing' ? refused(noShovelText(context, vhostOption(context.request))) : undefined,
+  }),
   set_vhost_limits: actionCommand(setLimits, {
     input: (context) => ({ owner: vhostOwner(context), limits: documentAt(context.request, 0) }),
   }),
@@ -65,9 +73,11 @@ async function listLimits(context: AppContext, kind: LimitOwner['kind']): Promis
     const owner = user === undefined ? vhostOwner(context) : userOwner(app, user)
     return done({ limits: limitsOf(app.metadata, owner) })
   }
-  const names = [...(kind === 'user' ? app.metadata.users() : app.metadata.vhosts())].map(({ name }) => name)
-  const rows = names.map((name) => ({ [kind]: name, limits: limitsOf(app.metadata, { kind, name }) }))
-  return done({ rows: rows.filter(({ limits }) => Object.keys(limits).length > 0) })
+  const vhosts = Array.from(app.metadata.vhosts(), ({ name }) => name)
+  const all = await (kind === 'user'
+    ? resultOf(context, listUserLimits, {})
+    : resultOf(context, listVhostLimits, { vhosts }))
+  return done({ rows: all.map(({ name, limits }) => ({ [kind]: name, limits })) })
 }
 
 function documentAt(request: ControlRequest, index: number): Json {

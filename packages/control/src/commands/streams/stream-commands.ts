@@ -5,7 +5,7 @@ import {
   type ActionOutput,
   addReplica,
   compactStream,
-  gatherStreamClients,
+  listStreamClients,
   reactivateGroups,
   removeReplica,
   resetStreamPublisher,
@@ -18,7 +18,7 @@ import {
   truncateStream,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { accepted, actionCommand, queueArgument, rowsReply } from '../../adapter/action-command.ts'
+import { accepted, actionCommand, queueArgument, resultOf, rowsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   CommandRefusal,
@@ -117,9 +117,9 @@ function clientList(what: StreamClientKind): ControlCommand {
   return caughtUp(async (context) => {
     const known = STREAM_CLIENT_COLUMNS[what]
     const columns = chosenColumns(context.request.columns, known, known)
-    const { rows, warnings } = await gatherStreamClients(context, what)
-    const wanted = rows.filter(({ vhost }) => what === 'connections' || vhost === vhostOption(context.request))
-    const shown = wanted.map((row) => Object.fromEntries(columns.map((column) => [column, row[column] ?? null])))
+    const vhosts = what === 'connections' ? undefined : [vhostOption(context.request)]
+    const { rows, warnings } = await resultOf(context, listStreamClients, { what, vhosts })
+    const shown = rows.map((row) => Object.fromEntries(columns.map((column) => [column, row[column] ?? null])))
     return rowsReply(context, shown, warnings)
   })
 }

@@ -21,7 +21,10 @@ function specOf({ sentAs, banner, refusesEmpty, output, ...parts }: ActionComman
   const fill: Fill = (template, invocation, value) => filled(template, parts.arguments ?? [], invocation, value)
   const spec = {
     ...parts,
-    ...(sentAs !== undefined && { requestName: () => sentAs }),
+    requestName: ({ options }: Invocation) =>
+      parts.options?.find((one) => one.sentAs !== undefined && options[one.flags.slice(2)] === true)?.sentAs ??
+      sentAs ??
+      parts.name,
     ...(banner !== undefined && { banner: (invocation: Invocation) => fill(banner, invocation) }),
     ...(refusesEmpty !== undefined && { check: named(refusesEmpty) }),
   }

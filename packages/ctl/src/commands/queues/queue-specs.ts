@@ -1,14 +1,12 @@
 /** The commands on single queues, on their messages and on client connections. */
 
 import type { Json } from '@warren/rpc/client'
-import { factNumber, isFacts } from '../../output/facts.ts'
+import { isFacts } from '../../output/facts.ts'
 import { prettyTable } from '../../output/list-writer.ts'
 import { type CommandSpec, type Invocation, inSection } from '../../spec/command-spec.ts'
 import { EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
-import { listCommand, ON_QUEUE } from '../../spec/spec-parts.ts'
+import { ON_QUEUE } from '../../spec/spec-parts.ts'
 import { adapted } from '../actions/action-specs.ts'
-
-const REASON = { name: 'explanation', text: 'Reason that is sent to the client' } as const
 
 /** The column headings, by field of the node's response. */
 const LEADER_COLUMNS = {
@@ -46,13 +44,11 @@ export const QUEUE_SPECS = inSection('Queues', [
     result: { kind: 'done', text: (value) => (typeof value === 'string' ? value : '') },
   },
   adapted('rebalance', {
-    requestName: ({ options }) => (options['repair'] === true ? 'repair_and_rebalance' : 'rebalance'),
     banner: ({ arguments: [type = ''] }) =>
       REBALANCED.includes(type) ? [`Re-balancing leaders of ${type} queues...`] : [],
     result: { kind: 'done', text: leadersTable, json: leaderRows },
   }),
   adapted('change_queue', {
-    requestName: ({ options }) => (options['dry-run'] === true ? 'check_queue_change' : 'change_queue'),
     banner: ({ vhost, arguments: [queue], options }) =>
       `${options['dry-run'] === true ? 'Previewing the change of' : 'Changing'} queue '${queue}' in vhost '${vhost}' ...`,
     result: {
@@ -76,44 +72,14 @@ function leaderRows(value: Json | undefined): readonly (readonly [string, Json])
   return nodes.map((node) => columns.map(([key, column]) => [column, node[key] ?? 0] as const))
 }
 
-export const CONNECTION_SPECS = inSection('Operations', [
-  {
-    name: 'close_all_connections',
-    summary: 'Instructs the broker to close all connections for the specified vhost or entire node',
-    usage: '[--vhost <vhost> --limit <limit>] [-n <node> --global] [--per-connection-delay <delay>] <explanation>',
-    arguments: [REASON],
-    options: [
-      { flags: '--global', text: 'all connections of the target node, in all virtual hosts' },
-      { flags: '--limit <limit>', text: 'maximum number of connections to close', isNumber: true },
-      {
-        flags: '--per-connection-delay <delay>',
-        text: 'delay between two connections, in milliseconds',
-        isNumber: true,
-      },
-    ],
+export const CONNECTION_SPECS = [
+  adapted('close_all_connections', {
     banner: ({ node, vhost, arguments: [reason], options }) =>
       options['global'] === true
         ? `Closing all connections to node ${node} (across all vhosts), reason: ${reason}...`
         : `Closing ${options['limit'] ?? 'all'} connections in vhost ${vhost}, reason: ${reason}...`,
-    result: {
-      kind: 'done',
-      text: (value) => `Closed ${isFacts(value) ? factNumber(value, 'closed') : 0} connections`,
-    },
-  },
-  {
-    name: 'close_all_user_connections',
-    summary: 'Instructs the broker to close all connections of the specified user',
-    arguments: [{ name: 'username', text: 'user whose connections are closed on all nodes' }, REASON],
-    banner: ({ arguments: [user, reason] }) => `Closing connections of user ${user}, reason: ${reason}...`,
-  },
-  {
-    name: 'close_connection',
-    summary:
-      'Instructs the broker to close the connection associated with a process id, as list_connections pid shows it',
-    arguments: [{ name: 'connection pid', text: 'Connection id, as list_connections pid shows it' }, REASON],
-    banner: ({ arguments: [pid, reason] }) => `Closing connection ${pid}, reason: ${reason}...`,
-  },
-])
+  }),
+]
 
 /** A rate-limited job can take days. */
 const WAIT_SECONDS = 7 * 24 * 3600
@@ -146,13 +112,4 @@ export const MESSAGE_SPECS = inSection('Queues', [
   adapted('redrive', JOB),
   adapted('restore_dropped', { ...JOB, requestName: strictName }),
   adapted('cancel_scheduled_messages', JOB),
-  listCommand({
-    name: 'list_dropped',
-    summary: 'Lists queues that retain dropped messages (retain-dropped), with message counts',
-    usage: '[--vhost <vhost>] [<column> ...]',
-    banner: ({ vhost }) => `Listing retained dropped messages in vhost '${vhost}' ...`,
-    preset: 'queue messages message_bytes internal_queue',
-    formerColumns: { internal_queue: 'kept_in' },
-    columns: 'queue messages message_bytes internal_queue kept_in',
-  }),
 ])

@@ -1,27 +1,32 @@
 /** The status of shovels and federation links, as in RabbitMQ's plugins. Parameters and policies create them. */
 import {
   clearParameter,
+  federationStatus,
   type ListedLink,
   type ListedShovel,
-  listFederationLinks,
-  listShovels,
   restartFederationLink,
   restartShovel,
-  runOnAllNodes,
   SHOVEL,
+  shovelStatus,
 } from '@warren/operations'
 import type { FederationLink, ShovelJson } from '@warren/operations/types'
-import { actionEndpoint, adapterEndpoint, PLAIN_NOT_FOUND } from '../../endpoint/action-endpoint.ts'
+import {
+  actionEndpoint,
+  adapterEndpoint,
+  listEndpoint,
+  PLAIN_NOT_FOUND,
+  pathEndpoint,
+  performAtPath,
+} from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
-import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
-import { vhostsOf } from '../../endpoint/lookups.ts'
-import { existing, notFound } from '../../http/http-error.ts'
-import { json, NO_CONTENT, type Reply } from '../../http/reply.ts'
+import type { Items, Resource, Resources } from '../../endpoint/endpoint.ts'
+import { existing } from '../../http/http-error.ts'
+import { json, type Reply } from '../../http/reply.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 
-const LIST: Resource = { GET: listEndpoint('monitoring', 'List shovels', shown) }
+const LIST: Resource = { GET: listEndpoint(shovelStatus, shown) }
 const ONE: Resource = {
-  GET: endpoint('monitoring', 'Get the status of a shovel', showShovel),
+  GET: adapterEndpoint(shovelStatus, showShovel, { summary: 'Get the status of a shovel' }),
   DELETE: actionEndpoint(
     clearParameter,
     (call) => ({ component: SHOVEL, vhost: call.vhost, name: parameter(call, 'name') }),
@@ -29,12 +34,10 @@ const ONE: Resource = {
   ),
 }
 const LINKS: Resource = {
-  GET: listEndpoint('monitoring', 'List federation links', (call) => listLinks(call, () => true)),
+  GET: listEndpoint(federationStatus, (call) => listLinks(call, false)),
 }
 const DOWN: Resource = {
-  GET: listEndpoint('monitoring', 'List failed federation links', (call) =>
-    listLinks(call, ({ state }) => state === 'error'),
-  ),
+  GET: listEndpoint(federationStatus, (call) => listLinks(call, true), { summary: 'List failed federation links' }),
 }
 
 export const SHOVEL_ROUTES: Resources = {
@@ -43,33 +46,23 @@ export const SHOVEL_ROUTES: Resources = {
   '/shovels/:vhost/:name': ONE,
   '/shovels/vhost/:vhost/:name': ONE,
   '/shovels/vhost/:vhost/:name/restart': {
-    DELETE: adapterEndpoint(restartShovel, restart),
+    DELETE: pathEndpoint(restartShovel),
   },
   '/federation-links': LINKS,
   '/federation-links/state/down': DOWN,
   '/federation-links/:vhost': LINKS,
   '/federation-links/:vhost/state/down': DOWN,
   '/federation-links/vhost/:vhost/:id/:node/restart': {
-    DELETE: adapterEndpoint(restartFederationLink, restartLink),
+    DELETE: pathEndpoint(restartFederationLink),
   },
 }
 
 async function shown(call: Call): Promise<JsonObject[]> {
-  const vhosts = new Set<string>(vhostsOf(call))
-  // As in RabbitMQ, static shovels belong to no virtual host and only administrators see them.
-  const showsStatic = call.vhost === '' && call.caller.user.tags.includes('administrator')
-  const shovels = await listShovels(call)
-  return shovels.filter(({ type, vhost }) => (type === 'static' ? showsStatic : vhosts.has(vhost))).map(shovelJson)
+  return (await performAtPath(call, shovelStatus)).map(shovelJson)
 }
 
 async function showShovel(call: Call): Promise<Reply> {
   return json(existing((await shown(call)).find(({ name }) => name === parameter(call, 'name'))))
-}
-
-async function restart(call: Call): Promise<Reply> {
-  const { answers } = await runOnAllNodes(call, restartShovel, { vhost: call.vhost, name: parameter(call, 'name') })
-  if (!answers.some(({ value }) => value)) throw notFound()
-  return NO_CONTENT
 }
 
 /** Fields that do not apply are omitted, as in RabbitMQ. */
@@ -108,19 +101,8 @@ function linkTime(ms: number): string {
   return new Date(ms).toISOString().slice(0, 19).replace(/T0?/, ' ')
 }
 
-async function listLinks(call: Call, isShown: (link: ListedLink) => boolean): Promise<Items> {
-  const vhosts = new Set<string>(vhostsOf(call))
-  const links = (await listFederationLinks(call)).filter((link) => vhosts.has(link.vhost) && isShown(link))
-  return links.map(linkJson)
-}
-
-async function restartLink(call: Call): Promise<Reply> {
-  const id = parameter(call, 'id')
-  const isInVhost = (await listFederationLinks(call)).some((link) => link.id === id && link.vhost === call.vhost)
-  if (!isInVhost) throw notFound()
-  const { answers } = await runOnAllNodes(call, restartFederationLink, { id })
-  if (!answers.some(({ value }) => value)) throw notFound()
-  return NO_CONTENT
+async function listLinks(call: Call, onlyDown: boolean): Promise<Items> {
+  return (await performAtPath(call, federationStatus, { onlyDown })).map(linkJson)
 }
 
 function linkJson(link: ListedLink): FederationLink & JsonObject {

@@ -12,6 +12,10 @@ import {
   type LimitOwner,
   limitsOf,
   limitsParameter,
+  listGlobalParameters,
+  listParameters,
+  listUserLimits,
+  listVhostLimits,
   OPERATOR_POLICY,
   operatorPolicyDefinition,
   parameterDefinition,
@@ -21,18 +25,17 @@ import {
   setParameter,
 } from '@warren/operations'
 import { z } from 'zod'
-import { actionEndpoint, adapterEndpoint, type Declared, perform } from '../../endpoint/action-endpoint.ts'
-import { type Call, parameter } from '../../endpoint/call.ts'
 import {
-  endpoint,
-  type Items,
+  actionEndpoint,
+  adapterEndpoint,
+  type Declared,
   listEndpoint,
-  type Resource,
-  type Resources,
-  type Run,
-  withRequiredKeys,
-} from '../../endpoint/endpoint.ts'
-import { userOf, usersOf, vhostsOf } from '../../endpoint/lookups.ts'
+  perform,
+  performAtPath,
+} from '../../endpoint/action-endpoint.ts'
+import { type Call, parameter } from '../../endpoint/call.ts'
+import { type Resource, type Resources, type Run, withRequiredKeys } from '../../endpoint/endpoint.ts'
+import { userOf, vhostsOf } from '../../endpoint/lookups.ts'
 import { badRequest, existing, type HttpError, notFound } from '../../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../../http/reply.ts'
 import { isObject, type JsonObject } from '../../http/request-body.ts'
@@ -40,15 +43,25 @@ import { escapedRefusal, POLICY_BODY, policyOf, putPolicy } from './policy-route
 
 const VALUE_BODY = z.object({ value: z.unknown() })
 const LIMIT_BODY = z.object({ value: z.int() })
-const PARAMETERS = { GET: listEndpoint('policymaker', 'List runtime parameters', parametersOf) }
-const OF_VHOSTS = { GET: listEndpoint('management', 'List virtual host limits', (call) => listLimits(call, 'vhost')) }
-const OF_USERS = { GET: listEndpoint('administrator', 'List user limits', (call) => listLimits(call, 'user')) }
+const PARAMETERS = {
+  GET: listEndpoint(listParameters, async (call) => parametersOf(call, await performAtPath(call, listParameters))),
+}
+const OF_VHOSTS = {
+  GET: listEndpoint(listVhostLimits, async (call) =>
+    (await performAtPath(call, listVhostLimits)).map(({ name, limits }) => ({ vhost: name, value: limits })),
+  ),
+}
+const OF_USERS = {
+  GET: listEndpoint(listUserLimits, async (call) =>
+    (await performAtPath(call, listUserLimits)).map(({ name, limits }) => ({ user: name, value: limits })),
+  ),
+}
 export const PARAMETER_ROUTES: Resources = {
   '/parameters': PARAMETERS,
   '/parameters/:component': PARAMETERS,
   '/parameters/:component/:vhost': PARAMETERS,
   '/parameters/:component/:vhost/:name': {
-    GET: endpoint('policymaker', 'Get a runtime parameter', showParameter),
+    GET: adapterEndpoint(listParameters, showParameter, { summary: 'Get a runtime parameter' }),
     PUT: actionEndpoint(setParameter, (call, { value = null }) => ({ ...parameterKey(call), value }), {
       body: VALUE_BODY,
       exists: (call) => findParameter(call) !== undefined,
@@ -73,10 +86,14 @@ export const PARAMETER_ROUTES: Resources = {
     },
   ),
   '/global-parameters': {
-    GET: listEndpoint('policymaker', 'List global parameters', (call) => globals(call).map(globalJson)),
+    GET: listEndpoint(listGlobalParameters, async (call) =>
+      (await perform(call, listGlobalParameters, {})).map(globalJson),
+    ),
   },
   '/global-parameters/:name': {
-    GET: endpoint('policymaker', 'Get a global parameter', (call) => json(globalJson(existing(globalOf(call))))),
+    GET: adapterEndpoint(listGlobalParameters, (call) => json(globalJson(existing(globalOf(call)))), {
+      summary: 'Get a global parameter',
+    }),
     PUT: actionEndpoint(setGlobalParameter, (call, { value = null }) => ({ name: parameter(call, 'name'), value }), {
       body: VALUE_BODY,
       exists: (call) => globalOf(call) !== undefined,
@@ -104,7 +121,7 @@ function operatorComponent(
     (call, body) =>
       run({ ...call, parameters: { ...call.parameters, component } }, body)
   return {
-    GET: endpoint('policymaker', `Get a parameter of ${component}`, withComponent(showParameter)),
+    GET: adapterEndpoint(listParameters, withComponent(showParameter), { summary: `Get a parameter of ${component}` }),
     PUT: adapterEndpoint(actions.set, withComponent(put), {
       summary: `Set a parameter of ${component}`,
       body: VALUE_BODY,
@@ -123,17 +140,14 @@ async function putLimitsParameter(call: Call, body: JsonObject): Promise<Reply> 
   const owner = { kind: 'vhost', name: call.vhost } as const
   const { name } = limitsParameter(owner)
   if (parameter(call, 'name') !== name) throw badRequest(`the parameter of ${VHOST_LIMITS} must be named "${name}"`)
-  const exists = parametersOf(call).length > 0
+  const exists = findParameter(call) !== undefined
   await perform(call, setLimits, { owner, limits: objectValueOf(body) })
   return exists ? NO_CONTENT : CREATED
 }
 
 /** The parameters of vhosts. As in RabbitMQ, they include limits and operator policies. */
-function parametersOf(call: Call): readonly JsonObject[] {
-  const vhosts = new Set<string>(vhostsOf(call))
-  const limits = [...call.app.metadata.parameters()]
-    .filter(({ component, vhost }) => LISTED_COMPONENTS.has(component) && vhosts.has(vhost))
-    .map(parameterDefinition)
+function parametersOf(call: Call, stored: readonly ParameterRecord[]): readonly JsonObject[] {
+  const limits = stored.filter(({ component }) => LISTED_COMPONENTS.has(component)).map(parameterDefinition)
   const policies = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.operatorPolicies(vhost)])
   const operators = policies.map(operatorPolicyDefinition)
   const component = call.parameters['component']
@@ -141,7 +155,8 @@ function parametersOf(call: Call): readonly JsonObject[] {
 }
 
 function findParameter(call: Call): JsonObject | undefined {
-  return parametersOf(call).find(({ name }) => name === parameter(call, 'name'))
+  const stored = [...call.app.metadata.parameters()].filter(({ vhost }) => vhost === call.vhost)
+  return parametersOf(call, stored).find(({ name }) => name === parameter(call, 'name'))
 }
 
 function showParameter(call: Call): Reply {
@@ -158,25 +173,12 @@ async function deleteParameter(call: Call): Promise<Reply> {
   return NO_CONTENT
 }
 
-function globals({ app }: Call): readonly ParameterRecord[] {
-  return [...app.metadata.parameters()].filter(({ component, vhost }) => component === '' && vhost === '')
-}
-
-function globalJson({ name, value }: ParameterRecord): JsonObject {
-  return { name, value: parseTrustedJson(value) as Json }
-}
-
 function globalOf(call: Call): ParameterRecord | undefined {
-  return globals(call).find(({ name }) => name === parameter(call, 'name'))
+  return call.app.metadata.parameter({ component: '', vhost: '', name: parameter(call, 'name') })
 }
 
-function listLimits(call: Call, kind: LimitOwner['kind']): Items {
-  const all = ownersOf(call, kind).map((name) => ({ [kind]: name, value: limitsOf(call.app.metadata, { kind, name }) }))
-  return all.filter(({ value }) => Object.keys(value).length > 0)
-}
-
-function ownersOf(call: Call, kind: LimitOwner['kind']): readonly string[] {
-  return kind === 'vhost' ? vhostsOf(call) : usersOf(call)
+function globalJson({ name, value }: Pick<ParameterRecord, 'name' | 'value'>): JsonObject {
+  return { name, value: parseTrustedJson(value) as Json }
 }
 
 function limitResource(noun: 'virtual host' | 'user', ownerOf: (call: Call) => LimitOwner): Resource {

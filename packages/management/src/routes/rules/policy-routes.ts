@@ -8,6 +8,8 @@ import {
   clearOperatorPolicy,
   clearPolicy,
   JSON_OBJECT,
+  listOperatorPolicies,
+  listPolicies,
   policyDefinition,
   previewPolicy,
   setOperatorPolicy,
@@ -17,13 +19,14 @@ import { z } from 'zod'
 import {
   actionEndpoint,
   adapterEndpoint,
+  listEndpoint,
   perform,
+  performAtPath,
   strictAdapterEndpoint,
   withWarnings,
 } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
-import { endpoint, type Items, listEndpoint, type Resource, type Resources } from '../../endpoint/endpoint.ts'
-import { vhostsOf } from '../../endpoint/lookups.ts'
+import type { Resource, Resources } from '../../endpoint/endpoint.ts'
 import { badRequest, escaped, existing, type HttpError } from '../../http/http-error.ts'
 import { CREATED, json, NO_CONTENT, type Reply } from '../../http/reply.ts'
 import { type JsonObject, textOf } from '../../http/request-body.ts'
@@ -31,8 +34,8 @@ import { type JsonObject, textOf } from '../../http/request-body.ts'
 type Table = 'policies' | 'operatorPolicies'
 
 const POLICY_ACTIONS = {
-  policies: { set: setPolicy, clear: clearPolicy },
-  operatorPolicies: { set: setOperatorPolicy, clear: clearOperatorPolicy },
+  policies: { list: listPolicies, set: setPolicy, clear: clearPolicy },
+  operatorPolicies: { list: listOperatorPolicies, set: setOperatorPolicy, clear: clearOperatorPolicy },
 }
 
 export const POLICY_BODY = z.object({
@@ -50,10 +53,8 @@ const PREVIEW_BODY = z.strictObject({
   vhost: z.string().optional(),
 })
 
-const POLICIES = { GET: listEndpoint('management', 'List policies', (call) => listPolicies(call, 'policies')) }
-const OPERATOR_POLICIES = {
-  GET: listEndpoint('management', 'List operator policies', (call) => listPolicies(call, 'operatorPolicies')),
-}
+const POLICIES = policyList('policies')
+const OPERATOR_POLICIES = policyList('operatorPolicies')
 
 export const POLICY_ROUTES: Resources = {
   '/policies': POLICIES,
@@ -68,18 +69,19 @@ export const POLICY_PREVIEW_ROUTES: Resources = {
   '/policy-preview/:vhost': { POST: strictAdapterEndpoint(previewPolicy, policyEffects, { body: PREVIEW_BODY }) },
 }
 
+function policyList(table: Table): Resource {
+  const { list } = POLICY_ACTIONS[table]
+  return { GET: listEndpoint(list, async (call) => (await performAtPath(call, list)).map(policyDefinition)) }
+}
+
 function policyResource(table: Table): Resource {
-  const { set, clear } = POLICY_ACTIONS[table]
+  const { list, set, clear } = POLICY_ACTIONS[table]
   const noun = table === 'policies' ? 'a policy' : 'an operator policy'
   return {
-    GET: endpoint('management', `Get ${noun}`, (call) => json(policyDefinition(policyOf(call, table)))),
+    GET: adapterEndpoint(list, (call) => json(policyDefinition(policyOf(call, table))), { summary: `Get ${noun}` }),
     PUT: adapterEndpoint(set, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY }),
     DELETE: actionEndpoint(clear, (call) => policyOf(call, table)),
   }
-}
-
-function listPolicies(call: Call, table: Table): Items {
-  return vhostsOf(call).flatMap((vhost) => [...call.app.metadata[table](vhost)].map(policyDefinition))
 }
 
 function find(call: Call, table: Table): PolicyRecord | undefined {

@@ -1,38 +1,42 @@
 /** The connections, publishers and consumers of the stream protocol, as in RabbitMQ's stream management plugin. */
-import { gatherStreamClients, type Row, type StreamClientKind } from '@warren/operations'
+
+import { closeConnections, listStreamClients, type Row, type StreamClientKind } from '@warren/operations'
+import { adapterEndpoint, listEndpoint, performAtPath } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
-import {
-  endpoint,
-  type Items,
-  listEndpoint,
-  PAGED_RATES_QUERY,
-  RATES_QUERY,
-  type Resources,
-} from '../../endpoint/endpoint.ts'
-import { vhostsOf } from '../../endpoint/lookups.ts'
-import { userFilter } from '../../endpoint/permissions.ts'
+import { type Items, PAGED_RATES_QUERY, RATES_QUERY, type Resources } from '../../endpoint/endpoint.ts'
 import { existing } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
 import type { JsonObject } from '../../http/request-body.ts'
 import { channelEnds, connectionJson } from '../../views/live-json.ts'
 import { mapInBatches, selected } from '../../views/selection.ts'
-import { closeNamedConnection } from '../client-routes.ts'
+import { closeAtPath } from '../client-routes.ts'
 
 const CONNECTIONS = {
-  GET: endpoint('management', 'List stream connections', listConnections, { query: PAGED_RATES_QUERY }),
+  GET: adapterEndpoint(listStreamClients, listConnections, {
+    summary: 'List stream connections',
+    query: PAGED_RATES_QUERY,
+  }),
 }
-const PUBLISHERS = { GET: listEndpoint('management', 'List stream publishers', listPublishers, RATES_QUERY) }
-const CONSUMERS = { GET: listEndpoint('management', 'List stream consumers', listConsumers, RATES_QUERY) }
+const PUBLISHERS = {
+  GET: listEndpoint(listStreamClients, listPublishers, { summary: 'List stream publishers', query: RATES_QUERY }),
+}
+const CONSUMERS = {
+  GET: listEndpoint(listStreamClients, listConsumers, { summary: 'List stream consumers', query: RATES_QUERY }),
+}
 
 export const STREAM_CLIENT_ROUTES: Resources = {
   '/stream/connections': CONNECTIONS,
   '/stream/connections/:vhost': CONNECTIONS,
   '/stream/connections/:vhost/:name': {
-    GET: endpoint('management', 'Get a stream connection', showConnection, { query: RATES_QUERY }),
-    DELETE: endpoint('management', 'Close a stream connection', async (call) => {
-      await namedConnection(call)
-      return closeNamedConnection(call)
-    }),
+    GET: adapterEndpoint(listStreamClients, showConnection, { summary: 'Get a stream connection', query: RATES_QUERY }),
+    DELETE: adapterEndpoint(
+      closeConnections,
+      async (call) => {
+        await namedConnection(call)
+        return closeAtPath(call)
+      },
+      { summary: 'Close a stream connection' },
+    ),
   },
   '/stream/connections/:vhost/:name/publishers': PUBLISHERS,
   '/stream/connections/:vhost/:name/consumers': CONSUMERS,
@@ -43,17 +47,13 @@ export const STREAM_CLIENT_ROUTES: Resources = {
   '/stream/consumers/:vhost': CONSUMERS,
 }
 
-/** The caller's own rows, or all with the monitoring tag, for the vhost, connection and stream that the path names. */
+/** The rows of the vhost, connection and stream that the path names. */
 async function rowsOf(call: Call, what: StreamClientKind): Promise<readonly Row[]> {
   const { name, queue } = call.parameters
   if (name !== undefined && what !== 'connections') await namedConnection(call)
-  const { rows } = await gatherStreamClients(call, what)
-  const vhosts = new Set<unknown>(vhostsOf(call))
-  const isVisible = userFilter(call)
+  const { rows } = await performAtPath(call, listStreamClients, { what })
   return rows.filter(
     (row) =>
-      isVisible(row['user']) &&
-      vhosts.has(row['vhost']) &&
       (name === undefined || name === (row['connection_name'] ?? row['name'])) &&
       (queue === undefined || queue === row['stream']),
   )

@@ -2,11 +2,11 @@
 import { exactInteger } from '@warren/codec'
 import type { ExchangeName, VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
-import { addSuperStream, deleteSuperStream, JSON_OBJECT, streamTracking } from '@warren/operations'
+import { addSuperStream, deleteSuperStream, JSON_OBJECT, listSuperStreams, streamTracking } from '@warren/operations'
 import { z } from 'zod'
-import { actionEndpoint, deletedQueuesReply } from '../../endpoint/action-endpoint.ts'
+import { actionEndpoint, deletedQueuesReply, strictAdapterEndpoint } from '../../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
-import { parseInput, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
+import { parseInput, type Resources } from '../../endpoint/endpoint.ts'
 import { queueViews } from '../../endpoint/lookups.ts'
 import { badRequest, existing } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
@@ -25,7 +25,9 @@ export const STREAM_ROUTES: Resources = {
     }),
   },
   '/stream/super-streams/:vhost/:name': {
-    GET: strictEndpoint('management', 'Get a super stream with its partitions', showSuperStream),
+    GET: strictAdapterEndpoint(listSuperStreams, showSuperStream, {
+      summary: 'Get a super stream with its partitions',
+    }),
     PUT: actionEndpoint(addSuperStream, superStreamInput, { body: SUPER_STREAM_BODY, status: [204] }),
     DELETE: actionEndpoint(deleteSuperStream, superStreamOf, { reply: deletedQueuesReply }),
   },
