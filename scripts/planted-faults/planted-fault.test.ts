@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
+import { WORKLOADS } from '@warren/sim'
 import { expect, test } from 'vitest'
 import { PLANTED_FAULTS } from './lists/index.ts'
 import { applyFault, detectsFault, sampleFaults } from './planted-fault.ts'
@@ -9,6 +10,10 @@ test.each(PLANTED_FAULTS)('the planted fault $name still applies, and its test f
   const source = readFileSync(new URL(fault.file, ROOT), 'utf8')
   expect(applyFault(source, fault)).not.toBe(source)
   expect(existsSync(new URL(fault.test, ROOT))).toBe(true)
+})
+
+test.each([...Object.keys(WORKLOADS), 'http'])('the simulator workload %s must catch a planted fault', (workload) => {
+  expect(PLANTED_FAULTS.map((fault) => fault.test)).toContain(`test/sim/${workload}.test.ts`)
 })
 
 test('a patch that matches nowhere or in two places is an error', () => {

@@ -4,18 +4,7 @@
  */
 
 import { parseArgs } from 'node:util'
-import { BackupRun } from './backup/backup-run.ts'
-import { CarriedRun } from './carried/carried-run.ts'
-import { CombinedRun } from './combined/combined-run.ts'
-import { CommitRun } from './commits/commit-run.ts'
-import { MembersRun } from './members/members-run.ts'
-import { MetadataRun } from './metadata/metadata-run.ts'
-import { MirrorRun } from './mirror/mirror-run.ts'
-import { MqttRun } from './mqtt/mqtt-run.ts'
-import { RaftRun } from './raft/raft-run.ts'
-import { SalvageRun } from './salvage/salvage-run.ts'
-import { StreamRun } from './streams/stream-run.ts'
-import { TransactionalRun } from './transactional/transactional-run.ts'
+import { type Report, WORKLOADS } from './workloads.ts'
 import { TRACE_EVENTS } from './world/trace.ts'
 import { SimulationError } from './world/world.ts'
 
@@ -43,78 +32,11 @@ KIND is one of these, or all (the default):
 faults (mqtt, combined, stream, transactional, commits, backup: none, crashes, all-faults). --trace: the last N events of a failure,
 default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
 
-type Report = { readonly [name: string]: number | string }
-type Run = { readonly mode: string; run(): Report | Promise<Report> }
-
-const RUNS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>> = {
-  raft: (seed, traceEvents) => ({ mode: 'raft', run: () => new RaftRun(seed, traceEvents).run() }),
-  metadata: (seed, traceEvents) => {
-    const run = new MetadataRun(seed, traceEvents)
-    return { mode: run.plan.mode, run: () => run.run() }
-  },
-  mirror: (seed, traceEvents) => ({ mode: 'mirror', run: () => new MirrorRun(seed, { traceEvents }).run() }),
-  quorum: (seed, traceEvents) => ({
-    mode: 'quorum',
-    run: () => new MirrorRun(seed, { traceEvents, isQuorum: true }).run(),
-  }),
-  once: (seed, traceEvents) => ({
-    mode: 'once',
-    run: () => new MirrorRun(seed, { traceEvents, isQuorum: seed % 2 === 0, isRepeating: true }).run(),
-  }),
-  damaged: (seed, traceEvents) => ({
-    mode: 'damaged',
-    run: () => new MirrorRun(seed, { traceEvents, isQuorum: seed % 3 === 0, isRotting: true }).run(),
-  }),
-  changed: (seed, traceEvents) => ({
-    mode: 'changed',
-    run: () => new MirrorRun(seed, { traceEvents, isChanging: true }).run(),
-  }),
-  zones: (seed, traceEvents) => {
-    const run =
-      seed % 3 === 0
-        ? new StreamRun(seed, traceEvents, { isZoned: true })
-        : new MirrorRun(seed, { traceEvents, isQuorum: seed % 3 === 1, isZoned: true })
-    return { mode: 'zones', run: () => run.run() }
-  },
-  maintenance: (seed, traceEvents) => {
-    const options = { traceEvents, isQuorum: seed % 4 === 1, isChanging: seed % 8 === 2, isMaintained: true }
-    const run = seed % 4 === 0 ? new StreamRun(seed, traceEvents, options) : new MirrorRun(seed, options)
-    return { mode: 'maintenance', run: () => run.run() }
-  },
-  carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
-  combined: (seed, traceEvents) => {
-    const run = new CombinedRun(seed, traceEvents)
-    return { mode: run.faultMode, run: () => run.run() }
-  },
-  stream: (seed, traceEvents) => {
-    const run = new StreamRun(seed, traceEvents)
-    return { mode: run.faultMode, run: () => run.run() }
-  },
-  mqtt: (seed, traceEvents) => {
-    const run = new MqttRun(seed, traceEvents)
-    return { mode: run.faultMode, run: () => run.run() }
-  },
-  backup: (seed, traceEvents) => {
-    const run = new BackupRun(seed, traceEvents)
-    return { mode: run.faultMode, run: () => run.run() }
-  },
-  transactional: (seed, traceEvents) => {
-    const run = new TransactionalRun(seed, traceEvents)
-    return { mode: run.faultMode, run: () => run.run() }
-  },
-  commits: (seed, traceEvents) => {
-    const run = new CommitRun(seed, traceEvents)
-    return { mode: run.faultMode, run: () => run.run() }
-  },
-  members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),
-  salvage: (seed, traceEvents) => ({ mode: 'salvage', run: () => new SalvageRun(seed, traceEvents).run() }),
-}
-
 const options = readOptions()
 
 function readOptions() {
   const { kind, mode, seeds, from, trace, failures } = parse()
-  const kinds = kind === 'all' ? Object.keys(RUNS) : [kind === 'stored' ? 'metadata' : kind]
+  const kinds = kind === 'all' ? Object.keys(WORKLOADS) : [kind === 'stored' ? 'metadata' : kind]
   const numbers = {
     seeds: Number(seeds),
     from: Number(from),
@@ -122,7 +44,7 @@ function readOptions() {
     failuresMax: Number(failures),
   }
   const areCounts = Object.values(numbers).every((number) => Number.isSafeInteger(number) && number >= 0)
-  return areCounts && kinds.every((each) => Object.hasOwn(RUNS, each)) ? { kinds, mode, ...numbers } : refuse()
+  return areCounts && kinds.every((each) => Object.hasOwn(WORKLOADS, each)) ? { kinds, mode, ...numbers } : refuse()
 }
 
 function parse() {
@@ -184,7 +106,7 @@ async function runKind(kind: string): Promise<{ readonly hasRun: boolean; readon
   const totals = new Totals()
   const failed: number[] = []
   for (let seed = from; seed < from + seeds && failed.length < failuresMax; seed += 1) {
-    const run = RUNS[kind]?.(seed, traceEvents)
+    const run = WORKLOADS[kind]?.(seed, traceEvents)
     if (run === undefined || (mode !== 'all' && run.mode !== mode)) continue
     try {
       totals.add(run.mode, await run.run())

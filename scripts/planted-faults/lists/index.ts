@@ -15,6 +15,7 @@ import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { MEMORY_FAULTS } from './queues/memory.ts'
 import { SELECTOR_FAULTS } from './queues/selectors.ts'
 import { RAFT_FAULTS } from './raft.ts'
+import { WORKLOAD_FAULTS } from './simulator/workloads.ts'
 import { STORAGE_FAULTS } from './storage.ts'
 import { STREAM_GROUP_FAULTS } from './stream-groups.ts'
 import { STREAM_FAULTS } from './streams.ts'
@@ -41,4 +42,5 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...TRANSACTIONAL_FAULTS,
   ...PROTOCOL_PERMISSION_FAULTS,
   ...HTTP_PERMISSION_FAULTS,
+  ...WORKLOAD_FAULTS,
 ]

@@ -200,8 +200,11 @@ export class MirrorRun {
   }
 
   #hooks(): ClusterHooks {
+    // Only messages that are paged out become corrupt, so a message can lose all its copies only if all nodes page.
+    const doAllPage = this.#rot !== undefined && this.#world.chance(0.8)
     return {
       featureFlags: this.#flags,
+      configure: (core) => (doAllPage ? { ...core, messageLog: { ...core.messageLog, memoryBytes: 0 } } : core),
       onStopping: (which) => {
         this.#workload.ended(which)
         this.#ledger.forgot(which.id)

@@ -1,0 +1,80 @@
+/** The workloads by the names that the command line accepts. Each has a test file of the same name in `test/sim`. */
+import { BackupRun } from './backup/backup-run.ts'
+import { CarriedRun } from './carried/carried-run.ts'
+import { CombinedRun } from './combined/combined-run.ts'
+import { CommitRun } from './commits/commit-run.ts'
+import { MembersRun } from './members/members-run.ts'
+import { MetadataRun } from './metadata/metadata-run.ts'
+import { MirrorRun } from './mirror/mirror-run.ts'
+import { MqttRun } from './mqtt/mqtt-run.ts'
+import { RaftRun } from './raft/raft-run.ts'
+import { SalvageRun } from './salvage/salvage-run.ts'
+import { StreamRun } from './streams/stream-run.ts'
+import { TransactionalRun } from './transactional/transactional-run.ts'
+
+export type Report = { readonly [name: string]: number | string }
+type Run = { readonly mode: string; run(): Report | Promise<Report> }
+
+export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: number) => Run>> = {
+  raft: (seed, traceEvents) => ({ mode: 'raft', run: () => new RaftRun(seed, traceEvents).run() }),
+  metadata: (seed, traceEvents) => {
+    const run = new MetadataRun(seed, traceEvents)
+    return { mode: run.plan.mode, run: () => run.run() }
+  },
+  mirror: (seed, traceEvents) => ({ mode: 'mirror', run: () => new MirrorRun(seed, { traceEvents }).run() }),
+  quorum: (seed, traceEvents) => ({
+    mode: 'quorum',
+    run: () => new MirrorRun(seed, { traceEvents, isQuorum: true }).run(),
+  }),
+  once: (seed, traceEvents) => ({
+    mode: 'once',
+    run: () => new MirrorRun(seed, { traceEvents, isQuorum: seed % 2 === 0, isRepeating: true }).run(),
+  }),
+  damaged: (seed, traceEvents) => ({
+    mode: 'damaged',
+    run: () => new MirrorRun(seed, { traceEvents, isQuorum: seed % 3 === 0, isRotting: true }).run(),
+  }),
+  changed: (seed, traceEvents) => ({
+    mode: 'changed',
+    run: () => new MirrorRun(seed, { traceEvents, isChanging: true }).run(),
+  }),
+  zones: (seed, traceEvents) => {
+    const run =
+      seed % 3 === 0
+        ? new StreamRun(seed, traceEvents, { isZoned: true })
+        : new MirrorRun(seed, { traceEvents, isQuorum: seed % 3 === 1, isZoned: true })
+    return { mode: 'zones', run: () => run.run() }
+  },
+  maintenance: (seed, traceEvents) => {
+    const options = { traceEvents, isQuorum: seed % 4 === 1, isChanging: seed % 8 === 2, isMaintained: true }
+    const run = seed % 4 === 0 ? new StreamRun(seed, traceEvents, options) : new MirrorRun(seed, options)
+    return { mode: 'maintenance', run: () => run.run() }
+  },
+  carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
+  combined: (seed, traceEvents) => {
+    const run = new CombinedRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  stream: (seed, traceEvents) => {
+    const run = new StreamRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  mqtt: (seed, traceEvents) => {
+    const run = new MqttRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  backup: (seed, traceEvents) => {
+    const run = new BackupRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  transactional: (seed, traceEvents) => {
+    const run = new TransactionalRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  commits: (seed, traceEvents) => {
+    const run = new CommitRun(seed, traceEvents)
+    return { mode: run.faultMode, run: () => run.run() }
+  },
+  members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),
+  salvage: (seed, traceEvents) => ({ mode: 'salvage', run: () => new SalvageRun(seed, traceEvents).run() }),
+}

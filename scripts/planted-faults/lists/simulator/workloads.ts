@@ -1,0 +1,53 @@
+/**
+ * Faults that prove that a simulator workload can fail. Each workload has one that most of its seeds catch, because any
+ * change to the product changes what a given seed does.
+ */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+import { CLUSTER_FAULTS } from '../cluster.ts'
+import { MIRROR_FAULTS } from '../mirror.ts'
+import { STREAM_FAULTS } from '../streams.ts'
+
+const testOf = (workload: string): string => `test/sim/${workload}.test.ts`
+
+/** A fault of another list, which the workload must catch too. */
+function alsoIn(workload: string, name: string): PlantedFault {
+  const fault = [...CLUSTER_FAULTS, ...MIRROR_FAULTS, ...STREAM_FAULTS].find((each) => each.name === name)
+  if (fault === undefined) throw new Error(`the workload ${workload} names the unknown planted fault ${name}`)
+  return { ...fault, name: `workloads/${workload}/${name.split('/').at(-1)}`, test: testOf(workload) }
+}
+
+function onlyIn(workload: string, file: string, patches: Parameters<typeof faultsIn>[3]): readonly PlantedFault[] {
+  return faultsIn(`workloads/${workload}`, file, testOf(workload), patches)
+}
+
+export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
+  alsoIn('metadata', 'cluster/sends-raft-messages-before-the-sync'),
+  alsoIn('mirror', 'mirror/confirms-without-the-sync-set'),
+  alsoIn('quorum', 'mirror/confirms-without-the-sync-set'),
+  alsoIn('damaged', 'mirror/confirms-without-the-sync-set'),
+  alsoIn('changed', 'mirror/confirms-without-the-sync-set'),
+  alsoIn('zones', 'mirror/confirms-without-the-sync-set'),
+  alsoIn('salvage', 'stream/commits-without-the-replicas'),
+  ...onlyIn('members', 'packages/broker/src/queues/local/inheritance.ts', {
+    'new-leader-drops-the-backlog': [
+      'machine.inherit(from.messages, from.lastIndex, take)',
+      'machine.skipTo(from.lastIndex)',
+    ],
+  }),
+  ...onlyIn('once', 'packages/broker/src/queues/deduplication/deduplication.ts', {
+    'stores-a-known-id-again': ['!isExempt && this.#takers.some(({ ids }) => ids.has(id, wallMs))', 'false'],
+  }),
+  ...onlyIn('damaged', 'packages/broker/src/queues/damage-handler.ts', {
+    'loss-is-not-reported': [
+      'queue.note(...lostNote({ first, count, node, file, offset, foundMs: clock.wallMs() }))',
+      '',
+      'REPAIR-2',
+    ],
+  }),
+  ...onlyIn('carried', 'packages/broker/src/queues/message-dispatcher.ts', {
+    'halves-the-delay': ['delayMs + Math.ceil(passedMs)', 'Math.ceil(delayMs / 2)'],
+  }),
+  ...onlyIn('http', 'packages/operations/src/node/taken-messages.ts', {
+    'accepts-the-token-of-another-user': ['batch === undefined || batch.user !== user', 'batch === undefined'],
+  }),
+]
