@@ -80,3 +80,33 @@ test('memory from elsewhere is neither pinned nor adopted', () => {
   expect(pool.pin(foreign)).toBe(false)
   expect(pool.adopt(foreign, MIB, 1000).buffer === foreign.buffer).toBe(false)
 })
+
+test('a record that fills the headroom exactly is adopted', () => {
+  const pool = new BufferPool()
+  const received = pool.takeAdoptable(1000)
+  expect(pool.adopt(received, 1000, 1256).buffer === received.buffer).toBe(true)
+})
+
+test('received memory that has become a spare is not adopted (POOL-1)', () => {
+  const pool = new BufferPool()
+  const received = pool.takeAdoptable(1000)
+  pool.unpin(received)
+  expect(pool.adopt(received, 1000, 1000).buffer === received.buffer).toBe(false)
+})
+
+test('a spare is reused if it is at most an eighth larger than needed', () => {
+  const pool = new BufferPool()
+  const spare = pool.take(900)
+  pool.unpin(spare)
+  expect([799, 800].map((bytes) => pool.take(bytes).buffer === spare.buffer)).toEqual([false, true])
+})
+
+test('spares that were replaced do not make the next periodic call free a spare in use', () => {
+  const pool = new BufferPool()
+  for (const buffer of Array.from({ length: 5 }, () => pool.take(8 * MIB))) pool.unpin(buffer)
+  pool.releaseUnused()
+  const other = pool.take(4 * MIB)
+  pool.unpin(other)
+  pool.releaseUnused()
+  expect(other.buffer.detached).toBe(false)
+})
