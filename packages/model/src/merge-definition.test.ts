@@ -11,19 +11,21 @@ import {
 import fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { warren } from './generated/metadata.js'
+import { Partition, settle } from './merge/partition.arbitrary.ts'
 import {
   addMember,
   bind,
+  currentCluster,
   declareExchange,
   declareQueue,
   exchangeName,
   hare,
   mole,
   nodeDown,
-  nodeUp,
   queueName,
   Replica,
   toQueue,
+  currentNodeUp as up,
   vhost,
 } from './metadata.arbitrary.ts'
 import { Metadata } from './metadata.ts'
@@ -36,27 +38,10 @@ import { definitionKey } from './state/partition-rules.ts'
 let lost: Replica
 let won: Replica
 
-function founded(featureFlags: readonly string[] = FEATURE_FLAG_NAMES): Replica {
-  const replica = new Replica()
-  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags })
-  for (const [i, id] of [hare, mole].entries()) {
-    replica.do({ ...addMember(id), featureFlags: FEATURE_FLAG_NAMES } as Command)
-    replica.do(up(id, 1, i === 0 ? [] : [hare]))
-  }
-  return replica
-}
-const up = (id: NodeId, incarnation: number, reachableNodes: readonly NodeId[] = []): Command =>
-  ({ ...nodeUp(id, incarnation, reachableNodes), featureFlags: FEATURE_FLAG_NAMES }) as Command
+const founded = (featureFlags?: readonly string[]): Replica => currentCluster([hare, mole], featureFlags)
 
-/** mole goes on alone. */
 function part(whole: Replica): void {
-  won = whole
-  lost = new Replica()
-  lost.metadata = Metadata.restore(whole.metadata.snapshot())
-  lost.index = whole.index
-  lost.name = 'lost'
-  lost.do({ kind: 'startLineage', lineage: 7 as Lineage, node: mole, forgotten: [] })
-  won.do(nodeDown(mole, 1))
+  ;({ won, lost } = new Partition(whole))
 }
 /** As a node of the losing side does before it is up. */
 function merge(definitions: Iterable<MergeDefinition> = lost.metadata.recentDefinitions()): void {
@@ -495,17 +480,11 @@ describe('a merge restores no access (MERGE-2)', () => {
     }
   })
 
-  /** The winning side forgets all its changes, as it does when all of its members are back. */
-  function settle(): void {
-    won.do({ kind: 'settleDefinitions', upTo: 0, sharedUpTo: won.index })
-    won.do({ kind: 'settleDefinitions', upTo: won.index })
-  }
-
   test('a late node restores no user or exchange that the winning side has removed and forgotten (MERGE-1)', () => {
     lost.do(setTags)
     won.do(deleteUser)
     won.do({ kind: 'deleteExchange', vhost, name: exchangeName('x'), ifUnused: false })
-    settle()
+    settle(won)
     const { skipped } = won.metadata.prepareMerge(lost.metadata.recentDefinitions(), lost.metadata.mergeOrigin())
     expect(skipped.map(({ command }) => command.kind)).toContain('addUser')
     merge()
@@ -519,7 +498,7 @@ describe('a merge restores no access (MERGE-2)', () => {
   ])('a late node still revokes access: %j, %j', (onLost, onWon, passwordHash) => {
     lost.do(onLost)
     for (const command of onWon) won.do(command)
-    settle()
+    settle(won)
     merge()
     expect(won.metadata.user(user)?.passwordHash).toBe(passwordHash)
   })
@@ -539,9 +518,9 @@ describe('a merge restores no access (MERGE-2)', () => {
       part(whole)
       lost.do(onLost)
       won.do(onWon)
-      if (isLate) settle()
+      if (isLate) settle(won)
       merge()
-      if (isLate) settle()
+      if (isLate) settle(won)
       const { revocations } = won.metadata.prepareMerge(lost.metadata.recentDefinitions(), lost.metadata.mergeOrigin())
       expect(revocations).toEqual([])
     }
@@ -611,7 +590,7 @@ describe('a merge restores no access (MERGE-2)', () => {
   test('a node that was only behind restores nothing', () => {
     lost.metadata = Metadata.restore(won.metadata.snapshot())
     won.do(deleteUser)
-    settle()
+    settle(won)
     merge()
     expect(won.metadata.user(user)).toBeUndefined()
   })

@@ -3,12 +3,13 @@
 import type { FieldTable, FieldValue } from '@warren/codec'
 import type { ExchangeName, Incarnation, NodeId, NodeName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
 import { type Applied, Metadata } from './metadata.ts'
-import type { Command, CommandOk, DeclareExchange, DeclareQueue } from './schema/command.ts'
+import type { Command, CommandOk, DeclareExchange, DeclareQueue, NodeUp } from './schema/command.ts'
 import type { DomainError } from './schema/domain-error.ts'
 import {
   DELAYED_EXCHANGE,
   DELAYED_RETRY,
   EXCHANGE_TYPES,
+  FEATURE_FLAG_NAMES,
   KEEP_DROPPED,
   MERGED_DEFINITIONS,
   MESSAGE_GROUP_POLICY,
@@ -20,6 +21,7 @@ import {
   STREAMS,
 } from './schema/feature-flags.ts'
 import type { BindingDestination, QueueRecord } from './schema/record.ts'
+import { MetadataState } from './state/state.ts'
 
 const MIRRORING = [
   'queue_maintenance',
@@ -48,7 +50,9 @@ export const toExchange = (name: string): BindingDestination => ({ kind: 'exchan
 
 /** Applies each command as a new proposal at the next index. */
 export class Replica {
-  metadata = new Metadata()
+  /** The tables of the first `metadata`, for tests of the functions that read them. */
+  readonly state = new MetadataState()
+  metadata = new Metadata(this.state)
   index = 0
   /** The proposer's name. */
   name = 'test'
@@ -126,10 +130,21 @@ export function mirroredCluster(...nodes: readonly NodeId[]): Replica {
   return joined(replica, nodes)
 }
 
-function joined(replica: Replica, nodes: readonly NodeId[]): Replica {
+/** Like `clusterOf`, for members of the current version, in which all feature flags or the given ones are enabled. */
+export function currentCluster(nodes: readonly NodeId[], featureFlags = FEATURE_FLAG_NAMES): Replica {
+  const replica = new Replica()
+  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags })
+  return joined(replica, nodes, currentNodeUp)
+}
+
+export function allFlagsExcept({ name }: { readonly name: string }): readonly string[] {
+  return FEATURE_FLAG_NAMES.filter((other) => other !== name)
+}
+
+function joined(replica: Replica, nodes: readonly NodeId[], up: typeof currentNodeUp = nodeUp): Replica {
   for (const [i, id] of nodes.entries()) {
     replica.do(addMember(id))
-    replica.do(nodeUp(id, 1, nodes.slice(0, i)))
+    replica.do(up(id, 1, nodes.slice(0, i)))
   }
   return replica
 }
@@ -144,7 +159,7 @@ export function nodeUp(
   incarnation: number,
   reachableNodes: readonly NodeId[] = [],
   peerIncarnation = 1,
-): Command {
+): NodeUp {
   return {
     kind: 'nodeUp',
     node,
@@ -156,6 +171,11 @@ export function nodeUp(
     reachableNodes: reachableNodes.map((peer) => ({ node: peer, incarnation: peerIncarnation as Incarnation })),
     featureFlags: MIRRORING,
   }
+}
+
+/** Like `nodeUp`, for a node that supports all feature flags. */
+export function currentNodeUp(node: NodeId, incarnation: number, reachableNodes: readonly NodeId[] = []): NodeUp {
+  return { ...nodeUp(node, incarnation, reachableNodes), featureFlags: FEATURE_FLAG_NAMES }
 }
 
 export function nodeDown(node: NodeId, incarnation: number): Command {

@@ -16,6 +16,7 @@ import {
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import type { QueueRecord } from '../schema/record.ts'
+import { exactly, placedQueue, placementChanges, QUORUM } from '../state/placement.arbitrary.ts'
 
 interface Wishes {
   readonly name?: string
@@ -138,4 +139,45 @@ test('a node that reads it all from a snapshot knows the same', () => {
   const restored = Metadata.restore(replica.metadata.snapshot())
   expect(restored.hash()).toBe(replica.metadata.hash())
   expect(restored.queue(vhost, queueName('q'))).toEqual(replica.queue('r'))
+})
+
+test('repeating a change does nothing, unless it forgets a former name or declaration', () => {
+  const { replica, queue } = open()
+  const wishes = { name: 'r', arguments: { 'x-max-length': 3 } }
+  const changes = [false, false, true, true].map((forgets) => replica.do(changing(queue, { ...wishes, forgets })))
+  expect(changes.map(({ changed }) => changed)).toEqual([true, false, true, false])
+})
+
+test('a queue with a reserved name cannot be renamed', () => {
+  const { replica } = open()
+  const generated = replica.declareQueue('amq.gen-1', { serverNamed: true })
+  const reserved = { kind: 'reservedPrefix', entity: 'queue', name: 'amq.gen-1' }
+  expect(replica.refuse(changing(generated, { name: 'r' }))).toEqual(reserved)
+})
+
+test.each([
+  ['a quorum queue that has grown', { ...QUORUM, mirrors: 'bcd', syncSet: 'abcd', quorum: 'abcd' }],
+  ['a mirrored queue', { ...exactly(3), mirrors: 'bc', syncSet: 'abc' }],
+])('%s keeps its replicas when it is renamed', (_, given) => {
+  const { replica, queue } = placedQueue(given)
+  replica.do({ ...changing(queue, { name: 'r' }), arguments: queue.arguments })
+  expect(placementChanges(queue, replica.queue('r'))).toEqual({})
+})
+
+test('a preview shows the queue as the change leaves it, or the refusal, and changes nothing', () => {
+  const { replica, queue } = placedQueue({})
+  const { metadata } = replica
+  const command = changing(queue, { name: 'r', arguments: { 'x-max-priority': 5 } })
+  const preview = metadata.previewChange(command)
+  expect(metadata.previewChange(changing(queue, {}))).toEqual({ ok: true, value: queue })
+  expect(metadata.previewChange({ ...command, uid: 0 })).toEqual({ ok: false, error: { kind: 'noSuchQueue', uid: 0 } })
+  expect(replica.queue('q')).toEqual(queue)
+  replica.do(command)
+  expect(preview).toEqual({ ok: true, value: replica.queue('r') })
+})
+
+test('a preview is refused while the feature flag for changes is disabled', () => {
+  const { replica, queue } = open()
+  const preview = replica.metadata.previewChange(changing(queue, { name: 'r' }))
+  expect(preview).toMatchObject({ ok: false, error: { kind: 'featureFlagDisabled' } })
 })

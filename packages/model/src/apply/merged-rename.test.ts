@@ -1,18 +1,7 @@
 import { expect, test } from 'vitest'
-import { addMember, declareQueue, hare, mole, nodeUp, queueName, Replica } from '../metadata.arbitrary.ts'
-import type { Command, NodeUp } from '../schema/command.ts'
-import { FEATURE_FLAG_NAMES } from '../schema/feature-flags.ts'
+import { currentCluster, declareQueue, hare, mole, queueName } from '../metadata.arbitrary.ts'
+import type { Command } from '../schema/command.ts'
 import type { QueueRecord } from '../schema/record.ts'
-
-function cluster(): Replica {
-  const replica = new Replica()
-  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags: FEATURE_FLAG_NAMES })
-  for (const node of [hare, mole]) {
-    replica.do(addMember(node))
-    replica.do({ ...(nodeUp(node, 1) as NodeUp), featureFlags: FEATURE_FLAG_NAMES })
-  }
-  return replica
-}
 
 function mergedRename({ uid }: QueueRecord, name: string, formerNames: readonly string[]): Command {
   const former = { names: formerNames.map(queueName), declarations: [], original: [], reorderedAt: 0 }
@@ -22,7 +11,7 @@ function mergedRename({ uid }: QueueRecord, name: string, formerNames: readonly 
 }
 
 test('two merged renames swap the names of their queues', () => {
-  const replica = cluster()
+  const replica = currentCluster([hare, mole])
   const [a, b] = [replica.declareQueue('a'), replica.declareQueue('b')]
   replica.do(mergedRename(a, 'b', []))
   replica.do(mergedRename(b, 'a', []))
@@ -31,7 +20,7 @@ test('two merged renames swap the names of their queues', () => {
 
 test('a queue keeps its name if the one that it wants would stay in use as a former name', () => {
   // Two losing sides renamed one queue each.
-  const replica = cluster()
+  const replica = currentCluster([hare, mole])
   const [a, b] = [replica.declareQueue('a'), replica.declareQueue('b')]
   replica.do(mergedRename(a, 'b', ['a']))
   replica.do(mergedRename(b, 'a', []))

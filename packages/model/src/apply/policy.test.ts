@@ -68,6 +68,14 @@ describe('which policy a queue follows', () => {
       expect(replica.queue(name)).toMatchObject({ policy: 'p', settings: { deadLetterExchange: 'dead' } })
   })
 
+  test('one with stream-filter-size-bytes applies to streams before every member agrees', () => {
+    const replica = mirroredCluster()
+    replica.do({ kind: 'enableFeatureFlag', name: 'rabbitmq_4_definitions' })
+    replica.do(declareQueue('stream', { arguments: table({ 'x-queue-type': text('stream') }) }))
+    replica.do(setPolicy('p', '', { 'stream-filter-size-bytes': 32 }))
+    expect(policyOf(replica, 'stream')).toBe('p')
+  })
+
   test('upstreams are named in one way, and a pattern of them is one', () => {
     const replica = bootstrapped()
     const both = { 'federation-upstream-pattern': '^eu', 'federation-upstream': 'main' }

@@ -31,3 +31,7 @@ test('without the feature flag, a node decides as an older version does', () => 
   replica.do({ kind: 'setParameter', component: 'vhost-limits', vhost, name: 'limits', value: '{"max-queues":2}' })
   expect([MQTT_RETAINED_QUEUE, 'q', 'r'].map((name) => declare(replica, name, 0))).toEqual([true, true, false])
 })
+
+test('without the feature flag, the limit in a proposal is ignored', () => {
+  expect(declare(replicaWith([]), 'q', 0)).toBe(true)
+})

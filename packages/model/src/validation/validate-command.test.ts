@@ -131,3 +131,29 @@ test('a committed command is applied although it exceeds a limit (VALIDATE-3)', 
   expect(validateCommand(added).ok).toBe(false)
   expect(new Metadata().apply(1, { proposer: 'test', sequence: 1, floor: 0, command: added }).outcome.ok).toBe(true)
 })
+
+test.each<[Kind, object, string]>([
+  ['setPolicy', { priority: 2n ** 60n }, 'priority must be an integer from'],
+  ['declareQueue', { former: { names: [], declarations: [nested(65, (a) => [a])] } }, 'arguments must not be nested'],
+  ['declareQueue', { arguments: 5 }, 'the request has a value of the wrong type: table is not iterable'],
+])('%s with a value that cannot be encoded is refused (%#)', (kind, fields, text) => {
+  expect(refusal(kind, fields)).toContain(text)
+})
+
+test('null is a value of the wrong type, but undefined is an absent field', () => {
+  const wrongType = { kind: 'invalidCommand', field: 'the request', problem: 'has a value of the wrong type' }
+  expect(validateCommand(command('addVhost', { description: null }))).toEqual({ ok: false, error: wrongType })
+  expect(validateCommand(command('addVhost', { description: undefined }))).toEqual({
+    ok: true,
+    value: command('addVhost'),
+  })
+})
+
+test('a command may have exactly 1 MiB, and a merged command more', () => {
+  const binding = (length: number) => command('bind', { arguments: plainToTable({ id: 'x'.repeat(length) }) })
+  const overhead = encodeProposal({ proposer: '', sequence: 0, floor: 0, command: binding(1e5) }).length - 1e5
+  const largest = binding(2 ** 20 - overhead)
+  const merged = { kind: 'mergeDefinition', command: largest, seen: ['a 1'], isRecreated: false, side: [] } as const
+  const commands = [largest, binding(2 ** 20 - overhead + 1), merged]
+  expect(commands.map((given) => validateCommand(given).ok)).toEqual([true, false, true])
+})
