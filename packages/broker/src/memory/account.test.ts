@@ -1,6 +1,7 @@
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { NodeMemory } from './account.ts'
+import { MEMORY_USES } from './memory-uses.ts'
 
 function open() {
   const time = new ManualTime({ soonIsTimer: true })
@@ -72,4 +73,96 @@ test('a watermark of zero leaves the shares as they are, so that consumers can d
   const before = node.facts()
   node.setWatermark(0)
   expect(node.facts()).toEqual(before)
+})
+
+test('the watermark sizes every share, unless it is below 64 MiB', () => {
+  const { node } = open()
+  const MIB = 2 ** 20
+  const state = () => [node.onlyBlocksPublishers, node.shares.input.limitBytes]
+  expect(state()).toEqual([false, Math.floor(409.6 * MIB)])
+  node.setWatermark(64 * MIB - 1)
+  expect(state()).toEqual([true, Math.floor(409.6 * MIB)])
+  node.setWatermark(64 * MIB)
+  node.open().charge('http', 7)
+  expect(node.onlyBlocksPublishers).toBe(false)
+  expect(node.facts()).toEqual(
+    Object.entries(MEMORY_USES).map(([use, { share }]) => {
+      return { use, bytes: use === 'http' ? 7 : 0, limitBytes: Math.floor(64 * MIB * share) }
+    }),
+  )
+})
+
+test.each([
+  [39, 20, { isFull: false, hasFairShare: false }],
+  [40, 20, { isFull: false, hasFairShare: true }],
+  [0, 99, { isFull: false, hasFairShare: false }],
+  [0, 100, { isFull: true, hasFairShare: true }],
+])('an owner of %i bytes beside %i bytes of others, in a share of 100, finds %j', (own, others, expected) => {
+  const { node } = open()
+  node.setLimit('output', 100)
+  const account = node.open()
+  account.charge('output', own)
+  node.open().charge('output', others)
+  expect({ isFull: account.isFull('output'), hasFairShare: account.hasFairShare('output') }).toEqual(expected)
+  expect([account.bytesOf('output'), node.totalBytes]).toEqual([own, own + others])
+})
+
+test('a gate stays shut while its share is full, and opens when the limit is raised or the owner closes', () => {
+  const { node, time } = open()
+  const account = node.open()
+  const gates = ['input', 'output'].map((use) => {
+    node.setLimit(use, 10)
+    account.charge(use, 11)
+    return account.gateIfFull(use)
+  })
+  const areShut = () => {
+    time.advance(0)
+    return gates.map(({ isShut }) => isShut)
+  }
+  account.release('input', 1)
+  expect(areShut()).toEqual([true, true])
+  node.setLimit('input', 11)
+  expect(areShut()).toEqual([false, true])
+  account.close()
+  account.close()
+  expect([areShut(), node.hasWaiters, node.totalBytes, node.leakedBytes]).toEqual([[false, false], false, 0, 21])
+})
+
+test('memory that nobody waits for sets no timer, and many releases share one', () => {
+  const { node, time } = open()
+  const account = node.open()
+  account.hold({ reclaim: () => {} }, 10)
+  account.charge('input', 10)
+  account.release('input', 1)
+  node.setLimit('cache', 10)
+  node.setLimit('input', 5)
+  expect(time.pendingTimers).toBe(0)
+  account.gateIfFull('input')
+  for (let i = 0; i < 3; i += 1) account.release('input', 1)
+  expect(time.pendingTimers).toBe(1)
+})
+
+test('a cache is reclaimed only above the share, and not if its holder has dropped it already', () => {
+  const { node, time } = open()
+  node.setLimit('cache', 80)
+  const [account, other] = [node.open(), node.open()]
+  const reclaimed = []
+  const holders = Array.from({ length: 9 }, (_, number) => ({
+    reclaim: () => {
+      reclaimed.push(number)
+      account.hold(holders[2], 0)
+    },
+  }))
+  for (const holder of holders) account.hold(holder, 10)
+  account.hold(holders[0], 0)
+  other.hold(holders[8], 10)
+  time.advance(0)
+  expect([reclaimed, account.bytesOf('cache'), other.bytesOf('cache')]).toEqual([[], 70, 10])
+  node.setLimit('cache', 50)
+  time.advance(0)
+  expect([reclaimed, node.shares.cache.bytes]).toEqual([[1, 3], 50])
+  for (const holder of holders.slice(0, 4)) account.hold(holder, 0)
+  node.setLimit('cache', 1)
+  time.advance(0)
+  expect(reclaimed).toEqual([1, 3, 4])
 })
