@@ -2,6 +2,7 @@ import { plainToTable } from '@warren/codec'
 import { describe, expect, test } from 'vitest'
 import { declareDroppedQueue } from '../arguments/dropped-queue.ts'
 import {
+  currentCluster,
   currentNodeUp,
   declareExchange,
   declareQueue,
@@ -231,6 +232,24 @@ describe('a queue that only the losing side has declared and changed', () => {
     change(lost, 'q', { name: 'r', forgets: false })
     partition.merge()
     expect(namesOf(won)).toEqual(['r'])
+  })
+
+  test('is declared although a recent queue that gave up the name was changed after it', () => {
+    const whole = currentCluster([hare, mole])
+    whole.do(onMole('q'))
+    const partition = new Partition(whole)
+    const { won, lost } = partition
+    change(lost, 'q', { name: 'older' })
+    lost.do(onMole('q'))
+    change(lost, 'q', { arguments: LIMITED })
+    change(lost, 'older', { name: 'oldest' })
+    for (let node = 0; node < 2; node += 1) {
+      partition.merge()
+      expect([...won.metadata.queues()]).toMatchObject([
+        { name: 'oldest', uid: lost.queue('oldest').uid, arguments: [] },
+        { name: 'q', arguments: LIMITED },
+      ])
+    }
   })
 
   test('is not mistaken for an older queue whose name it has taken', () => {

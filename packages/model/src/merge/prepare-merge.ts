@@ -13,7 +13,7 @@ import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recrea
 import type { MergeDefinition } from '../schema/command.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import type { MetadataState } from '../state/state.ts'
-import { withOwnUids } from './queue-copies.ts'
+import { withNamesFreedFirst, withOwnUids } from './queue-copies.ts'
 import { asRevocation, grantsToReplacement, liftsRestriction } from './revoked-access.ts'
 
 /** The history in which the losing side's definitions were changed. */
@@ -59,7 +59,8 @@ export function prepareMerge(
   const proposed: MergeDefinition[] = []
   const revocations: MergeDefinition[] = []
   const skipped: MergeDefinition[] = []
-  for (const lost of withOwnUids(state, withoutKnownDeletions(withoutUndoneDeletions(definitions), known))) {
+  const addressed = withOwnUids(state, withoutKnownDeletions(withoutUndoneDeletions(definitions), known))
+  for (const lost of withNamesFreedFirst(state, addressed)) {
     const merged = recent.withSharedChanges(lost)
     const { command, seen, isRecreated } = merged
     const isConflict = [...recent.lastChanges(definitionKey(command) ?? '')].some((change) => !seen.includes(change))

@@ -46,3 +46,22 @@ export function withOwnUids(state: MetadataState, definitions: readonly MergeDef
     return uid === undefined ? definition : { ...definition, command: { ...command, uid } }
   })
 }
+
+/**
+ * On the winning side: moves the change of a queue that is unknown here to the end, if one of its names still belongs to
+ * another queue that the losing side has changed. That queue would otherwise be taken for a copy of the unknown one.
+ */
+export function withNamesFreedFirst(
+  state: MetadataState,
+  definitions: readonly MergeDefinition[],
+): readonly MergeDefinition[] {
+  const changed = new Set<QueueUid | undefined>()
+  for (const { command } of definitions) if (command.kind === 'changeQueue') changed.add(command.uid)
+  const waitsForName = ({ command }: MergeDefinition): boolean => {
+    if (command.kind !== 'changeQueue' || command.result === undefined || state.queuesByUid.has(command.uid))
+      return false
+    const { vhost, name, former } = command.result
+    return [...(former?.names ?? []), name].some((each) => changed.has(state.queue(vhost, each)?.uid))
+  }
+  return [...definitions.filter((definition) => !waitsForName(definition)), ...definitions.filter(waitsForName)]
+}
