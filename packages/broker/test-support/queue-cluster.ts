@@ -1,6 +1,4 @@
-/** Nodes with queues only, joined in memory: real message logs, machines and links; no connections, no consensus. */
-
-import { crc32 } from 'node:zlib'
+/** A `SteppedCluster` whose tests call the queues directly, without connections. */
 import {
   type BasicProperties,
   ByteWriter,
@@ -13,137 +11,58 @@ import {
   plainToTable,
 } from '@warren/codec'
 import {
+  assert,
   type LogIndex,
   MessageRef,
   NO_TTL,
   type NodeId,
-  type NodeName,
+  present,
   type QueueName,
   type QueueUid,
-  SeededRandom,
-  SILENT_LOG,
   type VhostName,
 } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES as featureFlags, type QueueRecord } from '@warren/model'
-import { MessageLog } from '@warren/storage'
-import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
+import type { QueueRecord } from '@warren/model'
+import { DEFAULT_BROKER_CONFIG } from '@warren/session'
+import { MemoryDisk } from '@warren/testkit/fakes'
+import { SteppedCluster, type SteppedNode, type SteppedOptions } from '../../sim/test-support/stepped-cluster.ts'
 import type { ConfirmParts } from '../src/confirm-parts.ts'
 import type { ConsumeOptions, ConsumerHandle, ConsumerSink, GotMessage, QueueError } from '../src/queue-operations.ts'
 import type { QueueHandle } from '../src/queues/message-dispatcher.ts'
-import { QueueDirectory } from '../src/queues/queue-directory.ts'
-import type { StreamOptions } from '../src/streams/stream-directory.ts'
-import { StreamDirectory } from '../src/streams/stream-directory.ts'
-import { openStreamStorage } from '../src/streams/stream-storage.ts'
-import { Turn } from '../src/turn.ts'
-import { LaneNetwork, type LanePort } from './lane-network.ts'
-import { type NodeMetadata, SharedMetadata } from './shared-metadata.ts'
 
 export const VHOST = '/' as VhostName
+const BROKER_OPTIONS = { extensions: [], config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax: 1_000_000 } }
 
-export interface QueueNode {
-  readonly id: NodeId
-  readonly disk: MemoryDisk
-  readonly messageLog: MessageLog
-  readonly metadata: NodeMetadata
-  readonly lanes: LanePort
-  readonly turn: Turn
-  readonly directory: QueueDirectory
-  readonly streams: StreamOptions
-}
+export type QueueNode = SteppedNode
 
-export class QueueCluster {
-  readonly time = new ManualTime()
-  readonly network = new LaneNetwork()
-  readonly shared = new SharedMetadata()
-  readonly nodes: QueueNode[] = []
-  unsyncedBytesMax = 1_000_000
-  /** Creates the coordinators of streams. */
-  coordinator: StreamOptions['coordinator'] = undefined
-
-  readonly #sizes: { readonly pageBytes?: number; readonly memoryBytes?: number }
-
-  private constructor(sizes = {}) {
-    this.#sizes = sizes
-  }
-
+export class QueueCluster extends SteppedCluster {
   /** As many nodes as names, all connected. */
   static open(...names: string[]): Promise<QueueCluster> {
     return QueueCluster.#open({}, names)
   }
 
-  /** Contents leave memory as soon as they can: chunks are of a few messages. */
+  /** Contents leave memory as soon as they can: pages hold a few messages. */
   static paging(...names: string[]): Promise<QueueCluster> {
     return QueueCluster.#open({ pageBytes: 1024, memoryBytes: 0 }, names)
   }
 
-  static async #open(sizes: object, names: readonly string[]): Promise<QueueCluster> {
-    const cluster = new QueueCluster(sizes)
-    cluster.shared.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: '', featureFlags })
-    for (const name of names) cluster.#announce(name)
-    for (const name of names) await cluster.boot(name as NodeId)
-    for (const [i, a] of names.entries()) {
-      for (const b of names.slice(i + 1)) cluster.network.connect(a as NodeId, b as NodeId)
-    }
-    await cluster.quiet()
+  static async #open(messageLog: SteppedOptions['messageLog'], names: readonly string[]): Promise<QueueCluster> {
+    const cluster = new QueueCluster({ messageLog, broker: () => BROKER_OPTIONS })
+    await cluster.form(names)
     return cluster
   }
 
-  #announce(name: string): void {
-    const host = { host: name, clusterPort: 1 }
-    const id = name as NodeId
-    this.shared.commit({ kind: 'addMember', id, name: `n@${name}` as NodeName, role: 'disc', ...host })
-    const node = { node: id, incarnation: 1 as never, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
-    this.shared.commit({ kind: 'nodeUp', ...node, ...host })
-  }
-
-  /** `incarnation`: of a start that is not announced yet. */
-  async boot(id: NodeId, disk = new MemoryDisk(), incarnation?: number): Promise<QueueNode> {
-    const metadata = this.shared.join(id)
-    metadata.catchUp()
-    const options = { disk, crc32, log: SILENT_LOG, onFailure: (error: Error) => Promise.reject(error) }
-    const { log: messageLog, recovered } = await MessageLog.open({
-      ...options,
-      ...this.#sizes,
-      segmentBytes: 65_536 * 16,
-    })
-    const turn = new Turn(this.time)
-    const lanes = this.network.port(id)
-    const { time } = this
-    const storage = await openStreamStorage({ ...options, disk: await disk.subdirectory('data'), clock: time })
-    const directory = new QueueDirectory({
-      createStreams: (host) => new StreamDirectory(host, { ...storage, coordinator: (led) => this.coordinator?.(led) }),
-      nodeId: id,
-      ...(incarnation === undefined ? {} : { incarnation }),
-      metadata,
-      lanes,
-      messageLog,
-      recovered,
-      turn,
-      clock: time,
-      timers: time,
-      random: new SeededRandom(this.nodes.length + 1),
-      log: SILENT_LOG,
-      unsyncedBytesMax: this.unsyncedBytesMax,
-    })
-    directory.open()
-    const node = { id, disk, messageLog, metadata, lanes, turn, directory, streams: storage }
-    this.nodes.push(node)
-    return node
-  }
-
-  node(name: string): QueueNode {
-    const found = this.nodes.findLast((node) => node.id === name)
-    if (found === undefined) throw new Error(`no node ${name}`)
-    return found
-  }
-
-  /** Everything that can happen without time passing has happened, disks included. */
-  async quiet(): Promise<void> {
-    for (let idle = 0; idle < 4; ) {
-      const isBusy = [this.time.step(), this.shared.step(), this.network.step()].includes(true)
-      idle = isBusy ? 0 : idle + 1
-      await new Promise((resolve) => setImmediate(resolve))
+  /**
+   * Starts a node again with `disk` as its message log, or without its messages and streams. With `incarnation`, which
+   * must be the next one, the start is not announced before `shared.announce`.
+   */
+  async boot(id: NodeId, disk?: MemoryDisk, incarnation?: number): Promise<QueueNode> {
+    if (disk === undefined) {
+      this.damaged.add(id)
+      await this.node(id).dataDisk.removeDirectory('streams')
     }
+    const node = await this.reboot(id, disk ?? new MemoryDisk(), { isAnnounced: incarnation === undefined })
+    assert(incarnation === undefined || incarnation === node.incarnation, 'each start counts one incarnation')
+    return node
   }
 
   /** Commits a queue that lives on `leader`, and lets everybody who does not lag apply it. */
@@ -152,7 +71,7 @@ export class QueueCluster {
     leader: string,
     facts: { durable?: boolean; autoDelete?: boolean; arguments?: PlainTable } = {},
   ): Promise<QueueUid> {
-    const index = this.shared.commit({
+    await this.commit({
       kind: 'declareQueue',
       vhost: VHOST,
       name: name as QueueName,
@@ -164,8 +83,7 @@ export class QueueCluster {
       leader: leader as NodeId,
       mirrors: [],
     })
-    await this.quiet()
-    return index as QueueUid
+    return present(this.shared.committed.queue(VHOST, name as QueueName), 'the queue is declared').uid
   }
 
   record(node: string, uid: QueueUid): QueueRecord {

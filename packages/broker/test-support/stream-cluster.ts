@@ -2,7 +2,6 @@
 import { Sections } from '@warren/amqp10-codec'
 import { chunkBytes, EntryCursor, type PlainTable } from '@warren/codec'
 import type { NodeId, QueueUid } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
 import type { MemoryDisk } from '@warren/testkit/fakes'
 import type { ChunkReader, Stream, StreamDone } from '../src/stream-operations.ts'
 import { QueueCluster, TestTracker } from './queue-cluster.ts'
@@ -11,13 +10,10 @@ export class StreamCluster {
   readonly queues: QueueCluster
   readonly tracker = new TestTracker()
   uid: QueueUid
-  readonly #names: readonly string[]
-  readonly #incarnations = new Map<string, number>()
   readonly #crashed = new Set<string>()
 
-  private constructor(queues: QueueCluster, names: readonly string[], uid: QueueUid) {
+  private constructor(queues: QueueCluster, uid: QueueUid) {
     this.queues = queues
-    this.#names = names
     this.uid = uid
   }
 
@@ -25,7 +21,7 @@ export class StreamCluster {
   static async open(names: string, more: PlainTable = {}): Promise<StreamCluster> {
     const queues = await QueueCluster.open(...names)
     const uid = await queues.declare('s', names.charAt(0), { arguments: { 'x-queue-type': 'stream', ...more } })
-    return new StreamCluster(queues, [...names], uid)
+    return new StreamCluster(queues, uid)
   }
 
   stream(node: string): Stream {
@@ -81,9 +77,8 @@ export class StreamCluster {
     }
   }
 
-  async commit(command: object): Promise<void> {
-    this.queues.shared.commit(command as never)
-    await this.queues.quiet()
+  commit(command: object): Promise<void> {
+    return this.queues.commit(command as never)
   }
 
   /** The directory of the node's log. */
@@ -91,8 +86,10 @@ export class StreamCluster {
     return (await this.streamsDisk(node)).subdirectory(String(this.uid))
   }
 
+  /** The test may damage the directory, so the node is exempt from the check of STREAM-2 from now on. */
   async streamsDisk(node: string): Promise<MemoryDisk> {
-    return (await this.queues.node(node).disk.subdirectory('data')).subdirectory('streams')
+    this.queues.damaged.add(node as NodeId)
+    return this.queues.node(node).dataDisk.subdirectory('streams')
   }
 
   /** Damages the message with this text on the node's disk. */
@@ -114,31 +111,16 @@ export class StreamCluster {
   async crash(name: string): Promise<void> {
     const node = this.queues.node(name)
     this.#crashed.add(name)
-    node.metadata.isLagging = true
-    for (const other of this.#names) if (other !== name) this.queues.network.break(node.id, other as NodeId)
-    node.directory.close()
+    this.queues.halt(name)
     await node.streams.store.close()
-    await this.commit({ kind: 'nodeDown', node: name, incarnation: this.#incarnations.get(name) ?? 1 })
+    await this.commit({ kind: 'nodeDown', node: name, incarnation: node.incarnation })
   }
 
   async restart(name: string): Promise<void> {
-    const incarnation = (this.#incarnations.get(name) ?? 1) + 1
-    this.#incarnations.set(name, incarnation)
     this.#crashed.delete(name)
-    const { id } = await this.queues.boot(name as NodeId, this.queues.node(name).disk, incarnation)
-    for (const other of this.#names) {
-      if (other !== name && !this.#crashed.has(other)) this.queues.network.connect(id, other as NodeId)
-    }
-    const address = { host: name, clusterPort: 1, amqpPort: 2 }
-    await this.commit({
-      kind: 'nodeUp',
-      node: id,
-      incarnation,
-      ...address,
-      version: '0',
-      featureFlags,
-      reachableNodes: [],
-    })
+    const peers = this.queues.nodes.map(({ id }) => id).filter((id) => id !== name && !this.#crashed.has(id))
+    await this.queues.reboot(name, this.queues.node(name).disk, { peers })
+    await this.queues.quiet()
   }
 
   syncSet(node: string): string {

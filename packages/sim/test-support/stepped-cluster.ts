@@ -4,7 +4,16 @@
  */
 import { crc32 } from 'node:zlib'
 import type { QueueDirectory, StreamOptions, Turn } from '@warren/broker'
-import { type Clock, type Log, type LogFields, type NodeId, present, SeededRandom, type Timers } from '@warren/kernel'
+import {
+  type Clock,
+  type Incarnation,
+  type Log,
+  type LogFields,
+  type NodeId,
+  present,
+  SeededRandom,
+  type Timers,
+} from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, VISIBLE_CHANGES_FLAG } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import type { CoreOptions } from '@warren/server/lifecycle'
@@ -36,6 +45,7 @@ export interface SteppedOptions {
 /** One start of a node. */
 export interface SteppedNode {
   readonly id: NodeId
+  readonly incarnation: Incarnation
   readonly broker: Broker
   readonly directory: QueueDirectory
   readonly turn: Turn
@@ -76,6 +86,11 @@ export class SteppedCluster {
     this.#cluster.network.conditions = { ...CALM_NETWORK, delayMsMin: 0, delayMsMax: 0 }
     this.network = this.#cluster.fabric.lanes
     this.shared = new SteppedConsensus(this.#world, this.#cluster)
+  }
+
+  /** The nodes whose streams a test has damaged. All others must keep STREAM-2 at each commit. */
+  get damaged(): Set<NodeId> {
+    return this.#cluster.streams.damaged
   }
 
   /** The latest start of each node. */
@@ -133,9 +148,17 @@ export class SteppedCluster {
     await this.quiet()
   }
 
+  /** Stops the node's queues without a word to its peers. Its Raft goes on, but applies nothing. */
+  halt(name: string): void {
+    const { id, metadata, directory } = this.node(name)
+    metadata.isLagging = true
+    for (const peer of this.#peersOf(name)) this.network.break(id, peer)
+    directory.close()
+  }
+
   /**
-   * Ends the process, if the test has not closed its parts already, and starts it again with `messages` as its message
-   * log. If `isAnnounced` is false, the start stops when its queues are open, until `shared.announce`.
+   * Ends the process and starts it again, with `messages` as its message log and with lanes to `peers`. If
+   * `isAnnounced` is false, the start waits for `shared.announce` once its queues are open.
    */
   async reboot(name: string, messages: MemoryDisk, { peers = this.#peersOf(name), isAnnounced = true } = {}) {
     const node = this.#simNode(name)
@@ -144,7 +167,9 @@ export class SteppedCluster {
     this.node(name).dataDisk.messages = messages
     if (!isAnnounced) this.shared.holdAnnouncement(node.id)
     node.start()
-    await this.#awaitStart(node, peers, isAnnounced)
+    await this.#awaitQueues(node, peers)
+    const isKnown = () => node.metadata?.member(node.id)?.incarnation === node.incarnation
+    if (isAnnounced) await this.#runUntil(`${name} is announced`, isKnown)
     return this.node(name)
   }
 
@@ -183,16 +208,28 @@ export class SteppedCluster {
     return this.nodes.map(({ id }) => id).filter((id) => this.node(name).lanes.isUp(id))
   }
 
-  async #awaitStart(node: SimNode, peers: readonly NodeId[], isAnnounced = true): Promise<void> {
+  async #awaitStart(node: SimNode, peers: readonly NodeId[]): Promise<void> {
+    await this.#awaitQueues(node, peers)
+    await this.#runUntil(`${node.id} is running`, () => node.isRunning)
+  }
+
+  async #awaitQueues(node: SimNode, peers: readonly NodeId[]): Promise<void> {
     const { id } = node
     await this.#runUntil(`the queues of ${id} are open`, () => node.application !== undefined)
     const { broker, directory, service, messageLog, streams } = present(node.application, 'the queues are open')
     const { dataDisk, logLines } = present(this.#machines.get(id), 'the node was added')
     const lanes = this.network.port(id)
     const parts = { broker, directory, turn: broker.turn, metadata: service as NodeMetadata, messageLog, streams }
-    this.#nodes.set(id, { id, ...parts, lanes, disk: dataDisk.messages, dataDisk, logLines })
+    this.#nodes.set(id, {
+      id,
+      incarnation: node.incarnation,
+      ...parts,
+      lanes,
+      disk: dataDisk.messages,
+      dataDisk,
+      logLines,
+    })
     for (const peer of peers) if (!lanes.isUp(peer)) this.network.connect(peer, id)
-    if (isAnnounced) await this.#runUntil(`${id} is running`, () => node.isRunning)
   }
 
   /** Lets Raft's time pass, which a start and a stop need. The brokers' time stands still. */
@@ -237,7 +274,7 @@ export class SteppedCluster {
   }
 
   #configure(node: SimNode, core: CoreOptions): CoreOptions {
-    const gate = new CommitGate(node.id, core.control)
+    const gate = new CommitGate(core.control)
     return {
       ...core,
       crc32,

@@ -58,6 +58,11 @@ export class SteppedConsensus {
     return this.#cluster.metadata.committed
   }
 
+  /** The listener is called when the first node is about to apply a command. */
+  onCommitted(listener: Parameters<SimCluster['metadata']['onCommitted']>[0]): void {
+    this.#cluster.metadata.onCommitted(listener)
+  }
+
   /** Commits the command in the next step. */
   commit(command: Command): void {
     const valid = validateCommand(command)
@@ -120,10 +125,10 @@ export class SteppedConsensus {
     const successor = members.find(({ gate }) => !gate.isShut)
     const leader = this.#leader()
     if (successor === undefined) return false
-    if (leader?.gate.isShut === true) successor.gate.campaign(leader.id, leader.service.status())
+    if (leader?.gate.isShut === true) transferLeadership(leader, successor)
     const hasRun = await this.#runUntilIdle()
     const proposer = this.#leader()
-    if (proposer === undefined) return hasRun
+    if (proposer === undefined || proposer.gate.isShut) return hasRun
     const requests = this.#requests.splice(0)
     for (const [at, { member, run }] of requests.entries()) {
       run(member ?? proposer)
@@ -159,6 +164,15 @@ export class SteppedConsensus {
   }
 }
 
+/** Does nothing while a successor that has just started is still catching up. */
+function transferLeadership(leader: Member, successor: Member): void {
+  const { term, lineage, lastIndex } = leader.service.status()
+  const status = successor.service.status()
+  if (status.leader !== leader.id || status.lastIndex !== lastIndex) return
+  const message = { kind: 'timeoutNow', from: leader.id, to: successor.id, term } as const
+  successor.gate.listener?.onMessage(leader.id, { kind: 'raft', lineage, message })
+}
+
 /** Control lanes that, while they are shut, keep their node from learning of commits and from becoming the leader. */
 export class CommitGate implements ControlLanes {
   isShut = false
@@ -166,14 +180,12 @@ export class CommitGate implements ControlLanes {
   formerIncarnation: Incarnation | undefined = undefined
   readonly setPeers: ControlLanes['setPeers']
   readonly ask: ControlLanes['ask']
-  readonly #id: NodeId
   readonly #lanes: ControlLanes
   /** The messages that were passed on without their commit index. Raft tolerates their repetition. */
   readonly #withheld: [NodeId, ControlMessage][] = []
   #listener: ControlListener | undefined = undefined
 
-  constructor(id: NodeId, lanes: ControlLanes) {
-    this.#id = id
+  constructor(lanes: ControlLanes) {
     this.#lanes = lanes
     this.setPeers = lanes.setPeers.bind(lanes)
     this.ask = lanes.ask.bind(lanes)
@@ -194,7 +206,10 @@ export class CommitGate implements ControlLanes {
   }
 
   send(peer: NodeId, message: ControlMessage): void {
-    if (this.isShut && message.kind === 'raft' && message.message.kind === 'requestVote') return
+    const raft = message.kind === 'raft' ? message.message : undefined
+    if (this.isShut && raft?.kind === 'requestVote') return
+    // A refused read is repeated at once. Without network delay, that would be a busy loop until the next election.
+    if (raft?.kind === 'readIndexReply' && !raft.granted) return
     const incarnation = this.formerIncarnation
     const isDisguised = message.kind === 'heartbeat' && incarnation !== undefined
     this.#lanes.send(peer, isDisguised ? { ...message, incarnation } : message)
@@ -203,11 +218,6 @@ export class CommitGate implements ControlLanes {
   setShut(isShut: boolean): void {
     this.isShut = isShut
     if (!isShut) for (const [peer, message] of this.#withheld.splice(0)) this.#receive(peer, message)
-  }
-
-  /** Delivers the message with which a leader transfers the leadership to this node. */
-  campaign(from: NodeId, { term, lineage }: ReturnType<MetadataService['status']>): void {
-    this.#receive(from, { kind: 'raft', lineage, message: { kind: 'timeoutNow', from, to: this.#id, term } })
   }
 
   #receive(peer: NodeId, control: ControlMessage): void {

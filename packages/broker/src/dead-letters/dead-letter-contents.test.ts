@@ -123,7 +123,7 @@ test.each(['crashes', 'hands the queue over'])(
       directory.close()
       cluster.shared.commit({ kind: 'nodeDown', node: 'a', incarnation: 1 })
     } else cluster.shared.commit({ kind: 'transferLeader', uid, to: 'b' })
-    cluster.shared.step()
+    await cluster.shared.step()
     await cluster.quiet()
     expect(cluster.record('b', uid).leader).toBe('b')
     await expectDeadLetters()

@@ -1,8 +1,8 @@
+import type { RequestDone, RequestHandler } from '@warren/cluster'
 import { type NodeId, type NodeName, SeededRandom } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES as featureFlags, LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
+import { type Command, FEATURE_FLAG_NAMES as featureFlags, LIMITS_NAME, Metadata, VHOST_LIMITS } from '@warren/model'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { type NodeMetadata, SharedMetadata } from '../../test-support/shared-metadata.ts'
 import { ConnectionLimiter, type LimitSlot } from './connection-limiter.ts'
 import { LimitTable } from './limit-table.ts'
 
@@ -10,33 +10,66 @@ const NODES = ['a', 'b', 'c']
 const PLACE = { what: 'connections', kind: 'vhost', name: '/' } as const
 const MAX = 4
 
+/** One node's requests to its peers. Each request and each response waits for a `step`, so that a test can reorder them. */
+class Requests {
+  readonly handlers = new Map<string, RequestHandler>()
+  readonly #id: NodeId
+  readonly #peers: readonly Requests[]
+  readonly #due: (() => void)[] = []
+
+  constructor(id: NodeId, peers: readonly Requests[]) {
+    this.#id = id
+    this.#peers = peers
+  }
+
+  readonly handle = (name: string, handler: RequestHandler) => this.handlers.set(name, handler)
+
+  readonly request = (node: NodeId, name: string, payload: Uint8Array, done: RequestDone) => {
+    const handler = this.#peers[NODES.indexOf(node)].handlers.get(name)
+    const copy = Uint8Array.from(payload)
+    this.#due.push(() => handler(this.#id, copy, (response) => this.#due.push(() => done(response))))
+  }
+
+  step(): boolean {
+    const due = this.#due.splice(0)
+    for (const run of due) run()
+    return due.length > 0
+  }
+}
+
 function open() {
   const time = new ManualTime()
-  const shared = new SharedMetadata()
-  shared.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: '', featureFlags })
+  const metadata = new Metadata()
+  const commit = (command: Command) => {
+    const index = metadata.appliedIndex + 1
+    metadata.apply(index, { proposer: 'test/1', sequence: index, floor: 0, command })
+  }
+  commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: '', featureFlags })
   for (const name of NODES) {
     const id = name as NodeId
     const host = { host: name, clusterPort: 1 }
-    shared.commit({ kind: 'addMember', id, name: `rabbit@${name}` as NodeName, role: 'disc', ...host })
+    commit({ kind: 'addMember', id, name: `rabbit@${name}` as NodeName, role: 'disc', ...host })
     const facts = { amqpPort: 2, version: '0', reachableNodes: [], featureFlags, ...host }
-    shared.commit({ kind: 'nodeUp', node: id, incarnation: 1 as never, ...facts })
+    commit({ kind: 'nodeUp', node: id, incarnation: 1 as never, ...facts })
   }
   const place = { component: VHOST_LIMITS, vhost: '/' as never, name: LIMITS_NAME }
-  shared.commit({ kind: 'setParameter', ...place, value: `{"max-connections":${MAX}}` })
-  const replicas = NODES.map((name) => shared.join(name as NodeId))
-  const limiters = NODES.map((name, i) => {
-    const metadata = replicas[i] as NodeMetadata // As many as names.
-    metadata.catchUp()
-    return new ConnectionLimiter({ nodeId: name as NodeId, metadata, limits: new LimitTable(metadata), timers: time })
+  commit({ kind: 'setParameter', ...place, value: `{"max-connections":${MAX}}` })
+  const replicas: Requests[] = []
+  const limiters = (NODES as NodeId[]).map((nodeId) => {
+    const requests = new Requests(nodeId, replicas)
+    replicas.push(requests)
+    const access = { ...requests, metadata, reachable: () => true, onEvents() {}, onRestored() {} }
+    return new ConnectionLimiter({ nodeId, metadata: access, limits: new LimitTable(access), timers: time })
   })
-  return { time, shared, replicas, limiters }
+  const step = () => replicas.map((requests) => requests.step()).includes(true)
+  return { time, step, replicas, limiters }
 }
 
 test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
   'whoever comes and goes where and when, there are never more than may be, nor is anybody refused without need (seed %i) (LIMITER-1, LIMITER-2)',
   (seed) => {
     const random = new SeededRandom(seed)
-    const { time, shared, replicas, limiters } = open()
+    const { time, step, replicas, limiters } = open()
     const inside = new Set<LimitSlot>()
     const asking = new Set<LimitSlot>()
     let refused = 0
@@ -64,13 +97,13 @@ test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
       else if (what === 3 && asking.size > 0) leave(asking)
       else if (what === 4) time.advance(random.below(20))
       else {
-        replicas[random.below(3)]?.catchUp() // One answers sooner, another later.
+        replicas[random.below(3)]?.step() // One answers sooner, another later.
         time.step()
       }
     }
     for (let i = 0; i < 2_000 && asking.size > 0; i += 1) {
       time.advance(5)
-      shared.step()
+      step()
       time.step()
     }
     expect(asking.size).toBe(0)
@@ -80,7 +113,7 @@ test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
     for (let i = 0; i < MAX; i += 1) arrive()
     for (let i = 0; i < 2_000 && asking.size > 0; i += 1) {
       time.advance(5)
-      shared.step()
+      step()
       time.step()
     }
     expect([inside.size, refused]).toEqual([MAX, 0])
@@ -90,12 +123,12 @@ test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
 test.each(['[7]', '[{}]', '[["9",0]]', '[[null,1e999]]', '[[-9,0]]'])(
   'the malformed answer %s counts as no connections on that node',
   (text) => {
-    const { shared, replicas, limiters } = open()
+    const { step, replicas, limiters } = open()
     replicas[1]?.handle('limits.places', (_from, _payload, answer) => answer({ ok: true, value: Buffer.from(text) }))
     const granted: boolean[] = []
     for (let i = 0; i <= MAX; i += 1) {
       limiters[2]?.createSlot([PLACE]).enter((full) => granted.push(full === undefined))
-      while (shared.step());
+      while (step());
     }
     expect(granted).toEqual([true, true, true, true, false])
   },
@@ -103,7 +136,7 @@ test.each(['[7]', '[{}]', '[["9",0]]', '[[null,1e999]]', '[[-9,0]]'])(
 
 test('a malformed question gets an empty answer', () => {
   const answers: string[] = []
-  const handler = open().replicas[0]?.handlerOf('limits.places')
+  const handler = open().replicas[0]?.handlers.get('limits.places')
   handler?.('b' as NodeId, Buffer.from('[{"toString":1}]'), (answer) => {
     if (answer.ok) answers.push(Buffer.from(answer.value).toString())
   })

@@ -264,7 +264,7 @@ async function countSteps(): Promise<number> {
   let steps = 0
   for (const _ of work(cluster, uid, new TestTracker(), new TestSink(), [])) {
     for (let busy = true; busy; steps += 1) {
-      busy = [cluster.time.step(), cluster.shared.step(), cluster.network.step()].includes(true)
+      busy = [cluster.time.step(), cluster.network.step()].includes(true)
     }
   }
   return steps
@@ -299,7 +299,7 @@ test.each(Object.keys(BREAKS))(
       for (const _ of work(cluster, uid, tracker, sink, told)) {
         for (let busy = true; busy; step += 1) {
           if (step === at) BREAKS[who]?.(cluster)
-          busy = [cluster.time.step(), cluster.shared.step(), cluster.network.step()].includes(true)
+          busy = [cluster.time.step(), cluster.network.step()].includes(true)
         }
       }
       await cluster.quiet()

@@ -1,4 +1,4 @@
-import type { NodeId, PolicyName, QueueName, QueueUid } from '@warren/kernel'
+import type { NodeId, PolicyName, QueueName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { QueueCluster, TestTracker, VHOST } from '../../test-support/queue-cluster.ts'
 
@@ -60,11 +60,13 @@ test('nor does it where this node leads one that too few replicas would have', a
 test('a message reaches more queues than one log entry or peer record can name', async () => {
   const cluster = await QueueCluster.open('a', 'b')
   const facts = { durable: true, autoDelete: false, exclusive: false, serverNamed: false, arguments: [], mirrors: [] }
-  const uids = Array.from({ length: 65_536 }, (_, i) => {
+  for (let i = 0; i < 65_536; i += 1) {
     const name = `q${i}` as QueueName
-    return cluster.shared.commit({ kind: 'declareQueue', vhost: VHOST, name, leader: 'a' as NodeId, ...facts })
-  }) as number[] as QueueUid[]
+    cluster.shared.commit({ kind: 'declareQueue', vhost: VHOST, name, leader: 'a' as NodeId, ...facts })
+  }
   await cluster.quiet()
+  const uids = Array.from(cluster.shared.committed.queues(), ({ uid }) => uid)
+  expect(uids).toHaveLength(65_536)
   const tracker = new TestTracker()
   for (const node of ['a', 'b']) {
     const targets = uids.map((uid) => cluster.handle(node, uid))

@@ -1,6 +1,5 @@
 /** What the log of a node has of a queue that went to another one: its consumers there may have acknowledged it. */
-import type { Incarnation, LogIndex, NodeId, PolicyName, QueueUid } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
+import type { LogIndex, NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { QueueCluster, VHOST } from '../../test-support/queue-cluster.ts'
@@ -17,7 +16,7 @@ test('it is let go at the next start, once the node knows all that was decided b
   const restarted = await restart(cluster, left, 2)
   await cluster.quiet()
   expect(restarted.messageLog.liveMessages).toBe(10)
-  await announce(cluster, 2)
+  await announce(cluster)
   cluster.time.advance(1_000)
   await cluster.quiet()
   // On the other side of a partition the same is said of this node: then both would let go.
@@ -43,7 +42,7 @@ test('it does not come back with the queue when the node starts anew', async () 
   expect(cluster.node(a).directory.localQueue(uid)?.readyCount).toBe(1)
 
   await restart(cluster, cluster.node(a).disk, 2)
-  await announce(cluster, 2)
+  await announce(cluster)
   expect(cluster.node(a).directory.localQueue(uid)?.readyCount).toBe(1)
 })
 
@@ -56,7 +55,11 @@ async function withTenMessages(): Promise<{ cluster: QueueCluster; uid: QueueUid
 }
 
 async function moveTo(node: NodeId, cluster: QueueCluster, uid: QueueUid): Promise<void> {
-  const definition = JSON.stringify({ 'ha-mode': 'nodes', 'ha-params': [`n@${node}`], 'ha-sync-mode': 'automatic' })
+  const definition = JSON.stringify({
+    'ha-mode': 'nodes',
+    'ha-params': [`rabbit@${node}`],
+    'ha-sync-mode': 'automatic',
+  })
   const policy = { vhost: VHOST, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', definition, priority: 0 }
   cluster.shared.commit({ kind: 'setPolicy', ...policy } as const)
   for (let second = 0; second < 15; second += 1) {
@@ -75,8 +78,7 @@ async function restart(cluster: QueueCluster, disk: MemoryDisk, incarnation: num
   return cluster.boot(a, disk, incarnation)
 }
 
-async function announce(cluster: QueueCluster, incarnation: number): Promise<void> {
-  const host = { host: 'a', clusterPort: 1, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
-  cluster.shared.commit({ kind: 'nodeUp', node: a, incarnation: incarnation as Incarnation, ...host })
+async function announce(cluster: QueueCluster): Promise<void> {
+  cluster.shared.announce(a)
   await cluster.quiet()
 }

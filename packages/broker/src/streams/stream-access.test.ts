@@ -171,7 +171,7 @@ test('the status describes every replica, and counts the consumers and readers o
 
 test('the coordinator runs at the leader, and the next one finds what it has stored', async () => {
   const cluster = await open()
-  cluster.queues.coordinator = (host) => ({
+  const coordinate = (host) => ({
     received(from, value) {
       const before = host.tracking.states.get('last') ?? 'nothing'
       host.track([{ kind: 'state', name: 'last', value }], () => host.send(from, `${host.record.leader} had ${before}`))
@@ -179,6 +179,7 @@ test('the coordinator runs at the leader, and the next one finds what it has sto
     disconnected() {},
     close() {},
   })
+  for (const { broker } of cluster.queues.nodes) broker.streamGroups.coordinate = coordinate
   const events = []
   const link = cluster.stream('c').linkCoordinator({
     connected: () => link.send('two'),

@@ -362,9 +362,9 @@ test('a stream whose only log cannot be opened refuses publishes and is reported
 })
 
 async function loseHistory(cluster: StreamCluster, name: string): Promise<void> {
-  const { disk, metadata } = cluster.queues.node(name)
+  const { dataDisk, metadata } = cluster.queues.node(name)
   const history = { self: name, lineage: 7, incarnation: 1, metadata: metadata.metadata, partedOf: () => [] }
-  await rememberHistory(await disk.subdirectory('data'), history)
+  await rememberHistory(dataDisk, history)
 }
 
 test('messages that only a lost history confirmed are republished once (STREAM-6, DIVERGED-2)', async () => {
@@ -398,7 +398,7 @@ test('a stream that only the lost history had is republished into the stream of 
 test('a log stays marked if the node crashes just after it has forgotten the lost history (DIVERGED-1)', async () => {
   const cluster = await StreamCluster.open('a')
   await loseHistory(cluster, 'a')
-  const data = await cluster.queues.node('a').disk.subdirectory('data')
+  const data = cluster.queues.node('a').dataDisk
   await DivergedStreams.open(data, [cluster.uid])
   await forgetHistory(data)
   expect((await DivergedStreams.open(data, [cluster.uid])).isMarked(cluster.uid)).toBe(true)

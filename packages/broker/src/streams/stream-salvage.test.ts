@@ -1,6 +1,5 @@
 // The messages of a named publisher that only the losing side of a partition has stored.
-import { SILENT_LOG } from '@warren/kernel'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { StreamCluster } from '../../test-support/stream-cluster.ts'
 import { rememberHistory } from '../salvage/lost-history.ts'
 
@@ -18,9 +17,9 @@ async function partitioned(lost = messages('m', 2, 3, 4), publisher = 'p') {
   await send('a', lost)
   for (const node of 'ea') await cluster.crash(node)
   for (const name of 'ae') {
-    const { disk, metadata } = cluster.queues.node(name)
+    const { dataDisk, metadata } = cluster.queues.node(name)
     const history = { self: name, lineage: 7, incarnation: 1, metadata: metadata.metadata, partedOf: () => [] }
-    await rememberHistory(await disk.subdirectory('data'), history)
+    await rememberHistory(dataDisk, history)
   }
   const merge = async () => {
     for (const node of 'ae') await cluster.restart(node)
@@ -110,14 +109,14 @@ test('messages wait while the stream has stricter retention than on the losing s
 })
 
 test('each new reason for which messages wait is logged once', async () => {
-  const warn = vi.spyOn(SILENT_LOG, 'warn')
-  onTestFinished(() => warn.mockRestore())
   const { cluster, merge } = await partitioned()
   await cluster.commit({ kind: 'deleteQueue', vhost: '/', name: 's', force: true })
   await merge()
   await cluster.queues.declare('s', 'b', { arguments: { 'x-queue-type': 'stream', 'x-max-length-bytes': 1_000_000 } })
   await cluster.seconds(3)
-  const reasons = warn.mock.calls.filter(([text]) => text.includes('wait for their stream')).map(([, of]) => of.reason)
+  const reasons = cluster.queues.nodes.flatMap(({ logLines }) =>
+    logLines.filter((line) => /^warn .*wait for their stream/.test(line)),
+  )
   const [absent, stricter] = [expect.stringContaining('does not exist'), expect.stringContaining('max-length-bytes is')]
-  expect(reasons).toEqual([absent, absent, stricter, stricter]) // Both replicas have saved the messages.
+  expect(reasons).toEqual([absent, stricter, absent, stricter]) // Both replicas have saved the messages.
 })

@@ -23,7 +23,7 @@ type Player = (script: ScriptedCluster, a: NodeId, b: NodeId, words: readonly st
 const COMMANDS: Readonly<Record<string, Player>> = {
   declare: (script, leader, type) => script.declare(leader, { 'x-queue-type': type === '' ? 'classic' : type }),
   replicas: (script, _a, _b, words) => {
-    const nodes = words.filter((word) => !word.includes('=')).map((name) => `n@${name}`)
+    const nodes = words.filter((word) => !word.includes('=')).map((name) => `rabbit@${name}`)
     const keys = words.filter((word) => word.includes('=')).map((word) => word.split('='))
     script.setPolicy({
       'ha-mode': 'nodes',
@@ -49,9 +49,9 @@ const COMMANDS: Readonly<Record<string, Player>> = {
   'regain-quorum': ({ cluster }) => Object.assign(cluster.shared, { isUnavailable: false }),
   wait: (script, ms) => script.wait(Number(ms)),
   crash: (script, node) => script.crash(node),
-  down: (script, node) => script.commit({ kind: 'nodeDown', node, incarnation: script.incarnation(node) }),
+  down: (script, node) => script.commit({ kind: 'nodeDown', node, incarnation: script.cluster.node(node).incarnation }),
   start: (script, node) => script.start(node),
-  announce: (script, node) => script.announce(node),
+  announce: ({ cluster }, node) => cluster.shared.announce(node),
   status: (script) => script.status(),
 }
 
@@ -72,7 +72,7 @@ export async function playTranscript(text: string): Promise<string> {
     assert(script !== undefined, 'a script begins with nodes')
     const [a = '', b = ''] = words
     await present(COMMANDS[verb], `${verb} is a command`)(script, a as NodeId, b as NodeId, words)
-    await script.settle()
+    await script.cluster.quiet()
     lines.push(...script.lines.splice(0))
   }
   return lines.join('\n')

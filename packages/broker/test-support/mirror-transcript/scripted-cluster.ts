@@ -2,18 +2,19 @@
 import type { PlainTable } from '@warren/codec'
 import {
   EPOCH_INDEXES,
-  type Incarnation,
   type LogIndex,
   type NodeId,
   type PolicyName,
   present,
+  type QueueName,
   type QueueUid,
 } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES, Metadata, type QueueRecord } from '@warren/model'
+import type { Command, QueueRecord } from '@warren/model'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { get, QueueCluster, type QueueNode, TestTracker, VHOST } from '../queue-cluster.ts'
 import { describeIndex, describeMessage, describeRecords } from './describe-records.ts'
 
+const QUEUE = 'q' as QueueName
 /** Timers fire in steps of this length, and the cluster becomes idle after each step. */
 const TIME_STEP_MS = 100
 /** More than any script publishes under one leader. */
@@ -22,53 +23,45 @@ const INDEXES_PER_EPOCH_MAX = 100
 export class ScriptedCluster {
   readonly lines: string[] = []
   readonly cluster: QueueCluster
-  readonly #names: readonly NodeId[]
-  /** The committed metadata, whatever the nodes have applied. */
-  readonly #committed = new Metadata()
-  readonly #incarnations = new Map<NodeId, number>()
   readonly #crashed = new Set<QueueNode>()
   /** For a node whose disk is held: the files as they were synced. */
   readonly #syncedFiles = new Map<NodeId, Map<string, Buffer>>()
   /** Directions such as `a>b`. They stay held when the lane reconnects. */
   readonly #held = new Set<string>()
-  #uid = 0 as QueueUid
 
-  private constructor(cluster: QueueCluster, names: readonly NodeId[]) {
+  private constructor(cluster: QueueCluster) {
     this.cluster = cluster
-    this.#names = names
-    this.#reportCommits()
-    this.lines.length = 0
+    cluster.shared.onCommitted((command, _events, outcome) => {
+      if (command.kind === 'settleDefinitions') return // The Raft leader's own upkeep.
+      const subject = 'node' in command ? `${command.kind} ${command.node}` : command.kind
+      const queue = cluster.shared.committed.queue(VHOST, QUEUE)
+      if (!outcome.ok) this.lines.push(`commit ${subject}: refused (${outcome.error.kind})`)
+      else if (queue !== undefined) this.lines.push(`commit ${subject}: ${describeQueue(queue)}`)
+    })
     for (const node of cluster.nodes) this.#watch(node)
   }
 
   static async open(names: readonly NodeId[]): Promise<ScriptedCluster> {
-    return new ScriptedCluster(await QueueCluster.open(...names), names)
+    return new ScriptedCluster(await QueueCluster.open(...names))
   }
 
   get record(): QueueRecord {
-    return present(this.#committed.queueByUid(this.#uid), 'the script has declared its queue')
-  }
-
-  /** Runs everything that can happen without time passing. */
-  async settle(): Promise<void> {
-    await this.cluster.quiet()
-    this.#reportCommits()
+    return present(this.cluster.shared.committed.queue(VHOST, QUEUE), 'the script has declared its queue')
   }
 
   async wait(ms: number): Promise<void> {
     for (let leftMs = ms; leftMs > 0; leftMs -= TIME_STEP_MS) {
       this.cluster.time.advance(Math.min(leftMs, TIME_STEP_MS))
-      await this.settle()
+      await this.cluster.quiet()
     }
   }
 
-  commit(command: Command): number {
-    return this.cluster.shared.commit(command)
+  commit(command: Command): void {
+    this.cluster.shared.commit(command)
   }
 
   declare(leader: NodeId, declared: PlainTable): Promise<QueueUid> {
-    this.#uid = (this.#committed.appliedIndex + 1) as QueueUid
-    return this.cluster.declare('q', leader, { arguments: declared })
+    return this.cluster.declare(QUEUE, leader, { arguments: declared })
   }
 
   setPolicy(definition: object): void {
@@ -78,16 +71,18 @@ export class ScriptedCluster {
 
   publish(id: NodeId, text: string, isPersistent: boolean): void {
     const node = this.cluster.node(id)
-    const tracker = new ReportingTracker((answer) => this.#crashed.has(node) || this.#print(`${id} ${answer} ${text}`))
-    this.cluster.publish(id, [this.cluster.handle(id, this.#uid)], text, { tracker, persistent: isPersistent })
+    const tracker = new ReportingTracker(
+      (answer) => this.#crashed.has(node) || this.lines.push(`${id} ${answer} ${text}`),
+    )
+    this.cluster.publish(id, [this.cluster.handle(id, this.record.uid)], text, { tracker, persistent: isPersistent })
   }
 
   /** A `basic.get` without acknowledgement. */
   async get(id: NodeId): Promise<void> {
-    const got = get(this.cluster.handle(id, this.#uid), true)
-    await this.settle()
+    const got = get(this.cluster.handle(id, this.record.uid), true)
+    await this.cluster.quiet()
     const text = got.text?.replace('*', ', redelivered') ?? 'no answer yet'
-    this.#print(`${id} gets ${text === '' ? 'nothing' : text}`)
+    this.lines.push(`${id} gets ${text === '' ? 'nothing' : text}`)
   }
 
   hold(from: NodeId, to: NodeId): void {
@@ -135,40 +130,21 @@ export class ScriptedCluster {
     const node = this.cluster.node(id)
     this.#syncedFiles.set(id, this.#syncedFiles.get(id) ?? copyFiles(node.disk))
     this.#crashed.add(node)
-    node.metadata.isLagging = true
-    for (const other of this.#names) if (other !== id) this.cluster.network.break(id, other)
-    node.directory.close()
+    this.cluster.halt(id)
   }
 
-  /** The node runs and connects, but the cluster does not know its new incarnation before `announce`. */
+  /** The node runs and connects, but the cluster does not know its new incarnation before `shared.announce`. */
   async start(id: NodeId): Promise<void> {
     const disk = new MemoryDisk()
     for (const [name, bytes] of present(this.#syncedFiles.get(id), 'the node has crashed')) disk.files.set(name, bytes)
     this.#syncedFiles.delete(id)
-    this.#incarnations.set(id, this.incarnation(id) + 1)
-    this.#watch(await this.cluster.boot(id, disk, this.incarnation(id)))
-    for (const other of this.#names) if (other !== id && this.#isRunning(other)) this.connect(id, other)
-  }
-
-  announce(id: NodeId): void {
-    const address = { host: id, clusterPort: 1, amqpPort: 2 }
-    const software = { version: '0', featureFlags: FEATURE_FLAG_NAMES }
-    this.commit({
-      kind: 'nodeUp',
-      node: id,
-      incarnation: this.incarnation(id),
-      ...address,
-      ...software,
-      reachableNodes: [],
-    })
-  }
-
-  incarnation(id: NodeId): Incarnation {
-    return (this.#incarnations.get(id) ?? 1) as Incarnation
+    this.#watch(await this.cluster.reboot(id, disk, { isAnnounced: false }))
+    for (const { id: other } of this.cluster.nodes) if (other !== id && this.#isRunning(other)) this.connect(id, other)
   }
 
   status(): void {
-    for (const id of this.#names) this.#print(`${id}: ${this.#isRunning(id) ? this.#describeNode(id) : 'crashed'}`)
+    for (const { id } of this.cluster.nodes)
+      this.lines.push(`${id}: ${this.#isRunning(id) ? this.#describeNode(id) : 'crashed'}`)
   }
 
   #isRunning(id: NodeId): boolean {
@@ -177,8 +153,8 @@ export class ScriptedCluster {
 
   #describeNode(id: NodeId): string {
     const { directory, messageLog } = this.cluster.node(id)
-    const local = directory.localQueue(this.#uid)
-    const copy = local ?? directory.replica(this.#uid)
+    const local = directory.localQueue(this.record.uid)
+    const copy = local ?? directory.replica(this.record.uid)
     if (copy === undefined) return 'no replica'
     const messages: string[] = []
     for (const index of scriptIndexes(copy.epoch)) {
@@ -198,28 +174,9 @@ export class ScriptedCluster {
       onDown: (peer) => links.onDown(peer),
       onWritable: (peer) => links.onWritable(peer),
       onBatch: (peer, batch) => {
-        for (const line of describeRecords(batch)) this.#print(`${peer} -> ${id} ${line}`)
+        for (const line of describeRecords(batch)) this.lines.push(`${peer} -> ${id} ${line}`)
         links.onBatch(peer, batch)
       },
-    }
-  }
-
-  #print(line: string): void {
-    this.#reportCommits()
-    this.lines.push(line)
-  }
-
-  #reportCommits(): void {
-    for (;;) {
-      const index = this.#committed.appliedIndex + 1
-      const entry = this.cluster.shared.at(index)
-      if (entry === undefined) return
-      const { command, sequence } = entry
-      const { outcome } = this.#committed.apply(index, { proposer: 'test/1', sequence, floor: 0, command })
-      const subject = 'node' in command ? `${command.kind} ${command.node}` : command.kind
-      const queue = this.#committed.queueByUid(this.#uid)
-      if (!outcome.ok) this.lines.push(`commit ${subject}: refused (${outcome.error.kind})`)
-      else if (queue !== undefined) this.lines.push(`commit ${subject}: ${describeQueue(queue)}`)
     }
   }
 }

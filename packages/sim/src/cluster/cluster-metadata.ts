@@ -3,13 +3,13 @@
  * entry when the first node applies it. Operators propose their commands on the Raft leader.
  */
 import type { MetadataService, ProposeOutcome } from '@warren/cluster'
-import { type Command, Metadata, type MetadataEvent, type Proposal } from '@warren/model'
+import { type Applied, type Command, Metadata, type MetadataEvent, type Proposal } from '@warren/model'
 import type { World } from '../world/world.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { SimNode } from './sim-node.ts'
 
 type DeclareQueue = Extract<Command, { readonly kind: 'declareQueue' }>
-type CommitListener = (command: Command, events: readonly MetadataEvent[]) => void
+type CommitListener = (command: Command, events: readonly MetadataEvent[], outcome: Applied['outcome']) => void
 
 /** A request to the metadata service. It reports whether the outcome is known; otherwise it is repeated. */
 type Request = (service: MetadataService, answered: (isKnown: boolean) => void) => void
@@ -101,7 +101,7 @@ export class ClusterMetadata {
     const { outcome, events } = this.committed.apply(index, proposal)
     this.#world.note('committed', index, proposal.command, outcome.ok ? 'ok' : outcome.error.kind)
     try {
-      for (const listener of this.#listeners) listener(proposal.command, events)
+      for (const listener of this.#listeners) listener(proposal.command, events, outcome)
     } catch (error) {
       this.#world.abort(error) // A node may apply entries within a promise.
     }

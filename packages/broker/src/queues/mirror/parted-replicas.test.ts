@@ -9,7 +9,7 @@ const POLICY = { vhost: VHOST, name: 'ha' as PolicyName }
 /** Queue `q` of ten messages, led by a, with a mirror in sync on b. */
 async function mirrored(): Promise<{ cluster: QueueCluster; uid: QueueUid }> {
   const cluster = await QueueCluster.open(a, b, c)
-  const definition = '{"ha-mode":"nodes","ha-params":["n@a","n@b"],"ha-sync-mode":"automatic"}'
+  const definition = '{"ha-mode":"nodes","ha-params":["rabbit@a","rabbit@b"],"ha-sync-mode":"automatic"}'
   cluster.shared.commit({ kind: 'setPolicy', ...POLICY, pattern: '', applyTo: 'queues', definition, priority: 0 })
   const uid = await cluster.declare('q', a)
   for (let i = 0; i < 10; i += 1) cluster.publish(a, [cluster.handle(a, uid)], `m${i}`)

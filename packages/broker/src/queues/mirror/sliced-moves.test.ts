@@ -16,11 +16,11 @@ async function filled(more = {}) {
   await cluster.quiet()
   for (const { turn } of cluster.nodes) turn.sliceMessages = 2
   /** All nodes apply the command, and no later turn runs. */
-  const apply = (command: Command): void => {
+  const apply = async (command: Command): Promise<void> => {
     cluster.shared.commit(command)
-    for (const { metadata } of cluster.nodes) metadata.catchUp()
+    await cluster.shared.step()
   }
-  const move = (to: string): void => apply({ kind: 'transferLeader', uid, to: to as NodeId })
+  const move = (to: string) => apply({ kind: 'transferLeader', uid, to: to as NodeId })
   const drain = async (node: string, count: number) =>
     (await cluster.texts(cluster.handle(node, uid), count + 1, true)).map((text) => text?.replace('*', ''))
   const live = () => cluster.nodes.map(({ messageLog }) => messageLog.liveMessages)
@@ -33,7 +33,7 @@ function isLoading(cluster: QueueCluster, node: string, uid: QueueUid): boolean 
 
 test('a publish between two slices follows the backlog, and a get waits for both (QUEUE-12)', async () => {
   const { cluster, uid, move, drain } = await filled()
-  move('b')
+  await move('b')
   const tracker = new TestTracker()
   cluster.publish('b', [cluster.handle('b', uid)], 'new', { tracker })
   const got = get(cluster.handle('b', uid), true)
@@ -45,7 +45,7 @@ test('a publish between two slices follows the backlog, and a get waits for both
 
 test('unloaded messages count towards the length limit', async () => {
   const { cluster, uid, move } = await filled({ 'x-max-length': 12, 'x-overflow': 'reject-publish' })
-  move('b')
+  await move('b')
   const tracker = new TestTracker()
   cluster.publish('b', [cluster.handle('b', uid)], 'new', { tracker })
   await cluster.quiet()
@@ -54,14 +54,14 @@ test('unloaded messages count towards the length limit', async () => {
 
 test('a replica that is promoted while it loads hands over all its messages', async () => {
   const { cluster, uid, move } = await filled()
-  move('b')
+  await move('b')
   expect(cluster.node('a').directory.replica(uid)?.handOver().messages.size).toBe(12)
 })
 
 test('a second move before the first is complete loses nothing', async () => {
   const { cluster, move, drain, live } = await filled()
-  move('b')
-  move('c')
+  await move('b')
+  await move('c')
   await cluster.quiet()
   expect(await drain('c', 12)).toEqual([...TEXTS, ''])
   cluster.time.advance(100)
@@ -71,7 +71,7 @@ test('a second move before the first is complete loses nothing', async () => {
 
 test('the mirrors keep the messages that the new leader has not loaded yet', async () => {
   const { cluster, uid, move, live } = await filled()
-  move('b')
+  await move('b')
   expect(cluster.node('a').directory.replica(uid)?.size).toBe(12)
   await cluster.quiet()
   expect(live()).toEqual([12, 12, 12])
@@ -80,7 +80,7 @@ test('the mirrors keep the messages that the new leader has not loaded yet', asy
 test('a leader lists its unloaded messages among those that its mirrors must keep', async () => {
   const { cluster, uid, move } = await filled()
   const held = present(cluster.node('a').directory.localQueue(uid)).storedRuns()
-  move('b')
+  await move('b')
   const listed = present(cluster.node('b').directory.localQueue(uid)).storedRuns()
   expect(isLoading(cluster, 'b', uid)).toBe(true)
   expect([listed.total, held.without(listed).total]).toEqual([12, 0])
@@ -90,7 +90,7 @@ test('a replica drops the messages that are settled before it has loaded them (R
   const { cluster, uid, move, live } = await filled()
   const { directory } = cluster.node('a')
   const held = present(directory.localQueue(uid)).storedRuns()
-  move('b')
+  await move('b')
   const replica = present(directory.replica(uid))
   expect(replica.size).toBe(12)
   replica.settle(held)
@@ -99,17 +99,17 @@ test('a replica drops the messages that are settled before it has loaded them (R
 
 test('a deletion between two slices releases every message and answers a waiting purge', async () => {
   const { cluster, uid, apply, move, live } = await filled()
-  move('b')
+  await move('b')
   const [purged, done] = answer<number>()
   cluster.handle('b', uid).purge(done)
-  apply({ kind: 'deleteQueue', vhost: VHOST, name: 'q' as QueueName, uid, force: false })
+  await apply({ kind: 'deleteQueue', vhost: VHOST, name: 'q' as QueueName, uid, force: false })
   await cluster.quiet()
   expect([live(), purged.error]).toEqual([[0, 0, 0], 'notFound'])
 })
 
 test('a removed leader releases its messages in slices, and recovers none of them', async () => {
   const { cluster, uid, apply, drain, live } = await filled()
-  apply({ kind: 'removeReplica', uid, node: 'a' as NodeId })
+  await apply({ kind: 'removeReplica', uid, node: 'a' as NodeId })
   const a = cluster.node('a')
   a.directory.replica(uid)?.discard(false)
   expect(live()[0]).toBe(8) // A slice of the loaded messages, and one of the others.
@@ -128,8 +128,8 @@ test.each(['transferLeader', 'removeReplica'])('a sealed backup keeps the backlo
   const backup = new NodeSnapshot(directory, cluster.time)
   backup.seal(record, record.epoch)
   backup.endSealing()
-  if (kind === 'transferLeader') move('b')
-  else apply({ kind: 'removeReplica', uid, node: 'a' as NodeId })
+  if (kind === 'transferLeader') await move('b')
+  else await apply({ kind: 'removeReplica', uid, node: 'a' as NodeId })
   await cluster.quiet()
   expect(directory.localQueue(uid)).toBeUndefined()
   const page = await present(backup.queue(uid)).read(0, {}, metadata.metadata)
@@ -143,7 +143,7 @@ test('a node opens the queues of a failed leader one slice at a time, and at onc
     await cluster.declare('s', 'a', { arguments: QUORUM }),
   ]
   for (const other of ['b', 'c']) cluster.network.break('a' as NodeId, other as NodeId)
-  apply({ kind: 'nodeDown', node: 'a' as NodeId, incarnation: 1 as Incarnation })
+  await apply({ kind: 'nodeDown', node: 'a' as NodeId, incarnation: 1 as Incarnation })
   const { directory } = cluster.node('b')
   const open = () => Array.from(directory.localQueues(), (queue) => queue.uid)
   expect(open()).toEqual([uid])

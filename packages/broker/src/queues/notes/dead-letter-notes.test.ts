@@ -1,7 +1,6 @@
 /** Messages that wait for their dead-letter target while their queue restarts or changes its leader. */
 import { copyBody, type PlainTable, readContentHeaders, tableToPlain } from '@warren/codec'
 import { type Incarnation, type NodeId, type PolicyName, present } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES as featureFlags } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { consume, QueueCluster, TestSink, VHOST } from '../../../test-support/queue-cluster.ts'
 
@@ -56,22 +55,13 @@ async function open(change: (typeof CHANGES)[number], declared: PlainTable = {})
       if (change === 'failover') leader = b
       else await startAgain()
     }
-    for (const node of [a, b, c]) cluster.node(node).metadata.catchUp()
+    await cluster.shared.step()
   }
 
   async function startAgain(): Promise<void> {
     incarnation = (incarnation + 1) as Incarnation
     await cluster.boot(a, cluster.node(a).disk, incarnation)
-    const address = { host: 'a', clusterPort: 1, amqpPort: 2 }
-    cluster.shared.commit({
-      kind: 'nodeUp',
-      node: a,
-      incarnation,
-      version: '0',
-      reachableNodes: [],
-      featureFlags,
-      ...address,
-    })
+    cluster.shared.announce(a)
     for (const other of [b, c]) cluster.network.connect(a, other)
   }
 
@@ -192,7 +182,7 @@ test('a queue that is deleted during the replay releases all its messages', asyn
   await changeLeader()
   const { name, uid } = local().record
   cluster.shared.commit({ kind: 'deleteQueue', vhost: VHOST, name, uid, force: false })
-  cluster.node('b').metadata.catchUp()
+  await cluster.shared.step()
   await unblock()
   expect(cluster.node('b').messageLog.liveMessages).toBe(0)
 })

@@ -26,7 +26,7 @@ test.each(RESTARTS)(
     const cluster = await QueueCluster.open('a', 'b', 'c')
     const uid = await cluster.declare('q', 'a')
     cluster.network.port(b).hold(a) // Only the leader is in sync: what it has on disk is all there is.
-    const definition = JSON.stringify({ 'ha-mode': 'nodes', 'ha-params': ['n@a', 'n@b'] })
+    const definition = JSON.stringify({ 'ha-mode': 'nodes', 'ha-params': ['rabbit@a', 'rabbit@b'] })
     cluster.shared.commit({
       kind: 'setPolicy',
       vhost: VHOST,
@@ -60,7 +60,7 @@ test.each(RESTARTS)(
     cluster.network.connect(a, c)
     await cluster.quiet()
     if (isCleared) cluster.shared.commit({ kind: 'clearPolicy', vhost: VHOST, name: 'ha' as PolicyName })
-    if (!isAnnounced) cluster.shared.commit(up)
+    if (!isAnnounced) cluster.shared.announce(a)
     await cluster.quiet()
     expect(tracker.state).toBe('an')
     cluster.publish('c', [cluster.handle('c', uid)], 'three', { tracker })
@@ -89,7 +89,7 @@ test.each([
       cluster.time.advance(6_000)
       await cluster.quiet()
     }
-    cluster.shared.commit(replicasOn('n@a', 'n@b'))
+    cluster.shared.commit(replicasOn('rabbit@a', 'rabbit@b'))
     const uid = await cluster.declare('q', 'a')
     expect(cluster.record('c', uid).syncSet).toEqual([a, b])
 
@@ -103,10 +103,10 @@ test.each([
     cluster.network.break(a, b)
     cluster.network.connect(a, b)
     if (isMovedAway) {
-      cluster.shared.commit(replicasOn('n@b'))
+      cluster.shared.commit(replicasOn('rabbit@b'))
       await later()
       expect(cluster.node('a').directory.replica(uid)).toBeUndefined()
-      cluster.shared.commit(replicasOn('n@a', 'n@b'))
+      cluster.shared.commit(replicasOn('rabbit@a', 'rabbit@b'))
     }
     await later()
     expect(cluster.record('c', uid).syncSet).toEqual([b, a])
@@ -119,8 +119,7 @@ test.each([
     await messageLog.close()
     await cluster.boot(a, disk, 2)
     cluster.network.connect(a, c)
-    const host = { host: 'a', clusterPort: 1, amqpPort: 2, version: '0', reachableNodes: [], featureFlags }
-    cluster.shared.commit({ kind: 'nodeUp', node: a, incarnation: 2 as Incarnation, ...host })
+    cluster.shared.announce(a)
     await cluster.quiet()
     expect(cluster.record('c', uid).leader).toBe(a)
     expect([tracker.state, await cluster.texts(cluster.handle('a', uid), 1)]).toEqual(['n', ['']])

@@ -66,7 +66,10 @@ describe.each(Object.entries(ENDS))('a node that is %s', (_name, end) => {
   test('marks nothing of a queue that nobody has read, however often it starts', async () => {
     const { cluster, uid } = await open()
     await publish(cluster, uid, 3)
-    for (let start = 0; start < 3; start += 1) await restart(cluster, await end(cluster))
+    for (let start = 0; start < 3; start += 1) {
+      await restart(cluster, await end(cluster))
+      await pass(cluster, 20) // Each start begins an epoch, whose watermark goes to the log with the next deferred write.
+    }
     expect(await cluster.texts(cluster.handle(a, uid), 3)).toEqual(['m0', 'm1', 'm2'])
     await restart(cluster, await end(cluster))
     expect(await cluster.texts(cluster.handle(a, uid), 3)).toEqual(['m0*', 'm1*', 'm2*'])
@@ -220,7 +223,11 @@ test('a session that ends while a basic.get waits leaves the message in its queu
 describe('a mirrored queue', () => {
   async function mirrored() {
     const opened = await open()
-    const definition = JSON.stringify({ 'ha-mode': 'nodes', 'ha-params': ['n@a', 'n@b'], 'ha-sync-mode': 'automatic' })
+    const definition = JSON.stringify({
+      'ha-mode': 'nodes',
+      'ha-params': ['rabbit@a', 'rabbit@b'],
+      'ha-sync-mode': 'automatic',
+    })
     const policy = { vhost: VHOST, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 } as const
     opened.cluster.shared.commit({ kind: 'setPolicy', ...policy, definition })
     await opened.cluster.quiet()
