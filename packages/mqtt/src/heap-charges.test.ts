@@ -2,6 +2,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import { MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
 
 // V8 would otherwise discard the bytecode of the start-up during a measurement.
@@ -23,7 +24,9 @@ function heapBytes(): number {
 test.each(SHAPES)(
   'the charges cover the heap that %s subscriptions and retained topics take',
   async (_shape, textOf) => {
-    const world = await MqttWorld.open(5)
+    const cluster = new BrokerCluster({ isObserved: false }) // The simulator's copy of the bindings would count too.
+    await cluster.form(['a'])
+    const world = new MqttWorld(cluster, 5, {})
     const { shares } = world.cluster.node('a').broker.memory
     const [clean, persistent] = [await world.subscriber('first'), await world.subscriber('first', 1, PERSISTENT)]
     await world.publish('first', 'x', RETAIN)

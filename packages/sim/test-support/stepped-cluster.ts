@@ -40,6 +40,8 @@ const MESSAGE_LOG_SIZES = { segmentBytes: 1_048_576, pageBytes: 131_072 }
 export interface SteppedOptions {
   readonly broker?: (name: string) => Partial<BrokerOptions>
   readonly messageLog?: CoreOptions['messageLog']
+  /** If false, there is no `shared.committed` and no check of STREAM-2, which need a second copy of the metadata. */
+  readonly isObserved?: boolean
 }
 
 /** One start of a node. */
@@ -76,13 +78,15 @@ export class SteppedCluster {
   /** By how many milliseconds the wall clock of a node is ahead of `time`. */
   readonly clocksAheadMs = new Map<string, number>()
   readonly #world = new World(1)
-  readonly #cluster = new SimCluster(this.#world, { ...DEFAULT_SETTINGS, hasManualLanes: true })
+  readonly #cluster: SimCluster
   readonly #options: SteppedOptions
   readonly #nodes = new Map<string, SteppedNode>()
   readonly #machines = new Map<string, Pick<SteppedNode, 'dataDisk' | 'logLines'>>()
 
   constructor(options: SteppedOptions = {}) {
     this.#options = options
+    const hasOneHistory = options.isObserved ?? true
+    this.#cluster = new SimCluster(this.#world, { ...DEFAULT_SETTINGS, hasManualLanes: true, hasOneHistory })
     this.#cluster.network.conditions = { ...CALM_NETWORK, delayMsMin: 0, delayMsMax: 0 }
     this.network = this.#cluster.fabric.lanes
     this.shared = new SteppedConsensus(this.#world, this.#cluster)
