@@ -188,3 +188,32 @@ test('the summary of a segment is removed before the log appends to that segment
   await log.close()
   expect((await start(disk, WITH_SUMMARIES)).indexes).toEqual([1, 2, 9])
 })
+
+/** The first segment ends with `last`, and the write of the second segment's first block was torn. */
+function beforeTornBlock(first: readonly Buffer[], last: Buffer): RecordingDisk {
+  const torn = damaged(blockOf(SECOND, first.length + 2, message(99)))
+  return diskWith(fileOf(FIRST, ...first, last), fileOf(SECOND, torn))
+}
+
+test.each([
+  ['the last block', [blockOf(FIRST, 1, message(1))], [1, 2, 3]],
+  ['the only block', [], [2, 3]],
+])('damage in %s before a torn segment costs no intact message, at any later start', async (_, first, expected) => {
+  const disk = beforeTornBlock(first, damaged(blockOf(FIRST, first.length + 1, message(2), message(3))))
+  await (await start(disk)).log.close()
+  const { log, indexes } = await start(disk)
+  expect(indexes).toEqual(expected)
+  append(log, 4, 7500)
+  await log.close()
+  const third = await start(disk)
+  expect([third.indexes, third.errors]).toEqual([[...expected, 4], []])
+})
+
+test('a segment that has lost all its blocks before a torn segment is reported at every start', async () => {
+  const disk = beforeTornBlock([], Buffer.alloc(0))
+  const { log, errors } = await start(disk)
+  append(log, 4)
+  await log.close()
+  expect(errors).toEqual([{ text: DAMAGED, file: segmentName(1), offset: 512, bytes: SEGMENT_BYTES - 512 }])
+  expect(await start(disk)).toMatchObject({ indexes: [4], errors })
+})

@@ -7,7 +7,8 @@
  * - An invalid last block was torn and never reported durable (SYNC-1). It is ignored and later overwritten.
  * - An invalid block before a valid one is damage. Its intact entries are applied, and the rest is reported.
  * - The last valid block may not have been synced. It is written and synced again.
- * - Trailing segments without blocks were only prepared. They are retired.
+ * - Trailing segments without blocks were only prepared. They are retired, except one whose torn first block proves that
+ *   the previous segment ends with damage. The log continues there, so that later starts find the same damage.
  * - A gap in the segment ids, or an unexplained gap in the block sequence, is a `CorruptLogError`.
  */
 import type { Log, NumberMap, QueueUid } from '@warren/kernel'
@@ -90,6 +91,8 @@ class LogRecovery {
   readonly #summaries: SummaryReader
   /** The offset of the last block in the newest segment that has blocks. */
   #lastBlockAt = 0
+  /** The latest segment that follows one with a damaged end, and the number of damaged blocks, at least 1. */
+  #afterDamage: { readonly segment: Segment; readonly blocks: number } | undefined = undefined
 
   constructor(files: SegmentFiles, pages: PageStore, log: Log, options: MessageLogOptions) {
     this.#files = files
@@ -134,7 +137,10 @@ class LogRecovery {
       bytes: loaded.liveBytes,
     })
     const { files, pages } = { files: this.#files, pages: this.#pages }
-    const { queues, notes, blockSequence } = this.#scan
+    const { queues, notes } = this.#scan
+    // The damaged blocks keep their sequences: only that gap tells the next start that they were not torn.
+    const skipped = appendSegment.durableBlocks === 0 ? (this.#afterDamage?.blocks ?? 0) : 0
+    const blockSequence = this.#scan.blockSequence + skipped
     const opened = { files, pages, queues, notes, blockSequence, segments: used, appendSegment }
     return { ...loaded, ...opened, newNotes: isNew ? [[READ_FORMAT_1, String(readFormat1AtMs)]] : [] }
   }
@@ -168,6 +174,7 @@ class LogRecovery {
     if (!isAll && bytes > 0) this.#scan.unreadable.push({ file: read.fileName, offset: end, bytes })
     segment.end = end
     segment.durableBlocks += 1
+    this.#afterDamage = { segment: next, blocks: Math.max(1, blocks) }
   }
 
   async #scanSegment(segment: Segment, next: Segment | undefined): Promise<ScannedSegment> {
@@ -178,9 +185,9 @@ class LogRecovery {
     return this.#scan.scanSummary({ id, fileName: file?.name ?? '' }, summary.bytes, summary.blocks, this.#pause)
   }
 
-  /** Returns the segments up to the last one with blocks, and retires the later ones, which were only prepared. */
+  /** Returns the segments up to the last one in use, and retires the later ones, which were only prepared. */
   async #dropUnwritten(segments: readonly Segment[]): Promise<Segment[]> {
-    const newest = segments.findLastIndex((segment) => segment.durableBlocks > 0)
+    const newest = segments.findLastIndex((each) => each.durableBlocks > 0 || each === this.#afterDamage?.segment)
     const used = segments.slice(0, newest + 1)
     const hollow = used.slice(0, newest).find((segment) => segment.durableBlocks === 0)
     if (hollow !== undefined) {
@@ -189,7 +196,7 @@ class LogRecovery {
     }
     for (const segment of segments.slice(Math.max(0, used.length - 1))) {
       await assertNoLaterBlock(await this.#reader.read(segment), segment.end, this.#pause)
-      if (segment === segments[newest]) await this.#writeLastBlockAgain(segment)
+      if (segment.durableBlocks > 0) await this.#writeLastBlockAgain(segment)
     }
     for (const segment of segments.slice(used.length).reverse()) {
       if (segment.file !== undefined) await this.#files.retire(segment.file)
