@@ -1,0 +1,309 @@
+import type { PlainTable } from '@warren/codec'
+import type { ExchangeName, LogIndex, MessageRef, Position } from '@warren/kernel'
+import { COMMIT_QUEUE, type TransactionHeaders, transactionQueueName } from '@warren/model'
+import { ManualTime } from '@warren/testkit/fakes'
+import { describe, expect, test } from 'vitest'
+import {
+  contentOf,
+  messageOf,
+  NotedQueue,
+  plainMachine,
+  type RecordChanges,
+  recordWith,
+} from '../../../test-support/queue-fakes.ts'
+import { NodeMemory } from '../../memory/account.ts'
+import { SEQUENCE_HEADER } from '../../publishing/sequence-header.ts'
+import { FOR_EVER } from '../deduplication/remembered-ids.ts'
+import { Admission, type AdmissionDependencies, type AdmittedDemand } from './admission.ts'
+import { rulesOf } from './pump/machine-settings.ts'
+
+const DEDUPLICATING = { deduplication: { idsMax: 100, ttlMs: undefined } }
+const EXCHANGES = new Map([['once', { name: 'once', declaredAt: 7, ...DEDUPLICATING }]])
+const ONE_MESSAGE = { messagesMax: 1, overflow: 'reject-publish' } as const
+const DEAD_LETTERING = { deadLetterExchange: 'dlx' as ExchangeName }
+const ONE_THEN_DEAD = { ...ONE_MESSAGE, ...DEAD_LETTERING, overflow: 'reject-publish-dlx' } as const
+const OF_EXCHANGE = transactionQueueName('x' as ExchangeName)
+const [STAGE, COMMIT, ROLLBACK] = [undefined, 'commit', 'rollback'].map((outcome) => ({ id: 't', outcome })) as [
+  TransactionHeaders,
+  TransactionHeaders,
+  TransactionHeaders,
+]
+
+class LimitedQueue extends NotedQueue {
+  readonly lengths = plainMachine(() => {})
+  readonly mirrors = undefined
+  readonly machine = {
+    readyCount: 0,
+    readyBytes: 0,
+    withheldCount: 0,
+    isFullFor: (bodyBytes: number, count: number) => this.lengths.isFullFor(bodyBytes, count),
+  }
+
+  deliverNow(): void {}
+
+  enqueue(bodyBytes: number): void {
+    this.append()
+    this.lengths.enqueue(0 as Position, bodyBytes, 0)
+    this.machine.readyCount += 1
+    this.machine.readyBytes += bodyBytes
+  }
+}
+
+function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(changes))) {
+  const state = { isStored: true, ownerAllows: true, acceptsAll: true, withheld: 0 }
+  const ownerAsked: unknown[] = []
+  const judge = {
+    decision: undefined as TransactionHeaders | undefined,
+    indexes: [] as number[],
+    judge: () => 'taken',
+    acceptsAll: () => state.acceptsAll,
+    written: (index: number) => judge.indexes.push(index),
+  }
+  const account = new NodeMemory(new ManualTime()).open()
+  const takes = (...asked: unknown[]): boolean => ownerAsked.push(asked) > 0 && state.ownerAllows
+  const admission = new Admission(queue, {
+    account,
+    judgeOf: () => judge,
+    isStored: () => state.isStored,
+    isDeleted: () => false,
+    withholdUntilSafe: () => (state.withheld += 1),
+    lengthLimits: { isOn: true, takes },
+    willFences: { discards: () => false },
+    deduplicating: { isOn: true, generation: 0, ignoresHeader: () => false, exchangesLeadingTo: () => EXCHANGES },
+    time: { nowMs: 0, wallMs: 0 },
+    idBudget: { isSpent: () => false },
+  } as unknown as AdmissionDependencies)
+  queue.lengths.applyRules(rulesOf(queue.record))
+  admission.update(queue.record)
+  admission.recall({ lastIndex: queue.nextIndex - 1, isRestart: true })
+  /** Writes the message if it is admitted, and describes the answer. */
+  const publish = (message: MessageRef = messageOf()): string => {
+    const answer = admission.ask(message, true)
+    if (typeof answer === 'string') return answer
+    admission.noteId(answer)
+    if (answer.isOverflow) return answer.isNacked ? 'dead-lettered and nacked' : 'dead-lettered'
+    queue.enqueue(message.bodyBytes)
+    return 'taken'
+  }
+  const change = (settings: NonNullable<RecordChanges['settings']>): void => {
+    queue.record = recordWith({ settings }, queue.record)
+    admission.update(queue.record)
+  }
+  return { queue, admission, account, state, judge, ownerAsked, publish, change }
+}
+
+function withId(id: string): MessageRef {
+  return messageOf(contentOf({ 'x-deduplication-header': id }))
+}
+
+function committed(sequence: number, headers: PlainTable = {}): MessageRef {
+  const message = messageOf(contentOf({ ...headers, [SEQUENCE_HEADER]: `5.0 ${sequence} 1` }))
+  message.markAsCommitted()
+  return message
+}
+
+function deadLettered(isPipelined = false): MessageRef {
+  const message = messageOf()
+  message.markAsDeadLetter()
+  if (isPipelined) message.markAsPipelined()
+  return message
+}
+
+describe('a full queue', () => {
+  test.each([
+    ['drop-head', {}, 'taken'],
+    ['reject-publish', DEAD_LETTERING, 'refused'],
+    ['reject-publish-dlx', {}, 'refused'],
+    ['reject-publish-dlx', DEAD_LETTERING, 'dead-lettered and nacked'],
+  ] as const)('with %s and %j answers: %s', (overflow, deadLettering, answer) => {
+    const { publish } = open({ settings: { messagesMax: 1, overflow, ...deadLettering } })
+    expect([publish(), publish()]).toEqual(['taken', answer])
+  })
+
+  test('that dead-letters its overflow nacks neither a dead-lettered nor a committed message, which would be retried', () => {
+    const { publish } = open({ settings: ONE_THEN_DEAD })
+    expect([messageOf(), deadLettered(), committed(1)].map(publish)).toEqual([
+      'taken',
+      'dead-lettered',
+      'dead-lettered',
+    ])
+  })
+
+  test.each([
+    ['refuses', ONE_MESSAGE],
+    ['dead-letters', ONE_THEN_DEAD],
+  ])('does not remember the id of a message that it %s', (_name, settings) => {
+    const { publish, admission } = open({ settings: { ...settings, ...DEDUPLICATING } })
+    for (const id of ['a', 'b']) publish(withId(id))
+    expect(Array.from(admission.standingIds(), ({ id }) => id)).toEqual(['"a'])
+  })
+
+  test('counts the committed messages that consumers wait for as delivered, for further committed messages only', () => {
+    const { publish, queue } = open({ settings: { ...ONE_MESSAGE, ...DEDUPLICATING } })
+    expect([committed(1), committed(2)].map(publish)).toEqual(['taken', 'refused'])
+    queue.machine.withheldCount = 1
+    expect([messageOf(), committed(2), committed(3)].map(publish)).toEqual(['refused', 'taken', 'refused'])
+  })
+})
+
+test('an empty queue refuses a committed message above its limit of bytes', () => {
+  const { publish } = open({ settings: { overflow: 'reject-publish', messageBytesMax: 9 } })
+  expect(publish(committed(1))).toBe('refused')
+})
+
+test('a message counts towards the limits of its vhost and of the user who declared the queue', () => {
+  const { publish, state, ownerAsked } = open({ vhost: 'v', declaredBy: 'alice' })
+  state.ownerAllows = false
+  expect([messageOf(), deadLettered()].map(publish)).toEqual(['refused', 'refused'])
+  expect(ownerAsked).toEqual([
+    ['v', 'alice', 10, false],
+    ['v', 'alice', 10, true],
+  ])
+})
+
+test.each([
+  [true, 'unsafe'],
+  [false, 'taken'],
+])('a queue that this node has not stored (durable: %s) answers: %s', (durable, answer) => {
+  const { publish, state } = open({ durable })
+  state.isStored = false
+  expect(publish()).toBe(answer)
+})
+
+test.each([
+  ['ownerAllows', 'refused'],
+  ['isStored', 'unsafe'],
+] as const)('dead-lettered messages do not overtake one that failed (%s is false)', (condition, answer) => {
+  const { publish, state } = open()
+  state[condition] = false
+  expect(publish(deadLettered())).toBe(answer)
+  state[condition] = true
+  const answers = [messageOf(), deadLettered(true), deadLettered(), deadLettered(true)].map(publish)
+  expect(answers).toEqual(['taken', 'refused', 'taken', 'taken'])
+})
+
+describe('deduplication', () => {
+  test('continues with the ids and the committed sequences of an earlier leader', () => {
+    const earlier = open({ settings: DEDUPLICATING })
+    for (const message of [withId('a'), committed(1)]) earlier.publish(message)
+    const { publish, state } = open({}, earlier.queue)
+    expect([withId('a'), committed(1), committed(2)].map(publish)).toEqual(['duplicate', 'duplicate', 'taken'])
+    expect(state.withheld).toBe(1)
+  })
+
+  test('reports figures while it is on, and forgets its ids only when it is turned off', () => {
+    const { admission, publish, change, judge } = open({ settings: DEDUPLICATING })
+    expect(admission.deduplicationFacts).toEqual({ duplicates: 0, idsRemembered: 0 })
+    for (const id of ['a', 'a']) publish(withId(id))
+    change({ lazy: true })
+    expect([admission.deduplicationFacts, judge.indexes]).toEqual([{ duplicates: 1, idsRemembered: 1 }, []])
+    change({ deduplication: undefined })
+    expect(admission.deduplicationFacts).toEqual({})
+  })
+
+  test('applies to committed messages with different sequences', () => {
+    const { publish } = open({ settings: DEDUPLICATING })
+    const messages = [1, 2].map((sequence) => committed(sequence, { 'x-deduplication-header': 'a' }))
+    expect(messages.map(publish)).toEqual(['taken', 'duplicate'])
+  })
+
+  test('reports the ids of an exchange, although the queue does not deduplicate', () => {
+    const { admission } = open()
+    admission.restoreId('once', { id: '"a', index: 1 as LogIndex, untilMs: FOR_EVER, isTransient: false })
+    expect(admission.deduplicationFacts).toEqual({ duplicates: 0, idsRemembered: 1 })
+  })
+
+  test('applies to an id that was restored from a backup', () => {
+    const { admission, publish } = open({ settings: DEDUPLICATING })
+    admission.restoreId('', { id: '"a', index: 1 as LogIndex, untilMs: FOR_EVER, isTransient: false })
+    expect(publish(withId('a'))).toBe('duplicate')
+  })
+
+  test('refuses a message that its guard rejects', () => {
+    const { admission, publish } = open({ settings: DEDUPLICATING })
+    admission.guard = () => false
+    expect([publish(withId('a')), admission.idCount]).toEqual(['refused', 0])
+  })
+
+  test('records no id for a restored message, even after a check of another one', () => {
+    const { admission } = open({ settings: DEDUPLICATING })
+    admission.ask(withId('a'), true)
+    admission.noteId(admission.waive())
+    expect(admission.idCount).toBe(0)
+  })
+})
+
+test('a selector is charged once, until the queue closes', () => {
+  const { admission, account, change } = open({ settings: { selector: 'colour = 1' } })
+  const bytes = account.bytesOf('subscription')
+  change({ lazy: true })
+  expect([bytes > 0, account.bytesOf('subscription')]).toEqual([true, bytes])
+  admission.close()
+  expect(account.bytesOf('subscription')).toBe(0)
+})
+
+describe('a commit', () => {
+  const ONE = { count: 1, bodyBytes: 10 }
+
+  test('needs the replicas only if its caller says so', () => {
+    const { admission, state } = open()
+    state.isStored = false
+    expect([admission.askAll(ONE, true), admission.askAll(ONE, false)]).toEqual(['unsafe', { admittedBy: admission }])
+  })
+
+  test('is written without a second check of the limits, which then apply again', () => {
+    const { admission, publish } = open({ settings: ONE_MESSAGE })
+    const demand = admission.askAll(ONE, true) as AdmittedDemand
+    const answers = [publish()]
+    Admission.writeAdmitted([demand], () => answers.push(publish()))
+    expect([...answers, publish()]).toEqual(['taken', 'taken', 'refused'])
+  })
+
+  test.each([{ messagesMax: 2 }, { messageBytesMax: 25 }])(
+    'reserves space under %j until its first release',
+    (limit) => {
+      const { admission, publish } = open({ settings: { overflow: 'reject-publish', ...limit } })
+      const reservation = admission.reserve(ONE)
+      expect([publish(), publish()]).toEqual(['taken', 'refused'])
+      reservation.release()
+      reservation.release()
+      expect([publish(), publish()]).toEqual(['taken', 'refused'])
+    },
+  )
+
+  test('of decisions only needs no space, but must be acceptable to the exchange', () => {
+    const { admission, state } = open({ name: OF_EXCHANGE })
+    const demand = { count: 0, bodyBytes: 0, entries: [COMMIT] }
+    state.ownerAllows = false
+    expect(admission.askAll(demand, true)).toEqual({ admittedBy: admission })
+    state.acceptsAll = false
+    expect(admission.askAll(demand, true)).toBe('refused')
+  })
+
+  test('that has reserved a decision excludes the contrary one, but no message of that transaction', () => {
+    const { admission } = open({ name: OF_EXCHANGE })
+    const isRefused = (entry: TransactionHeaders) => admission.askAll({ ...ONE, entries: [entry] }, true) === 'refused'
+    const reservation = admission.reserve({ ...ONE, entries: [STAGE, COMMIT] })
+    expect([STAGE, COMMIT, ROLLBACK].map(isRefused)).toEqual([false, false, true])
+    reservation.release()
+    expect(isRefused(ROLLBACK)).toBe(false)
+  })
+})
+
+test.each([
+  ['a staged message', OF_EXCHANGE, undefined, 'refused', []],
+  ['a decision', OF_EXCHANGE, COMMIT, 'taken', [1]],
+  ['a message of the commit queue', COMMIT_QUEUE, undefined, 'taken', [1]],
+])('a transaction queue at its length limit answers %s', (_name, name, decision, answer, indexes) => {
+  const { publish, state, judge } = open({ name })
+  state.ownerAllows = false
+  judge.decision = decision
+  expect([publish(), judge.indexes]).toEqual([answer, indexes])
+})
+
+test('a transaction queue judges a numbered message too', () => {
+  const { publish, state, judge } = open({ name: OF_EXCHANGE })
+  state.ownerAllows = false
+  judge.decision = COMMIT
+  expect(publish(committed(1))).toBe('taken')
+})
