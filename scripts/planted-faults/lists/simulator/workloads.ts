@@ -23,7 +23,7 @@ function onlyIn(workload: string, file: string, patches: Parameters<typeof fault
 export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   alsoIn('metadata', 'cluster/sends-raft-messages-before-the-sync'),
   alsoIn('mirror', 'mirror/confirms-without-the-sync-set'),
-  alsoIn('quorum', 'mirror/confirms-without-the-sync-set'),
+  alsoIn('quorum', 'mirror/acknowledges-before-the-sync'),
   alsoIn('damaged', 'mirror/confirms-without-the-sync-set'),
   alsoIn('changed', 'mirror/confirms-without-the-sync-set'),
   alsoIn('zones', 'mirror/confirms-without-the-sync-set'),

@@ -44,3 +44,20 @@ export function isRottenAt(messageLog: MessageLog, disk: SimDisk, position: Posi
   const place = entryAt(messageLog, disk, position)
   return place !== undefined && disk.isRotten(place.file, place.offset, place.bytes)
 }
+
+/** Watches the appends of a log, and returns a function that tells whether a message still waits for its sync. */
+export function watchSyncs(messageLog: MessageLog): (position: Position) => boolean {
+  const sequences = new Map<Position | undefined, number>()
+  const [begin, end] = [messageLog.beginMessage.bind(messageLog), messageLog.endMessage.bind(messageLog)]
+  let open: Position | undefined
+  messageLog.beginMessage = (...message) => {
+    open = begin(...message)
+    return open
+  }
+  messageLog.endMessage = () => {
+    const sequence = end()
+    sequences.set(open, sequence)
+    return sequence
+  }
+  return (position) => (sequences.get(position) ?? 0) > messageLog.durableSequence
+}

@@ -5,7 +5,7 @@ import type { Metadata, QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { World } from '../../world/world.ts'
-import { copyAt } from './contents.ts'
+import { copyAt, watchSyncs } from './contents.ts'
 import type { Ledger } from './ledger.ts'
 import { isDeadLetter } from './message-copy.ts'
 import type { Entry, QueueLedger } from './queue-ledger.ts'
@@ -26,6 +26,7 @@ export class MirrorChecker {
   readonly #deadLetters: { readonly queue: QueueLedger; readonly deadLetter: Entry }[] = []
   /** The last message of each publisher at each leader. */
   readonly #last = new WeakMap<LeadingQueue, Map<string, number>>()
+  readonly #isUnsynced = new WeakMap<MessageLog, (position: Position) => boolean>()
 
   constructor(world: World, ledger: Ledger, nodes: ReadonlyMap<NodeId, SimNode>, truth: () => Metadata) {
     this.#world = world
@@ -39,6 +40,8 @@ export class MirrorChecker {
     for (const node of this.#nodes.values()) {
       const { application } = node
       if (application === undefined) continue
+      const { messageLog } = application
+      if (!this.#isUnsynced.has(messageLog)) this.#isUnsynced.set(messageLog, watchSyncs(messageLog))
       for (const queue of application.directory.localQueues()) this.#scanQueue(node, queue)
     }
     for (let deadLetter = this.#deadLetters.pop(); deadLetter !== undefined; deadLetter = this.#deadLetters.pop())
@@ -71,7 +74,18 @@ export class MirrorChecker {
     const queue = this.#ledger.queue(uid)
     const owed = queue.owed.get(id)
     if (owed === undefined || queue.isDeleted) return
-    for (const member of this.#members(queue)) this.#checkOne(queue, member, id, owed.indexes)
+    for (const member of this.#members(queue)) {
+      this.#checkOne(queue, member, id, owed.indexes)
+      if (owed.isPersistent) this.#checkSynced(queue, member, id, owed.indexes)
+    }
+  }
+
+  #checkSynced(queue: QueueLedger, { id: node, application }: SimNode, id: string, indexes: readonly number[]): void {
+    const copy = application?.directory.localQueue(queue.uid) ?? application?.directory.replica(queue.uid)
+    const isUnsynced = application && this.#isUnsynced.get(application.messageLog)
+    const positions = indexes.flatMap((index) => copy?.positionOf(index as LogIndex) ?? [])
+    if (isUnsynced !== undefined && positions.length > 0 && positions.every(isUnsynced))
+      this.#world.fail(`${node} is in sync in queue ${queue.name}, and had not synced ${id} at its confirm (REPLICA-1)`)
   }
 
   #checkOne(queue: QueueLedger, member: SimNode, id: string, indexes: readonly number[]): void {
