@@ -1,3 +1,4 @@
+import { type MessageRef, NO_TTL } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
 import {
@@ -11,6 +12,7 @@ import {
   segmentName,
 } from '../../../test-support/messages/test-log.ts'
 import { blockOf, damaged, fileOf, messageEntry, testSegment } from '../../../test-support/messages/test-memory.ts'
+import { viewOf, writeTarget } from '../entries/entry.ts'
 import { openLog } from './log-recovery.ts'
 
 const [FIRST, SECOND, THIRD] = [1, 2, 3].map((id) => testSegment(id))
@@ -216,4 +218,31 @@ test('a segment that has lost all its blocks before a torn segment is reported a
   await log.close()
   expect(errors).toEqual([{ text: DAMAGED, file: segmentName(1), offset: 512, bytes: SEGMENT_BYTES - 512 }])
   expect(await start(disk)).toMatchObject({ indexes: [4], errors })
+})
+
+test('messages behind a lost block header before a torn segment survive later starts', async () => {
+  const disk = beforeTornBlock([blockOf(FIRST, 1, message(1))], blockOf(FIRST, 2, message(2)).fill(0, 0, 24))
+  const { log } = await start(disk)
+  append(log, 3)
+  await log.close()
+  expect((await start(disk)).indexes).toEqual([1, 2, 3])
+})
+
+test('the block sequence continues without a gap if valid blocks follow the damage', async () => {
+  const first = fileOf(FIRST, blockOf(FIRST, 1, message(1)), damaged(blockOf(FIRST, 2, message(2))))
+  const { options } = logOptions(diskWith(first, fileOf(SECOND, blockOf(SECOND, 3))))
+  const { blockSequence, segments } = await openLog(options)
+  expect([blockSequence, segments.map(({ id }) => id)]).toEqual([3, [1, 2]])
+})
+
+test('format 1 messages stay in memory during a start, because their segment has another layout (PAGING-1)', async () => {
+  const entry = Buffer.alloc(100)
+  entry.writeUInt32BE(entry.length)
+  entry.set([1, 1, 0, 1], 4) // A persistent message with one target.
+  writeTarget(viewOf(entry), 24, QUEUE, 1, 1)
+  const takeContent = (into: MessageRef, source: Buffer, from: number, to: number): void =>
+    into.begin(source, from, to, true, to - from, 0, NO_TTL)
+  const disk = diskWith(fileOf(OLD_FIRST, blockOf(OLD_FIRST, 1, entry)))
+  const { log, indexes } = await start(disk, { memoryBytes: 0, takeContent })
+  expect([indexes, log.hasPagedOut]).toEqual([[1], false])
 })
