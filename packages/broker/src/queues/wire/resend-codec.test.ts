@@ -5,11 +5,27 @@ import { IndexRuns, type Producer, ProducerTable, SettleRanges } from '@warren/q
 import { BufferPool } from '@warren/storage'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import {
+  RecordedLane,
+  ranges as rangesOf,
+  record as recordOf,
+  u8,
+  u32,
+  u64,
+} from '../../../test-support/wire-records.ts'
 import { noteOf, takeProducer } from '../notes/queue-notes.ts'
 import { BatchWriter } from './batch-writer.ts'
 import { MIRROR_HEADER_BYTES, readMirrorOpen, writeMirrorOpen } from './mirror-codec.ts'
 import { BATCH_HEADER_BYTES, RECORD_HEADER_BYTES } from './peer-codec.ts'
-import { PRODUCE_HEADER_BYTES, readProduced, writeProduce, writeProduced } from './resend-codec.ts'
+import {
+  KIND_PRODUCE,
+  KIND_PRODUCED,
+  PRODUCE_HAD,
+  PRODUCE_HEADER_BYTES,
+  readProduced,
+  writeProduce,
+  writeProduced,
+} from './resend-codec.ts'
 
 const UID = 7 as QueueUid
 const BODY = LANE_PREFIX_BYTES + BATCH_HEADER_BYTES + RECORD_HEADER_BYTES
@@ -33,6 +49,35 @@ test('a produce record says who publishes, for whom, and which of its publishes 
   expect([readU64(record, 0), readU32(record, 8), readU32(record, 12)]).toEqual([UID, 3, 4_000_000_000])
   expect([readU64(record, 16), readU32(record, 24), record[28]]).toEqual([2 ** 40 + 5, 2, 1])
   expect(record.toString('latin1', PRODUCE_HEADER_BYTES)).toBe('hi')
+})
+
+test('the record of a forwarded message has its former index in front of the message', () => {
+  const lane = new RecordedLane()
+  const at = writeProduce(lane.writer, UID, 3, 4, 5, 2, PRODUCE_HAD, 77, 1)
+  lane.writer.buffer[at] = 9
+  lane.writer.end()
+  lane.mark()
+  expect(lane.sent()).toEqual([
+    recordOf(KIND_PRODUCE, u64(UID), u32(3), u32(4), u64(5), u32(2), u8(PRODUCE_HAD), u64(77), u8(9)),
+  ])
+})
+
+test.each([
+  [0, []],
+  [4096, [4096]],
+  [4098, [4096, 2]],
+])('%i ranges of answers are sent in records of %j ranges', (count, sizes) => {
+  const lane = new RecordedLane()
+  const all = Array.from({ length: count }, (_, at) => [2 * at + 1, 1] as const)
+  const ranges = new SettleRanges()
+  for (const [sequence] of all) ranges.add(sequence)
+  writeProduced(ranges, { uid: UID, epoch: 9 }, true, lane.writer)
+  lane.mark()
+  const expected = sizes.map((size) =>
+    recordOf(KIND_PRODUCED, u64(UID), u32(9), u8(1), rangesOf(...all.splice(0, size))),
+  )
+  const asText = ({ kind, body }) => `${kind} ${body.toString('latin1')}`
+  expect(lane.sent().map(asText)).toEqual(expected.map(asText))
 })
 
 test('answers read as they were written', () => {
