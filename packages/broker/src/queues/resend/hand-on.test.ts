@@ -1,9 +1,14 @@
 /** A leader that passes its queue on while clients of its own node publish, over whole brokers in memory. */
-import type { NodeId, PolicyName, QueueName, QueueUid, VhostName } from '@warren/kernel'
+import type { MessageRef, NodeId, PolicyName, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf, type Received, type TestClient } from '../../../../amqp/test-support/test-client.ts'
+import { contentOf, messageOf, trackerOf } from '../../../test-support/wire-records.ts'
+import { type ConfirmParts, RepeatedPublish } from '../../confirm-parts.ts'
 import { DirectorySalvagePort } from '../../salvage/salvage-port.ts'
+import type { Note } from '../notes/note-kinds.ts'
+import { ProducerIntake } from '../peers/server/producer-intake.ts'
+import { handOn } from './hand-on.ts'
 
 const vhost = '/' as VhostName
 const name = 'q' as QueueName
@@ -204,4 +209,95 @@ describe('a leader that passes its queue on', () => {
       expect(await contents(cluster)).toEqual(isConfirming ? ['zero', 'two'] : ['zero', 'two', 'one'])
     },
   )
+})
+
+describe('the unsafe messages of a replaced leader', () => {
+  const WALL_MS = 5000
+
+  /** Forwards message 1, whose publisher waits for a confirm. `isStored` is false if it has been consumed. */
+  function forward({
+    isStored = true,
+    isInMemory = true,
+    isNumbered = false,
+    isDamaged = false,
+    idCount = 0,
+    nextEpoch = 3,
+    isMirrored = true,
+    notes = [] as Note[],
+    wrap = (tracker: ConfirmParts) => tracker,
+  } = {}) {
+    const events: string[] = []
+    const state = { isDamaged, references: 0, isInMemory, arrived: () => {} }
+    const tracker = wrap(trackerOf(events))
+    const source = messageOf('m1')
+    const buffer = Buffer.alloc(source.recordBytes)
+    source.writeArrived(buffer, 0, WALL_MS - 300)
+    const queue = {
+      epoch: 2,
+      admission: { idCount },
+      notes: { startingWith: (prefix: string) => notes.filter(([key]) => key.startsWith(prefix)) },
+      mirrors: isMirrored ? { safe: 0, takeWaiting: (take) => take(1, tracker, 11) } : undefined,
+      forEachStored: (_after, visit) => isStored && visit(1, 100, 0),
+    }
+    const messageLog = {
+      located: undefined,
+      damage: { has: () => state.isDamaged },
+      isNumbered: () => isNumbered,
+      isInMemory: () => state.isInMemory,
+      locate() {
+        expect(state.isInMemory).toBe(true)
+        messageLog.located = { buffer, recordStart: 0, contentEnd: buffer.length }
+      },
+      retain: () => Object.assign(state, { references: state.references + 1 }),
+      release: () => Object.assign(state, { references: state.references - 1 }),
+      fetch: (_position, arrived) => Object.assign(state, { arrived }),
+    }
+    const send = (message?: MessageRef) =>
+      events.push(
+        message === undefined ? 'unreadable' : `${contentOf(message)}, ${1000 - message.arrivalAt(1000)} ms old`,
+      )
+    const resendBuffer = { handOn: send, handOnLater: () => send }
+    handOn(queue, { epoch: nextEpoch }, { of: () => resendBuffer }, messageLog, WALL_MS)
+    return { events, state }
+  }
+
+  test.each([
+    ['is forwarded with its age', {}, ['m1, 300 ms old']],
+    ['is not forwarded past an epoch (FORWARD-1)', { nextEpoch: 4 }, []],
+    ['is not forwarded if the queue had no mirrors', { isMirrored: false }, []],
+    ['is nacked if it is damaged', { isDamaged: true }, ['nack 11']],
+    ['is confirmed if it has been consumed', { isStored: false }, ['ack 11']],
+    ['is nacked if it has been consumed, but its id may be unknown', { isStored: false, idCount: 1 }, ['nack 11']],
+    [
+      'is not confirmed as a duplicate',
+      { wrap: (tracker) => new RepeatedPublish(tracker), isStored: false },
+      ['nack 11'],
+    ],
+  ])('a message %s', (_, facts, expected) => {
+    expect(forward(facts).events).toEqual(expected)
+  })
+
+  test('a numbered message is not confirmed to its producer, which resends it to the next leader (FORWARD-2)', () => {
+    const answer = vi.fn()
+    forward({ isNumbered: true, wrap: () => new ProducerIntake({ answer }) })
+    expect(answer).not.toHaveBeenCalled()
+  })
+
+  test.each([
+    ['numbered', { isNumbered: true }],
+    ['restored', { notes: [['restore r', '0 1 1']] }],
+    ['committed', { notes: [['transaction commit c', '{"indexes":[1]}']] }],
+  ])('a %s message is left to its sender (FORWARD-2)', (_, facts) => {
+    expect(forward(facts).events.filter((event) => event.startsWith('m1'))).toEqual([])
+  })
+
+  test.each([
+    [false, 'm1, 300 ms old'],
+    [true, 'unreadable'],
+  ])('a paged-out message stays in the log until its read has ended (damaged: %s) (FORWARD-4)', (isDamaged, event) => {
+    const { events, state } = forward({ isInMemory: false })
+    expect([events, state.references]).toEqual([[], 1])
+    Object.assign(state, { isDamaged, isInMemory: !isDamaged }).arrived()
+    expect([events, state.references]).toEqual([[event], 0])
+  })
 })
