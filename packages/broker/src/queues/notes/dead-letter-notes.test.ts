@@ -1,8 +1,11 @@
 /** Messages that wait for their dead-letter target while their queue restarts or changes its leader. */
 import { copyBody, type PlainTable, readContentHeaders, tableToPlain } from '@warren/codec'
 import { type Incarnation, type NodeId, type PolicyName, present } from '@warren/kernel'
+import { ProducerTable } from '@warren/queue'
 import { describe, expect, test } from 'vitest'
 import { consume, QueueCluster, TestSink, VHOST } from '../../../test-support/queue-cluster.ts'
+import { DeadLetterNotes } from './dead-letter-notes.ts'
+import { QueueNotes } from './queue-notes.ts'
 
 const CHANGES = ['restart', 'transfer', 'failover'] as const
 const TO_TARGET = { 'dead-letter-exchange': '', 'dead-letter-routing-key': 'target' }
@@ -251,4 +254,78 @@ test('no note is written after a stop in the turn of the first rejection', async
   await messageLog.close()
   for (let second = 0; second < 3; second += 1) await pass(1_000)
   expect(notes.startingWith('dead ')).toEqual([])
+})
+
+describe('the notes of one leader', () => {
+  /** The leader of epoch 2, which began at 50. It has every message except those in `gone`. */
+  function lead(inherited: Record<number, string> = {}, gone: number[] = []) {
+    const notes = new QueueNotes(7, false, {}, new ProducerTable(1))
+    for (const [number, text] of Object.entries(inherited)) notes.set(`dead ${number}`, text)
+    const written: string[] = []
+    const restored: number[] = []
+    const note = (key: string, text: string): void => {
+      notes.set(key, text)
+      written.push(`${key}=${text}`)
+    }
+    const queue = { record: { epoch: 2, epochs: [{ epoch: 2, begunAt: 50 }] }, notes, isClosed: false, note }
+    const dead = new DeadLetterNotes(queue)
+    dead.recall()
+    const machine = {
+      restoreEnding: (index: number) => !gone.includes(index) && restored.push(index) > 0,
+      endings: { finishRestoring() {} },
+    }
+    const replay = (sliceMessages = 65_536) => dead.replay(machine, sliceMessages)
+    /** Records rejected messages, each with the next turn. */
+    const add = (...indexes: number[]) =>
+      dead.add(indexes.map((index, at) => ({ index, ending: 'rejected', turn: dead.lastTurn + 1 + at })))
+    return { dead, queue, restored, replay, add, written: () => written.splice(0) }
+  }
+  const from = (first: number, count: number) => Array.from({ length: count }, (_, at) => first + at)
+
+  test('the last note grows with one write per call, until its messages have left (DEADNOTE-2)', () => {
+    const { dead, add, written } = lead()
+    add(5, 3)
+    dead.forget(1)
+    add(9)
+    expect(written()).toEqual(['dead 1=2 50 r5 r-2', 'dead 1=2 50 r5 r-2 r6'])
+    for (const turn of [2, 3]) dead.forget(turn)
+    add(20)
+    expect(written()).toEqual(['dead 1=', 'dead 1=2 50 r20'])
+  })
+
+  test('the deletion of an earlier note frees its capacity, and leaves the last note open', () => {
+    const { dead, add, written } = lead()
+    add(...from(1, 257))
+    expect([written().length, dead.capacity]).toEqual([2, 4094 * 256])
+    for (const turn of from(1, 256)) dead.forget(turn)
+    add(300)
+    expect([written(), dead.capacity]).toEqual([['dead 1=', 'dead 2=2 50 r257 r43'], 4095 * 256])
+  })
+
+  test('a closed queue keeps its notes for the next leader, and takes no more messages', () => {
+    const { dead, queue, add, written } = lead()
+    add(5)
+    queue.isClosed = true
+    dead.forget(1)
+    expect([written(), dead.capacity]).toEqual([['dead 1=2 50 r5'], 0])
+  })
+
+  test('notes are replayed by number, one slice at a time', () => {
+    const { dead, restored, replay } = lead({ 2: '2 50 r2', 10: '1 9 r10' })
+    replay(8 * 256)
+    expect([restored, dead.isReplaying]).toEqual([[2], true])
+    replay(8 * 256)
+    expect([restored, dead.isReplaying]).toEqual([[2, 10], false])
+  })
+
+  test('a replay rewrites only the notes that name messages which it cannot restore (DEADNOTE-1)', () => {
+    const { dead, restored, replay, add, written } = lead({ 1: '1 9 r1', 2: '1 9 e2 o1 ?1 d1', 3: '1 9 r6' }, [3, 6])
+    replay()
+    expect([restored, written()]).toEqual([
+      [1, 2, 5],
+      ['dead 2=2 50 e2 d3', 'dead 3='],
+    ])
+    add(9)
+    expect([written(), dead.capacity]).toEqual([['dead 2=2 50 e2 d3 r4'], 4094 * 256])
+  })
 })

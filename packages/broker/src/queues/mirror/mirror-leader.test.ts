@@ -1,0 +1,395 @@
+import type { LogIndex, NodeId } from '@warren/kernel'
+import { IndexRuns, ProducerTable } from '@warren/queue'
+import { ManualTime } from '@warren/testkit/fakes'
+import { describe, expect, test } from 'vitest'
+import { RecordedLane, trackerOf, type WireRecord } from '../../../test-support/wire-records.ts'
+import * as wire from '../wire/mirror-codec.ts'
+import { MirrorLeader } from './mirror-leader.ts'
+
+const [a, b, c, d, e] = ['a', 'b', 'c', 'd', 'e'] as NodeId[]
+const AUTOMATIC = { settings: { type: 'classic', mirroring: { syncMode: 'automatic' } } }
+const QUORUM = { settings: { type: 'quorum', mirroring: { mode: 'group', size: 3, syncMode: 'automatic' } } }
+/** A mirror that confirms do not wait for gets two such messages in its first slice. */
+const MESSAGE = Buffer.alloc(8192)
+
+function shown({ kind, body }: WireRecord): string {
+  const at = wire.MIRROR_HEADER_BYTES
+  if (kind === wire.KIND_MIRROR_MESSAGE) return `${body[at + 8] === wire.MIRROR_FILL ? 'fill' : 'new'} ${body[at + 7]}`
+  if (kind === wire.KIND_MIRROR_SETTLE) return `settle ${wire.readMirrorRuns(body, at).firsts}`
+  if (kind === wire.KIND_MIRROR_SLICE_END) return body[at] === 1 ? 'filled' : 'slice'
+  return kind === wire.KIND_MIRROR_OPEN ? 'open' : 'note'
+}
+
+/** The leader `a` of a queue with the messages 1 to `count`. It has started a replication session with each mirror. */
+function open(record: object = {}, count = 0) {
+  const time = new ManualTime()
+  const events: string[] = []
+  const stored = new Set(Array.from({ length: count }, (_, at) => at + 1))
+  const lanes = new Map([b, c, d, e].map((node) => [node, new RecordedLane()]))
+  const nodes = { down: [] as NodeId[], incarnation: 1 }
+  const queue = {
+    uid: 7,
+    epoch: 2,
+    lastIndex: count,
+    record: { mirrors: [b], syncSet: [a], parted: [], mirrorsChangedAt: 5, epochs: [], ...AUTOMATIC, ...record },
+    notes: { producers: new ProducerTable(1), all: () => [] },
+    storedRuns: () => IndexRuns.of([...stored]),
+    holds: (index: number) => stored.has(index),
+    positionOf: (index: number) => (stored.has(index) ? index : undefined),
+  }
+  const located = { buffer: MESSAGE, recordStart: 0, contentEnd: MESSAGE.length }
+  let isMarked = false
+  const leader = new MirrorLeader(queue, {
+    nodeId: a,
+    messageLog: { isInMemory: () => true, locate() {}, located },
+    clock: time,
+    timers: time,
+    lane: (node) => (lanes.get(node).isOpen ? lanes.get(node) : undefined),
+    isRunning: (node) => !nodes.down.includes(node),
+    incarnationOf: () => nodes.incarnation,
+    mark() {
+      isMarked = true
+    },
+    propose: ({ kind, node }) => events.push(`${kind} ${node}`),
+  })
+  /** Ends the turn, and returns the records that have been sent to the mirror since the last call. */
+  function sent(node = b): string[] {
+    if (isMarked) {
+      isMarked = false
+      leader.flush()
+    }
+    return lanes.get(node).sent().map(shown)
+  }
+  for (const node of lanes.keys()) sent(node)
+
+  /** Enqueues a message that wants a confirm. Returns the mirror for which publishers must wait. */
+  function publish(): NodeId | undefined {
+    const index = ++queue.lastIndex as LogIndex
+    stored.add(index)
+    const full = leader.append(index, MESSAGE, 0, 8, undefined, 0)
+    leader.await(index, trackerOf(events), index)
+    return full
+  }
+  function settle(index: number): void {
+    stored.delete(index)
+    leader.settled(index as LogIndex)
+  }
+  function update(changes: object): void {
+    queue.record = { ...queue.record, ...changes }
+    leader.update()
+  }
+  /** The mirror reports that it has every message. */
+  function synchronise(node = b): void {
+    leader.compared(node, queue.storedRuns())
+    sent(node)
+    leader.sliceAcknowledged(node)
+  }
+  function tick(afterMs = 0): void {
+    time.advance(afterMs)
+    leader.tick(time.nowMs())
+  }
+  const lane = lanes.get(b)
+  const take = () => events.splice(0)
+  const rest = { publish, settle, update, synchronise, tick, sent, take, isMarked: () => isMarked }
+  return { leader, lane, nodes, time, ...rest }
+}
+
+/** `b` is in the sync set, and has acknowledged the messages 1 and 2. */
+function inSync(record: object = {}) {
+  const opened = open({ syncSet: [a, b], ...record }, 2)
+  opened.synchronise()
+  return opened
+}
+
+/** Confirms wait for `b`, which has not been proposed because it has not acknowledged message 1. */
+function joining() {
+  const opened = open()
+  opened.leader.compared(b, IndexRuns.of([]))
+  opened.sent()
+  opened.publish()
+  opened.leader.sliceAcknowledged(b)
+  opened.publish()
+  expect(opened.take()).toEqual(['ack 1'])
+  return opened
+}
+
+describe('confirms', () => {
+  test.each([
+    [true, 'ack 3'],
+    [false, 'nack 3'],
+  ])(
+    'that wait when the leader closes are answered (deleted: %s), and later ones fail (MIRROR-2)',
+    (isDeleted, answer) => {
+      const { leader, publish, take } = inSync()
+      publish()
+      leader.close(isDeleted)
+      publish()
+      expect(take()).toEqual([answer, 'nack 4'])
+    },
+  )
+
+  test('follow a synchronisation that covers them', () => {
+    const { leader, publish, synchronise, take } = open({ syncSet: [a, b] })
+    publish()
+    leader.opened(b)
+    expect(take()).toEqual([])
+    synchronise()
+    expect(take()).toEqual(['ack 1'])
+  })
+
+  test.each([
+    ['its lane closes', ({ leader }) => leader.closed(b)],
+    ['it is no longer a mirror', ({ update }) => update({ mirrors: [], mirrorsChangedAt: 6 })],
+    ['it has not answered for 3 s', ({ tick }) => tick(1)],
+  ])('stop waiting for a joining mirror when %s', (_, act) => {
+    const opened = joining()
+    opened.tick()
+    opened.tick(2999)
+    expect(opened.take()).toEqual([])
+    act(opened)
+    expect(opened.take()).toEqual(['ack 2'])
+  })
+
+  test('stop waiting for a mirror that has joined the sync set and left it again', () => {
+    const { leader, update, take } = joining()
+    leader.acknowledged(b, 1)
+    update({ syncSet: [a, b] })
+    expect(take()).toEqual(['growSyncSet b'])
+    update({ syncSet: [a] })
+    expect(take()).toEqual(['ack 2'])
+  })
+
+  test('do not wait again for a mirror that has left the sync set, just because it acknowledges a message', () => {
+    const { leader, publish, update, take } = inSync()
+    update({ syncSet: [a] })
+    leader.acknowledged(b, 2)
+    publish()
+    expect(take()).toEqual(['ack 3'])
+  })
+
+  test.each([
+    ['the metadata changes', ({ update }) => update({})],
+    ['the next tick', ({ tick }) => tick()],
+  ])('of a queue that cannot form its group fail after %s (MIRROR-7)', (_, act) => {
+    const opened = open({ ...QUORUM, mirrors: [b, c], isForming: true })
+    opened.publish()
+    act(opened)
+    expect([opened.leader.cannotForm, opened.take()]).toEqual([false, []])
+    opened.nodes.down = [b, c]
+    act(opened)
+    expect([opened.leader.cannotForm, opened.take()]).toEqual([true, ['nack 1']])
+  })
+})
+
+test('a closed leader sends and proposes nothing, and its indexes stay', () => {
+  const { leader, publish, settle, sent, tick, take } = joining()
+  publish()
+  sent()
+  settle(1)
+  leader.close(false)
+  take()
+  leader.acknowledged(b, 3)
+  leader.opened(b)
+  tick()
+  expect([sent(), take(), leader.safe, leader.known.value]).toEqual([[], [], 0, 0])
+})
+
+test('answers from a node that is no mirror are ignored', () => {
+  const { leader, publish, take } = inSync()
+  publish()
+  leader.compared(c, IndexRuns.of([]))
+  leader.acknowledged(c, 3)
+  leader.sliceAcknowledged(c)
+  expect([take(), leader.safe]).toEqual([[], 2])
+})
+
+test('a mirror that was synchronised slowly gets the whole timeout once confirms wait for it', () => {
+  const { leader, publish, sent, tick, take } = open()
+  tick()
+  leader.compared(b, IndexRuns.of([]))
+  sent()
+  publish()
+  tick(5000)
+  leader.sliceAcknowledged(b)
+  publish()
+  tick()
+  expect(take()).toEqual(['ack 1'])
+})
+
+describe('a replication session', () => {
+  test('carries messages, notes and settlements in order', () => {
+    const { leader, publish, settle, sent } = inSync()
+    leader.noted(['key', 'text'])
+    expect([publish(), sent()]).toEqual([undefined, ['note', 'new 3']])
+    settle(1)
+    expect(sent()).toEqual(['settle 1'])
+  })
+
+  test('does not repeat the settlements that precede its start', () => {
+    const { leader, settle, sent } = inSync()
+    leader.closed(b)
+    settle(1)
+    leader.opened(b)
+    expect(sent()).toEqual(['open'])
+  })
+
+  test.each([
+    ['has ended', ({ leader }) => leader.closed(b)],
+    ['has lost its lane', ({ lane }) => Object.assign(lane, { isOpen: false })],
+  ])('that %s carries nothing', (_, end) => {
+    const opened = open({}, 2)
+    opened.leader.compared(b, IndexRuns.of([]))
+    end(opened)
+    opened.publish()
+    opened.leader.noted(['key', 'text'])
+    opened.settle(1)
+    expect(opened.sent()).toEqual([])
+  })
+
+  test('with an awaited mirror makes publishers wait while its lane is congested', () => {
+    const { lane, publish, sent } = inSync()
+    lane.isCongested = true
+    expect([publish(), sent()]).toEqual([b, ['new 3']])
+  })
+
+  test('with any other mirror ends while its lane is congested, and starts again at a tick', () => {
+    const { lane, publish, tick, sent } = open()
+    lane.isCongested = true
+    expect(publish()).toBeUndefined()
+    tick()
+    lane.isCongested = false
+    publish()
+    expect(sent()).toEqual([])
+    tick()
+    tick()
+    expect(sent()).toEqual(['open'])
+  })
+
+  test('outside the sync set starts again when the mirrors change, and only then (MIRROR-4)', () => {
+    const { leader, update, sent } = open()
+    const sessionAfter = (mirrorsChangedAt: number) => {
+      update({ mirrorsChangedAt })
+      return [leader.sessionOf(b), ...sent()]
+    }
+    expect([5, 6, 6].map(sessionAfter)).toEqual([[1], [2, 'open'], [2]])
+  })
+
+  test('ignores a second report of a mirror that is being synchronised', () => {
+    const { leader, sent } = open({}, 3)
+    leader.compared(b, IndexRuns.of([]))
+    sent()
+    leader.compared(b, IndexRuns.of([]))
+    expect(sent()).toEqual([])
+  })
+})
+
+describe('synchronisation', () => {
+  test('of a mirror that is not awaited pauses for three times as long as each slice took', () => {
+    const { leader, time, sent } = open({}, 3)
+    leader.compared(b, IndexRuns.of([]))
+    expect([sent(), leader.syncedCount]).toEqual([['fill 1', 'fill 2', 'slice'], 2])
+    time.advance(10)
+    leader.sliceAcknowledged(b)
+    time.advance(29)
+    expect(sent()).toEqual([])
+    time.advance(1)
+    expect(sent()).toEqual(['fill 3', 'filled'])
+    leader.sliceAcknowledged(b)
+    expect([leader.syncedCount, time.pendingTimers]).toEqual([undefined, 0])
+  })
+
+  test('continues without a pause after a slice that took no time', () => {
+    const { leader, sent } = open({}, 3)
+    leader.compared(b, IndexRuns.of([]))
+    sent()
+    leader.sliceAcknowledged(b)
+    expect(sent()).toEqual(['fill 3', 'filled'])
+  })
+
+  test('of an awaited mirror sends a slice in every turn, while its lane is not congested', () => {
+    const { leader, lane, sent, isMarked } = open({ syncSet: [a, b] }, 70)
+    leader.compared(b, IndexRuns.of([]))
+    expect([sent().length, sent().length]).toEqual([32, 32])
+    lane.isCongested = true
+    expect([sent(), isMarked()]).toEqual([[], false])
+    lane.isCongested = false
+    leader.writable(b)
+    expect(sent().slice(-2)).toEqual(['fill 70', 'filled'])
+  })
+
+  test('reports the progress of the slowest mirror', () => {
+    const { leader, sent } = open({ mirrors: [b, c] }, 9)
+    for (const node of [b, c]) leader.compared(node, IndexRuns.of([]))
+    sent()
+    leader.sliceAcknowledged(b)
+    expect([sent().length, leader.syncedCount]).toEqual([5, 2])
+  })
+
+  test('that an operator has cancelled pauses the move to that mirror', () => {
+    const { leader, update } = open({ settings: { type: 'classic' } }, 3)
+    const isPaused: boolean[] = []
+    const after = (act: () => unknown): void => {
+      act()
+      isPaused.push(leader.isMovePaused)
+    }
+    after(() => leader.compared(b, IndexRuns.of([])))
+    after(() => update({ move: { to: b } }))
+    after(() => leader.cancelSync())
+    after(() => leader.opened(b))
+    expect(isPaused).toEqual([false, false, true, false])
+  })
+})
+
+test.each([
+  [{ b: 'has', c: 'has' }, [b, c]],
+  [{ b: 'has', c: 'is silent' }, [b]],
+  [{ b: 'lacks', c: 'is silent' }, 'untold'],
+  [{ b: 'lacks', c: 'lacks' }, []],
+])('with the mirrors %j, the holders of a message are %j', (mirrors, holders) => {
+  const { leader, synchronise } = open({ mirrors: [b, c], syncSet: [a, b, c] }, 1)
+  for (const node of [b, c]) if (mirrors[node] === 'has') synchronise(node)
+  for (const node of [b, c]) if (mirrors[node] === 'lacks') leader.compared(node, IndexRuns.of([]))
+  expect(leader.holdersOf(1 as LogIndex)).toEqual(holders)
+})
+
+describe('a mirror that leaves the sync set', () => {
+  function parted() {
+    const opened = inSync({ mirrors: [b, c] })
+    opened.nodes.incarnation = 2
+    opened.update({})
+    opened.update({ syncSet: [a], mirrorsChangedAt: 6 })
+    return opened
+  }
+
+  test('is listed with the index that it had reached, and the incarnation in which it had joined', () => {
+    expect(parted().leader.parted).toEqual([{ node: b, index: 2, incarnation: 1 }])
+  })
+
+  test('is not listed once it has compared its messages again', () => {
+    const { leader } = parted()
+    leader.compared(b, IndexRuns.of([]))
+    expect(leader.parted).toEqual([])
+  })
+
+  test('is not listed while it is a member again, and then has its new incarnation', () => {
+    const { leader, update } = parted()
+    update({ syncSet: [a, b] })
+    expect(leader.parted).toEqual([])
+    update({ syncSet: [a], mirrorsChangedAt: 7 })
+    expect(leader.parted).toEqual([{ node: b, index: 0, incarnation: 2 }])
+  })
+})
+
+test.each([
+  ['it lacks only the former leader for its majority', {}, [], true],
+  ['the former leader is down', {}, [c], false],
+  ['its mirrors have changed since', { mirrorsChangedAt: 6 }, [], false],
+  ['it has a majority', { syncSet: [a, b] }, [], false],
+  ['it lacks more than one replica', { mirrors: [b, d, e, c], parted: [b, c, d, e] }, [], false],
+  ['it is a mirrored classic queue', { settings: { type: 'classic', mirroring: { minInSync: 2 } } }, [], false],
+])('whether a queue awaits its former leader if %s (MIRROR-6)', (_, record, down, isAwaited) => {
+  const { leader, nodes, update } = open({ ...QUORUM, mirrors: [b, c], parted: [b, c], epochs: [{ begunAt: 5 }] })
+  nodes.down = down
+  update(record)
+  expect(leader.awaitsFormerLeader).toBe(isAwaited)
+})
