@@ -150,6 +150,22 @@ describe('confirms', () => {
     expect(opened.take()).toEqual(['ack 2'])
   })
 
+  test('do not wait again for a joining mirror that has timed out, until it answers', () => {
+    const { leader, publish, tick, take } = joining()
+    tick()
+    tick(3000)
+    publish()
+    tick(1000)
+    publish()
+    expect(take()).toEqual(['ack 2', 'ack 3', 'ack 4'])
+    leader.acknowledged(b, 3)
+    tick(1000)
+    publish()
+    expect(take()).toEqual([])
+    leader.acknowledged(b, 5)
+    expect(take()).toEqual(['ack 5', 'growSyncSet b'])
+  })
+
   test('stop waiting for a mirror that has joined the sync set and left it again', () => {
     const { leader, update, take } = joining()
     leader.acknowledged(b, 1)
@@ -201,6 +217,15 @@ test('answers from a node that is no mirror are ignored', () => {
   leader.acknowledged(c, 3)
   leader.sliceAcknowledged(c)
   expect([take(), leader.safe]).toEqual([[], 2])
+})
+
+test('a member that does not answer the start of its session for 3 s is removed from the sync set', () => {
+  const { tick, take } = open({ syncSet: [a, b] })
+  tick()
+  tick(2999)
+  expect(take()).toEqual([])
+  tick(1)
+  expect(take()).toEqual(['shrinkSyncSet b'])
 })
 
 test('a mirror that was synchronised slowly gets the whole timeout once confirms wait for it', () => {

@@ -321,9 +321,10 @@ export class MirrorLeader {
       if (progress.phase === 'closed' && this.#host.lane(node)?.isCongested === false) this.opened(node)
       if (progress.drain((index) => this.#queue.holds(index as LogIndex))) this.#host.mark()
       const timeoutMs = ackTimeoutMs(record, node)
-      const isOverdue = this.#changes.isAwaited(node) && progress.isOverdue(this.#queue.lastIndex, nowMs, timeoutMs)
-      if (isOverdue) this.#changes.stopJoining(node)
-      this.#changes.review(node, progress, { mayStay: !isOverdue, mayJoin: true })
+      // A mirror that timed out while joining is still in sync by its phase. It must not join again until it answers.
+      const owesAnswers = progress.isInSync || this.#changes.isAwaited(node)
+      const isOverdue = owesAnswers && progress.isOverdue(this.#queue.lastIndex, nowMs, timeoutMs)
+      this.#changes.review(node, progress, { mayStay: !isOverdue, mayJoin: !isOverdue })
     }
   }
 
