@@ -2,7 +2,7 @@
 
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
-import type { ConfirmParts } from '../confirm-parts.ts'
+import { type ConfirmParts, RepeatedPublish } from '../confirm-parts.ts'
 import type { FlowGate } from '../flow-gate.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
@@ -57,7 +57,7 @@ export class DirectorySalvagePort implements SalvagePort {
     const queue = this.#directory.localQueue(uid)
     const answer: ConfirmParts = { expect: () => {}, partDone: () => done(true), partFailed: () => done(false) }
     if (queue?.mirrors === undefined) done(queue !== undefined)
-    else queue.mirrors.await(queue.lastIndex, answer, 0)
+    else queue.mirrors.await(queue.lastIndex, new RepeatedPublish(answer), 0)
   }
 
   holds(uid: QueueUid, index: LogIndex): boolean | undefined {

@@ -167,6 +167,19 @@ describe('a leader that passes its queue on', () => {
     expect(answers).toEqual([false])
   })
 
+  test('does not report a message without a confirm as safe to salvage', async () => {
+    const opened = await open(false)
+    const { cluster, pass } = opened
+    await publishUnsafe(opened, 'one', 'two')
+    const { directory } = cluster.node('a').broker
+    const [queue] = directory.localQueues()
+    const answers: boolean[] = []
+    new DirectorySalvagePort(directory, () => false).whenSafe(queue?.uid as QueueUid, (isSafe) => answers.push(isSafe))
+    pass(b)
+    await release(opened)
+    expect(answers).toEqual([false])
+  })
+
   test('nacks what only a leader that has been replaced too could tell of (FORWARD-1)', async () => {
     const opened = await open()
     const { cluster, client, pass } = opened
