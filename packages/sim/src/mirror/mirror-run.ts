@@ -75,8 +75,6 @@ export class MirrorRun {
   readonly #flags: readonly string[]
   #epochs = 0
   #broken = 0
-  /** Whether a configuration with three voters was committed. A majority then survives the loss of any node. */
-  #hasThreeVoters = false
   readonly #isRepeating: boolean
   readonly #isZoned: boolean
   readonly #isMaintained: boolean
@@ -217,7 +215,11 @@ export class MirrorRun {
   /** A member loses its disk permanently, whether it serves, is paused, starts or is down. A new node replaces it. */
   #breakOne(): void {
     const node = this.#world.pick([...this.#nodes.values()])
-    if (node === undefined || !this.#hasThreeVoters || this.#metadata.committed.member(node.id) === undefined) return
+    if (node === undefined || this.#metadata.committed.member(node.id) === undefined) return
+    // A majority must survive. The voters change: a joining node is not one yet, and a planned stop demotes some.
+    const known = [...this.#nodes.values()].flatMap(({ service }) => service?.status() ?? [])
+    const isCurrent = known.some(({ appliedIndex }) => appliedIndex >= this.#metadata.committed.appliedIndex)
+    if (!isCurrent || known.some(({ voters }) => voters.length < 3)) return
     this.#broken += 1
     this.#world.note('breaks for good', node.id)
     node.break()
@@ -225,10 +227,6 @@ export class MirrorRun {
   }
 
   #committed(command: Command, events: readonly MetadataEvent[]): void {
-    this.#hasThreeVoters ||= this.#cluster.hosts.some(({ service }) => {
-      const { voters, commitIndex, lastIndex } = service.status()
-      return voters.length >= 3 && commitIndex === lastIndex
-    })
     const joined = command.kind === 'growSyncSet' ? command.node : undefined
     const by = { isForced: command.kind === 'removeMember', joined }
     const changed: QueueUid[] = []
