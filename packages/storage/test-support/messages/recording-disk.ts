@@ -16,7 +16,10 @@ export class RecordingDisk extends MemoryDisk {
   #calls: string[] = []
   readonly #rules: { readonly pattern: RegExp; readonly before: () => Promise<void> }[] = []
 
-  /** Returns the matching calls since the last `takeCalls`. `messages-000001.segment` appears as `1.segment`. */
+  /**
+   * Returns the matching calls since the last `takeCalls`. `messages-000001.segment` appears as `1.segment`, and so does
+   * a stream's segment that starts at index 1.
+   */
   takeCalls(pattern = /./): string[] {
     return this.#calls.splice(0).filter((call) => pattern.test(call))
   }
@@ -46,7 +49,7 @@ export class RecordingDisk extends MemoryDisk {
       preallocate: (bytes) => this.#call(`preallocate ${name} to ${bytes}`, () => file.preallocate(bytes)),
       close: () => this.#call(`close ${name}`, () => file.close()),
       size: () => file.size(),
-      truncate: (bytes) => file.truncate(bytes),
+      truncate: (bytes) => this.#call(`truncate ${name} to ${bytes}`, () => file.truncate(bytes)),
     }
   }
 
@@ -67,7 +70,7 @@ export class RecordingDisk extends MemoryDisk {
   }
 
   async #call<Value>(text: string, run: () => Promise<Value>): Promise<Value> {
-    const call = text.replace(/messages-0*/, '')
+    const call = text.replace(/messages-0*/, '').replace(/\d{16}[-\d]*/, (name) => String(Number.parseInt(name, 10)))
     this.#calls.push(call)
     const at = this.#rules.findIndex(({ pattern }) => pattern.test(call))
     if (at >= 0) await this.#rules.splice(at, 1)[0]?.before()
