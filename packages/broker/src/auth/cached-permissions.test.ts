@@ -260,25 +260,33 @@ test('the questions that a request waits for are sent before the waiting refresh
   expect(open.slice(99).map(({ question }) => question.name)).toEqual(['watched 99', 'urgent', 'watched 100'])
 })
 
-test('a backend that answers during the call gets at most 4,096 questions in a round, one after the other', () => {
-  const counts = { asked: 0, nested: 0, nestedMax: 0 }
-  const ask = (_question, answer): void => {
-    counts.asked += 1
-    counts.nested += 1
-    counts.nestedMax = Math.max(counts.nestedMax, counts.nested)
-    answer(true)
-    counts.nested -= 1
-  }
-  const permissions = new CachedPermissions({ ask, clock: { nowMs: () => 0 }, holdsMs: HOLDS_MS, changed: () => {} })
-  const mayRead = (i: number): boolean => permissions.mayAccess(VHOST, 'read', 'queue', `q${i}`)
-  for (let i = 0; i <= 4_096; i += 1) mayRead(i)
-  const outcomes = []
-  permissions.settle(() => outcomes.push([mayRead(0), mayRead(4_095), mayRead(4_096)]))
-  expect([counts, outcomes]).toEqual([{ asked: 4_096, nested: 0, nestedMax: 1 }, [[true, true, false]]])
+test('a round has at most 4,096 questions', () => {
+  const { mayRead, reply, settle } = asked()
+  for (let i = 0; i <= 4_096; i += 1) mayRead(`q${i}`)
+  const outcome = settle()
+  while (reply(true) > 0);
+  expect([outcome.isDone, mayRead('q0'), mayRead('q4095'), mayRead('q4096')]).toEqual([true, true, true, false])
 })
 
 test('a password never expires, so a renewal is accepted', () => {
   const problems = []
   asked().permissions.renew('secret', (problem) => problems.push(problem))
   expect(problems).toEqual([undefined])
+})
+
+test('a backlog is sent without recursion when the backend begins to answer during the call', () => {
+  const [delayed, calls] = [[], []]
+  const ask = (question, answer): void => {
+    if (delayed.length < 100) {
+      delayed.push(answer)
+      return
+    }
+    calls.push(`ask ${question.name}`)
+    answer(true)
+    calls.push('return')
+  }
+  const permissions = new CachedPermissions({ ask, clock: { nowMs: () => 0 }, holdsMs: HOLDS_MS, changed: () => {} })
+  for (let i = 0; i < 103; i += 1) permissions.isRevoked(VHOST, { ...READ_Q, name: `q${i}` })
+  delayed[0](true)
+  expect(calls).toEqual(['ask q100', 'return', 'ask q101', 'return', 'ask q102', 'return'])
 })
