@@ -63,3 +63,18 @@ test.each(['is killed', 'vanishes from the network'])('a node that %s can be rem
   cluster.until(() => b.service.metadata.member(a.id)?.running === false, 'a is down')
   expect(forget(cluster, b, a)).toBeUndefined()
 })
+
+test('removing a failed node while another voter starts waits for that voter, and keeps the quorum', () => {
+  const cluster = new TestCluster()
+  const [a, b, c] = cluster.running('a', 'b', 'c') as Trio
+  const isDown = ({ id }: TestNode): boolean => a.service.metadata.member(id)?.running === false
+  c.crash()
+  cluster.until(() => isDown(c), 'c is down')
+  b.crash()
+  const started = b.boot()
+  cluster.until(() => isDown(b) && started() !== undefined, 'b votes, but is not up yet')
+  cluster.time.after(2_000, () => b.service.announce(() => {}))
+  expect(forget(cluster, a, c)).toBeUndefined()
+  cluster.until(() => !isDown(b), 'b is up')
+  expect([...a.service.status().voters].sort()).toEqual([a.id, b.id].sort())
+})

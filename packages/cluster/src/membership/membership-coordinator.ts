@@ -126,7 +126,9 @@ export class MembershipCoordinator {
         return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal: { kind: 'running', node: running } })
       const runs = this.#host.staysWithout(id)
       if (!hasQuorumWithout(node.configuration, id, runs)) {
-        // Demote a stopped voter first. It can be promoted again later.
+        // A forgotten node does not vote, so the quorum already depends on a voter that is still starting.
+        if (isForget) return 'again'
+        // Demote a stopped voter first, with the leaver's vote. It can be promoted again later.
         const stoppedVoter = demotionsBeforeStop(node.configuration, id, runs).find((voter) => voter !== id)
         if (stoppedVoter !== undefined) this.#host.changeVoters({ kind: 'demoteVoter', peer: stoppedVoter })
         return 'again'
