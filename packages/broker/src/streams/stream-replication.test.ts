@@ -64,9 +64,10 @@ test('a replica that has lost its log leaves the sync set at the next tick, befo
   await streams.store.close()
   const acknowledge = vi.spyOn(ReplicaFeed.prototype, 'acknowledge').mockReturnValue() // The new copy is slow.
   onTestFinished(() => acknowledge.mockRestore())
-  await cluster.queues.boot('c')
+  await cluster.queues.boot('c', undefined, 2) // Its announcement alone would take it out of the sync set.
   cluster.queues.network.connect('a', 'c')
   await cluster.queues.quiet()
+  expect(cluster.syncSet('b')).toBe('abc')
   cluster.queues.node('a').metadata.isLagging = true // The leader would add the replica again at once.
   await cluster.seconds(1)
   expect(cluster.syncSet('b')).toBe('ab')
