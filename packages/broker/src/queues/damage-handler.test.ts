@@ -146,7 +146,7 @@ test.each([
   async (nodes, leader) => {
     const [cluster, uid] = await filled(nodes)
     const incarnation = cluster.node('a').metadata.metadata.member('b' as NodeId)?.incarnation as Incarnation
-    cluster.shared.commit({ kind: 'setDraining', node: 'b' as NodeId, incarnation, isDraining: true })
+    await cluster.commit({ kind: 'setDraining', node: 'b' as NodeId, incarnation, isDraining: true })
     damage(cluster, 'a', 0)
     await cluster.texts(cluster.handle('a', uid), 1)
     await pass(cluster, 40)
