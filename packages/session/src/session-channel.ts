@@ -90,8 +90,9 @@ export class OpenChannel {
 
   /** Aborts the channels of a closing session together. `done` is called when their queues have responded. */
   static abortAll(channels: readonly OpenChannel[], done: () => void): void {
-    for (const channel of channels) channel.release()
+    // Stopping sends the confirms that are due, so it precedes the release, which adds up the counters.
     for (const channel of channels) channel.#stop()
+    for (const channel of channels) channel.release()
     const consumers = channels.map((channel) => channel.#consumers)
     Consumers.abortAll(consumers, done)
   }
