@@ -1,0 +1,95 @@
+import { type FlowGate, Turn } from '@warren/broker'
+import { ManualTime } from '@warren/testkit/fakes'
+import { expect, test } from 'vitest'
+import { ConfirmTracker } from './confirm-tracker.ts'
+
+const SPAN_MAX = 500_000
+
+function start(count = 0) {
+  const turn = new Turn(new ManualTime())
+  const announced: string[] = []
+  const gates: FlowGate[] = []
+  const sink = {
+    confirmed: (seqNo: number, isMultiple: boolean) => announced.push(`ack ${isMultiple ? 'up to ' : ''}${seqNo}`),
+    rejected: (seqNo: number) => announced.push(`nack ${seqNo}`),
+  }
+  const tracker = new ConfirmTracker(turn, sink, { waitAtGate: (gate) => gates.push(gate) })
+  let seqNo = 0
+  const publish = (more: number) => {
+    for (let n = 0; n < more; n += 1) tracker.expect(++seqNo, 1)
+  }
+  const endTurn = () => {
+    turn.run()
+    return announced.splice(0)
+  }
+  publish(count)
+  return { tracker, gates, publish, endTurn }
+}
+
+test('a publish counts as unconfirmed until it is announced', () => {
+  const { tracker, endTurn } = start(4)
+  const counts = () => [tracker.publishedCount, tracker.confirmedCount, tracker.unconfirmedCount]
+  for (const seqNo of [1, 3]) tracker.partDone(seqNo)
+  expect(counts()).toEqual([4, 0, 4])
+  expect([endTurn(), counts()]).toEqual([
+    ['ack 1', 'ack 3'],
+    [4, 2, 2],
+  ])
+})
+
+test('a failure is not attributed to a later publish (CONFIRM-1)', () => {
+  const { tracker, publish, endTurn } = start(1)
+  tracker.partFailed(1)
+  for (let seqNo = 2; seqNo <= 40; seqNo += 1) {
+    publish(1)
+    tracker.partDone(seqNo)
+  }
+  expect(endTurn()).toEqual(['nack 1', 'ack up to 40'])
+})
+
+test('publishes that were announced early are not announced again after many more (CONFIRM-2)', () => {
+  const { tracker, publish, endTurn } = start(3)
+  tracker.partFailed(2)
+  tracker.partDone(3)
+  expect(endTurn()).toEqual(['nack 2', 'ack 3'])
+  publish(100)
+  tracker.partDone(1)
+  expect([endTurn(), tracker.unconfirmedCount]).toEqual([['ack 1'], 100])
+  for (let seqNo = 4; seqNo < 103; seqNo += 1) tracker.partDone(seqNo)
+  tracker.partFailed(103)
+  expect(endTurn()).toEqual(['nack 103', 'ack up to 102'])
+})
+
+test('any number of publishes can be outstanding, however many have settled before', () => {
+  const { tracker, publish, endTurn } = start(10)
+  for (let seqNo = 1; seqNo <= 10; seqNo += 1) tracker.partDone(seqNo)
+  publish(100)
+  for (let seqNo = 11; seqNo <= 110; seqNo += 1) tracker.partDone(seqNo)
+  expect(endTurn()).toEqual(['ack up to 110'])
+})
+
+test('closing announces what has settled, and nothing after that', () => {
+  const { tracker, endTurn } = start(3)
+  tracker.partDone(1)
+  tracker.close()
+  tracker.partDone(2)
+  tracker.partFailed(3)
+  expect([endTurn(), tracker.confirmedCount]).toEqual([['ack 1'], 1])
+})
+
+test('the publisher waits while 500,000 publishes follow the oldest unsettled one, each time that happens', () => {
+  const { tracker, gates, publish, endTurn } = start(SPAN_MAX - 1)
+  const shut = () => gates.map(({ isShut }) => isShut)
+  const settle = (seqNo: number) => {
+    tracker.partDone(seqNo)
+    endTurn()
+    return shut()
+  }
+  expect(shut()).toEqual([])
+  publish(2)
+  expect([shut(), settle(1), settle(2)]).toEqual([[true], [true], [false]])
+  publish(1)
+  expect(shut()).toEqual([false, true])
+  tracker.close()
+  expect(shut()).toEqual([false, false])
+})
