@@ -1,9 +1,11 @@
 import { NodeMemory } from '@warren/broker'
 import { ManualTime } from '@warren/testkit/fakes'
-import { expect, test } from 'vitest'
-import { MemoryGuard } from './memory-guard.ts'
+import { describe, expect, test } from 'vitest'
+import { Alarms } from '../node/alarms.ts'
+import { INPUT_ALLOWANCE_BYTES, MemoryGuard } from './memory-guard.ts'
 import { Outbox, sizeEstimateOf } from './outbox.ts'
 import { OutboxPool } from './outbox-pool.ts'
+import { Reading } from './reading.ts'
 
 const MIB = 1024 * 1024
 
@@ -90,4 +92,249 @@ test('clients that keep the share full by reading do not starve a new one, and n
   newcomers[0].read()
   read(500)
   expect([received(), pool.pressure, closed]).toEqual([[0.5, 0.25], 'full', []])
+})
+
+/** Shares of 10 MiB, and clients whose memory the test sets. */
+function startScripted(messageBytesMax = 20 * MIB) {
+  const time = new ManualTime()
+  const memory = new NodeMemory(time)
+  for (const use of ['input', 'output']) memory.setLimit(use, 10 * MIB)
+  const [account, alarms] = [memory.open(), new Alarms()]
+  const pool = new OutboxPool(undefined, account)
+  const ports = { clock: time, timers: time, log: { warn() {} }, hasOwnMemoryAlarm: () => true }
+  const guard = new MemoryGuard({ account, alarms, pool, messageBytesMax, ...ports })
+  const closed: string[] = []
+  const connect = (name: string, output = {}) => {
+    const connection = {
+      name,
+      account: memory.open(),
+      reading: new Reading({ pauseReading() {}, resumeReading() {} }),
+      sink: { output, forceClose: (reason: string) => closed.push(`${name}: ${reason.split(', and')[0]}`) },
+      destroy: () => closed.push(name),
+      /** Sets the connection's input without a read. */
+      hold: (bytes: number) => connection.account.charge('input', bytes - connection.account.bytesOf('input')),
+      read(bytes: number) {
+        connection.hold(bytes)
+        guard.inputHandled(connection)
+        return connection
+      },
+    }
+    guard.add(connection)
+    return connection
+  }
+  const closedAfter = (ms: number) => {
+    time.advance(ms)
+    return closed.splice(0)
+  }
+  return { time, guard, pool, account, alarms, connect, closedAfter }
+}
+
+describe('input', () => {
+  const paused = (...connections) => connections.filter(({ reading }) => reading.isPaused).map(({ name }) => name)
+
+  /** The share is full: `first` has the turn, and `second` and `third` wait. */
+  function contend(messageBytesMax?: number) {
+    const started = startScripted(messageBytesMax)
+    const [first, second, third] = ['first', 'second', 'third'].map((name) => started.connect(name))
+    first.read(10 * MIB)
+    second.read(MIB)
+    third.read(MIB)
+    return { ...started, first, second, third, waiting: () => paused(first, second, third) }
+  }
+
+  test('a connection waits only while the share is full and it holds more than one read (GUARD-1)', () => {
+    const { connect } = startScripted()
+    const [large, small] = [connect('large').read(9 * MIB), connect('small').read(MIB - 1)]
+    large.read(9 * MIB + 1)
+    expect(paused(large, small)).toEqual([])
+    expect(paused(connect('allowed').read(INPUT_ALLOWANCE_BYTES))).toEqual([])
+    expect(paused(connect('above').read(INPUT_ALLOWANCE_BYTES + 1))).toEqual(['above'])
+  })
+
+  test('the connection that fills the share exactly has the turn', () => {
+    const { connect } = startScripted()
+    const [first, second] = [connect('first').read(9 * MIB), connect('second').read(MIB)]
+    first.read(9 * MIB)
+    expect(paused(first, second)).toEqual(['first'])
+  })
+
+  test('a turn lasts until the connection holds less than before it, and it then waits last (GUARD-2)', () => {
+    const { first, second, waiting } = contend()
+    second.read(2 * MIB)
+    first.read(10 * MIB)
+    expect(waiting()).toEqual(['second', 'third'])
+    first.read(10 * MIB - 1)
+    expect(waiting()).toEqual(['first', 'third'])
+  })
+
+  test('when the share has room, all are read, and none of them has a turn that could expire', () => {
+    const { first, second, third, waiting, connect } = contend()
+    first.read(MIB)
+    expect(waiting()).toEqual([])
+    expect(paused(connect('next').read(10 * MIB), second, third)).toEqual([])
+  })
+
+  test('all are read once the share has room, although a turn continues', () => {
+    const { connect, account, closedAfter } = startScripted()
+    account.charge('input', 10 * MIB)
+    const connections = ['first', 'second'].map((name) => connect(name).read(MIB))
+    account.release('input', 10 * MIB)
+    closedAfter(500)
+    expect(paused(...connections)).toEqual([])
+  })
+
+  test('connections that have completed a large message take turns of their own (GUARD-2)', () => {
+    const { connect, account } = startScripted()
+    const [one, two] = ['one', 'two'].map((name) => connect(name).read(MIB).read(0))
+    const small = connect('small').read(1)
+    account.charge('input', 10 * MIB)
+    const newcomer = connect('newcomer').read(MIB)
+    for (const connection of [one, two]) connection.read(MIB)
+    expect(paused(newcomer, one, two)).toEqual(['two'])
+    one.read(0)
+    expect(paused(two, small.read(MIB))).toEqual(['small'])
+  })
+
+  test('a closed connection gives up its turn or its place, and is ignored afterwards', () => {
+    const { guard, first, second, waiting } = contend()
+    guard.remove(second)
+    expect(waiting()).toEqual(['third'])
+    second.read(2 * MIB)
+    expect(waiting()).toEqual(['third'])
+    guard.remove(first)
+    expect(waiting()).toEqual([])
+  })
+
+  test('a waiting connection whose input was processed without a read is read again', () => {
+    const { second, waiting, closedAfter } = contend()
+    second.hold(INPUT_ALLOWANCE_BYTES)
+    expect([closedAfter(500), waiting()]).toEqual([[], ['third']])
+  })
+
+  test.each([
+    [20 * MIB, 21 * MIB],
+    [MIB, 10 * MIB],
+  ])('with messages of up to %i bytes, a turn may take %i', (messageBytesMax, bytes) => {
+    const { first, closedAfter } = contend(messageBytesMax)
+    first.read(bytes)
+    expect(closedAfter(0)).toEqual([])
+    first.read(bytes + 1)
+    expect(closedAfter(0)).toEqual(['first: its incomplete messages exceed the limit'])
+  })
+
+  test('a connection that stops sending is closed after 5 s, and the next one then has 5 s of its own (GUARD-3)', () => {
+    const { closedAfter } = contend()
+    const stalled = (name: string) => [`${name}: it has sent no more of its message for 5 s`]
+    expect([4_999, 1, 4_999, 1].map(closedAfter)).toEqual([[], stalled('first'), [], stalled('second')])
+    expect(closedAfter(60_000)).toEqual([])
+  })
+
+  test('the 5 s begin with the turn, not with the last check', () => {
+    const { guard, first, closedAfter } = contend()
+    closedAfter(600)
+    guard.remove(first)
+    expect([4_900, 500].map((ms) => closedAfter(ms).length)).toEqual([0, 1])
+  })
+
+  test('the time for which the broker itself does not read a connection is no stall', () => {
+    const { first, closedAfter } = contend()
+    first.reading.hold()
+    closedAfter(10_000)
+    first.reading.release()
+    expect([4_999, 1].map((ms) => closedAfter(ms).length)).toEqual([0, 1])
+  })
+
+  test('a slow connection is closed after others have waited 30 s for its turn', () => {
+    const { connect, closedAfter } = startScripted()
+    const slow = connect('slow').read(10 * MIB)
+    expect(closedAfter(60_000)).toEqual([])
+    connect('waiting').read(MIB)
+    const closed = Array.from({ length: 60 }, () => {
+      slow.read(10 * MIB)
+      return closedAfter(500)
+    })
+    expect(closed).toEqual([...Array(59).fill([]), ['slow: it has not completed a message in 30 s']])
+  })
+
+  test('no connection is closed for a stall while an alarm blocks publishers', () => {
+    const { alarms, closedAfter } = contend()
+    alarms.set('disk', true)
+    expect(closedAfter(60_000)).toEqual([])
+  })
+
+  test.each([
+    [[2, 3], []],
+    [[2, 4, 3], ['4']],
+    [
+      [1.5, 3, 2.5, 2],
+      ['3', '2.5'],
+    ],
+  ])('after 5 s of a memory alarm, of connections with %j MiB, %j are closed (GUARD-4)', (sizes, names) => {
+    const { connect, alarms, closedAfter } = startScripted()
+    for (const mib of sizes) connect(String(mib)).read(mib * MIB)
+    alarms.set('memory', true)
+    const closed = names.map((name) => `${name}: its incomplete message prolongs a memory alarm`)
+    expect([4_999, 1].map(closedAfter)).toEqual([[], closed])
+  })
+})
+
+describe('output', () => {
+  const stalledFor = (ms: number, mib: number) => ({ stalledMs: () => ms, unsentBytes: mib * MIB })
+
+  test.each([
+    [20 * MIB - 1, []],
+    [20 * MIB, ['2']],
+    [22 * MIB - 1, ['2']],
+    [22 * MIB, ['2', '1']],
+  ])('with %i bytes of output and no waiter, the stalled clients %j are closed (GUARD-3)', (bytes, names) => {
+    const { connect, account, closedAfter } = startScripted()
+    for (const mib of [1, 2]) connect(String(mib), stalledFor(5_000, mib))
+    connect('reading', stalledFor(4_999, 9))
+    account.charge('output', bytes)
+    expect(closedAfter(500)).toEqual(names)
+  })
+
+  test('while an excess remains, each check closes twice as many, and the count then begins again', () => {
+    const { connect, account, closedAfter } = startScripted()
+    for (let n = 0; n < 10; n += 1) connect(String(n), stalledFor(5_000, 1))
+    account.charge('output', 20 * MIB)
+    expect([500, 500].map(closedAfter)).toEqual([['0'], ['1', '2']])
+    account.release('output', 1)
+    expect(closedAfter(500)).toEqual([])
+    account.charge('output', 1)
+    expect(closedAfter(500)).toEqual(['3'])
+  })
+
+  test('after 5 s of a memory alarm, stalled clients may keep half of the share (GUARD-4)', () => {
+    const { connect, account, alarms, closedAfter } = startScripted()
+    for (const mib of [3, 4]) connect(String(mib), stalledFor(5_000, mib))
+    account.charge('output', 7 * MIB)
+    alarms.set('memory', true)
+    expect([4_999, 1].map(closedAfter)).toEqual([[], ['4']])
+  })
+
+  test('a client that does not read its delivery keeps the trial for 5 s (GUARD-5)', () => {
+    const { connect, account, pool, time } = startScripted()
+    connect('any')
+    account.charge('output', 20 * MIB)
+    const [first, second] = ['first', 'second'].map((name) => ({ name, isProven: false, unsentBytes: 1 }))
+    pool.waiters.add(first).add(second)
+    time.advance(500)
+    pool.waiters.delete(first)
+    const onTrial = [4_999, 1].map((ms) => {
+      time.advance(ms)
+      return pool.onTrial
+    })
+    expect(onTrial).toEqual([first, second])
+  })
+})
+
+test('the timer runs only while there are connections', () => {
+  const { time, guard, connect } = startScripted()
+  const timers = [connect('one'), connect('two')].map((connection) => {
+    guard.remove(connection)
+    return time.pendingTimers
+  })
+  connect('three')
+  expect([...timers, time.pendingTimers]).toEqual([1, 0, 1])
 })

@@ -1,7 +1,52 @@
-import { NodeMemory } from '@warren/broker'
-import { expect, test } from 'vitest'
-import { Outbox } from './outbox.ts'
-import { OutboxPool } from './outbox-pool.ts'
+import { NodeMemory, Turn } from '@warren/broker'
+import { ManualTime } from '@warren/testkit/fakes'
+import { describe, expect, test } from 'vitest'
+import { Outbox, sizeEstimateOf } from './outbox.ts'
+import { OUTPUT_BYTES_LARGE as LARGE, OutboxPool, OUTPUT_BYTES_SMALL as SMALL } from './outbox-pool.ts'
+
+const MIB = 1024 * 1024
+const SHARE_BYTES = 1024 * MIB
+const ZEROS = Buffer.alloc(64 * MIB + 1)
+const bytesOf = (count: number) => ZEROS.subarray(0, count)
+
+/** The client accepts a write only when `accept` is called. */
+function start(transport = {}) {
+  const time = new ManualTime()
+  const turn = new Turn(time)
+  const memory = new NodeMemory(time)
+  memory.setWatermark(64 * SHARE_BYTES)
+  memory.setLimit('output', SHARE_BYTES)
+  const pool = new OutboxPool({ pin() {}, unpin() {} }, memory.open())
+  const writes: Buffer[] = []
+  const pending: (() => void)[] = []
+  const write = (buffer: Buffer, done: () => void) => {
+    writes.push(buffer)
+    pending.push(done)
+  }
+  const client = { drains: 0 }
+  const outbox = new Outbox({ write, ...transport }, turn, pool, () => client.drains++)
+  const others = memory.open()
+  return {
+    outbox,
+    pool,
+    turn,
+    writes,
+    client,
+    heldBytes: () => pool.account.bytesOf('output'),
+    accept(count = pending.length) {
+      for (const done of pending.splice(0, count)) done()
+    },
+    /** Sends a write of this size. */
+    send(bytes: number) {
+      if (bytes <= LARGE) outbox.append(bytesOf(bytes))
+      else outbox.appendView(bytesOf(bytes))
+      outbox.flush()
+    },
+    setPressure(pressure: string) {
+      others.charge('output', ['none', 'full', 'overdrawn'].indexOf(pressure) * SHARE_BYTES - others.bytesOf('output'))
+    },
+  }
+}
 
 test('small output is written directly, but never ahead of the rest of a partial write', () => {
   const writes: string[] = []
@@ -32,4 +77,208 @@ test('small output is written directly, but never ahead of the rest of a partial
   send('i')
   expect(writes).toEqual(['direct ab', 'direct cde', 'queued fg', 'queued h', 'direct i'])
   expect([outbox.sentBytes, outbox.inFlightBytes]).toEqual([9, 0])
+})
+
+describe('writes', () => {
+  test('copied bytes and views leave in order at the end of the turn, and all memory is released afterwards', () => {
+    const { outbox, turn, writes, accept, heldBytes } = start()
+    const sent: string[] = []
+    outbox.appendView(Buffer.from('a'))
+    expect(writes).toEqual([])
+    turn.run()
+    outbox.append(Buffer.from('b'))
+    outbox.appendView(Buffer.from('c'), () => sent.push('c'))
+    outbox.append(Buffer.from('d'))
+    turn.run()
+    outbox.append(Buffer.from('e'))
+    turn.run()
+    expect([writes.map(String), sent]).toEqual([['a', 'b', 'c', 'd', 'e'], []])
+    expect(outbox).toMatchObject({ sentBytes: 5, inFlightBytes: 5, sentPackets: 3, hasSent: true })
+    accept()
+    expect([sent, outbox.inFlightBytes, heldBytes()]).toEqual([['c'], 0, 0])
+  })
+
+  test.each([
+    [MIB - 1, 0],
+    [MIB, 1],
+  ])('views of %i bytes cause %i writes before the turn ends', (bytes, count) => {
+    const { outbox, writes } = start()
+    outbox.appendView(bytesOf(bytes))
+    expect(writes).toHaveLength(count)
+  })
+
+  test.each([
+    [[SMALL - 1, 1], [], SMALL],
+    [[SMALL, 1], [], LARGE],
+    [[SMALL, LARGE], [], SMALL + LARGE],
+    [[SMALL + 1, LARGE - SMALL - 1], [], LARGE],
+    [[LARGE, 1], [LARGE], LARGE],
+  ])('frames of %j bytes cause the early writes %j, and end in a buffer of %i', (frames, early, bufferBytes) => {
+    const { outbox, writes } = start()
+    for (const bytes of frames) outbox.append(bytesOf(bytes))
+    expect([writes.map(({ length }) => length), outbox.buffer.length]).toEqual([early, bufferBytes])
+  })
+
+  test('a buffer that a view has divided is sent, not moved, when it overflows', () => {
+    const { outbox, writes } = start()
+    outbox.append(Buffer.from('a'))
+    outbox.appendView(Buffer.from('b'))
+    outbox.append(bytesOf(SMALL))
+    expect([writes.map(String), outbox.buffer.length]).toEqual([['a', 'b'], LARGE])
+  })
+
+  test.each([
+    [SMALL, 'none', false, SMALL],
+    [SMALL + 1, 'none', false, LARGE],
+    [SMALL + 1, 'none', true, LARGE],
+    [SMALL + 1, 'full', false, SMALL],
+  ])('after %i copied bytes under the pressure %s (view: %s), a turn takes %i', (bytes, pressure, hasView, taken) => {
+    const { outbox, setPressure } = start()
+    outbox.append(bytesOf(bytes))
+    if (hasView) outbox.appendView(Buffer.from('a'))
+    outbox.flush()
+    setPressure(pressure)
+    outbox.flush()
+    outbox.reserve(1)
+    expect(outbox.buffer.length).toBe(taken)
+  })
+
+  test('space that was reserved and not used is released, and causes no write', () => {
+    const { outbox, writes, heldBytes } = start({ writeNow: () => expect.unreachable() })
+    outbox.appendView(Buffer.alloc(1))
+    outbox.reserve(1)
+    outbox.reserve(SMALL + 1)
+    expect([writes, heldBytes()]).toEqual([[], LARGE + 1])
+    const idle = start({ writeNow: () => expect.unreachable() })
+    idle.outbox.reserve(1)
+    idle.outbox.flush()
+    expect([idle.writes, idle.heldBytes()]).toEqual([[], 0])
+  })
+
+  test.each([
+    [SMALL, SMALL, 0],
+    [SMALL, 0, 1],
+    [SMALL + 1, SMALL + 1, 1],
+  ])('%i bytes, of which the socket would take %i directly, need %i queued writes', (bytes, taken, count) => {
+    const { outbox, send, writes, accept, heldBytes } = start({ writeNow: () => taken })
+    send(bytes)
+    accept()
+    expect([writes.length, outbox.sentPackets, outbox.sentBytes, heldBytes()]).toEqual([count, 1, bytes, 0])
+  })
+
+  test('closing sends the views that wait, and discards later output', () => {
+    const { outbox, writes, accept, heldBytes, turn } = start()
+    const sent: string[] = []
+    outbox.appendView(Buffer.from('a'))
+    outbox.close()
+    expect(writes.map(String)).toEqual(['a'])
+    outbox.append(Buffer.from('b'))
+    outbox.appendView(Buffer.from('c'), () => sent.push('c'))
+    turn.run()
+    accept()
+    expect([writes.map(String), sent, heldBytes(), outbox.hasCapacity()]).toEqual([['a'], ['c'], 0, false])
+  })
+
+  test('closing releases the buffer, and ends the wait for memory and the trial', () => {
+    const { outbox, pool, heldBytes } = start()
+    pool.waiters.add(outbox)
+    pool.onTrial = outbox
+    outbox.append(Buffer.from('a'))
+    outbox.close()
+    expect([heldBytes(), pool.waiters.size, pool.onTrial]).toEqual([0, 0, undefined])
+  })
+})
+
+describe('backpressure', () => {
+  test('deliveries stop above 1 MiB of unsent output, and resume once at half of that', () => {
+    const { outbox, send, accept, client } = start()
+    for (const bytes of [MIB / 2 - 1, 1, MIB / 2]) send(bytes)
+    expect(outbox.hasCapacity()).toBe(true)
+    outbox.append(bytesOf(1))
+    expect(outbox.hasCapacity()).toBe(false)
+    const drains = [1, 1, 1].map((count) => {
+      accept(count)
+      return client.drains
+    })
+    expect(drains).toEqual([0, 1, 1])
+  })
+
+  test.each([
+    [2 * MIB, 'overdrawn', false, false],
+    [2 * MIB + 1, 'overdrawn', true, true],
+    [64 * MIB, 'full', false, false],
+    [64 * MIB + 1, 'none', true, false],
+  ])('with %i unsent bytes under the pressure %s, requests wait: %s', (bytes, pressure, isFull, isWaiter) => {
+    const { outbox, pool, send, setPressure } = start()
+    send(bytes - 1)
+    outbox.append(bytesOf(1))
+    setPressure(pressure)
+    expect([outbox.isFull(), pool.waiters.has(outbox)]).toEqual([isFull, isWaiter])
+    outbox.flush()
+    outbox.close()
+    expect(outbox.isFull()).toBe(false)
+  })
+
+  test.each([
+    ['full', LARGE / 2],
+    ['overdrawn', SMALL / 2],
+  ])(
+    'under the pressure %s, a turn takes small deliveries up to %i bytes, and resumes after the write',
+    (pressure, bytes) => {
+      const { outbox, setPressure, accept, client } = start({ writeNow: (_buffer, count) => count })
+      setPressure(pressure)
+      outbox.append(bytesOf(bytes))
+      expect(outbox.hasCapacity()).toBe(true)
+      outbox.append(bytesOf(1))
+      expect(outbox.hasCapacity()).toBe(false)
+      outbox.flush()
+      accept()
+      expect(client.drains).toBe(1)
+    },
+  )
+
+  test.each([
+    ['overdrawn', 0, 65_535, true],
+    ['full', 16 * MIB - 1, 65_536, false],
+    ['full', 16 * MIB, 65_536, true],
+    ['overdrawn', 16 * MIB, 65_536, false],
+    ['full', LARGE, undefined, true],
+    ['full', MIB, undefined, false],
+  ])('under the pressure %s, a client that has read %i bytes gets %s more: %s', (pressure, read, next, hasCapacity) => {
+    const { outbox, pool, send, accept, setPressure } = start()
+    send(read)
+    accept()
+    setPressure(pressure)
+    expect(outbox.hasCapacity(next && sizeEstimateOf(next))).toBe(hasCapacity)
+    expect(pool.waiters.has(outbox)).toBe(!hasCapacity)
+  })
+})
+
+describe('stalls', () => {
+  test('output above a small buffer is stalled until the client accepts some, however much is added', () => {
+    const { outbox, send, accept } = start()
+    send(SMALL)
+    expect([outbox.stalledMs(0), outbox.stalledMs(10)]).toEqual([0, 0])
+    send(1)
+    expect([outbox.stalledMs(20), outbox.stalledMs(30)]).toEqual([0, 10])
+    send(MIB)
+    expect(outbox.stalledMs(40)).toBe(20)
+    accept(1)
+    expect([outbox.stalledMs(50), outbox.stalledMs(60)]).toEqual([0, 10])
+  })
+
+  test('a held body is stalled until a part of it is sent or released, whatever heartbeats the client accepts', () => {
+    const { outbox, send, accept } = start()
+    const [first, second] = [Buffer.alloc(10), Buffer.alloc(20)]
+    for (const body of [first, second]) outbox.holdBody(body)
+    send(SMALL)
+    expect([outbox.stalledMs(0), outbox.unsentBytes]).toEqual([0, SMALL + 30])
+    accept()
+    send(SMALL)
+    expect(outbox.stalledMs(10)).toBe(10)
+    accept()
+    outbox.appendView(first)
+    outbox.releaseBody(first)
+    expect([outbox.stalledMs(20), outbox.stalledMs(30), outbox.unsentBytes]).toEqual([0, 10, 30])
+  })
 })
