@@ -1,0 +1,138 @@
+import { plainToTable } from '@warren/codec'
+import { REPLY_QUEUE } from '@warren/model'
+import { describe, expect, test } from 'vitest'
+import { openScripted, QUORUM, queueDeclaration } from '../../test-support/scripted-node.ts'
+
+const DELETE_Q = { kind: 'deleteQueue', vhost: '/', name: 'q', force: true }
+const counts = (messageCount: number, consumerCount: number, more = {}) => ({
+  done: [{ queue: 'q', messageCount, consumerCount, ...more }],
+})
+
+function start(table = {}) {
+  const opened = openScripted(table)
+  const { channel, done } = opened
+  const flags = { durable: true, exclusive: false, autoDelete: false, arguments: plainToTable(table) }
+  return {
+    ...opened,
+    declare: (queue: string, more = {}) => channel.declareQueue({ queue, ...flags, ...more }, done),
+    remove: (queue: string, more = {}) =>
+      channel.deleteQueue({ queue, ifUnused: false, ifEmpty: false, ...more }, done),
+  }
+}
+
+describe('declaring', () => {
+  test('every declaration is counted, and only that of a new queue as a creation', () => {
+    const { node, queue, declare } = start()
+    queue.value = { messagesReady: 3, consumers: 1 }
+    const outcomes = [['new'], ['q'], ['q', { noWait: true }]].map((request) => {
+      declare(...request)
+      return node.run().at(-1)
+    })
+    expect(outcomes).toEqual([counts(0, 0, { queue: 'new', isNew: true }), counts(3, 1), counts(0, 0)])
+    expect(node.context.counters).toMatchObject({ queuesDeclared: 3, queuesCreated: 1 })
+  })
+
+  test('a reserved name is refused before permissions are checked', () => {
+    const { node, declare } = start()
+    node.service.permit('guest', { configure: '' })
+    declare('amq.mine')
+    expect(node.run().at(-1)).toEqual({ kind: 'reservedPrefix', entity: 'queue', name: 'amq.mine' })
+  })
+
+  test("a selector's memory is checked only for a new queue", () => {
+    const { node, declare } = start({ 'x-jms-selector': 'a = 1' })
+    node.memory.setLimit('subscription', 1)
+    const outcomes = ['q', 'new'].map((name) => {
+      declare(name, { noWait: true })
+      return node.run().at(-1)
+    })
+    expect(outcomes).toEqual([counts(0, 0), { kind: 'memoryLimit', use: 'subscription', max: 1 }])
+  })
+
+  test.each([
+    [true, 'connection', 2],
+    [true, 'channel', 0],
+    [false, 'connection', 0],
+  ])(
+    'if a queue is exclusive (%s) and its %s closes during the declaration, %i cleanups follow',
+    (exclusive, closed, count) => {
+      const { node, client, channel, declare } = start()
+      declare('new', { exclusive })
+      if (closed === 'channel') channel.abort()
+      else client.connection.close()
+      expect(node.run()).toEqual(['propose declareQueue', ...Array(count).fill('propose connectionClosed')])
+    },
+  )
+
+  test('an exclusive queue is transient, and belongs to its connection', () => {
+    const { node, declare } = start()
+    declare('new', { exclusive: true })
+    node.run()
+    expect(node.queue('new').record).toMatchObject({ durable: false, exclusiveOwner: 'a:1:1' })
+  })
+
+  test('a queue that is deleted while it is redeclared is created again', () => {
+    const { node, queue, declare } = start()
+    queue.error = { kind: 'notFound' }
+    declare('q')
+    while (node.take().at(-1) !== 'q: declared') node.time.step()
+    node.service.commit(DELETE_Q)
+    expect(node.run()).toEqual(['propose declareQueue', counts(0, 0, { isNew: true })])
+  })
+
+  test.each([
+    [{}, 'inUse'],
+    [{ passive: true }, 'notFound'],
+  ])("a declaration with %j reports the leader's error %s", (more, kind) => {
+    const { node, queue, declare } = start()
+    queue.declared = (respond) => node.time.soon(() => respond({ ok: false, error: { kind } }))
+    declare('q', more)
+    expect(node.run().at(-1)).toEqual({ kind, entity: 'queue', name: 'q', vhost: '/' })
+  })
+
+  test.each([
+    ['q', { passive: true }],
+    [`${REPLY_QUEUE}.${Buffer.from('b').toString('base64url')}.secret`, {}],
+  ])('the channel is busy while another node is asked about %s', (name, more) => {
+    const { channel, declare } = start()
+    declare(name, more)
+    expect(channel.isBusy).toBe(true)
+  })
+})
+
+describe('deleting', () => {
+  test.each([
+    [undefined, 5, 1],
+    [{ kind: 'notFound' }, 0, 0],
+  ])("after the leader's response %j, %i messages are reported and %i queues counted", (error, messages, deleted) => {
+    const { node, queue, channel, remove } = start()
+    Object.assign(queue, { error, value: 5 })
+    remove('q')
+    expect([channel.isBusy, node.run()]).toEqual([true, ['q: delete', { done: [messages] }]])
+    expect(node.context.counters.queuesDeleted).toBe(deleted)
+  })
+
+  test('a queue that this node has not applied yet is deleted', () => {
+    const { node, remove } = start()
+    node.service.unapplied.push(queueDeclaration('new'))
+    remove('new')
+    expect(node.run().slice(0, 2)).toEqual(['barrier', 'new: delete'])
+  })
+
+  test.each([
+    [{}, 'q: delete'],
+    [{ ifUnused: true }, { kind: 'conditionalDeleteUnsupported', ifUnused: true }],
+    [{ ifEmpty: true }, { kind: 'conditionalDeleteUnsupported', ifUnused: false }],
+  ])('a quorum queue is deleted only without conditions (%j)', (conditions, effect) => {
+    const { node, remove } = start(QUORUM)
+    remove('q', conditions)
+    expect(node.take()).toMatchObject([effect])
+  })
+})
+
+test("the channel is busy while it purges, and reports the leader's error", () => {
+  const { node, queue, channel, done } = start()
+  queue.error = { kind: 'inUse' }
+  channel.purgeQueue('q', done)
+  expect([channel.isBusy, node.run()]).toMatchObject([true, ['q: purge', { kind: 'inUse' }]])
+})
