@@ -133,9 +133,9 @@ export class Metadata {
     return decision.kind === 'keep' ? ok(decision.value) : undefined
   }
 
-  /** Returns an error if the command creates an object, and `max` objects of its kind exist. */
-  countLimitRefusal(command: Command, max: number): DomainError | undefined {
-    return countLimitRefusal(this.#state, command, max)
+  /** Returns an error if the command creates an object, and `max` objects of its kind exist or are `pending`. */
+  countLimitRefusal(command: Command, max: number, pending: number): DomainError | undefined {
+    return countLimitRefusal(this.#state, command, max, pending)
   }
 
   /** Returns the effect that the policy would have. O(queues and exchanges of its vhost). */

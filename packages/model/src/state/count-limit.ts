@@ -7,10 +7,15 @@ import type { DomainError } from '../schema/domain-error.ts'
 import { roleOf } from '../schema/names.ts'
 import { type MetadataState, parameterKey } from './state.ts'
 
-/** Returns an error if the command creates an object, and `max` objects of its kind exist. O(vhosts or parameters). */
-export function countLimitRefusal(state: MetadataState, command: Command, max: number): DomainError | undefined {
+/** As in `Metadata`. O(vhosts or parameters). */
+export function countLimitRefusal(
+  state: MetadataState,
+  command: Command,
+  max: number,
+  pending = 0,
+): DomainError | undefined {
   const creation = creationOf(state, command, max)
-  if (creation === undefined || creation.count < max) return undefined
+  if (creation === undefined || creation.count + pending < max) return undefined
   return { kind: 'refusedByConfiguration', text: creation.text }
 }
 

@@ -1,7 +1,8 @@
 /**
  * Enforces the configured limits on virtual hosts, queues, exchanges and parameters for every change that this node
  * proposes, whatever its entry point. The limit travels in the proposal and is checked again when that is applied. The
- * check here spares the Raft log most refused commands, and is the only one until `exact_limits` is enabled.
+ * check here spares the Raft log most refused commands. Until `exact_limits` is enabled it is the only one, so it then
+ * also counts this node's pending proposals.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { ProposalFilter } from '@warren/cluster'
@@ -9,6 +10,7 @@ import type { DeclarationLimits } from '@warren/config'
 import { fail, type Timers } from '@warren/kernel'
 import {
   type Command,
+  EXACT_LIMITS,
   type Metadata,
   parsePolicyDefinition,
   type QueueRecord,
@@ -16,14 +18,37 @@ import {
   roleOf,
 } from '@warren/model'
 
+/** The largest value of `Proposal.count_max`. No cluster can have that many objects. */
+const COUNT_MAX = 2 ** 32 - 1
+
 export function declarationLimitsFilter(limits: DeclarationLimits, timers: Timers): ProposalFilter {
+  const pending = new Set<Command>()
   return (command, done, { metadata, propose }) => {
     const text = disabledFeature(limits, metadata, command)
     if (text !== undefined) return timers.soon(() => done(fail({ kind: 'refusedByConfiguration', text })))
     const countMax = countMaxOf(limits, command)
-    const refusal = countMax === undefined ? undefined : metadata.countLimitRefusal(command, countMax)
-    return refusal === undefined ? propose(command, done, countMax) : timers.soon(() => done(fail(refusal)))
+    if (countMax === undefined || countMax > COUNT_MAX) return propose(command, done)
+    // The exact number takes O(pending), so it is determined only near the limit.
+    const refusal =
+      metadata.countLimitRefusal(command, countMax, pending.size) &&
+      metadata.countLimitRefusal(command, countMax, otherCreations(metadata, command, pending))
+    if (refusal !== undefined) return timers.soon(() => done(fail(refusal)))
+    if (!metadata.featureFlags.has(EXACT_LIMITS.name)) pending.add(command)
+    const ended: typeof done = (outcome) => {
+      pending.delete(command)
+      done(outcome)
+    }
+    return propose(command, ended, countMax)
   }
+}
+
+/** The other objects of the command's kind that `pending` creates. A proposal stays pending briefly after it is applied. */
+function otherCreations(metadata: Metadata, command: Command, pending: ReadonlySet<Command>): number {
+  const kindOf = (one: Command): string => (one.kind === 'setParameter' ? `parameter ${one.component}` : one.kind)
+  const idOf = (one: Command): string => JSON.stringify(one, ['vhost', 'name'])
+  const ids = new Set([...pending].filter((one) => kindOf(one) === kindOf(command) && isNew(metadata, one)).map(idOf))
+  ids.delete(idOf(command))
+  return ids.size
 }
 
 /** Definitions live on the heap of every node and are loaded at each start, so a full heap takes no more. */

@@ -1,0 +1,62 @@
+import { decodeProposal, EXACT_LIMITS, encodeProposal } from '@warren/model'
+import { expect, test } from 'vitest'
+import { declareQueue, Replica } from '../../../model/src/metadata.arbitrary.ts'
+import { declarationLimitsFilter } from './declaration-limits.ts'
+
+const parameter = (component: string, name: string) => ({
+  kind: 'setParameter',
+  ...{ component, vhost: '/', name, value: '{}' },
+})
+
+/** One node, whose proposals are pending until `applyAll`. `refused` has the names of the refused objects. */
+function nodeWith(limits: object, featureFlags: readonly string[]) {
+  const replica = new Replica()
+  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags })
+  const { metadata } = replica
+  const filter = declarationLimitsFilter({ allowsClassicQueues: true, ...limits }, { soon: (run) => run() })
+  const pending: (() => () => void)[] = []
+  const refused: string[] = []
+  const propose = (command, done, countMax) =>
+    pending.push(() => {
+      const index = metadata.appliedIndex + 1
+      const bytes = encodeProposal({ proposer: 'other', sequence: index, floor: 0, command, countMax })
+      const { outcome } = metadata.apply(index, decodeProposal(bytes).value)
+      return () => done(outcome)
+    })
+  return {
+    refused,
+    request(...commands) {
+      for (const command of commands)
+        filter(command, ({ ok }) => ok || refused.push(command.name), { metadata, propose })
+    },
+    /** Returns the functions that report the outcomes. */
+    applyAll: () => pending.splice(0).map((apply) => apply()),
+  }
+}
+
+const queues = (...names: string[]) => names.map((name) => declareQueue(name, { durable: true }))
+
+test.each([[[]], [[EXACT_LIMITS.name]]])('concurrent requests to one node keep a limit, with the flags %j', (flags) => {
+  const parametersMax = new Map([
+    ['a', 1],
+    ['b', 1],
+  ])
+  const node = nodeWith({ queuesMax: 2, parametersMax }, flags)
+  node.request(...queues('q', 'q', 'r', 'q', 's'), parameter('a', 'a1'), parameter('b', 'b1'), parameter('b', 'b2'))
+  for (const report of node.applyAll()) report()
+  expect(node.refused).toEqual(['s', 'b2'])
+})
+
+test('without exact_limits, a proposal that is applied but not yet reported counts once', () => {
+  const node = nodeWith({ queuesMax: 2 }, [])
+  node.request(...queues('q'))
+  node.applyAll()
+  node.request(...queues('r', 's'))
+  expect(node.refused).toEqual(['s'])
+})
+
+test('a limit of more than 32 bits refuses nothing', () => {
+  const node = nodeWith({ parametersMax: new Map([['a', 2 ** 32]]) }, [EXACT_LIMITS.name])
+  node.request(parameter('a', 'a1'))
+  expect([node.applyAll().map((report) => report()).length, node.refused]).toEqual([1, []])
+})
