@@ -29,6 +29,12 @@ type BufferSource = Parameters<typeof withBuffer>[0]
 /** The routing key of each staged message of a commit but the first. */
 const CONTINUATION = 'continued'
 
+/**
+ * The targets are an array of names, whose last item is an array of this mark and the uids. Earlier versions read that
+ * item as one more name, and the reserved prefix ensures that no queue has it.
+ */
+const UIDS_MARK = 'amq.uids'
+
 /** Entries of earlier versions have no uid. */
 export type StagedTarget = readonly [name: QueueName, uid?: QueueUid]
 
@@ -45,7 +51,7 @@ export function stagedEntry(
   head: { readonly id: string; readonly isFirst: boolean; readonly targets: readonly QueueRecord[] },
   message: MessageRef,
 ): Buffer {
-  const names = `${JSON.stringify(head.targets.map(({ name, uid }): StagedTarget => [name, uid]))}\n`
+  const names = `${encodeTargets(head.targets)}\n`
   const bytes = Buffer.byteLength(names) + message.recordBytes
   return withBuffer(pool, bytes, (body) => {
     message.write(body, body.write(names))
@@ -127,15 +133,18 @@ export function queuesOf(
   return [...queues]
 }
 
-function parseTargets(text: string): readonly StagedTarget[] | undefined {
+export function encodeTargets(queues: readonly QueueRecord[]): string {
+  return JSON.stringify([...queues.map(({ name }) => name), [UIDS_MARK, ...queues.map(({ uid }) => uid)]])
+}
+
+export function parseTargets(text: string): readonly StagedTarget[] | undefined {
   try {
     const targets: unknown = JSON.parse(text)
     if (!Array.isArray(targets)) return undefined
+    const [, ...uids]: unknown[] = Array.isArray(targets.at(-1)) ? targets.pop() : []
     // The values are only looked up.
-    return targets.map((target) =>
-      Array.isArray(target)
-        ? [String(target[0]) as QueueName, Number(target[1]) as QueueUid]
-        : [String(target) as QueueName],
+    return targets.map((name, at) =>
+      at < uids.length ? [String(name) as QueueName, Number(uids[at]) as QueueUid] : [String(name) as QueueName],
     )
   } catch {
     return undefined
