@@ -760,3 +760,42 @@ test('a backup does not skip a queue because the coordinator of its commit is do
   await target.restore(await source.backUp(undefined, { maySkip: true }))
   expect(await target.bodies('out')).toEqual(['old'])
 })
+
+test.each([
+  ['acknowledges', { kind: 'basic.ack', deliveryTag: 1, multiple: false }],
+  ['rejects', { kind: 'basic.reject', deliveryTag: 1, requeue: false }],
+])('a backup that lacks the messages of a concurrent commit has the message that it %s', async (_, settlement) => {
+  const source = await site({ out: {} }, ['a', 'b'])
+  const { cluster, client } = source
+  await (await openClient(cluster, 'b')).declareQueue(1, 'in', { durable: true })
+  await source.publish('in', ['order'])
+  client.send(1, { kind: 'tx.select' }, { kind: 'basic.get', queue: 'in', noAck: false }, settlement)
+  await source.publish('out', ['result'])
+  const { ask } = BackupService.prototype
+  const delayed = vi.spyOn(BackupService.prototype, 'ask').mockImplementation(async function (node, kind, ...more) {
+    if (node === 'b' && kind === 'seal') {
+      await new Promise((resolve) => cluster.time.after(500, resolve))
+      client.send(1, COMMIT)
+      await new Promise((resolve) => cluster.time.after(1_000, resolve))
+    }
+    return ask.call(this, node, kind, ...more)
+  })
+  const records = await source.backUp().finally(() => delayed.mockRestore())
+  expect([(await client.kinds()).at(-1), source.handle('out').readyCount]).toEqual(['tx.commit-ok', 1])
+  const target = await site({ in: {}, out: {} })
+  await target.restore(records)
+  expect([await target.bodies('in'), await target.bodies('out')]).toEqual([['order'], []])
+})
+
+test('a restore waits until the node has stored the declaration of its queue (DRIVER-8)', async () => {
+  const source = await site({ q: {} })
+  await source.publish('q', ['1'])
+  const records = await source.backUp()
+  const target = await site({ q: {} })
+  const unstored = vi.spyOn(target.cluster.node().metadata, 'isStored').mockReturnValue(false)
+  const restoring = target.startRestore(records)
+  await target.cluster.pass(2_000)
+  expect(target.handle('q').readyCount).toBe(0)
+  unstored.mockRestore()
+  expect([(await target.finish(restoring)).ok, await target.bodies('q')]).toEqual([true, ['1']])
+})

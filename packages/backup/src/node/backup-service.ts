@@ -29,7 +29,10 @@ const PARTS_WAIT_MS = 2_000
 const PARTS_POLL_MS = 2
 
 const DONE = { kind: 'answered', value: true } as const
-const NO_LEADER = { kind: 'unavailable', text: 'it has no leader, or too few replicas are in sync' } as const
+const NO_LEADER = {
+  kind: 'unavailable',
+  text: 'it has no leader, too few replicas are in sync, or a disk is full',
+} as const
 const NO_SNAPSHOT = {
   kind: 'refused',
   text: 'its node has restarted or was unreachable, and has lost the snapshot',
@@ -208,10 +211,10 @@ export class BackupService {
   }
 
   #queueRestore({ uid, restore }: Question<'claim'>): QueueRestore | undefined {
-    const { broker, clock } = this.dependencies
+    const { broker, clock, metadata } = this.dependencies
     const { directory } = broker
     const sink = directory.restoreSink(uid)
-    if (sink === undefined) return undefined
+    if (sink === undefined || !metadata.isStored(uid)) return undefined // DRIVER-8
     const retained =
       sink.queue.record.name === MQTT_RETAINED_QUEUE ? this.dependencies.retained.indexOf(uid) : undefined
     return new QueueRestore(sink, restore, { directory, clock, retained, transactions: broker.transactions.of(uid) })

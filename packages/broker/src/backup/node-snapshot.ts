@@ -8,6 +8,7 @@
  * consumers, a purge, the deletion of the queue and a leader change. It does not survive this node.
  * SNAPSHOT-3 A queue is sealed only after it has applied or aborted the parts of commits that it had when all nodes were
  * open. So a commit that had changed any queue before the opening is complete in the backup, unless a queue is skipped.
+ * A later commit can be partial, but the backup then still has the messages that it settled (SNAPSHOT-1).
  */
 
 import type { Clock, QueueUid } from '@warren/kernel'

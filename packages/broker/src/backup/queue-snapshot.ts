@@ -100,9 +100,9 @@ export class QueueSnapshot {
   ): void {
     if (index <= this.#after || index > this.#last || ending === 'damaged' || this.#retained.has(index)) return
     if (this.#sealed === undefined) {
-      // Before the seal, only a message that may have moved to another queue matters.
+      // Before the seal, only a message that the broker or a consumer may have moved to another queue matters.
       if (isDeadEnding(ending) && isDeadLettering) this.#endings.set(index, ending)
-      else if (ending !== 'acknowledged') return
+      else if (ending !== 'acknowledged' && ending !== 'rejected') return
     }
     if (isTransactionQueue(queue.record.name) && !this.#released.has(index)) this.#released.readPlans(queue, this.#last)
     this.#messageLog.retain(at, 1)

@@ -109,4 +109,20 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
     faulty: 'this.#queues.get(queue.uid)',
     test: 'packages/backup/src/backup.test.ts',
   },
+  {
+    name: 'backup/omits-a-message-that-a-commit-rejects',
+    rules: ['SNAPSHOT-1'],
+    file: `${FOLDER}/queue-snapshot.ts`,
+    original: " && ending !== 'rejected'",
+    faulty: '',
+    test: SCRIPTED,
+  },
+  {
+    name: 'backup/restores-to-an-unstored-queue',
+    rules: ['DRIVER-8'],
+    file: 'packages/backup/src/node/backup-service.ts',
+    original: ' || !metadata.isStored(uid)',
+    faulty: '',
+    test: SCRIPTED,
+  },
 ]
