@@ -55,18 +55,21 @@ export class ResultWriter {
 
   #openList(result: Extract<Result, { kind: 'list' }>): ListWriter {
     const { columns, formatter = 'table', hasHeader } = this.#invocation
-    const { preset, formerColumns = {} } = result
+    const { preset, formerNames = {} } = result
     // Programs read the other formats, so each released column keeps its position there, and its successor is appended.
     const isTable = formatter === 'table' || formatter === 'pretty_table'
-    const released = preset.map((column) => formerColumns[column] ?? column)
-    const defaults = isTable ? preset : [...released, ...Object.keys(formerColumns)]
+    const released = preset.map((column) => formerNames[column] ?? column)
+    const defaults = isTable ? preset : [...new Set([...released, ...preset])]
     const shape = {
       columns: columns.length > 0 ? columns : defaults,
       kinds: result.kinds ?? {},
       hasHeader: hasHeader && result.isHeaderless !== true,
     }
     const writer = listWriter(formatter, shape, (text) => this.#output.write(text))
-    return { row: (row) => writer.row(withCurrentColumns(row, formerColumns)), end: () => writer.end() }
+    if (result.formerNames === undefined) return writer
+    const currentNames = new Map(Object.entries(formerNames).map(([current, former]) => [former, current]))
+    const shown = (cell: Json): Json => (isTable ? withCurrentFields(cell, currentNames) : cell)
+    return { row: (row) => writer.row(withCurrentColumns(row, currentNames, shown)), end: () => writer.end() }
   }
 
   #endDone(result: Extract<Result, { kind: 'done' }>, value: Json | undefined): void {
@@ -91,9 +94,21 @@ export class ResultWriter {
 }
 
 /** An older node sends only the former column. */
-function withCurrentColumns(row: Row, formerColumns: Readonly<Record<string, string>>): Row {
-  const current = Object.entries(formerColumns).map(([column, former]) => [column, row[former] ?? null])
-  return current.length === 0 ? row : { ...Object.fromEntries(current), ...row }
+function withCurrentColumns(row: Row, currentNames: ReadonlyMap<string, string>, shown: (cell: Json) => Json): Row {
+  const current = Array.from(currentNames, ([former, column]) => [column, row[former] ?? null] as const)
+  return Object.fromEntries([...current, ...Object.entries(row)].map(([column, cell]) => [column, shown(cell)]))
+}
+
+/** A field that has both names appears once. */
+function withCurrentFields(value: Json, currentNames: ReadonlyMap<string, string>): Json {
+  if (Array.isArray(value)) return value.map((item) => withCurrentFields(item, currentNames))
+  if (!isFacts(value)) return value
+  return Object.fromEntries(
+    Object.entries(value).map(([name, field]) => [
+      currentNames.get(name) ?? name,
+      withCurrentFields(field, currentNames),
+    ]),
+  )
 }
 
 function withoutWarnings(value: Json | undefined): Json {

@@ -62,8 +62,8 @@ export type Result =
       readonly columns?: readonly string[]
       readonly preset: readonly string[]
       readonly kinds?: Readonly<Record<string, CellKind>>
-      /** The released column that each of these replaces. */
-      readonly formerColumns?: Readonly<Record<string, string>>
+      /** The released name of each renamed column, or field within a cell. */
+      readonly formerNames?: Readonly<Record<string, string>>
       /** As in RabbitMQ, its table has no header row. */
       readonly isHeaderless?: true
     }

@@ -19,13 +19,13 @@ interface ListEntry extends SectionEntry {
   /** The columns that the user may choose from; absent if the list takes no column arguments. */
   readonly columns?: string
   readonly kinds?: Readonly<Record<string, CellKind>>
-  readonly formerColumns?: Readonly<Record<string, string>>
+  readonly formerNames?: Readonly<Record<string, string>>
   readonly isHeaderless?: true
 }
 
 /** Declares a command whose result is a list. Column names are separated by spaces. */
 export function listCommand(list: ListEntry): SectionEntry {
-  const { preset, columns: columnNames, kinds, formerColumns, isHeaderless, ...entry } = list
+  const { preset, columns: columnNames, kinds, formerNames, isHeaderless, ...entry } = list
   const columns = columnNames?.split(' ')
   const columnArgument: ArgumentSpec | undefined = columns && {
     name: 'column',
@@ -42,7 +42,7 @@ export function listCommand(list: ListEntry): SectionEntry {
       preset: preset.split(' '),
       ...(columns === undefined ? {} : { columns }),
       ...(kinds === undefined ? {} : { kinds }),
-      ...(formerColumns === undefined ? {} : { formerColumns }),
+      ...(formerNames === undefined ? {} : { formerNames }),
       ...(isHeaderless === true ? { isHeaderless: true } : {}),
     },
   }
@@ -80,5 +80,5 @@ export interface ActionCommand
   readonly output?:
     | { readonly kind: 'text'; readonly text: string; readonly isAdvice?: true }
     | { readonly kind: 'json'; readonly text?: string }
-    | ({ readonly kind: 'list' } & Pick<ListEntry, 'preset' | 'columns' | 'kinds' | 'formerColumns' | 'isHeaderless'>)
+    | ({ readonly kind: 'list' } & Pick<ListEntry, 'preset' | 'columns' | 'kinds' | 'formerNames' | 'isHeaderless'>)
 }

@@ -54,3 +54,10 @@ test('a paused queue without a backlog is diagnosed as paused first', async () =
   const found = await diagnoseQueue(place, { ...QUEUE, pausedAtMs: 1 } as unknown as QueueRecord)
   expect(found).toMatchObject({ value: [{ code: 'paused' }, { code: 'steady' }] })
 })
+
+test('a stuck queue lists its consumers under the standard and the former names', async () => {
+  const found = await diagnoseQueue(PLACE, QUEUE as unknown as QueueRecord)
+  const consumers = HOLDERS.map((one) => ({ ...one, unacked_ms: 1 }))
+  const stuck = found.ok && found.value.find(({ code }) => code === 'stuck')
+  expect(stuck).toMatchObject({ facts: { unacked_by_consumer: consumers, holders: consumers } })
+})

@@ -34,6 +34,16 @@ const FINDINGS_MAX = 500
 /** Per node and code. The longest queues are reported. */
 const QUEUES_MAX = 100
 const HOLDERS_MAX = 20
+/** A finding has both names of these fields and facts, because programs may still read the former. */
+const FORMER_NAMES = {
+  type: 'code',
+  in_sync: 'in_step',
+  mirrors_in_sync: 'mirrors_in_step',
+  advice: 'way_out',
+  prefetch_is_one: 'one_at_a_time',
+  unacked_by_consumer: 'holders',
+  unacked_ms: 'held_ms',
+}
 
 /** `type` names the problem. `code` is the same, except where it keeps a former name. */
 export type ListedFinding = Finding & { readonly type: FindingType; readonly muted?: true }
@@ -56,7 +66,8 @@ export async function diagnoseQueue(
   const found = [...stopping, ...problems, ...lacking, ...flow.filter(({ code }) => code === 'steady')]
   if (!found.some(({ code }) => code === 'stuck')) return ok(found)
   const holders = (await holdersOf(place, record.uid)).filter(({ user }) => seesUser(user)).slice(0, HOLDERS_MAX)
-  return ok(found.map((one) => (one.code === 'stuck' ? { ...one, facts: { ...one.facts, holders } } : one)))
+  const unacked = { unacked_by_consumer: holders, holders }
+  return ok(found.map((one) => (one.code === 'stuck' ? { ...one, facts: { ...one.facts, ...unacked } } : one)))
 }
 
 /** Any replica of a stream may be damaged, so every node is asked. */
@@ -160,7 +171,7 @@ export const diagnosis = defineQueueAction({
       output: {
         kind: 'list',
         preset: 'severity type since facts',
-        formerColumns: { type: 'code' },
+        formerNames: FORMER_NAMES,
         columns: 'severity type code since facts',
         rows: findingRows,
       },
@@ -233,7 +244,7 @@ export const listFindings = defineAction({
       output: {
         kind: 'list',
         preset: 'severity type object since facts',
-        formerColumns: { type: 'code' },
+        formerNames: FORMER_NAMES,
         columns: 'severity type code object since facts',
         rows: (findings, { includesMuted }) =>
           findingRows(findings.filter(({ muted = false }) => muted === includesMuted)),

@@ -103,15 +103,16 @@ test('consumers with full hands that acknowledge less than comes are too slow, a
   ])
 })
 
-test('slow consumers whose hands are full with one message each are told from those that hold more', () => {
+test('slow consumers with a prefetch of 1 are distinguished from those with a larger prefetch', () => {
   const trend = { published: 30, publishedHourly: 30, acknowledged: 20, growth: 10 }
-  const isOneAtATime = (messagesUnacknowledged: number, isOneServed = false) =>
+  const factsWith = (messagesUnacknowledged: number, isOneServed = false) =>
     findings({ consumers: 2, messagesReady: 100, messagesUnacknowledged }, trend, {
       lacksConsumerCredit: true,
       isOneServed,
-    }).find(({ code }) => code === 'too_slow')?.facts['one_at_a_time']
-  expect([isOneAtATime(2), isOneAtATime(20)]).toEqual([true, false])
-  expect([isOneAtATime(1, true), isOneAtATime(2, true)]).toEqual([true, false])
+    }).find(({ code }) => code === 'too_slow')?.facts
+  const expected = [true, false].map((isOne) => ({ prefetch_is_one: isOne, one_at_a_time: isOne }))
+  expect([factsWith(2), factsWith(20)]).toMatchObject(expected)
+  expect([factsWith(1, true), factsWith(2, true)]).toMatchObject(expected)
 })
 
 test('of a queue with nothing wrong it is told when it will be empty, or full', () => {

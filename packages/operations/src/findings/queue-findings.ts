@@ -131,14 +131,16 @@ const CONSUMER_CHECKS: readonly Check[] = [
     const { published, acknowledged } = trend.latest
     // Consumers on standby take no messages.
     const consumers = isOneServed ? 1 : numbers.consumers
+    // The consumers have no credit left, so the unacknowledged count equals their total prefetch.
+    const isPrefetchOne = numbers.messagesUnacknowledged === consumers
     return finding(record, 'too_slow', {
       published_per_second: rate(published),
       acknowledged_per_second: rate(acknowledged),
       consumers,
       consumers_needed: acknowledged > 0 ? Math.ceil((consumers * published) / acknowledged) : null,
       ms_per_message: acknowledged > 0 ? Math.round((1000 * consumers) / acknowledged) : null,
-      // The consumers have no credit left, so the unacknowledged count equals their total prefetch.
-      one_at_a_time: numbers.messagesUnacknowledged === consumers,
+      prefetch_is_one: isPrefetchOne,
+      one_at_a_time: isPrefetchOne,
     })
   },
 ]

@@ -155,7 +155,7 @@ export const listDropped = defineAction({
         field: 'rows',
         preset: 'queue messages message_bytes internal_queue',
         columns: 'queue messages message_bytes internal_queue kept_in',
-        formerColumns: { internal_queue: 'kept_in' },
+        formerNames: { internal_queue: 'kept_in' },
       },
       catchesUp: 'orWarns',
     },

@@ -16,13 +16,15 @@ const HOLDERS_MAX = 500
 /** Per response. */
 const SOURCES_MAX = 500
 
-/** `held_ms` is the age of the oldest unacknowledged delivery. */
-export type Holder = MessageHolder & { readonly messages: number }
+/** The form that nodes exchange. */
+type LocalHolder = MessageHolder & { readonly messages: number }
+/** `unacked_ms` is the age of the oldest unacknowledged delivery, and `held_ms` is its former name. */
+export type Holder = LocalHolder & { readonly unacked_ms: number }
 
 /** This node's consumers, those with the most messages first. O(unacknowledged messages). */
-function localHolders(app: AppControl, uid: QueueUid): readonly Holder[] {
-  const byConsumer = new Map<string, { -readonly [Field in keyof Holder]: Holder[Field] }>()
-  let last: { -readonly [Field in keyof Holder]: Holder[Field] } | undefined
+function localHolders(app: AppControl, uid: QueueUid): readonly LocalHolder[] {
+  const byConsumer = new Map<string, { -readonly [Field in keyof LocalHolder]: LocalHolder[Field] }>()
+  let last: { -readonly [Field in keyof LocalHolder]: LocalHolder[Field] } | undefined
   app.clients.forEachUnacked(uid, ({ channelName, consumerTag, user, unackedMs }) => {
     // Deliveries are reported channel by channel, and most channels have one consumer.
     if (last?.channel !== channelName || last.consumer_tag !== consumerTag) {
@@ -48,10 +50,10 @@ export const heldByConsumer = defineAction({
 /** Without the consumers of a node that does not respond. */
 export async function holdersOf(place: Place, uid: QueueUid): Promise<readonly Holder[]> {
   const { answers } = await runOnAllNodes(place, heldByConsumer, { uid })
-  return mostFirst(answers.flatMap(({ value }) => value))
+  return mostFirst(answers.flatMap(({ value }) => value)).map((one) => ({ ...one, unacked_ms: one.held_ms }))
 }
 
-function mostFirst(holders: Holder[]): readonly Holder[] {
+function mostFirst(holders: LocalHolder[]): readonly LocalHolder[] {
   return holders.sort((one, other) => other.messages - one.messages)
 }
 
@@ -107,7 +109,12 @@ export const listHolders = defineQueueAction({
       section: 'Queues',
       summary: 'Lists the unacknowledged message count of each consumer of a queue, and the age of its oldest delivery',
       banner: "Listing unacknowledged messages of queue '<queue>' in vhost '{vhost}' ...",
-      output: { kind: 'list', preset: 'channel consumer_tag user messages held_ms' },
+      output: {
+        kind: 'list',
+        preset: 'channel consumer_tag user messages unacked_ms',
+        columns: 'channel consumer_tag user messages unacked_ms held_ms',
+        formerNames: { unacked_ms: 'held_ms' },
+      },
       catchesUp: true,
     },
   ],

@@ -98,8 +98,11 @@ export type CommandOutput<ResultField = string, Input = unknown, Output = unknow
       readonly kinds?: Readonly<Record<string, 'time' | 'atom' | 'words'>>
       /** As in RabbitMQ, the table has no header row. */
       readonly isHeaderless?: true
-      /** The released column that each of these replaces. Older nodes send only that one, and programs still get it. */
-      readonly formerColumns?: Readonly<Record<string, string>>
+      /**
+       * The released name of each renamed column, or field within a cell. Older nodes send only that name, and
+       * programs still get it.
+       */
+      readonly formerNames?: Readonly<Record<string, string>>
       /** For a result that is not a list of rows itself. */
       rows?(result: Output, input: Input): CommandRows
     }

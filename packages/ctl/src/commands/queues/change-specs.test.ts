@@ -44,6 +44,7 @@ test.each([
 })
 
 const FINDING = { severity: 'warning', type: 'redelivery_loop', code: 'in_circles' }
+const WITH_FACTS = { ...FINDING, facts: { in_sync: 1, in_step: 1, way_out: 'start a', holders: [{ held_ms: 5 }] } }
 
 test.each([
   ['list_findings', FINDING, 'severity\ttype\tobject\tsince\tfacts\nwarning\tredelivery_loop\t'],
@@ -52,6 +53,12 @@ test.each([
   ['diagnosis q --formatter csv', FINDING, '"severity","code","since","facts","type"\n"warning","in_circles"'],
   ['diagnosis q --formatter json_stream', FINDING, '"code":"in_circles"'],
   ['diagnosis q type', { code: 'in_circles' }, 'type\nin_circles\n'],
+  ['diagnosis q facts', WITH_FACTS, '{"in_sync":1,"advice":"start a","unacked_by_consumer":[{"unacked_ms":5}]}'],
+  ['list_findings facts', { facts: { mirrors_in_step: 1 } }, '{"mirrors_in_sync":1}'],
+  ['diagnosis q facts --formatter json', WITH_FACTS, JSON.stringify(WITH_FACTS.facts)],
+  ['list_unacked q', { held_ms: 5 }, 'messages\tunacked_ms\n\t\t\t\t5\n'],
+  ['list_unacked q held_ms', { held_ms: 5 }, 'held_ms\n5\n'],
+  ['list_unacked q --formatter csv', { held_ms: 5 }, '"messages","held_ms","unacked_ms"\n'],
   ['list_dropped', { kept_in: 'amq.dropped.q' }, 'message_bytes\tinternal_queue\n\t\t\tamq.dropped.q\n'],
   ['list_dropped --formatter json', { kept_in: 'amq.dropped.q' }, '"kept_in":"amq.dropped.q"'],
 ])('%s prints standard names in a table, and the released ones for programs: %j', async (line, row, text) => {
