@@ -44,6 +44,21 @@ test('a member may leave while another one with a vote is away', () => {
   expect(a.commit(addVhost('alone')).ok).toBe(true)
 })
 
+test('a reset while another voter starts waits for that voter, and keeps the quorum', () => {
+  const cluster = new TestCluster()
+  const [a, b, c] = cluster.running('a', 'b', 'c') as readonly [TestNode, TestNode, TestNode]
+  const isDown = ({ id }: TestNode): boolean => a.service.metadata.member(id)?.running === false
+  c.stop()
+  cluster.until(() => isDown(c), 'c is down')
+  b.crash()
+  const started = b.boot()
+  cluster.until(() => isDown(b) && started() !== undefined, 'b votes, but is not up yet')
+  cluster.time.after(2_000, () => b.service.announce(() => {}))
+  expect(c.leave()).toMatchObject({ ok: true })
+  cluster.until(() => !isDown(b), 'b is up')
+  expect(voters(a)).toEqual([a.id, b.id].sort())
+})
+
 test('nobody votes again that has yet to start for the first time', () => {
   const cluster = new TestCluster()
   const [a] = cluster.running('a', 'b') as Pair

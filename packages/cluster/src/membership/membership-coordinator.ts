@@ -124,15 +124,9 @@ export class MembershipCoordinator {
       if (running !== undefined && clock.nowMs() < patienceEndsMs) return 'again'
       if (running !== undefined)
         return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal: { kind: 'running', node: running } })
-      const runs = this.#host.staysWithout(id)
-      if (!hasQuorumWithout(node.configuration, id, runs)) {
-        // A forgotten node does not vote, so the quorum already depends on a voter that is still starting.
-        if (isForget) return 'again'
-        // Demote a stopped voter first, with the leaver's vote. It can be promoted again later.
-        const stoppedVoter = demotionsBeforeStop(node.configuration, id, runs).find((voter) => voter !== id)
-        if (stoppedVoter !== undefined) this.#host.changeVoters({ kind: 'demoteVoter', peer: stoppedVoter })
-        return 'again'
-      }
+      // The node to remove is stopped, for a reset too. Without a running majority, the quorum depends on a voter that
+      // is still starting, so the removal waits for that voter and must not demote it.
+      if (!hasQuorumWithout(node.configuration, id, this.#host.staysWithout(id))) return 'again'
       const isAppended = this.#host.proposeConfiguration(
         { kind: 'remove', peer: id },
         { kind: 'removeMember', id },
