@@ -245,4 +245,14 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     faulty: 'false',
     test: 'packages/cluster/src/membership/forget-running.test.ts',
   },
+  ...['forget-running', 'away-voters'].map((file) => ({
+    name: `cluster/removal-demotes-a-starting-voter/${file}`,
+    file: 'packages/cluster/src/membership/membership-coordinator.ts',
+    original: "this.#host.staysWithout(id))) return 'again'",
+    faulty: `this.#host.staysWithout(id))) {
+      this.#host.changeVoters({ kind: 'demoteVoter', peer: demotionsBeforeStop(node.configuration, id, this.#host.runs)[0] })
+      return 'again'
+    }`,
+    test: `packages/cluster/src/membership/${file}.test.ts`,
+  })),
 ]

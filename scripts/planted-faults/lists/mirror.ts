@@ -324,4 +324,11 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     faulty: 'waitingCount + AHEAD_MAX',
     test: 'packages/broker/src/queues/local/pump/delivery-notes.test.ts',
   },
+  {
+    name: 'mirror/waits-again-for-a-stalled-joining-mirror',
+    file: 'packages/broker/src/queues/mirror/mirror-leader.ts',
+    original: 'progress.isInSync || this.#changes.isAwaited(node)',
+    faulty: 'this.#changes.isAwaited(node)',
+    test: 'packages/broker/src/queues/mirror/mirror-leader.test.ts',
+  },
 ]

@@ -148,4 +148,18 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
     faulty: 'page.used',
     test: 'packages/storage/src/messages/message-log.test.ts',
   },
+  {
+    name: 'storage/retires-the-torn-segment-after-damage',
+    file: 'packages/storage/src/messages/recovery/log-recovery.ts',
+    original: ' || each === this.#afterDamage?.segment',
+    faulty: '',
+    test: 'packages/storage/src/messages/recovery/log-recovery.test.ts',
+  },
+  {
+    name: 'storage/reuses-the-sequence-of-a-damaged-block',
+    file: 'packages/storage/src/messages/recovery/log-recovery.ts',
+    original: 'this.#scan.blockSequence + skipped',
+    faulty: 'this.#scan.blockSequence',
+    test: 'packages/storage/src/messages/recovery/log-recovery.test.ts',
+  },
 ]

@@ -87,4 +87,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     faulty: '',
     test: 'packages/broker/src/salvage/save-for-salvage.test.ts',
   },
+  ...faultsIn('merge', 'packages/model/src/merge/prepare-merge.ts', 'packages/model/src/merge/merged-queues.test.ts', {
+    'takes-a-renamed-queue-for-a-copy': ['withNamesFreedFirst(state, addressed)', 'addressed'],
+  }),
 ]
