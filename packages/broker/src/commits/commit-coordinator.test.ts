@@ -1,0 +1,242 @@
+import { expect, test } from 'vitest'
+import { CommitNode, partText, refused } from '../../test-support/fake-nodes/commit-node.ts'
+import { type Answer, DELETED, DONE, UNKNOWN, UNSENT } from './commit-protocol.ts'
+import { CommitServer } from './commit-server.ts'
+
+const ATTEMPT = { id: 'c', attempt: 1 }
+const APPLY = { kind: 'apply', ...ATTEMPT, coordinator: 1 }
+const ABORT = { kind: 'abort', ...ATTEMPT }
+
+/** Queue 1 coordinates a commit that acknowledges its message 5. Other nodes lead queues 2 and 3. */
+function begun(fields = {}) {
+  const node = new CommitNode()
+  const server = new CommitServer(node.dependencies)
+  const [own, two, three] = [node.add(1), node.add(2, 'remote'), node.add(3, 'remote')]
+  own.held.add(5)
+  const answers: Answer[] = []
+  const others = [2, 3].map((uid) => [uid, `part ${uid}`])
+  const commit = { kind: 'commit', epoch: 1, isRepeated: false, own: partText(['m'], { acks: [5] }), others, ...fields }
+  const send = (request: object = commit): void => {
+    server.ask(own.uid, { ...ATTEMPT, ...request } as never, (answer) => answers.push(answer))
+    node.run()
+  }
+  const tick = (count = 1): void => {
+    for (let left = count; left > 0; left -= 1) server.tick()
+    node.run()
+  }
+  const respond = (first: Answer, second: Answer) => [two.respond(first), three.respond(second)]
+  send()
+  return { node, server, own, two, three, answers, send, tick, respond }
+}
+
+function written() {
+  const commit = begun()
+  commit.respond(DONE, DONE)
+  return commit
+}
+
+function decided() {
+  const commit = written()
+  commit.own.stored()
+  return commit
+}
+
+function applied() {
+  const commit = decided()
+  commit.respond(DONE, DONE)
+  commit.own.stored()
+  return commit
+}
+
+test('the decision follows all prepares, and no queue applies its part before it is safe (DECIDE-1, DECIDE-2)', () => {
+  const { own, two, three, answers, tick, respond } = begun()
+  expect(two.respond(DONE)).toEqual({ kind: 'prepare', ...ATTEMPT, coordinator: 1, text: 'part 2' })
+  tick(200)
+  expect([own.texts.size, own.storing.length]).toEqual([0, 0])
+  three.respond(DONE)
+  tick()
+  expect(own.head()).toEqual({ attempt: 1, coordinator: 1, others: [2, 3], chunks: 1 })
+  expect([own.effects, two.requests, own.storing.length]).toEqual([[], [], 1])
+  own.stored()
+  tick()
+  expect([own.effects, two.requests, three.requests]).toEqual([['ack 5', 'flush', '10 m'], [APPLY], [APPLY]])
+  respond(DONE, DONE)
+  expect(answers).toEqual([])
+  own.stored()
+  expect([answers, own.claims, own.head()]).toEqual([[DONE], {}, { attempt: 1, coordinator: 1, others: [], chunks: 0 }])
+})
+
+test('a decision that is not safe is stored again at the next tick, once at a time (DECIDE-2)', () => {
+  const { own, two, tick } = written()
+  own.stored(false)
+  expect([own.storing.length, two.requests]).toEqual([0, []])
+  tick(2)
+  expect([own.storing.length, two.requests]).toEqual([1, []])
+  own.stored()
+  expect(two.requests).toEqual([APPLY])
+})
+
+test.each([
+  ['another queue', UNKNOWN, true],
+  ['another queue whose request was not sent', UNSENT, true],
+  ['its own queue', DONE, false],
+])('the coordinator applies again at the next tick if %s has not applied its part', (_, answer, isSafe) => {
+  const { own, two, answers, tick, respond } = decided()
+  respond(DONE, answer)
+  own.stored(isSafe)
+  expect([answers, two.requests]).toEqual([[], []])
+  tick()
+  expect(respond(DONE, DONE)).toEqual([APPLY, APPLY])
+  own.stored()
+  expect([answers, own.effects.filter((effect) => effect.endsWith(' m'))]).toEqual([[DONE], ['10 m']])
+})
+
+test.each([
+  [DONE, refused(3, 'refused'), refused(3, 'refused'), [[ABORT], []]],
+  [UNKNOWN, DONE, refused(2, 'unavailable'), [[], [ABORT]]],
+  [UNSENT, refused(3, 'busy'), refused(3, 'busy'), [[], []]],
+  [DELETED, UNSENT, refused(3, 'unavailable'), [[], []]],
+])('after the answers %j and %j the commit is refused with %j', (first, second, refusal, aborts) => {
+  const { node, server, own, two, three, answers, respond } = begun()
+  respond(first, second)
+  expect([two.requests, three.requests]).toEqual(aborts)
+  expect([own.claims, answers.length]).toEqual([{}, aborts.flat().length > 0 ? 0 : 1])
+  respond(DONE, DONE)
+  expect([answers, own.effects, own.texts.size, server.size, node.chargedBytes]).toEqual([[refusal], [], 0, 0, 0])
+})
+
+test.each([
+  [true, refused(2, 'refused')],
+  [false, UNKNOWN],
+])('a repeated commit is refused only if the absence of a decision is safe: %s (SERVE-2)', (isSafe, answer) => {
+  const { own, answers, respond } = begun({ isRepeated: true })
+  respond(refused(2, 'refused'), DELETED)
+  expect(answers).toEqual([])
+  own.stored(isSafe)
+  expect(answers).toEqual([answer])
+})
+
+test('a deleted queue does not prevent a commit', () => {
+  const { own, answers, respond } = begun()
+  for (let phase = 0; phase < 2; phase += 1) {
+    respond(DELETED, DONE)
+    own.stored()
+  }
+  expect(answers).toEqual([DONE])
+})
+
+test('a coordinator whose queue closes before the decision aborts the prepared parts', () => {
+  const { own, answers, tick, respond } = begun()
+  own.isClosed = true
+  tick()
+  respond(DONE, DONE)
+  expect(respond(DONE, DONE)).toEqual([ABORT, ABORT])
+  expect(answers).toEqual([refused(1, 'unavailable')])
+})
+
+test.each([false, true])(
+  'the outcome is unknown if the queue closes before the decision is safe (deleted: %s)',
+  (isDeleted) => {
+    const { node, server, own, two, answers } = written()
+    Object.assign(own, { isClosed: true, isDeleted })
+    own.stored(false)
+    expect([answers, two.requests, server.size, node.chargedBytes]).toEqual([[UNKNOWN], [], 0, 0])
+  },
+)
+
+test('a decided commit is left to the next leader, before or while it is applied', () => {
+  for (const { server, own, two, answers, respond } of [written(), decided()]) {
+    own.isClosed = true
+    respond(DONE, DONE)
+    own.stored(own.effects.length === 0)
+    expect([answers, two.requests, server.size]).toEqual([[UNKNOWN], [], 0])
+  }
+})
+
+test("a decided commit reaches the other queues although the coordinator's queue is deleted", () => {
+  const { own, answers, tick, respond } = written()
+  own.delete()
+  own.stored()
+  respond(DONE, UNKNOWN)
+  expect(answers).toEqual([])
+  tick()
+  expect(respond(DONE, DONE)).toEqual([APPLY, APPLY])
+  expect(answers).toEqual([DONE])
+})
+
+test('the outcome is unknown, also for a repeated request, if a queue may have aborted its part', () => {
+  const { own, answers, send, respond } = decided()
+  respond(DONE, refused(3, 'unavailable'))
+  own.stored()
+  send()
+  expect(answers).toEqual([UNKNOWN, UNKNOWN])
+})
+
+test('a repeated request gets the outcome of the first, and is not applied again (DECIDE-3)', () => {
+  const { own, answers, send, respond } = decided()
+  send()
+  send({ kind: 'forget' })
+  expect(answers.splice(0)).toEqual([DONE]) // The request to forget is answered, but comes too early.
+  respond(DONE, DONE)
+  own.stored()
+  send()
+  expect([answers, own.effects]).toEqual([
+    [DONE, DONE, DONE],
+    ['ack 5', 'flush', '10 m'],
+  ])
+})
+
+test("the decision is deleted when the client's node has the outcome", () => {
+  const { server, own, send } = applied()
+  send({ kind: 'forget' })
+  expect([own.texts.size, server.size]).toEqual([0, 0])
+})
+
+test('otherwise the decision is kept for two minutes after it was applied everywhere (DECIDE-3)', () => {
+  const { server, own, two, tick, respond } = decided()
+  tick(50)
+  respond(DONE, DONE)
+  own.stored()
+  tick(120)
+  expect([own.texts.size, server.size, two.requests, own.storing]).toEqual([1, 1, [], []])
+  tick()
+  expect([own.texts.size, server.size]).toEqual([0, 0])
+})
+
+test('the next leader makes a decision safe again before it applies the commit (DECIDE-2)', () => {
+  const { node, server, own, two, answers, respond } = written()
+  own.storing[0]?.(false)
+  const next = own.reopen()
+  node.run()
+  server.opened(next.handle)
+  node.run()
+  expect([next.effects, two.requests, next.claims.locked]).toEqual([[], [], [5]])
+  next.stored()
+  expect(respond(DONE, DONE)).toEqual([APPLY, APPLY])
+  next.stored()
+  expect([answers, next.effects, server.size]).toEqual([[UNKNOWN], ['ack 5', 'flush', '100 m'], 1])
+})
+
+test('the next leader finishes a partly applied part at once, and then asks the other queues again', () => {
+  const { node, server, own, two, answers, tick, respond } = decided()
+  respond(DONE, DONE)
+  own.stored(false)
+  const next = own.reopen()
+  next.held.delete(10)
+  server.opened(next.handle)
+  node.run()
+  expect([answers, next.effects]).toEqual([[UNKNOWN], ['flush', '100 m']])
+  next.stored()
+  expect([next.claims, two.requests]).toEqual([{}, []])
+  next.stored()
+  tick()
+  expect(two.requests).toEqual([APPLY])
+})
+
+test('the end of a replaced coordinator does not remove its successor', () => {
+  const { server, own, respond } = decided()
+  server.opened(own.reopen().handle)
+  respond(DONE, DONE)
+  own.stored(false)
+  expect(server.size).toBe(1)
+})

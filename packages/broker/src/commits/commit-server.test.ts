@@ -1,0 +1,257 @@
+import type { QueueUid } from '@warren/kernel'
+import { expect, test } from 'vitest'
+import { CommitNode, partText, refused } from '../../test-support/fake-nodes/commit-node.ts'
+import { type Answer, DELETED, DONE, UNKNOWN, UNSENT } from './commit-protocol.ts'
+import { CommitServer } from './commit-server.ts'
+
+const TEXT = partText(['m'], { acks: [5] })
+const PREPARE = { kind: 'prepare', coordinator: 2, text: TEXT }
+const APPLY = { kind: 'apply', coordinator: 2 }
+const COMMIT = { kind: 'commit', epoch: 1, isRepeated: false, own: TEXT, others: [] }
+const INQUIRY = { kind: 'inquire', id: 'c', attempt: 1 }
+const APPLIED = ['ack 5', 'flush', '10 m']
+
+/** This node leads queue 1, which has message 5. Another node leads the coordinator's queue 2. */
+function serving() {
+  const node = new CommitNode()
+  const server = new CommitServer(node.dependencies)
+  const [queue, coordinator] = [node.add(1), node.add(2, 'remote')]
+  queue.held.add(5)
+  const answers: Answer[] = []
+  const send = (request: object, uid = 1): void => {
+    server.ask(uid as QueueUid, { id: 'c', attempt: 1, ...request } as never, (answer) => answers.push(answer))
+    node.run()
+  }
+  const tick = (count = 1): void => {
+    for (let left = count; left > 0; left -= 1) server.tick()
+    node.run()
+  }
+  return { node, server, queue, coordinator, answers, send, tick }
+}
+
+function prepared() {
+  const served = serving()
+  served.send(PREPARE)
+  served.queue.stored()
+  served.answers.length = 0
+  return served
+}
+
+test('a request is answered without being sent if its queue is unknown, down, closed or a stream', () => {
+  const { node, queue, coordinator, answers, send } = serving()
+  node.add(3, 'stream')
+  coordinator.isDown = true
+  queue.isClosed = true
+  for (const uid of [1, 2, 3, 51, 50]) send(PREPARE, uid)
+  expect(answers).toEqual([UNSENT, UNSENT, UNSENT, UNSENT, DELETED])
+})
+
+test.each([
+  ['notFound', DELETED],
+  ['unavailable', UNKNOWN],
+  [refused(2, 'busy'), refused(2, 'busy')],
+] as const)("another node's response %j is the answer %j", (response, answer) => {
+  const { coordinator, answers, send } = serving()
+  send(INQUIRY, 2)
+  expect([coordinator.respond(response), answers]).toEqual([INQUIRY, [answer]])
+})
+
+test('a stopped server sends nothing, calls nothing back, and tells other nodes that it has done nothing', () => {
+  const { server, queue, coordinator, answers, send } = serving()
+  send(PREPARE)
+  server.stop()
+  queue.stored()
+  send(INQUIRY, 2)
+  const texts: string[] = []
+  server.answer(queue.handle, JSON.stringify({ ...INQUIRY, kind: 'abort' }), (text) => texts.push(text))
+  expect([answers, coordinator.requests, texts, server.size]).toEqual([[], [], [JSON.stringify(UNSENT)], 1])
+})
+
+test("a commit for another epoch of the coordinator's queue does not begin (SERVE-3)", () => {
+  const { server, answers, send } = serving()
+  send({ ...COMMIT, epoch: 0 })
+  expect([answers, server.size]).toEqual([[UNSENT], 0])
+})
+
+test.each([
+  [false, [refused(1, 'unsafe')]],
+  [true, []],
+])(
+  'a commit that its coordinator refuses is answered at once unless it is repeated: %s (SERVE-2)',
+  (isRepeated, early) => {
+    const { queue, answers, send } = serving()
+    queue.refusal = 'unsafe'
+    send({ ...COMMIT, isRepeated })
+    expect(answers).toEqual(early)
+    queue.stored()
+    expect(answers).toEqual([refused(1, 'unsafe')])
+  },
+)
+
+test.each([
+  [PREPARE, DONE],
+  [APPLY, DONE],
+  [{ ...APPLY, coordinator: 51 }, DONE],
+  [INQUIRY, refused(1, 'unavailable')],
+])('%j for an unknown commit is answered with %j only once the queue is safe (SERVE-2)', (request, answer) => {
+  for (const isSafe of [true, false]) {
+    const { queue, answers, send } = serving()
+    send(request)
+    expect(answers).toEqual([])
+    queue.stored(isSafe)
+    expect(answers).toEqual([isSafe ? answer : UNKNOWN])
+  }
+})
+
+test("a queue without a part may have aborted it if the coordinator's queue is deleted", () => {
+  const { coordinator, answers, send } = serving()
+  coordinator.delete()
+  send(APPLY)
+  expect(answers).toEqual([refused(1, 'unavailable')])
+})
+
+test('an inquiry is refused for every attempt but the one that the coordinator has', () => {
+  const { queue, answers, send } = serving()
+  send({ ...COMMIT, others: [[2, '']], attempt: 2 })
+  send({ ...INQUIRY, attempt: 2 })
+  send(INQUIRY)
+  queue.stored()
+  expect(answers).toEqual([UNKNOWN, refused(1, 'unavailable')])
+})
+
+test.each([
+  [true, DONE],
+  [false, UNKNOWN],
+])('the release of staged messages is reported when it ends: %s', (isReleased, answer) => {
+  const { node, queue, answers, send } = serving()
+  send({ kind: 'awaitRelease' })
+  queue.releasing.get('c')?.(isReleased)
+  node.run()
+  expect(answers).toEqual([answer])
+})
+
+test('a refused part leaves nothing behind', () => {
+  const { server, queue, answers, send } = serving()
+  queue.refusal = 'refused'
+  send(PREPARE)
+  expect([answers, server.size, queue.texts.size]).toEqual([[refused(1, 'refused')], 0, 0])
+})
+
+test('an applied part is forgotten once it is safe', () => {
+  const { node, server, queue, answers, send } = prepared()
+  send(APPLY)
+  send(APPLY)
+  expect([answers, queue.effects]).toEqual([[], APPLIED])
+  queue.stored()
+  expect([answers, server.size, queue.texts.size, queue.claims, node.chargedBytes]).toEqual([[DONE, DONE], 0, 0, {}, 0])
+})
+
+test('a part that has begun to be applied ignores an abort, and is applied again without an inquiry', () => {
+  const { server, queue, coordinator, answers, send, tick } = prepared()
+  send(APPLY)
+  queue.stored(false)
+  send({ kind: 'abort' })
+  expect([answers, server.size]).toEqual([[UNKNOWN, DONE], 1])
+  tick(2)
+  queue.stored()
+  expect([coordinator.requests, server.size, queue.effects]).toEqual([[], 0, [...APPLIED, 'flush']])
+})
+
+test('only a request for its own attempt ends a part', () => {
+  const { server, queue, answers, send } = prepared()
+  for (const kind of ['apply', 'abort', 'forget']) send({ ...APPLY, kind, attempt: 2 })
+  expect([server.size, queue.effects, answers]).toEqual([1, [], [DONE, DONE]])
+  send({ kind: 'abort' })
+  expect([server.size, queue.texts.size, queue.claims, queue.effects]).toEqual([0, 0, {}, []])
+})
+
+test('a later attempt is refused while the earlier part exists, and makes the queue ask about that part', () => {
+  const { queue, coordinator, answers, send } = prepared()
+  const again = { ...PREPARE, attempt: 2, text: partText(['m']) }
+  send(again)
+  expect(coordinator.respond(refused(2, 'unavailable'))).toEqual(INQUIRY)
+  send(again)
+  queue.stored()
+  expect([answers, queue.head()]).toEqual([[refused(1, 'busy'), DONE], { attempt: 2, coordinator: 2, chunks: 1 }])
+})
+
+test('a prepared queue asks from the second tick on, one inquiry at a time, until it is refused (SERVE-1)', () => {
+  const { server, queue, coordinator, tick } = prepared()
+  tick()
+  expect(coordinator.requests).toEqual([])
+  for (const answer of [UNKNOWN, UNSENT, DELETED, refused(2, 'unavailable')]) {
+    tick(answer === UNKNOWN ? 1 : 3)
+    expect([server.size, coordinator.requests]).toEqual([1, [INQUIRY]])
+    coordinator.respond(answer)
+  }
+  expect([server.size, queue.texts.size, queue.claims]).toEqual([0, 0, {}])
+})
+
+test.each([
+  [50, 0],
+  [1, 1],
+])(
+  "a part is aborted if the coordinator's queue is deleted, but not if the metadata is behind (index %i)",
+  (index, size) => {
+    const { node, server, coordinator, tick } = prepared()
+    node.appliedIndex = index
+    coordinator.delete()
+    tick(2)
+    expect(server.size).toBe(size)
+  },
+)
+
+test('a late answer about an aborted attempt does not delete the part of the next one', () => {
+  const { server, queue, coordinator, send, tick } = prepared()
+  tick(2)
+  send({ kind: 'abort' })
+  send({ ...PREPARE, attempt: 2 })
+  coordinator.respond(refused(2, 'unavailable'))
+  expect([server.size, queue.head()]).toEqual([1, { attempt: 2, coordinator: 2, chunks: 1 }])
+})
+
+test('the part of a closed queue releases its memory, and its notes stay for the next leader', () => {
+  const { node, server, queue, coordinator, tick } = prepared()
+  queue.isClosed = true
+  tick(2)
+  expect([server.size, node.chargedBytes, queue.texts.size, coordinator.requests]).toEqual([0, 0, 2, []])
+})
+
+test('a queue that opens with a part asks about it at once, and replaces the part of its earlier leader', () => {
+  const { node, server, queue, coordinator, send } = prepared()
+  const { chargedBytes } = node
+  const next = queue.reopen()
+  server.opened(next.handle)
+  node.run()
+  expect([coordinator.requests, node.chargedBytes, server.size]).toEqual([[INQUIRY], chargedBytes, 1])
+  send(APPLY)
+  expect([queue.effects, next.effects]).toEqual([[], ['ack 5', 'flush', '100 m']])
+})
+
+test.each([
+  [PREPARE, PREPARE],
+  [COMMIT, { ...COMMIT, epoch: 2 }],
+])('a leader without the notes of its predecessor on this node begins the commit again: %j', (first, second) => {
+  const { queue, send } = serving()
+  send(first)
+  const next = queue.reopen()
+  next.texts.clear()
+  send({ ...second, attempt: 2 })
+  expect(next.head()).toMatchObject({ attempt: 2 })
+})
+
+test('the pending parts are those of open queues that a running coordinator has yet to apply', () => {
+  const { node, server, send } = prepared()
+  node.add(9, 'remote', { state: 'down' })
+  const [, , closed, , finished] = [3, 4, 5, 6, 7].map((uid) => node.add(uid))
+  const part = { text: partText(['m']), own: partText(['m']) }
+  send({ ...COMMIT, ...part }, 3)
+  send({ ...PREPARE, ...part, coordinator: 9 }, 4)
+  for (const uid of [5, 6]) send({ ...PREPARE, ...part }, uid)
+  send({ ...COMMIT, ...part }, 7)
+  finished.stored()
+  finished.stored()
+  closed.isClosed = true
+  const pending = server.pendingParts(new Set([1, 3, 4, 5, 7] as QueueUid[]))
+  expect([pending.map(({ queue }) => queue.uid), server.size]).toEqual([[1, 3], 6])
+})

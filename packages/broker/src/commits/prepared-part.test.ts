@@ -1,0 +1,151 @@
+import type { QueueUid } from '@warren/kernel'
+import { expect, test } from 'vitest'
+import { CommitNode, type FakeQueue, partText } from '../../test-support/fake-nodes/commit-node.ts'
+import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
+import { PreparedPart } from './prepared-part.ts'
+
+const HEAD = { attempt: 1, coordinator: 2 as QueueUid }
+
+/** The queue has the messages 5 to 8, of which 8 is being dead-lettered. */
+function queueWithMessages(fields = {}) {
+  const node = new CommitNode()
+  const queue = node.add(1, 'local', fields)
+  const { directory } = node.dependencies
+  for (const index of [5, 6, 7, 8]) queue.held.add(index)
+  queue.leaving.add(8)
+  const admit = (text: string, head = {}) =>
+    PreparedPart.admit(directory, queue.handle, 'c', { ...HEAD, ...head }, text)
+  const store = (text: string, head = {}): PreparedPart => {
+    const part = admit(text, head) as PreparedPart
+    part.store(text, () => {})
+    queue.stored()
+    return part
+  }
+  const recall = (next: FakeQueue) => PreparedPart.recall(directory, next.handle)
+  return { node, queue, admit, store, recall }
+}
+
+function apply(part: PreparedPart): boolean[] {
+  const results: boolean[] = []
+  part.apply((isApplied) => results.push(isApplied))
+  return results
+}
+
+test('a part is refused for a full disk, a full queue, a locked message, and a missing message (COMMIT-4)', () => {
+  const { node, queue, admit } = queueWithMessages()
+  queue.lock(7)
+  const obstacles = [admit(partText([], { discards: [[7, '']] })), admit(partText(['m'], { acks: [5, 8] }))]
+  queue.refusal = 'refused'
+  obstacles.push(admit(partText(['m'])), admit(partText([], { staged: { count: 1, bodyBytes: 3 } })))
+  node.messageLog.isDiskFull = true
+  obstacles.push(admit(partText([])))
+  expect(obstacles).toEqual(['busy', 'removed', 'refused', 'refused', 'diskFull'])
+  expect([queue.claims, node.chargedBytes]).toEqual([{ locked: [7] }, 0])
+})
+
+test('a full queue accepts a part that only removes messages, and skips those that are gone', () => {
+  const { queue, store } = queueWithMessages()
+  queue.refusal = 'refused'
+  apply(store(partText([], { acks: [5, 8, 9], discards: [[4, 'eA==']], isStrict: false })))
+  expect([queue.effects, queue.claims]).toEqual([['ack 5', 'flush'], {}])
+})
+
+test('a decision for a transactional exchange is admitted, although it takes no space', () => {
+  const { queue, admit } = queueWithMessages({ name: 'amq.transactions.x' })
+  const headers = { 'x-transaction-id': 't' }
+  const decision = messageOf('', { headers: { ...headers, 'x-transaction-outcome': 'commit' } })
+  admit(partText([decision]))
+  admit(partText([messageOf('abc', { headers }), messageOf('no id')]))
+  expect(queue.asked).toEqual([
+    { count: 0, bodyBytes: 0, entries: [{ id: 't', outcome: 'commit' }] },
+    { count: 2, bodyBytes: 8, entries: [{ id: 't', outcome: undefined }] },
+  ])
+})
+
+test('a part holds memory, space and locks until it is released, and its notes until it is deleted (PART-1)', () => {
+  const { node, queue, store } = queueWithMessages()
+  const text = partText(['abc'], { acks: [5, 5], discards: [[6, '']], staged: { count: 2, bodyBytes: 10 } })
+  const part = store(text)
+  expect(queue.claims).toEqual({ locked: [5, 6], reserved: [{ count: 3, bodyBytes: 13 }] })
+  expect([node.chargedBytes, part.isPending, part.isApplying]).toEqual([2 * text.length, true, false])
+  part.release()
+  expect([queue.claims, node.chargedBytes, part.isPending, queue.texts.size]).toEqual([{}, 0, false, 2])
+  part.delete()
+  expect([node.chargedBytes, queue.texts.size, queue.effects]).toEqual([0, 0, []])
+})
+
+test('an applied part settles each message once, and withholds its own messages until they are safe (PART-3)', () => {
+  const { node, queue, store } = queueWithMessages()
+  const discards = [6, 7, 7].map((index) => [index, index === 6 ? btoa('note') : ''])
+  const part = store(partText(['a', messageOf('b', { deliveryMode: 1 })], { acks: [5, 5, 6], discards }))
+  const results = apply(part)
+  expect(queue.effects).toEqual(['annotate 6 note', 'discard 6', 'discard 7', 'ack 5', 'flush', '10 a', '11 b'])
+  expect([results, queue.claims, queue.head()]).toEqual([
+    [],
+    { withheld: [10] },
+    { ...HEAD, chunks: 1, indexes: [10, 11] },
+  ])
+  queue.stored()
+  expect([results, queue.claims, queue.texts.size, node.chargedBytes]).toEqual([[true], {}, 0, 0])
+})
+
+test("the coordinator's part keeps only its head once it is safe, and is not applied again", () => {
+  const { node, queue, store } = queueWithMessages()
+  const part = store(partText(['a']), { others: [3] })
+  apply(part)
+  queue.stored(false)
+  expect([queue.texts.size, part.isPending]).toEqual([2, true])
+  apply(part)
+  queue.stored()
+  expect([queue.texts.size, queue.head(), queue.claims]).toEqual([1, { ...HEAD, others: [3], chunks: 0 }, {}])
+  const results = apply(part)
+  queue.stored()
+  expect([results, queue.effects, node.chargedBytes]).toEqual([[true], ['flush', '10 a', 'flush'], 0])
+})
+
+test.each([{ isClosed: true }, { isReady: false }])('a part is not applied to a queue with %j', (state) => {
+  const { queue, store } = queueWithMessages()
+  const part = store(partText(['a']))
+  Object.assign(queue, state)
+  expect([apply(part), queue.effects]).toEqual([[false], []])
+})
+
+test('a later leader writes only the missing messages, and marks the transient ones as redelivered (PART-2)', () => {
+  const { queue, store, recall } = queueWithMessages()
+  apply(store(partText(['a', 'b', messageOf('c', { deliveryMode: 1 })])))
+  const next = queue.reopen()
+  for (const index of [10, 12]) next.held.delete(index)
+  const [part] = recall(next)
+  expect([part.isApplying, next.claims.withheld]).toEqual([true, [10]])
+  apply(part)
+  expect([next.effects, next.head()]).toEqual([
+    ['flush', '100 a', '102 c*'],
+    { ...HEAD, chunks: 1, indexes: [100, 11, 102] },
+  ])
+})
+
+test('a large part is stored in chunks, and recovered whole', () => {
+  const { queue, store, recall } = queueWithMessages()
+  const body = 'abcdefg'.repeat(120_000)
+  const text = partText([body])
+  store(text)
+  const lengths = queue.notes.startingWith('transaction chunk').map(([, chunk]) => chunk.length)
+  expect(lengths).toEqual([2 ** 19, 2 ** 19, text.length - 2 ** 20])
+  const next = queue.reopen()
+  const [part] = recall(next)
+  expect(next.texts.size).toBe(4)
+  apply(part)
+  expect(next.effects[1] === `100 ${body}`).toBe(true)
+})
+
+test('a head without all its chunks has ended, and chunks without a head are deleted', () => {
+  const { node, queue, recall } = queueWithMessages()
+  queue.note('transaction commit partial', JSON.stringify({ ...HEAD, chunks: 2, indexes: [5] }))
+  queue.note('transaction commit applied', JSON.stringify({ ...HEAD, chunks: 0 }))
+  for (const id of ['partial', 'headless']) queue.note(`transaction chunk ${id} 0`, '{')
+  expect(recall(queue).map(({ id, head, isPending }) => [id, head, isPending])).toEqual([
+    ['partial', { ...HEAD, chunks: 0 }, false],
+    ['applied', { ...HEAD, chunks: 0 }, false],
+  ])
+  expect([queue.notes.startingWith('transaction chunk'), queue.claims, node.chargedBytes]).toEqual([[], {}, 0])
+})

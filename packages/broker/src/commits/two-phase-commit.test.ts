@@ -1,0 +1,167 @@
+import { MessageRef, NO_TTL } from '@warren/kernel'
+import { expect, test } from 'vitest'
+import { CommitNode, commitOf, partText, publishOf, refused } from '../../test-support/fake-nodes/commit-node.ts'
+import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
+import { COMMITTED, type Commit, type CommitOutcome } from './commit.ts'
+import { type Answer, type CommitRequest, DELETED, DONE, UNKNOWN, UNSENT } from './commit-protocol.ts'
+import { DEADLINE_MS, RETRY_MS, TwoPhaseCommit } from './two-phase-commit.ts'
+
+const IN_DOUBT = { kind: 'unknown', reason: 'the leader of a queue did not respond' }
+const rolledBack = (reason: string) => ({ kind: 'rolledBack', reason })
+
+function send(node: CommitNode, commit: Commit) {
+  const outcomes: CommitOutcome[] = []
+  new TwoPhaseCommit(node.dependencies, node.ask, 'c', commit, (outcome) => outcomes.push(outcome)).send()
+  const request = () => node.asked[0]?.request as CommitRequest
+  /** The parts of the current request by uid, the coordinator's first. */
+  const parts = () =>
+    [[node.asked[0]?.uid, request().own], ...request().others].map(([uid, text]) => [uid, JSON.parse(text)])
+  const answerAndWait = (answer: Answer): void => {
+    node.answer(answer)
+    node.time.advance(RETRY_MS)
+  }
+  return { node, outcomes, request, parts, answerAndWait }
+}
+
+/** One message goes to the queues 1 and 2. */
+function sent() {
+  const node = new CommitNode()
+  const queues = [node.add(1, 'remote', { epoch: 4 }), node.add(2, 'remote')]
+  return { ...send(node, commitOf([publishOf('m', queues)])), queues }
+}
+
+test('the coordinator gets the whole commit, and may forget it once the outcome has arrived', () => {
+  const { node, outcomes, request, parts } = sent()
+  const part = JSON.parse(partText(['m']))
+  expect(request()).toMatchObject({ kind: 'commit', id: 'c', attempt: 1, epoch: 4, isRepeated: false })
+  expect([parts(), node.chargedBytes]).toEqual([[1, 2].map((uid) => [uid, part]), 2 * partText(['m']).length])
+  node.answer(DONE)
+  expect([outcomes, node.chargedBytes, node.time.pendingTimers]).toEqual([[COMMITTED], 0, 0])
+  expect(node.asked).toMatchObject([{ uid: 1, request: { kind: 'forget', id: 'c', attempt: 1 } }])
+})
+
+test('the queues are ranked: permanent ones first, then durable ones, then mirrored ones', () => {
+  const node = new CommitNode()
+  const mirrors = ['b']
+  const kinds = [
+    { autoDelete: true, durable: false },
+    { exclusiveOwner: {} },
+    { autoDelete: true, mirrors },
+    { durable: false },
+    { durable: false, mirrors },
+    {},
+    { mirrors },
+  ]
+  const queues = kinds.map((fields, at) => node.add(at + 1, 'local', fields))
+  const { parts } = send(node, commitOf([publishOf('m', queues)], { 40: [1] }))
+  expect(parts().map(([uid]) => uid)).toEqual([7, 6, 5, 4, 3, 2, 1])
+})
+
+test('one part has the removals, staged demand and messages of its queue', () => {
+  const node = new CommitNode()
+  const [queue, demand] = [node.add(1), { count: 2, bodyBytes: 9 }]
+  const commit = commitOf(
+    [publishOf('a', [queue]), publishOf('b', [queue])],
+    { 1: [5] },
+    { staged: new Map([[queue, demand]]) },
+  )
+  expect(send(node, commit).parts()).toEqual([[1, JSON.parse(partText(['a', 'b'], { acks: [5], staged: demand }))]])
+})
+
+test.each([
+  ['classic', NO_TTL, false, 60],
+  ['quorum', 20, true, 20],
+])(
+  'a message for a %s queue and with the delay %i has the right head in each part',
+  (type, delayMs, isPersistent, ttlMs) => {
+    const node = new CommitNode()
+    const queues = [node.add(1, 'local', { name: 'amq.delayed.x' }), node.add(2, 'local', { settings: { type } })]
+    const message = messageOf('m', { deliveryMode: 1, expiration: '60' })
+    const { parts } = send(node, commitOf([publishOf(message, queues, { delayMs, isReplacement: true })]))
+    const heads = parts().map(([, { records }]) => {
+      const [record, read] = [Buffer.from(records[0], 'base64'), new MessageRef()]
+      read.read(record, 0, record.length)
+      return [read.isPersistent, read.isReplacement, read.ttlMs]
+    })
+    expect(heads).toEqual([ttlMs, 60].map((ms) => [isPersistent, true, ms]))
+  },
+)
+
+test.each([
+  [[UNSENT], false],
+  [[DELETED], false],
+  [[refused(2, 'busy')], false],
+  [[UNKNOWN], true],
+  [[UNKNOWN, UNSENT], true],
+  [[UNKNOWN, refused(2, 'unavailable')], false],
+])('after the answers %j the commit is sent again, as a repeated one: %s', (answers, isRepeated) => {
+  const { outcomes, request, answerAndWait } = sent()
+  for (const answer of answers) answerAndWait(answer)
+  expect([outcomes, request()]).toMatchObject([[], { attempt: answers.length + 1, isRepeated }])
+})
+
+test.each([
+  [[refused(2, 'refused')], rolledBack("queue 'q2' is full, or refuses a message")],
+  [[UNKNOWN, refused(2, 'diskFull')], rolledBack("queue 'q2' is on a node whose disk is full")],
+  [[refused(9, 'unsafe')], rolledBack('a queue is unavailable')],
+  [[UNKNOWN, DELETED], IN_DOUBT],
+])('the answers %j end the commit with %j (COMMIT-2)', (answers, outcome) => {
+  const { node, outcomes, answerAndWait } = sent()
+  for (const answer of answers) answerAndWait(answer)
+  expect([outcomes, node.asked, node.chargedBytes]).toEqual([[outcome], [], 0])
+})
+
+test.each([
+  [UNSENT, rolledBack("queue 'q1' is unavailable")],
+  [UNKNOWN, IN_DOUBT],
+])('a commit does not wait for a queue that is down: %j', (answer, outcome) => {
+  const { node, outcomes } = sent()
+  node.add(1, 'remote', { state: 'down' })
+  node.answer(answer)
+  expect(outcomes).toEqual([outcome])
+})
+
+test('the outcome is unknown if an attempt is unanswered at the deadline, and a late answer changes nothing', () => {
+  const { node, outcomes } = sent()
+  node.time.advance(DEADLINE_MS)
+  node.answer(DONE)
+  expect([outcomes, node.chargedBytes]).toEqual([[IN_DOUBT], 0])
+})
+
+test('a commit that is rolled back at the deadline is not sent again (COMMIT-2)', () => {
+  const { node, outcomes, answerAndWait } = sent()
+  node.time.advance(DEADLINE_MS - 1)
+  answerAndWait(refused(2, 'busy'))
+  const reason = "queue 'q2' has a message of this transaction locked for another one"
+  expect([outcomes, node.asked]).toEqual([[rolledBack(reason)], []])
+})
+
+test.each([
+  [UNSENT, [2]],
+  [UNKNOWN, [1, 2]],
+])('after %j a deleted coordinator is replaced only if it cannot have decided', (answer, uids) => {
+  const { queues, parts, answerAndWait } = sent()
+  queues[0].delete()
+  answerAndWait(answer)
+  expect(parts().map(([uid]) => uid)).toEqual(uids)
+})
+
+test('a commit succeeds at once if all its queues are deleted or discard their publishes', () => {
+  const { node, queues, outcomes, answerAndWait } = sent()
+  queues[0].delete()
+  queues[1].resendBuffer = { discardsPublishes: true }
+  answerAndWait(UNSENT)
+  expect([outcomes, node.asked]).toEqual([[COMMITTED], []])
+})
+
+test.each([
+  ['diskFull', COMMITTED],
+  ['unsafe', rolledBack("queue 'q1' has too few replicas in sync")],
+] as const)('a commit that only acknowledges is not strict, and ends after %s with %j', (obstacle, outcome) => {
+  const node = new CommitNode()
+  node.add(1, 'remote')
+  const { outcomes, parts } = send(node, commitOf([publishOf('unroutable', [])], { 1: [5] }))
+  expect(parts()).toEqual([[1, { acks: [5], discards: [], records: [], isStrict: false }]])
+  node.answer(refused(1, obstacle))
+  expect(outcomes).toEqual([outcome])
+})
