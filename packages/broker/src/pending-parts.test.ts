@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from './confirm-parts.ts'
-import { PendingParts } from './pending-parts.ts'
+import { PendingParts, SafeIndex } from './pending-parts.ts'
 import { RemotePublishes } from './queues/peers/client/remote-publishes.ts'
 
 function recorder(): { tracker: ConfirmParts; log: string[] } {
@@ -78,4 +78,68 @@ test('publishes settle once, in any order, and those left fail with their peer',
       }
     }),
   )
+})
+
+test('a cumulative part replaces the last part only if that has the same sequence and tracker', () => {
+  const parts = new PendingParts()
+  const [one, other] = [recorder(), recorder()]
+  for (let round = 0; round < 3; round += 1) {
+    const added = [
+      [1, one],
+      [1, one],
+      [2, one],
+      [2, other],
+      [2, one],
+      [2, one],
+      [3, other],
+    ] as const
+    for (const [seqNo, [sequence, { tracker }]] of added.entries()) parts.addCumulative(sequence, tracker, seqNo)
+    parts.settle(3)
+    expect([one.log.splice(0), other.log.splice(0)]).toEqual([
+      ['1', '2', '5'],
+      ['3', '6'],
+    ])
+  }
+})
+
+test('each remaining part fails at its own tracker, also after the ring has wrapped and grown', () => {
+  const parts = new PendingParts()
+  const recorders = Array.from({ length: 9 }, recorder)
+  for (const [seqNo, { tracker }] of recorders.entries()) {
+    parts.add(seqNo, tracker, seqNo)
+    if (seqNo === 2) parts.settle(1)
+    if (seqNo === 7) parts.failAll()
+  }
+  parts.settle(8)
+  expect(recorders.map(({ log }) => log.join())).toEqual(['0', '1', '-2', '-3', '-4', '-5', '-6', '-7', '8'])
+})
+
+/** Index 5 is safe, and trackers wait for 6 and 7. */
+function safeUpToFive() {
+  const [safe, { tracker, log }] = [new SafeIndex(), recorder()]
+  safe.await(4, tracker, 4)
+  safe.advance(5)
+  for (const index of [5, 6, 7]) safe.await(index, tracker, index)
+  return { safe, log }
+}
+
+test.each([
+  [true, ['6', '7']],
+  [false, ['-6', '-7']],
+])('a tracker is answered when its index is safe, or when the index closes as done: %s', (isDone, answers) => {
+  const { safe, log } = safeUpToFive()
+  expect([safe.value, log.splice(0)]).toEqual([5, ['4', '5']])
+  safe.close(isDone)
+  expect(log).toEqual(answers)
+})
+
+test('the waiting trackers can be handed on unanswered', () => {
+  const { safe, log } = safeUpToFive()
+  const taken: number[][] = []
+  safe.takeWaiting((index, _tracker, seqNo) => taken.push([index, seqNo]))
+  safe.close(false)
+  expect([taken.flat(), log]).toEqual([
+    [6, 6, 7, 7],
+    ['4', '5'],
+  ])
 })

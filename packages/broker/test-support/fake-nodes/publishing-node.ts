@@ -1,0 +1,119 @@
+/** One node as the broker's own publishers see it. The test answers each publish and each barrier. */
+import { tableToPlain } from '@warren/codec'
+import { MessageRef, SILENT_LOG } from '@warren/kernel'
+import { KEEP_DROPPED, type QueueRecord } from '@warren/model'
+import { ManualTime } from '@warren/testkit/fakes'
+import type { ConfirmParts } from '../../src/confirm-parts.ts'
+import type { PublishingDependencies } from '../../src/publishing/internal-publisher.ts'
+import type { Dispatch } from '../../src/publishing/publish-window.ts'
+import { contentHeaders } from '../../src/take-content.ts'
+import { bodyOf, recordOf } from './test-message.ts'
+
+export interface Sent {
+  /** The names of the target queues, a colon, and the first 20 bytes of the body. */
+  readonly text: string
+  readonly message: MessageRef
+  readonly headers: Record<string, unknown>
+  /** For a stream: the publisher's name and the publishing id. */
+  readonly publisher: string | undefined
+  answer(isSafe: boolean): void
+}
+
+export class PublishingNode {
+  readonly time = new ManualTime()
+  readonly queues = new Map<string, QueueRecord>()
+  /** The publishes that `confirm` has not answered. */
+  readonly sent: Sent[] = []
+  /** The queues that refuse a publish during the call. */
+  readonly refusing = new Set<string>()
+  readonly barriers: ((error?: object) => void)[] = []
+  /** The warnings, each with its fields. */
+  readonly warnings: [string, object][] = []
+  /** The arguments of each call of the router, without the source of the headers and the result. */
+  readonly routed: unknown[][] = []
+  /** The definition of the policy that matches every exchange. */
+  policy: object | undefined = undefined
+  /** Higher uids belong to queues that this node may not know yet. */
+  appliedIndex = 50
+  /** Every exchange routes to the queues that its routing keys name, separated by commas. */
+  readonly #route = (
+    vhost: string,
+    exchange: string,
+    key: string,
+    _: unknown,
+    out: QueueRecord[],
+    ...rest: string[][]
+  ) => {
+    this.routed.push([vhost, exchange, key, ...rest])
+    out.push(...[...key.split(','), ...(rest[0] ?? [])].flatMap((name) => this.queues.get(name) ?? []))
+    return out.length > 0 ? 'routed' : 'unroutable'
+  }
+  readonly metadata = {
+    lineage: 3,
+    featureFlags: new Set([KEEP_DROPPED.name]),
+    router: { routeInternally: this.#route, routeCommitted: this.#route },
+    queue: (_vhost: string, name: string) => this.queues.get(name),
+    queueByUid: (uid: number) => [...this.queues.values()].find((queue) => queue.uid === uid),
+    mayBeDeclaredLater: (uid: number) => uid > this.appliedIndex,
+    matchPolicy: () => this.policy && { definition: this.policy },
+  }
+  readonly dependencies = {
+    clock: this.time,
+    timers: this.time,
+    log: { ...SILENT_LOG, warn: (text: string, fields: object) => this.warnings.push([text, fields]) },
+    messageLog: { buffers: { take: (bytes: number) => Buffer.allocUnsafe(bytes), unpin: () => {} } },
+    metadata: { metadata: this.metadata, barrier: (done: () => void) => this.barriers.push(done), propose: () => {} },
+    publisherTo: (queues: readonly QueueRecord[]) => this.#dispatchTo(queues),
+    streamPublisherTo: (queue: QueueRecord, publisher: string, id: number) =>
+      queue.settings.type === 'stream' ? this.#dispatchTo([queue], `${publisher} ${id}`) : undefined,
+    delayFor: (headers: never) => tableToPlain(headers)['x-delay'] ?? 0,
+  } as unknown as PublishingDependencies
+
+  /** By default a durable classic queue without mirrors or limits. */
+  declare(name: string, uid: number, settings: object = {}): QueueRecord {
+    const replicas = { mirrors: [], syncSet: ['a'], quorum: [] }
+    const all = { type: 'classic', overflow: 'drop-head', ...settings }
+    const record = { uid, vhost: '/', name, durable: true, arguments: [], settings: all, ...replicas }
+    this.queues.set(name, record as unknown as QueueRecord)
+    return record as unknown as QueueRecord
+  }
+
+  run(): void {
+    while (this.time.step());
+  }
+
+  /** Answers the publishes so far, and returns their texts. Those with the texts in `refused` fail. */
+  confirm(...refused: string[]): string[] {
+    const sent = this.sent.splice(0)
+    for (const { text, answer } of sent) answer(!refused.includes(text))
+    this.run()
+    return sent.map(({ text }) => text)
+  }
+
+  endBarrier(error?: object): void {
+    this.barriers.shift()?.(error)
+    this.run()
+  }
+
+  #dispatchTo(queues: readonly QueueRecord[], publisher?: string): Dispatch {
+    return (original: MessageRef, tracker: ConfirmParts | undefined, seqNo: number) => {
+      const [record, message] = [recordOf(original), new MessageRef()]
+      message.read(record, 0, record.length)
+      const text = `${queues.map(({ name }) => name)}:${bodyOf(message).slice(0, 20)}`
+      const isRefused = queues.some(({ name }) => this.refusing.has(name))
+      const answer = (isSafe: boolean) => (isSafe ? tracker?.partDone(seqNo) : tracker?.partFailed(seqNo))
+      this.sent.push({
+        text,
+        message,
+        publisher,
+        answer,
+        get headers() {
+          return tableToPlain(contentHeaders(record, message.contentStart))
+        },
+      })
+      tracker?.expect(seqNo, 1)
+      if (isRefused) answer(false)
+      return undefined
+    }
+  }
+}
