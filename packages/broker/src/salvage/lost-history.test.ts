@@ -71,3 +71,54 @@ test.each([
   await disk.replaceFile('lost-history.json', Buffer.from(text))
   await expect(readLostHistory(disk)).rejects.toThrow(reason)
 })
+
+test.each([
+  [HISTORY, HISTORY],
+  [
+    { ...HISTORY, dropped: [] },
+    { ...HISTORY, dropped: [], isLeftAgain: true },
+  ],
+])('the unfinished history %j is kept when the node leaves another one', async (older, expected) => {
+  const disk = new MemoryDisk()
+  await writeHistory(disk, older)
+  await rememberHistory(disk, { self: 'a', lineage: 5, incarnation: 8, metadata: undefined, partedOf: () => [] })
+  expect(await readLostHistory(disk)).toEqual(expected)
+})
+
+test.each([
+  [{}, [REPLICA_SUCCESSION.name], true],
+  [{ running: true }, [REPLICA_SUCCESSION.name], false],
+  [{ incarnation: 2 }, [REPLICA_SUCCESSION.name], false],
+  [{}, [], false],
+])('a parted mirror with %j under the flags %j is known to have its messages: %s', async (member, flags, isKnown) => {
+  const queue = {
+    uid: 1,
+    leader: 'c',
+    mirrors: [],
+    parted: ['a', 'b'],
+    syncSet: ['c'],
+    epoch: 1,
+    epochs: [],
+    settings: {},
+  }
+  const metadata = {
+    featureFlags: new Set(flags),
+    queues: () => [queue],
+    members: () => [],
+    member: () => ({ running: false, incarnation: 1, ...member }),
+  }
+  const mirror = { node: 'b', index: 7, incarnation: 1 }
+  const disk = new MemoryDisk()
+  await rememberHistory(disk, { self: 'a', lineage: 4, incarnation: 1, metadata, partedOf: () => [mirror] })
+  const expected = isKnown ? { parted: [mirror], mayHaveMore: [] } : { parted: [], mayHaveMore: ['b'] }
+  expect((await readLostHistory(disk))?.queues).toMatchObject([expected])
+})
+
+test('the removal of a history is synced, so that a power loss does not bring it back', async () => {
+  const disk = new MemoryDisk()
+  const synced: number[] = []
+  disk.syncDirectory = async () => void synced.push(disk.files.size)
+  await writeHistory(disk, HISTORY)
+  await forgetHistory(disk)
+  expect(synced).toEqual([0])
+})

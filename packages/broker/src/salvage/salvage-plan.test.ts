@@ -132,3 +132,45 @@ test('a leader that the queue waits for, and that followed the lost history as a
   expect(plan(THIRD)).toBe(0)
   expect(plan(OTHER)).toBe(2 * EPOCH)
 })
+
+const UNCHANGED = { keepFrom: NOTHING, dropFrom: NOTHING, comparedBelow: 0 }
+
+test.each([
+  [{ promoteOnFailure: 'always' }, 0],
+  [{ promoteOnShutdown: 'always' }, 0],
+  [{}, NOTHING],
+])(
+  'a leader with an unsynchronised mirror and the policy %j saves its messages from index %d',
+  (mirroring, keepFrom) => {
+    const there = { ...found(SELF, []), mirrors: [OTHER], settings: { mirroring } } as unknown as QueueRecord
+    expect(planSalvage(LEFT, lost(SELF, [SELF], []), there, SELF).keepFrom).toBe(keepFrom)
+  },
+)
+
+test('a queue stays unchanged if other nodes led it only in the epochs that both sides share', () => {
+  const shared = [epoch(2, 10, THIRD), epoch(3, 20, OTHER)]
+  const there = found(SELF, [...shared, epoch(4, 60, SELF)])
+  expect(planSalvage(LEFT, lost(SELF, [SELF], [...shared, epoch(4, 50, SELF)]), there, SELF)).toEqual(UNCHANGED)
+})
+
+test('a leader keeps a queue that the losing side deleted, and saves it only if that history is incomplete', () => {
+  const there = found(SELF, [], 'when-synced', [OTHER])
+  expect(planSalvage(LEFT, undefined, there, SELF)).toEqual(UNCHANGED)
+  const saved = { keepFrom: 0, dropFrom: 2 * EPOCH, comparedBelow: 2 * EPOCH }
+  expect(planSalvage({ ...LEFT, isComplete: false }, undefined, there, SELF)).toEqual(saved)
+})
+
+test('the leader of the last shared epoch is not a later leader (PLAN-1)', () => {
+  const shared = epoch(2, 10, THIRD)
+  const there = found(OTHER, [shared, epoch(3, 90, OTHER)])
+  expect(planSalvage(LEFT, lost(SELF, [SELF, OTHER], [shared]), there, SELF).keepFrom).toBe(3 * EPOCH)
+})
+
+test('a mirror of this node may be promoted even if the lost history does not list this node as running (PLAN-2)', () => {
+  const there = found(SELF, [], 'when-synced', [OTHER])
+  expect(planSalvage({ ...LEFT, running: [] }, lost(SELF, [SELF], []), there, SELF).keepFrom).toBe(0)
+})
+
+test('everything is saved if the winning side no longer knows which node led after the shared epochs', () => {
+  expect(planSalvage(LEFT, lost(SELF, [SELF, OTHER], []), found(OTHER, [epoch(9, 90, OTHER)]), SELF).keepFrom).toBe(0)
+})

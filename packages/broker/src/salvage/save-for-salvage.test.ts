@@ -1,10 +1,11 @@
 import { crc32 } from 'node:zlib'
 import { type Lineage, type NodeId, type QueueUid, SILENT_LOG } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import { MessageLog } from '@warren/storage'
+import { MessageLog, type RecoveredQueue } from '@warren/storage'
 import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
-import { rememberHistory } from './lost-history.ts'
+import { readLostHistory, rememberHistory, writeHistory } from './lost-history.ts'
+import { SalvageFileReader } from './salvage-file.ts'
 import { SalvageStore } from './salvage-store.ts'
 import { saveForSalvage } from './save-for-salvage.ts'
 
@@ -16,7 +17,7 @@ async function openLog(disk: MemoryDisk) {
   const onFailure = (error: Error): void => {
     throw error
   }
-  return MessageLog.open({ disk: messages, crc32, log: SILENT_LOG, onFailure })
+  return MessageLog.open({ disk: messages, crc32, log: SILENT_LOG, onFailure, segmentBytes: 2 ** 20 })
 }
 
 /** Both queues were declared on the losing side; one of them was deleted there, and its messages are yet in the log. */
@@ -109,4 +110,238 @@ test('the files of an incomplete attempt are deleted, and those of an earlier pa
   expect(await savedQueues()).toEqual([MADE, DELETED])
   await start({ mayBeDeclaredLater: () => false })
   expect(await savedQueues()).toEqual([MADE])
+})
+
+const OTHER = 'other' as NodeId
+/** The first indexes of the epochs 1 and 2. */
+const [SHARED, LATER] = [2 ** 32, 2 * 2 ** 32]
+const REPLICAS = { mirrors: [], parted: [], quorum: [], syncSet: [SELF], leader: SELF, epoch: 1, epochs: [] }
+/** This node led the queue in epoch 2 of the lost history. The other node left with the first message. */
+const LOST_QUEUE = {
+  ...REPLICAS,
+  uid: MADE,
+  vhost: '/',
+  name: 'made',
+  epoch: 2,
+  epochs: [{ epoch: 2, begunAt: 50, leader: SELF }],
+  parted: [{ node: OTHER, index: SHARED, incarnation: 1 }],
+  mayHaveMore: ['third'],
+}
+const PROMOTED = { leader: OTHER, syncSet: [OTHER], epoch: 2, epochs: [{ epoch: 2, begunAt: 90, leader: OTHER }] }
+
+/** A node from the losing side. Each message consists of its place in `indexes`, and the queue has two notes. */
+class LosingNode {
+  readonly disk = new MemoryDisk()
+  /** The fields of the queue on the winning side, or undefined if it does not exist there. */
+  found: object | undefined = PROMOTED
+  /** Prepares the log of the next start. */
+  opened: (log: MessageLog) => void = () => {}
+
+  static async with(indexes: readonly number[], history = {}): Promise<LosingNode> {
+    const node = new LosingNode()
+    const { log } = await openLog(node.disk)
+    for (const [place, index] of indexes.entries())
+      writeMessage(log, Buffer.alloc(40, place), [[MADE, index, Math.floor(index / SHARED)]])
+    for (const key of ['producer 1 other', 'watermark']) log.appendNote(MADE, 0, 0, key, '1 1')
+    await log.close()
+    const lostHistory = { lineage: 4, incarnation: 1, isComplete: true, running: [SELF], queues: [LOST_QUEUE], part: 0 }
+    await writeHistory(node.disk, { ...lostHistory, ...history })
+    return node
+  }
+
+  /** Returns the queue as it opens, and the state of the log at that moment. */
+  async start() {
+    const { disk } = this
+    const { log, recovered } = await openLog(disk)
+    this.opened(log)
+    const found = this.found && { ...REPLICAS, vhost: '/', name: 'found', settings: {}, ...this.found }
+    const metadata = { lineage: 5, queueByUid: () => found, mayBeDeclaredLater: () => true, includes: () => false }
+    const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
+    try {
+      const queue = (await saveForSalvage({ ...options, log: SILENT_LOG })).get(MADE)
+      const isSynced = log.durableSequence === log.appendedSequence
+      return { ...contentsOf(queue), lastIndex: queue?.lastIndex, live: log.liveMessages, isSynced }
+    } finally {
+      await log.close()
+    }
+  }
+
+  /** The queue as the log recovers it. */
+  async logged() {
+    const { log, recovered } = await openLog(this.disk)
+    await log.close()
+    return contentsOf(recovered.get(MADE))
+  }
+
+  /** The saved files, each with the index and the last byte of its messages. */
+  async saved() {
+    const store = await SalvageStore.open(this.disk)
+    const files = []
+    for (const { title, facts } of (await store.entries()).entries) {
+      const file = await store.open(title)
+      const reader = new SalvageFileReader(file, crc32, 0, await file.size(), facts.formatVersion)
+      const contents: number[][] = []
+      for (let read = await reader.read(0); read !== undefined; read = await reader.read(read.nextOffset))
+        contents.push([read.index, read.message.source[read.message.contentEnd - 1]])
+      await file.close()
+      files.push({ title, ...facts, contents })
+    }
+    return files
+  }
+}
+
+function contentsOf(queue: RecoveredQueue | undefined) {
+  return { indexes: [...(queue?.indexes ?? [])], notes: [...(queue?.notes.keys() ?? [])].sort() }
+}
+
+const INDEXES = [SHARED, SHARED + 1, LATER, LATER + 1]
+const REMAINING = { indexes: [SHARED, SHARED + 1], notes: ['watermark'] }
+const BOTH_NOTES = ['producer 1 other', 'watermark']
+
+test('the messages that the winning side may lack are saved, and those of later epochs leave the log (PLAN-1, PLAN-3)', async () => {
+  const node = await LosingNode.with(INDEXES, { queues: [LOST_QUEUE, { ...LOST_QUEUE, uid: DELETED, leader: OTHER }] })
+  expect(await node.start()).toEqual({ ...REMAINING, lastIndex: LATER - 1, live: 2, isSynced: true })
+  const contents = [1, 2, 3].map((place) => [INDEXES[place], place])
+  const facts = { vhost: '/', queue: 'made', messages: 3, leader: SELF, lineage: 4, comparedIn: 5, offset: 0 }
+  expect(await node.saved()).toMatchObject([{ ...facts, compared: [[SHARED + 1, 1]], contents }])
+  expect([await node.logged(), await readLostHistory(node.disk)]).toEqual([REMAINING, undefined])
+  const led = await (await SalvageStore.open(node.disk)).led()
+  expect(led).toEqual([{ lineage: 4, uids: [MADE], mayHaveMore: { [MADE]: ['third'] } }])
+  expect((await node.disk.subdirectory('kept-aside')).openFiles).toBe(0)
+})
+
+test.each([
+  ['stays on this node', {}, INDEXES],
+  ['has all messages on the winning side', PROMOTED, [SHARED]],
+])('a queue that %s keeps its messages and producers, and gets no file', async (_, found, indexes) => {
+  const node = Object.assign(await LosingNode.with(indexes), { found })
+  expect(await node.start()).toMatchObject({ indexes, notes: BOTH_NOTES, lastIndex: indexes.at(-1) })
+  expect([await node.saved(), await node.logged()]).toEqual([[], { indexes, notes: BOTH_NOTES }])
+})
+
+test('nothing changes without a lost history', async () => {
+  const node = await LosingNode.with(INDEXES)
+  await node.disk.remove('lost-history.json')
+  expect([await node.start(), await node.saved()]).toMatchObject([{ indexes: INDEXES, notes: BOTH_NOTES }, []])
+})
+
+test('a queue that only the winning side still has loses its old messages here, unless this node leads it', async () => {
+  const [mirror, leader] = [
+    await LosingNode.with(INDEXES, { queues: [] }),
+    await LosingNode.with(INDEXES, { queues: [] }),
+  ]
+  leader.found = {}
+  expect([await mirror.start(), await mirror.saved()]).toMatchObject([{ indexes: [], lastIndex: 0, live: 0 }, []])
+  expect(await leader.start()).toMatchObject({ indexes: INDEXES })
+})
+
+test('a queue that the winning side lacks is released from the log', async () => {
+  const node = Object.assign(await LosingNode.with(INDEXES), { found: undefined })
+  const released: number[] = []
+  node.opened = (log) => Object.assign(log, { releaseQueue: (uid: number) => released.push(uid) })
+  expect([await node.start(), released]).toMatchObject([{ indexes: [], lastIndex: undefined, live: 0 }, [MADE]])
+})
+
+test('a paged-out message is read back, and a damaged one is skipped', async () => {
+  const node = await LosingNode.with(INDEXES)
+  const fetched: number[] = []
+  node.opened = (log) => {
+    // The saved messages are in memory, paged out, and known to be damaged, in this order.
+    const order: number[] = []
+    const placeOf = (position: number) =>
+      order.includes(position) ? order.indexOf(position) : order.push(position) - 1
+    const fetch = (position: number, arrived: () => void) => arrived(void fetched.push(placeOf(position)))
+    Object.assign(log, { isInMemory: (position: number) => placeOf(position) === 0, fetch })
+    Object.assign(log.damage, { has: (position: number) => placeOf(position) === 2 })
+  }
+  await node.start()
+  expect([fetched, (await node.saved())[0].contents.map(([, place]) => place)]).toEqual([[1], [1, 2]])
+})
+
+test.each([
+  [10_000, 10_000],
+  [10_001, 0],
+])('of %i separate runs of messages, %i are compared with the queue', async (count, compared) => {
+  const indexes = Array.from({ length: count }, (_, place) => SHARED + 2 + 2 * place)
+  const node = await LosingNode.with(indexes, { isComplete: false, queues: [] })
+  await node.start()
+  const { entries } = await (await SalvageStore.open(node.disk)).entries()
+  expect(entries[0].facts.compared).toHaveLength(compared)
+})
+
+test('scattered messages leave the log in settle records of at most 4,096 ranges', async () => {
+  const node = await LosingNode.with(
+    Array.from({ length: 8_192 }, (_, place) => SHARED + 2 * place),
+    { queues: [] },
+  )
+  const ranges: number[] = []
+  node.opened = (log) => {
+    const appendSettle = log.appendSettle.bind(log)
+    log.appendSettle = (...given) => {
+      ranges.push(given[5])
+      return appendSettle(...given)
+    }
+  }
+  await node.start()
+  expect([ranges, (await node.logged()).indexes]).toEqual([[4_096, 4_096], []])
+})
+
+/** Starts the node, which crashes when the first message is about to leave the log. */
+async function crashBeforeDropping(node: LosingNode): Promise<void> {
+  node.opened = (log) => {
+    log.appendSettle = () => {
+      throw new Error('crash')
+    }
+  }
+  await expect(node.start()).rejects.toThrow('crash')
+  node.opened = () => {}
+}
+
+test('after a crash, complete files stay as they are, and their messages still leave the log (SAVE-1, SAVE-2)', async () => {
+  const node = await LosingNode.with(INDEXES)
+  await crashBeforeDropping(node)
+  const saved = await node.saved()
+  node.found = {}
+  expect([await node.start(), await node.saved()]).toMatchObject([REMAINING, saved])
+  expect(saved).toHaveLength(1)
+})
+
+test('a node that loses another partition before it has finished adds files for what its log has left (SAVE-3)', async () => {
+  const node = await LosingNode.with(INDEXES)
+  await crashBeforeDropping(node)
+  await rememberHistory(node.disk, { self: SELF, lineage: 5, incarnation: 2, partedOf: () => [], metadata: undefined })
+  node.found = {
+    ...PROMOTED,
+    leader: 'third',
+    syncSet: ['third'],
+    epochs: [{ epoch: 2, begunAt: 95, leader: 'third' }],
+  }
+  const folder = await node.disk.subdirectory('kept-aside')
+  folder.failNext = { kind: 'write', error: new Error('crash') }
+  await expect(node.start()).rejects.toThrow('crash')
+  expect(await readLostHistory(node.disk)).toEqual(expect.objectContaining({ part: 1 }))
+  folder.files.set('0000000001-4-1-99.messages', Buffer.alloc(1)) // Also from the incomplete attempt.
+  await node.start()
+  expect((await node.saved()).map(({ title, messages }) => [title, messages])).toEqual([
+    ['0000000001-4-0-7', 3],
+    ['0000000001-4-1-7', 2],
+  ])
+  expect(folder.files.has('0000000001-4-1-99.messages')).toBe(false)
+})
+
+test('a queue that has already left the log is skipped when the step is repeated', async () => {
+  const node = await LosingNode.with(INDEXES, { dropped: [{ uid: DELETED, from: 0 }] })
+  expect(await node.start()).toMatchObject({ indexes: INDEXES })
+})
+
+test('the history is forgotten only when the last settlement is synced, not an earlier write (SAVE-2)', async () => {
+  const node = await LosingNode.with(INDEXES)
+  node.opened = (log) => {
+    const flush = log.flush.bind(log)
+    log.flush = () => {
+      log.onDurable(log.appendedSequence - 1)
+      setImmediate(flush)
+    }
+  }
+  expect(await node.start()).toMatchObject({ isSynced: true })
 })
