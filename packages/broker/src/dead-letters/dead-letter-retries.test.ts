@@ -282,6 +282,20 @@ test.each([
 })
 
 test.each([
+  ['is refused again', {}],
+  ['turns out to be unroutable', RETAINING],
+])('a message that is lost during a retry, and %s, blocks nothing', (_, settings) => {
+  const source = new Source(settings).expire('q:a').pass()
+  source.confirm('q:a')
+  if (settings === RETAINING) source.queues.delete('q')
+  source.time.advance(1_000)
+  source.run()
+  source.lose(1)
+  source.confirm('q:a')
+  expect(source.pass(1_000).expire('r:b').pass().waiting).toEqual(FLOWING)
+})
+
+test.each([
   [{ overflow: 'drop-head', messagesMax: 0 }, true],
   [{ overflow: 'reject-publish-dlx', messagesMax: 0, deadLetterExchange: 'next' }, true],
   [{ overflow: 'reject-publish', messageBytesMax: 3 }, true],

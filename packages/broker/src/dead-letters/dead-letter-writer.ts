@@ -255,9 +255,9 @@ export class DeadLetterWriter {
   }
 
   /** DEADLETTER-3 */
-  #retain({ index, ending, turn }: DeadMessage): void {
-    this.#unroutable.add(index)
-    if (!this.#endings.scheduleRetry(index, ending, turn)) this.#notes.forget(turn)
+  #retain(dead: DeadMessage): void {
+    this.#unroutable.add(dead.index)
+    if (!this.#endings.scheduleRetry(dead.index, dead.ending, dead.turn)) this.#leave(dead)
     this.#source.mark()
   }
 
@@ -280,11 +280,12 @@ export class DeadLetterWriter {
     this.#source.mark()
   }
 
-  #repeat({ index, ending, turn }: DeadMessage, reached?: Set<QueueUid>): void {
+  #repeat(dead: DeadMessage, reached?: Set<QueueUid>): void {
+    const { index, ending, turn } = dead
     if (reached !== undefined && reached.size > 0) this.#reached.set(index, reached)
     this.#failing.delete(index)
     if (this.#endings.scheduleRetry(index, ending, turn)) this.#refused.add(index)
-    else this.#notes.forget(turn)
+    else this.#leave(dead)
     if (this.#isPausing) return
     this.#source.mark() // DEADLETTER-4
     this.#isPausing = true
