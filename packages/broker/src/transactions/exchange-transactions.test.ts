@@ -121,12 +121,13 @@ test.each([8_192, 8_193])('a queue of %i entries is loaded in two turns, and doe
   const node = new TransactionNode({ checkAfterMs: 0, checksMax: 1 })
   node.declare('checks', 3)
   const message = transactional('t', 'm')
-  for (let left = count; left > 0; left -= 1) node.append(message)
+  node.append(decisionOf('decided', 'commit')) // Its messages may be among the entries that are not loaded yet.
+  for (let left = count - 1; left > 0; left -= 1) node.append(message)
   node.lead()
   const { transactions } = node
   const results: boolean[] = []
   transactions.tick()
-  transactions.whenReleased('t', (isReleased) => results.push(isReleased))
+  transactions.whenReleased('decided', (isReleased) => results.push(isReleased))
   expect([node.publish(message), transactions.acceptsAll([]), results, node.sent]).toEqual([
     ['unsafe'],
     false,
@@ -134,7 +135,7 @@ test.each([8_192, 8_193])('a queue of %i entries is loaded in two turns, and doe
     [],
   ])
   node.run()
-  expect([transactions.acceptsAll([]), transactions.pendingIndexes().length]).toEqual([true, count])
+  expect([transactions.acceptsAll([]), transactions.pendingIndexes().length]).toEqual([true, count - 1])
 })
 
 test('a restored entry is applied unless it has no effect, and its messages are released', () => {
