@@ -138,6 +138,10 @@ function opened() {
 }
 
 const RESET = ['closed', 'send 2>77 greeting']
+const CLOSES = [
+  ['resets the lane', (lane: PeerLane) => lane.reset('a test'), RESET],
+  ['takes the lane down', (lane: PeerLane) => lane.down(), ['closed']],
+] as const
 
 describe('sessions', () => {
   test('a lane greets each new session of the peer once, and opens once', () => {
@@ -213,10 +217,7 @@ describe('sessions', () => {
     expect(take()).toEqual(['a', ...RESET])
   })
 
-  test.each([
-    ['resets the lane', (lane: PeerLane) => lane.reset('a test'), RESET],
-    ['takes the lane down', (lane: PeerLane) => lane.down(), ['closed']],
-  ])('the rest of a batch is dropped if a record %s (PEERLANE-4)', (_, close, events) => {
+  test.each(CLOSES)('the rest of a batch is dropped if a record %s (PEERLANE-4)', (_, close, events) => {
     const { lane, control, receive, take } = opened()
     control.onEvent = (event) => event === 'a' && close(lane)
     receive(text('a'), text('b'))
@@ -367,13 +368,13 @@ describe('parking', () => {
     expect(time.pendingTimers).toBe(0)
   })
 
-  test('the later parked batches are dropped if a record resets the session (PEERLANE-4)', () => {
+  test.each(CLOSES)('the later parked batches are dropped if a record %s (PEERLANE-4)', (_, close, events) => {
     const { lane, control, receive, take } = parked()
     receive(text('c'))
     control.refused = []
-    control.onEvent = (event) => event === 'b' && lane.reset('a test')
+    control.onEvent = (event) => event === 'b' && close(lane)
     lane.resume()
-    expect(take()).toEqual(['b', ...RESET])
+    expect(take()).toEqual(['b', ...events])
   })
 
   test.each([false, true])('each session may park 32 MiB, and is reset beyond that (resumed: %s)', (isResumed) => {

@@ -189,7 +189,7 @@ export class PeerLane {
     this.#stopParkTimer() // The records that are parked again get a new deadline.
     const session = this.#session
     for (const records of parked) {
-      if (this.#session !== session) return
+      if (this.#session !== session || !this.isOpen) return // PEERLANE-4
       if (this.#parked.length > 0) this.#park(records, 0, records.length)
       else this.#read(records, 0, records.length)
     }
