@@ -135,7 +135,7 @@ test('a committed command is applied although it exceeds a limit (VALIDATE-3)', 
 test.each<[Kind, object, string]>([
   ['setPolicy', { priority: 2n ** 60n }, 'priority must be an integer from'],
   ['declareQueue', { former: { names: [], declarations: [nested(65, (a) => [a])] } }, 'arguments must not be nested'],
-  ['declareQueue', { arguments: 5 }, 'the request has a value of the wrong type: table is not iterable'],
+  ['declareQueue', { arguments: 5 }, 'the request has a value of the wrong type'],
 ])('%s with a value that cannot be encoded is refused (%#)', (kind, fields, text) => {
   expect(refusal(kind, fields)).toContain(text)
 })

@@ -57,12 +57,13 @@ test('opening writes the last appended block again, because it may be only in th
 })
 
 test.each([
-  ['entries', { entries: [entry(2)], mustSync: false }, 'write'],
-  ['a snapshot', { snapshot: snapshot(5), mustSync: false }, 'replace'],
-  ['no change', {}, undefined],
-])('%s and nothing else is durable when the call is done (RAFTLOG-3)', async (_, parts, call) => {
+  ['entries', { entries: [entry(2)], mustSync: false }, ['write', 'sync']],
+  ['a snapshot', { snapshot: snapshot(5), mustSync: false }, ['replace']],
+  ['no change', {}, []],
+])('a call with %s is done only after its changes are durable (RAFTLOG-3)', async (_, parts, expected) => {
   const { disk, persist } = await started()
-  expect([await persist(parts), disk.takeCalls(CHANGES)[0]?.split(' ')[0]]).toEqual([undefined, call])
+  expect(await persist(parts)).toBeUndefined()
+  expect(disk.takeCalls(/^(write|sync|replace)/).map((call) => call.split(' ')[0])).toEqual(expected)
 })
 
 test('a commit index waits for the next block, and is written once', async () => {

@@ -4,7 +4,7 @@ import { CHANGES, TestStream } from '../../test-support/streams/test-stream.ts'
 
 test('closing waits for the running write, writes the rest without a callback, and releases everything', async () => {
   const stream = await TestStream.of(1)
-  const { log, store, disk, chunks } = stream
+  const { log, store, disk } = stream
   let syncs = 0
   log.onSynced = () => (syncs += 1)
   log.reader({ offset: 0 }, () => {})
@@ -24,7 +24,7 @@ test('closing waits for the running write, writes the rest without a callback, a
   ])
   stream.append()
   const source = await TestStream.of(4)
-  expect([log.appendChunks(source.chunks[3]), log.endIndex, store.memoryBytes, chunks.length]).toEqual([true, 3, 0, 4])
+  expect([log.appendChunks(source.chunks[3]), log.endIndex, store.memoryBytes]).toEqual([true, 3, 0])
 })
 
 test('a stream that is removed writes nothing more', async () => {

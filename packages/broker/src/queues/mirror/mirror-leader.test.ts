@@ -198,7 +198,7 @@ describe('confirms', () => {
 })
 
 test('a closed leader sends and proposes nothing, and its indexes stay', () => {
-  const { leader, publish, settle, sent, tick, take } = joining()
+  const { leader, lane, publish, settle, sent, tick, take } = joining()
   publish()
   sent()
   settle(1)
@@ -207,6 +207,7 @@ test('a closed leader sends and proposes nothing, and its indexes stay', () => {
   leader.acknowledged(b, 3)
   leader.opened(b)
   tick()
+  lane.mark() // Another queue flushes the lane.
   expect([sent(), take(), leader.safe, leader.known.value]).toEqual([[], [], 0, 0])
 })
 

@@ -163,8 +163,10 @@ async function summarized(): Promise<RecordingDisk> {
 test('a start reads a summary instead of its segment, and keeps only the summaries of its segments', async () => {
   const disk = await summarized()
   disk.files.set('messages-000009.summary', Buffer.alloc(10))
-  const { indexes } = await start(disk, WITH_SUMMARIES)
-  expect(indexes).toEqual([1, 2, 3])
+  disk.isUnreadable = (name, _, end) => [1, 2].map(segmentName).includes(name) && end > 512 // All but the header.
+  const { indexes, errors } = await start(disk, WITH_SUMMARIES)
+  const missing = { text: 'message log segment missing: its messages are lost', file: segmentName(9) }
+  expect([indexes, errors]).toEqual([[1, 2, 3], [missing]])
   expect(disk.takeCalls(/^remove/)).toEqual(['remove 9.summary'])
 })
 
