@@ -1,13 +1,7 @@
-// The notes of a queue, and the messages and chunks of a backup, for tests without a cluster.
+// The messages and chunks of a backup, for tests without a cluster.
 import { crc32 } from 'node:zlib'
 import { ByteWriter, ChunkBuilder, encodeContent } from '@warren/codec'
 import { MessageRef, NO_TTL } from '@warren/kernel'
-
-export class FakeNotes extends Map<string, string> {
-  startingWith(prefix: string): [string, string][] {
-    return [...this].filter(([key]) => key.startsWith(prefix))
-  }
-}
 
 /** A transient message without a body, which the routing key identifies. */
 export function messageOf(routingKey: string, ttlMs = NO_TTL): MessageRef {
@@ -16,12 +10,6 @@ export function messageOf(routingKey: string, ttlMs = NO_TTL): MessageRef {
   const message = new MessageRef()
   message.begin(writer.toBuffer(), 0, writer.length, false, 0, 0, ttlMs)
   return message
-}
-
-export function recordOf(message: MessageRef): Buffer {
-  const record = Buffer.alloc(message.recordBytes)
-  message.write(record, 0)
-  return record
 }
 
 /** A chunk of messages of one byte each. `finish` may add to it. */

@@ -1,9 +1,13 @@
 /** One `LocalQueue` on node `A` of an in-memory cluster, whose record a test changes directly. */
 
-import type { PlainTable } from '@warren/codec'
+import { type PlainTable, plainToTable } from '@warren/codec'
 import { type PolicyName, present } from '@warren/kernel'
+import { SELECTOR_ARGUMENT } from '@warren/model'
 import { consume, QueueCluster, TestSink, VHOST } from './queue-cluster.ts'
 import { A, type RecordChanges, recordWith } from './queue-fakes.ts'
+
+/** The options of a consumer with a selector. */
+export const SELECTIVE = { arguments: plainToTable({ [SELECTOR_ARGUMENT]: 'colour = 1' }) }
 
 interface Declaration {
   readonly durable?: boolean

@@ -2,6 +2,7 @@
 import type { ExchangeName, NodeId, QueueName, UserName, VhostName } from '@warren/kernel'
 import { type Command, Metadata } from '@warren/model'
 import { type Principal, UNRESTRICTED } from '../src/auth/principal.ts'
+import { applyTo } from './queue-fakes.ts'
 
 const vhost = '/' as VhostName
 const name = 'al' as UserName
@@ -19,9 +20,7 @@ export function topology(): Metadata {
     { kind: 'setTopicPermissions', user: name, vhost, exchange, write: '^$', read: '^{client_id}$' },
   ]
   const metadata = new Metadata()
-  for (const [i, command] of commands.entries()) {
-    metadata.apply(i + 1, { proposer: 'test', sequence: i + 1, floor: i, command })
-  }
+  for (const command of commands) applyTo(metadata, command)
   return metadata
 }
 

@@ -68,19 +68,21 @@ export function recordWith(changes: RecordChanges = {}, record = PLAIN_RECORD): 
   return { ...record, ...changes, settings } as QueueRecord
 }
 
+export class FakeNotes extends Map<string, string> {
+  startingWith(prefix: string): [string, string][] {
+    return [...this].filter(([key]) => key.startsWith(prefix))
+  }
+}
+
 /** The notes and messages of a queue, as deduplication sees them. */
 export class NotedQueue {
   record: QueueRecord
   nextIndex = 1 as LogIndex
-  readonly texts = new Map<string, string>()
+  readonly notes = new FakeNotes()
   /** Each call of `note`. */
   readonly written: Note[] = []
   /** The indexes of the messages in the queue. */
   readonly stored = new Set<number>()
-  readonly notes = {
-    get: (key: string) => this.texts.get(key),
-    startingWith: (prefix: string) => [...this.texts].filter(([key]) => key.startsWith(prefix)),
-  }
 
   constructor(record = PLAIN_RECORD) {
     this.record = record
@@ -88,8 +90,8 @@ export class NotedQueue {
 
   note(key: string, text: string): void {
     this.written.push([key, text])
-    if (text === '') this.texts.delete(key)
-    else this.texts.set(key, text)
+    if (text === '') this.notes.delete(key)
+    else this.notes.set(key, text)
   }
 
   holds(index: LogIndex): boolean {
@@ -122,6 +124,10 @@ export function messageOf(content = contentOf(), isPersistent = true): MessageRe
   const message = new MessageRef()
   message.begin(content, 0, content.length, isPersistent, contentBodyBytes(content, 0), 0, NO_TTL)
   return message
+}
+
+export function withId(id: string, exchange = ''): MessageRef {
+  return messageOf(contentOf({ 'x-deduplication-header': id }, exchange))
 }
 
 /** A log that keeps its lines as `[level, text, fields]`. */

@@ -4,7 +4,9 @@ import { COMMIT_QUEUE } from '@warren/model'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { FakeNotes, messageOf, recordOf } from '../../test-support/backup-fakes.ts'
+import { messageOf } from '../../test-support/backup-fakes.ts'
+import { FakeNotes } from '../../test-support/queue-fakes.ts'
+import { headAndContent } from '../../test-support/wire-records.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { MessageEntry } from './message-entry.ts'
 import { QueueRestore } from './queue-restore.ts'
@@ -16,7 +18,7 @@ const WALL_MS = CLOCK.wallMs()
 
 /** Without a name, the entry has no message. */
 function entry(name: string | undefined, fields: Partial<MessageEntry> = {}): MessageEntry {
-  const record = name === undefined ? undefined : recordOf(messageOf(name))
+  const record = name === undefined ? undefined : headAndContent(messageOf(name))
   return { record, isRedelivered: false, queueTtlMs: NEVER, details: {}, ...fields }
 }
 
@@ -231,14 +233,14 @@ test.each([
     const { restore, messages } = setUp({ settings: { messageTtlMs: present } })
     const message = messageOf('a', own)
     message.waited(600)
-    await restore.write(0, [entry('a', { record: recordOf(message), queueTtlMs: former })])
+    await restore.write(0, [entry('a', { record: headAndContent(message), queueTtlMs: former })])
     expect(messages).toMatchObject([expected])
   },
 )
 
 test('a message with an arrival time instead of an age keeps it under a shorter queue TTL', async () => {
   const { restore, messages } = setUp({ settings: { messageTtlMs: 700 } })
-  const record = recordOf(messageOf('a'))
+  const record = headAndContent(messageOf('a'))
   messageOf('a').writeArrived(record, 0, WALL_MS - 600)
   await restore.write(0, [entry('a', { record, queueTtlMs: 1000 })])
   expect(messages).toMatchObject([{ ageMs: 600 }])

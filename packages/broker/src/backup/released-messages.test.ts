@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { FakeNotes } from '../../test-support/backup-fakes.ts'
+import { FakeNotes } from '../../test-support/queue-fakes.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import { ReleasedMessages } from './released-messages.ts'
 

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
-import { FakeNotes, messageOf, recordOf } from '../../test-support/backup-fakes.ts'
+import { messageOf } from '../../test-support/backup-fakes.ts'
+import { FakeNotes } from '../../test-support/queue-fakes.ts'
+import { headAndContent } from '../../test-support/wire-records.ts'
 import { RetainedMerge } from './retained-merge.ts'
 
 const PAGED_OUT = Symbol('paged out')
@@ -21,7 +23,7 @@ function setUp(topics: readonly Stored[], indexedTo = topics.length) {
   const queue = { notes, note: notes.set.bind(notes), lastIndex: topics.length, peek: () => peek }
   const lastIndexOf = (topic: string) => topics.slice(0, indexedTo).lastIndexOf(topic) + 1 || undefined
   const merge = new RetainedMerge({ queue, indexedTo, lastIndexOf }, 'id')
-  const outdated = (...wanted: string[]) => wanted.filter((topic) => merge.outdated()(recordOf(messageOf(topic))))
+  const outdated = (...wanted: string[]) => wanted.filter((topic) => merge.outdated()(headAndContent(messageOf(topic))))
   return { merge, notes, outdated }
 }
 

@@ -12,14 +12,16 @@ export function isPending(promise: Promise<unknown>): Promise<boolean> {
   return Promise.race([promise.then(() => false), nextTurn().then(() => true)])
 }
 
+/** Shortens `messages-000001.segment` to `1.segment`, and likewise the files of a stream's segment at index 1. */
+export function shortName(name: string): string {
+  return name.replace(/messages-0*/, '').replace(/\d{16}[-\d]*/, (start) => String(Number.parseInt(start, 10)))
+}
+
 export class RecordingDisk extends MemoryDisk {
   #calls: string[] = []
   readonly #rules: { readonly pattern: RegExp; readonly before: () => Promise<void> }[] = []
 
-  /**
-   * Returns the matching calls since the last `takeCalls`. `messages-000001.segment` appears as `1.segment`, and so does
-   * a stream's segment that starts at index 1.
-   */
+  /** Returns the matching calls since the last `takeCalls`, with short file names. */
   takeCalls(pattern = /./): string[] {
     return this.#calls.splice(0).filter((call) => pattern.test(call))
   }
@@ -70,7 +72,7 @@ export class RecordingDisk extends MemoryDisk {
   }
 
   async #call<Value>(text: string, run: () => Promise<Value>): Promise<Value> {
-    const call = text.replace(/messages-0*/, '').replace(/\d{16}[-\d]*/, (name) => String(Number.parseInt(name, 10)))
+    const call = shortName(text)
     this.#calls.push(call)
     const at = this.#rules.findIndex(({ pattern }) => pattern.test(call))
     if (at >= 0) await this.#rules.splice(at, 1)[0]?.before()

@@ -5,7 +5,7 @@ import type { TrackingEntry } from '@warren/codec'
 import { present } from '@warren/kernel'
 import type { StreamLog, StreamSettings, StreamStore, StreamStoreOptions } from '../../src/index.ts'
 import { SegmentIndex } from '../../src/streams/files/segment-index.ts'
-import { RecordingDisk } from '../messages/recording-disk.ts'
+import { RecordingDisk, shortName } from '../messages/recording-disk.ts'
 import { append, readAll, settled, TestStore } from './test-store.ts'
 
 /** The calls that change the disk. */
@@ -141,8 +141,4 @@ export class TestStream {
     const position = segment.indexOf(chunk) + at
     segment.writeUInt8(segment.readUInt8(position) ^ 1, position)
   }
-}
-
-function shortName(name: string): string {
-  return name.replace(/^\d{16}[-\d]*/, (start) => String(Number.parseInt(start, 10)))
 }

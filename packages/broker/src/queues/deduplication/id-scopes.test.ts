@@ -4,7 +4,7 @@ import { withMqttOrigin, withMqttPublishId } from '@warren/codec'
 import type { LogIndex, MessageRef } from '@warren/kernel'
 import type { DeduplicationSettings } from '@warren/model'
 import { describe, expect, test } from 'vitest'
-import { contentOf, messageOf, NotedQueue, recordWith } from '../../../test-support/queue-fakes.ts'
+import { contentOf, messageOf, NotedQueue, recordWith, withId } from '../../../test-support/queue-fakes.ts'
 import { Deduplication, type DeduplicationDependencies } from './deduplication.ts'
 import { FOR_EVER } from './remembered-ids.ts'
 
@@ -42,12 +42,8 @@ function open(own: DeduplicationSettings | undefined) {
       exchanges.clear()
       deduplicating.generation += 1
     },
-    notes: () => Object.fromEntries(queue.texts),
+    notes: () => Object.fromEntries(queue.notes),
   }
-}
-
-function withId(id: string, exchange = ''): MessageRef {
-  return messageOf(contentOf({ 'x-deduplication-header': id }, exchange))
 }
 
 function ofMqtt(serial: number, exchange = ''): MessageRef {

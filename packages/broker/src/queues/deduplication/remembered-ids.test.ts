@@ -19,7 +19,7 @@ const RESTARTED = { lastIndex: 9, isRestart: true }
 /** The ids of the scope `s`, recalled from `notes`. A message is consumed at once unless a test stores it. */
 function open(notes: Record<string, string> = {}, before: OpenedState = RESTARTED, isWhileStored = true) {
   const queue = new NotedQueue()
-  for (const [key, text] of Object.entries(notes)) queue.texts.set(key, text)
+  for (const [key, text] of Object.entries(notes)) queue.notes.set(key, text)
   const ids = new RememberedIds(queue, 's', isWhileStored)
   ids.recall(idNotes(queue).get('s') ?? [], before)
   return {
@@ -28,7 +28,7 @@ function open(notes: Record<string, string> = {}, before: OpenedState = RESTARTE
     take(id: string, index: number, { untilMs = FOR_EVER, idsMax = undefined as number | undefined, nowMs = 0 } = {}) {
       ids.take({ id, index: index as LogIndex, untilMs, isTransient: false }, idsMax, nowMs)
     },
-    notes: () => Object.fromEntries(queue.texts),
+    notes: () => Object.fromEntries(queue.notes),
     standing: (nowMs = 0) => Array.from(ids.standing(nowMs), ({ id }) => id),
   }
 }
@@ -41,7 +41,7 @@ describe('a queue that opens', () => {
     ['as a promoted mirror', false, ['transient', 'last', 'sure']],
   ])('%s keeps the ids whose messages it had, and the sure ones (DEDUP-1, DEDUP-2)', (_name, isRestart, expected) => {
     const { ids, queue, standing } = open(NOTES, { lastIndex: 9, isRestart })
-    expect([standing(), ids.size, queue.texts.size]).toEqual([expected, expected.length, expected.length])
+    expect([standing(), ids.size, queue.notes.size]).toEqual([expected, expected.length, expected.length])
   })
 
   test('evicts the id of the oldest message first, whatever its slot', () => {
@@ -212,8 +212,8 @@ test('neither a deletion nor another kind of note is read as an id', () => {
 })
 
 test('a restart invalidates the ids of transient messages, even sure ones (DEDUP-2)', () => {
-  const { notes, texts } = new NotedQueue()
-  texts.set('id 0 ', '1 - a').set('id 1 ', '~2 - b').set('id 2 ', '+~3 - c')
+  const { notes } = new NotedQueue()
+  notes.set('id 0 ', '1 - a').set('id 1 ', '~2 - b').set('id 2 ', '+~3 - c')
   expect(transientIdKeys(notes)).toEqual(['id 1 ', 'id 2 '])
 })
 

@@ -10,6 +10,7 @@ import {
   plainMachine,
   type RecordChanges,
   recordWith,
+  withId,
 } from '../../../test-support/queue-fakes.ts'
 import { NodeMemory } from '../../memory/account.ts'
 import { SEQUENCE_HEADER } from '../../publishing/sequence-header.ts'
@@ -90,10 +91,6 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     admission.update(queue.record)
   }
   return { queue, admission, account, state, judge, ownerAsked, publish, change }
-}
-
-function withId(id: string): MessageRef {
-  return messageOf(contentOf({ 'x-deduplication-header': id }))
 }
 
 function committed(sequence: number, headers: PlainTable = {}): MessageRef {

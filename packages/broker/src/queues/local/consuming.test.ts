@@ -1,10 +1,8 @@
 /** The consumers, gets and settlements of a `ConsumerRegistry`, through its queue. */
 
-import { plainToTable } from '@warren/codec'
 import { type LogIndex, present } from '@warren/kernel'
-import { SELECTOR_ARGUMENT } from '@warren/model'
 import { describe, expect, test } from 'vitest'
-import { ledQueue } from '../../../test-support/led-queue.ts'
+import { ledQueue, SELECTIVE } from '../../../test-support/led-queue.ts'
 import { answer, get } from '../../../test-support/queue-cluster.ts'
 import { A } from '../../../test-support/queue-fakes.ts'
 import { NOTES } from '../notes/note-kinds.ts'
@@ -14,7 +12,6 @@ import { admitProducer, ClaimsView, loseMessage, noteInOrder, remembersIds } fro
 
 const TRANSIENT = { durable: false }
 const SINGLE_ACTIVE = { durable: false, arguments: { 'x-single-active-consumer': true } }
-const SELECTIVE = { arguments: plainToTable({ [SELECTOR_ARGUMENT]: 'colour = 1' }) }
 /** The identity of every consumer that `subscribe` adds. */
 const HOLDER = { connectionId: 'connection', channelName: 'channel', consumerTag: 'tag' }
 

@@ -2,16 +2,14 @@
 
 import { plainToTable } from '@warren/codec'
 import { EPOCH_INDEXES, type Epoch, present } from '@warren/kernel'
-import { SELECTOR_ARGUMENT } from '@warren/model'
 import { MESSAGE_TIMED } from '@warren/queue'
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import { ledQueue } from '../../../test-support/led-queue.ts'
+import { ledQueue, SELECTIVE } from '../../../test-support/led-queue.ts'
 import { answer, get, TestTracker } from '../../../test-support/queue-cluster.ts'
 import { A, B, C, messageOf, type RecordChanges, recordWith } from '../../../test-support/queue-fakes.ts'
 import { NOTES } from '../notes/note-kinds.ts'
 import type { LocalQueue } from './local-queue.ts'
 
-const SELECTIVE = { arguments: plainToTable({ [SELECTOR_ARGUMENT]: 'colour = 1' }) }
 const DEDUPLICATING = { arguments: { 'x-message-deduplication': true, 'x-cache-size': 10 } }
 const WITH_ID = { properties: { headers: plainToTable({ 'x-deduplication-header': 'x' }) } }
 const RETRY = { type: 'all', firstMs: 1000, longestMs: 1000, multiplier: undefined } as const
