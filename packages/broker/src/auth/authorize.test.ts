@@ -23,7 +23,11 @@ test.each([
     ['configure queue new', 'read queue new', 'write exchange dead'],
   ],
   ['an existing queue with a dead-letter exchange', queue('q', DEAD_LETTERS), ['configure queue q']],
-  ['a dead-letter exchange that is no string', queue('new', { 'x-dead-letter-exchange': 5 }), ['configure queue new']],
+  [
+    'a dead-letter exchange that is not a string',
+    queue('new', { 'x-dead-letter-exchange': 5 }),
+    ['configure queue new'],
+  ],
   ['a new exchange', exchange('new', CHECKED), ['configure exchange new']],
   [
     'a new exchange with an alternate exchange',
@@ -35,7 +39,11 @@ test.each([
     exchange('amq.direct', ALTERNATE),
     ['configure exchange amq.direct'],
   ],
-  ['an alternate exchange that is no string', exchange('new', { 'alternate-exchange': 5 }), ['configure exchange new']],
+  [
+    'an alternate exchange that is not a string',
+    exchange('new', { 'alternate-exchange': 5 }),
+    ['configure exchange new'],
+  ],
   [
     'a transactional exchange',
     exchange('new', CHECKED, 'x-transactional'),
@@ -57,7 +65,7 @@ test.each([
     binding('unbind', 'amq.topic', { kind: 'exchange', name: 'x' }),
     ['write exchange x', 'read exchange amq.topic', 'read topic amq.topic key'],
   ],
-])('%s requires the permissions that RabbitMQ checks, in its order', (_, command, expected) => {
+])('%s requires its permissions in the order of the checks in RabbitMQ', (_, command, expected) => {
   expect(described(permissionsToApply(metadata, { vhost: '/', ...command }))).toEqual(expected)
 })
 

@@ -64,7 +64,7 @@ test('a client id is granted to one connection at a time', () => {
   ])
 })
 
-test('a peer is asked only about the limited places, and learns the granted slots and pending requests', () => {
+test('a peer is asked only about the limits that are set, and receives the granted slots and pending requests', () => {
   const { requests, enter, reply, askedBy, granted } = nodeWith('c')
   expect(askedBy('c')).toEqual([0, 0])
   const [first, second] = [enter(UNLIMITED, VHOST), enter(VHOST)]
@@ -187,7 +187,7 @@ test.each([0, MAX])('the answer %i is outdated if a lower node has asked meanwhi
   expect(outcomes).toEqual(['granted'])
 })
 
-test('a slot that has left gets no outcome, and asks no further', () => {
+test('a slot that has left gets no outcome, and sends no further request', () => {
   const { time, requests, enter, reply, granted } = nodeWith('a')
   const [asking, waiting] = [enter(VHOST), enter(VHOST)]
   asking.slot.leave()

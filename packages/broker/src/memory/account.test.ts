@@ -128,7 +128,7 @@ test('a gate stays shut while its share is full, and opens when the limit is rai
   expect([areShut(), node.hasWaiters, node.totalBytes, node.leakedBytes]).toEqual([[false, false], false, 0, 21])
 })
 
-test('memory that nobody waits for sets no timer, and many releases share one', () => {
+test('memory without waiters sets no timer, and many releases share one', () => {
   const { node, time } = open()
   const account = node.open()
   account.hold({ reclaim: () => {} }, 10)

@@ -201,7 +201,7 @@ describe('a replica', () => {
 })
 
 describe('a removed mirror', () => {
-  test('stops trusting its watermark, and keeps its replica for 5 s from the first removal', () => {
+  test('no longer reports its watermark, and keeps its replica for 5 s from the first removal', () => {
     const { registry, replica, note, survives } = inSession()
     note('delivered', '2 0:1')
     registry.leave(REMOVED)

@@ -167,7 +167,7 @@ test('a queue of another node has one handle, and can be neither opened nor rest
   expect([directory.localQueue(record.uid), directory.restoreSink(record.uid)]).toEqual([undefined, undefined])
 })
 
-test('a queue that this node leads can be restored, and a stream is no local queue', async () => {
+test('a queue that this node leads can be restored, and a stream is not a local queue', async () => {
   const { metadata, record, directory } = await open()
   directory.open()
   const { vhost, durable, autoDelete, leader } = record

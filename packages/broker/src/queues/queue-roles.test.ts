@@ -68,7 +68,11 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
     timers: time,
     publisher: { time: { wallMs: 0 } },
     changed: () => calls.push('changed'),
-    links: { queueClosed: call('tell peers'), forget: call('unlink'), metadataAdvanced: () => calls.push('advanced') },
+    links: {
+      queueClosed: call('notify peers'),
+      forget: call('unlink'),
+      metadataAdvanced: () => calls.push('advanced'),
+    },
     resendBuffers: { find() {}, uids: () => [], update: call('resend'), forget: call('end resend') },
     mirrors: {
       replica: (uid: number) => replicas.get(uid),
@@ -146,7 +150,7 @@ test('a queue is opened once', () => {
 })
 
 describe('a changed queue', () => {
-  const LOST = ['forward 1', 'demote 1', 'tell peers 1', ...UPDATED]
+  const LOST = ['forward 1', 'demote 1', 'notify peers 1', ...UPDATED]
 
   test.each([
     ['that is idle stays idle', {}, {}, ['renew 1']],
@@ -207,7 +211,7 @@ test.each([
 ])('a deleted queue (%s) ends in every part, and counts as lost: %s', (reason, isLost) => {
   expect(open({ local: [1] }).apply({ kind: 'queueDeleted', queue: queue(), reason })).toEqual([
     'close 1 queueDeleted',
-    'tell peers 1',
+    'notify peers 1',
     ...removed(1, isLost),
   ])
 })
@@ -245,12 +249,17 @@ describe('a change of a node', () => {
 
 describe('a restored snapshot', () => {
   test.each([
-    ['distrusts a replica', { replica: [1] }, MIRRORED_HERE, ['out of sync 1', 'follow 1 a', ...UPDATED]],
+    [
+      'marks a replica as possibly out of sync',
+      { replica: [1] },
+      MIRRORED_HERE,
+      ['out of sync 1', 'follow 1 a', ...UPDATED],
+    ],
     [
       'forwards nothing to another lineage',
       { local: [1] },
       { leader: B },
-      ['close 1 leaderDown', 'tell peers 1', ...UPDATED],
+      ['close 1 leaderDown', 'notify peers 1', ...UPDATED],
     ],
     ['starts the leases again', {}, EXPIRING, ['renew 1']],
     ['removes a lost queue, but not a future one', { unclaimed: [2, 100] }, {}, removed(2, true)],

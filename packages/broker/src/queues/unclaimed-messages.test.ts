@@ -89,7 +89,7 @@ test.each([
   expect([logged, unclaimed.uids()]).toEqual([[], [uid]])
 })
 
-test('the messages of a queue that the metadata does not have yet are no strays', () => {
+test('the messages of a queue that the metadata does not have yet are not released', () => {
   const { unclaimed } = open([])
   unclaimed.releaseStrays({ queueByUid: () => undefined } as unknown as Metadata, B)
   expect(unclaimed.uids()).toEqual([uid])

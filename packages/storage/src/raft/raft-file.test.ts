@@ -23,7 +23,7 @@ test.each([
   [EMPTY.subarray(0, -1), FILE_HEADER_BYTES, 'the first block is unreadable'],
   [withBlock(3, [entry(1)]), EMPTY.length, `invalid block before a valid block at byte ${EMPTY.length}`],
   [withBlock(2, [entry(2)]), EMPTY.length, 'a record of a valid block is malformed'],
-])('a corrupt file is refused with the place and the reason (%#)', async (bytes, at, reason) => {
+])('a corrupt file is refused with the offset and the reason (%#)', async (bytes, at, reason) => {
   await expect(recover(bytes, 'hare', crc32, NO_PAUSE)).rejects.toThrow(`raft.log is corrupt at byte ${at}: ${reason}`)
 })
 

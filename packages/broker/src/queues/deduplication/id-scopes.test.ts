@@ -97,7 +97,7 @@ test.each([
   expect([deduplication.hasId, notes()]).toEqual([false, {}])
 })
 
-test('a QoS 2 message with unreadable headers is no duplicate', () => {
+test('a QoS 2 message with unreadable headers is not a duplicate', () => {
   const { publish, notes } = open(RECENT)
   const messages = [ofMqtt(1), ofMqtt(1)]
   for (const { source } of messages) source[source.indexOf('header') + 'header'.length] = 0x3f // No field type.

@@ -211,7 +211,7 @@ test('a closed leader sends and proposes nothing, and its indexes stay', () => {
   expect([sent(), take(), leader.safe, leader.known.value]).toEqual([[], [], 0, 0])
 })
 
-test('answers from a node that is no mirror are ignored', () => {
+test('answers from a node that is not a mirror are ignored', () => {
   const { leader, publish, take } = inSync()
   publish()
   leader.compared(c, IndexRuns.of([]))
@@ -368,8 +368,8 @@ describe('synchronisation', () => {
 
 test.each([
   [{ b: 'has', c: 'has' }, [b, c]],
-  [{ b: 'has', c: 'is silent' }, [b]],
-  [{ b: 'lacks', c: 'is silent' }, 'untold'],
+  [{ b: 'has', c: 'has not answered' }, [b]],
+  [{ b: 'lacks', c: 'has not answered' }, 'untold'],
   [{ b: 'lacks', c: 'lacks' }, []],
 ])('with the mirrors %j, the holders of a message are %j', (mirrors, holders) => {
   const { leader, synchronise } = open({ mirrors: [b, c], syncSet: [a, b, c] }, 1)

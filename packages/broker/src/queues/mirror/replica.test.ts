@@ -231,7 +231,7 @@ describe('acknowledgements (REPLICA-1)', () => {
     expect([answered(), synced()]).toEqual([[], ['fill ack']])
   })
 
-  test('a synced note waits for the disk, with the settlements before it', () => {
+  test('a synced note is acknowledged once the disk has it and the earlier settlements', () => {
     const { replica, answered, synced, logged } = holding()
     replica.settleRun(1, 1)
     replica.note(['mqtt owner', 'x'], 4)
@@ -358,7 +358,7 @@ describe('producers (REPLICA-3)', () => {
     expect([fates(1, 2, 3), logged()]).toEqual([['taken', 'taken', 'new'], ['message 1']])
   })
 
-  test('so is a publish of a producer that the leader announces during the synchronisation', () => {
+  test('a publish of a producer that the leader announces during the synchronisation is unknown until its end', () => {
     const { replica, open, logged, fates } = scripted()
     open([1])
     replica.note(producer(1), 0)
@@ -413,7 +413,7 @@ describe('deduplication ids (REPLICA-5)', () => {
     expect(answered()).toEqual(['fill ack'])
   })
 
-  test('the acknowledgement of a transient message does not', () => {
+  test('the acknowledgement of a transient message does not wait for its id', () => {
     const { replica, open, receive, answered } = scripted()
     open([1], [id(1)])
     receive(1, { isFill: true, isPersistent: false })

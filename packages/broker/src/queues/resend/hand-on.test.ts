@@ -180,7 +180,7 @@ describe('a leader that passes its queue on', () => {
     expect(answers).toEqual([false])
   })
 
-  test('nacks what only a leader that has been replaced too could tell of (FORWARD-1)', async () => {
+  test('nacks a forwarded message if the next leader is replaced too (FORWARD-1)', async () => {
     const opened = await open()
     const { cluster, client, pass } = opened
     await publishUnsafe(opened, 'two', 'three')

@@ -91,7 +91,7 @@ test.each([
     offset: 536,
     reason: `block 2 is unreadable, but ${segmentName(2)} has block 3`,
   },
-])('a format 1 log with $fault is refused, and the place is logged', async ({ files, offset, reason }) => {
+])('a format 1 log with $fault is refused, and the offset is logged', async ({ files, offset, reason }) => {
   const { options, errors } = logOptions(diskWith(...files))
   const file = segmentName(1)
   const text = `${file} is corrupt at byte ${offset}: ${reason}`

@@ -84,7 +84,7 @@ test('a moved message keeps its position, and counts with its new size (COMPACT-
   expect(extraReferences.size).toBe(0)
 })
 
-test('the places that a message has left or died in no longer refer to it', () => {
+test('the former positions of a moved or released message no longer refer to it', () => {
   const { held, memory, pages, segment, move } = setUp()
   const position = held.add(segment)
   const second = move(position)
@@ -106,7 +106,7 @@ test('a page that is read back has its exact live bytes and its shared messages 
   expect([page.isShared(1000), page.isShared(1100)]).toEqual([true, false])
 })
 
-test('only a paged-out message has a place on disk, and a damaged one has nothing to read', () => {
+test('only a paged-out message has a location on disk, and a damaged one has nothing to read', () => {
   const { held, memory, segment } = setUp()
   const [first, second] = [100, 200, 300].map((bytes) => held.add(segment, bytes))
   expect([memory.placeOnDisk(second), memory.extentOnDisk(second)]).toEqual([undefined, undefined])

@@ -236,7 +236,7 @@ test('a small message is copied although its page is being written', () => {
 
 const sizesOf = ({ pages }: TestMemory): number[] => Array.from(pages.all(), ({ buffer }) => buffer.length)
 
-test('sparse pages are merged by segment, without a write and with their places on disk (COMPACT-2)', () => {
+test('sparse pages are merged by segment, without a write and with their locations on disk (COMPACT-2)', () => {
   const { held, memory, pages, old, newest, ports, compaction } = setUp({ memorySlackBytes: 0 })
   const kept = [old, newest, old].map((segment) => {
     const page = held.addPage(segment, 3)
@@ -252,7 +252,7 @@ test('sparse pages are merged by segment, without a write and with their places 
   expect(kept.map((position) => memory.placeOnDisk(position).offset)).toEqual([1024, 1024, 1792])
 })
 
-test('a merged page has no place on disk if its messages were in memory only or in a spill file', () => {
+test('a merged page has no location on disk if its messages were in memory only or in a spill file', () => {
   const { held, pages, compaction } = setUp({ memorySlackBytes: 0 })
   held.addPage(undefined)
   const spilled = held.addPage(undefined)

@@ -56,7 +56,7 @@ test.each([
   expect(await stream.read()).toBe('a=3 b=1 c=1 d=1 e=1 f=1')
 })
 
-test('a deletion stays for exactly its time', async () => {
+test('a deletion is retained for exactly `deletionMs`', async () => {
   const stream = await keyed('a=1 a= b=1')
   const found = []
   for (const ms of [DELETION_MS, 1]) {

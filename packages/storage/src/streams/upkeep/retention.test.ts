@@ -8,11 +8,14 @@ describe('the size limit', () => {
     [1236, 0],
     [1235, 5],
     [1, 10],
-  ])('of %i bytes leaves 1,236 bytes from offset %i, at the first commit', async (maxBytes, firstOffset) => {
-    const { log } = await TestStream.of(12, { maxBytes })
-    await commit(log)
-    expect(log.firstOffset).toBe(firstOffset)
-  })
+  ])(
+    'of %i bytes makes a log of 1,236 bytes start at offset %i after its first commit',
+    async (maxBytes, firstOffset) => {
+      const { log } = await TestStream.of(12, { maxBytes })
+      await commit(log)
+      expect(log.firstOffset).toBe(firstOffset)
+    },
+  )
 
   test('removes the segment before its other files, and closes it', async () => {
     const stream = await TestStream.of(12, { maxBytes: 1 })
@@ -46,7 +49,7 @@ describe('the size limit', () => {
     expect([stream.log.firstIndex, stream.site.failures]).toEqual([10, []])
   })
 
-  test('may remove a segment that a compaction is reading, which is no damage', async () => {
+  test('may remove a segment that a compaction is reading, which is not reported as damage', async () => {
     const stream = await TestStream.of(7, { compaction: { keyOf } }, { threads: 8 })
     await commit(stream.log)
     const proceed = stream.disk.delayOnce(/^read 0.segment/)

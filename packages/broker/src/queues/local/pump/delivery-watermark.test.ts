@@ -410,7 +410,7 @@ describe('a full disk (DELIVERY-5)', () => {
     expect(queue.pass(10).delivered).toEqual([1, 2])
   })
 
-  test('does not excuse the mirrors', () => {
+  test('does not end the wait for the mirrors', () => {
     const queue = backlog(5, MIRRORED)
     queue.log.isDiskFull = true
     expect(queue.subscribe(2).pass(30).delivered).toEqual([])
