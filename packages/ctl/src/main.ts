@@ -22,7 +22,7 @@ try {
     output: {
       write,
       writeError: (text) => process.stderr.write(text),
-      style: { isBold: process.stdout.isTTY === true },
+      style: { isTerminal: process.stdout.isTTY === true },
     },
     lowerCpuPriority,
     password: passwordInput(process.stdin),

@@ -28,7 +28,7 @@ export async function captureRun(
       writeError: (text) => {
         err += text
       },
-      style: { isBold: false },
+      style: { isTerminal: false },
     },
     password: { readLine: async () => undefined },
     processes: { readFile: () => undefined, isAlive: () => false, sleep: async () => undefined },

@@ -50,7 +50,7 @@ async function runInside(argv: readonly string[], home: string, input: string): 
     ...programOf(argv),
     ...thisMachine(write),
     homeDirectory: home,
-    output: { write, writeError, style: { isBold: false } },
+    output: { write, writeError, style: { isTerminal: false } },
     password: { readLine: async () => lines.shift() },
   })
   return { exitCode, ...printed }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { COMMANDS } from '../commands/command-table.ts'
 import { commandHelp, generalHelp } from './help-text.ts'
 
-const PLAIN = { isBold: false }
+const PLAIN = { isTerminal: false }
 
 test('the general help lists every command with a line', () => {
   const text = generalHelp(PLAIN)

@@ -50,7 +50,7 @@ test('without ram nodes there is no ram pair; alarms and partitions are terms to
 })
 
 test('the text has the sections of 3.8, with a blank line around each heading', () => {
-  expect(clusterStatusText(FACTS, { isBold: false })).toBe(`Basics
+  expect(clusterStatusText(FACTS, { isTerminal: false })).toBe(`Basics
 
 Cluster name: rabbit@mq-testvm1
 
@@ -97,7 +97,7 @@ Flag: forced_lineage, state: enabled
 test('headings are bold for people, alarms and partitions are told in words', () => {
   const text = clusterStatusText(
     { ...FACTS, partitions: { 'rabbit@a': ['rabbit@b'] }, alarms: [{ resource: 'disk', node: 'rabbit@a' }] },
-    { isBold: true },
+    { isTerminal: true },
   )
   expect(text).toContain('\u001b[1mBasics\u001b[0m\n\nCluster name')
   expect(text).toContain('Free disk space alarm on node rabbit@a')
@@ -114,8 +114,8 @@ test('what a lost side of a partition held is named where there is any', () => {
     reason: 'there is no such queue',
     published: 0,
   }
-  expect(clusterStatusText(FACTS, { isBold: false })).not.toContain('saved for republishing')
-  expect(clusterStatusText({ ...FACTS, kept_aside: { 'rabbit@a': [kept] } }, { isBold: false })).toContain(
+  expect(clusterStatusText(FACTS, { isTerminal: false })).not.toContain('saved for republishing')
+  expect(clusterStatusText({ ...FACTS, kept_aside: { 'rabbit@a': [kept] } }, { isTerminal: false })).toContain(
     'Node: rabbit@a, queue: orders in /, messages: 3, waiting (there is no such queue), file: kept-aside/1-7-1.messages',
   )
 })

@@ -1,10 +1,10 @@
 /** Headings and sections of long output. Headings are bold on a terminal. */
 export interface TextStyle {
-  readonly isBold: boolean
+  readonly isTerminal: boolean
 }
 
 export function heading(text: string, style: TextStyle): string {
-  return style.isBold ? `\u001b[1m${text}\u001b[0m` : text
+  return style.isTerminal ? `\u001b[1m${text}\u001b[0m` : text
 }
 
 /** Sections with a blank line between heading and body, and between sections. */

@@ -26,8 +26,8 @@ const FACTS = {
 }
 
 test("status has RabbitMQ's sections", () => {
-  const text = statusText(FACTS, 'gb', { isBold: false })
-  const bold = statusText(FACTS, 'gb', { isBold: true })
+  const text = statusText(FACTS, 'gb', { isTerminal: false })
+  const bold = statusText(FACTS, 'gb', { isTerminal: true })
   const headings = [...bold.matchAll(/\u001b\[1m(.*?)\u001b/g)].map((match) => match[1])
   expect(headings).toEqual([
     'Runtime',
@@ -59,13 +59,13 @@ test("status has RabbitMQ's sections", () => {
 
 test('status lists memory by use, unless an older node reports none', () => {
   const memory_by_use = { input: { bytes: 2_000_000, limit: 50_000_000 } }
-  expect(statusText({ ...FACTS, memory_by_use }, 'mb', { isBold: false })).toMatch(
+  expect(statusText({ ...FACTS, memory_by_use }, 'mb', { isTerminal: false })).toMatch(
     /\nMemory by use:\ninput: 2(\.0)? mb of 50(\.0)? mb\n/,
   )
-  expect(statusText(FACTS, 'mb', { isBold: false })).not.toContain('Memory by use')
+  expect(statusText(FACTS, 'mb', { isTerminal: false })).not.toContain('Memory by use')
 })
 
 test('sizes in other units', () => {
-  expect(statusText(FACTS, 'mb', { isBold: false })).toContain('Total memory used: 122.6 mb')
-  expect(statusText(FACTS, 'bytes', { isBold: false })).toContain('Total memory used: 122600000 bytes')
+  expect(statusText(FACTS, 'mb', { isTerminal: false })).toContain('Total memory used: 122.6 mb')
+  expect(statusText(FACTS, 'bytes', { isTerminal: false })).toContain('Total memory used: 122600000 bytes')
 })

@@ -49,7 +49,7 @@ test('a terminal gets bold headings and no other escape sequence', () => {
   const write = (part: string): void => {
     text += part
   }
-  const output = terminalSafe({ write, writeError: write, style: { isBold: true } })
+  const output = terminalSafe({ write, writeError: write, style: { isTerminal: true } })
   output.write(`${heading('Usage', output.style)}\n\u001b[1mopen\n\u001b[1m\u001b[2J\u001b[0m`)
   expect(text).toBe('\u001b[1mUsage\u001b[0m\n\\033[1mopen\n\\033[1m\\033[2J\\033[0m')
 })

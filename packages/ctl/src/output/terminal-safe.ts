@@ -14,7 +14,7 @@ const HEADING_OR_CONTROL = /^\u001b\[1m[^\p{Cc}]+\u001b\[0m|[^\P{Cc}\t\n]/gmu
 
 /** Escapes everything that is written to standard output or standard error. */
 export function terminalSafe(output: Output): Output {
-  const pattern = output.style.isBold ? HEADING_OR_CONTROL : CONTROL
+  const pattern = output.style.isTerminal ? HEADING_OR_CONTROL : CONTROL
   const escaped = (text: string): string =>
     text.replace(pattern, (found) => (found.length > 1 ? found : escapeOne(found)))
   return {
