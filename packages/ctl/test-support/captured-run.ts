@@ -12,6 +12,7 @@ export interface CapturedRun {
 /** One run on the host `hare`, where no node runs or has run; `rest` says what is otherwise, and what nodes answer. */
 export async function captureRun(
   rest: Partial<CtlRun> & Pick<CtlRun, 'argv' | 'executeControl'>,
+  style = { isTerminal: false },
 ): Promise<CapturedRun> {
   let out = ''
   let err = ''
@@ -28,7 +29,7 @@ export async function captureRun(
       writeError: (text) => {
         err += text
       },
-      style: { isTerminal: false },
+      style,
     },
     password: { readLine: async () => undefined },
     processes: { readFile: () => undefined, isAlive: () => false, sleep: async () => undefined },

@@ -56,10 +56,12 @@ export class ResultWriter {
   #openList(result: Extract<Result, { kind: 'list' }>): ListWriter {
     const { columns, formatter = 'table', hasHeader } = this.#invocation
     const { preset, formerNames = {} } = result
-    // Programs read the other formats, so each released column keeps its position there, and its successor is appended.
+    // A program may read anything but a table on a terminal, so it gets the released columns in their positions.
     const isTable = formatter === 'table' || formatter === 'pretty_table'
+    const isForPeople = isTable && this.#output.style.isTerminal
     const released = preset.map((column) => formerNames[column] ?? column)
-    const defaults = isTable ? preset : [...new Set([...released, ...preset])]
+    const forPrograms = isTable ? released : [...new Set([...released, ...preset])]
+    const defaults = isForPeople ? preset : forPrograms
     const shape = {
       columns: columns.length > 0 ? columns : defaults,
       kinds: result.kinds ?? {},
@@ -68,7 +70,7 @@ export class ResultWriter {
     const writer = listWriter(formatter, shape, (text) => this.#output.write(text))
     if (result.formerNames === undefined) return writer
     const currentNames = new Map(Object.entries(formerNames).map(([current, former]) => [former, current]))
-    const shown = (cell: Json): Json => (isTable ? withCurrentFields(cell, currentNames) : cell)
+    const shown = (cell: Json): Json => (isForPeople ? withCurrentFields(cell, currentNames) : cell)
     return { row: (row) => writer.row(withCurrentColumns(row, currentNames, shown)), end: () => writer.end() }
   }
 

@@ -61,13 +61,32 @@ test.each([
   ['list_unacked q --formatter csv', { held_ms: 5 }, '"messages","held_ms","unacked_ms"\n'],
   ['list_dropped', { kept_in: 'amq.dropped.q' }, 'message_bytes\tinternal_queue\n\t\t\tamq.dropped.q\n'],
   ['list_dropped --formatter json', { kept_in: 'amq.dropped.q' }, '"kept_in":"amq.dropped.q"'],
-])('%s prints standard names in a table, and the released ones for programs: %j', async (line, row, text) => {
-  const { out } = await captureRun({
-    argv: [...line.split(' '), '-q', '--erlang-cookie', 'secret'],
-    executeControl: async ({ onRow }) => {
-      onRow(row)
-      return ok(undefined)
-    },
-  })
-  expect(out).toContain(text)
+])(
+  '%s on a terminal prints standard names in a table, and the released ones in other formats: %j',
+  async (line, row, text) => {
+    expect(await printed(line, row, true)).toContain(text)
+  },
+)
+
+test.each([
+  ['list_findings', FINDING, 'severity\tcode\tobject\tsince\tfacts\nwarning\tin_circles\t\t\t\n'],
+  ['diagnosis q facts', WITH_FACTS, `facts\n${JSON.stringify(WITH_FACTS.facts)}\n`],
+  ['diagnosis q type', FINDING, 'type\nredelivery_loop\n'],
+  ['list_dropped', { kept_in: 'amq.dropped.q' }, 'queue\tmessages\tmessage_bytes\tkept_in\n\t\t\tamq.dropped.q\n'],
+])('%s prints the released table to a pipe', async (line, row, text) => {
+  expect(await printed(line, row, false)).toBe(text)
 })
+
+async function printed(line: string, row, isTerminal: boolean): Promise<string> {
+  const { out } = await captureRun(
+    {
+      argv: [...line.split(' '), '-q', '--erlang-cookie', 'secret'],
+      executeControl: async ({ onRow }) => {
+        onRow(row)
+        return ok(undefined)
+      },
+    },
+    { isTerminal },
+  )
+  return out
+}
