@@ -1,0 +1,181 @@
+import { mqttClientKey, UNRESTRICTED, WILL_FENCE_MS } from '@warren/broker'
+import { MQTT_WILL_FENCING } from '@warren/model'
+import { describe, expect, test, vi } from 'vitest'
+import { WillFences } from '../../broker/src/queues/deduplication/will-fences.ts'
+import { fakeProtocol, OPTIONS, subscription } from '../test-support/fake-connection.ts'
+import { FakeNode, GUEST, mqttContent, SPACE } from '../test-support/fake-node.ts'
+import { MqttService } from './mqtt-service.ts'
+import { deduplicationArguments, sharedQueueName } from './rules/names.ts'
+
+const KEY = mqttClientKey('/', 'device')
+const WILL = { content: mqttContent('status'), delaySeconds: 0 }
+const SETTLED = { isSettled: true, clusterMs: 0 }
+
+function open(names = ['a']) {
+  const node = new FakeNode(names)
+  const fences = new WillFences(node.account, node.time)
+  node.broker.directory.willFences = fences
+  node.answer = (_node, name) => (name === 'mqtt.takeover' ? SETTLED : true)
+  const service = new MqttService(node.broker)
+  function connect(options = {}, principal = GUEST) {
+    const protocol = fakeProtocol(node, principal)
+    const client = service.open(protocol.session, { ...OPTIONS, ...options }, protocol.sink)
+    return { client, ...protocol, greeting: protocol.take() }
+  }
+  const askedFor = (request: string) => node.asked.filter(([, name]) => name === request).map(([to]) => to)
+  return { node, service, fences, connect, askedFor }
+}
+
+test('the counts follow the latest connection of each client', () => {
+  const { node, service, connect } = open()
+  const [first, second] = [connect(), connect()]
+  second.client.subscribe([subscription('a'), subscription('b')], () => {})
+  const zero = { sessions: 0, subscriptions: 0, retained: 0, backlogBytes: 0, dropped: 0, slowClientsClosed: 0 }
+  expect([first.take(), service.counts]).toEqual([['ended takenOver'], { ...zero, sessions: 1, subscriptions: 2 }])
+  second.client.close(false)
+  node.settle()
+  expect(service.counts).toEqual(zero)
+})
+
+test('only an internal user gets its client id, and a route cache of its own if a topic permission names that', () => {
+  const { node, connect } = open()
+  const external = { ...GUEST, permissions: UNRESTRICTED }
+  const plain = connect()
+  const permission = { vhost: '/', user: 'guest', exchange: 'amq.topic', write: '{client_id}', read: '' }
+  node.commit({ kind: 'setTopicPermissions', ...permission })
+  const facts = [plain, connect(), connect({}, external)].map(({ session }) => [session.principal, 'routes' in session])
+  const named = { ...GUEST, clientId: 'device' }
+  expect(facts).toEqual([
+    [named, false],
+    [named, true],
+    [external, false],
+  ])
+})
+
+describe('a takeover', () => {
+  const NODES = ['a', 'b', 'c']
+  const stopC = (node) => (node.member('c').running = false)
+  test.each([
+    ['all nodes confirm', SETTLED, true, () => {}, [], false],
+    ['an older node confirms', true, true, () => {}, [], false],
+    ['an older node does not confirm', false, true, () => {}, ['b', 'c'], false],
+    ['a will is under way', { ...SETTLED, isSettled: false }, true, () => {}, ['b', 'c'], false],
+    ['a node misses the fence', false, undefined, () => {}, ['b', 'c'], true],
+    ['a node does not answer', undefined, true, () => {}, ['b'], true],
+    ['a node is stopped', SETTLED, true, stopC, ['b'], false],
+    ['the feature flag is disabled', undefined, true, (node) => node.flags.delete(MQTT_WILL_FENCING.name), [], false],
+  ])('raises the fence of wills only as far as necessary if %s', (_, eviction, fenced, change, nodes, namesOrigin) => {
+    const { node, connect, askedFor } = open(NODES)
+    const atC = { 'mqtt.takeover': eviction, 'mqtt.fence': fenced }
+    node.answer = (to, name) => (to === 'c' ? atC[name] : true)
+    change(node)
+    const { greeting, client } = connect()
+    const untilMs = namesOrigin ? node.time.nowMs() + WILL_FENCE_MS : 0
+    expect([greeting, askedFor('mqtt.fence'), client.namesOriginUntilMs]).toEqual([['opened'], nodes, untilMs])
+  })
+
+  test('gives each connection a later time than the last, and than that of any node that answers', () => {
+    const { node, fences, connect } = open(NODES)
+    const nowMs = fences.clusterMs()
+    const times = [connect(), connect()].map(({ client }) => client.connectedMs - nowMs)
+    expect(node.asked.map(([, , { connectedMs }]) => connectedMs - nowMs)).toEqual([0, 0, 1, 1])
+    node.answer = () => ({ ...SETTLED, clusterMs: nowMs + 500 })
+    expect([...times, connect().client.connectedMs - nowMs]).toEqual([0, 1, 500])
+  })
+
+  test('in a cluster of one node leaves neither a record nor a timer', () => {
+    const { node, fences, connect } = open()
+    connect()
+    connect()
+    expect([fences.latestMs(KEY), node.time.pendingTimers]).toEqual([0, 1])
+  })
+
+  test.each([
+    [undefined, 'ended takenOver', true],
+    [true, 'ended sessionDeleted', false],
+  ])('from another node (deletion: %s) ends the connection with %s', (isDeletion, event, hasReconnected) => {
+    const { node, service, fences, connect } = open()
+    const last = { hasReconnected: false }
+    vi.spyOn(service.disconnects, 'of').mockReturnValue(last)
+    const { take } = connect()
+    last.hasReconnected = false
+    const answers = node.receive('mqtt.takeover', { key: KEY, endsSession: true, isDeletion })
+    expect([answers, take(), last]).toEqual([
+      [{ isSettled: true, clusterMs: fences.clusterMs() }],
+      [event],
+      { hasReconnected },
+    ])
+  })
+
+  test.each([false, true])('gives up a will after 2 s, unless it was replaced (%s), and answers once', (isReplaced) => {
+    const { node, service, connect } = open()
+    const publish = vi.spyOn(service.publisher, 'publish').mockImplementation(() => {})
+    connect({ will: WILL })
+    const done = vi.fn()
+    service.takeOver({ key: KEY }, false, done)
+    node.pass(1_999)
+    if (isReplaced) service.wills.connected(KEY, { ...service.wills.of(KEY) })
+    expect(done).not.toHaveBeenCalled()
+    node.pass(1)
+    expect([done.mock.calls.length, service.wills.of(KEY) !== undefined]).toEqual([1, isReplaced])
+    publish.mock.calls[0][2]()
+    expect(done).toHaveBeenCalledTimes(1)
+  })
+})
+
+test('an operator who deletes a session ends its connection', () => {
+  const { service, connect } = open()
+  const { take } = connect()
+  service.operations.deleteSession('/', 'device', () => {})
+  expect(take()).toEqual(['ended sessionDeleted'])
+})
+
+test('the clients of a vhost share one hub, which is closed after 30 s without use', () => {
+  const { node, service, connect } = open()
+  const [first, second] = [connect(), connect({ clientId: 'other' })]
+  const hub = service.hubOf(first.client.space)
+  node.pass(29_000)
+  expect(service.hubOf(second.client.space)).toBe(hub)
+  node.pass(1_000)
+  expect([hub.isOpen, service.hubOf(first.client.space).isOpen]).toEqual([false, true])
+})
+
+test('a sweep keeps the hub of a subscriber, and forgets a deleted vhost', () => {
+  const { node, service, connect } = open()
+  const { client } = connect()
+  client.subscribe([subscription('t')], () => {})
+  const hub = service.hubOf(client.space)
+  node.pass(30_000)
+  expect(service.hubOf(connect({ clientId: 'other' }).client.space)).toBe(hub)
+  node.commit({ kind: 'deleteVhost', name: '/' })
+  node.pass(30_000)
+  expect(connect({ clientId: 'third' }).client.space).not.toBe(client.space)
+})
+
+test('a shared subscription without members loses its queue after a few seconds', () => {
+  const node = new FakeNode()
+  const queue = { kind: 'local', numbers: () => ({ consumers: 0 }), delete: vi.fn() }
+  node.broker.directory.get = () => queue
+  node.declare(sharedQueueName('$share/g/t'), { arguments: deduplicationArguments(1) })
+  new MqttService(node.broker)
+  node.pass(10_000)
+  expect(queue.delete).toHaveBeenCalledTimes(1)
+})
+
+test('the periodic work runs every second until a stop, which also stores the last wills', () => {
+  const { node, service } = open()
+  const parts = [
+    [service.retained, 'tick'],
+    [service.wills, 'tick'],
+    [service.subscriptionMemory, 'update'],
+    [service.bodies, 'sweep'],
+  ]
+  const spies = parts.map(([part, method]) => vi.spyOn(part, method))
+  node.pass(30_000)
+  service.wills.connected(KEY, { space: SPACE, content: WILL.content, delayMs: 0, principal: GUEST })
+  service.stop()
+  expect([node.notes.size, node.time.pendingTimers]).toEqual([1, 0])
+  expect(spies.map(({ mock }) => mock.calls.length)).toEqual([30, 30, 30, 1])
+  service.publisher.prepareRetained('/', () => {})
+  expect(node.proposals).toEqual([])
+})

@@ -1,0 +1,119 @@
+/** One `MqttClient` of a `FakeNode`, with fakes of its protocol, its session and the node's MQTT services. */
+import { Grants } from '@warren/session'
+import { vi } from 'vitest'
+import { OfferedMessage } from '../src/delivery/offered-message.ts'
+import { DeliveryTotals } from '../src/delivery/outbound.ts'
+import { WaitingMessages } from '../src/delivery/waiting-messages.ts'
+import { MqttClient } from '../src/mqtt-client.ts'
+import { SubscriptionMemory } from '../src/subscription-memory.ts'
+import { FakeAccount, FakeNode, GUEST, mqttContent, SPACE } from './fake-node.ts'
+
+export const SESSION = 'mqtt-subscription-deviceqos1'
+export const PERSISTENT = { cleanStart: false, expirySeconds: 60 }
+export const OPTIONS = {
+  clientId: 'device',
+  ...SPACE,
+  cleanStart: true,
+  expirySeconds: 0,
+  receiveMaximum: 100,
+  backlogBytesMax: 2 ** 20,
+  sessionQueueType: 'classic',
+  defersQueue: false,
+  discardsRetained: false,
+}
+
+export function subscription(filter: string, more = {}) {
+  return { filter, qos: 1, noLocal: false, retainAsPublished: false, retainHandling: 0, id: 0, ...more }
+}
+
+/** `events` has the packets to the client, and `routed` the contents that the connection's channel has received. */
+export function fakeProtocol(node: FakeNode, principal = GUEST) {
+  const [events, routed] = [[], []]
+  const publisher = { skipConfirms: () => {}, publish: (content) => routed.push(content) }
+  const session = {
+    vhost: '/',
+    user: principal.name,
+    name: 'connection',
+    ownerId: 'owner',
+    principal,
+    grants: new Grants(node.broker.metadata, { principal, vhost: '/' }),
+    account: new FakeAccount(),
+    output: { hasCapacity: () => true },
+    holdInput: (start) => start(() => {}),
+    admitChannel: (done) => done(() => ({ publisher, isBusy: false, enableConfirms: () => {} })),
+  }
+  const sink = {
+    opened: (isPresent) => events.push(isPresent ? 'resumed' : 'opened'),
+    ended: ({ kind }) => events.push(`ended ${kind}`),
+    deliver: ({ packetId, qos }) => events.push(`PUBLISH ${packetId} at QoS ${qos}`) > 0,
+    release: (packetId) => events.push(`PUBREL ${packetId}`),
+    published: (packetId, outcome) => events.push(`${outcome} ${packetId}`),
+  }
+  function take() {
+    node.settle()
+    return events.splice(0)
+  }
+  return { session, sink, routed, take }
+}
+
+function fakeServices({ broker, time }: FakeNode, state) {
+  const wills = new Map()
+  const closedChannels = { acknowledged: 0 }
+  const askLeader = ({ kind }, done) =>
+    time.soon(() => done(kind === 'claim' ? { kind: 'claimed', state } : { kind: 'written', missing: [] }))
+  const bindings = { whenBound: vi.fn((_filters, done) => done(undefined)), whenUnbound: vi.fn((done) => done()) }
+  const hub = { add: vi.fn(), remove: vi.fn(), bindings }
+  return {
+    broker,
+    hub,
+    hubOf: () => hub,
+    notes: { askLeader: vi.fn(askLeader) },
+    retained: { match: { askLeader: vi.fn() } },
+    waiting: new WaitingMessages(broker.directory.messageLog, time, broker.account),
+    subscriptionMemory: new SubscriptionMemory(broker),
+    totals: new DeliveryTotals({ of: () => ({ closedChannels }) }),
+    wills: {
+      connected: (key, will) => wills.set(key, will),
+      of: (key) => wills.get(key),
+      discard: (key) => wills.delete(key),
+      disconnected: vi.fn((_key, _delayMs, done) => done()),
+    },
+    disconnects: { record: vi.fn() },
+    takeOver: vi.fn((_client, _endsSession, done) => done()),
+    forget: vi.fn(),
+  }
+}
+
+/** The CONNECT is handled at the next `take` or `settle`. `state` has the session's open QoS 2 exchanges. */
+export function attempt({ node = new FakeNode(), state = {}, space = SPACE, ...given } = {}) {
+  const options = { ...OPTIONS, ...given }
+  const protocol = fakeProtocol(node)
+  const services = fakeServices(node, { incoming: [], outgoing: [], ...state })
+  const offered = new OfferedMessage(false, node.broker.directory.messageLog)
+  const client = new MqttClient(services, protocol.session, { space, offered }, options, protocol.sink)
+  client.open(options)
+  /** The returned array receives the outcomes. */
+  function request(method: 'subscribe' | 'unsubscribe', items) {
+    const outcomes = []
+    client[method](items, (given) => outcomes.push(...given))
+    node.settle()
+    return outcomes
+  }
+  const subscribe = (...all) =>
+    request(
+      'subscribe',
+      all.map((each) => (typeof each === 'string' ? subscription(each) : each)),
+    )
+  const unsubscribe = (...filters: string[]) => request('unsubscribe', filters)
+  const consumerOf = (queue: string) => node.consumers.findLast(({ name }) => name === queue)
+  function deliver(queue: string, index: number, content = mqttContent('t')) {
+    consumerOf(queue).sink.deliver(index, false, content, 0, content.length)
+    return [...protocol.take(), ...node.settled.splice(0)]
+  }
+  return { node, client, services, ...protocol, subscribe, unsubscribe, consumerOf, deliver }
+}
+
+export function connect(options = {}) {
+  const connection = attempt(options)
+  return { ...connection, greeting: connection.take() }
+}

@@ -1,0 +1,206 @@
+/** The `BrokerContext` of the node `a`, with real metadata. Consensus, other nodes and queues follow a test's script. */
+import { ByteWriter, beginMqttExtension, EXTENSION_MQTT, encodeContent, endExtension, topicToKey } from '@warren/codec'
+import { FEATURE_FLAG_NAMES, Metadata } from '@warren/model'
+import { DEFAULT_BROKER_CONFIG } from '@warren/session'
+import { ManualTime } from '@warren/testkit/fakes'
+import { vi } from 'vitest'
+
+export const SPACE = { vhost: '/', exchange: 'amq.topic', isSparkplug: false }
+export const GUEST = { name: 'guest', tags: [] }
+export const UNAVAILABLE = { kind: 'unavailable', text: '' }
+
+/** A message from an MQTT client, in the stored format. */
+export function mqttContent(topic: string, { qos = 1, retain = false, body = 'x', from = '', ...more } = {}): Buffer {
+  const writer = new ByteWriter()
+  const address = { exchange: SPACE.exchange, routingKey: topicToKey(topic) }
+  encodeContent({ ...address, properties: {}, body: Buffer.from(body), ...more }, writer)
+  const [start, bytes] = [writer.length, Buffer.from(topic)]
+  beginMqttExtension({ qos, retain, topic: bytes, topicStart: 0, topicEnd: bytes.length }, from, writer)
+  endExtension(EXTENSION_MQTT, start, writer)
+  return writer.toBuffer()
+}
+
+/** Counts bytes whatever their use. `check` refuses more than `freeBytes`. */
+export class FakeAccount {
+  bytes = 0
+  freeBytes = Number.POSITIVE_INFINITY
+  readonly node = { shares: { subscription: { limitBytes: 0 }, deduplication: { limitBytes: 2 ** 30 } } }
+  charge = (_use: string, bytes: number) => {
+    this.bytes += bytes
+  }
+  release = (_use: string, bytes: number) => {
+    this.bytes -= bytes
+  }
+  bytesOf = () => this.bytes
+  check = (use: string, bytes: number) => (bytes > this.freeBytes ? { kind: 'memoryLimit', use, max: 1 } : undefined)
+  hold = () => {}
+}
+
+export class FakeNode {
+  readonly time = new ManualTime()
+  readonly metadata = new Metadata()
+  readonly flags = new Set<string>(FEATURE_FLAG_NAMES)
+  readonly members: { id: string; running: boolean; incarnation: number }[]
+  readonly account = new FakeAccount()
+  readonly proposals = []
+  /** While `isStalled`, proposals and read barriers wait here. */
+  readonly stalled: (() => void)[] = []
+  isStalled = false
+  /** The error of all proposals, and that of all read barriers. */
+  refusal = undefined
+  barrierError = undefined
+  /** The requests to other nodes, as `[node, name, question]`. */
+  readonly asked = []
+  /** The answers of other nodes. Undefined stands for a failed request. */
+  answer = (_node: string, _name: string, _question) => true
+  /** The options of each consumer, with its queue's name and its handle. */
+  readonly consumers = []
+  readonly settled: string[] = []
+  readonly notes = new Map<string, string>()
+  readonly broker
+  readonly #handlers = new Map()
+  #index = 0
+
+  constructor(names = ['a']) {
+    const { metadata, time } = this
+    this.members = names.map((id) => ({ id, running: true, incarnation: 1 }))
+    this.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: '', featureFlags: FEATURE_FLAG_NAMES })
+    Object.defineProperty(metadata, 'featureFlags', { value: this.flags })
+    Object.assign(metadata, { members: () => this.members, member: (id) => this.member(id) })
+    let serial = 0
+    this.broker = {
+      nodeId: 'a',
+      incarnation: 1,
+      clock: time,
+      timers: time,
+      account: this.account,
+      config: { ...DEFAULT_BROKER_CONFIG },
+      log: { warn: vi.fn() },
+      nextSerial: () => ++serial,
+      releaseOwner: vi.fn((_owner, done) => done()),
+      metadata: this.#metadataAccess(),
+      directory: this.#directory(),
+    }
+  }
+
+  member(id: string) {
+    return this.members.find((member) => member.id === id)
+  }
+
+  commit(command) {
+    this.#index += 1
+    const sequence = this.#index
+    return this.metadata.apply(sequence, { proposer: 'test', sequence, floor: sequence - 1, command }).outcome
+  }
+
+  declare(name: string, facts = {}) {
+    const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: true }
+    this.commit({ kind: 'declareQueue', vhost: '/', name, ...flags, arguments: [], leader: 'a', mirrors: [], ...facts })
+    return this.metadata.queue('/', name)
+  }
+
+  permit(permissions = {}, user = 'guest'): void {
+    this.commit({ kind: 'setPermissions', user, vhost: '/', configure: '.*', write: '.*', read: '.*', ...permissions })
+  }
+
+  get bindingKeys(): string[] {
+    return Array.from(this.metadata.bindings('/'), ({ routingKey }) => routingKey)
+  }
+
+  /** A request from another node. The returned array receives the answer. */
+  receive(name: string, question): unknown[] {
+    const answers = []
+    const respond = ({ value }) => answers.push(...JSON.parse(value.toString()))
+    this.#handlers.get(name)('b', Buffer.from(JSON.stringify([question])), respond)
+    this.settle()
+    return answers
+  }
+
+  /** Runs everything that can happen without time passing. */
+  settle(): void {
+    for (let steps = 0; this.time.step(); steps += 1) if (steps > 10_000) throw new Error('the node is never idle')
+  }
+
+  pass(ms: number): void {
+    this.settle()
+    for (let left = ms; left > 0; left -= 100) {
+      this.time.advance(Math.min(100, left))
+      this.settle()
+    }
+  }
+
+  /** Lets the stalled proposals and barriers end. Later ones are stalled again if `isStalled`. */
+  resume(isStalled = false): void {
+    this.isStalled = isStalled
+    for (const run of this.stalled.splice(0)) run()
+    this.settle()
+  }
+
+  #later(run: () => void): void {
+    if (this.isStalled) this.stalled.push(run)
+    else this.time.soon(run)
+  }
+
+  #metadataAccess() {
+    const access = {
+      metadata: this.metadata,
+      servesAlone: false,
+      isCurrent: () => !access.servesAlone,
+      reachable: () => true,
+      onRestored: () => () => {},
+      onEvents: () => () => {},
+      handle: (name, handler) => this.#handlers.set(name, handler),
+      barrier: vi.fn((done) => this.#later(() => done(this.barrierError))),
+      whenVisible: vi.fn((done) => this.#later(() => done(this.barrierError))),
+      propose: (command, done) => {
+        this.proposals.push(command)
+        this.#later(() => done(this.refusal ? { ok: false, error: this.refusal } : this.commit(command)))
+      },
+      request: (node, name, payload, done) => {
+        const respond = (response) => this.time.soon(() => done(response))
+        if (node === 'a') return this.#handlers.get(name)(node, payload, respond)
+        const answers = JSON.parse(payload.toString()).map((question) => {
+          this.asked.push([node, name, question])
+          return this.answer(node, name, question)
+        })
+        respond({ ok: true, value: Buffer.from(JSON.stringify(answers)) })
+      },
+    }
+    return access
+  }
+
+  #directory() {
+    const get = (record) => ({
+      record,
+      settle: (index, outcome) => this.settled.push(`${outcome} ${index}`),
+      consume: (options, done) => {
+        const handle = { creditAvailable: vi.fn(), cancel: (left) => left(), handOver: vi.fn() }
+        this.consumers.push({ ...options, name: record.name, handle })
+        done({ ok: true, value: handle })
+      },
+    })
+    const messageLog = {
+      isDiskFull: false,
+      unsyncedBytes: 0,
+      located: {},
+      locate: () => {},
+      isInMemory: () => true,
+      retain: () => {},
+      release: () => {},
+      positionOfLocated: () => 1,
+      nodeNotes: () => this.notes,
+      appendNodeNote: vi.fn((name, text) => (text === '' ? this.notes.delete(name) : this.notes.set(name, text))),
+    }
+    return {
+      get,
+      messageLog,
+      account: this.account,
+      claims: { holders: new Set() },
+      turn: { logDirty: () => {} },
+      willFences: { latestMs: () => 0 },
+      changed: () => {},
+      openUnlisted: (record) => ({ ...get(record), isClosed: false }),
+      closeUnlisted: vi.fn(),
+    }
+  }
+}
