@@ -1,0 +1,97 @@
+import { expect, test, vi } from 'vitest'
+import { fakeRetainedQueue } from '../../test-support/fake-retained-queue.ts'
+import { RetainedIndex } from './retained-index.ts'
+
+function open() {
+  const fake = fakeRetainedQueue()
+  const index = new RetainedIndex(fake.queue, fake.directory)
+  function catchUp() {
+    const outcome = []
+    index.catchUp((isCurrent) => outcome.push(isCurrent))
+    fake.settle()
+    return outcome
+  }
+  return { ...fake, index, catchUp, topics: (filter?: string) => index.find(filter, 100).map(({ topic }) => topic) }
+}
+
+test('the last message of a topic counts, and an empty one clears the topic (RETAINED-1)', () => {
+  const { index, add, catchUp, messages, topics } = open()
+  for (const topic of ['a', 'b', 'c']) add(topic)
+  add('a', 'new', 500)
+  add('b', '')
+  expect([catchUp(), [...messages.keys()], index.size, index.has('b')]).toEqual([[true], [3, 4], 2, false])
+  expect(index.find('a', 0)).toEqual([{ topic: 'a', index: 4, qos: 0, bytes: 3, arrivedMs: 5, expiresMs: 500 }])
+  expect([topics(), index.lastIndexOf('a'), index.lastIndexOf('b')]).toEqual([['c', 'a'], 4, undefined])
+})
+
+test('expired and purged messages are not found, and are removed', () => {
+  const { index, add, catchUp, messages, topics } = open()
+  add('expired', 'x', 100)
+  add('live', 'x', 101)
+  add('purged')
+  catchUp()
+  messages.delete(3)
+  expect([topics(), index.lastIndexOf('expired'), index.lastIndexOf('purged')]).toEqual([['live'], 1, undefined])
+  index.removeExpired(100)
+  expect([index.size, [...messages.keys()]]).toEqual([1, [2]])
+})
+
+test('a topic counts three bytes for each character beyond 255, until it is removed', () => {
+  const { index, add, catchUp } = open()
+  add('short')
+  add('x'.repeat(265))
+  catchUp()
+  expect(index.extraBytes).toBe(30)
+  const [, facts] = index.find(undefined, 0)
+  for (const each of [facts, facts]) index.remove(each)
+  expect(index.extraBytes).toBe(0)
+})
+
+test.each([
+  ['is not safe', ({ directory }) => (directory.isSafe = false)],
+  [
+    'has too few replicas in sync',
+    ({ queue }) => (queue.record.settings = { type: 'classic', mirroring: { minInSync: 2 } }),
+  ],
+  ['is closed', ({ queue }) => (queue.isClosed = true)],
+])('nothing is indexed or removed while the queue %s (RETAINED-2)', (_, change) => {
+  const opened = open()
+  const { index, add, catchUp, messages } = opened
+  add('a')
+  add('a')
+  change(opened)
+  expect([catchUp(), index.indexedTo, messages.size]).toEqual([[false], 0, 2])
+})
+
+test('a caller that arrives during a round waits for the next, which has the later messages (RETAINED-3)', () => {
+  const { index, add, directory, settle } = open()
+  const sizes = []
+  directory.whenSafe = vi.fn()
+  for (const topic of ['a', 'b', 'c']) {
+    add(topic)
+    index.catchUp(() => sizes.push(index.size))
+  }
+  for (const round of [0, 1]) {
+    expect(directory.whenSafe).toHaveBeenCalledTimes(round + 1)
+    directory.whenSafe.mock.calls[round][1](true)
+    settle()
+  }
+  index.catchUp(() => sizes.push(index.size))
+  expect(sizes).toEqual([1, 3, 3, 3])
+})
+
+test('messages that disappear before they are read are skipped', () => {
+  const { index, add, catchUp, queue, messages, topics } = open()
+  for (const topic of ['a', 'b', 'c']) add(topic)
+  const peek = queue.peek()
+  queue.peek = () => ({ ...peek, read: (at, done) => done(at === 1 ? undefined : messages.get(at)) })
+  messages.delete(3)
+  expect([catchUp(), topics(), index.indexedTo]).toEqual([[true], ['b'], 3])
+})
+
+test('a small result does not list a message that has expired since the last lookup', () => {
+  const { index, add, catchUp } = open()
+  add('a', 'x', 100)
+  catchUp()
+  expect([99, 100].map((wallMs) => [...index.indexesOf('#', 1, wallMs)])).toEqual([[1], []])
+})
