@@ -173,6 +173,8 @@ describe('ending', () => {
     const client = node.open()
     client.subscribe()
     node.run()
+    client.connection.recheckPermissions()
+    expect(node.run()).toContain('asked about queue')
     client.channel.abort()
     node.run()
     client.connection.recheckPermissions()

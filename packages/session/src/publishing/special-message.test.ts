@@ -190,6 +190,6 @@ describe('tracing', () => {
     const { node, client } = start()
     node.context.tracer = undefined
     client.publish()
-    expect(node.published).toMatchObject([{ queues: ['q'], headers: {} }])
+    expect(node.published.map(({ queues, headers }) => [queues, headers])).toEqual([[['q'], {}]])
   })
 })

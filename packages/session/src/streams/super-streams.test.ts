@@ -1,4 +1,5 @@
 import { plainToTable } from '@warren/codec'
+import { promisesSettled } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { openScripted, STREAM } from '../../test-support/scripted-node.ts'
 
@@ -12,8 +13,9 @@ function start() {
   /** The last effect of the request. */
   const outcome = async () => {
     const effects = node.run()
-    while (channel.isBusy) {
-      await new Promise((resolve) => setImmediate(resolve))
+    for (let round = 0; channel.isBusy; round += 1) {
+      expect(round).toBeLessThan(100)
+      await promisesSettled()
       effects.push(...node.run())
     }
     return effects.at(-1)

@@ -75,7 +75,7 @@ describe('declaring', () => {
     const { node, queue, declare } = start()
     queue.error = { kind: 'notFound' }
     declare('q')
-    while (node.take().at(-1) !== 'q: declared') node.time.step()
+    while (node.take().at(-1) !== 'q: declared') expect(node.time.step()).toBe(true)
     node.service.commit(DELETE_Q)
     expect(node.run()).toEqual(['propose declareQueue', counts(0, 0, { isNew: true })])
   })

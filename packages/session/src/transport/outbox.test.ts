@@ -6,8 +6,7 @@ import { OUTPUT_BYTES_LARGE as LARGE, OutboxPool, OUTPUT_BYTES_SMALL as SMALL } 
 
 const MIB = 1024 * 1024
 const SHARE_BYTES = 1024 * MIB
-const ZEROS = Buffer.alloc(64 * MIB + 1)
-const bytesOf = (count: number) => ZEROS.subarray(0, count)
+const bytesOf = (count: number) => Buffer.alloc(count)
 
 /** The client accepts a write only when `accept` is called. */
 function start(transport = {}) {

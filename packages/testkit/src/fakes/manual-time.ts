@@ -106,6 +106,6 @@ export class ManualTime implements Clock, Timers {
   }
 }
 
-function promisesSettled(): Promise<void> {
+export function promisesSettled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
