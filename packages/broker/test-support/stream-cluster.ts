@@ -5,6 +5,7 @@ import type { NodeId, QueueUid } from '@warren/kernel'
 import type { MemoryDisk } from '@warren/testkit/fakes'
 import type { ChunkReader, Stream, StreamDone } from '../src/stream-operations.ts'
 import { QueueCluster, TestTracker } from './queue-cluster.ts'
+import { simpleEntry } from './stream-fakes.ts'
 
 export class StreamCluster {
   readonly queues: QueueCluster
@@ -126,12 +127,6 @@ export class StreamCluster {
   syncSet(node: string): string {
     return this.queues.record(node, this.uid).syncSet.toSorted().join('')
   }
-}
-
-function simpleEntry(text: string): Buffer {
-  const entry = Buffer.concat([Buffer.alloc(4), Buffer.from(text)])
-  entry.writeUInt32BE(entry.length - 4)
-  return entry
 }
 
 /** Reads whenever there is something to read. */

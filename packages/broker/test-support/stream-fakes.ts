@@ -7,6 +7,8 @@ import { vi } from 'vitest'
 import { NodeMemory } from '../src/memory/account.ts'
 import type { ChunkListener } from '../src/stream-operations.ts'
 
+export { promisesSettled } from '@warren/testkit/fakes'
+
 export function simpleEntry(message: string | Buffer): Buffer {
   const entry = Buffer.concat([Buffer.alloc(4), Buffer.from(message)])
   entry.writeUInt32BE(entry.length - 4)
@@ -76,10 +78,6 @@ export function streamRecord(more = {}) {
     settings: { type: 'stream', stream: { segmentBytes: 1_000_000 } },
     ...more,
   }
-}
-
-export function promisesSettled(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve))
 }
 
 /** Records what a `StreamNetwork` would send. */
