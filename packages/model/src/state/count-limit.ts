@@ -7,7 +7,7 @@ import type { DomainError } from '../schema/domain-error.ts'
 import { roleOf } from '../schema/names.ts'
 import { type MetadataState, parameterKey } from './state.ts'
 
-/** As in `Metadata`. O(vhosts or parameters). */
+/** Implements `Metadata.countLimitRefusal`. O(vhosts or parameters). */
 export function countLimitRefusal(
   state: MetadataState,
   command: Command,

@@ -247,7 +247,7 @@ describe('memory', () => {
     expect(bytes()).toBe(0)
   })
 
-  test('an id means nothing to a queue that does not deduplicate', () => {
+  test('an id is not charged if its queue does not deduplicate', () => {
     const { queue, bytes } = start(0)
     queue.deliver(1, { headers: { 'x-deduplication-header': 1234 } })
     expect(bytes()).toBe(TABLE_BYTES)

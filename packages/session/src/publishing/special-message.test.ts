@@ -68,7 +68,7 @@ describe('CC and BCC', () => {
     ['backend', 'ann', 'amq.topic', 1_000, true],
     ['backend', 'ann', 'amq.topic', 1_001, false],
     ['backend', 'ann', 'amq.direct', 1_001, true],
-    ['backend', '', 'amq.topic', 1_001, true],
+    ['backend', '', 'amq.topic', 1_001, true], // The user of the broker's own connections has no name.
     ['internal', 'guest', 'amq.topic', 1_001, true],
   ])("the %s user '%s' may publish to %s with %i keys: %s", (source, user, exchange, count, isAllowed) => {
     const node = new ScriptedNode()
@@ -129,7 +129,7 @@ describe('transactional exchanges', () => {
 })
 
 describe('delays', () => {
-  test('x-delay means nothing to another exchange', () => {
+  test('an exchange that is not delayed ignores x-delay', () => {
     const { node, client } = openScripted()
     client.publish({ headers: { 'x-delay': 500, CC: ['q'] } })
     expect(node.published).toMatchObject([{ queues: ['q'], ttlMs: NO_TTL }])

@@ -102,7 +102,7 @@ describe('publishes', () => {
     expect(commit()).toEqual(['returned 0', 'done'])
   })
 
-  test('a transaction beside confirms is rolled back instead', () => {
+  test('a transaction of a channel with confirms is rolled back if a mandatory message has no available queue', () => {
     const { queue, client, channel, commit, bytes } = start()
     channel.publisher.transaction = channel.createTransaction()
     client.publish({ mandatory: true })

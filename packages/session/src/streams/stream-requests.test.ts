@@ -39,7 +39,7 @@ describe('locating streams', () => {
     ['absent', undefined, ['barrier'], 'missing'],
     ['absent', 'no quorum', ['barrier'], 'unavailable'],
     ['down', undefined, ['barrier'], 'unavailable'],
-  ])('%s, with the doubt %s, is located after %j as %s', (name, doubt, effects, state) => {
+  ])('%s, with the barrier failure %s, is located after %j as %s', (name, doubt, effects, state) => {
     const { node, streams, done } = start()
     node.service.addNode('b')
     node.declare('down', { ...STREAM, 'x-initial-cluster-size': 1 }, { leader: 'b' })

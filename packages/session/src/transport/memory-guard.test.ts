@@ -167,14 +167,14 @@ describe('input', () => {
     expect(waiting()).toEqual(['first', 'third'])
   })
 
-  test('when the share has room, all are read, and none of them has a turn that could expire', () => {
+  test('when the share has capacity, all are read, and none of them has a turn that could expire', () => {
     const { first, second, third, waiting, connect } = contend()
     first.read(MIB)
     expect(waiting()).toEqual([])
     expect(paused(connect('next').read(10 * MIB), second, third)).toEqual([])
   })
 
-  test('all are read once the share has room, although a turn continues', () => {
+  test('all are read once the share has capacity, although a turn continues', () => {
     const { connect, account, closedAfter } = startScripted()
     account.charge('input', 10 * MIB)
     const connections = ['first', 'second'].map((name) => connect(name).read(MIB))

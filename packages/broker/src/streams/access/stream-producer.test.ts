@@ -231,7 +231,7 @@ describe('answers (PRODUCER-2)', () => {
     [true, 'ack 1'],
     [false, 'nack 1'],
   ])(
-    'closing answers everything for good, and confirms if the stream was deleted on request: %s',
+    'closing answers all writes, refuses later ones, and confirms if the stream was deleted on request: %s',
     (confirms, answer) => {
       const { producer, append, confirm, track, answers } = setUp()
       append('x')

@@ -203,7 +203,7 @@ describe('deliveries pause', () => {
 })
 
 describe('a stopping feed (GROUPFEED-3)', () => {
-  test('delivers nothing, releases its memory, and lets go when all messages are settled', () => {
+  test('delivers nothing, releases its memory, and releases the stream when all messages are settled', () => {
     const { feed, read, settle, wakes, commitsAfter, stream, subscription, charged, time } = setUp([messages(0, 5)])
     read(3)
     settle('requeue', 0)

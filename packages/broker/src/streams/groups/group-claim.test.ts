@@ -24,7 +24,7 @@ function setUp() {
   return { claim, events, seen, grant, revoke }
 }
 
-test('a member holds the stream from its grant until it has let go, and reports its progress meanwhile', () => {
+test('a member holds the stream from its grant until it releases it, and reports its progress meanwhile', () => {
   const { claim, events, seen, grant, revoke } = setUp()
   const report = { ...IDENTITY, isLeaving: false, generation: 1, isHolding: true }
   claim.commit(progress(1))
@@ -62,7 +62,7 @@ test('repeated, outdated and unrelated notices are ignored', () => {
   expect([events, seen.letGo.length, seen.reports.length]).toEqual([['activate 20'], 1, 1])
 })
 
-test('letting go of an earlier grant does not end a later one', () => {
+test('releasing an earlier grant does not end a later one', () => {
   const { claim, seen, grant, revoke } = setUp()
   grant(1)
   revoke(1)

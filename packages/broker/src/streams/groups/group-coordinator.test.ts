@@ -143,7 +143,7 @@ describe('grants', () => {
     expect([leader.hello('a', member(1)), leader.states.size]).toEqual([[], 0])
   })
 
-  test('a member that is leaving gets no grant, and is forgotten only once it has let go (GROUP-5)', () => {
+  test('a member that is leaving gets no grant, and is forgotten only once it has released the stream (GROUP-5)', () => {
     const leader = held()
     expect(leader.report('a', holding(1, 1, { isLeaving: true, ...at(5, 9, 2) }))).toEqual([])
     const left = member(1, { generation: 1, isLeaving: true, ...at(6, 9, 2) })
@@ -182,7 +182,7 @@ describe('grants', () => {
     expect(leader.commit()).toEqual(['b2 grant 2 at 0/100/0'])
   })
 
-  test('a restarted node does not speak for the holder of its previous incarnation', () => {
+  test('a restarted node cannot report for the holder of its previous incarnation', () => {
     const leader = held()
     const members = [member(1, { generation: 1, ...at(5) })]
     expect(leader.receive('a', { kind: 'hello', incarnation: 6, sequence: 1, members })).toEqual([])
@@ -283,7 +283,7 @@ describe('a relayed report (GROUP-6)', () => {
     ['never received its grant', member(1), ['b2 grant 2 at 0/0/0']],
     ['still holds the stream', holding(1, 1), []],
     ['is not the holder', member(3), []],
-  ])('frees the stream only of a holder that has let go: the member %s', (_, report, notices) => {
+  ])('frees the stream only if its holder has released it: the member %s', (_, report, notices) => {
     expect(held().receive('a', { kind: 'detached', incarnation: 5, sequence: 6, members: [report] })).toEqual(notices)
   })
 })
@@ -291,7 +291,7 @@ describe('a relayed report (GROUP-6)', () => {
 describe('the single active consumer of a partition', () => {
   const second = { partitionIndex: 1 }
 
-  test('is chosen by the index of the partition, once the previous one has let go', () => {
+  test('is chosen by the index of the partition, once the previous one has released the partition', () => {
     const leader = new Leader()
     expect(leader.hello('a', member(1, second))).toEqual(['a1 grant 1 at 0/0/0'])
     expect(leader.hello('b', member(2, second))).toEqual(['a1 revoke 1'])

@@ -84,7 +84,7 @@ describe('members', () => {
     expect([stream.kinds(), stream.links]).toEqual([['hello', 'report'], 1])
   })
 
-  test('and requests are sent again to each new coordinator, and nothing before the greeting', () => {
+  test('and requests are sent again to each new coordinator, and nothing before the hello message', () => {
     const { stream, join, request, time } = setUp()
     const { claim } = join()
     const [before] = stream.sent.splice(0)

@@ -21,10 +21,10 @@ function setUp() {
   }
   const repair = new DamageRepair(node, replica, log)
   const { questions } = node.network
-  /** Each answer is `silent`, `missing`, or a text and the index at which the copy starts. */
+  /** Each answer is `timeout`, `missing`, or a text and the index at which the copy starts. */
   const answer = async (...answers: string[]): Promise<void> => {
     for (const [text, fromIndex] of answers.map((each) => each.split(' '))) {
-      const result = text === 'silent' ? fail({ kind: 'timeout' }) : ok(text === 'missing' ? false : Number(fromIndex))
+      const result = text === 'timeout' ? fail({ kind: 'timeout' }) : ok(text === 'missing' ? false : Number(fromIndex))
       questions.shift().answer(result, Buffer.from(text))
       await promisesSettled()
     }
@@ -39,12 +39,12 @@ function setUp() {
 
 test.each([
   [['good 10'], ['good whole'], 'repaired'],
-  [['silent', 'good 10'], ['good whole'], 'repaired'],
+  [['timeout', 'good 10'], ['good whole'], 'repaired'],
   [['bad 10', 'missing'], ['bad whole'], 'lost'],
   [['good 15', 'good 10'], ['good whole'], 'repaired'],
   [['good 15', 'bad 12'], ['bad 12', 'good 15'], 'repaired'],
   [['bad 12', 'bad 15'], ['bad 12', 'bad 15'], 'lost'],
-  [['good 15', 'silent'], [], 'waiting'],
+  [['good 15', 'timeout'], [], 'waiting'],
   [['throws 10'], ['throws whole'], 'waiting'],
 ])('with the answers %j, the copies %j are tried, and the damage is %s', async (answers, copies, outcome) => {
   const { node, replica, log, repair, tried, answer } = setUp()
@@ -65,7 +65,7 @@ test.each([
 })
 
 test.each([
-  ['silent', 2000],
+  ['timeout', 2000],
   ['missing', 60_000],
 ])('after the answer %s, the replicas are asked again in %i ms, and the outcome is logged once', async (text, ms) => {
   const { node, answer, askedAfter } = setUp()
@@ -93,7 +93,7 @@ test('damage that has left the log is forgotten, and is not reported', async () 
   await answer('missing', 'missing')
   askedAfter(60_000)
   log.damaged = []
-  await answer('silent', 'silent')
+  await answer('timeout', 'timeout')
   askedAfter(0)
   expect([repair.isLost(DAMAGE), node.log.error.mock.calls.length]).toEqual([false, 1])
 })

@@ -60,12 +60,12 @@ describe('entries', () => {
     ])
   })
 
-  test.each(['has no fork', 'lacks the feature flag'])(
-    'are sent as by older versions if the file %s',
+  test.each(['the file has no fork', 'the feature flag is disabled'])(
+    'are sent as by older versions if %s',
     async (reason) => {
       const { metadata, save, tick } = setUp()
-      save('7-a', named(4, 1), reason === 'has no fork' ? { fork: undefined } : {})
-      if (reason === 'lacks the feature flag') metadata.featureFlags.clear()
+      save('7-a', named(4, 1), reason === 'the file has no fork' ? { fork: undefined } : {})
+      if (reason === 'the feature flag is disabled') metadata.featureFlags.clear()
       expect(await tick()).toEqual(['1 4'])
     },
   )
@@ -155,12 +155,15 @@ describe('a file stays on disk (DIVERGED-3)', () => {
   test.each([
     [false, 1],
     [true, 0],
-  ])('under stricter retention, unless the surviving metadata includes the lost: %s', async (isIncluded, left) => {
-    const { files, stream, metadata, save, tick } = setUp()
-    stream.record.settings.stream.bytesMax = 1000
-    metadata.includes = () => isIncluded
-    save('7-a', chunkOf(4, ['x']), { lost: { end: {}, limits: {} } })
-    await tick()
-    expect(files.size).toBe(left)
-  })
+  ])(
+    'under stricter retention, unless the surviving metadata includes the lost history: %s',
+    async (isIncluded, left) => {
+      const { files, stream, metadata, save, tick } = setUp()
+      stream.record.settings.stream.bytesMax = 1000
+      metadata.includes = () => isIncluded
+      save('7-a', chunkOf(4, ['x']), { lost: { end: {}, limits: {} } })
+      await tick()
+      expect(files.size).toBe(left)
+    },
+  )
 })
