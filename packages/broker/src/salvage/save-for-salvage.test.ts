@@ -242,7 +242,7 @@ test('a queue that the winning side lacks is released from the log', async () =>
   expect([await node.start(), released]).toMatchObject([{ indexes: [], lastIndex: undefined, live: 0 }, [MADE]])
 })
 
-test('a paged-out message is read back, and a damaged one is skipped', async () => {
+test('a paged-out message is read back, and a damaged one is neither saved nor counted', async () => {
   const node = await LosingNode.with(INDEXES)
   const fetched: number[] = []
   node.opened = (log) => {
@@ -255,7 +255,8 @@ test('a paged-out message is read back, and a damaged one is skipped', async () 
     Object.assign(log.damage, { has: (position: number) => placeOf(position) === 2 })
   }
   await node.start()
-  expect([fetched, (await node.saved())[0].contents.map(([, place]) => place)]).toEqual([[1], [1, 2]])
+  const [{ contents, messages }] = await node.saved()
+  expect([fetched, contents.map(([, place]) => place), messages]).toEqual([[1], [1, 2], 2])
 })
 
 test.each([

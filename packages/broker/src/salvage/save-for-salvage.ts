@@ -112,6 +112,7 @@ async function saveQueue(
 ): Promise<void> {
   const title = `${prefixOf(history)}${uid}`
   const file = await store.create(title)
+  let messages = 0
   try {
     const writer = new SalvageFileWriter(file, crc32)
     for (let i = first; i < queue.positions.length; i += 1) {
@@ -130,6 +131,7 @@ async function saveQueue(
       messageLog.locate(position)
       const { buffer, recordStart, contentEnd } = messageLog.located
       await writer.add(queue.indexes[i] as number, buffer, recordStart, contentEnd)
+      messages += 1
     }
     await writer.end()
   } finally {
@@ -139,7 +141,7 @@ async function saveQueue(
     formatVersion: SALVAGE_FORMAT,
     vhost: (lost ?? found)?.vhost ?? '',
     queue: (lost ?? found)?.name ?? '',
-    messages: queue.positions.length - first,
+    messages,
     file: store.messagesFile(title),
     lineage: history.lineage,
     uid,
