@@ -52,7 +52,7 @@ test('the decision follows all prepares, and no queue applies its part before it
   const { own, two, three, answers, tick, respond } = begun()
   expect(two.respond(DONE)).toEqual({ kind: 'prepare', ...ATTEMPT, coordinator: 1, text: 'part 2' })
   tick(200)
-  expect([own.texts.size, own.storing.length]).toEqual([0, 0])
+  expect([own.notes.size, own.storing.length]).toEqual([0, 0])
   three.respond(DONE)
   tick()
   expect(own.head()).toEqual({ attempt: 1, coordinator: 1, others: [2, 3], chunks: 1 })
@@ -102,7 +102,7 @@ test.each([
   expect([two.requests, three.requests]).toEqual(aborts)
   expect([own.claims, answers.length]).toEqual([{}, aborts.flat().length > 0 ? 0 : 1])
   respond(DONE, DONE)
-  expect([answers, own.effects, own.texts.size, server.size, node.chargedBytes]).toEqual([[refusal], [], 0, 0, 0])
+  expect([answers, own.effects, own.notes.size, server.size, node.chargedBytes]).toEqual([[refusal], [], 0, 0, 0])
 })
 
 test.each([
@@ -189,7 +189,7 @@ test('a repeated request gets the outcome of the first, and is not applied again
 test("the decision is deleted when the client's node has the outcome", () => {
   const { server, own, send } = applied()
   send({ kind: 'forget' })
-  expect([own.texts.size, server.size]).toEqual([0, 0])
+  expect([own.notes.size, server.size]).toEqual([0, 0])
 })
 
 test('otherwise the decision is kept for two minutes after it was applied everywhere (DECIDE-3)', () => {
@@ -198,9 +198,9 @@ test('otherwise the decision is kept for two minutes after it was applied everyw
   respond(DONE, DONE)
   own.stored()
   tick(120)
-  expect([own.texts.size, server.size, two.requests, own.storing]).toEqual([1, 1, [], []])
+  expect([own.notes.size, server.size, two.requests, own.storing]).toEqual([1, 1, [], []])
   tick()
-  expect([own.texts.size, server.size]).toEqual([0, 0])
+  expect([own.notes.size, server.size]).toEqual([0, 0])
 })
 
 test('the next leader makes a decision safe again before it applies the commit (DECIDE-2)', () => {

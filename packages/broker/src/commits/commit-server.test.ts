@@ -134,7 +134,7 @@ test('a refused part leaves nothing behind', () => {
   const { server, queue, answers, send } = serving()
   queue.refusal = 'refused'
   send(PREPARE)
-  expect([answers, server.size, queue.texts.size]).toEqual([[refused(1, 'refused')], 0, 0])
+  expect([answers, server.size, queue.notes.size]).toEqual([[refused(1, 'refused')], 0, 0])
 })
 
 test('an applied part is forgotten once it is safe', () => {
@@ -143,7 +143,7 @@ test('an applied part is forgotten once it is safe', () => {
   send(APPLY)
   expect([answers, queue.effects]).toEqual([[], APPLIED])
   queue.stored()
-  expect([answers, server.size, queue.texts.size, queue.claims, node.chargedBytes]).toEqual([[DONE, DONE], 0, 0, {}, 0])
+  expect([answers, server.size, queue.notes.size, queue.claims, node.chargedBytes]).toEqual([[DONE, DONE], 0, 0, {}, 0])
 })
 
 test('a part that has begun to be applied ignores an abort, and is applied again without an inquiry', () => {
@@ -162,7 +162,7 @@ test('only a request for its own attempt ends a part', () => {
   for (const kind of ['apply', 'abort', 'forget']) send({ ...APPLY, kind, attempt: 2 })
   expect([server.size, queue.effects, answers]).toEqual([1, [], [DONE, DONE]])
   send({ kind: 'abort' })
-  expect([server.size, queue.texts.size, queue.claims, queue.effects]).toEqual([0, 0, {}, []])
+  expect([server.size, queue.notes.size, queue.claims, queue.effects]).toEqual([0, 0, {}, []])
 })
 
 test('a later attempt is refused while the earlier part exists, and makes the queue ask about that part', () => {
@@ -184,7 +184,7 @@ test('a prepared queue asks from the second tick on, one inquiry at a time, unti
     expect([server.size, coordinator.requests]).toEqual([1, [INQUIRY]])
     coordinator.respond(answer)
   }
-  expect([server.size, queue.texts.size, queue.claims]).toEqual([0, 0, {}])
+  expect([server.size, queue.notes.size, queue.claims]).toEqual([0, 0, {}])
 })
 
 test.each([
@@ -214,7 +214,7 @@ test('the part of a closed queue releases its memory, and its notes stay for the
   const { node, server, queue, coordinator, tick } = prepared()
   queue.isClosed = true
   tick(2)
-  expect([server.size, node.chargedBytes, queue.texts.size, coordinator.requests]).toEqual([0, 0, 2, []])
+  expect([server.size, node.chargedBytes, queue.notes.size, coordinator.requests]).toEqual([0, 0, 2, []])
 })
 
 test('a queue that opens with a part asks about it at once, and replaces the part of its earlier leader', () => {
@@ -235,7 +235,7 @@ test.each([
   const { queue, send } = serving()
   send(first)
   const next = queue.reopen()
-  next.texts.clear()
+  next.notes.clear()
   send({ ...second, attempt: 2 })
   expect(next.head()).toMatchObject({ attempt: 2 })
 })

@@ -1,7 +1,7 @@
 import { COMMIT_QUEUE } from '@warren/model'
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { expect, test } from 'vitest'
-import { CommitNode, commitOf, publishOf } from '../../test-support/fake-nodes/commit-node.ts'
+import { CommitNode, commitOf, publishOf, rolledBack } from '../../test-support/fake-nodes/commit-node.ts'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
 import { COMMITTED, type Commit, type CommitOutcome } from './commit.ts'
@@ -12,7 +12,6 @@ const MIRRORED = { mirrors: ['b'] }
 const BELOW_MINIMUM = { settings: { type: 'classic', overflow: 'drop-head', mirroring: { minInSync: 2 } } }
 const TWO_PHASE_BYTES_MAX = 16 * 1024 ** 2
 const transient = () => messageOf('t', { deliveryMode: 1 })
-const rolledBack = (reason: string) => ({ kind: 'rolledBack', reason })
 
 /** `limited` is the vhost or user that has a `max-length-bytes` limit. Queue 1 is local, and has message 5. */
 function committing(limited?: string) {

@@ -69,9 +69,9 @@ test('a part holds memory, space and locks until it is released, and its notes u
   expect(queue.claims).toEqual({ locked: [5, 6], reserved: [{ count: 3, bodyBytes: 13 }] })
   expect([node.chargedBytes, part.isPending, part.isApplying]).toEqual([2 * text.length, true, false])
   part.release()
-  expect([queue.claims, node.chargedBytes, part.isPending, queue.texts.size]).toEqual([{}, 0, false, 2])
+  expect([queue.claims, node.chargedBytes, part.isPending, queue.notes.size]).toEqual([{}, 0, false, 2])
   part.delete()
-  expect([node.chargedBytes, queue.texts.size, queue.effects]).toEqual([0, 0, []])
+  expect([node.chargedBytes, queue.notes.size, queue.effects]).toEqual([0, 0, []])
 })
 
 test('an applied part settles each message once, and withholds its own messages until they are safe (PART-3)', () => {
@@ -86,7 +86,7 @@ test('an applied part settles each message once, and withholds its own messages 
     { ...HEAD, chunks: 1, indexes: [10, 11] },
   ])
   queue.stored()
-  expect([results, queue.claims, queue.texts.size, node.chargedBytes]).toEqual([[true], {}, 0, 0])
+  expect([results, queue.claims, queue.notes.size, node.chargedBytes]).toEqual([[true], {}, 0, 0])
 })
 
 test("the coordinator's part keeps only its head once it is safe, and is not applied again", () => {
@@ -94,10 +94,10 @@ test("the coordinator's part keeps only its head once it is safe, and is not app
   const part = store(partText(['a']), { others: [3] })
   apply(part)
   queue.stored(false)
-  expect([queue.texts.size, part.isPending]).toEqual([2, true])
+  expect([queue.notes.size, part.isPending]).toEqual([2, true])
   apply(part)
   queue.stored()
-  expect([queue.texts.size, queue.head(), queue.claims]).toEqual([1, { ...HEAD, others: [3], chunks: 0 }, {}])
+  expect([queue.notes.size, queue.head(), queue.claims]).toEqual([1, { ...HEAD, others: [3], chunks: 0 }, {}])
   const results = apply(part)
   queue.stored()
   expect([results, queue.effects, node.chargedBytes]).toEqual([[true], ['flush', '10 a', 'flush'], 0])
@@ -133,7 +133,7 @@ test('a large part is stored in chunks, and recovered whole', () => {
   expect(lengths).toEqual([2 ** 19, 2 ** 19, text.length - 2 ** 20])
   const next = queue.reopen()
   const [part] = recall(next)
-  expect(next.texts.size).toBe(4)
+  expect(next.notes.size).toBe(4)
   apply(part)
   expect(next.effects[1] === `100 ${body}`).toBe(true)
 })

@@ -1,13 +1,19 @@
 import { MessageRef, NO_TTL } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { CommitNode, commitOf, partText, publishOf, refused } from '../../test-support/fake-nodes/commit-node.ts'
+import {
+  CommitNode,
+  commitOf,
+  partText,
+  publishOf,
+  refused,
+  rolledBack,
+} from '../../test-support/fake-nodes/commit-node.ts'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
 import { COMMITTED, type Commit, type CommitOutcome } from './commit.ts'
 import { type Answer, type CommitRequest, DELETED, DONE, UNKNOWN, UNSENT } from './commit-protocol.ts'
 import { DEADLINE_MS, RETRY_MS, TwoPhaseCommit } from './two-phase-commit.ts'
 
 const IN_DOUBT = { kind: 'unknown', reason: 'the leader of a queue did not respond' }
-const rolledBack = (reason: string) => ({ kind: 'rolledBack', reason })
 
 function send(node: CommitNode, commit: Commit) {
   const outcomes: CommitOutcome[] = []

@@ -5,7 +5,8 @@ import { SCHEDULE_QUEUE } from '@warren/model'
 import { type DeadMessage, Endings } from '@warren/queue'
 import { expect, test } from 'vitest'
 import { PublishingNode } from '../../test-support/fake-nodes/publishing-node.ts'
-import { messageOf, recordOf } from '../../test-support/fake-nodes/test-message.ts'
+import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
+import { headAndContent } from '../../test-support/wire-records.ts'
 import type { Content } from './dead-letter.ts'
 import { DeadLetterWriter } from './dead-letter-writer.ts'
 
@@ -72,7 +73,7 @@ class Source extends PublishingNode {
     for (const each of messages) {
       const [routingKey, body] = String(each).split(':')
       const message = typeof each === 'string' ? messageOf(body, { exchange: 'x', routingKey }) : each
-      const buffer = recordOf(message)
+      const buffer = headAndContent(message)
       this.#stored.push({
         buffer,
         recordStart: 0,

@@ -2,7 +2,8 @@ import { EMPTY_TABLE, plainToTable } from '@warren/codec'
 import { type ExchangeName, headHiddenKeys, headRecentDeaths, NO_TTL, type VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { PublishingNode } from '../../test-support/fake-nodes/publishing-node.ts'
-import { messageOf, recordOf } from '../../test-support/fake-nodes/test-message.ts'
+import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
+import { headAndContent } from '../../test-support/wire-records.ts'
 import {
   InternalPublisher,
   type OutgoingMessage,
@@ -117,7 +118,7 @@ test('the head of a message has the marks of its publication, and no others', ()
   const [{ message: marked }, { message: plain }] = node.sent
   expect(marked).toMatchObject({ ttlMs: 9, isDeadLetter: true, isReplacement: true, isCommitted: false })
   expect([headRecentDeaths(marked.source, 0), headHiddenKeys(marked.source, 0)]).toEqual([2, ['k']])
-  expect(plain.source).toEqual(recordOf(messageOf('m', { deliveryMode: 1, headers: { 'x-delay': 70 } })))
+  expect(plain.source).toEqual(headAndContent(messageOf('m', { deliveryMode: 1, headers: { 'x-delay': 70 } })))
 })
 
 test('a queue gets the number of a message as a header, and a stream as its publishing id', () => {

@@ -2,7 +2,8 @@ import { contentExchange, readContentHeaders, tableToPlain } from '@warren/codec
 import type { MessageRef, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { PublishingNode } from '../../test-support/fake-nodes/publishing-node.ts'
-import { bodyOf, messageOf, recordOf } from '../../test-support/fake-nodes/test-message.ts'
+import { bodyOf, messageOf } from '../../test-support/fake-nodes/test-message.ts'
+import { headAndContent } from '../../test-support/wire-records.ts'
 import {
   decisionEntry,
   encodeTargets,
@@ -55,7 +56,7 @@ test.each([
   ['[\n', 0, undefined],
   ['["q"]\n', 1_000, undefined],
 ])('an entry that begins with %j, and lacks up to %i bytes of its record, is read as %j', (line, missing, expected) => {
-  const body = Buffer.concat([Buffer.from(line), recordOf(messageOf('m')).subarray(missing)])
+  const body = Buffer.concat([Buffer.from(line), headAndContent(messageOf('m')).subarray(missing)])
   expect(unstage(messageOf(body))).toEqual(expected)
 })
 

@@ -2,22 +2,20 @@
 import { fail, type LogIndex, MessageRef, NO_TTL, ok, type QueueUid, type Result } from '@warren/kernel'
 import { ATOMIC_COMMITS, type Command, type QueueRecord } from '@warren/model'
 import { ManualTime } from '@warren/testkit/fakes'
-import type { Commit, CommitPublish } from '../../src/commits/commit.ts'
+import type { Commit, CommitOutcome, CommitPublish } from '../../src/commits/commit.ts'
 import type { Answer, Ask, CommitDependencies, Part, Request } from '../../src/commits/commit-protocol.ts'
 import type { ConfirmParts } from '../../src/confirm-parts.ts'
 import { Admission, type Demand } from '../../src/queues/local/admission.ts'
 import type { CommitQueue } from '../../src/queues/local/commit-queue.ts'
 import type { QueueHandle } from '../../src/queues/message-dispatcher.ts'
-import { bodyOf, messageOf, recordOf } from './test-message.ts'
+import { FakeNotes } from '../queue-fakes.ts'
+import { headAndContent } from '../wire-records.ts'
+import { bodyOf, messageOf } from './test-message.ts'
 
 /** A queue's handle, and also its `CommitQueue`. */
 export class FakeQueue {
   readonly commits = this
-  readonly texts = new Map<string, string>()
-  readonly notes = {
-    get: (key: string) => this.texts.get(key),
-    startingWith: (prefix: string) => [...this.texts].filter(([key]) => key.startsWith(prefix)),
-  }
+  readonly notes = new FakeNotes()
   /** The messages in the queue, and those of them that are being dead-lettered. */
   readonly held = new Set<number>()
   readonly leaving = new Set<number>()
@@ -74,7 +72,7 @@ export class FakeQueue {
 
   /** The head of the commit `id` in the notes. */
   head(id = 'c'): unknown {
-    const text = this.texts.get(`transaction commit ${id}`)
+    const text = this.notes.get(`transaction commit ${id}`)
     return text && JSON.parse(text)
   }
 
@@ -102,7 +100,7 @@ export class FakeQueue {
   reopen(): FakeQueue {
     this.isClosed = true
     const next = this.#node.add(this.uid, 'local', this.record)
-    for (const [key, text] of this.texts) next.texts.set(key, text)
+    for (const [key, text] of this.notes) next.notes.set(key, text)
     for (const index of this.held) next.held.add(index)
     next.epoch = this.epoch + 1
     next.nextIndex = 100
@@ -115,8 +113,8 @@ export class FakeQueue {
   }
   note(key: string, text: string): void {
     if (this.isClosed) throw new Error('a closed queue takes no note')
-    if (text === '') this.texts.delete(key)
-    else this.texts.set(key, text)
+    if (text === '') this.notes.delete(key)
+    else this.notes.set(key, text)
   }
   whenStored(done: (isSafe: boolean) => void): void {
     if (this.isClosed) done(false)
@@ -281,14 +279,20 @@ export function refused(uid: number, obstacle: (Answer & { kind: 'refused' })['o
   return { kind: 'refused', uid: uid as QueueUid, obstacle }
 }
 
+export function rolledBack(reason: string): CommitOutcome {
+  return { kind: 'rolledBack', reason }
+}
+
 /** The text of a `Part` that publishes these messages. */
 export function partText(messages: readonly (string | MessageRef)[], fields: Partial<Part> | object = {}): string {
-  const records = messages.map((each) => recordOf(typeof each === 'string' ? messageOf(each) : each).toString('base64'))
+  const records = messages.map((each) =>
+    headAndContent(typeof each === 'string' ? messageOf(each) : each).toString('base64'),
+  )
   return JSON.stringify({ acks: [], discards: [], records, isStrict: true, ...fields })
 }
 
 export function publishOf(message: string | MessageRef, targets: readonly FakeQueue[], fields = {}): CommitPublish {
-  const buffered = typeof message === 'string' ? recordOf(messageOf(message)) : message
+  const buffered = typeof message === 'string' ? headAndContent(messageOf(message)) : message
   return { targets: targets.map(({ handle }) => handle), buffered, delayMs: NO_TTL, ...fields }
 }
 

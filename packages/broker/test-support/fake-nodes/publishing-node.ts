@@ -7,7 +7,8 @@ import type { ConfirmParts } from '../../src/confirm-parts.ts'
 import type { PublishingDependencies } from '../../src/publishing/internal-publisher.ts'
 import type { Dispatch } from '../../src/publishing/publish-window.ts'
 import { contentHeaders } from '../../src/take-content.ts'
-import { bodyOf, recordOf } from './test-message.ts'
+import { headAndContent } from '../wire-records.ts'
+import { bodyOf } from './test-message.ts'
 
 export interface Sent {
   /** The names of the target queues, a colon, and the first 20 bytes of the body. */
@@ -97,7 +98,7 @@ export class PublishingNode {
 
   #dispatchTo(queues: readonly QueueRecord[], publisher?: string): Dispatch {
     return (original: MessageRef, tracker: ConfirmParts | undefined, seqNo: number) => {
-      const [record, message] = [recordOf(original), new MessageRef()]
+      const [record, message] = [headAndContent(original), new MessageRef()]
       message.read(record, 0, record.length)
       const text = `${queues.map(({ name }) => name)}:${bodyOf(message).slice(0, 20)}`
       const isRefused = queues.some(({ name }) => this.refusing.has(name))

@@ -19,6 +19,7 @@ import { SalvageFileWriter } from '../../src/salvage/salvage-file.ts'
 import type { SalvageFileFacts } from '../../src/salvage/salvage-file-facts.ts'
 import { SalvageStore } from '../../src/salvage/salvage-store.ts'
 import { Salvager, type SalvagerOptions } from '../../src/salvage/salvager.ts'
+import { headAndContent } from '../wire-records.ts'
 
 export const ONE = 'one' as NodeId
 export const TWO = 'two' as NodeId
@@ -32,16 +33,14 @@ type Answer = object | undefined
 function recordOf(body: string): Buffer {
   const message = new MessageRef()
   message.begin(Buffer.from(body), 0, body.length, true, body.length, 0, NO_TTL)
-  const record = Buffer.alloc(message.recordBytes)
-  message.write(record, 0)
-  return record
+  return headAndContent(message)
 }
 
 export class SalvageNode {
   readonly disk = new MemoryDisk()
   readonly time = new ManualTime()
   readonly queues = new Map<string, QueueRecord>()
-  /** What the queue has confirmed, in order. */
+  /** The bodies that the queue has confirmed, in order. */
   readonly taken: string[] = []
   /** The names of the queues that messages were published to. */
   readonly takers = new Set<string>()
@@ -65,7 +64,7 @@ export class SalvageNode {
       durable: true,
       ...fields,
     }
-    const record = { state: 'running', exclusiveOwner: undefined, ...queue } as QueueRecord // As far as salvage looks at it.
+    const record = { state: 'running', exclusiveOwner: undefined, ...queue } as QueueRecord // Salvage reads no other field.
     this.queues.set(name, record)
     this.announce({ kind: 'queueDeclared', queue: record })
   }
@@ -115,7 +114,7 @@ export class SalvageNode {
           member: (id: NodeId) => (this.members.has(id) ? { id, name: id } : undefined),
           queue: (_vhost: VhostName, name: QueueName) => this.queues.get(name),
           queueByUid: (uid: QueueUid) => [...this.queues.values()].find((queue) => queue.uid === uid),
-        } as unknown as SalvagerOptions['metadata']['metadata'], // All that salvage asks of it.
+        } as unknown as SalvagerOptions['metadata']['metadata'], // Salvage calls no other method.
         handle: (_name, handler) => {
           this.handler = handler
         },

@@ -20,13 +20,6 @@ export function messageOf(body: string | Buffer, options: MessageOptions = {}): 
   return message
 }
 
-/** The message with its head, as the log stores it. */
-export function recordOf(message: MessageRef): Buffer {
-  const record = Buffer.alloc(message.recordBytes)
-  message.write(record, 0)
-  return record
-}
-
 export function bodyOf({
   source,
   contentStart,

@@ -5,8 +5,10 @@ import type { ConfirmParts } from '../../src/confirm-parts.ts'
 import type { Admittance } from '../../src/queues/local/admission.ts'
 import { ExchangeTransactions } from '../../src/transactions/exchange-transactions.ts'
 import { TransactionMessages } from '../../src/transactions/transaction-messages.ts'
+import { FakeNotes } from '../queue-fakes.ts'
+import { headAndContent } from '../wire-records.ts'
 import { PublishingNode } from './publishing-node.ts'
-import { type MessageOptions, messageOf, recordOf } from './test-message.ts'
+import { type MessageOptions, messageOf } from './test-message.ts'
 
 /** The default routing key leads to the queue `q`. */
 export function transactional(
@@ -31,7 +33,7 @@ export class TransactionNode extends PublishingNode {
   readonly counts = { committed: 0, rolledBack: 0, deadLettered: 0, checks: 0, unroutable: 0 }
   /** The entries of the exchange's queue by index, and its notes. */
   readonly entries = new Map<number, object>()
-  readonly notes = new Map<string, string>()
+  readonly notes = new FakeNotes()
   /** The callbacks that wait for `stored`. */
   readonly storing: ((isSafe: boolean) => void)[] = []
   readonly queue
@@ -50,10 +52,7 @@ export class TransactionNode extends PublishingNode {
       epoch: 0,
       isClosed: false,
       closedWith: undefined as { kind: string } | undefined,
-      notes: {
-        get: (key: string) => notes.get(key),
-        startingWith: (prefix: string) => [...notes].filter(([key]) => key.startsWith(prefix)),
-      },
+      notes,
       note: (key: string, text: string) => (text === '' ? notes.delete(key) : notes.set(key, text)),
       holds: (index: number) => entries.has(index),
       remove: (index: number) => entries.delete(index),
@@ -116,7 +115,7 @@ export class TransactionNode extends PublishingNode {
 
   /** Adds an entry without judging it. */
   append(message: MessageRef): LogIndex {
-    const [index, source] = [this.#nextIndex++, recordOf(message)]
+    const [index, source] = [this.#nextIndex++, headAndContent(message)]
     const contentStart = source.length - (message.contentEnd - message.contentStart)
     const arrivedMs = this.time.wallMs()
     this.entries.set(index, { index, source, recordStart: 0, contentStart, contentEnd: source.length, arrivedMs })
