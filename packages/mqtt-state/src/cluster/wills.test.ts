@@ -1,6 +1,7 @@
 import { mqttClientKey, UNRESTRICTED } from '@warren/broker'
 import { readMqttOrigin } from '@warren/codec'
 import { MQTT_WILL_FENCING } from '@warren/model'
+import { Grants } from '@warren/session'
 import { describe, expect, test, vi } from 'vitest'
 import { FakeNode, GUEST, mqttContent, SPACE, UNAVAILABLE } from '../../test-support/fake-node.ts'
 import { Wills } from './wills.ts'
@@ -124,10 +125,19 @@ describe('the will of a connection', () => {
     expect(takeCopies()).toEqual([])
     tick(1)
     expect(takeCopies()).toEqual(['b keep'])
+  })
+
+  test('loses its copy when its connection finds the permission revoked, and is not polled until then (WILL-4)', () => {
+    const { node, wills, tick, takeCopies } = open()
+    const grants = new Grants(node.broker.metadata, { principal: GUEST, vhost: '/' })
+    wills.connected(KEY, WILL, grants)
+    tick()
     node.permit({ write: '' })
-    node.broker.metadata.barrier.mockClear()
     tick(30_000)
-    expect([takeCopies(), node.broker.metadata.barrier.mock.calls]).toEqual([[], []])
+    expect([takeCopies(), node.broker.metadata.barrier.mock.calls]).toEqual([['b keep'], []])
+    grants.recheck()
+    node.settle()
+    expect(takeCopies()).toEqual(['b discard'])
   })
 
   test.each(['during', 'after'])('that is discarded %s its check is not checked again', (when) => {
