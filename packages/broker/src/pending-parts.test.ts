@@ -133,7 +133,7 @@ test.each([
   expect(log).toEqual(answers)
 })
 
-test('the waiting trackers can be handed on unanswered', () => {
+test('the waiting trackers can be taken over without being answered', () => {
   const { safe, log } = safeUpToFive()
   const taken: number[][] = []
   safe.takeWaiting((index, _tracker, seqNo) => taken.push([index, seqNo]))

@@ -322,24 +322,27 @@ describe('after the connection has closed', () => {
       ],
     ],
     [[], [['b', true]]],
-  ])('the unsent messages follow their storage, except those that a session %j repeats', (incoming, expected) => {
-    const { inbound, client, publish, take, stored, unsent } = open({ incoming })
-    publish('routed', 1)
-    publish('a', 2, RETAIN)
-    publish('refused', 0, { retain: true, body: 'xxx' })
-    publish('b', 0)
-    take()
-    client.isOpen = false
-    inbound.confirmed(1, false)
-    const taken = unsent()
-    expect(taken).toEqual([])
-    expect([stored(), taken]).toEqual([[], [expected]])
-  })
+  ])(
+    'the unsent messages are returned once they are stored, except those that a session %j repeats',
+    (incoming, expected) => {
+      const { inbound, client, publish, take, stored, unsent } = open({ incoming })
+      publish('routed', 1)
+      publish('a', 2, RETAIN)
+      publish('refused', 0, { retain: true, body: 'xxx' })
+      publish('b', 0)
+      take()
+      client.isOpen = false
+      inbound.confirmed(1, false)
+      const taken = unsent()
+      expect(taken).toEqual([])
+      expect([stored(), taken]).toEqual([[], [expected]])
+    },
+  )
 
   test.each([
     [undefined, [['fits', false]]],
     ['low on memory', []],
-  ])('no message is left that is too large, and with the alarm %s: %j', (reason, expected) => {
+  ])('the unsent messages exclude one that is too large, and with the alarm %s they are %j', (reason, expected) => {
     const { node, client, publish, unsent } = open()
     client.isOpen = false
     node.broker.alarms.reason = reason

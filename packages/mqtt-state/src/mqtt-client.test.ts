@@ -74,7 +74,7 @@ test.each([
   ['PUBACK', 1, (client, id) => client.acknowledged(id, false), 1],
   ['PUBREC with an error', 2, (client, id) => client.received(id, true), 0],
   ['PUBCOMP', 2, (client, id) => client.completed(id), 1],
-])('a %s gives credit to all queues of the client', (packet, qos, answer, acknowledged) => {
+])('the packet %s gives credit to all queues of the client', (packet, qos, answer, acknowledged) => {
   const node = new FakeNode()
   node.declare(IMPORTED)
   const { client, services, subscribe, deliver, consumerOf } = connect({ node, ...PERSISTENT, receiveMaximum: 1 })

@@ -56,7 +56,7 @@ test.each([
   expect([coordinator.respond(response), answers]).toEqual([INQUIRY, [answer]])
 })
 
-test('a stopped server sends nothing, calls nothing back, and tells other nodes that it has done nothing', () => {
+test('a stopped server sends nothing, calls no callback, and answers other nodes that their requests had no effect', () => {
   const { server, queue, coordinator, answers, send } = serving()
   send(PREPARE)
   server.stop()

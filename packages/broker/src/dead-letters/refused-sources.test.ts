@@ -24,7 +24,7 @@ test('messages behind a refused one are refused until their source starts again'
   ])
 })
 
-test('messages that name no source queue are told apart by their exchange', () => {
+test('messages that name no source queue are distinguished by their exchange', () => {
   const sources = new RefusedSources()
   sources.add(from(undefined), 0)
   const messages = [from(undefined), from(5), from(undefined, true, 'other')]

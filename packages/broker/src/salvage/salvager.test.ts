@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { LINEAGE, LOST, ONE, SalvageNode, THREE, TWO } from '../../test-support/fake-nodes/salvage-node.ts'
 import { SalvageStore } from './salvage-store.ts'
 
-test('what was kept is published in its order, one file after the other, and its files go', async () => {
+test('saved messages are republished in order, one file after the other, and their files are deleted', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a', 'b', 'c'])
@@ -15,7 +15,7 @@ test('what was kept is published in its order, one file after the other, and its
   expect(await node.files()).toEqual([])
 })
 
-test('what is refused is published again, what was confirmed behind it is not (SALVAGE-1)', async () => {
+test('a refused message is published again, but a later one that was confirmed is not (SALVAGE-1)', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a', 'b', 'c'])
@@ -30,7 +30,7 @@ test('what is refused is published again, what was confirmed behind it is not (S
   expect(salvager.facts()).toEqual([])
 })
 
-test('a queue that does not answer is asked again, from the first message without an answer on', async () => {
+test('republishing to a queue that does not answer restarts at the first unconfirmed message', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a', 'b'])
@@ -44,7 +44,7 @@ test('a queue that does not answer is asked again, from the first message withou
   expect(await node.files()).toEqual([])
 })
 
-test('messages wait for a durable queue of their name, and come soon after it is declared (SALVAGE-4)', async () => {
+test('messages wait for a durable queue of their name, and are republished soon after it is declared (SALVAGE-4)', async () => {
   const node = new SalvageNode()
   await node.keep('1', ['a'])
   const salvager = await node.start()
@@ -58,7 +58,7 @@ test('messages wait for a durable queue of their name, and come soon after it is
   expect(node.taken).toEqual(['a'])
 })
 
-test('a mirror keeps its copy until who led the queue has published, and drops it then (SALVAGE-3)', async () => {
+test('a mirror keeps its copy until the former leader has republished, and then deletes it (SALVAGE-3)', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a'], { leader: TWO })
@@ -73,7 +73,7 @@ test('a mirror keeps its copy until who led the queue has published, and drops i
   expect(await node.files()).toEqual([])
 })
 
-test('a mirror publishes its copy when who led the queue knows nothing, or is no member any more', async () => {
+test('a mirror publishes its copy if the former leader does not know the queue, or is no longer a member', async () => {
   for (const isMember of [true, false]) {
     const node = new SalvageNode()
     node.declare('q')
@@ -86,7 +86,7 @@ test('a mirror publishes its copy when who led the queue knows nothing, or is no
   }
 })
 
-test('no answer, or an answer that is none, is waited for', async () => {
+test('a mirror waits while the former leader is unreachable, or gives no valid answer', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a'], { leader: TWO })
@@ -102,7 +102,7 @@ test('no answer, or an answer that is none, is waited for', async () => {
   expect(salvager.facts()[0]?.reason).toBe('two, which led the queue, does not answer')
 })
 
-test('messages of a queue that has another name in this history go there', async () => {
+test('the messages of a renamed queue are republished under its new name', async () => {
   const node = new SalvageNode()
   node.declare('renamed')
   node.declare('q', { uid: 10 as QueueUid })
@@ -112,7 +112,7 @@ test('messages of a queue that has another name in this history go there', async
   expect([...node.takers]).toEqual(['renamed'])
 })
 
-test('what the queue has already is not published', async () => {
+test('messages that the queue already has are not republished', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a', 'b', 'c', 'd'], { compared: [[1, 4]] })
@@ -128,7 +128,7 @@ test('what the queue has already is not published', async () => {
   expect(await node.files()).toEqual([])
 })
 
-test('in another history than the one it was kept for, indexes are not compared', async () => {
+test('indexes are compared only in the lineage for which they were saved', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a', 'b'], { compared: [[1, 2]], comparedIn: LINEAGE - 1 })
@@ -138,7 +138,7 @@ test('in another history than the one it was kept for, indexes are not compared'
   expect(node.taken).toEqual(['a', 'b'])
 })
 
-test('many that wait have their turn each', async () => {
+test('many waiting files do not starve another one', async () => {
   const node = new SalvageNode()
   for (let i = 0; i < 40; i += 1) await node.keep(`${100 + i}`, ['a'], { queue: `absent ${i}` as QueueName })
   await node.keep('999', ['b'])
@@ -150,7 +150,7 @@ test('many that wait have their turn each', async () => {
   expect(node.taken).toEqual(['b'])
 })
 
-test('a file that is damaged stays, and its mirrors hear that nothing is known of it', async () => {
+test('a damaged file stays, and is reported to the mirrors as unknown', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a', 'b'])
@@ -178,7 +178,7 @@ test('a file that is damaged stays, and its mirrors hear that nothing is known o
   expect(await node.files()).toContain('1.messages')
 })
 
-test('a disk that fails for a while keeps nothing back', async () => {
+test('all messages are republished after a temporary disk failure', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a', 'b', 'c'])
@@ -196,7 +196,7 @@ test('a disk that fails for a while keeps nothing back', async () => {
   expect(await node.files()).toEqual([])
 })
 
-test('facts that cannot be read keep the node from nothing, and from saying that all is published', async () => {
+test('an unreadable facts file blocks no other file, but no queue is reported as republished', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a'])
@@ -214,7 +214,7 @@ test('facts that cannot be read keep the node from nothing, and from saying that
   expect(node.ask({ kind: 'published', lineage: LINEAGE, of: LOST, uid: 10 })).toEqual({ published: 'unknown' })
 })
 
-test('who follows another history is told nothing, nor who asks nothing that is known', async () => {
+test('a request from another lineage is refused, and so is a malformed one', async () => {
   const node = new SalvageNode()
   await node.start()
   expect(node.ask({ kind: 'published', lineage: LOST, of: LOST, uid: 9 })).toBe('this node follows another history')
@@ -222,7 +222,7 @@ test('who follows another history is told nothing, nor who asks nothing that is 
   expect(node.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 2]] })).toEqual({ held: [[1, 2]] })
 })
 
-test('as configured, messages are shown and not published', async () => {
+test('in the mode `keep`, messages are listed but not republished', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a'])
@@ -233,7 +233,7 @@ test('as configured, messages are shown and not published', async () => {
   await salvager.stop()
 })
 
-test('after a crash it goes on behind what was confirmed and noted (SALVAGE-2)', async () => {
+test('after a restart, republishing continues from the saved progress (SALVAGE-2)', async () => {
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a', 'b', 'c'])

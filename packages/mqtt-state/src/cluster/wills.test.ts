@@ -151,7 +151,7 @@ describe('the will of a connection', () => {
   })
 })
 
-describe('before each attempt (WILL-5)', () => {
+describe('the check before each attempt gives its verdict (WILL-5)', () => {
   const alone = (node) => Object.assign(node.broker.metadata, { servesAlone: true })
   const stalled = (node) => Object.assign(node, { isStalled: true })
   const failing = (node) => Object.assign(node, { barrierError: UNAVAILABLE })

@@ -105,7 +105,7 @@ test('the filter in the arguments of an exact binding counts towards the size of
   expect(takeChanges().map(({ length }) => length)).toEqual([8, 1])
 })
 
-test('a failure answers all who wait, and the next unsubscribe repeats the changes', () => {
+test('a failure answers all waiting callers, and the next unsubscribe repeats the changes', () => {
   const { node, bind, unbind } = open()
   bind('x', 'y', 'z')
   Object.assign(node, { isStalled: true, refusal: REFUSED })
@@ -152,7 +152,7 @@ test.each(['is not known yet', 'refuses the consumer'])('the first change is rep
 })
 
 describe('a close', () => {
-  test('answers all who wait and all later callers, and releases the queue once', () => {
+  test('answers all waiting and later callers, and releases the queue once', () => {
     const { node, bindings, bind, unbind } = open()
     bind('x', 'y')
     node.isStalled = true

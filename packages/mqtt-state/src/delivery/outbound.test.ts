@@ -218,7 +218,7 @@ test('retained messages go first, and the backlog waits until their replay has e
   expect(take()).toEqual(['PUBLISH 3'])
 })
 
-describe('a paged out message', () => {
+describe('a paged-out message', () => {
   function paged() {
     const opened = open()
     opened.state.capacity = 0
@@ -269,7 +269,7 @@ describe('in a persistent session', () => {
     expect(waiting.bytes).toBe(0)
   })
 
-  test('a close returns the queued messages, and releases all that wait', () => {
+  test('a close returns the queued messages, and releases the memory of all waiting messages', () => {
     const { offer, take, outbound, waiting } = open({ isPersistent: true })
     offer(1, 2, QUEUED)
     offer(2, 1, QUEUED)
