@@ -131,7 +131,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     file: 'packages/mqtt-state/src/cluster/wills.ts',
     original: "if (isConnected) decided('obsolete')",
     faulty: "if (isConnected) decided('current')",
-    test: 'packages/mqtt/src/cluster.test.ts',
+    test: 'packages/mqtt-state/src/cluster/wills.test.ts',
   },
   {
     name: 'mqtt/a-single-node-forgets-its-wills',

@@ -36,7 +36,11 @@ async function stalled(deleteAfter: number | string, isStatic = false) {
   const node = { mayRun: true, mayPropose: true, moved: 0 }
   const start = (): Shovels =>
     new Shovels({
-      ...{ self, timers: NODE_TIMERS, clock: NODE_CLOCK, random: NODE_RANDOM, log: SILENT_LOG },
+      self,
+      timers: NODE_TIMERS,
+      clock: NODE_CLOCK,
+      random: NODE_RANDOM,
+      log: SILENT_LOG,
       dialer: { dial: (address, owner) => new SocketStream(address, owner) },
       memory: { charge: () => {}, isFull: () => false },
       staticShovels: isStatic ? [{ name: 's', settings: readShovel(definition) }] : [],

@@ -5,7 +5,10 @@ import { declarationLimitsFilter } from './declaration-limits.ts'
 
 const parameter = (component: string, name: string) => ({
   kind: 'setParameter',
-  ...{ component, vhost: '/', name, value: '{}' },
+  component,
+  vhost: '/',
+  name,
+  value: '{}',
 })
 
 /** One node, whose proposals are pending until `applyAll`. `refused` has the names of the refused objects. */

@@ -170,7 +170,7 @@ test('close_connection of what is no process id', async () => {
 })
 
 function connection(serial: number, vhost: string): ConnectionFacts {
-  return { serial, vhost } as ConnectionFacts // The other columns are not asked for.
+  return { serial, vhost, clientProperties: [] } as ConnectionFacts // The other columns are not asked for.
 }
 
 test('close_all_connections: one vhost on all nodes, or all of one node', async () => {
