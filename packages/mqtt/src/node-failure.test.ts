@@ -204,6 +204,30 @@ describe('a will that is under way', () => {
     second.publish('status', 'online', { qos: 1, properties: { userProperties: { a: 'b' } } })
     expect(await heal()).toEqual(['status online'])
   })
+
+  test('does not follow such a message after a mirror that missed the takeover has become the leader', async () => {
+    const world = await MqttWorld.open(5, {}, ['a', 'b', 'c', 'd'])
+    const { cluster } = world
+    const watcher = await world.subscriber('status', 1, { ...PERSISTENT, clientId: 'watcher', node: 'b' })
+    await cluster.pass(1_000)
+    const { uid, mirrors } = cluster.node('b').metadata.metadata.queue('/', 'mqtt-subscription-watcherqos1')
+    const [successor, later] = mirrors
+    const earlier = ['a', 'c', 'd'].find((node) => !mirrors.includes(node))
+    const device = { clientId: 'device', will: { topic: 'status', payload: 'offline', qos: 1 } } as const
+    const first = await world.connect({ ...device, node: earlier })
+    cluster.network.break(earlier, 'b')
+    await first.vanish()
+    vi.spyOn(cluster.node(later).metadata, 'reachable').mockImplementation((node: NodeId) => node !== successor)
+    const second = world.attempt({ ...device, node: later })
+    await cluster.pass(4_500)
+    second.publish('status', 'online', { qos: 1 })
+    expect(await watcher.messages()).toEqual(['status online'])
+    await cluster.commit({ kind: 'transferLeader', uid, to: successor })
+    cluster.network.connect(earlier, 'b')
+    await cluster.pass(2_000)
+    expect(cluster.node('b').metadata.metadata.queueByUid(uid).leader).toBe(successor)
+    expect(await watcher.messages()).toEqual([])
+  })
 })
 
 describe('the will on a single node', () => {

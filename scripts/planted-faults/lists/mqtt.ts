@@ -158,6 +158,14 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     test: 'packages/mqtt/src/node-failure.test.ts',
   },
   {
+    name: 'mqtt/a-promoted-mirror-accepts-a-late-will',
+    rules: ['WILL-6'],
+    file: 'packages/broker/src/queues/deduplication/will-fences.ts',
+    original: 'if (origin?.isWill === false) this.raise(',
+    faulty: 'if (origin?.isWill === true) this.raise(',
+    test: 'packages/mqtt/src/node-failure.test.ts',
+  },
+  {
     name: 'mqtt/publishes-a-will-late-and-without-a-fence',
     file: 'packages/mqtt-state/src/cluster/wills.ts',
     original: 'this.#publisher.publish(own.will.space, decision.value.content, ended, { fence })',

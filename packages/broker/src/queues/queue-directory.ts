@@ -132,6 +132,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       limits: options.limits ?? new LimitTable(metadata),
       leadership: this.#leadership,
       publisher: this.#publisher,
+      willFences: this.willFences,
       handleOf: (queue: QueueRecord) => this.get(queue),
       openLane: (node: NodeId) => this.#links.openLane(node),
       openQueue: (uid: QueueUid) => this.localQueue(uid),
@@ -148,7 +149,6 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#local = new LocalQueues({
       ...shared,
       publishing: this.publishing,
-      willFences: this.willFences,
       mirroredIdBytes: () => this.#mirrors.idBytes,
       ledStreams: () => this.#streams.led(),
       collectClaims: (queue) => this.claims.collect(queue),

@@ -84,6 +84,12 @@ export class WillFences {
     return false
   }
 
+  /** Hot. A mirror has received the content that ends at `end`. It needs the leader's fence in case it is promoted. */
+  mirrored(vhost: string, source: Buffer, end: number): void {
+    const origin = readMqttOrigin(source, end)
+    if (origin?.isWill === false) this.raise(mqttClientKey(vhost, origin.clientId), origin.connectedMs)
+  }
+
   /** Called every second. */
   tick(): void {
     if (this.#clock.nowMs() >= this.#periodEndMs) this.#endPeriod()

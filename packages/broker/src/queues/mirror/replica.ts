@@ -76,6 +76,7 @@ export class Replica implements TurnMember {
   /** Whether the host has listed this replica for the next log sync. */
   isListed = false
   readonly uid: QueueUid
+  readonly vhost: string
   /** The leader's number for the current replication session. Every answer carries it. */
   session = 0
   readonly #isDurable: boolean
@@ -113,6 +114,7 @@ export class Replica implements TurnMember {
 
   constructor(record: QueueRecord, host: ReplicaHost) {
     this.uid = record.uid
+    this.vhost = record.vhost
     this.#isDurable = record.durable && record.exclusiveOwner === undefined
     this.#host = host
     this.#epoch = record.epoch
