@@ -102,9 +102,13 @@ export class Member {
     if (ignored !== undefined && ignored.ticksLeft > 0) this.step(ignored.request)
   }
 
-  /** Becomes leader without an election. The entry's configuration has this server as its only voter. */
-  forceLeadership(first: NewEntry): void {
+  /**
+   * Becomes leader without an election. The entry follows `lastKept`, and its configuration has this server as its only
+   * voter.
+   */
+  forceLeadership(first: NewEntry, lastKept: number): void {
     this.#leaveRole()
+    this.#state.log.truncateFrom(lastKept + 1)
     this.#state.enterTerm(this.#state.term + 1, this.#state.id)
     this.#lead(first)
   }

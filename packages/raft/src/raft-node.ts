@@ -191,6 +191,11 @@ export class RaftNode {
     this.#member.campaign()
   }
 
+  /** `index` must be in the log, or at its base. */
+  configurationAt(index: number): Configuration {
+    return this.#state.log.configurationAt(index)
+  }
+
   /** A hint that the leader's process has ended, so that an election need not wait for the timeout. */
   leaderGone(): void {
     this.#member.leaderGone()
@@ -200,11 +205,11 @@ export class RaftNode {
    * UNSAFE: makes this server the only voter, regardless of what the others have committed. `learners` follow it and
    * may be promoted. This forks the history and is meant for a partition policy or an operator who accepts that. The
    * host must keep the lineages apart: no message of one may reach a server of the other, and a server that has applied
-   * entries beyond this log must start from scratch.
+   * entries beyond this log must start from scratch. The entries after `lastKept`, which must be uncommitted, are replaced.
    */
-  forceConfiguration(learners: readonly PeerId[], context: Uint8Array): Proposed {
+  forceConfiguration(learners: readonly PeerId[], context: Uint8Array, lastKept = this.lastIndex): Proposed {
     const configuration: Configuration = { voters: [this.id], learners }
-    this.#member.forceLeadership({ kind: 'configuration', data: context, configuration })
+    this.#member.forceLeadership({ kind: 'configuration', data: context, configuration }, lastKept)
     return { index: this.lastIndex, term: this.term }
   }
 

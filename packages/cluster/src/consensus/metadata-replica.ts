@@ -2,6 +2,11 @@
  * The local replica of the metadata: takes proposals, passes them through Raft and applies the committed entries.
  * Upholds METADATA-1 to METADATA-5 of metadata-service.ts. It only sends messages to peers and does not track their
  * state.
+ *
+ * LINEAGE-1 The entries before a new lineage count as shared with the old one, and their indexes identify queues and
+ * epochs. So a node that starts a lineage discards its uncommitted entries if the other nodes can commit different ones
+ * in their place. It is then like a node that never received them. A forced start keeps them, because its commit index
+ * may be outdated.
  */
 import {
   assert,
@@ -238,17 +243,19 @@ export class MetadataReplica {
     return appended.ok
   }
 
-  /** Unsafe: starts a new lineage in which this node is the only voter and the other members are learners. */
+  /** Unsafe: starts a new lineage in which this node is the only voter and the other members are learners (LINEAGE-1). */
   startOwnLineage(lineage: Lineage, how: LineageStart): void {
     const { self, clock, settings } = this.#options
     this.#copy.begins(lineage)
     const { forgotten } = how
-    const { voters, learners } = this.node.configuration
+    const lastKept = how.takesOver === true || this.#isInEveryMajority() ? this.node.lastIndex : this.node.commitIndex
+    const { voters, learners } = this.node.configurationAt(lastKept)
     const others = [...voters, ...learners].filter((id) => id !== self.id && !forgotten.includes(id as NodeId))
     const command: Command = { kind: 'startLineage', lineage, node: self.id, ...how }
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, () => undefined, true)
     assert(pending !== undefined, 'a configuration change is always accepted')
-    pending.sentInTerm = this.node.forceConfiguration(others, encodeProposal(this.#book.proposalOf(pending))).term
+    const context = encodeProposal(this.#book.proposalOf(pending))
+    pending.sentInTerm = this.node.forceConfiguration(others, context, lastKept).term
     this.visibility.beganAlone()
     this.#driver.wake()
   }
@@ -301,6 +308,11 @@ export class MetadataReplica {
     this.#book.failAll(STOPPING_TEXT)
     this.#barrier.failAll()
     this.visibility.stop(STOPPING_TEXT)
+  }
+
+  #isInEveryMajority(): boolean {
+    const { id, configuration, configurationIndex, commitIndex } = this.node
+    return configurationIndex <= commitIndex && configuration.voters.length <= 2 && configuration.voters.includes(id)
   }
 
   #flushSoon(): void {

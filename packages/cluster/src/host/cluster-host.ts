@@ -63,6 +63,8 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     isOfOtherVersion: watch.isOfOtherVersion.bind(watch),
     /** Whether the node may still be serving clients, even if it is unreachable. */
     isLeased: (node: NodeId): boolean => replica.visibility.isLeased(node),
+    /** On the leader: the last index that the node has reported as applied, or 0. */
+    appliedBy: (node: NodeId): number => replica.visibility.appliedBy(node),
     /** Whether the node is running, as far as this node can tell. */
     runs,
     /**

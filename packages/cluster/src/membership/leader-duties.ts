@@ -115,14 +115,17 @@ export class LeaderDuties {
     }
   }
 
-  /** The last committed index that all disc members have stored, or 0 while any is down, unreachable or full. */
+  /**
+   * The last index that all disc members have stored and applied, or 0 while any is down, unreachable or full. A member
+   * that starts a lineage may discard what it has only stored (LINEAGE-1).
+   */
   #sharedIndex(): number {
     const { node, metadata, self } = this.#host
     let index = node.commitIndex
     for (const { id, running, role } of metadata.members()) {
       if (id === self.id) continue
       if (!running || !this.#host.canReach(id) || this.#host.isDiskFull(id)) return 0
-      if (role === 'disc') index = Math.min(index, node.progress(id)?.matchIndex ?? 0)
+      if (role === 'disc') index = Math.min(index, node.progress(id)?.matchIndex ?? 0, this.#host.appliedBy(id))
     }
     return index
   }

@@ -64,6 +64,27 @@ test('two disc nodes: a survivor that leads knows as soon as the other cannot be
   expect(cluster.time.nowMs() - crashedMs).toBeLessThan(900)
 })
 
+test('two disc nodes: a survivor keeps an entry that the leader may have committed (LINEAGE-1)', () => {
+  const { cluster, nodes } = clusterOf(2)
+  const [leader, survivor] = nodes[0].service.isLeader ? nodes : [nodes[1], nodes[0]]
+  const { lastIndex } = leader.service.status()
+  // The survivor receives the entry, but nothing from which it could infer the commit.
+  cluster.network.loses = (from, _to, sent) => {
+    if (from === leader.id && sent.kind === 'raft')
+      Object.assign(sent.message, {
+        commitIndex: Math.min(sent.message.commitIndex, lastIndex),
+        stableIndex: lastIndex,
+      })
+    return false
+  }
+  leader.propose(addVhost('stored'))
+  cluster.until(() => survivor.service.status().lastIndex > lastIndex, 'the entry arrives')
+  leader.crash()
+  expect(survivor.service.status().commitIndex).toBe(lastIndex)
+  cluster.until(() => survivor.service.status().lineage !== 0, 'the survivor continues')
+  expect(has(survivor, 'stored')).toBe(true)
+})
+
 test('two disc nodes cut apart both go on; when they meet, the one with more clients wins', () => {
   const { cluster, nodes } = clusterOf(2)
   const [a, b] = nodes
@@ -122,6 +143,30 @@ test('autoheal with five: each side goes on, the larger wins where nobody has cl
   expect(nodes.every((node) => has(node, 'three') && has(node, 'two'))).toBe(true)
   expect(a.service.status().lineage).toBe(0)
   cluster.until(() => a.service.status().voters.length === 5, 'all vote again')
+})
+
+test('autoheal: entries that the majority replaces are not mistaken for its entries (LINEAGE-1)', () => {
+  const { cluster, nodes } = clusterOf(3, { kind: 'autoheal' })
+  const leader = nodes.find(({ service }) => service.isLeader) ?? nodes[0]
+  const [other, third] = nodes.filter((node) => node !== leader) as [TestNode, TestNode]
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false, arguments: [], mirrors: [] }
+  const declare = (node: TestNode, name: string) => ({
+    kind: 'declareQueue',
+    vhost: '/',
+    name,
+    leader: node.id,
+    ...flags,
+  })
+  const uidsOf = ({ service }: TestNode) => Array.from(service.metadata.queues(), ({ uid }) => uid)
+  const numbers = [1, 2, 3, 4, 5, 6]
+  split(cluster, [leader], [other, third])
+  const outcomes = numbers.map((number) => leader.propose(declare(leader, `minority ${number}`)))
+  cluster.until(() => outcomes.every((outcome) => outcome()?.ok === true), 'the minority has declared its queues')
+  cluster.until(() => other.service.isLeader || third.service.isLeader, 'the majority has a leader')
+  for (const number of numbers) expect(other.commit(declare(other, `majority ${number}`)).ok).toBe(true)
+  expect(new Set([...uidsOf(leader), ...uidsOf(other)]).size).toBe(12)
+  cluster.network.heal()
+  cluster.until(() => reunited(nodes) && uidsOf(other).length === 12, 'one cluster with all queues')
 })
 
 test('autoheal: a side with the old leader in it is one as soon as another', () => {

@@ -71,6 +71,19 @@ test('an idle cluster proposes nothing once the changes are discarded', () => {
   expect(a.service.status().lastIndex).toBe(lastIndex)
 })
 
+test('a change counts as shared only once every member knows that it is committed (LINEAGE-1)', () => {
+  const cluster = new TestCluster()
+  const [a, , , , e] = cluster.running('a', 'b', 'c', 'd', 'e')
+  const index = a.service.status().lastIndex + 1
+  cluster.network.loses = (_from, to, sent) => to === e.id && sent.kind === 'raft' && sent.message.commitIndex >= index
+  a.propose(addVhost('v'))
+  cluster.run(12_000)
+  expect(e.service.status()).toMatchObject({ lastIndex: index, commitIndex: index - 1 })
+  expect(a.service.metadata.forgottenUpTo).toBeLessThan(index)
+  cluster.network.loses = () => false
+  cluster.until(() => a.service.metadata.forgottenUpTo >= index, 'the change is shared')
+})
+
 test.each([0, 70_000])(
   'a node that merges after all members restores no deleted user (one is down for %i ms)',
   (downMs) => {

@@ -34,6 +34,10 @@ test('epochs of one number that began at different places are two', () => {
   expect(commonEpoch(lost, won)).toEqual({ epoch: 2, successor: b })
 })
 
+test('epochs that began at the same index under different leaders are two', () => {
+  expect(commonEpoch(record(epoch(2, 50, a)), record(epoch(2, 50, b)))).toEqual({ epoch: 1, successor: b })
+})
+
 test('where too much has happened to tell, nothing but the declare is common', () => {
   expect(commonEpoch(record(epoch(30, 1)), record(epoch(9, 2)))).toEqual({ epoch: 1, successor: 'unknown' })
 })

@@ -13,9 +13,13 @@ type Epochs = Pick<QueueRecord, 'epoch' | 'epochs'>
 
 /** Both arguments must describe the same queue uid. */
 export function commonEpoch(one: Epochs, other: Epochs): CommonEpoch {
-  const known = new Map(one.epochs.map(({ epoch, begunAt }) => [epoch, begunAt]))
+  const known = new Map(one.epochs.map((begun) => [begun.epoch, begun]))
   let common = 1 as Epoch // Both histories share the first epoch.
-  for (const { epoch, begunAt } of other.epochs) if (known.get(epoch) === begunAt) common = epoch
+  for (const { epoch, begunAt, leader } of other.epochs) {
+    const begun = known.get(epoch)
+    // A forced start commits its whole log, where the other history may have another entry at the same index.
+    if (begun?.begunAt === begunAt && begun.leader === leader) common = epoch
+  }
   if (common === other.epoch) return { epoch: common, successor: undefined }
   const next = other.epochs.find(({ epoch }) => epoch === common + 1)
   return { epoch: common, successor: next?.leader ?? 'unknown' }

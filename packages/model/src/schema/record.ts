@@ -217,7 +217,7 @@ export interface ReplicaMove {
 }
 
 /**
- * An epoch of a queue after its first. Two histories share an epoch only if both the number and `begunAt` are equal.
+ * An epoch of a queue after its first. Two histories share an epoch only if all its fields are equal.
  */
 export interface EpochRecord {
   readonly epoch: Epoch

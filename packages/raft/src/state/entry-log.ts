@@ -139,13 +139,13 @@ export class EntryLog {
     for (let i = 0; i < entries.length; i += 1) {
       const entry = present(entries[i])
       if (this.termAt(entry.index) === entry.term) continue
-      if (entry.index <= this.lastIndex) this.#truncateFrom(entry.index)
+      if (entry.index <= this.lastIndex) this.truncateFrom(entry.index)
       this.append(i === 0 ? entries : entries.slice(i))
       return
     }
   }
 
-  #truncateFrom(index: number): void {
+  truncateFrom(index: number): void {
     assert(index > this.#commitIndex, 'a committed entry is never removed')
     for (const entry of this.#entries.splice(index - this.#baseIndex - 1)) this.#bytes -= entryBytes(entry)
     this.#stableIndex = Math.min(this.#stableIndex, index - 1)

@@ -119,6 +119,8 @@ export class ClusterSafety {
     }
     const committer = this.tree.committerOf(lineage, index)
     if (term !== undefined) this.#raft(committer).committedAt(node.name, index, term, node.term)
+    const diverged = this.tree.divergedAt(index)
+    if (diverged !== undefined) this.#world.fail(`LINEAGE-1: ${diverged} and its parent differ at ${index}`)
     this.metadata.stateAt(node.name, lineage, index, metadata)
   }
 
@@ -136,7 +138,7 @@ export class ClusterSafety {
       if (entry.kind !== 'configuration' || entry.data.length === 0) continue
       const proposal = decodeProposal(entry.data)
       if (!proposal.ok || proposal.value.command.kind !== 'startLineage') continue
-      const { lineage } = proposal.value.command
+      const { lineage, takesOver } = proposal.value.command
       if (!this.tree.has(lineage)) this.follows(node, lineage)
       if (lineage !== this.lineageOf(node) || this.tree.makerOf(lineage, entry.index) === lineage) continue
       const terms = new Map<number, number>()
@@ -144,7 +146,7 @@ export class ClusterSafety {
         const term = entries.find((other) => other.index === index)?.term ?? node.durable?.written.termAt(index)
         if (term !== undefined) terms.set(index, term)
       }
-      this.tree.begins(lineage, entry.index, terms)
+      this.tree.begins(lineage, entry.index, terms, takesOver)
     }
   }
 

@@ -13,6 +13,8 @@ type Fork = {
   index: number
   /** The terms of the entries between the two indexes. The parent may or may not have committed them. */
   terms: ReadonlyMap<number, number>
+  /** Whether an operator has forced the lineage. */
+  isForced: boolean
 }
 
 export class LineageTree {
@@ -34,18 +36,35 @@ export class LineageTree {
   }
 
   add(lineage: Lineage, parent: Lineage, sharedIndex: number): void {
-    this.#forks.set(lineage, { parent, sharedIndex, index: Number.POSITIVE_INFINITY, terms: new Map() })
+    this.#forks.set(lineage, {
+      parent,
+      sharedIndex,
+      index: Number.POSITIVE_INFINITY,
+      terms: new Map(),
+      isForced: false,
+    })
   }
 
   /**
    * The lineage's first entry is written at `index`. `terms` covers the entries between the shared prefix and that
    * entry.
    */
-  begins(lineage: Lineage, index: number, terms: ReadonlyMap<number, number>): void {
+  begins(lineage: Lineage, index: number, terms: ReadonlyMap<number, number>, isForced = false): void {
     const fork = this.#forks.get(lineage)
     if (fork === undefined) return
     fork.index = index
     fork.terms = terms
+    fork.isForced = isForced
+  }
+
+  /** An unforced lineage that has inherited another entry than its parent has committed at `index` (LINEAGE-1). */
+  divergedAt(index: number): Lineage | undefined {
+    for (const [lineage, { parent, terms, isForced }] of this.#forks) {
+      const term = isForced ? undefined : terms.get(index)
+      if (term !== undefined && term !== (this.#committedTerm(this.committerOf(parent, index), index) ?? term))
+        return lineage
+    }
+    return undefined
   }
 
   /** Whether `other` descends from `lineage` through any number of forks. */

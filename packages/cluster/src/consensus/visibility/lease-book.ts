@@ -47,9 +47,14 @@ export class LeaseBook {
    * lease, but may still wait for a change to become visible.
    */
   reported(node: NodeId, { index, awaitedFrom, awaitedTo, stampMs }: AppliedReport, mayServe: boolean): void {
-    const appliedIndex = mayServe ? index : (this.#holders.get(node)?.appliedIndex ?? 0)
+    const appliedIndex = mayServe ? index : this.appliedBy(node)
     this.#holders.set(node, { appliedIndex, untilMs: this.#untilMs(node), awaitedFrom, awaitedTo })
     if (mayServe) this.#stamps.set(node, stampMs)
+  }
+
+  /** The last index that the member has reported as applied, or 0. */
+  appliedBy(node: NodeId): number {
+    return this.#holders.get(node)?.appliedIndex ?? 0
   }
 
   /** Whether the member may still be serving clients from its replica. */
@@ -89,7 +94,7 @@ export class LeaseBook {
   advance(ownIndex: number, others: Iterable<NodeId>, nowMs: number): boolean {
     let index = ownIndex
     for (const node of others) {
-      if (this.isLeased(node, nowMs)) index = Math.min(index, this.#holders.get(node)?.appliedIndex ?? 0)
+      if (this.isLeased(node, nowMs)) index = Math.min(index, this.appliedBy(node))
     }
     if (index <= this.#visibleIndex) return false
     this.#visibleIndex = index

@@ -141,6 +141,11 @@ export class Visibility {
     return this.#leading?.isLeased(node, this.#options.clock.nowMs()) ?? true
   }
 
+  /** On the leader: the last index that `node` has reported as applied in this term, or 0. */
+  appliedBy(node: NodeId): number {
+    return this.#leading?.appliedBy(node) ?? 0
+  }
+
   receive(from: NodeId, message: AppliedMessage | VisibleMessage): void {
     if (message.lineage !== this.#replica.lineage) return
     if (message.kind === 'seen') {
