@@ -17,6 +17,15 @@ export function dropLimitsOf(settings: QueueSettings): DropLimits {
   return { ...lengths, 'message-ttl': messageTtlMs, expires: expiresMs, 'delivery-limit': deliveryLimit }
 }
 
+/** The limits of `own` for a queue that must hold the messages of all these queues. */
+export function withSummedLengths(own: DropLimits | undefined, all: readonly DropLimits[]): DropLimits {
+  const sum = (key: keyof DropLimits): number | undefined => {
+    const total = all.reduce((before, limits) => before + (limits[key] ?? Number.POSITIVE_INFINITY), 0)
+    return Number.isFinite(total) ? total : undefined
+  }
+  return { ...own, 'max-length': sum('max-length'), 'max-length-bytes': sum('max-length-bytes') }
+}
+
 /** Returns the reason to keep the messages out of a queue with these settings, if there is one. */
 export function stricterLimit(lost: DropLimits | undefined, settings: QueueSettings): string | undefined {
   if (lost === undefined) return undefined

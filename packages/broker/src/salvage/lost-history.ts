@@ -3,9 +3,9 @@
  * led, mirrored or once had in sync. The file is written before the Raft state is discarded, and removed once
  * `saveForSalvage` has saved the messages.
  */
-import type { Disk, Lineage, NodeId, QueueUid } from '@warren/kernel'
+import { type Disk, grouped, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
 import { type Metadata, type QueueRecord, REPLICA_SUCCESSION } from '@warren/model'
-import { type DropLimits, dropLimitsOf } from './drop-limits.ts'
+import { type DropLimits, dropLimitsOf, withSummedLengths } from './drop-limits.ts'
 import { parseObject } from './salvage-file-facts.ts'
 
 const FILE = 'lost-history.json'
@@ -22,6 +22,8 @@ export interface LostHistory {
   /** The members that were running on the losing side at its end. */
   readonly running: readonly NodeId[]
   readonly queues: readonly LostQueue[]
+  /** The durable queues of all nodes, with their own limits. Older versions omit them. */
+  readonly allQueues?: readonly (Pick<QueueRecord, 'uid' | 'vhost' | 'name'> & { readonly limits: DropLimits })[]
   /**
    * Numbers the sets of saved files from 0. It increases each time the node also leaves the history that it was about
    * to adopt.
@@ -74,29 +76,42 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
   }
   const { self, lineage, incarnation, metadata } = leaving
   const queues: LostQueue[] = []
+  const allQueues: NonNullable<LostHistory['allQueues']>[number][] = []
   for (const record of metadata?.queues() ?? []) {
     const { uid, vhost, name, leader, epoch, epochs, syncSet } = record
+    const limits = dropLimitsOf(record.settings)
+    if (record.durable) allQueues.push({ uid, vhost, name, limits })
     if (![leader, ...record.mirrors, ...record.parted].includes(self)) continue
     const parted = leaving.partedOf(uid).filter((mirror) => metadata && stillHasMessages(metadata, record, mirror))
     const mayHaveMore = record.parted.filter((node) => node !== self && !parted.some((mirror) => mirror.node === node))
-    queues.push({
-      uid,
-      vhost,
-      name,
-      leader,
-      epoch,
-      epochs,
-      syncSet,
-      parted,
-      mayHaveMore,
-      limits: dropLimitsOf(record.settings),
-    })
+    queues.push({ uid, vhost, name, leader, epoch, epochs, syncSet, parted, mayHaveMore, limits })
   }
   // A ram node that was not running has no metadata left.
   const isComplete = metadata?.member(self) !== undefined
   const running = [...(metadata?.members() ?? [])].filter((member) => member.running).map(({ id }) => id)
   const appliedIndex = metadata?.appliedIndex ?? 0
-  await writeHistory(disk, { lineage, incarnation, appliedIndex, isComplete, running, queues, part: 0 })
+  await writeHistory(disk, { lineage, incarnation, appliedIndex, isComplete, running, queues, allQueues, part: 0 })
+}
+
+/**
+ * After a rename on either side, salvage can find one queue for several lost queues: by uid, by name or by a former name.
+ * The messages that it receives by name then need the sum of those queues' length limits. Call this once the definitions
+ * are merged, and before messages are saved. A repeated call has the same result.
+ */
+export async function sumSharedLimits(disk: Disk, winner: Pick<Metadata, 'queue' | 'queueByUid'>): Promise<void> {
+  const history = await readLostHistory(disk)
+  if (history?.allQueues === undefined) return
+  const targetOf = ({ uid, vhost, name }: Pick<LostQueue, 'uid' | 'vhost' | 'name'>): QueueUid =>
+    (winner.queueByUid(uid) ?? winner.queue(vhost, name))?.uid ?? uid
+  const byTarget = grouped(history.allQueues, targetOf)
+  const queues = history.queues.map((queue) => {
+    const target = targetOf(queue)
+    const sharing = byTarget.get(target)?.map(({ limits }) => limits) ?? []
+    return target === queue.uid || sharing.length < 2
+      ? queue
+      : { ...queue, limits: withSummedLengths(queue.limits, sharing) }
+  })
+  await writeHistory(disk, { ...history, queues })
 }
 
 /**

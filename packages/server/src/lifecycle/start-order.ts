@@ -9,6 +9,7 @@ import {
   SalvageStore,
   type StreamOptions,
   saveForSalvage,
+  sumSharedLimits,
   takeContent,
 } from '@warren/broker'
 import {
@@ -175,6 +176,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   if (!started.ok) return started
   const metadata = started.value
   await restoreLostDefinitions(disk, metadata, timers, log.scope('cluster'))
+  await sumSharedLimits(disk, metadata.metadata)
   let queueWrites = (): number => 0
   const brokerOptions = { ...options, ...options.brokerTime }
   const streams = await openStreams(brokerOptions, onStop, () => queueWrites())

@@ -40,6 +40,9 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'packages/broker/src/salvage/save-for-salvage.test.ts',
     { 'queue-opens-under-a-stricter-limit': ['plan = { keepFrom: 0,', 'plan = { keepFrom: plan.keepFrom,'] },
   ),
+  ...faultsIn('merge', 'packages/broker/src/salvage/lost-history.ts', 'test/sim/shared-limit.test.ts', {
+    'two-queues-share-one-length-limit': ['sharing.length < 2', 'true'],
+  }),
   ...faultsIn('merge', REPUBLISHER, 'test/sim/salvage.test.ts', {
     'stream-message-is-republished-twice': ['named?.isStored === true', 'false'],
   }),
