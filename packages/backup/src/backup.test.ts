@@ -75,9 +75,11 @@ async function site(queues: Record<string, object>, names = ['a'], given?: Broke
       ...options,
     })
   }
+  const warnings: string[] = []
   return {
     cluster,
     client,
+    warnings,
     record,
     finish,
     startRestore,
@@ -105,6 +107,7 @@ async function site(queues: Record<string, object>, names = ['a'], given?: Broke
           ...options,
         }),
       )
+      warnings.push(...(outcome.value?.warnings ?? []))
       return outcome.error ?? recordsOf(Buffer.concat(records))
     },
     async consume(queue: string) {
@@ -701,6 +704,40 @@ test('a restored staged message waits for its decision, however slow the restore
   await target.cluster.pass(5_000)
   expect((await target.restore(records, options)).ok).toBe(true)
   await expectWholeCommit(target, 's')
+})
+
+const WITHOUT_COMMIT_QUEUE = { isSelected: ({ name }) => name !== COMMIT_QUEUE }
+
+test('a backup of some queues has the staged messages of a confirmed commit (STAGED-4)', async () => {
+  const source = await site({ in: {}, s: STREAM })
+  await source.publish('in', ['order'])
+  const client = await beginTransaction(source.cluster, 'in', [['s', 'result']])
+  client.send(1, COMMIT)
+  await source.cluster.quiet()
+  expect(await client.kinds()).toEqual(['tx.commit-ok'])
+  const target = await site({ in: {}, s: STREAM })
+  await target.restore(await source.backUp(undefined, WITHOUT_COMMIT_QUEUE))
+  const streamed = await (await StreamConsumer.open(target.cluster, 's', { 'x-stream-offset': 'first' })).bodies()
+  expect([await target.bodies('in'), streamed, source.warnings]).toEqual([[], 'result', []])
+})
+
+test('a backup of some queues waits for the staged messages of a decided commit (SNAPSHOT-4)', async () => {
+  const source = await unreleasedCommit()
+  source.cluster.time.after(100, () => vi.mocked(streamOf(source.cluster, 's').publishAs).mockRestore())
+  const target = await site({ in: {}, s: STREAM })
+  await target.restore(await source.backUp(undefined, WITHOUT_COMMIT_QUEUE), { messageBytesMax: 1_000_000 })
+  const streamed = await (await StreamConsumer.open(target.cluster, 's', { 'x-stream-offset': 'first' })).bodies()
+  expect([await target.bodies('in'), streamed.replaceAll(PADDING, ''), source.warnings]).toEqual([[], '1 2', []])
+})
+
+test.each([
+  ['of some queues warns', WITHOUT_COMMIT_QUEUE, [expect.stringContaining(`'${COMMIT_QUEUE}' in vhost '/'`)]],
+  ['of all queues does not warn', {}, []],
+  ['of another vhost does not warn', { isSelected: ({ vhost }) => vhost !== '/' }, []],
+])('a backup %s if the messages of a decided commit stay staged (SNAPSHOT-4)', async (_, options, warnings) => {
+  const source = await unreleasedCommit()
+  await source.backUp(undefined, options)
+  expect(source.warnings).toEqual(warnings)
 })
 
 test('a backup omits the staged messages of an undecided commit', async () => {

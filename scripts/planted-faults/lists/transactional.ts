@@ -241,7 +241,17 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('commits', 'packages/backup/src/node/backup-service.ts', BACKUP_TEST, {
     'backs-up-half-a-commit': [' || waiting.has(uid)', '', 'SNAPSHOT-3'],
+    'backs-up-before-the-release': ['unreleased > 0', 'unreleased < 0', 'SNAPSHOT-4'],
   }),
+  ...faultsIn('commits', 'packages/backup/src/run/cluster-snapshot.ts', BACKUP_TEST, {
+    'omits-staged-messages-silently': ['this.unreleased.push(commits)', 'return', 'SNAPSHOT-4'],
+  }),
+  ...faultsIn(
+    'commits',
+    'packages/operations/src/backup/restore-selection.ts',
+    'packages/operations/src/backup/restore-selection.test.ts',
+    { 'restores-without-staged-messages-silently': ['name === COMMIT_QUEUE', 'false'] },
+  ),
   {
     name: 'transactional/drops-despite-retain-dropped',
     file: 'packages/broker/src/transactions/releaser.ts',

@@ -37,6 +37,7 @@ const NO_SNAPSHOT = {
   kind: 'refused',
   text: 'its node has restarted or was unreachable, and has lost the snapshot',
 } as const
+const UNRELEASED = { kind: 'unavailable', text: 'a queue or stream has yet to accept its messages' } as const
 const MALFORMED = { kind: 'refused', text: 'the backup has a malformed message' } as const
 
 interface BackupDependencies {
@@ -98,6 +99,14 @@ export class BackupService {
 
   readonly #handlers: Handlers = {
     open: ({ backup }) => this.#open(backup),
+    awaitReleases: async ({ uid }) => {
+      const { broker } = this.dependencies
+      const waiting = await this.#awaitParts(broker.commits.pendingParts(new Set([uid])))
+      const transactions = waiting.size > 0 || broker.isStopped ? undefined : broker.transactions.of(uid)
+      if (transactions?.isLoaded !== true) return NO_LEADER
+      const decisions = [...transactions.table.decisions.values()]
+      return (await this.#awaitAll(decisions, ({ unreleased }) => unreleased > 0)).length === 0 ? DONE : UNRELEASED
+    },
     seal: async ({ backup, queues }) => {
       const parts = this.dependencies.broker.commits.pendingParts(new Set(queues.map(([uid]) => uid)))
       const waiting = parts.length === 0 ? new Set() : await this.#awaitParts(parts)
@@ -164,14 +173,20 @@ export class BackupService {
 
   /** `NodeSnapshot`, SNAPSHOT-3. Resolves to the queues whose parts are still pending at the deadline. */
   async #awaitParts(pending: ReturnType<CommitServer['pendingParts']>): Promise<ReadonlySet<QueueUid>> {
+    const parts = await this.#awaitAll(pending, ({ isPending }) => isPending)
+    return new Set(parts.map(({ queue }) => queue.uid))
+  }
+
+  /** Resolves to the items that are still pending at the deadline. */
+  async #awaitAll<Item>(items: readonly Item[], isPending: (item: Item) => boolean): Promise<readonly Item[]> {
     const { clock, timers } = this.dependencies
     const deadlineMs = clock.nowMs() + PARTS_WAIT_MS
-    let parts = pending
-    while (parts.length > 0 && clock.nowMs() < deadlineMs) {
+    let pending = items
+    while (pending.length > 0 && clock.nowMs() < deadlineMs) {
       await new Promise<void>((resolve) => timers.after(PARTS_POLL_MS, resolve))
-      parts = parts.filter(({ isPending }) => isPending)
+      pending = pending.filter(isPending)
     }
-    return new Set(parts.map(({ queue }) => queue.uid))
+    return pending
   }
 
   #open(backup: string): Answer<'open'> {

@@ -17,6 +17,8 @@ type OfRestore = OfQueue & { readonly restore: string }
 /** Each question with its answer. Every one may be repeated. Messages travel as the data of the question or answer. */
 export interface Questions {
   open: [OfBackup, true]
+  /** Waits briefly until the targets of a commit queue have the messages of the commits that are decided by now. */
+  awaitReleases: [OfQueue, true]
   /** The answer is null for a queue that the node does not lead in that epoch. */
   seal: [
     OfBackup & { readonly queues: readonly (readonly [QueueUid, epoch: number])[] },

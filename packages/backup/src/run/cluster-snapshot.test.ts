@@ -1,3 +1,4 @@
+import { COMMIT_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { answered, FakeCluster, unavailable } from '../../test-support/fake-cluster.ts'
 import { UnavailableError } from '../backup-error.ts'
@@ -161,3 +162,19 @@ test('a stream that refuses the seal is never skipped', async () => {
   cluster.answers.sealStream = () => ({ kind: 'refused', text: 'damaged' })
   await expect(take(SKIP_ALL)).rejects.toThrow("queue 'stream' in vhost '/' on node warren@a: damaged")
 })
+
+test.each([
+  ['answers', 'a', answered(true), []],
+  ['does not know the request', 'a', unavailable('failed'), [COMMIT_QUEUE]],
+  ['is down', 'c', answered(true), [COMMIT_QUEUE]],
+])(
+  'queues are sealed if the leader of the unselected commit queue %s (SNAPSHOT-4)',
+  async (_, leader, answer, names) => {
+    const { cluster, snapshot } = setUp()
+    cluster.declare('q')
+    cluster.declare(COMMIT_QUEUE, {}, leader)
+    cluster.answers.awaitReleases = () => answer
+    expect(await snapshot.take(({ name }) => name === 'q', undefined)).toBeUndefined()
+    expect([snapshot.queues.size, snapshot.unreleased.map(({ name }) => name)]).toEqual([1, names])
+  },
+)

@@ -1,7 +1,7 @@
 /** The snapshots of all nodes for one backup. `NodeSnapshot` in the broker has the invariants. */
 import type { ReceivedByTargets, SealedQueue, SealedStream } from '@warren/broker'
 import { grouped, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
-import { isStream, type QueueRecord } from '@warren/model'
+import { COMMIT_QUEUE, isStream, type QueueRecord } from '@warren/model'
 import { listed, queueLabel, UnavailableError } from '../backup-error.ts'
 import { SNAPSHOT_LEASE_MS } from '../node/backup-service.ts'
 import { type ClusterAccess, inGroups, Setback } from './cluster-access.ts'
@@ -19,6 +19,8 @@ export class ClusterSnapshot {
   readonly received: Record<number, ReceivedByTargets[number]> = {}
   /** The selected queues that have no snapshot, each with the reason. */
   readonly unavailable = new Map<QueueRecord, string>()
+  /** The commit queues that may still have staged messages of earlier commits (SNAPSHOT-4). */
+  readonly unreleased: QueueRecord[] = []
   readonly #cluster: ClusterAccess
   readonly #nodes: readonly NodeId[]
   #renewal: Timer | undefined = undefined
@@ -47,6 +49,14 @@ export class ClusterSnapshot {
     }
     const unopened = this.#refusal(maySkip)
     if (unopened !== undefined) return unopened
+    await inGroups([...new Set(reachable.map(({ vhost }) => vhost))], async (vhost) => {
+      const commits = cluster.metadata.queue(vhost, COMMIT_QUEUE)
+      if (commits === undefined) return
+      const { uid, leader } = commits
+      const isOpen = answers[this.#nodes.indexOf(leader)]?.kind === 'answered'
+      const answer = isOpen ? await cluster.service.ask(leader, 'awaitReleases', { uid }) : undefined
+      if (answer?.kind !== 'answered') this.unreleased.push(commits)
+    })
     const queues = grouped(
       reachable.filter((queue) => !isStream(queue)),
       ({ leader }) => leader,

@@ -97,6 +97,11 @@ class BackupWriter {
   async #writeAll(snapshot: ClusterSnapshot): Promise<BackupSummary> {
     const { id } = this.#options
     const definitions = this.#options.definitions()
+    for (const queue of snapshot.unreleased.filter((commits) => !this.#options.isSelected(commits))) {
+      this.#warnings.push(
+        `the backup may have a commit's acknowledgements without its messages, because ${queueLabel(queue)} is not selected and may still hold them. Repeat the backup, or back up the whole vhost.`,
+      )
+    }
     const all = [...snapshot.streams.values(), ...snapshot.queues.values()]
     all.sort(({ record: one }, { record: other }) => rankOf(one) - rankOf(other) || one.uid - other.uid)
     const createdMs = Math.floor(this.#cluster.service.dependencies.clock.wallMs())

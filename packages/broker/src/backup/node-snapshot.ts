@@ -9,6 +9,8 @@
  * SNAPSHOT-3 A queue is sealed only after it has applied or aborted the parts of commits that it had when all nodes were
  * open. So a commit that had changed any queue before the opening is complete in the backup, unless a queue is skipped.
  * A later commit can be partial, but the backup then still has the messages that it settled (SNAPSHOT-1).
+ * SNAPSHOT-4 A selection can omit the commit queue. So no queue is sealed before the targets have the staged messages of
+ * the commits that were decided at the opening. If that takes too long, a backup without the commit queue warns.
  */
 
 import type { Clock, QueueUid } from '@warren/kernel'

@@ -10,6 +10,7 @@
 import type { QueueAddress } from '@warren/backup'
 import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import {
+  COMMIT_QUEUE,
   compilePattern,
   droppedQueueName,
   isReservedName,
@@ -140,11 +141,16 @@ export class RestoreSelection {
     return selected && { ...selected, vhost: to }
   }
 
-  /** Warns about the messages for the selected queues that wait in an exchange which is not selected. */
+  /** Warns about the messages for the selected queues that wait in an exchange or commit queue which is not selected. */
   warnOfWaitingMessages(warn: Warn): void {
     const { vhosts, isSelected } = this.#selection
     for (const queue of isSelected === undefined || this.#renaming !== undefined ? [] : this.#catalog.queues) {
       const { vhost, name } = queue
+      if (name === COMMIT_QUEUE && vhosts?.has(vhost) === true && isSelected?.(queue) === false) {
+        warn(
+          `the staged messages of unfinished commits in vhost '${vhost}' are not restored, because they may be for other queues too. Use --queue ${name} to restore them.`,
+        )
+      }
       const served = servedResource(name)
       if (served?.kind !== 'exchange' || roleOf(name).isDeletable || isSelected?.(queue) === true) continue
       const isUpstream = name === SCHEDULE_QUEUE ? vhosts?.has(vhost) : this.#exchanges.has(keyOf({ ...served, vhost }))
