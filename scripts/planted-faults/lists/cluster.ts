@@ -84,6 +84,14 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/cluster/src/partition/partition.test.ts',
   },
   {
+    name: 'cluster/new-lineage-waits-for-an-old-read-index',
+    rules: ['LINEAGE-1'],
+    file: 'packages/cluster/src/consensus/metadata-replica.ts',
+    original: 'this.#barrier.restart()',
+    faulty: '',
+    test: 'packages/cluster/src/partition/partition.test.ts',
+  },
+  {
     name: 'cluster/stored-changes-count-as-shared',
     rules: ['LINEAGE-1'],
     file: 'packages/cluster/src/membership/leader-duties.ts',

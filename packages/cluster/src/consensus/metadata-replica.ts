@@ -256,6 +256,7 @@ export class MetadataReplica {
     assert(pending !== undefined, 'a configuration change is always accepted')
     const context = encodeProposal(this.#book.proposalOf(pending))
     pending.sentInTerm = this.node.forceConfiguration(others, context, lastKept).term
+    this.#barrier.restart()
     this.visibility.beganAlone()
     this.#driver.wake()
   }

@@ -60,6 +60,13 @@ export class ReadBarrier {
     if (context === this.#context) this.#askedAtMs = Number.NEGATIVE_INFINITY
   }
 
+  /** Repeats all rounds in a new lineage, whose log may never reach an index that the old lineage has reported. */
+  restart(): void {
+    this.#next = [...this.#confirmed.flatMap(({ waiters }) => waiters), ...this.#asked, ...this.#next]
+    this.#confirmed = []
+    this.#asked = []
+  }
+
   applied(index: number): void {
     while (this.#confirmed.length > 0) {
       const first = this.#confirmed[0]

@@ -169,6 +169,29 @@ test('autoheal: entries that the majority replaces are not mistaken for its entr
   cluster.until(() => reunited(nodes) && uidsOf(other).length === 12, 'one cluster with all queues')
 })
 
+test('autoheal: a read that waits for discarded entries does not block the new lineage (LINEAGE-1)', () => {
+  const { cluster, nodes } = clusterOf(3, { kind: 'autoheal' })
+  const leader = nodes.find(({ service }) => service.isLeader) ?? nodes[0]
+  const [minority, third] = nodes.filter((node) => node !== leader) as [TestNode, TestNode]
+  const { lastIndex } = leader.service.status()
+  // The follower receives the entries and the read index, but nothing from which it could infer the commit.
+  cluster.network.loses = (_from, to, sent) => {
+    if (to === minority.id && sent.kind === 'raft' && 'commitIndex' in sent.message)
+      Object.assign(sent.message, { commitIndex: lastIndex, stableIndex: lastIndex })
+    return false
+  }
+  for (const number of [1, 2, 3, 4, 5, 6]) leader.propose(addVhost(`v${number}`))
+  cluster.until(() => has(leader, 'v6'), 'the majority commits')
+  const earlier = minority.barrier()
+  cluster.run(50)
+  split(cluster, [minority], [leader, third])
+  cluster.until(() => minority.service.status().lineage !== 0, 'the minority continues')
+  const later = minority.barrier()
+  cluster.run(1_000)
+  expect([earlier(), later()]).toEqual([{ error: undefined }, { error: undefined }])
+  expect(minority.service.isCurrent(cluster.time.nowMs())).toBe(true)
+})
+
 test('autoheal: a side with the old leader in it is one as soon as another', () => {
   const { cluster, nodes } = clusterOf(5, { kind: 'autoheal' })
   const leader = nodes.find(({ service }) => service.isLeader) ?? nodes[0]
