@@ -23,7 +23,7 @@ export interface LostHistory {
   readonly running: readonly NodeId[]
   readonly queues: readonly LostQueue[]
   /** The durable queues of all nodes, with their own limits. Older versions omit them. */
-  readonly allQueues?: readonly (Pick<QueueRecord, 'uid' | 'vhost' | 'name'> & { readonly limits: DropLimits })[]
+  readonly allQueues?: readonly (QueueIdentity & { readonly limits: DropLimits })[]
   /**
    * Numbers the sets of saved files from 0. It increases each time the node also leaves the history that it was about
    * to adopt.
@@ -93,6 +93,20 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
   await writeHistory(disk, { lineage, incarnation, appliedIndex, isComplete, running, queues, allQueues, part: 0 })
 }
 
+type QueueIdentity = Pick<QueueRecord, 'uid' | 'vhost' | 'name'>
+
+/**
+ * The queue that receives a lost queue's messages. The uid comes first, because the winning side may have renamed the
+ * queue. A forced start can give one uid to two queues (decision 0010), so the vhost must match too.
+ */
+export function salvageTarget(
+  winner: Pick<Metadata, 'queue' | 'queueByUid'>,
+  { uid, vhost, name }: QueueIdentity,
+): QueueRecord | undefined {
+  const queue = winner.queueByUid(uid)
+  return queue?.vhost === vhost ? queue : winner.queue(vhost, name)
+}
+
 /**
  * After a rename on either side, salvage can find one queue for several lost queues: by uid, by name or by a former name.
  * The messages that it receives by name then need the sum of those queues' length limits. Call this once the definitions
@@ -101,8 +115,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
 export async function sumSharedLimits(disk: Disk, winner: Pick<Metadata, 'queue' | 'queueByUid'>): Promise<void> {
   const history = await readLostHistory(disk)
   if (history?.allQueues === undefined) return
-  const targetOf = ({ uid, vhost, name }: Pick<LostQueue, 'uid' | 'vhost' | 'name'>): QueueUid =>
-    (winner.queueByUid(uid) ?? winner.queue(vhost, name))?.uid ?? uid
+  const targetOf = (lost: QueueIdentity): QueueUid => salvageTarget(winner, lost)?.uid ?? lost.uid
   const byTarget = grouped(history.allQueues, targetOf)
   const queues = history.queues.map((queue) => {
     const target = targetOf(queue)

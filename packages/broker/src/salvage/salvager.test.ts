@@ -1,4 +1,4 @@
-import type { QueueName, QueueUid } from '@warren/kernel'
+import type { QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { LINEAGE, LOST, ONE, SalvageNode, THREE, TWO } from '../../test-support/fake-nodes/salvage-node.ts'
 import { SalvageStore } from './salvage-store.ts'
@@ -110,6 +110,16 @@ test('the messages of a renamed queue are republished under its new name', async
   await node.start()
   await node.pass(200)
   expect([...node.takers]).toEqual(['renamed'])
+})
+
+test('messages do not reach a queue in another vhost that a forced start has given the same uid', async () => {
+  const node = new SalvageNode()
+  node.declare('foreign', { vhost: 'other' as VhostName })
+  node.declare('q', { uid: 10 as QueueUid })
+  await node.keep('1', ['a'])
+  await node.start()
+  await node.pass(200)
+  expect([...node.takers]).toEqual(['q'])
 })
 
 test('messages that the queue already has are not republished', async () => {

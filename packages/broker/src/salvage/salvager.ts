@@ -15,6 +15,7 @@ import { type Clock, fail, type Log, type NodeId, ok, type Result, type Timer, t
 import type { MetadataEvent, QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { stricterLimit } from './drop-limits.ts'
+import { salvageTarget } from './lost-history.ts'
 import { type PublishOutcome, republishFile } from './republish-file.ts'
 import { DamagedSalvageFileError } from './salvage-file.ts'
 import type { SalvageFileFacts } from './salvage-file-facts.ts'
@@ -310,8 +311,7 @@ export class Salvager implements SalvagePeers {
   #target({ vhost, queue: name, uid, limits }: SalvageFileFacts): QueueRecord | string {
     if (vhost === '' || name === '') return 'the name of the queue is unknown'
     const { metadata } = this.#options.metadata
-    // The winning side may have renamed the queue.
-    const queue = metadata.queueByUid(uid) ?? metadata.queue(vhost, name)
+    const queue = salvageTarget(metadata, { uid, vhost, name })
     if (queue === undefined) return 'there is no such queue'
     if (!queue.durable || queue.exclusiveOwner !== undefined) return 'the queue is not durable'
     return queue.state === 'down' ? 'the queue is down' : (stricterLimit(limits, queue.settings) ?? queue)
