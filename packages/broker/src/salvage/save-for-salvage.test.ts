@@ -86,6 +86,23 @@ test.each([
   await log.close()
 })
 
+test('messages leave the log if a forced start has given their uid to a queue in another vhost', async () => {
+  const disk = new MemoryDisk()
+  const { log: before } = await openLog(disk)
+  writeMessage(before, Buffer.alloc(40, 1), [[MADE, 2 ** 32]])
+  await before.close()
+  const history = lost(true)
+  await rememberHistory(disk, { self: SELF, lineage: 4, incarnation: 1, partedOf: () => [], metadata: history })
+  const { log, recovered } = await openLog(disk)
+  const found = { ...history.queues()[0], quorum: [], vhost: 'other' }
+  const metadata = { lineage: 5, queueByUid: () => found, includes: () => false }
+  const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
+  expect((await saveForSalvage({ ...options, log: SILENT_LOG })).get(MADE).indexes).toHaveLength(0)
+  const { entries } = await (await SalvageStore.open(disk)).entries()
+  expect(entries.map(({ facts }) => facts)).toMatchObject([{ vhost: '/', queue: 'made', messages: 1, compared: [] }])
+  await log.close()
+})
+
 test('the files of an incomplete attempt are deleted, and those of an earlier partition stay (SAVE-3)', async () => {
   const disk = new MemoryDisk()
   const metadata = { lineage: 5, queueByUid: () => undefined, mayBeDeclaredLater: () => true, includes: () => false }

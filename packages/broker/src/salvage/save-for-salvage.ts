@@ -75,7 +75,9 @@ async function saveQueues(
   for (const { uid, leader, mayHaveMore = [] } of history.queues) if (leader === self) led.set(uid, mayHaveMore)
   for (const [uid, queue] of recovered) {
     const lost = known.get(uid)
-    const found = metadata.queueByUid(uid)
+    const sameUid = metadata.queueByUid(uid)
+    // A forced start can give one uid to two queues (decision 0010).
+    const found = lost === undefined || lost.vhost === sameUid?.vhost ? sameUid : undefined
     if (lost === undefined && found === undefined) {
       // Neither side has the queue: these may be the remains of a regular deletion.
       if (history.isComplete) dropped.push({ uid, from: 0 })
