@@ -128,7 +128,6 @@ export async function planMigration(
   const carried = all.filter(({ name }) => !isExcluded(name))
   const included = queues.filter(({ name }) => !isExcluded(name))
   const returned = back?.document ?? {}
-  const permissions = [...sectionOf(definitions, 'permissions'), ...sectionOf(returned, 'permissions')]
   const obstacles = [
     ...flagObstacles(metadata),
     ...otherMigration(migrationOf(metadata), rabbitmq),
@@ -137,7 +136,7 @@ export async function planMigration(
       request,
       [...all, ...allStreams].map(({ name }) => name),
     ),
-    ...rabbitmqAccessObstacles(permissions, overview.user, [...carried, ...streams]),
+    ...rabbitmqAccessObstacles(definitions, returned, overview.user, [...carried, ...streams]),
     ...(request.user === undefined
       ? []
       : await warrenAccessObstacles(metadata, request.user, [...carried, ...streams])),
@@ -369,12 +368,15 @@ function otherKinds(document: JsonObject): readonly PlannedKind[] {
 
 type MayAccess = (access: Access, kind: 'queue' | 'exchange', name: string) => boolean
 
-/** The shovels log in to RabbitMQ as `user`. */
+/** The shovels log in to RabbitMQ as `user`. `returned` has the definitions that RabbitMQ still lacks. */
 function rabbitmqAccessObstacles(
-  permissions: readonly JsonObject[],
+  definitions: JsonObject,
+  returned: JsonObject,
   user: string,
   moved: readonly NamedQueue[],
 ): readonly string[] {
+  const permissions = [...sectionOf(definitions, 'permissions'), ...sectionOf(returned, 'permissions')]
+  const newVhosts = new Set(sectionOf(returned, 'vhosts').map(({ name }) => name))
   return [...grouped(moved, ({ vhost }) => vhost)].flatMap(([vhost, queues]) => {
     const granted = permissions.find((one) => one['user'] === user && one['vhost'] === vhost)
     const patternOf = (access: Access): ReturnType<typeof compilePattern> =>
@@ -384,7 +386,8 @@ function rabbitmqAccessObstacles(
       const pattern = patterns[access]
       return pattern.ok && pattern.value.matches(name)
     })
-    return lacking === undefined ? [] : [obstacle(user, lacking, vhost, 'RabbitMQ', 'rabbitmqctl')]
+    const creation = newVhosts.has(vhost) ? `rabbitmqctl add_vhost ${shellWord(vhost)} && ` : ''
+    return lacking === undefined ? [] : [obstacle(user, lacking, vhost, 'RabbitMQ', `${creation}rabbitmqctl`)]
   })
 }
 

@@ -336,6 +336,19 @@ test('a right that is missing for a queue that was made here stands in the way b
   expect(node.running.metadata.hash()).toBe(before)
 })
 
+test('the fix for a missing permission first creates a vhost that exists only on Warren', async () => {
+  const node = cluster()
+  await run(node, 'add_vhost', ['shop'])
+  declareQueue(node, 'old')
+  declareQueue(node, 'new', { vhost: 'shop' })
+  const address = await rabbitmq({ vhosts: [{ name: '/' }], permissions: [] })
+  const obstacles = [
+    `user "mover" may not read queue "old" in vhost "/" on RabbitMQ: rabbitmqctl set_permissions -p / mover '.*' '.*' '.*'`,
+    `user "mover" may not read queue "new" in vhost "shop" on RabbitMQ: rabbitmqctl add_vhost shop && rabbitmqctl set_permissions -p shop mover '.*' '.*' '.*'`,
+  ]
+  expect((await run(node, 'migrate', ['back', address])).reply).toMatchObject({ value: { plan: { obstacles } } })
+})
+
 test('a queue of which the RabbitMQ tells no count is not taken for empty', async () => {
   const node = cluster()
   const down = { '/api/queues': [{ vhost: '/', name: 'q', type: 'classic', state: 'down' }] }
