@@ -125,3 +125,26 @@ test('a move applies topic permissions to the keys in the header CC', async () =
   expect(await lengthOf('hr.private')).toBe(0)
   expect(await lengthOf('shop.source')).toBe(1)
 })
+
+// RabbitMQ 3.10.8 gives this response to each of these requests.
+test.each([
+  ['PUT', '/queues/closed/new', {}],
+  ['PUT', '/exchanges/closed/new', { type: 'direct' }],
+  ['POST', '/bindings/closed/e/amq.direct/q/q', {}],
+  [
+    'POST',
+    '/exchanges/closed/amq.default/publish',
+    { routing_key: 'q', properties: {}, payload: '', payload_encoding: 'string' },
+  ],
+  ['POST', '/queues/closed/q/get', { count: 1, ackmode: 'ack_requeue_true', encoding: 'auto' }],
+  ['GET', '/aliveness-test/closed', undefined],
+  ['DELETE', '/queues/closed/q/contents', undefined],
+  ['DELETE', '/queues/closed/q', undefined],
+])('an administrator without permissions in the vhost gets 401 from %s %s', async (method, path, body) => {
+  await admin('PUT', '/vhosts/closed', {})
+  await admin('PUT', '/permissions/closed/guest', { configure: '.*', write: '.*', read: '.*' })
+  await admin('PUT', '/queues/closed/q', {})
+  await admin('DELETE', '/permissions/closed/guest')
+  const json = { error: 'not_authorised', reason: 'Access refused.' }
+  expect(await admin(method, path, body)).toMatchObject({ status: 401, json })
+})

@@ -37,10 +37,12 @@ const CLIENT_PROPERTIES = [{ name: 'product', value: longstr('Warren HTTP API') 
 export class BrokerRefusal extends Error {
   override readonly name = 'BrokerRefusal'
   readonly code: number
+  readonly kind: SessionError['kind'] | undefined
 
-  constructor(code: number, text: string) {
+  constructor(code: number, text: string, kind?: SessionError['kind']) {
     super(text)
     this.code = code
+    this.kind = kind
   }
 }
 
@@ -100,7 +102,10 @@ export class HttpSession {
     this.#connection = broker.connect(HTTP, transport, sink)
   }
 
-  /** The caller closes the session. This and the other asynchronous methods reject with a `BrokerRefusal`. */
+  /**
+   * The caller closes the session. This and the other asynchronous methods reject with a `BrokerRefusal`, except that a
+   * user without permissions in the vhost gets status 401 on every route, as in RabbitMQ.
+   */
   static async open({ servingBroker }: AppControl, login: HttpLogin): Promise<HttpSession> {
     if (servingBroker === undefined)
       throw new BrokerRefusal(
@@ -113,7 +118,7 @@ export class HttpSession {
       return session
     } catch (error) {
       session.close()
-      throw error
+      throw session.#failure?.kind === 'vhostAccessRefused' ? notAuthorised('Access refused.') : error
     }
   }
 
@@ -223,7 +228,7 @@ export class HttpSession {
       this.#log.error('connection crashed', { connection: this.#connection.name, error: error.cause })
     const { code, text } = toAmqpError(error)
     this.#channel?.abort()
-    this.#failure ??= new BrokerRefusal(code, text)
+    this.#failure ??= new BrokerRefusal(code, text, error.kind)
     this.notify()
   }
 
