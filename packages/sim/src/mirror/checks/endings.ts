@@ -170,6 +170,8 @@ export class Endings {
     for (const { uid } of targets) {
       const target = this.#ledger.queue(uid)
       if (target.isDeleted || goesRound(deadLetter, target.name)) continue
+      // A replaced leader may have written to the deleted queue, and its successor to this one.
+      if (record.epoch !== queue.record.epoch && this.#isRecreated(target)) continue
       const isStopping = node.application === undefined // The queues of this node have not been scanned since.
       if (target.entries.has(deadLetter) || (isStopping && target.record.leader === node.id)) {
         this.#ledger.confirm(uid, deadLetter)
@@ -183,11 +185,13 @@ export class Endings {
   /** Whether the dead-letter route has been the same on all nodes for as long as the message has existed. */
   #hasAlwaysGone(queue: QueueLedger, target: QueueLedger, { takenMs, bytes }: Entry): boolean {
     if (bytes > target.deadLetterBytesMax) return false
-    const { queues } = this.#ledger
     // The writer may still route to a deleted queue of the same name, with which the message is then dropped.
-    const isRecreated = [...queues.values()].some((other) => other !== target && other.name === target.name)
-    const declaredMs = target.declaredMs + (isRecreated ? KNOWN_MS : DECLARED_MS)
+    const declaredMs = target.declaredMs + (this.#isRecreated(target) ? KNOWN_MS : DECLARED_MS)
     return queue.deadLettersSinceMs + KNOWN_MS < takenMs && declaredMs < takenMs
+  }
+
+  #isRecreated(queue: QueueLedger): boolean {
+    return [...this.#ledger.queues.values()].some((other) => other !== queue && other.name === queue.name)
   }
 }
 
