@@ -56,6 +56,7 @@ export class PartitionMerge {
   readonly #events: PartitionMergeEvents
   #roundAtMs = Number.NEGATIVE_INFINITY
   #minoritySinceMs: number | undefined = undefined
+  #leftBehindSinceMs: number | undefined = undefined
   /** Set when this side has lost the comparison: the lineage to join, although this side has a leader. */
   #yield: { readonly to: Lineage; untilMs: number } | undefined = undefined
   /** Since when this leader has been waiting for the other side's leader to compare the sides. */
@@ -154,7 +155,11 @@ export class PartitionMerge {
     }
     const others = this.#joinable(this.membersOfOtherLineages())
     if (others.length === 0) this.#awaitsComparisonSinceMs = undefined
-    if (!isRunning && this.#isLeftBehind(others)) {
+    this.#leftBehindSinceMs = !isRunning && this.#isLeftBehind(others) ? (this.#leftBehindSinceMs ?? nowMs) : undefined
+    const leftBehindMs = nowMs - (this.#leftBehindSinceMs ?? nowMs)
+    // The later lineage may be yielding to one that admits no stranger until this node has joined it.
+    const mayJoinAny = leftBehindMs >= YIELD_MS && this.#minoritySinceMs !== undefined
+    if (this.#leftBehindSinceMs !== undefined && !mayJoinAny) {
       this.#askToJoin(others.filter(({ id }) => isAhead(host, id)))
     } else if (!host.hasLeader()) {
       // Non-members are asked too, because all running nodes of the other side may have joined since the partition.

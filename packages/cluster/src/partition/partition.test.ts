@@ -369,6 +369,36 @@ test('those who start together after a forced start do not become a majority of 
   expect([a, b, c].every((node) => has(node, 'after'))).toBe(true)
 })
 
+// The seeds give the two serving nodes their lineage numbers in either order.
+test.each([1, 2, 3, 4])(
+  'a starting node joins a winner that waits for it, past a yielding later lineage (%i)',
+  (seed) => {
+    const cluster = new TestCluster({ seed })
+    const [a, b] = cluster.running('a', 'b') as unknown as Nodes
+    cluster.restarts = true
+    for (const node of [a, b]) node.crash()
+    b.startOver({ forget: [] })
+    cluster.until(() => reunited([b]), 'b serves')
+    const c = cluster.add('c')
+    expect(c.join(b).ok).toBe(true)
+    c.start()
+    cluster.until(() => c.service.status().voters.includes(c.id) && reunited([b, c]), 'c votes')
+    cluster.run(100)
+    for (const node of [b, c]) node.crash()
+    split(cluster, [a], [b, c])
+    for (const node of [a, c]) node.startOver({ forget: [] })
+    cluster.until(() => reunited([a]) && reunited([c]), 'a and c serve')
+    a.connections = 9
+    b.startOver()
+    cluster.network.heal()
+    split(cluster, [a, b], [c])
+    cluster.run(100)
+    cluster.network.heal()
+    cluster.run(30_000)
+    expect(reunited([a, b, c])).toBe(true)
+  },
+)
+
 test('a side joins a winner that none of its members knows', () => {
   for (let seed = 1; ; seed += 10) {
     const { cluster, a, b } = twoSides(seed)
