@@ -57,10 +57,11 @@ export class LineageTree {
     fork.isForced = isForced
   }
 
-  /** An unforced lineage that has inherited another entry than its parent has committed at `index` (LINEAGE-1). */
+  /** An unforced lineage that has committed another inherited entry than its parent has committed at `index` (LINEAGE-1). */
   divergedAt(index: number): Lineage | undefined {
     for (const [lineage, { parent, terms, isForced }] of this.#forks) {
-      const term = isForced ? undefined : terms.get(index)
+      // A node that crashes before it has stored the lineage commits nothing in it, and returns to the parent.
+      const term = isForced || !terms.has(index) ? undefined : this.#committedTerm(lineage, index)
       if (term !== undefined && term !== (this.#committedTerm(this.committerOf(parent, index), index) ?? term))
         return lineage
     }
