@@ -108,6 +108,7 @@ export { PARENT_END_STATE } from './streams/consuming/parent-gate.ts'
 export { StreamConsumers } from './streams/consuming/stream-consumers.ts'
 export type { GroupFacts, GroupReply, GroupRequest } from './streams/groups/group-messages.ts'
 export { StreamGroups } from './streams/groups/stream-groups.ts'
+export { publisherIdsOf } from './streams/salvage/publisher-ids.ts'
 export { StreamDirectory, type StreamOptions } from './streams/stream-directory.ts'
 export { openStreamStorage } from './streams/stream-storage.ts'
 export {

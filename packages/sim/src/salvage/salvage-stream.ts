@@ -2,12 +2,14 @@
  * A stream whose named publishers move between the nodes of all sides of a partition.
  *
  * 1. The stream has every message that was confirmed on any side.
- * 2. A message that a publisher always sends with the same id is stored once.
+ * 2. A message that a publisher always sends with the same id is stored once. If the stream's sequence has passed that
+ *    id, each losing side that has the message may append it once.
  * 3. The messages of a publisher that continues after the stream's last id are stored in order.
  */
-import type { Stream } from '@warren/broker'
+import { publisherIdsOf, type Stream } from '@warren/broker'
 import { ByteWriter, chunkBytes, EntryCursor, plainToTable } from '@warren/codec'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
+import { INTERNAL_PUBLISHERS } from '@warren/model'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
@@ -32,6 +34,12 @@ interface Connection {
   /** Undefined until the stream has reported the last id. */
   sentId: number | undefined
   confirmedId: number
+}
+
+interface StoredMessage {
+  readonly text: string
+  /** The publisher's name, or the name under which salvage appends one losing side's messages. */
+  readonly sender: string
 }
 
 export class SalvageStream {
@@ -77,12 +85,15 @@ export class SalvageStream {
 
   async check(): Promise<void> {
     const world = this.#world
-    const stored = new Set<string>()
+    const stored = new Map<string, readonly string[]>()
     let lastReplayed = 0
-    for (const text of await this.#readAll()) {
+    for (const { text, sender } of await this.#readAll()) {
       const [habit, id] = text.split(':')
-      if (stored.has(text) && habit !== 'renumber') world.fail(`the stream has ${text} twice`)
-      stored.add(text)
+      const senders = [...(stored.get(text) ?? []), sender]
+      const losingSides = new Set(senders.filter((name) => name.startsWith(INTERNAL_PUBLISHERS.salvage)))
+      if (senders.length > Math.max(1, losingSides.size) && habit !== 'renumber')
+        world.fail(`the stream has ${text} twice, from ${senders.join(' and ')}`)
+      stored.set(text, senders)
       if (habit !== 'replay') continue
       if (Number(id) < lastReplayed) world.fail(`the stream has ${text} behind ${habit}:${lastReplayed}`)
       lastReplayed = Number(id)
@@ -143,10 +154,10 @@ export class SalvageStream {
     return this.#world.pick([...this.#nodes.values()].flatMap((node) => handleOn(node) ?? []))
   }
 
-  async #readAll(): Promise<readonly string[]> {
+  async #readAll(): Promise<readonly StoredMessage[]> {
     const world = this.#world
     const stream = this.#anyHandle() ?? world.fail('no node has the stream')
-    const texts: string[] = []
+    const messages: StoredMessage[] = []
     let end = Number.POSITIVE_INFINITY
     stream.resolve({ kind: 'next' }, (offset) => {
       end = offset.ok ? offset.value : world.fail(`the stream is unavailable: ${offset.error.kind}`)
@@ -156,7 +167,11 @@ export class SalvageStream {
         const { bytes } = batch
         for (let at = 0; at < bytes.length; at += chunkBytes(bytes, at)) {
           const entry = new EntryCursor().open(bytes, at)
-          while (entry.next()) texts.push(bytes.toString('latin1', entry.start, entry.end))
+          const ids = publisherIdsOf(bytes, at)
+          while (entry.next()) {
+            const text = bytes.toString('latin1', entry.start, entry.end)
+            messages.push({ text, sender: ids.get(entry.offset)?.publisher ?? '' })
+          }
         }
         batch.release()
       }
@@ -164,7 +179,7 @@ export class SalvageStream {
     const reader = stream.openReader(0, { readable, deleted() {} })
     readable()
     await this.#cluster.poll('the stream is read to its end', READ_MS_MAX, () => reader.nextOffset >= end)
-    return texts
+    return messages
   }
 }
 
