@@ -2,7 +2,7 @@
  * Checks that a message group is never at two consumers at once. Only consumers on the leader's node count, because the
  * leader sees their settlements without delay.
  */
-import type { QueueHandle } from '@warren/broker'
+import type { LocalQueue, QueueHandle } from '@warren/broker'
 import { fieldToPlain, readContentHeaders, tableLookup } from '@warren/codec'
 import type { LogIndex } from '@warren/kernel'
 import type { World } from '../../world/world.ts'
@@ -29,9 +29,9 @@ export class Groups {
     if (queue.kind !== 'local' || group === '') return
     const unacked = this.#unacked.get(queue) ?? new Map<LogIndex, UnackedMessage>()
     this.#unacked.set(queue, unacked)
-    for (const [other, { group: known, holder: before }] of queue.record.settings.groupKey === undefined
-      ? []
-      : unacked) {
+    // A queue that is getting its groups first makes the deliveries that are due, although its record has changed.
+    const hasGroups = (queue as LocalQueue).machine.groups !== undefined // The only implementation.
+    for (const [other, { group: known, holder: before }] of hasGroups ? unacked : []) {
       if (known !== group || before === holder) continue
       this.#world.fail(
         `queue ${queue.record.name} gives ${holder} ${index} of group ${group}, and ${before} has ${other}`,
