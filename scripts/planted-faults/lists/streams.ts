@@ -252,6 +252,14 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: SIMULATION,
   },
   {
+    name: 'stream/stores-the-batches-of-a-node-that-is-down',
+    rules: ['PRODUCER-4'],
+    file: `${BROKER}/hosted-stream.ts`,
+    original: 'member !== undefined && hasEnded(member, incarnation)',
+    faulty: 'false',
+    test: `${BROKER}/stream-access.test.ts`,
+  },
+  {
     name: 'stream/named-publisher-is-not-deduplicated',
     file: `${BROKER}/leader/chunk-intake.ts`,
     original: '?? this.#leader.log.tracking.sequences.get(publisher) ',

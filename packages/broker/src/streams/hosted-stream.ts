@@ -1,6 +1,6 @@
 /** A stream that has a replica on this node, or had one. It switches the replica between leading and following. */
 import { fail, type NodeId, type QueueUid } from '@warren/kernel'
-import { completeReplicas, type QueueRecord } from '@warren/model'
+import { completeReplicas, hasEnded, type QueueRecord } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { LeadCheck } from './leader/lead-check.ts'
@@ -72,7 +72,11 @@ export class HostedStream {
   toLeader(from: NodeId, address: StreamAddress, message: ToLeader, bytes: Buffer): void {
     this.#withLeader((service) => {
       if (service === undefined || this.#followsRefusal(from, message)) this.#refuse(from, address, message)
-      else service.receive(from, message, bytes)
+      else if (message.kind === 'batch' && this.#isDown(from, message.incarnation)) {
+        const { incarnation, sequence } = message // PRODUCER-4
+        const reason = 'this node has been declared down'
+        this.#node.network.send(from, address, { kind: 'refused', incarnation, sequence, reason })
+      } else service.receive(from, message, bytes)
     })
   }
 
@@ -186,6 +190,12 @@ export class HostedStream {
     return (
       message.kind === 'batch' && message.incarnation === refused?.incarnation && message.oldest <= refused.sequence
     )
+  }
+
+  /** A node that the local metadata does not know may have just joined. */
+  #isDown(node: NodeId, incarnation: number): boolean {
+    const member = this.#node.metadata.metadata.member(node)
+    return member !== undefined && hasEnded(member, incarnation)
   }
 
   #refuse(from: NodeId, address: StreamAddress, message: ToLeader): void {

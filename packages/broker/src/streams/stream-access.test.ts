@@ -128,6 +128,22 @@ test('batches of a few KiB are intact when their buffers are reused', async () =
   expect([reader.text === expected, (await cluster.read('b')) === expected]).toEqual([true, true])
 })
 
+test('a delayed batch of a node that was declared down takes no publishing ids (PRODUCER-4)', async () => {
+  const cluster = await open()
+  cluster.hold('c', 'a')
+  cluster.append('c', 'p', [
+    [1, 'old'],
+    [2, 'older'],
+  ])
+  await cluster.commit({ kind: 'nodeDown', node: 'c', incarnation: cluster.queues.node('c').incarnation })
+  // The application has restarted, and continues at the stream's sequence.
+  expect(await cluster.ask((done) => cluster.stream('b').tracked('sequence', 'p', done))).toBeUndefined()
+  await cluster.release('c', 'a')
+  cluster.append('b', 'p', [[1, 'new']])
+  await cluster.queues.quiet()
+  expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['na', '0:new'])
+})
+
 test('at the limit of names each user can still add some, also under a new leader', async () => {
   const cluster = await StreamCluster.open('ab')
   const store = (user, prefix, length) => {

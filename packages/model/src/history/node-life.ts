@@ -4,7 +4,7 @@
  * is next read, with the same result on every replica.
  */
 import type { Epoch } from '@warren/kernel'
-import type { EpochRecord, QueueRecord } from '../schema/record.ts'
+import type { EpochRecord, MemberRecord, QueueRecord } from '../schema/record.ts'
 
 /**
  * True for a durable queue that neither has nor wants other replicas. It is down while its node is down, and starts a
@@ -13,6 +13,11 @@ import type { EpochRecord, QueueRecord } from '../schema/record.ts'
 export function livesAlone({ durable, mirrors, parted, settings, syncSet }: QueueRecord): boolean {
   const isAlone = mirrors.length === 0 && syncSet.length === 1 && parted.length === 0
   return durable && isAlone && settings.mirroring === undefined
+}
+
+/** Whether that incarnation of the member was declared down or replaced. One that is not announced yet has not ended. */
+export function hasEnded(member: MemberRecord, incarnation: number): boolean {
+  return member.incarnation > incarnation || (member.incarnation === incarnation && !member.running)
 }
 
 interface NodeStart {

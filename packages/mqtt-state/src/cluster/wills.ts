@@ -19,7 +19,7 @@ import { type Principal, UNRESTRICTED } from '@warren/broker'
 import { BatchedRequest } from '@warren/cluster'
 import { withMqttOrigin } from '@warren/codec'
 import type { NodeId, Timer, UserName } from '@warren/kernel'
-import { type MemberRecord, MQTT_WILL_FENCING } from '@warren/model'
+import { hasEnded, type MemberRecord, MQTT_WILL_FENCING } from '@warren/model'
 import { type BrokerContext, Grants, interceptIncoming, whenAll } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
 import { MqttPermissions, type PublishDecision } from '../rules/permissions.ts'
@@ -377,11 +377,7 @@ export class Wills {
 
   #hasEnded({ id, incarnation }: Incarnation): boolean {
     const member = this.#broker.metadata.metadata.member(id)
-    return (
-      member === undefined ||
-      member.incarnation > incarnation ||
-      (member.incarnation === incarnation && !member.running)
-    )
+    return member === undefined || hasEnded(member, incarnation)
   }
 }
 

@@ -1,6 +1,7 @@
 /** A node's part in consumer groups and single active consumers: its members, its requests, and its coordinators. */
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
+import { hasEnded } from '@warren/model'
 import type { CoordinatorHost, Stream, StreamCoordinator, StreamDone } from '../../stream-operations.ts'
 import { type ClaimIdentity, type ClaimSink, GroupClaim } from './group-claim.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
@@ -155,11 +156,7 @@ export class StreamGroups {
   /** An incarnation that the local metadata does not know yet is not down. */
   #isDown(node: NodeId, incarnation: number): boolean {
     const member = this.#dependencies.metadata.metadata.member(node)
-    return (
-      member === undefined ||
-      member.incarnation > incarnation ||
-      (member.incarnation === incarnation && !member.running)
-    )
+    return member === undefined || hasEnded(member, incarnation)
   }
 
   #hasLease(resume: () => void): boolean {
