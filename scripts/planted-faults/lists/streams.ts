@@ -260,6 +260,14 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: `${BROKER}/stream-access.test.ts`,
   },
   {
+    name: 'stream/stores-the-batches-of-a-removed-node',
+    rules: ['PRODUCER-4'],
+    file: `${BROKER}/hosted-stream.ts`,
+    original: 'incarnation <= (this.#options.removedNodes.get(node) ?? -1)',
+    faulty: 'false',
+    test: `${BROKER}/stream-access.test.ts`,
+  },
+  {
     name: 'stream/named-publisher-is-not-deduplicated',
     file: `${BROKER}/leader/chunk-intake.ts`,
     original: '?? this.#leader.log.tracking.sequences.get(publisher) ',

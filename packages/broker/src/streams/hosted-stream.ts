@@ -20,6 +20,8 @@ const CHECK_PATIENCE_MS = 10_000
 export interface HostingOptions {
   readonly turns: CatchUpTurns
   readonly coordinator: CreateCoordinator | undefined
+  /** The last incarnation of each node that was removed from the cluster while this node was running. */
+  readonly removedNodes: ReadonlyMap<NodeId, number>
 }
 
 /** One epoch in which this node leads. */
@@ -192,8 +194,9 @@ export class HostedStream {
     )
   }
 
-  /** A node that the local metadata does not know may have just joined. */
+  /** A node that the local metadata has never listed may have just joined. */
   #isDown(node: NodeId, incarnation: number): boolean {
+    if (incarnation <= (this.#options.removedNodes.get(node) ?? -1)) return true
     const member = this.#node.metadata.metadata.member(node)
     return member !== undefined && hasEnded(member, incarnation)
   }

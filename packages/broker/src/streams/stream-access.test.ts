@@ -144,6 +144,20 @@ test('a delayed batch of a node that was declared down takes no publishing ids (
   expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['na', '0:new'])
 })
 
+test('a batch that a removed node resends takes no publishing ids (PRODUCER-4)', async () => {
+  const cluster = await open()
+  const { network } = cluster.queues
+  network.break('a', 'c')
+  cluster.append('c', 'p', [[1, 'old']])
+  await cluster.commit({ kind: 'nodeDown', node: 'c', incarnation: cluster.queues.node('c').incarnation })
+  await cluster.commit({ kind: 'removeMember', id: 'c' })
+  network.connect('a', 'c')
+  await cluster.queues.quiet()
+  cluster.append('b', 'p', [[1, 'new']])
+  await cluster.queues.quiet()
+  expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['na', '0:new'])
+})
+
 test('at the limit of names each user can still add some, also under a new leader', async () => {
   const cluster = await StreamCluster.open('ab')
   const store = (user, prefix, length) => {

@@ -47,6 +47,7 @@ export class StreamDirectory implements StreamPlugin {
   readonly #handles = new Map<QueueUid, StreamHandle>()
   /** The logs that are being compared with their leader's or removed. */
   readonly #leaving = new Set<QueueUid>()
+  readonly #removedNodes = new Map<NodeId, number>()
   readonly #deletionListeners = new Set<(stream: Stream) => void>()
   readonly #storeCaches: CacheHolder = { reclaim: () => this.#node.store.dropCaches() }
   #trackedBytes = 0
@@ -56,7 +57,7 @@ export class StreamDirectory implements StreamPlugin {
     const network = new StreamNetwork(host, (from, envelope, bytes) => this.#receive(from, envelope, bytes))
     this.crc32 = crc32
     this.#node = { ...host, store, diverged, crc32, network }
-    this.#hosting = { turns: new CatchUpTurns(), coordinator }
+    this.#hosting = { turns: new CatchUpTurns(), coordinator, removedNodes: this.#removedNodes }
     this.#handleOptions = {
       pool: new ProducerPool(),
       settle,
@@ -122,6 +123,7 @@ export class StreamDirectory implements StreamPlugin {
   onEvents(events: readonly MetadataEvent[]): void {
     for (const event of events) {
       if (event.kind === 'vhostDeleted') this.#updateAll(false)
+      else if (event.kind === 'memberRemoved') this.#removedNodes.set(event.member.id, event.member.incarnation)
       else if (event.kind === 'queueDeclared' || event.kind === 'queueChanged' || event.kind === 'queueDeleted') {
         const isLost = event.kind === 'queueDeleted' && event.reason === 'memberRemoved'
         if (isStream(event.queue)) this.#update(event.queue.uid, isLost)

@@ -8,8 +8,8 @@
  * long.
  * PRODUCER-3 A batch holds the simple entries of one publisher with ascending ids, or one sub-batch, or tracking
  * entries.
- * PRODUCER-4 The leader refuses the batches of a node that was declared down. They may have been delayed for the length of
- * a partition, and their publishers may have given the same ids to other messages since.
+ * PRODUCER-4 The leader refuses the batches of a node that was declared down or removed. They may have been delayed for
+ * the length of a partition, and their publishers may have given the same ids to other messages since.
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
