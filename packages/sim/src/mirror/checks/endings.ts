@@ -171,7 +171,8 @@ export class Endings {
       const target = this.#ledger.queue(uid)
       if (target.isDeleted || goesRound(deadLetter, target.name)) continue
       // A replaced leader may have written to the deleted queue, and its successor to this one.
-      if (record.epoch !== queue.record.epoch && this.#isRecreated(target)) continue
+      const isReplaced = record.epoch !== queue.record.epoch
+      if (isReplaced && this.#isRecreated(target) && !this.#hasAlwaysGone(queue, target, entry)) continue
       const isStopping = node.application === undefined // The queues of this node have not been scanned since.
       if (target.entries.has(deadLetter) || (isStopping && target.record.leader === node.id)) {
         this.#ledger.confirm(uid, deadLetter)

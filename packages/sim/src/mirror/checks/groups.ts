@@ -5,6 +5,7 @@
 import type { LocalQueue, QueueHandle } from '@warren/broker'
 import { fieldToPlain, readContentHeaders, tableLookup } from '@warren/codec'
 import type { LogIndex } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import type { World } from '../../world/world.ts'
 
 /** The header by which some queues group messages. */
@@ -19,6 +20,8 @@ export class Groups {
   readonly #world: World
   /** The unacked messages of each leadership, by index. */
   readonly #unacked = new WeakMap<QueueHandle, Map<LogIndex, UnackedMessage>>()
+  /** When a queue with this record first delivered without the groups that the record asks for. */
+  readonly #ungroupedAtMs = new WeakMap<QueueRecord, number>()
 
   constructor(world: World) {
     this.#world = world
@@ -29,8 +32,7 @@ export class Groups {
     if (queue.kind !== 'local' || group === '') return
     const unacked = this.#unacked.get(queue) ?? new Map<LogIndex, UnackedMessage>()
     this.#unacked.set(queue, unacked)
-    // A queue that is getting its groups first makes the deliveries that are due, although its record has changed.
-    const hasGroups = (queue as LocalQueue).machine.groups !== undefined // The only implementation.
+    const hasGroups = queue.record.settings.groupKey !== undefined && !this.#isGettingGroups(queue)
     for (const [other, { group: known, holder: before }] of hasGroups ? unacked : []) {
       if (known !== group || before === holder) continue
       this.#world.fail(
@@ -42,6 +44,14 @@ export class Groups {
 
   settling(queue: QueueHandle, index: LogIndex): void {
     this.#unacked.get(queue)?.delete(index)
+  }
+
+  /** A queue that is getting its groups first makes the deliveries that are due. It reorders at the same instant. */
+  #isGettingGroups(queue: QueueHandle): boolean {
+    if ((queue as LocalQueue).machine.groups !== undefined) return false // The only implementation.
+    const { nowMs } = this.#world
+    if (!this.#ungroupedAtMs.has(queue.record)) this.#ungroupedAtMs.set(queue.record, nowMs)
+    return this.#ungroupedAtMs.get(queue.record) === nowMs
   }
 }
 
