@@ -10,6 +10,22 @@ function missingOf(progress: MirrorProgress): number[] {
 }
 
 describe('the progress of a mirror', () => {
+  test('a mirror no longer counts as lacking a message that the fill has sent', () => {
+    const progress = new MirrorProgress()
+    const reports = () => [2, 3, 7].map((index) => progress.reportOn(index)).join(' ')
+    progress.opened(10)
+    progress.compared(IndexRuns.of([2, 3, 7]))
+    progress.nextMissing()
+    progress.nextMissing()
+    progress.undoNextMissing()
+    expect(reports()).toBe('untold lacks lacks')
+    missingOf(progress)
+    progress.allSent()
+    expect(reports()).toBe('untold untold untold')
+    progress.confirmedFill(0)
+    expect(reports()).toBe('has has has')
+  })
+
   test('what is streamed counts only once everything older has been filled in', () => {
     const progress = new MirrorProgress()
     progress.opened(10)

@@ -100,7 +100,9 @@ export class MirrorProgress {
   /** Reports whether the mirror has this live message, for `MirrorLeader.holderOf`. */
   reportOn(index: number): 'has' | 'lacks' | 'untold' {
     if (this.#phase === 'streaming') return 'has'
-    return index <= this.#joinIndex && this.#missing?.has(index) === true ? 'lacks' : 'untold'
+    // A message that the fill has passed is on its way, or has arrived.
+    const unsentFrom = (this.#missing?.firsts[this.#fillRun] ?? Number.POSITIVE_INFINITY) + this.#fillOffset
+    return index >= unsentFrom && index <= this.#joinIndex && this.#missing?.has(index) === true ? 'lacks' : 'untold'
   }
 
   /** Starts a session in which the leader has announced its live messages up to `lastIndex`. */
