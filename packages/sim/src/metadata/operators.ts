@@ -52,17 +52,16 @@ export class Operators {
 
   /** Runs after the faults. A node is not stopped until it has finished forgetting others. */
   cleanUp(): void {
-    this.#retireSeparated()
+    this.#retireSeparated(({ isReady }) => isReady)
     this.forgetTheDead()
     this.#world.schedule(FORGETTING_MS, () => this.#leaveAgain())
   }
 
   /** Retires the nodes that a forced start removed and that serve as a separate cluster (decision 0018). */
-  #retireSeparated(): void {
-    const ready = this.#members().filter(({ isReady }) => isReady)
-    const remaining = ready.filter(({ id }) => !this.#cutLoose.has(id))
+  #retireSeparated(serves: (node: MetadataNode) => boolean): void {
+    const remaining = this.#members().filter(({ id, isReady }) => isReady && !this.#cutLoose.has(id))
     if (remaining.length === 0) return
-    for (const node of ready.filter(({ id }) => this.#cutLoose.has(id))) {
+    for (const node of this.#members().filter((each) => this.#cutLoose.has(each.id) && serves(each))) {
       if (remaining.some((other) => other.lists(node.id) || other.lineage === node.lineage)) continue
       this.#world.note(node.name, 'is retired as a separate cluster')
       node.retire()
@@ -82,6 +81,8 @@ export class Operators {
 
   /** Retires the removed nodes that cannot learn of their removal, because all their contacts are gone. */
   giveUpTheLost(): void {
+    // A removed side that has won the comparison keeps reporting the partition, so it is never ready.
+    this.#retireSeparated(({ isServing }) => isServing)
     const members = this.#members()
     const served = members.find(({ isReady }) => isReady)
     for (const node of members) {
