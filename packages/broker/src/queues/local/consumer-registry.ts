@@ -122,6 +122,7 @@ export class ConsumerRegistry {
   /** `isWanted` says whether the client still waits when the queue is able to answer. */
   get(noAck: boolean, done: GetDone, isWanted: () => boolean): void {
     if (this.#deletion.delays(() => this.get(noAck, done, isWanted), done)) return
+    this.renewLease() // The queue must not expire while the request waits.
     this.#pump.afterDeliveries(() => {
       this.renewLease()
       this.#take(noAck, done, isWanted)

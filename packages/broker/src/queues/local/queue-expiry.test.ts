@@ -1,6 +1,6 @@
 import type { PlainTable } from '@warren/codec'
 import type { NodeId, PolicyName } from '@warren/kernel'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { answer, consume, get, QueueCluster, TestSink, VHOST } from '../../../test-support/queue-cluster.ts'
 import type { GotMessage, QueueStatistics } from '../../queue-operations.ts'
 
@@ -46,6 +46,16 @@ test('declaring and getting renew the lease, publishing, purging and looking do 
   queue.statistics(() => {})
   await after(100)
   expect(isThere()).toBe(false)
+})
+
+test('a get renews the lease when it arrives, although it has to wait for its answer', async () => {
+  const { cluster, uid, after, isThere } = await expiring(['a'])
+  const queue = cluster.handle('a', uid)
+  await after(900)
+  vi.spyOn(queue.pump, 'afterDeliveries').mockImplementation(() => {})
+  get(queue)
+  await after(999)
+  expect(isThere()).toBe(true)
 })
 
 test('a queue does not expire while it has consumers, and anew after the last one', async () => {
