@@ -1,6 +1,6 @@
 /** Checks from outside that in-sync replicas hold every owed message, and that an index identifies one message. */
 import type { LocalQueue } from '@warren/broker'
-import type { LogIndex, NodeId, Position, QueueUid } from '@warren/kernel'
+import { EPOCH_INDEXES, type LogIndex, type NodeId, type Position, type QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { SimNode } from '../../cluster/sim-node.ts'
@@ -161,6 +161,8 @@ export class MirrorChecker {
     const isLeading = queue.epoch === known.record.epoch && !known.isDeleted
     const isNew = !known.taken.has(index)
     if (isDeadLetter(copy)) {
+      // An earlier leader enqueued it unobserved, as it stopped. That leader change has disturbed the message too.
+      if (isNew && isLeading && index < queue.epoch * EPOCH_INDEXES) entry.disturbances -= 1
       if (isNew && isLeading) this.#deadLetters.push({ queue: known, deadLetter: entry })
     } else {
       // An operator may have discarded the message together with its deduplication id.

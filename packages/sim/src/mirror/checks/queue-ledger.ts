@@ -48,7 +48,7 @@ export interface Entry extends MessageFacts {
    * For a dead-lettered message: how often leaders enqueued it, and the queue's disturbances when it first appeared.
    */
   takings: number
-  readonly disturbances: number
+  disturbances: number
 }
 
 /** How one start of an epoch's leader removed a message. */
