@@ -155,8 +155,8 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     name: 'mirror/accepts-a-late-publish-without-an-epoch',
     rules: ['PEERSERVER-6'],
     file: 'packages/broker/src/queues/peers/server/peer-server.ts',
-    original: 'queue.takesUnfenced ?',
-    faulty: 'true ?',
+    original: 'queue.takesUnfenced &&',
+    faulty: 'true &&',
     test: 'packages/broker/src/queues/resend/resend.test.ts',
   },
   {

@@ -334,6 +334,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return incarnation < (this.#metadata.metadata.member(node)?.incarnation ?? 0)
   }
 
+  /** Hot. */
+  hasProducer({ notes: { producers } }: LocalQueue, node: NodeId): boolean {
+    const member = producers.size === 0 ? undefined : this.#metadata.metadata.member(node)
+    return member?.running === true && producers.find(node, member.incarnation) !== undefined
+  }
+
   isNotAppliedYet(uid: QueueUid): boolean {
     return this.#metadata.metadata.mayBeDeclaredLater(uid)
   }

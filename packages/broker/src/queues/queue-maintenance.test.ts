@@ -1,6 +1,6 @@
 /** Pausing a queue and moving it to another node, on virtual time. */
 import { plainToTable } from '@warren/codec'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { answer, consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../test-support/queue-cluster.ts'
 
 const QUORUM = { 'x-queue-type': 'quorum' }
@@ -68,6 +68,33 @@ test('a paused queue stays paused when its leader fails', async () => {
   expect(await cluster.texts(queue, 1)).toEqual([''])
   await setPaused(false)
   expect(await cluster.texts(queue, 3)).toEqual(['1', '2', '3'])
+})
+
+test('a consumer that waited for earlier publishes does not subscribe at the replaced leader', async () => {
+  const { cluster, uid, commit } = await open(QUORUM)
+  const outdated = cluster.handle('c', uid)
+  const afterPublishes = vi.spyOn(outdated.resendBuffer, 'afterPublishes').mockImplementation(() => {})
+  const subscribed = consume(outdated, new TestSink())
+  cluster.node('a').metadata.isLagging = true
+  await commit({ kind: 'transferLeader', uid, to: 'b' })
+  afterPublishes.mock.calls[0][0]()
+  expect(subscribed.refused).toEqual({ kind: 'leaderDown' })
+})
+
+test('a publish that was delayed while its queue moved away and back is refused (PEERSERVER-6)', async () => {
+  const { cluster, uid, publish, commit } = await open({}, [])
+  const tracker = new TestTracker()
+  cluster.network.port('c').hold('a')
+  await publish('early', { tracker }, 'c')
+  await commit({ kind: 'moveQueue', uid, node: 'b' })
+  await pass(cluster, 1)
+  await publish('later', { tracker }, 'c')
+  await commit({ kind: 'moveQueue', uid, node: 'a' })
+  await pass(cluster, 1)
+  expect(cluster.record('a', uid)).toMatchObject({ leader: 'a', mirrors: [] })
+  cluster.network.port('c').release('a')
+  await pass(cluster, 1)
+  expect([tracker.state, await cluster.texts(cluster.handle('a', uid), 2)]).toEqual(['na', ['later', '']])
 })
 
 test('messages expire and overflow during a pause, although a consumer has credit', async () => {

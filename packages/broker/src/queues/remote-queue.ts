@@ -4,7 +4,7 @@
  * refuses to consume or get, because those messages could not be settled through it. All other operations still work.
  */
 import type { ByteReader } from '@warren/codec'
-import { fail, type LogIndex, ok, type QueueUid, type Result } from '@warren/kernel'
+import { fail, type LogIndex, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type {
   BrowsedPage,
@@ -56,6 +56,7 @@ export class RemoteQueue implements QueueOperations {
   readonly uid: QueueUid
   readonly client: PeerClient
   readonly #facts: RemoteQueueFacts
+  readonly #leader: NodeId
   readonly #sessionCount: number
   readonly #settles: OutgoingSettles
 
@@ -63,6 +64,7 @@ export class RemoteQueue implements QueueOperations {
     this.uid = facts.record.uid
     this.client = client
     this.#facts = facts
+    this.#leader = facts.record.leader
     this.#sessionCount = client.sessionCount
     this.#settles = client.settlesOf(this.uid)
   }
@@ -88,7 +90,8 @@ export class RemoteQueue implements QueueOperations {
 
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void {
     this.#afterPublishes(() => {
-      if (this.isDown || this.isOutdated) done(fail({ kind: 'leaderDown' }))
+      // The leader may have changed during the wait. Nothing would end or pause a consumer at the previous one.
+      if (this.isDown || this.isOutdated || this.record.leader !== this.#leader) done(fail({ kind: 'leaderDown' }))
       else this.client.consume(this.uid, options, done)
       // The leader may apply the pause later than this node.
       if (this.record.pausedAtMs !== undefined) this.client.setPaused(this.uid, true)

@@ -86,6 +86,7 @@ function serve() {
     consumerRegistry: { add: ({ sink }) => sinks.push(sink) && ok(handle) },
   })
   const served = {
+    hasProducer: () => false,
     claims: {
       answer: (_uid, epoch) => (epoch === 1 ? [] : undefined),
       sessionEnded: (_queue, node, indexes) => events.push(`${node} held ${indexes}`),

@@ -15,6 +15,7 @@
  * consumers together.
  * PEERSERVER-6 These publishes name no epoch. A mirrored queue that has had another leader refuses them, because a
  * delayed one would be enqueued after later ones. A node that knows of the mirrors names the epoch (`ResendBuffer`).
+ * A queue without mirrors nacks them once it has such a publish from that node, which came through another leader.
  *
  * Races:
  * - Cancel and deliveries: deliveries written before the reply reach the peer, which returns them.
@@ -89,6 +90,8 @@ export interface ServedQueues {
   }
   localQueue(uid: QueueUid): LocalQueue | undefined
   isKnown(uid: QueueUid): boolean
+  /** Whether the running incarnation of the node has published to the queue through a `ResendBuffer`. */
+  hasProducer(queue: LocalQueue, node: NodeId): boolean
   /** Whether the queue may have been declared by a command that this node has not applied yet. */
   isNotAppliedYet(uid: QueueUid): boolean
 }
@@ -218,7 +221,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       const uid = readU64(buffer, at) as QueueUid
       const queue = this.#served.localQueue(uid)
       if (queue !== undefined) {
-        targets.add(queue, queue.takesUnfenced ? queue.admit(message, isAnswered) : 'unsafe') // PEERSERVER-6
+        const isInOrder = queue.takesUnfenced && !(isAnswered && this.#served.hasProducer(queue, this.#lane.peer))
+        targets.add(queue, isInOrder ? queue.admit(message, isAnswered) : 'unsafe') // PEERSERVER-6
       } else if (this.#served.isNotAppliedYet(uid)) return false
       else if (this.#served.isKnown(uid)) targets.addUnavailable() // The queue has another leader.
     }
