@@ -70,13 +70,13 @@ test('a paused queue stays paused when its leader fails', async () => {
   expect(await cluster.texts(queue, 3)).toEqual(['1', '2', '3'])
 })
 
-test('a consumer that waited for earlier publishes does not subscribe at the replaced leader', async () => {
+test.each(['b', 'c'])('a consumer that waited for publishes avoids the leader that %s replaced', async (to) => {
   const { cluster, uid, commit } = await open(QUORUM)
   const outdated = cluster.handle('c', uid)
   const afterPublishes = vi.spyOn(outdated.resendBuffer, 'afterPublishes').mockImplementation(() => {})
   const subscribed = consume(outdated, new TestSink())
   cluster.node('a').metadata.isLagging = true
-  await commit({ kind: 'transferLeader', uid, to: 'b' })
+  await commit({ kind: 'transferLeader', uid, to })
   afterPublishes.mock.calls[0][0]()
   expect(subscribed.refused).toEqual({ kind: 'leaderDown' })
 })

@@ -91,7 +91,9 @@ export class RemoteQueue implements QueueOperations {
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void {
     this.#afterPublishes(() => {
       // The leader may have changed during the wait. Nothing would end or pause a consumer at the previous one.
-      if (this.isDown || this.isOutdated || this.record.leader !== this.#leader) done(fail({ kind: 'leaderDown' }))
+      // Only the buffer, not this handle's record, names the new leader if that is this node.
+      const { leader } = this.resendBuffer ?? this.record
+      if (this.isDown || this.isOutdated || leader !== this.#leader) done(fail({ kind: 'leaderDown' }))
       else this.client.consume(this.uid, options, done)
       // The leader may apply the pause later than this node.
       if (this.record.pausedAtMs !== undefined) this.client.setPaused(this.uid, true)
