@@ -162,7 +162,7 @@ export class MirrorChecker {
     const isNew = !known.taken.has(index)
     if (isDeadLetter(copy)) {
       // An earlier leader enqueued it unobserved, as it stopped. That leader change has disturbed the message too.
-      if (isNew && isLeading && index < queue.epoch * EPOCH_INDEXES) entry.disturbances -= 1
+      if (isLeading && entry.indexes.length === 0 && index < queue.epoch * EPOCH_INDEXES) entry.disturbances -= 1
       if (isNew && isLeading) this.#deadLetters.push({ queue: known, deadLetter: entry })
     } else {
       // An operator may have discarded the message together with its deduplication id.
