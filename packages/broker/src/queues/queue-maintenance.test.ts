@@ -2,6 +2,7 @@
 import { plainToTable } from '@warren/codec'
 import { expect, test, vi } from 'vitest'
 import { answer, consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../test-support/queue-cluster.ts'
+import { REQUEST_TIMEOUT_MS } from './peers/client/queue-requests.ts'
 
 const QUORUM = { 'x-queue-type': 'quorum' }
 
@@ -79,6 +80,24 @@ test.each(['b', 'c'])('a consumer that waited for publishes avoids the leader th
   await commit({ kind: 'transferLeader', uid, to })
   afterPublishes.mock.calls[0][0]()
   expect(subscribed.refused).toEqual({ kind: 'leaderDown' })
+})
+
+test.each(['b', 'c'])('a replaced leader activates no consumer for one that has left it for %s', async (to) => {
+  const { cluster, uid, commit } = await open({ ...QUORUM, 'x-single-active-consumer': true })
+  const [active, waiting] = [new TestSink(1), new TestSink()]
+  consume(cluster.handle('c', uid), active)
+  await cluster.quiet()
+  consume(cluster.handle('a', uid), waiting)
+  cluster.node('a').metadata.isLagging = true
+  await commit({ kind: 'transferLeader', uid, to })
+  expect([active.seen, waiting.seen]).toEqual([['1'], []])
+  // The wait ends, because a leader that skips the change by a snapshot may keep the queue open.
+  const { machine } = cluster.node('a').directory.localQueue(uid)
+  const activity = () => machine.consumers().map(({ isActive }) => isActive)
+  expect(activity()).toEqual([false])
+  cluster.time.advance(REQUEST_TIMEOUT_MS)
+  await cluster.quiet()
+  expect(activity()).toEqual([true])
 })
 
 test('a publish that was delayed while its queue moved away and back is refused (PEERSERVER-6)', async () => {

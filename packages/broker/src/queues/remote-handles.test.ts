@@ -36,7 +36,7 @@ function open(changes: RecordChanges = {}) {
     forgetQueue: recorder('forget'),
   }
   const waiting: (() => void)[] = []
-  const buffer = { takesPublishes: true, afterPublishes: (action: () => void) => waiting.push(action) }
+  const buffer = { leader: B, takesPublishes: true, afterPublishes: (action: () => void) => waiting.push(action) }
   const queues = new RemoteQueues(
     { get: () => ({ client }) } as unknown as PeerConnections,
     { of: () => buffer, find: () => undefined } as unknown as ResendBuffers,

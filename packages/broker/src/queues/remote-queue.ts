@@ -248,13 +248,13 @@ export class RemoteQueues {
     // One command can take a restarted leader down and up again, and then only the epoch changes.
     const hasFailed = before.state !== 'down' && (record.state === 'down' || record.epoch !== before.epoch)
     const isUnavailable = record.leader !== before.leader || hasFailed
-    if (isUnavailable) client.abandonQueue(record.uid)
+    if (isUnavailable) client.abandonQueue(record.uid, record.leader !== before.leader)
     if (record.leader !== before.leader) this.#queues.delete(record.uid)
   }
 
   /** This node now leads the queue. Its consumers move here, whether or not the previous leader has cancelled them. */
   promoted(uid: QueueUid): void {
-    this.#queues.get(uid)?.handle.client.abandonQueue(uid)
+    this.#queues.get(uid)?.handle.client.abandonQueue(uid, true)
     this.#queues.delete(uid)
   }
 

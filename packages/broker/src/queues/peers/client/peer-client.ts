@@ -106,6 +106,7 @@ export class PeerClient implements ConsumerPeer {
   readonly replicas: LocatesReplicated
   readonly clock: Clock
   readonly #afterPublishes: PeerClientOptions['afterPublishes']
+  readonly #timers: Timers
   readonly #requests: QueueRequests
   readonly #publishes = new RemotePublishes()
   readonly #consumers = new RemoteConsumers<RemoteConsumer>()
@@ -129,6 +130,7 @@ export class PeerClient implements ConsumerPeer {
     this.replicas = options.replicas
     this.clock = options.clock
     this.#afterPublishes = options.afterPublishes
+    this.#timers = options.timers
     this.#requests = new QueueRequests(options.clock, options.timers)
     this.#log = options.log
   }
@@ -202,13 +204,20 @@ export class PeerClient implements ConsumerPeer {
 
   /**
    * Ends the queue's consumers because the metadata says that its leader is down. The leader gets cancels in case it is
-   * alive.
+   * alive. One that `isReplaced` may not know that yet, and must not activate another single active consumer meanwhile,
+   * because these consumers keep their messages and continue at the next leader.
    */
-  abandonQueue(uid: QueueUid): void {
-    for (const consumer of this.#consumers.of(uid)) {
-      if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
+  abandonQueue(uid: QueueUid, isReplaced = false): void {
+    const consumers = this.#consumers.of(uid)
+    for (const consumer of consumers) {
+      if (this.#lane.isOpen) this.#sendCancel(consumer, () => {}, isReplaced)
       consumer.ended('leaderDown')
     }
+    if (!isReplaced || consumers.length === 0) return
+    // A leader that gets the queue back within one snapshot never closes it.
+    this.#timers.after(REQUEST_TIMEOUT_MS, () => {
+      for (const consumer of consumers) if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
+    })
   }
 
   setPaused(uid: QueueUid, isPaused: boolean): void {
