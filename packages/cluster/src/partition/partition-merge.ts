@@ -157,7 +157,7 @@ export class PartitionMerge {
     if (others.length === 0) this.#awaitsComparisonSinceMs = undefined
     this.#leftBehindSinceMs = !isRunning && this.#isLeftBehind(others) ? (this.#leftBehindSinceMs ?? nowMs) : undefined
     const leftBehindMs = nowMs - (this.#leftBehindSinceMs ?? nowMs)
-    // The later lineage may be yielding to one that admits no stranger until this node has joined it.
+    // The later lineage may have lost to one that refuses non-members until this node has joined it.
     const mayJoinAny = leftBehindMs >= YIELD_MS && this.#minoritySinceMs !== undefined
     if (this.#leftBehindSinceMs !== undefined && !mayJoinAny) {
       this.#askToJoin(others.filter(({ id }) => isAhead(host, id)))
