@@ -66,41 +66,35 @@ test.each([
   await log.close()
 })
 
+/** Starts a node with one message of a lost queue, which has these changes on the winning side. */
+async function saveOneMessage(changes: object, isPrefix = false) {
+  const disk = new MemoryDisk()
+  const { log: before } = await openLog(disk)
+  writeMessage(before, Buffer.alloc(40, 1), [[MADE, 2 ** 32]])
+  await before.close()
+  const history = lost(true)
+  await rememberHistory(disk, { self: SELF, lineage: 4, incarnation: 1, partedOf: () => [], metadata: history })
+  const { log, recovered } = await openLog(disk)
+  const found = { ...history.queues()[0], quorum: [], ...changes }
+  const metadata = { lineage: 5, queueByUid: () => found, includes: () => isPrefix }
+  const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
+  const remaining = (await saveForSalvage({ ...options, log: SILENT_LOG })).get(MADE).indexes.length
+  const { entries } = await (await SalvageStore.open(disk)).entries()
+  await log.close()
+  return { remaining, files: entries.map(({ facts }) => facts) }
+}
+
 test.each([
   ['saved with the limits of the losing side', false, [{ messages: 1, compared: [[2 ** 32, 1]], limits: {} }]],
   ['not saved by a node that was only down', true, []],
 ])('messages that stay in a queue with a stricter limit are %s', async (_, isPrefix, files) => {
-  const disk = new MemoryDisk()
-  const { log: before } = await openLog(disk)
-  writeMessage(before, Buffer.alloc(40, 1), [[MADE, 2 ** 32]])
-  await before.close()
-  const history = lost(true)
-  await rememberHistory(disk, { self: SELF, lineage: 4, incarnation: 1, partedOf: () => [], metadata: history })
-  const { log, recovered } = await openLog(disk)
-  const found = { ...history.queues()[0], quorum: [], settings: { overflow: 'drop-head', messagesMax: 0 } }
-  const metadata = { lineage: 5, queueByUid: () => found, includes: () => isPrefix }
-  const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
-  expect((await saveForSalvage({ ...options, log: SILENT_LOG })).get(MADE).indexes).toHaveLength(1)
-  const { entries } = await (await SalvageStore.open(disk)).entries()
-  expect(entries.map(({ facts }) => facts)).toMatchObject(files)
-  await log.close()
+  const settings = { overflow: 'drop-head', messagesMax: 0 }
+  expect(await saveOneMessage({ settings }, isPrefix)).toMatchObject({ remaining: 1, files })
 })
 
 test('messages leave the log if a forced start has given their uid to a queue in another vhost', async () => {
-  const disk = new MemoryDisk()
-  const { log: before } = await openLog(disk)
-  writeMessage(before, Buffer.alloc(40, 1), [[MADE, 2 ** 32]])
-  await before.close()
-  const history = lost(true)
-  await rememberHistory(disk, { self: SELF, lineage: 4, incarnation: 1, partedOf: () => [], metadata: history })
-  const { log, recovered } = await openLog(disk)
-  const found = { ...history.queues()[0], quorum: [], vhost: 'other' }
-  const metadata = { lineage: 5, queueByUid: () => found, includes: () => false }
-  const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
-  expect((await saveForSalvage({ ...options, log: SILENT_LOG })).get(MADE).indexes).toHaveLength(0)
-  const { entries } = await (await SalvageStore.open(disk)).entries()
-  expect(entries.map(({ facts }) => facts)).toMatchObject([{ vhost: '/', queue: 'made', messages: 1, compared: [] }])
-  await log.close()
+  const files = [{ vhost: '/', queue: 'made', messages: 1, compared: [] }]
+  expect(await saveOneMessage({ vhost: 'other' })).toMatchObject({ remaining: 0, files })
 })
 
 test('the files of an incomplete attempt are deleted, and those of an earlier partition stay (SAVE-3)', async () => {
