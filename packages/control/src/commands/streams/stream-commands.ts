@@ -28,37 +28,49 @@ import {
   DONE,
   done,
   flagOption,
+  nameArgument,
   textOption,
   vhostOption,
 } from '../../adapter/command.ts'
-import { refused } from '../../adapter/failures.ts'
+import { type Failure, refused } from '../../adapter/failures.ts'
 import { chosenColumns } from '../../lists/columns.ts'
 
-const ON_STREAM = { queue: (context: AppContext) => streamArgument(context) }
+/** RabbitMQ's commands report a missing stream with a bare term. The commands that only Warren has name the stream. */
+const NOT_FOUND = refused('not_found')
+const ON_STREAM = { queue: (context: AppContext) => streamArgument(context, NOT_FOUND) }
+const ON_NAMED_STREAM = { queue: (context: AppContext) => streamArgument(context, noSuchStream(context)) }
 
 export const STREAM_COMMANDS: ControlCommandTable = {
   stream_status: actionCommand(streamStatus, {
-    queue: (context) => streamArgument(context, 'get stream status of'),
+    queue: (context) => streamArgument(context, NOT_FOUND, 'get stream status of'),
     reply: statusTable,
   }),
   add_replica: actionCommand(addReplica, ON_STREAM),
   delete_replica: actionCommand(removeReplica, ON_STREAM),
   restart_stream: { needs: 'running', arguments: 1, run: restartStream },
   coordinator_status: caughtUp(async (context) => done(coordinatorRows(context))),
-  truncate_stream: actionCommand(truncateStream, ON_STREAM),
-  compact_stream: actionCommand(compactStream, ON_STREAM),
+  truncate_stream: actionCommand(truncateStream, ON_NAMED_STREAM),
+  compact_stream: actionCommand(compactStream, ON_NAMED_STREAM),
   list_stream_tracking: actionCommand(streamTracking, { ...ON_STREAM, reply: trackingRows }),
-  reset_stream_publisher: actionCommand(resetStreamPublisher, ON_STREAM),
+  reset_stream_publisher: actionCommand(resetStreamPublisher, ON_NAMED_STREAM),
   list_stream_connections: clientList('connections'),
   list_stream_publishers: clientList('publishers'),
   list_stream_consumers: clientList('consumers'),
 }
 
 /** The stream that the first argument names. Throws CommandRefusal. */
-async function streamArgument(context: AppContext, action = 'run a stream command on'): Promise<QueueRecord> {
-  const record = await queueArgument(context, refused('not_found'))
+async function streamArgument(
+  context: AppContext,
+  noStream: Failure,
+  action = 'run a stream command on',
+): Promise<QueueRecord> {
+  const record = await queueArgument(context, noStream)
   if (!isStream(record)) throw new CommandRefusal(refused(`Cannot ${action} a ${record.settings.type} queue`))
   return record
+}
+
+function noSuchStream({ request }: AppContext): Failure {
+  return refused(`no stream '${nameArgument(request, 0, 'queue name')}' in vhost '${vhostOption(request)}'`)
 }
 
 function statusTable({ epoch, replicas }: ActionOutput<typeof streamStatus>): ControlReply {
@@ -81,7 +93,7 @@ function statusTable({ epoch, replicas }: ActionOutput<typeof streamStatus>): Co
  * preference, another in-sync replica takes over, if any. The groups come first, while their coordinator knows all members.
  */
 async function restartStream(context: AppContext): Promise<ControlReply> {
-  const record = await streamArgument(context)
+  const record = await streamArgument(context, NOT_FOUND)
   await reactivateGroups(context, record)
   const others = record.syncSet.filter((id) => id !== record.leader).map((id) => context.app.metadata.member(id))
   const next = others.find((member) => member?.running === true && !member.isDraining)
