@@ -27,15 +27,14 @@ import {
 } from '@warren/kernel'
 import { changedQueue } from './apply/change-queue.ts'
 import { newQueue } from './apply/queue.ts'
+import { changedDefinitionsOf } from './changed-definitions.ts'
 import { decide } from './decide.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
 import { includes, mayBeDeclaredLater, type PlaceInHistory, placeOf } from './history/lineage.ts'
-import { withoutKnownDeletions } from './history/recreated-users.ts'
 import { type MergeOrigin, mergeOriginOf, type PreparedMerge, prepareMerge } from './merge/prepare-merge.ts'
-import { withDeclarations } from './merge/queue-copies.ts'
-import { changesReplacement, currentDefinition, noteDefinition } from './merge-definition.ts'
+import { noteDefinition } from './merge-definition.ts'
 import type { PolicySubject } from './policies/policy-table.ts'
 import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
 import { bindingIdentity } from './routing/graph/binding-identity.ts'
@@ -432,27 +431,7 @@ export class Metadata {
 
   /** Returns the commands that merge this side's recent changes into the winning side, in their original order. */
   recentDefinitions(): readonly MergeDefinition[] {
-    const running = [...this.members()].filter((member) => member.running)
-    const side = running.map(({ id, incarnation }) => ({ node: id, incarnation }))
-    const { recent } = this.#state
-    const definitions: MergeDefinition[] = []
-    // The winning side has these changes, but may have discarded their records.
-    const shared = new Set<MergeDefinition>()
-    const add = (command: Command, seen: readonly string[], isRecreated: boolean, changedAt: number): void => {
-      const definition: MergeDefinition = { kind: 'mergeDefinition', command, seen, isRecreated, side }
-      if (changedAt <= recent.sharedUpTo) shared.add(definition)
-      else definitions.push(definition)
-    }
-    for (const { command, changedAt, seen, isRecreated, deletion } of recent.values()) {
-      const now = currentDefinition(this.#state, command)
-      if (now === undefined) continue
-      if (now.kind === 'addUser' && deletion !== undefined) {
-        // `prepareMerge` checks whether the winning side has this deletion, and does not propose it.
-        add({ kind: 'deleteUser', name: now.name }, [deletion.id], false, deletion.changedAt)
-      }
-      add(now, seen, isRecreated || changesReplacement(this.#state, now), changedAt)
-    }
-    return withDeclarations(this.#state, withoutKnownDeletions(definitions, shared))
+    return changedDefinitionsOf(this.#state)
   }
 
   /** Accompanies `recentDefinitions` to the winning side. */

@@ -129,7 +129,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'cluster/merges-a-change-that-both-sides-have',
-    file: 'packages/model/src/metadata.ts',
+    file: 'packages/model/src/changed-definitions.ts',
     original: 'changedAt <= recent.sharedUpTo',
     faulty: 'false',
     test: 'packages/cluster/src/partition/settling.test.ts',
