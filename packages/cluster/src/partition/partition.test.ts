@@ -371,7 +371,7 @@ test('those who start together after a forced start do not become a majority of 
 
 // The seeds give the two serving nodes their lineage numbers in either order.
 test.each([1, 2, 3, 4])(
-  'a starting node joins a winner that waits for it, past a yielding later lineage (%i)',
+  'a starting node joins the winning side that waits for it, although a later lineage exists (%i)',
   (seed) => {
     const cluster = new TestCluster({ seed })
     const [a, b] = cluster.running('a', 'b') as unknown as Nodes

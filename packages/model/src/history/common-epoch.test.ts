@@ -34,7 +34,7 @@ test('epochs of one number that began at different places are two', () => {
   expect(commonEpoch(lost, won)).toEqual({ epoch: 2, successor: b })
 })
 
-test('epochs that began at the same index under different leaders are two', () => {
+test('epochs that began at the same index under different leaders are not common', () => {
   expect(commonEpoch(record(epoch(2, 50, a)), record(epoch(2, 50, b)))).toEqual({ epoch: 1, successor: b })
 })
 

@@ -15,7 +15,7 @@ export function livesAlone({ durable, mirrors, parted, settings, syncSet }: Queu
   return durable && isAlone && settings.mirroring === undefined
 }
 
-/** Whether that incarnation of the member was declared down or replaced. One that is not announced yet has not ended. */
+/** Whether the member's incarnation was declared down or replaced. An unannounced incarnation has not ended. */
 export function hasEnded(member: MemberRecord, incarnation: number): boolean {
   return member.incarnation > incarnation || (member.incarnation === incarnation && !member.running)
 }

@@ -148,7 +148,7 @@ export class RestoreSelection {
       const { vhost, name } = queue
       if (name === COMMIT_QUEUE && vhosts?.has(vhost) === true && isSelected?.(queue) === false) {
         warn(
-          `the staged messages of unfinished commits in vhost '${vhost}' are not restored, because they may be for other queues too. Use --queue ${name} to restore them.`,
+          `any staged messages of unfinished commits in vhost '${vhost}' are not restored, because they may be for other queues too. Use --queue ${name} to restore them.`,
         )
       }
       const served = servedResource(name)

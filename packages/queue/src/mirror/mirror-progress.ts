@@ -97,7 +97,7 @@ export class MirrorProgress {
     return this.#phase === 'streaming' || (index > this.#joinIndex && this.#phase !== 'closed')
   }
 
-  /** Reports whether the mirror has this live message, for `MirrorLeader.holderOf`. */
+  /** Reports whether the mirror has this live message, for `MirrorLeader.holdersOf`. */
   reportOn(index: number): 'has' | 'lacks' | 'untold' {
     if (this.#phase === 'streaming') return 'has'
     // A message that the fill has passed is on its way, or has arrived.

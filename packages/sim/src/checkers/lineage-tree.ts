@@ -57,7 +57,7 @@ export class LineageTree {
     fork.isForced = isForced
   }
 
-  /** An unforced lineage that has committed another inherited entry than its parent has committed at `index` (LINEAGE-1). */
+  /** An unforced lineage whose inherited entry at `index` differs from its parent's, with both committed (LINEAGE-1). */
   divergedAt(index: number): Lineage | undefined {
     for (const [lineage, { parent, terms, isForced }] of this.#forks) {
       // A node that crashes before it has stored the lineage commits nothing in it, and returns to the parent.

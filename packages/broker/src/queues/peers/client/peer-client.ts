@@ -204,8 +204,8 @@ export class PeerClient implements ConsumerPeer {
 
   /**
    * Ends the queue's consumers because the metadata says that its leader is down. The leader gets cancels in case it is
-   * alive. One that `isReplaced` may not know that yet, and must not activate another single active consumer meanwhile,
-   * because these consumers keep their messages and continue at the next leader.
+   * alive. A leader that `isReplaced` may not have applied that change yet. It must not activate another single active
+   * consumer meanwhile, because these consumers keep their messages and continue at the next leader.
    */
   abandonQueue(uid: QueueUid, isReplaced = false): void {
     const consumers = this.#consumers.of(uid)
@@ -214,7 +214,7 @@ export class PeerClient implements ConsumerPeer {
       consumer.ended('leaderDown')
     }
     if (!isReplaced || consumers.length === 0) return
-    // A leader that gets the queue back within one snapshot never closes it.
+    // The delay needs an end: a leader that skips the change by a snapshot, and leads again, never closes the queue.
     this.#timers.after(REQUEST_TIMEOUT_MS, () => {
       for (const consumer of consumers) if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
     })

@@ -15,7 +15,7 @@
  * consumers together.
  * PEERSERVER-6 These publishes name no epoch. A mirrored queue that has had another leader refuses them, because a
  * delayed one would be enqueued after later ones. A node that knows of the mirrors names the epoch (`ResendBuffer`).
- * A queue without mirrors nacks them once it has such a publish from that node, which came through another leader.
+ * A queue without mirrors nacks them once the same node has published to it with an epoch, because those came later.
  *
  * Races:
  * - Cancel and deliveries: deliveries written before the reply reach the peer, which returns them.
