@@ -124,7 +124,7 @@ export class MetadataService implements MetadataAccess {
     this.#ticker = new Ticker({ clock, timers, tickMs, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
     this.#coordinator = new MembershipCoordinator(this.#host)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
-    this.#duties = new LeaderDuties(this.#host)
+    this.#duties = new LeaderDuties(this.#host, () => this.#partition.startsLineages)
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = options.rebuild && new ReplicaRebuilder(this, options.rebuild, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))

@@ -80,14 +80,50 @@ test.each([
   const { client, services, subscribe, deliver, consumerOf } = connect({ node, ...PERSISTENT, receiveMaximum: 1 })
   subscribe(subscription('t', { qos }), '$share/g/t')
   deliver(SESSION, 1, mqttContent('t', { qos }))
-  if (packet === 'PUBCOMP') client.received(2, false)
+  const id = qos === 1 ? 2 : 32_769
+  if (packet === 'PUBCOMP') client.received(id, false)
   node.settle()
   const consumers = [SESSION, IMPORTED, sharedQueueName('$share/g/t')].map(consumerOf)
   expect(consumers.map(({ sink }) => sink.hasCredit())).toEqual([false, false, false])
-  answer(client, 2)
-  answer(client, 2)
+  answer(client, id)
+  answer(client, id)
   expect(consumers.map(({ handle }) => handle.creditAvailable.mock.calls.length)).toEqual([1, 1, 1])
   expect(services.totals.counts.acknowledged).toBe(acknowledged)
+})
+
+describe('a client that may hold ids from the other side of a partition (FLIGHT-3)', () => {
+  const RELEASES = ['PUBREL 32769', 'PUBREL 32770']
+  function resume(qos, outgoing = []) {
+    const options = { node: new FakeNode(), ...PERSISTENT, receiveMaximum: 1 }
+    const first = connect(options)
+    first.subscribe(subscription('t', { qos }))
+    first.client.close(false)
+    return connect({ ...options, state: { outgoing, hasUnknownIds: true } })
+  }
+
+  test.each([
+    ['a QoS 2 subscription', 2, [], RELEASES],
+    ['an open exchange', 1, [[7, 0]], ['PUBREL 7', ...RELEASES]],
+    ['neither', 1, [], []],
+  ])('with %s gets its PUBREL packets after the CONNACK', (_, qos, outgoing, releases) => {
+    expect(resume(qos, outgoing).greeting).toEqual(['resumed', ...releases])
+  })
+
+  test('gets its first QoS 2 message only after it has answered', () => {
+    const { client, subscribe, deliver, take } = resume(1)
+    subscribe(subscription('t', { qos: 2 }))
+    expect(deliver(SESSION, 1, mqttContent('t', { qos: 2 }))).toEqual(RELEASES)
+    client.completed(32_769)
+    client.completed(32_770)
+    expect(take()).toEqual(['PUBLISH 32769 at QoS 2'])
+  })
+
+  test('gets messages after a timeout if it ignores a PUBREL for an unknown id', () => {
+    const { node, deliver, take } = resume(2)
+    expect(deliver(SESSION, 1, mqttContent('t', { qos: 2 }))).toEqual([])
+    node.time.advance(10_000)
+    expect(take()).toEqual(['PUBLISH 32769 at QoS 2'])
+  })
 })
 
 test('the messages of an imported QoS 0 queue are sent at QoS 0, and No Local applies to them', () => {

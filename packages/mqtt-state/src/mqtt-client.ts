@@ -348,7 +348,7 @@ export class MqttClient implements MqttSession, ClientContext {
     const subscriptions = this.#subscriptions
     if (claimed === undefined || subscriptions === undefined) return
     const { queue, state } = claimed
-    this.outbound.flights.resume(state.outgoing)
+    this.outbound.resume(state, subscriptions.all)
     subscriptions.joinGroups()
     const imported = sessionQueues(this).find(({ uid }) => uid !== queue.uid)
     if (imported === undefined) return

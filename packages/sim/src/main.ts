@@ -23,6 +23,7 @@ KIND is one of these, or all (the default):
   combined   AMQP clients on queues with random combinations of features
   stream     streams with publishers, readers and a consumer group
   mqtt       MQTT devices with persistent sessions, QoS 2 and retained messages
+  mqtt-merge  MQTT devices that move between the sides of a partition
   transactional  a transactional exchange whose producers crash
   commits    AMQP transactions that consume from and publish to several queues
   backup     a backup under traffic, and its restore

@@ -6,6 +6,7 @@ import { CommitRun } from './commits/commit-run.ts'
 import { MembersRun } from './members/members-run.ts'
 import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
+import { MqttMergeRun } from './mqtt/mqtt-merge-run.ts'
 import { MqttRun } from './mqtt/mqtt-run.ts'
 import { RaftRun } from './raft/raft-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
@@ -63,6 +64,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
     const run = new MqttRun(seed, traceEvents)
     return { mode: run.faultMode, run: () => run.run() }
   },
+  'mqtt-merge': (seed, traceEvents) => ({ mode: 'mqtt-merge', run: () => new MqttMergeRun(seed, traceEvents).run() }),
   backup: (seed, traceEvents) => {
     const run = new BackupRun(seed, traceEvents)
     return { mode: run.faultMode, run: () => run.run() }

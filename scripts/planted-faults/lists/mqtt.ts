@@ -2,6 +2,7 @@
 import type { PlantedFault } from '../planted-fault.ts'
 
 const SIMULATION = 'test/sim/mqtt.test.ts'
+const MERGE_SIMULATION = 'test/sim/mqtt-merge.test.ts'
 
 export const MQTT_FAULTS: readonly PlantedFault[] = [
   {
@@ -255,5 +256,37 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     original: 'if (consumer.request.exclusive && !this.#isSingleActive) this.#active = consumer',
     faulty: '',
     test: 'packages/mqtt/src/node-failure.test.ts',
+  },
+  {
+    name: 'mqtt/keeps-incoming-ids-after-a-split',
+    rules: ['SESSION-5'],
+    file: 'packages/broker/src/mqtt/session-notes.ts',
+    original: "for (const [key] of queue.notes.startingWith(NOTES.mqttIncoming)) queue.note(key, '')",
+    faulty: '',
+    test: MERGE_SIMULATION,
+  },
+  {
+    name: 'mqtt/resends-under-an-old-id-after-a-split',
+    rules: ['SESSION-5'],
+    file: 'packages/broker/src/mqtt/session-notes.ts',
+    original: "for (const [key] of queue.notes.startingWith(NOTES.mqttOutgoing)) queue.note(key, '0')",
+    faulty: '',
+    test: MERGE_SIMULATION,
+  },
+  {
+    name: 'mqtt/releases-no-unknown-ids',
+    rules: ['FLIGHT-3'],
+    file: 'packages/mqtt-state/src/delivery/outbound.ts',
+    original: 'this.#hasUnknownIds = true',
+    faulty: '',
+    test: MERGE_SIMULATION,
+  },
+  {
+    name: 'mqtt/records-no-possible-split',
+    rules: ['SPLIT-1'],
+    file: 'packages/cluster/src/membership/leader-duties.ts',
+    original: 'if (isElsewhere || !(hasRestarted || hasExited)) this.#recordPossibleSplit(member)',
+    faulty: '',
+    test: MERGE_SIMULATION,
   },
 ]

@@ -1,4 +1,5 @@
-import { expect, test, vi } from 'vitest'
+import { UNREACHABLE_MEMBER } from '@warren/model'
+import { describe, expect, test, vi } from 'vitest'
 import { QueueCluster } from '../../test-support/queue-cluster.ts'
 import { serveSessionNotes } from './session-notes.ts'
 
@@ -73,4 +74,74 @@ test('a claim has no answer while the queue has too few replicas in sync', async
   const record = { ...cluster.record('a', uid), settings: { type: 'classic', mirroring: { minInSync: 2 } } }
   vi.spyOn(directory, 'localQueue').mockReturnValue({ record })
   expect(await ask({ kind: 'claim', generation: 0 })).toBeUndefined()
+})
+
+describe('after a possible split (SESSION-5)', () => {
+  async function openExchanges() {
+    const opened = await open()
+    const { cluster, uid, ask } = opened
+    const queue = cluster.handle('a', uid)
+    cluster.publish('a', [queue], 'message')
+    const { index } = await cluster.take(queue)
+    await ask({ kind: 'claim', generation: 0 })
+    const changes = [
+      { kind: 'sent', packetId: 1, index },
+      { kind: 'incoming', packetId: 2, text: 'routed' },
+    ]
+    await ask({ kind: 'write', sequence: 1, changes })
+    const { metadata } = cluster.node('a').metadata
+    const split = (value) =>
+      vi
+        .spyOn(metadata, 'parameter')
+        .mockImplementation(({ component }) => (component === UNREACHABLE_MEMBER ? { value } : undefined))
+    const claim = async (generation) => (await ask({ kind: 'claim', owner: `client-${generation}`, generation }))?.state
+    return {
+      ...opened,
+      changes,
+      metadata,
+      split,
+      claim,
+      recorded: { incoming: [[2, 'routed']], outgoing: [[1, index]] },
+    }
+  }
+  const ENDED = { incoming: [], outgoing: [[1, 0]], hasUnknownIds: true }
+
+  test('the next claim ends all exchanges, and claims report unknown ids until an owner has recorded them', async () => {
+    const { ask, changes, split, claim, recorded } = await openExchanges()
+    split('0')
+    expect([await claim(1), await claim(2)]).toEqual([ENDED, ENDED])
+    await ask({ kind: 'write', owner: 'client-2', sequence: 1, changes: [...changes, { kind: 'idsKnown' }] })
+    expect(await claim(3)).toEqual(recorded)
+  })
+
+  test('every claim ends them while the other side may be serving', async () => {
+    const { ask, changes, metadata, split, claim } = await openExchanges()
+    vi.spyOn(metadata, 'members').mockReturnValue([{ id: 'b', incarnation: 1, running: false }])
+    split('1')
+    await claim(1)
+    await ask({ kind: 'write', owner: 'client-1', sequence: 1, changes: [...changes, { kind: 'idsKnown' }] })
+    expect(await claim(2)).toEqual(ENDED)
+  })
+
+  test('a delayed copy of the claim leaves the exchanges of its connection open', async () => {
+    const { ask, split, recorded } = await openExchanges()
+    split('0')
+    expect((await ask({ kind: 'claim', generation: 0 })).state).toEqual(recorded)
+  })
+
+  test('a claim that waited while the split began has no answer', async () => {
+    const { directory, split, claim } = await openExchanges()
+    vi.spyOn(directory, 'noteSafely').mockImplementationOnce((_queue, _note, done) => {
+      split('0')
+      done(true)
+    })
+    expect([await claim(1), await claim(1)]).toEqual([undefined, ENDED])
+  })
+
+  test('a session that is created afterwards has no unknown ids', async () => {
+    const { cluster, ask } = await open()
+    vi.spyOn(cluster.node('a').metadata.metadata, 'parameter').mockReturnValue({ value: '0' })
+    await ask({ kind: 'claim', generation: 0 })
+    expect((await ask({ kind: 'claim', owner: 'next', generation: 1 })).state).toEqual({ incoming: [], outgoing: [] })
+  })
 })

@@ -8,11 +8,14 @@
  * SESSION-3 An answer is sent only when the state that it reflects, and every message in the queue, is safe.
  * SESSION-4 An outgoing packet id is recorded only for a message that the queue holds. The message is removed before
  * PUBREL is sent, so a recorded id needs a PUBLISH while its message is held, and a PUBREL afterwards.
+ * SESSION-5 If the other side of a partition may have served the client since the last claim, a recorded packet id may
+ * now stand for another message. The claim then ends all exchanges, so a repeated PUBLISH is routed again and a queued
+ * message is sent again. It also reports that the client may hold unknown ids, until an owner releases them.
  */
 
 import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
 import type { LogIndex, QueueUid } from '@warren/kernel'
-import { isBelowMinimum } from '@warren/model'
+import { isBelowMinimum, type PossibleSplits, possibleSplits } from '@warren/model'
 import type { NotingQueue, QueueSafety } from '../queues/local/views/noting-queue.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
@@ -23,6 +26,8 @@ export type SessionChange =
   | { readonly kind: 'sent'; readonly packetId: number; readonly index: number }
   | { readonly kind: 'received'; readonly index: number }
   | { readonly kind: 'completed'; readonly packetId: number }
+  /** The earlier changes have recorded every id that the client may hold. An older leader ignores this change. */
+  | { readonly kind: 'idsKnown' }
 
 type SessionQuestion = { readonly uid: QueueUid; readonly owner: string } & (
   | { readonly kind: 'claim'; readonly generation: number }
@@ -33,6 +38,8 @@ export interface SessionState {
   readonly incoming: readonly (readonly [packetId: number, text: string])[]
   /** The index is 0 once the queue no longer holds the message. */
   readonly outgoing: readonly (readonly [packetId: number, index: number])[]
+  /** SESSION-5 */
+  readonly hasUnknownIds?: true
 }
 
 type SessionAnswer =
@@ -47,7 +54,7 @@ export function serveSessionNotes(dependencies: RequestDependencies, directory: 
   return new BatchedRequest(dependencies, { name: 'mqtt.session', batchMax: 64 }, (question, done) => {
     const queue = directory.localQueue(question.uid)
     if (queue === undefined || isBelowMinimum(queue.record)) done(undefined)
-    else answer(directory, queue, question, done)
+    else answer(directory, queue, question, () => possibleSplits(dependencies.metadata.metadata), done)
   })
 }
 
@@ -65,19 +72,25 @@ function answer(
   directory: QueueSafety,
   queue: NotingQueue,
   question: SessionQuestion,
+  currentSplits: () => PossibleSplits,
   done: Answered<SessionAnswer>,
 ): void {
   const [generationText = 0, sequenceText = 0, owner] = queue.notes.get(NOTES.mqttOwner)?.split(' ') ?? []
   const [generation, sequence] = [Number(generationText), Number(sequenceText)]
-  const record = (text: string, result: SessionAnswer): void =>
+  const record = (text: string, result: SessionAnswer, isValid = (): boolean => true): void =>
     directory.noteSafely(queue, [NOTES.mqttOwner, `${text} ${question.owner}`], (isSafe) =>
-      done(isSafe ? result : undefined),
+      done(isSafe && isValid() ? result : undefined),
     ) // SESSION-3
   const isOwner = owner === question.owner
   if (!isOwner && (question.kind === 'write' || question.generation !== generation)) {
     done({ kind: 'otherOwner', generation }) // SESSION-1
   } else if (question.kind === 'claim') {
-    record(isOwner ? `${generation} ${sequence}` : `${generation + 1} 0`, { kind: 'claimed', state: stateOf(queue) })
+    const splits = currentSplits()
+    if (!isOwner || sequence === 0) applySplits(queue, splits, generation > 0)
+    // The claim may become safe only because an unreachable replica is declared down. It must then be repeated.
+    const isValid = (): boolean => currentSplits().version === splits.version
+    const text = isOwner ? `${generation} ${sequence}` : `${generation + 1} 0`
+    record(text, { kind: 'claimed', state: stateOf(queue) }, isValid)
   } else if (question.sequence < sequence) {
     done(undefined) // SESSION-2
   } else {
@@ -86,10 +99,22 @@ function answer(
   }
 }
 
+/** SESSION-5. The version is stored last, so that a crash cannot leave exchanges from before it. */
+function applySplits(queue: NotingQueue, { version, isOngoing }: PossibleSplits, wasClaimed: boolean): void {
+  const hasChanged = version !== (queue.notes.get(NOTES.mqttSplits) ?? '')
+  if (isOngoing || (hasChanged && wasClaimed)) {
+    for (const [key] of queue.notes.startingWith(NOTES.mqttIncoming)) queue.note(key, '')
+    for (const [key] of queue.notes.startingWith(NOTES.mqttOutgoing)) queue.note(key, '0')
+    queue.note(NOTES.mqttUnknownIds, '1')
+  }
+  if (hasChanged) queue.note(NOTES.mqttSplits, version)
+}
+
 /** Returns the index of a message that is missing. */
 function apply(queue: NotingQueue, change: SessionChange): number | undefined {
   if (change.kind === 'incoming') queue.note(NOTES.mqttIncoming + change.packetId, change.text)
   else if (change.kind === 'completed') queue.note(NOTES.mqttOutgoing + change.packetId, '')
+  else if (change.kind === 'idsKnown') queue.note(NOTES.mqttUnknownIds, '')
   else if (change.kind === 'received') queue.remove(change.index as LogIndex)
   else if (change.index !== 0 && !queue.holds(change.index as LogIndex)) return change.index
   else queue.note(NOTES.mqttOutgoing + change.packetId, String(change.index))
@@ -103,5 +128,6 @@ function stateOf(queue: NotingQueue): SessionState {
     .map(([packetId, text]) => [packetId, Number(text) as LogIndex] as const)
     .sort(([, one], [, other]) => one - other)
     .map(([packetId, index]) => [packetId, index !== 0 && queue.holds(index) ? index : 0] as const)
-  return { incoming: byPacketId(NOTES.mqttIncoming), outgoing }
+  const state = { incoming: byPacketId(NOTES.mqttIncoming), outgoing }
+  return queue.notes.get(NOTES.mqttUnknownIds) === undefined ? state : { ...state, hasUnknownIds: true }
 }

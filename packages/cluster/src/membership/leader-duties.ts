@@ -4,9 +4,11 @@
  * the log instead of leaving an opinion to each node.
  *
  * A member whose process has exited is declared down without waiting for a tick or for its lease (decision 0043).
+ *
+ * SPLIT-1 If a disc member may continue in another lineage, the leader records that before it declares the member down.
  */
 import type { NodeId } from '@warren/kernel'
-import type { MemberRecord } from '@warren/model'
+import { type MemberRecord, UNREACHABLE_MEMBER } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { fullDisk } from '../host/full-disk.ts'
 import { voterToRestore } from './membership-rules.ts'
@@ -27,6 +29,8 @@ const LATE_MERGE_MS = 60_000
 
 export class LeaderDuties {
   readonly #host: ClusterHost
+  /** Whether a disc node without a majority continues in a new lineage. */
+  readonly #startsLineages: () => boolean
   /** Members with a pending nodeDown proposal. */
   readonly #proposed = new Set<NodeId>()
   /** Members that the leader cannot reach but another voter can, and since when. */
@@ -41,8 +45,9 @@ export class LeaderDuties {
   /** The changes up to `upTo` were announced as shared by an entry at or before `index`, and are discarded next. */
   #announced: { readonly upTo: number; readonly index: number } | undefined = undefined
 
-  constructor(host: ClusterHost) {
+  constructor(host: ClusterHost, startsLineages: () => boolean) {
     this.#host = host
+    this.#startsLineages = startsLineages
   }
 
   tick(): void {
@@ -152,7 +157,15 @@ export class LeaderDuties {
     if (isOnlyUnreachable && !hasExited && (this.#host.isLeased(id) || this.#handOver(id))) return
     this.#proposed.add(id)
     log.warn('node is down', { node: member.name, incarnation, reason: reasonOf(hasRestarted, isElsewhere, hasExited) })
+    if (isElsewhere || !(hasRestarted || hasExited)) this.#recordPossibleSplit(member)
     this.#host.propose({ kind: 'nodeDown', node: id, incarnation }, () => this.#proposed.delete(id))
+  }
+
+  /** SPLIT-1 */
+  #recordPossibleSplit({ id, incarnation, role }: MemberRecord): void {
+    if (role !== 'disc' || !this.#startsLineages()) return
+    const parameter = { component: UNREACHABLE_MEMBER, vhost: '', name: id, value: String(incarnation) } as const
+    this.#host.propose({ kind: 'setParameter', ...parameter }, () => {})
   }
 
   /**

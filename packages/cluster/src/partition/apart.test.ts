@@ -1,3 +1,4 @@
+import { possibleSplits } from '@warren/model'
 import { expect, test } from 'vitest'
 import { TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 
@@ -49,4 +50,28 @@ test('a side that is started again still cannot know', () => {
   a.crash()
   a.start()
   expect(doubt(cluster, a)).toContain('the other side')
+})
+
+test('both sides record a possible split, which changes its version and ends with the merge (SPLIT-1)', () => {
+  const { cluster, a, b } = twoNodes()
+  const splits = () => [a, b].map(({ service }) => possibleSplits(service.metadata))
+  cluster.network.isolate(a.id)
+  cluster.until(() => splits().every(({ isOngoing }) => isOngoing), 'both sides have recorded it')
+  const during = splits().map(({ version }) => version)
+  cluster.network.heal()
+  cluster.until(() => splits().every(({ isOngoing, version }) => !isOngoing && version !== ''), 'the merge has ended')
+  expect(during).not.toContain(splits()[0].version)
+})
+
+test.each([
+  ['autoheal', 'is cut off', true],
+  ['autoheal', 'crashes', false],
+  ['auto', 'is cut off', false],
+])('with %s, the majority records a split if a member %s: %s (SPLIT-1)', (kind, fault, isRecorded) => {
+  const cluster = new TestCluster({ handling: { kind } })
+  const [a, , c] = cluster.running('a', 'b', 'c')
+  if (fault === 'crashes') c.crash()
+  else cluster.network.isolate(c.id)
+  cluster.until(() => a.service.metadata.member(c.id).running === false, 'the member is down')
+  expect(possibleSplits(a.service.metadata).isOngoing).toBe(isRecorded)
 })

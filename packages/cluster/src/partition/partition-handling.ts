@@ -27,3 +27,9 @@ export function effectiveHandling(
   if (handling.kind !== 'auto') return handling as Exclude<PartitionHandling, { kind: 'auto' }>
   return { kind: discNodes >= DISC_NODES_FOR_MAJORITY ? 'pauseMinority' : 'autoheal' }
 }
+
+/** Whether a disc node without a majority continues in a new lineage. */
+export function startsLineages(handling: PartitionHandling, discNodes: number): boolean {
+  const effective = effectiveHandling(handling, discNodes)
+  return effective.kind === 'autoheal' || (effective.kind === 'pauseIfAllDown' && effective.recover === 'autoheal')
+}

@@ -6,7 +6,7 @@ import type { Lineage, NodeId, NodeName } from '@warren/kernel'
 import { drawLineage, FORCED_LINEAGE_FLAG, type NodeIncarnation } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
-import type { PartitionHandling } from './partition-handling.ts'
+import { type PartitionHandling, startsLineages } from './partition-handling.ts'
 import { PartitionMerge, type PartitionMergeEvents } from './partition-merge.ts'
 import { PartitionPolicy, type PartitionView } from './partition-policy.ts'
 import { QuorumLossAdvice } from './quorum-loss-advice.ts'
@@ -28,6 +28,7 @@ const REFUSE_MS = 2000
 
 export class PartitionMonitor {
   readonly #host: ClusterHost
+  readonly #handling: PartitionHandling
   readonly #events: PartitionEvents
   readonly #policy: PartitionPolicy
   readonly #election: SideElection
@@ -40,6 +41,7 @@ export class PartitionMonitor {
 
   constructor(host: ClusterHost, handling: PartitionHandling, events: PartitionEvents) {
     this.#host = host
+    this.#handling = handling
     this.#events = events
     this.#policy = new PartitionPolicy(handling)
     this.#partitionMerge = new PartitionMerge(host, events)
@@ -58,6 +60,11 @@ export class PartitionMonitor {
 
   get servesAlone(): boolean {
     return this.isCutOff && !this.isPaused && this.membersOfOtherLineages().length === 0
+  }
+
+  /** Whether a disc node without a majority continues in a new lineage, if it is configured like this node. */
+  get startsLineages(): boolean {
+    return startsLineages(this.#handling, this.#view().discNodes)
   }
 
   /** Whether this lineage is about to be abandoned, so that no node may join it. */

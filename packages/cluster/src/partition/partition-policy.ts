@@ -3,7 +3,7 @@
  * the action. It does not apply to a starting node, which must wait because it cannot know which nodes continued.
  */
 import type { NodeName } from '@warren/kernel'
-import { effectiveHandling, type PartitionHandling } from './partition-handling.ts'
+import { effectiveHandling, type PartitionHandling, startsLineages } from './partition-handling.ts'
 
 export interface PartitionView {
   readonly isDisc: boolean
@@ -63,8 +63,7 @@ export class PartitionPolicy {
       const mayResume = handling.kind === 'pauseIfAllDown' ? this.#unlistedSinceMs === undefined : view.hasLeader
       return mayResume ? this.#turnTo(false) : undefined
     }
-    const heals =
-      handling.kind === 'autoheal' || (handling.kind === 'pauseIfAllDown' && handling.recover === 'autoheal')
+    const heals = startsLineages(handling, view.discNodes)
     if (!heals || !view.isDisc || !isOver(this.#minoritySinceMs, SETTLE_MS, nowMs)) return undefined
     if (view.reachesOtherLineage && !isOver(this.#minoritySinceMs, OTHERS_FIRST_MS, nowMs)) return undefined
     return 'startOwnLineage'

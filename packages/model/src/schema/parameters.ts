@@ -36,6 +36,9 @@ export const LAST_BACKUP = 'last-backup'
 /** Global: the hash of the definitions that a start imported last. It is neither listed nor exported. */
 export const IMPORTED_DEFINITIONS = 'imported-definitions'
 
+/** Global, under a member's id: its last incarnation that may have started a lineage. It is neither listed nor exported. */
+export const UNREACHABLE_MEMBER = 'unreachable-member'
+
 /** Returns undefined if the limit is missing or unreadable, or negative as in RabbitMQ. */
 export function limitIn(value: string, name: string): number | undefined {
   const limits = parseJson(value)

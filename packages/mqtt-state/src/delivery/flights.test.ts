@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest'
 import { Flights } from './flights.ts'
 
+/** The pool of a window of two has four ids. */
+const POOL = [32_769, 32_770, 32_771, 32_772]
+
 function open({ isPersistent = true } = {}) {
   const events: string[] = []
   const writes: (() => void)[] = []
@@ -8,7 +11,7 @@ function open({ isPersistent = true } = {}) {
     events.push(...changes.map((change) => `write ${Object.values(change).join(' ')}`))
     writes.push(done)
   }
-  const flights = new Flights({ release: (id) => events.push(`PUBREL ${id}`) }, isPersistent ? { write } : undefined)
+  const flights = new Flights({ release: (id) => events.push(`PUBREL ${id}`) }, isPersistent ? { write } : undefined, 2)
   const queueOf = (name: string, uid = 1) => ({
     record: { uid },
     settle: (index, outcome) => events.push(`${name} ${outcome} ${index}`),
@@ -23,7 +26,41 @@ function open({ isPersistent = true } = {}) {
 test('an id follows from the index, and comes from the upper half if it is in use (FLIGHT-1)', () => {
   const { flights, own } = open()
   const origins = [own(5), own(5 + 32_768), undefined, own(6)]
-  expect(origins.map((origin) => flights.begin(1, origin))).toEqual([6, 32_769, 32_770, 7])
+  expect(origins.map((origin) => flights.begin(1, origin))).toEqual([6, 32_773, 32_774, 7])
+})
+
+test('QoS 2 ids cycle through the pool, and leave it only if earlier connections hold all of it (FLIGHT-3)', () => {
+  const { flights, own } = open()
+  flights.resume([[POOL[1], 9]])
+  const used = [1, 2, 3, 4].map((index) => {
+    const id = flights.begin(2, own(index))
+    flights.cancel(id, 'ack')
+    return id
+  })
+  expect(used).toEqual([POOL[0], POOL[2], POOL[3], POOL[0]])
+  flights.resume(POOL.map((id, i) => [id, 10 + i]))
+  expect(flights.begin(2, undefined)).toBe(32_773)
+})
+
+test('a release of the pool records each free id, and its end spares the exchanges that began since (FLIGHT-3)', () => {
+  const { flights, own, take, finishWrites } = open()
+  flights.resume([[POOL[1], 0]])
+  const free = [POOL[0], POOL[2], POOL[3]]
+  const end = flights.releasePool()
+  expect([take(), flights.count]).toEqual([
+    [
+      `PUBREL ${POOL[1]}`,
+      ...free.map((id) => `write sent ${id} 0`),
+      'write idsKnown',
+      ...free.map((id) => `PUBREL ${id}`),
+    ],
+    4,
+  ])
+  flights.completed(POOL[0])
+  flights.received(flights.begin(2, own(5)), false)
+  finishWrites()
+  end()
+  expect([[...flights.awaited()], flights.count]).toEqual([[[POOL[0], 'PUBCOMP']], 1])
 })
 
 test('without a persistent session ids count from 1, and skip those in use after 65,535', () => {
@@ -52,19 +89,19 @@ test('PUBREL waits until the message is removed, and is repeated for a later PUB
   const { flights, own, take, finishWrites } = open()
   const id = flights.begin(2, own(5))
   expect([flights.acknowledged(id, false), flights.completed(id)]).toEqual([false, false])
-  expect([...flights.awaited()]).toEqual([[6, 'PUBREC']])
+  expect([...flights.awaited()]).toEqual([[id, 'PUBREC']])
   expect([flights.received(id, false), flights.received(id, false), take()]).toEqual([true, true, ['write received 5']])
   finishWrites()
-  expect([take(), [...flights.awaited()]]).toEqual([['own ack 5', 'PUBREL 6'], [[6, 'PUBCOMP']]])
+  expect([take(), [...flights.awaited()]]).toEqual([['own ack 5', `PUBREL ${id}`], [[id, 'PUBCOMP']]])
   expect(flights.adopt(own(5))).toBe(false)
   flights.received(id, false)
-  expect([flights.completed(id), take(), flights.count]).toEqual([true, ['PUBREL 6', 'write completed 6'], 0])
+  expect([flights.completed(id), take(), flights.count]).toEqual([true, [`PUBREL ${id}`, `write completed ${id}`], 0])
 })
 
 test('a PUBREC with an error discards the message, and ends the exchange without PUBREL', () => {
   const { flights, own, take } = open()
   flights.received(flights.begin(2, own(5)), true)
-  expect([take(), flights.count]).toEqual([['write completed 6', 'own discard 5'], 0])
+  expect([take(), flights.count]).toEqual([['write completed 32769', 'own discard 5'], 0])
 })
 
 test('a resumed session repeats PUBREL at once, and reserves the ids of messages that are still queued', () => {

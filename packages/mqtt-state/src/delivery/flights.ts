@@ -1,10 +1,13 @@
 /**
  * The unacknowledged deliveries of one MQTT connection, by packet id.
  *
- * FLIGHT-1 The id of a message from the session's queue is derived from its index, so a redelivery has the same id
- * without anything being stored. If that id is in use, the message gets one from the other half of the ids.
+ * FLIGHT-1 The id of a QoS 1 message from the session's queue is derived from its index, so a redelivery has the same id
+ * without anything being stored. If that id is in use, the message gets one from the upper half of the ids.
  * FLIGHT-2 In a persistent session, a QoS 2 id is recorded before its PUBLISH is sent, and its message is removed
  * before its PUBREL is sent. So the client never gets the message under two ids, nor again after PUBREL.
+ * FLIGHT-3 Those QoS 2 ids come from a pool of twice the connection's window. If the client may hold ids from the other
+ * side of a partition (SESSION-5), each id of the pool is released before it is used. The client then passes on a message
+ * that waits for PUBREL, and does not mistake the next one for a duplicate.
  */
 import type { QueueHandle, SessionState } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
@@ -12,6 +15,7 @@ import type { SessionStore } from '../cluster/session-store.ts'
 import type { MqttSink, Qos } from '../rules/contract.ts'
 
 const DERIVED_IDS = 32_768
+const POOL_START = DERIVED_IDS + 1
 const PACKET_ID_MAX = 65_535
 /** Far fewer than there are ids, so that one is free even while an earlier connection's exchanges are unfinished. */
 export const IN_FLIGHT_MAX = 8_192
@@ -47,22 +51,31 @@ export class Flights {
   /** Only a persistent session has a queue, and so indexes. */
   #idsByIndex: Map<number, number> | undefined = undefined
   #lastId = PACKET_ID_MAX
+  readonly #poolSize: number
+  /** The place in the pool at which the search for a free id continues. */
+  #poolOffset = 0
 
-  constructor(sink: MqttSink, store: SessionStore | undefined) {
+  constructor(sink: MqttSink, store: SessionStore | undefined, inFlightMax: number) {
     this.#sink = sink
     this.#store = store
+    this.#poolSize = 2 * inFlightMax
   }
 
   /** Continues the QoS 2 exchanges of earlier connections (MQTT-4.4.0-1). */
   resume(outgoing: SessionState['outgoing']): void {
-    for (const [packetId, index] of outgoing) {
-      this.#allocate()
-      this.#flights.set(packetId, { state: index === 0 ? 'awaitsPubcomp' : 'expected', index, origin: undefined })
-      if (index !== 0) this.#idsByIndex?.set(index, packetId)
-      else {
-        this.count += 1
-        this.#sink.release(packetId)
-      }
+    for (const [packetId, index] of outgoing) this.#resumeExchange(packetId, index)
+  }
+
+  /** FLIGHT-3. Returns a function that ends the exchanges whose PUBREL the client has not answered by then. */
+  releasePool(): () => void {
+    const pool = Array.from({ length: this.#poolSize }, (_, offset) => POOL_START + offset)
+    const unknown = pool.filter((packetId) => !this.#flights.has(packetId))
+    const changes = unknown.map((packetId) => ({ kind: 'sent', packetId, index: 0 }) as const)
+    this.#store?.write([...changes, { kind: 'idsKnown' }])
+    for (const packetId of unknown) this.#resumeExchange(packetId, 0)
+    const released = [...this.#flights].filter(([, { state }]) => state === 'awaitsPubcomp')
+    return () => {
+      for (const [packetId, flight] of released) if (this.#flights.get(packetId) === flight) this.completed(packetId)
     }
   }
 
@@ -90,7 +103,7 @@ export class Flights {
   begin(qos: Qos, origin: Origin | undefined): number {
     this.#allocate()
     const index = origin?.isOwn === true ? origin.index : 0
-    const packetId = index === 0 ? this.#freeId() : this.#idFor(index)
+    const packetId = this.#idFor(qos, index)
     const isPlain = qos === 1 && origin === undefined
     this.#flights.set(packetId, isPlain ? PLAIN : { state: qos === 1 ? 'awaitsPuback' : 'awaitsPubrec', index, origin })
     if (index !== 0) this.#idsByIndex?.set(index, packetId)
@@ -164,6 +177,16 @@ export class Flights {
     this.#flights.clear()
   }
 
+  #resumeExchange(packetId: number, index: number): void {
+    this.#allocate()
+    this.#flights.set(packetId, { state: index === 0 ? 'awaitsPubcomp' : 'expected', index, origin: undefined })
+    if (index !== 0) this.#idsByIndex?.set(index, packetId)
+    else {
+      this.count += 1
+      this.#sink.release(packetId)
+    }
+  }
+
   #allocate(): void {
     if (this.#flights !== NO_FLIGHTS) return
     this.#flights = new Map()
@@ -188,14 +211,26 @@ export class Flights {
     return this.#flights.get(this.#idsByIndex?.get(index) ?? 0)
   }
 
-  /** FLIGHT-1 */
-  #idFor(index: number): number {
-    const derived = 1 + (index % DERIVED_IDS)
-    return this.#idsByIndex?.get(index) ?? (this.#flights.has(derived) ? this.#freeId() : derived)
+  #idFor(qos: Qos, index: number): number {
+    const recorded = this.#idsByIndex?.get(index)
+    if (recorded !== undefined) return recorded
+    if (qos === 2 && this.#store !== undefined) return this.#pooledId()
+    const derived = 1 + (index % DERIVED_IDS) // FLIGHT-1
+    return index === 0 || this.#flights.has(derived) ? this.#freeId() : derived
+  }
+
+  /** FLIGHT-3. Only the unfinished exchanges of earlier connections can exhaust the pool. */
+  #pooledId(): number {
+    for (let left = this.#poolSize; left > 0; left -= 1) {
+      const packetId = POOL_START + this.#poolOffset
+      this.#poolOffset = (this.#poolOffset + 1) % this.#poolSize
+      if (!this.#flights.has(packetId)) return packetId
+    }
+    return this.#freeId()
   }
 
   #freeId(): number {
-    const first = this.#store === undefined ? 1 : DERIVED_IDS + 1
+    const first = this.#store === undefined ? 1 : POOL_START + this.#poolSize
     do this.#lastId = this.#lastId === PACKET_ID_MAX ? first : this.#lastId + 1
     while (this.#flights.has(this.#lastId))
     return this.#lastId

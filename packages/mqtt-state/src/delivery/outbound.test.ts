@@ -250,7 +250,7 @@ describe('in a persistent session', () => {
     offer(1, 1, QUEUED)
     offer(2, 2, QUEUED)
     offer(3, 1, QUEUED)
-    expect([drain(), outbound.hasCapacity]).toEqual([['PUBLISH 1', 'write sent 3 2'], false])
+    expect([drain(), outbound.hasCapacity]).toEqual([['PUBLISH 1', 'write sent 32769 2'], false])
     state.capacity = 0
     writes[0]([])
     expect([take(), drain(), outbound.hasCapacity]).toEqual([[], ['PUBLISH 2', 'PUBLISH 3'], true])
@@ -263,9 +263,9 @@ describe('in a persistent session', () => {
     offer(2, 2, { ...QUEUED, isRedelivered: true })
     offer(3, 1, QUEUED)
     offer(4, 2, QUEUED)
-    expect(drain()).toEqual(['write sent 2 1', 'write sent 3 2', 'write sent 5 4'])
+    expect(drain()).toEqual(['write sent 32769 1', 'write sent 32770 2', 'write sent 32771 4'])
     writes[0]([1, 2, 3])
-    expect(take()).toEqual(['write completed 2', 'ack 1', 'write received 2', 'PUBLISH 3', 'PUBLISH 4'])
+    expect(take()).toEqual(['write completed 32769', 'ack 1', 'write received 2', 'PUBLISH 3', 'PUBLISH 4'])
     expect(waiting.bytes).toBe(0)
   })
 
@@ -275,6 +275,6 @@ describe('in a persistent session', () => {
     offer(2, 1, QUEUED)
     outbound.sendRetained([retained(3)], () => {})
     outbound.close()
-    expect([take(), waiting.bytes]).toEqual([['write sent 2 1', 'return 1', 'return 2'], 0])
+    expect([take(), waiting.bytes]).toEqual([['write sent 32769 1', 'return 1', 'return 2'], 0])
   })
 })

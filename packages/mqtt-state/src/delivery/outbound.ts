@@ -5,7 +5,8 @@
  * the connection.
  */
 
-import { NO_TTL } from '@warren/kernel'
+import type { SessionState } from '@warren/broker'
+import { NO_TTL, type Timer, type Timers } from '@warren/kernel'
 import { type Backpressure, type BrokerCounters, type ChannelTotals, sizeEstimateOf } from '@warren/session'
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
@@ -21,6 +22,8 @@ const SMALL_BACKLOG_BYTES = 65_536
 const WAITING_OVERHEAD_BYTES = 256
 /** Above this, a queue keeps its further messages. */
 const QUEUED_BACKLOG_BYTES_MAX = 262_144
+/** Some clients ignore a PUBREL for an id that they do not hold. Their deliveries continue after this time. */
+const UNKNOWN_ID_TIMEOUT_MS = 10_000
 
 /** Shared by all clients of a node. */
 export class DeliveryTotals {
@@ -50,6 +53,7 @@ export class DeliveryTotals {
 }
 
 interface Receiver {
+  readonly broker: { readonly timers: Timers }
   readonly sink: MqttSink
   readonly output: Backpressure
   readonly receiveMaximum: number
@@ -80,14 +84,17 @@ export class Outbound {
   #isRecording = false
   /** The next message is being read from disk. */
   #isFetching = false
+  /** The client may hold packet ids from the other side of a partition, and they are not released yet. */
+  #hasUnknownIds = false
+  #releaseTimer: Timer | undefined = undefined
 
   constructor(receiver: Receiver, store: SessionStore | undefined) {
-    this.flights = new Flights(receiver.sink, store)
     this.#receiver = receiver
     this.#store = store
     this.#totals = receiver.node.totals
     this.#waiting = receiver.node.waiting
     this.#inFlightMax = Math.min(receiver.receiveMaximum, IN_FLIGHT_MAX)
+    this.flights = new Flights(receiver.sink, store, this.#inFlightMax)
   }
 
   get hasCapacity(): boolean {
@@ -98,6 +105,14 @@ export class Outbound {
       this.#numbered === undefined &&
       this.#receiver.output.hasCapacity()
     )
+  }
+
+  /** Continues a persistent session. A client without QoS 2 may not implement PUBREL, so it gets none until it needs one. */
+  resume({ outgoing, hasUnknownIds }: SessionState, subscriptions: Iterable<{ readonly qos: Qos }>): void {
+    this.flights.resume(outgoing)
+    if (hasUnknownIds !== true) return
+    this.#hasUnknownIds = true
+    if (outgoing.length > 0 || [...subscriptions].some(({ qos }) => qos === 2)) this.#releaseUnknownIds()
   }
 
   /** The length of the backlog and its first messages. For operators. */
@@ -166,10 +181,23 @@ export class Outbound {
   }
 
   close(): void {
+    this.#releaseTimer?.cancel()
     this.flights.close()
     this.withdraw(() => true)
     for (const message of this.#retained?.splice(0) ?? []) this.#waiting.release(message)
     for (const [message] of this.#numbered?.splice(0) ?? []) this.#waiting.release(message)
+  }
+
+  /** FLIGHT-3 in flights.ts. */
+  #releaseUnknownIds(): void {
+    if (!this.#hasUnknownIds) return
+    this.#hasUnknownIds = false
+    const endUnanswered = this.flights.releasePool()
+    this.#releaseTimer = this.#receiver.broker.timers.after(UNKNOWN_ID_TIMEOUT_MS, () => {
+      if (!this.#receiver.isOpen) return
+      endUnanswered()
+      this.drain()
+    })
   }
 
   #canSend(qos: Qos, bytes: number): boolean {
@@ -228,6 +256,7 @@ export class Outbound {
   /** Undefined unless the next message can be sent now. */
   #takeNext(): Waiting | undefined {
     const message = this.#retained === undefined ? this.#backlog[this.#head] : this.#retained.at(-1)
+    if (message?.qos === 2) this.#releaseUnknownIds()
     if (message === undefined || !this.#canSend(message.qos, message.bytes) || !this.#isReadable(message))
       return undefined
     if (this.#retained !== undefined) return this.#retained.pop()

@@ -7,6 +7,7 @@ import {
   type PolicyRecord,
   type QueueRecord,
   SHOVEL_PROGRESS,
+  UNREACHABLE_MEMBER,
   type UserRecord,
   VHOST_LIMITS,
 } from '@warren/model'
@@ -62,7 +63,7 @@ export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
       return [['policy.cleared', { vhost: event.policy.vhost, name: event.policy.name }]]
     case 'parameterSet':
     case 'parameterCleared':
-      if (event.parameter.component === SHOVEL_PROGRESS) return []
+      if ([SHOVEL_PROGRESS, UNREACHABLE_MEMBER].includes(event.parameter.component)) return []
       return [parameterEvent(event.parameter, event.kind === 'parameterSet' ? 'set' : 'cleared')]
     default:
       return []

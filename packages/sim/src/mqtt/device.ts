@@ -27,9 +27,13 @@ export interface DeviceOptions {
   readonly filters: readonly string[]
   /** Chooses a node that accepts clients, if there is one. */
   site(): BrokerSite | undefined
+  /** The packet at which the application receives a QoS 2 message. MQTT.js and Paho wait for PUBREL. Default: `publish`. */
+  readonly deliversAt?: 'publish' | 'release'
   /** The application receives a message. */
   delivered(message: Message): void
   acknowledged(message: Message): void
+  /** The device has sent or received a PUBREC. */
+  exchanging?(): void
   subscribing?(): void
   subscribed?(): void
   /** Called for each CONNECT. */
@@ -45,8 +49,8 @@ export class Device {
   readonly #options: DeviceOptions
   /** The device's own publishes, in order. */
   readonly #outgoing = new Map<number, { readonly message: Message; isReleased: boolean }>()
-  /** The QoS 2 messages that were passed to the application and not released yet. */
-  readonly #incoming = new Set<number>()
+  /** The QoS 2 messages that were received and not released yet. */
+  readonly #incoming = new Map<number, Message>()
   #link: MqttLink | undefined = undefined
   #isConnected = false
   #hasSession = false
@@ -118,6 +122,7 @@ export class Device {
 
   #received(type: number, flags: number, body: Buffer): void {
     this.#receivedCount += 1
+    if (type === PUBREC || (type === PUBLISH && (flags & 6) === 4)) this.#options.exchanging?.()
     if (type === CONNACK) this.#accepted(body[0] === 1, body[1] === 0)
     else if (type === PUBLISH) this.#deliver(flags, body)
     else if (type !== SUBACK) this.#advance(type, body.readUInt16BE(0))
@@ -150,11 +155,12 @@ export class Device {
     const qos = (flags >> 1) & 3
     const topicEnd = 2 + body.readUInt16BE(0)
     const packetId = body.readUInt16BE(topicEnd) // The workload has no QoS 0.
-    const message = { topic: body.toString('utf8', 2, topicEnd), payload: body.toString('utf8', topicEnd + 2) }
+    const [topic, payload] = [body.toString('utf8', 2, topicEnd), body.toString('utf8', topicEnd + 2)]
+    const message = { topic, payload, qos, retain: (flags & 1) === 1 }
     this.#world.note('delivered', this.#options.clientId, packetId, message.payload, flags)
-    if (qos < 2 || !this.#incoming.has(packetId))
-      this.#options.delivered({ ...message, qos, retain: (flags & 1) === 1 })
-    if (qos === 2) this.#incoming.add(packetId)
+    if (qos < 2 || (!this.#incoming.has(packetId) && this.#options.deliversAt !== 'release'))
+      this.#options.delivered(message)
+    if (qos === 2) this.#incoming.set(packetId, message)
     this.#link?.acknowledge(qos === 2 ? PUBREC : PUBACK, packetId)
   }
 
@@ -162,6 +168,8 @@ export class Device {
     const sent = this.#outgoing.get(packetId)
     this.#world.note('step', this.#options.clientId, packetId, type)
     if (type === PUBREL) {
+      const message = this.#incoming.get(packetId)
+      if (message !== undefined && this.#options.deliversAt === 'release') this.#options.delivered(message)
       this.#incoming.delete(packetId)
       this.#link?.acknowledge(PUBCOMP, packetId)
     } else if (sent === undefined)

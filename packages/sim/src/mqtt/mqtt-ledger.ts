@@ -45,6 +45,7 @@ export class MqttLedger {
   readonly #lateWills = new Map<string, string>()
   /** By payload. */
   readonly #published = new Map<string, Message>()
+  #mayRepeat = false
 
   constructor(world: World, subscribers: readonly string[]) {
     this.#world = world
@@ -54,6 +55,11 @@ export class MqttLedger {
   /** SIM-MQTT-1 and SIM-MQTT-6 hold if this is empty at the end. */
   get owed(): readonly string[] {
     return [...this.#owed]
+  }
+
+  /** Ends SIM-MQTT-2, because the cluster may split under `autoheal`. */
+  allowDuplicates(): void {
+    this.#mayRepeat = true
   }
 
   published(message: Message): void {
@@ -118,7 +124,7 @@ export class MqttLedger {
     if (topic !== sent?.topic || qos !== (isShared(topic) ? 1 : sent.qos))
       this.#world.fail(`SIM-MQTT-5: ${subscriber} received ${payload} on ${topic} at QoS ${qos}, unlike its publish`)
     if (retain) return
-    const isOnce = qos === 2 && this.#subscribers.includes(subscriber)
+    const isOnce = qos === 2 && !this.#mayRepeat && this.#subscribers.includes(subscriber)
     if (this.#received.has(key) && isOnce) this.#world.fail(`SIM-MQTT-2: ${subscriber} received ${payload} twice`)
     this.counts[this.#received.has(key) ? 'duplicates' : 'delivered'] += 1
     this.#received.add(key)

@@ -1,8 +1,10 @@
 /** An MQTT 3.1.1 connection from a device to a simulated node. Packets take time, and are lost when either end fails. */
 import { ByteWriter } from '@warren/codec'
+import type { NodeId } from '@warren/kernel'
 import { DEFAULT_MQTT_CONFIG, mqttProtocol } from '@warren/mqtt'
 import type { ProtocolConnection, Transport } from '@warren/session'
 import type { SimBroker } from '../cluster/sim-broker.ts'
+import type { ClusterHooks } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
 
 const CONNECT = 1
@@ -19,6 +21,28 @@ const DELAY_MS_MAX = 4
 export interface BrokerSite {
   readonly host: SimBroker
   readonly links: Set<MqttLink>
+}
+
+/** The brokers that run now. */
+export class MqttSites {
+  readonly #world: World
+  readonly #sites = new Map<NodeId, BrokerSite>()
+  readonly hooks: ClusterHooks = {
+    onServing: (host) => this.#sites.set(host.id, { host, links: new Set() }),
+    onEnded: ({ id }) => {
+      for (const link of this.#sites.get(id)?.links ?? []) link.break()
+      this.#sites.delete(id)
+    },
+  }
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  /** Chooses a node that accepts clients, if there is one. */
+  pick(): BrokerSite | undefined {
+    return this.#world.pick([...this.#sites.values()].filter(({ host }) => !host.listeners.isClosed))
+  }
 }
 
 export interface Message {

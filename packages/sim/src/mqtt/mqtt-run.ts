@@ -4,14 +4,13 @@
  * device has a will, and another protocol publishes in bursts. The rules are in `mqtt-ledger.ts`.
  */
 
-import type { NodeId } from '@warren/kernel'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import { Device, type DeviceOptions } from './device.ts'
 import { publishByKey } from './foreign-publisher.ts'
 import { MqttLedger, STATUS_TOPIC, UNMATCHED_TOPIC } from './mqtt-ledger.ts'
-import type { BrokerSite, Message } from './mqtt-link.ts'
+import { type Message, MqttSites } from './mqtt-link.ts'
 
 const FAULT_MS = 2_000
 const RECOVERY_MS_MAX = 120_000
@@ -36,7 +35,7 @@ export class MqttRun {
   readonly #world: World
   readonly #cluster: SimCluster
   readonly #ledger: MqttLedger
-  readonly #sites = new Map<NodeId, BrokerSite>()
+  readonly #sites: MqttSites
   readonly #devices: Device[] = []
   /** The topics whose retained message is not acknowledged yet. */
   readonly #retaining = new Set<string>()
@@ -51,17 +50,12 @@ export class MqttRun {
     this.#cluster = new SimCluster(world)
     this.faultMode = world.pick(['none', 'crashes', 'crashes', 'all-faults', 'all-faults'] as const) ?? 'all-faults'
     this.#ledger = new MqttLedger(world, SUBSCRIBERS)
+    this.#sites = new MqttSites(world)
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, ledger] = [this.#world, this.#cluster, this.#ledger]
-    await cluster.form({
-      onServing: (host) => this.#sites.set(host.id, { host, links: new Set() }),
-      onEnded: ({ id }) => {
-        for (const link of this.#sites.get(id)?.links ?? []) link.break()
-        this.#sites.delete(id)
-      },
-    })
+    await cluster.form(this.#sites.hooks)
     const publishers = PUBLISHERS.map((clientId) => ({ clientId, device: this.#addDevice({ clientId }) }))
     for (const clientId of SUBSCRIBERS) this.#addSubscriber(clientId)
     await this.#settle('the sessions exist')
@@ -95,15 +89,11 @@ export class MqttRun {
     return { seed: world.seed, events: world.ran, ...ledger.counts, connections, crashes, stops, cuts, recoveryMs }
   }
 
-  #pickSite(): BrokerSite | undefined {
-    return this.#world.pick([...this.#sites.values()].filter(({ host }) => !host.listeners.isClosed))
-  }
-
   #addDevice(options: Pick<DeviceOptions, 'clientId'> & Partial<DeviceOptions>): Device {
     const device = new Device(this.#world, {
       isClean: false,
       filters: [],
-      site: () => this.#pickSite(),
+      site: () => this.#sites.pick(),
       delivered: () => {},
       acknowledged: (message) => {
         this.#retaining.delete(message.topic)
@@ -159,7 +149,7 @@ export class MqttRun {
 
   #burst(): void {
     const world = this.#world
-    const host = this.#pickSite()?.host
+    const host = this.#sites.pick()?.host
     host?.process.run(() => {
       for (let i = 0; i < BURST_MESSAGES && host.takesRequests; i += 1) {
         const key = world.pick(['data.foreign.value', 'hosts.10.0.set', 'data.foreign.other']) ?? ''

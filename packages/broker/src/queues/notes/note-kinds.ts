@@ -19,6 +19,10 @@ export const SYNCED_NOTES = {
   mqttIncoming: 'mqtt in ',
   /** Followed by a packet id. The text is the message's index, or 0 if it is from another queue (session-notes.ts). */
   mqttOutgoing: 'mqtt out ',
+  /** The version of the cluster's possible splits at the session's last claim (session-notes.ts). */
+  mqttSplits: 'mqtt splits',
+  /** Present while the client may hold packet ids from the other side of a partition (session-notes.ts). */
+  mqttUnknownIds: 'mqtt unknown-ids',
   /** Makes an operator's deletion of retained messages safe (retained-leader.ts). */
   mqttDeleted: 'mqtt deleted',
   /** Followed by a commit's id: the head of this queue's part (commit-notes.ts). */

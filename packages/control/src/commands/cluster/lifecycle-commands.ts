@@ -10,6 +10,7 @@ import {
   type MemberRole,
   type Metadata,
   SHOVEL_PROGRESS,
+  UNREACHABLE_MEMBER,
 } from '@warren/model'
 import {
   type ChangeRoleRefusal,
@@ -77,6 +78,7 @@ const NOT_DATA: ReadonlySet<string> = new Set([
   IMPORTED_DEFINITIONS,
   LAST_BACKUP,
   SHOVEL_PROGRESS,
+  UNREACHABLE_MEMBER,
 ])
 
 const ROLES: ReadonlyMap<string, MemberRole> = new Map([

@@ -1,0 +1,129 @@
+/**
+ * One seed of MQTT under `autoheal`. Devices with persistent sessions publish and subscribe at QoS 2, and move between the
+ * sides of a partition with open exchanges. One subscriber passes a message on at PUBLISH, and the other at PUBREL.
+ *
+ * SIM-MQTT-1 holds as in `mqtt-ledger.ts`. SIM-MQTT-2 holds until the first cut, also while a node is stopped and started again.
+ */
+import type { NodeId } from '@warren/kernel'
+import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { World } from '../world/world.ts'
+import { Device, type DeviceOptions } from './device.ts'
+import { MqttLedger } from './mqtt-ledger.ts'
+import { MqttSites } from './mqtt-link.ts'
+
+const SUBSCRIBERS = { s1: 'publish', s2: 'release' } as const
+const PUBLISHERS = ['p1', 'p2']
+const PUBLISH_GAP_MS_MAX = 90
+const MOVE_GAP_MS_MAX = 400
+/** A device also moves during this share of its QoS 2 exchanges, which take about `EXCHANGE_MS`. */
+const INTERRUPT_CHANCE = 0.05
+const EXCHANGE_MS = 12
+const CUT_MS_MAX = 4_000
+const RECOVERY_MS_MAX = 60_000
+
+export class MqttMergeRun {
+  readonly #world: World
+  readonly #cluster: SimCluster
+  readonly #ledger: MqttLedger
+  readonly #sites: MqttSites
+  readonly #devices: Device[] = []
+  #lastPayload = 0
+  #isOver = false
+
+  constructor(seed: number, traceEvents?: number) {
+    const world = new World(seed, traceEvents)
+    this.#world = world
+    this.#cluster = new SimCluster(world, AUTOHEAL_SETTINGS)
+    this.#ledger = new MqttLedger(world, Object.keys(SUBSCRIBERS))
+    this.#sites = new MqttSites(world)
+  }
+
+  async run(): Promise<Readonly<Record<string, number>>> {
+    const [world, cluster, ledger] = [this.#world, this.#cluster, this.#ledger]
+    await cluster.form(this.#sites.hooks, world.pick([2, 2, 3, 3, 5]))
+    for (const [clientId, deliversAt] of Object.entries(SUBSCRIBERS)) {
+      const delivered: DeviceOptions['delivered'] = (message) => ledger.delivered(clientId, message)
+      this.#addDevice({ clientId, deliversAt, filters: ['data/#'], delivered })
+    }
+    // A subscription stores the session at once.
+    const publishers = PUBLISHERS.map((clientId) => this.#addDevice({ clientId, filters: ['unused'] }))
+    await this.#settle('the sessions exist')
+    for (const device of publishers) this.#repeat(PUBLISH_GAP_MS_MAX, () => this.#publish(device))
+    this.#repeat(MOVE_GAP_MS_MAX, () => world.pick(this.#devices)?.reconnect())
+    await cluster.pass(world.between(100, 500))
+    if (world.chance(0.3)) await this.#restartNode()
+    ledger.allowDuplicates()
+    do await this.#partition()
+    while (world.chance(0.25))
+    this.#isOver = true
+    await this.#settle('the devices are idle')
+    for (const untilMs = world.nowMs + RECOVERY_MS_MAX; ledger.owed.length > 0; await cluster.pass(100))
+      if (world.nowMs > untilMs) world.fail(`SIM-MQTT-1: acknowledged messages are lost: ${ledger.owed.join(', ')}`)
+    const { acknowledged, delivered, duplicates } = ledger.counts
+    return { seed: world.seed, events: world.ran, acknowledged, delivered, duplicates }
+  }
+
+  async #restartNode(): Promise<void> {
+    const [world, cluster] = [this.#world, this.#cluster]
+    const node = cluster.nodes.get(cluster.pickNode())
+    node?.stopApp(async () => {})
+    await cluster.pass(world.between(500, 1_500))
+    node?.startApp()
+    await cluster.settle('the node has returned')
+    await cluster.pass(world.between(100, 500))
+  }
+
+  /** A short cut ends before a side continues alone, or before the other side has noticed it. */
+  async #partition(): Promise<void> {
+    const [world, cluster] = [this.#world, this.#cluster]
+    const ids = [...cluster.nodes.keys()]
+    const drawn = ids.filter(() => world.chance(0.5))
+    const part: readonly NodeId[] = drawn.length === 0 || drawn.length === ids.length ? [cluster.pickNode()] : drawn
+    for (const node of cluster.nodes.values()) node.idleConnections = world.random.below(10)
+    world.note('cut', part)
+    cluster.isolate(part)
+    await cluster.pass(world.between(500, CUT_MS_MAX) + world.between(0, CUT_MS_MAX))
+    world.note('heal')
+    cluster.network.healAll()
+    await cluster.poll('the sides have merged', RECOVERY_MS_MAX, () => cluster.areServing())
+    await cluster.pass(world.between(0, 1_000))
+  }
+
+  #addDevice(options: Pick<DeviceOptions, 'clientId' | 'filters'> & Partial<DeviceOptions>): Device {
+    const device = new Device(this.#world, {
+      isClean: false,
+      site: () => this.#sites.pick(),
+      delivered: () => {},
+      acknowledged: (message) => this.#ledger.acknowledged(message),
+      exchanging: () => {
+        if (this.#isOver || !this.#world.chance(INTERRUPT_CHANCE)) return
+        this.#world.schedule(this.#world.between(0, EXCHANGE_MS), () => device.reconnect())
+      },
+      ...options,
+    })
+    this.#devices.push(device)
+    return device
+  }
+
+  #publish(device: Device): void {
+    if (!device.mayPublish) return
+    this.#lastPayload += 1
+    const qos = this.#world.chance(0.8) ? 2 : 1
+    const message = { topic: 'data/value', payload: String(this.#lastPayload), qos, retain: false }
+    this.#ledger.published(message)
+    device.publish(message)
+  }
+
+  #repeat(gapMsMax: number, act: () => void): void {
+    this.#world.schedule(this.#world.between(1, gapMsMax), () => {
+      if (this.#isOver) return
+      act()
+      this.#repeat(gapMsMax, act)
+    })
+  }
+
+  /** A device is not idle while it holds a packet id, so every exchange must end. */
+  #settle(what: string): Promise<void> {
+    return this.#cluster.settle(what, () => this.#devices.every((device) => device.isIdle))
+  }
+}
