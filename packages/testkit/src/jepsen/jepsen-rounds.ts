@@ -114,7 +114,9 @@ export async function jepsenRounds(options: JepsenOptions): Promise<JepsenResult
           kinds: options.workloads ?? [],
           nodes: cluster.nodes,
           seed,
-          hasMergedSince: (timeMs) => canFork(mode, nodes) && cluster.hasMergedSince(timeMs),
+          hasMergedSince: (timeMs, assumesSplit) =>
+            canFork(mode, nodes) &&
+            (cluster.hasMergedSince(timeMs) || (assumesSplit && cluster.hasLostNodeSince(timeMs))),
           mirroredPrefix: PREFIX,
         })
       : []

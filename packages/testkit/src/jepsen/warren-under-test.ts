@@ -109,6 +109,16 @@ export class WarrenUnderTest implements ClusterUnderTest {
     )
   }
 
+  /** Whether a node was declared down that may still have been running. Takes wall-clock time. */
+  hasLostNodeSince(sinceMs: number): boolean {
+    return this.nodes.some((node) =>
+      readLog(node).entries.some(
+        ({ timeMs, text, fields }) =>
+          timeMs >= sinceMs && text === 'node is down' && fields['reason'] === 'missed heartbeats',
+      ),
+    )
+  }
+
   keepLogs(folder: string): void {
     for (const { logFile } of this.nodes) copyFileSync(logFile, join(folder, basename(logFile)))
   }

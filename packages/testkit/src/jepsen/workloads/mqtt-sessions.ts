@@ -13,6 +13,7 @@ const SESSION_EXPIRY_SECONDS = 86_400
 
 export class MqttSessions implements Workload {
   readonly name = 'MQTT sessions'
+  readonly assumesSplit = true
   readonly history = new MqttHistory(VERSIONS.map((version) => `subscriber-v${version}`))
   readonly #clients: Clients
 

@@ -30,7 +30,7 @@ export interface WorkloadCounts {
 }
 
 /** Whether the sides of a partition have served separately, or were being merged, since this wall-clock time. */
-type HasMergedSince = (timeMs: number) => boolean
+type HasMergedSince = (timeMs: number, assumesSplit: boolean) => boolean
 
 interface WorkloadOptions {
   readonly kinds: readonly WorkloadKind[]
@@ -169,7 +169,7 @@ export class WorkloadRun {
     const isAllowed = (anomaly: Anomaly): boolean => {
       if (!anomaly.isAllowedByMerge) return false
       if (this.#allowed.has(keyOf(anomaly))) return true
-      hasMerged ??= this.#hasMergedSince(this.#previousStartMs)
+      hasMerged ??= this.#hasMergedSince(this.#previousStartMs, this.#workload.assumesSplit === true)
       return hasMerged
     }
     this.#allowed = new Map(anomalies.filter(isAllowed).map((anomaly) => [keyOf(anomaly), anomaly]))

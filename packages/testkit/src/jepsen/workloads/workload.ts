@@ -19,6 +19,8 @@ const WINDOW = 30
 export interface Workload {
   readonly name: string
   readonly history: History
+  /** The guarantees of a merge also apply if a node that could have continued alone was declared down. */
+  readonly assumesSplit?: boolean
   /** Declares the workload's objects and starts its clients. */
   start(): Promise<void>
   /** Adds the broker's stored state to the history, before a check. Rejects if it cannot be read. */
