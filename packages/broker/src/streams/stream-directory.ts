@@ -9,6 +9,7 @@ import type { HoldingQueue } from '../limits/owner-lengths.ts'
 import type { CacheHolder } from '../memory/account.ts'
 import type { StreamPlugin, StreamPluginHost } from '../queues/stream-plugin.ts'
 import { writeConsumerFacts } from '../queues/wire/peer-codec.ts'
+import { salvageTarget } from '../salvage/lost-history.ts'
 import type { Stream, StreamDamageFacts } from '../stream-operations.ts'
 import { ProducerPool } from './access/producer-pool.ts'
 import { HostedStream, type HostingOptions } from './hosted-stream.ts'
@@ -64,8 +65,8 @@ export class StreamDirectory implements StreamPlugin {
       replicaOf: (uid) => this.#hosted.get(uid)?.replica,
     }
     for (const uid of storedUids(store)) this.#host(uid)
-    const find = ({ uid, vhost, name }: Pick<QueueRecord, 'uid' | 'vhost' | 'name'>): Stream | undefined => {
-      const record = this.#recordOf(uid) ?? host.metadata.metadata.queue(vhost, name)
+    const find = (lost: Pick<QueueRecord, 'uid' | 'vhost' | 'name'>): Stream | undefined => {
+      const record = salvageTarget(host.metadata.metadata, lost)
       return record !== undefined && isStream(record) ? this.get(record) : undefined
     }
     const options = {

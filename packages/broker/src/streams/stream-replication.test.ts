@@ -1,7 +1,7 @@
 /** The invariants of `StreamLeader`, through failovers, catching up, damage and lost histories. */
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { StreamCluster } from '../../test-support/stream-cluster.ts'
-import { forgetHistory, rememberHistory } from '../salvage/lost-history.ts'
+import { forgetHistory, readLostHistory, rememberHistory, writeHistory } from '../salvage/lost-history.ts'
 import { ReplicaFeed } from './leader/replica-feed.ts'
 import { StreamLeader } from './leader/stream-leader.ts'
 import { DivergedStreams } from './salvage/diverged-streams.ts'
@@ -394,6 +394,22 @@ test('a stream that only the lost history had is republished into the stream of 
   cluster.uid = await cluster.queues.declare('s', 'b', { arguments: { 'x-queue-type': 'stream' } })
   await cluster.seconds(2)
   expect(await cluster.read('b')).toBe('0:lost')
+})
+
+test('saved messages do not reach a stream of another vhost that has their uid after a forced start', async () => {
+  const cluster = await StreamCluster.open('abc')
+  await cluster.publish('a', 'x')
+  for (const node of 'bc') cluster.hold('a', node)
+  await cluster.publish('a', 'lost')
+  await cluster.crash('a')
+  await cluster.publish('b', 'y')
+  await loseHistory(cluster, 'a')
+  const { dataDisk } = cluster.queues.node('a')
+  const history = await readLostHistory(dataDisk)
+  await writeHistory(dataDisk, { ...history, queues: history.queues.map((queue) => ({ ...queue, vhost: 'other' })) })
+  await cluster.restart('a')
+  await cluster.seconds(4)
+  expect([await cluster.read('b'), cluster.queues.node('a').streams.diverged.files().length]).toEqual(['0:x 1:y', 1])
 })
 
 test('a log stays marked if the node crashes just after it has forgotten the lost history (DIVERGED-1)', async () => {

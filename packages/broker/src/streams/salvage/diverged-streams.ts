@@ -82,7 +82,10 @@ export class DivergedStreams {
   }
 
   /** DIVERGED-2. A file is one line of JSON that names the stream, followed by chunks. */
-  async save({ uid, vhost, name }: StreamName, fork: SavedStream['fork'], chunks: Buffer): Promise<void> {
+  async save(stream: StreamName, fork: SavedStream['fork'], chunks: Buffer): Promise<void> {
+    // A forced start can give one uid to streams of two vhosts (decision 0010).
+    const former = this.nameOf(stream.uid) ?? stream
+    const { uid, vhost, name } = former.vhost === stream.vhost ? stream : former
     const index = String(chunkFirstIndex(chunks)).padStart(16, '0')
     const file = `${uid}-${index}-${chunkEpoch(chunks)}${SUFFIX}`
     const lost = this.#marks.get(uid)?.lost
