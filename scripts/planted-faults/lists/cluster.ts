@@ -277,6 +277,14 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     faulty: 'false',
     test: 'packages/cluster/src/membership/forget-running.test.ts',
   },
+  {
+    name: 'cluster/connection-outlives-its-dropped-output',
+    rules: ['FENCE-1'],
+    file: 'packages/server/src/lifecycle/fence.ts',
+    original: 'connection.destroy()',
+    faulty: '',
+    test: 'packages/server/src/listeners/dropped-output.test.ts',
+  },
   ...['forget-running', 'away-voters'].map((file) => ({
     name: `cluster/removal-demotes-a-starting-voter/${file}`,
     file: 'packages/cluster/src/membership/membership-coordinator.ts',

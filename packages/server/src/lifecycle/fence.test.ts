@@ -3,6 +3,8 @@ import { NODE_TIMERS } from '@warren/platform'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Fence } from './fence.ts'
 
+const CONNECTION = { destroy() {} }
+
 let nowMs: number
 let wallMs: number
 let verdicts: boolean[]
@@ -53,10 +55,12 @@ test.each([
   expect(fence.isShut).toBe(true)
   const order: string[] = []
   fence.wait(
+    CONNECTION,
     () => order.push('first'),
     () => order.push('dropped'),
   )
   fence.wait(
+    CONNECTION,
     () => order.push('second'),
     () => order.push('dropped'),
   )
@@ -73,6 +77,7 @@ test('what is answered while it opens goes behind what waited before', async () 
     if (!fence.isShut) sent.push(text)
     else
       fence.wait(
+        CONNECTION,
         () => sent.push(text),
         () => undefined,
       )
@@ -80,6 +85,7 @@ test('what is answered while it opens goes behind what waited before', async () 
   nowMs += 1500
   expect(fence.isShut).toBe(true)
   fence.wait(
+    CONNECTION,
     () => send('answer'),
     () => undefined,
   )
@@ -95,15 +101,16 @@ test('drops what waits when the application stops', async () => {
   expect(fence.isShut).toBe(true)
   const order: string[] = []
   fence.wait(
+    { destroy: () => order.push('destroyed') },
     () => order.push('went'),
     () => order.push('dropped'),
   )
   fence.stop()
-  expect(order).toEqual(['dropped'])
+  expect(order.splice(0)).toEqual(['destroyed', 'dropped']) // FENCE-1
   nowMs += 1500
   expect(fence.isShut).toBe(false)
   await pass(2000)
-  expect(order).toEqual(['dropped'])
+  expect(order).toEqual([])
 })
 
 test('an answer to what was asked before another gap does not open it', async () => {
@@ -122,6 +129,7 @@ test('an answer to what was asked before another gap does not open it', async ()
   expect(fence.isShut).toBe(true)
   const order: string[] = []
   fence.wait(
+    CONNECTION,
     () => order.push('went'),
     () => order.push('dropped'),
   )

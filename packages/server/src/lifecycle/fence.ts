@@ -7,6 +7,10 @@
  * node. If the node was declared down, they are dropped when the application stops.
  *
  * Input also waits while this node's metadata may be stale, because it has lost the Raft leader or lags behind.
+ *
+ * FENCE-1 A client receives a prefix of its connection's output, so a connection is destroyed when any of its output is
+ * dropped. Later output would hide the gap: a stream consumer would skip a chunk, and a publisher would take a
+ * `basic.ack` with `multiple` for the confirm of a message whose nack was dropped.
  */
 import type { Log, Timer, Timers } from '@warren/kernel'
 
@@ -21,6 +25,11 @@ interface FenceOptions {
   readonly mayServe: () => boolean
   readonly timers: Timers
   readonly log: Log
+}
+
+export interface FencedConnection {
+  /** Nothing that is written afterwards may reach the client. It may be called more than once. */
+  destroy(): void
 }
 
 type Deferred = { readonly go: () => void; readonly drop: () => void }
@@ -54,8 +63,12 @@ export class Fence {
     return this.#isShut
   }
 
-  /** Calls `go` once the node may continue, in the order of the calls, or else `drop`. */
-  wait(go: () => void, drop: () => void): void {
+  /** Calls `go` once the node may continue, in the order of the calls. Otherwise destroys `connection` and calls `dropped`. */
+  wait(connection: FencedConnection, go: () => void, dropped?: () => void): void {
+    const drop = (): void => {
+      connection.destroy() // FENCE-1
+      dropped?.()
+    }
     this.#waiting.push({ go, drop })
   }
 

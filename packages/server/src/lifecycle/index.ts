@@ -3,7 +3,7 @@
  * its own, so the simulator runs it.
  */
 export { ApplicationRunner, type StartOptions } from './application-runner.ts'
-export type { Fence } from './fence.ts'
+export type { Fence, FencedConnection } from './fence.ts'
 export { IDENTITY_FILE, type Identity, isBlank, readAnyIdentity } from './identity-file.ts'
 export { type IdentityFiles, IdentityStore } from './identity-store.ts'
 export { OwnMembership } from './own-membership.ts'

@@ -33,22 +33,19 @@ test('a socket gets a large message a few MiB at a time, and later output and th
   expect(done).toEqual([0, 1, 2, 3, 4, 5, 6])
 })
 
-test.each([
-  ['go', 'first,second,after the stall,close'],
-  ['drop', 'first,second,close'],
-])('the fence decides on output that waits behind a large message: %s', async (outcome, expected) => {
+test('output that the fence releases keeps its place behind a large message', async () => {
   const fenced = []
-  const fence = { isShut: false, wait: (go, drop) => fenced.push({ go, drop }) }
+  const fence = { isShut: false, wait: (_connection, go) => fenced.push(go) }
   const { events, unsent, transport } = openRecorded(fence)
   for (const part of ['first', 'second']) transport.writeAll([Buffer.from(part)], 4 * MIB, () => {})
   fence.isShut = true
   transport.write(Buffer.from('after the stall'), () => {})
-  for (const waiting of fenced) waiting[outcome]()
+  for (const go of fenced) go()
   fence.isShut = false
   transport.write(Buffer.from('close'), () => {})
   for (const sent of unsent.splice(0)) sent()
   await new Promise((resolve) => setImmediate(resolve))
-  expect(events.join()).toBe(expected)
+  expect(events.join()).toBe('first,second,after the stall,close')
 })
 
 async function openPair() {

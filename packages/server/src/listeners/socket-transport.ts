@@ -63,12 +63,12 @@ export class SocketTransport implements Transport {
   }
 
   write(buffer: Buffer, done: () => void): void {
-    if (this.#fence.isShut) this.#fence.wait(() => this.#write(buffer, done), done)
+    if (this.#fence.isShut) this.#fence.wait(this, () => this.#write(buffer, done), done)
     else this.#write(buffer, done)
   }
 
   writeAll(parts: readonly Buffer[], bytes: number, done: () => void): void {
-    if (this.#fence.isShut) this.#fence.wait(() => this.#writeAll(parts, bytes, done), done)
+    if (this.#fence.isShut) this.#fence.wait(this, () => this.#writeAll(parts, bytes, done), done)
     else this.#writeAll(parts, bytes, done)
   }
 
@@ -161,7 +161,7 @@ export class SocketTransport implements Transport {
       if (this.#deferred === undefined) this.#socket.end()
       else this.#deferred.push(end)
     }
-    if (this.#fence.isShut) this.#fence.wait(end, end)
+    if (this.#fence.isShut) this.#fence.wait(this, end)
     else end()
   }
 

@@ -3,7 +3,7 @@ import type { QueueDirectory, Salvager, StreamOptions } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
 import type { Incarnation, NodeId, Random, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import type { Fence, StoredParts } from '@warren/server/lifecycle'
+import type { Fence, FencedConnection, StoredParts } from '@warren/server/lifecycle'
 import type { Broker } from '@warren/session'
 import type { MessageLog } from '@warren/storage'
 import type { SimProcess } from '../process/sim-process.ts'
@@ -97,8 +97,8 @@ export class SimBroker {
   }
 
   /** Passes output for a client through the fence, as the server's sockets do. */
-  output(send: () => void, drop: () => void): void {
-    if (this.fence?.isShut === true) this.fence.wait(send, drop)
+  output(connection: FencedConnection, send: () => void, dropped?: () => void): void {
+    if (this.fence?.isShut === true) this.fence.wait(connection, send, dropped)
     else send()
   }
 

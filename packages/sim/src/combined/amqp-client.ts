@@ -86,7 +86,7 @@ export class AmqpClient implements Transport {
   }
 
   write(buffer: Buffer, done: () => void): void {
-    this.#host.output(() => this.#write(buffer, done), done)
+    this.#host.output(this, () => this.#write(buffer, done), done)
   }
 
   #write(buffer: Buffer, done: () => void): void {

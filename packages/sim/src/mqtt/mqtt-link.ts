@@ -132,10 +132,11 @@ export class MqttLink implements Transport {
   write(buffer: Buffer, done: () => void): void {
     const { host } = this.#site
     const bytes = Buffer.from(buffer)
-    host.output(() => {
+    const send = (): void => {
       host.timers.soon(done)
-      this.#toDevice(() => this.#read(bytes))
-    }, done)
+      if (!this.#isClosed) this.#toDevice(() => this.#read(bytes))
+    }
+    host.output(this, send, done)
   }
 
   pauseReading(): void {
