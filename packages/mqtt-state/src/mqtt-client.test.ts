@@ -93,12 +93,12 @@ test.each([
 
 describe('a client that may hold ids from the other side of a partition (FLIGHT-3)', () => {
   const RELEASES = ['PUBREL 32769', 'PUBREL 32770']
-  function resume(qos, outgoing = []) {
+  function resume(qos, outgoing = [], hasUnknownIds = true) {
     const options = { node: new FakeNode(), ...PERSISTENT, receiveMaximum: 1 }
     const first = connect(options)
     first.subscribe(subscription('t', { qos }))
     first.client.close(false)
-    return connect({ ...options, state: { outgoing, hasUnknownIds: true } })
+    return connect({ ...options, state: { outgoing, hasUnknownIds } })
   }
 
   test.each([
@@ -118,11 +118,28 @@ describe('a client that may hold ids from the other side of a partition (FLIGHT-
     expect(take()).toEqual(['PUBLISH 32769 at QoS 2'])
   })
 
-  test('gets messages after a timeout if it ignores a PUBREL for an unknown id', () => {
-    const { node, deliver, take } = resume(2)
+  test.each([
+    ['first', [], true],
+    ['next', [32_769, 32_770].map((id) => [id, 0]), false],
+  ])('gets messages after a timeout if it ignores the PUBREL packets of its %s connection', (_, outgoing, isFirst) => {
+    const { node, deliver, take } = resume(2, outgoing, isFirst)
     expect(deliver(SESSION, 1, mqttContent('t', { qos: 2 }))).toEqual([])
     node.time.advance(10_000)
-    expect(take()).toEqual(['PUBLISH 32769 at QoS 2'])
+    expect(take()).toEqual([expect.stringMatching(/^PUBLISH \d+ at QoS 2$/)])
+  })
+
+  test.each([
+    ['PUBREC', 2, (client, id) => client.received(id, false)],
+    ['PUBACK', 1, (client, id) => client.acknowledged(id, false)],
+  ])('keeps its unanswered ids until a later %s shows that the PUBREL packets have arrived', (_, qos, answer) => {
+    const { node, client, deliver, take } = resume(2)
+    const unanswered = () => [...client.outbound.flights.awaited()].filter(([id]) => id === 32_769 || id === 32_770)
+    deliver(SESSION, 1, mqttContent('t', { qos }))
+    node.time.advance(10_000)
+    const id = Number(take()[0].split(' ')[1])
+    expect(unanswered().map(([, packet]) => packet)).toEqual(['PUBCOMP', 'PUBCOMP'])
+    answer(client, id)
+    expect([unanswered(), client.unacknowledgedCount]).toEqual([[], qos - 1])
   })
 })
 

@@ -42,11 +42,12 @@ test('QoS 2 ids cycle through the pool, and leave it only if earlier connections
   expect(flights.begin(2, undefined)).toBe(32_773)
 })
 
-test('a release of the pool records each free id, and its end spares the exchanges that began since (FLIGHT-3)', () => {
+test('a release of the pool records each free id, and its timeout spares the exchanges that began since (FLIGHT-3)', () => {
   const { flights, own, take, finishWrites } = open()
   flights.resume([[POOL[1], 0]])
   const free = [POOL[0], POOL[2], POOL[3]]
-  const end = flights.releasePool()
+  flights.releasePool()
+  const timedOut = flights.watchReleases()
   expect([take(), flights.count]).toEqual([
     [
       `PUBREL ${POOL[1]}`,
@@ -59,8 +60,21 @@ test('a release of the pool records each free id, and its end spares the exchang
   flights.completed(POOL[0])
   flights.received(flights.begin(2, own(5)), false)
   finishWrites()
-  end()
-  expect([[...flights.awaited()], flights.count]).toEqual([[[POOL[0], 'PUBCOMP']], 1])
+  take()
+  timedOut()
+  expect([[...flights.awaited()].length, flights.count, take()]).toEqual([4, 1, []])
+  flights.received(POOL[1], false)
+  expect([POOL.map((id) => flights.completed(id)), flights.count]).toEqual([[true, true, true, true], 0])
+})
+
+test.each([
+  [4096, 0],
+  [4097, 4097],
+])('of %i unanswered exchanges beyond the pool, %i count after the timeout (FLIGHT-4)', (length, count) => {
+  const { flights } = open()
+  flights.resume(Array.from({ length }, (_, i) => [40_000 + i, 0]))
+  flights.watchReleases()()
+  expect(flights.count).toBe(count)
 })
 
 test('without a persistent session ids count from 1, and skip those in use after 65,535', () => {

@@ -8,8 +8,10 @@
  * FLIGHT-3 Those QoS 2 ids come from a pool of twice the connection's window. If the client may hold ids from the other
  * side of a partition (SESSION-5), each id of the pool is released before it is used. The client then passes on a message
  * that waits for PUBREL, and does not mistake the next one for a duplicate.
+ * FLIGHT-4 An unanswered PUBREL may have been ignored, or may not have arrived. After a timeout its exchange no longer
+ * counts against the window, but keeps its id and its record until the client acknowledges a later delivery.
  */
-import type { QueueHandle, SessionState } from '@warren/broker'
+import type { QueueHandle, SessionChange, SessionState } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
 import type { SessionStore } from '../cluster/session-store.ts'
 import type { MqttSink, Qos } from '../rules/contract.ts'
@@ -19,6 +21,8 @@ const POOL_START = DERIVED_IDS + 1
 const PACKET_ID_MAX = 65_535
 /** Far fewer than there are ids, so that one is free even while an earlier connection's exchanges are unfinished. */
 export const IN_FLIGHT_MAX = 8_192
+/** With more ids in use beyond the pool, no exchange becomes overdue, so that one of those ids always stays free. */
+const BEYOND_POOL_MAX = IN_FLIGHT_MAX / 2
 
 /** A message's place in a queue. */
 export interface Origin {
@@ -29,8 +33,8 @@ export interface Origin {
 }
 
 interface Flight {
-  /** `expected`: an earlier connection sent the PUBLISH, and the queue will deliver the message again. */
-  state: 'expected' | 'awaitsPuback' | 'awaitsPubrec' | 'removing' | 'awaitsPubcomp'
+  /** `expected`: an earlier connection sent the PUBLISH, and the queue will deliver the message again. `overdue`: FLIGHT-4. */
+  state: 'expected' | 'awaitsPuback' | 'awaitsPubrec' | 'removing' | 'awaitsPubcomp' | 'overdue'
   /** The index in the session's queue, or 0. */
   readonly index: number
   origin: Origin | undefined
@@ -54,6 +58,8 @@ export class Flights {
   readonly #poolSize: number
   /** The place in the pool at which the search for a free id continues. */
   #poolOffset = 0
+  /** The ids that were in use when exchanges became overdue. Any other id belongs to a later delivery. */
+  #idsAtTimeout: ReadonlySet<number> | undefined = undefined
 
   constructor(sink: MqttSink, store: SessionStore | undefined, inFlightMax: number) {
     this.#sink = sink
@@ -66,16 +72,25 @@ export class Flights {
     for (const [packetId, index] of outgoing) this.#resumeExchange(packetId, index)
   }
 
-  /** FLIGHT-3. Returns a function that ends the exchanges whose PUBREL the client has not answered by then. */
-  releasePool(): () => void {
+  /** FLIGHT-3 */
+  releasePool(): void {
     const pool = Array.from({ length: this.#poolSize }, (_, offset) => POOL_START + offset)
     const unknown = pool.filter((packetId) => !this.#flights.has(packetId))
     const changes = unknown.map((packetId) => ({ kind: 'sent', packetId, index: 0 }) as const)
     this.#store?.write([...changes, { kind: 'idsKnown' }])
     for (const packetId of unknown) this.#resumeExchange(packetId, 0)
-    const released = [...this.#flights].filter(([, { state }]) => state === 'awaitsPubcomp')
+  }
+
+  /** FLIGHT-4. Returns the function to call at the timeout of the PUBREL packets that are unanswered now. */
+  watchReleases(): () => void {
+    const released = new Set([...this.#flights.values()].filter(({ state }) => state === 'awaitsPubcomp'))
     return () => {
-      for (const [packetId, flight] of released) if (this.#flights.get(packetId) === flight) this.completed(packetId)
+      const ids = [...this.#flights.keys()]
+      if (ids.filter((packetId) => packetId >= POOL_START + this.#poolSize).length > BEYOND_POOL_MAX) return
+      const overdue = [...this.#flights.values()].filter((flight) => released.has(flight))
+      for (const flight of overdue) flight.state = 'overdue'
+      this.count -= overdue.length
+      if (overdue.length > 0) this.#idsAtTimeout = new Set(ids)
     }
   }
 
@@ -124,6 +139,7 @@ export class Flights {
     const flight = this.#flights.get(packetId)
     if (flight?.state !== 'awaitsPuback') return false
     this.#end(packetId, flight, isError ? 'discard' : 'ack')
+    if (this.#idsAtTimeout?.has(packetId) === false) this.#endOverdue()
     return true
   }
 
@@ -131,7 +147,8 @@ export class Flights {
     const flight = this.#flights.get(packetId)
     if (flight === undefined || flight.state === 'awaitsPuback') return false
     if (flight.state === 'removing') return true
-    if (flight.state === 'expected') this.count += 1
+    if (this.#idsAtTimeout?.has(packetId) === false) this.#endOverdue()
+    if (flight.state === 'expected' || flight.state === 'overdue') this.count += 1
     const release = (): void => {
       flight.state = 'awaitsPubcomp'
       this.#leaveQueue(flight, 'ack')
@@ -147,7 +164,9 @@ export class Flights {
   }
 
   completed(packetId: number): boolean {
-    if (this.#flights.get(packetId)?.state !== 'awaitsPubcomp') return false
+    const state = this.#flights.get(packetId)?.state
+    if (state === 'overdue') this.count += 1
+    else if (state !== 'awaitsPubcomp') return false
     this.cancel(packetId, 'ack')
     return true
   }
@@ -175,6 +194,18 @@ export class Flights {
   close(): void {
     for (const flight of this.#flights.values()) this.#leaveQueue(flight, 'return')
     this.#flights.clear()
+  }
+
+  /** FLIGHT-4 */
+  #endOverdue(): void {
+    const changes: SessionChange[] = []
+    for (const [packetId, { state }] of this.#flights) {
+      if (state !== 'overdue') continue
+      this.#flights.delete(packetId)
+      changes.push({ kind: 'completed', packetId })
+    }
+    this.#idsAtTimeout = undefined
+    this.#store?.write(changes)
   }
 
   #resumeExchange(packetId: number, index: number): void {

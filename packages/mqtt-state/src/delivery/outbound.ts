@@ -110,7 +110,10 @@ export class Outbound {
   /** Continues a persistent session. A client without QoS 2 may not implement PUBREL, so it gets none until it needs one. */
   resume({ outgoing, hasUnknownIds }: SessionState, subscriptions: Iterable<{ readonly qos: Qos }>): void {
     this.flights.resume(outgoing)
-    if (hasUnknownIds !== true) return
+    if (hasUnknownIds !== true) {
+      if (outgoing.length > 0) this.#watchReleases()
+      return
+    }
     this.#hasUnknownIds = true
     if (outgoing.length > 0 || [...subscriptions].some(({ qos }) => qos === 2)) this.#releaseUnknownIds()
   }
@@ -192,10 +195,16 @@ export class Outbound {
   #releaseUnknownIds(): void {
     if (!this.#hasUnknownIds) return
     this.#hasUnknownIds = false
-    const endUnanswered = this.flights.releasePool()
+    this.flights.releasePool()
+    this.#watchReleases()
+  }
+
+  /** FLIGHT-4 in flights.ts. Called at most once. */
+  #watchReleases(): void {
+    const timedOut = this.flights.watchReleases()
     this.#releaseTimer = this.#receiver.broker.timers.after(UNKNOWN_ID_TIMEOUT_MS, () => {
       if (!this.#receiver.isOpen) return
-      endUnanswered()
+      timedOut()
       this.drain()
     })
   }
