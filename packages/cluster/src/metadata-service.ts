@@ -122,7 +122,7 @@ export class MetadataService implements MetadataAccess {
     })
     const { tickMs } = this.#settings
     this.#ticker = new Ticker({ clock, timers, tickMs, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
-    this.#coordinator = new MembershipCoordinator(this.#host)
+    this.#coordinator = new MembershipCoordinator(this.#host, () => this.#partition.startsLineages)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#settings.heartbeatMs)
     this.#duties = new LeaderDuties(this.#host, () => this.#partition.startsLineages)
     this.#labels = new OwnLabels(this.#host)

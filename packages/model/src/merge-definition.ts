@@ -19,6 +19,7 @@ import type {
   SettleDefinitions,
 } from './schema/command.ts'
 import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES } from './schema/feature-flags.ts'
+import { UNREACHABLE_MEMBER } from './schema/parameters.ts'
 import type { QueueRecord } from './schema/record.ts'
 import { change, changeTo, type Decision, keep } from './state/decision.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
@@ -217,6 +218,8 @@ export function currentDefinition(state: MetadataState, command: Command): Comma
       const user = state.users.get(command.name)
       return user === undefined ? undefined : { kind: 'addUser', ...user }
     }
+    case 'setParameter':
+      return command.component !== UNREACHABLE_MEMBER && exists(state, command) ? command : undefined
     case 'addMember': // A node that joined that side asks the winning side itself.
     case 'removeMember': // A node that has returned since is a member.
       return undefined

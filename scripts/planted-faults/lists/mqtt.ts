@@ -289,4 +289,12 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     faulty: '',
     test: MERGE_SIMULATION,
   },
+  {
+    name: 'mqtt/records-no-split-at-a-rejoin',
+    rules: ['SPLIT-2'],
+    file: 'packages/cluster/src/membership/membership-coordinator.ts',
+    original: 'this.#missingSplitRecord(question)',
+    faulty: 'undefined',
+    test: 'packages/cluster/src/partition/apart.test.ts',
+  },
 ]

@@ -8,7 +8,7 @@
  * SPLIT-1 If a disc member may continue in another lineage, the leader records that before it declares the member down.
  */
 import type { NodeId } from '@warren/kernel'
-import { type MemberRecord, UNREACHABLE_MEMBER } from '@warren/model'
+import { type MemberRecord, possibleSplitRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { fullDisk } from '../host/full-disk.ts'
 import { voterToRestore } from './membership-rules.ts'
@@ -162,10 +162,8 @@ export class LeaderDuties {
   }
 
   /** SPLIT-1 */
-  #recordPossibleSplit({ id, incarnation, role }: MemberRecord): void {
-    if (role !== 'disc' || !this.#startsLineages()) return
-    const parameter = { component: UNREACHABLE_MEMBER, vhost: '', name: id, value: String(incarnation) } as const
-    this.#host.propose({ kind: 'setParameter', ...parameter }, () => {})
+  #recordPossibleSplit(member: MemberRecord): void {
+    if (member.role === 'disc' && this.#startsLineages()) this.#host.propose(possibleSplitRecord(member), () => {})
   }
 
   /**

@@ -1,10 +1,13 @@
 /**
  * Handles requests to join, leave, rejoin and stop. The leader decides and commits one configuration change at a time;
  * other members forward the request to it. A change that Raft cannot accept yet is retried at each tick.
+ *
+ * SPLIT-2 A member that has served in another lineage is recorded as in SPLIT-1 before it may rejoin. This side may have
+ * taken it for exited, or may not have missed it at all.
  */
 
 import { type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
-import { type Command, missingFeatureFlags } from '@warren/model'
+import { type Command, FOUNDING_LINEAGE, missingFeatureFlags, possibleSplitRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import type { RequestDone } from '../interfaces/metadata-access.ts'
@@ -39,12 +42,15 @@ const PARTITIONED_TEXT = 'membership is unknown until the partition has healed'
 
 export class MembershipCoordinator {
   readonly #host: ClusterHost
+  /** Whether a disc node without a majority continues in a new lineage. */
+  readonly #startsLineages: () => boolean
   #jobs: Job[] = []
   /** The incarnation in which each member last announced a planned stop. */
   readonly #leavers = new Map<NodeId, number>()
 
-  constructor(host: ClusterHost) {
+  constructor(host: ClusterHost, startsLineages: () => boolean) {
     this.#host = host
+    this.#startsLineages = startsLineages
     this.#handleAtLeader(JOIN, (question, answer) => this.#join(question, answer))
     this.#handleAtLeader(LEAVE, (question, answer) => this.#leave(question, answer))
     this.#handleAtLeader(STOPPING, (question, answer) => this.#stopping(question, answer))
@@ -170,7 +176,9 @@ export class MembershipCoordinator {
   }
 
   /** Readmits a member from another lineage. It will discard its log and its votes, so it must be demoted first. */
-  #rejoin({ id }: RejoinQuestion, answer: Answer): void {
+  #rejoin(question: RejoinQuestion, answer: Answer): void {
+    const { id } = question
+    let recording: 'notBegun' | 'pending' | 'ended' = 'notBegun'
     this.#enqueue(answer, () => {
       const { node, metadata, log } = this.#host
       if (this.#host.isYielding()) return unavailable(answer, YIELDING_TEXT)
@@ -179,12 +187,31 @@ export class MembershipCoordinator {
       if (kind === 'unknown') return unavailable(answer, PARTITIONED_TEXT)
       const lineages = metadata.lineages.map(({ lineage, since }) => ({ lineage, since }))
       if (kind === 'stranger') return this.#reply<RejoinAnswer>(answer, { kind, lineages })
+      const record = recording === 'notBegun' ? this.#missingSplitRecord(question) : undefined
+      if (record !== undefined) {
+        recording = 'pending'
+        // A refusal must not prevent the merge: the cluster may lack the feature flag for parameters.
+        this.#host.propose(record, () => {
+          recording = 'ended'
+        })
+      }
+      if (recording === 'pending') return 'again'
       if (!node.configuration.voters.includes(id)) {
         return this.#reply<RejoinAnswer>(answer, { kind: 'come', ...this.#whereTo(), lineages })
       }
       if (this.#host.changeVoters({ kind: 'demoteVoter', peer: id })) log.info('rejoining voter demoted', { id })
       return 'again'
     })
+  }
+
+  /** SPLIT-2. A member that starts in an earlier lineage of this history has only been down. */
+  #missingSplitRecord({ id, lineage = FOUNDING_LINEAGE, isRunning }: RejoinQuestion): Command | undefined {
+    const { metadata } = this.#host
+    const member = metadata.member(id)
+    const isEarlier = lineage === FOUNDING_LINEAGE || metadata.lineages.some((one) => one.lineage === lineage)
+    if (member === undefined || (isEarlier && isRunning !== true) || !this.#startsLineages()) return undefined
+    const record = possibleSplitRecord(member)
+    return metadata.parameter(record)?.value === record.value ? undefined : record
   }
 
   #membership(id: NodeId, answer: (reply: Result<MembershipAnswer, string>) => void): void {

@@ -1,4 +1,4 @@
-import { possibleSplits } from '@warren/model'
+import { FEATURE_FLAG_NAMES, possibleSplits } from '@warren/model'
 import { expect, test } from 'vitest'
 import { TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 
@@ -74,4 +74,47 @@ test.each([
   else cluster.network.isolate(c.id)
   cluster.until(() => a.service.metadata.member(c.id).running === false, 'the member is down')
   expect(possibleSplits(a.service.metadata).isOngoing).toBe(isRecorded)
+})
+
+function merge(cluster: TestCluster, nodes: readonly TestNode[]): void {
+  cluster.until(() => nodes.every(isAlone), 'both sides serve')
+  cluster.network.heal()
+  const isWhole = ({ service }: TestNode) => nodes.every(({ id }) => service.metadata.member(id)?.running === true)
+  cluster.until(() => nodes.every(isWhole), 'the merge has ended')
+}
+
+test('a split by a firewall that refuses connections is recorded when the losing side rejoins (SPLIT-2)', () => {
+  const { cluster, a, b } = twoNodes()
+  cluster.network.refuse(a.id, b.id)
+  cluster.network.refuse(b.id, a.id)
+  merge(cluster, [a, b])
+  expect(possibleSplits(a.service.metadata).version).not.toBe('')
+})
+
+test('sides that cannot store parameters merge without that record (SPLIT-2)', () => {
+  const cluster = new TestCluster({ featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== 'parameters') })
+  const nodes = cluster.running('a', 'b')
+  cluster.network.isolate(nodes[0].id)
+  merge(cluster, nodes)
+  expect(possibleSplits(nodes[0].service.metadata).version).toBe('')
+})
+
+test.each([
+  [0, 'stop'],
+  [1, 'stop'],
+  [0, 'crash'],
+  [1, 'crash'],
+])('after a merge, a restart of node %i by a %s is no possible split (SPLIT-2)', (number, end) => {
+  const { cluster, a, b } = twoNodes()
+  cluster.network.isolate(a.id)
+  merge(cluster, [a, b])
+  cluster.run(2000)
+  const [node, other] = number === 0 ? [a, b] : [b, a]
+  const before = possibleSplits(other.service.metadata)
+  node[end]()
+  cluster.until(() => other.service.metadata.member(node.id).running === false, 'the member is down')
+  const during = possibleSplits(other.service.metadata)
+  node.startOver()
+  cluster.until(() => other.service.metadata.member(node.id).running, 'the member has returned')
+  expect([during, possibleSplits(other.service.metadata)]).toEqual([before, before])
 })

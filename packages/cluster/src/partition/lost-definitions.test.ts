@@ -1,5 +1,5 @@
 import { type NodeId, SILENT_LOG, type VhostName } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, MERGED_DEFINITIONS, UNREACHABLE_MEMBER } from '@warren/model'
+import { FEATURE_FLAG_NAMES, MERGED_DEFINITIONS } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 import { encodeLostDefinitions, mergeLostDefinitions } from './lost-definitions.ts'
@@ -28,8 +28,7 @@ function mergedKinds(cluster: TestCluster, [a, b]: Pair): readonly string[] {
     () => {},
   )
   cluster.run(1000)
-  const commands = propose.mock.calls.flatMap(([{ command }]) => command ?? [])
-  return commands.filter(({ component }) => component !== UNREACHABLE_MEMBER).map(({ kind }) => kind)
+  return propose.mock.calls.flatMap(([{ command }]) => command?.kind ?? [])
 }
 
 function vhosts({ service }: TestNode): readonly string[] {

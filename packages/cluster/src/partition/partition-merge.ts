@@ -292,7 +292,7 @@ export class PartitionMerge {
     const host = this.#host
     const other = others[host.random.below(Math.max(1, others.length))]
     if (other === undefined) return
-    const question: RejoinQuestion = { id: host.self.id }
+    const question: RejoinQuestion = { id: host.self.id, lineage: host.lineage, isRunning: host.ownVitals().isRunning }
     this.#isAsking = true
     host.query(other.id, REJOIN, question, (answer) => {
       this.#isAsking = false

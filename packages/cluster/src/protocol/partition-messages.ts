@@ -46,6 +46,9 @@ export interface YieldAnswer {
 
 export interface RejoinQuestion {
   readonly id: NodeId
+  /** The lineage that the requester leaves, and whether it is serving in it. Older versions omit both. */
+  readonly lineage?: Lineage
+  readonly isRunning?: boolean
 }
 /** `come` means that the requester is not a voter in this lineage and may start in it with a blank log. */
 export type RejoinAnswer = (
