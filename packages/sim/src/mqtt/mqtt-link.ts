@@ -21,22 +21,25 @@ const DELAY_MS_MAX = 4
 export interface BrokerSite {
   readonly host: SimBroker
   readonly links: Set<MqttLink>
+  readonly config: typeof DEFAULT_MQTT_CONFIG
 }
 
 /** The brokers that run now. */
 export class MqttSites {
   readonly #world: World
   readonly #sites = new Map<NodeId, BrokerSite>()
+  readonly #config: BrokerSite['config']
   readonly hooks: ClusterHooks = {
-    onServing: (host) => this.#sites.set(host.id, { host, links: new Set() }),
+    onServing: (host) => this.#sites.set(host.id, { host, links: new Set(), config: this.#config }),
     onEnded: ({ id }) => {
       for (const link of this.#sites.get(id)?.links ?? []) link.break()
       this.#sites.delete(id)
     },
   }
 
-  constructor(world: World) {
+  constructor(world: World, sessionQueueType = DEFAULT_MQTT_CONFIG.sessionQueueType) {
     this.#world = world
+    this.#config = { ...DEFAULT_MQTT_CONFIG, sessionQueueType }
   }
 
   /** Chooses a node that accepts clients, if there is one. */
@@ -82,7 +85,7 @@ export class MqttLink implements Transport {
     site.links.add(this)
     this.#toBroker(() => {
       if (site.host.listeners.isClosed) this.destroy()
-      else this.#connection = mqttProtocol(DEFAULT_MQTT_CONFIG).accept(this, site.host.broker)
+      else this.#connection = mqttProtocol(site.config).accept(this, site.host.broker)
     })
   }
 

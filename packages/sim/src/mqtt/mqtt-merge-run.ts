@@ -4,7 +4,7 @@
  *
  * SIM-MQTT-1 holds as in `mqtt-ledger.ts`. SIM-MQTT-2 holds until the first cut, also while a node is stopped and started again.
  */
-import type { NodeId } from '@warren/kernel'
+import type { NodeId, PolicyName, VhostName } from '@warren/kernel'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import { Device, type DeviceOptions } from './device.ts'
@@ -18,7 +18,13 @@ const MOVE_GAP_MS_MAX = 400
 /** A device also moves during this share of its QoS 2 exchanges, which take about `EXCHANGE_MS`. */
 const INTERRUPT_CHANCE = 0.05
 const EXCHANGE_MS = 12
+/** Each connection starts with the same packet id, so moves in a row leave that id open on both sides. */
+const REPEATED_INTERRUPT_CHANCE = 0.85
 const CUT_MS_MAX = 4_000
+/** A long cut lasts this much longer, so that both sides serve the devices for some time. */
+const LONG_CUT_MS = 3_000
+/** A mirrored classic queue serves on both sides, whereas a quorum queue needs a majority of its replicas. */
+const CLASSIC_CHANCE = 0.7
 const RECOVERY_MS_MAX = 60_000
 
 export class MqttMergeRun {
@@ -35,12 +41,22 @@ export class MqttMergeRun {
     this.#world = world
     this.#cluster = new SimCluster(world, AUTOHEAL_SETTINGS)
     this.#ledger = new MqttLedger(world, Object.keys(SUBSCRIBERS))
-    this.#sites = new MqttSites(world)
+    this.#sites = new MqttSites(world, world.chance(CLASSIC_CHANCE) ? 'classic' : 'quorum')
   }
 
   async run(): Promise<Readonly<Record<string, number>>> {
     const [world, cluster, ledger] = [this.#world, this.#cluster, this.#ledger]
     await cluster.form(this.#sites.hooks, world.pick([2, 2, 3, 3, 5]))
+    const policy = {
+      vhost: '/' as VhostName,
+      name: 'all' as PolicyName,
+      pattern: '',
+      applyTo: 'queues',
+      priority: 0,
+    } as const
+    const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+    cluster.metadata.propose({ kind: 'setPolicy', ...policy, definition })
+    await cluster.settle('the policy exists')
     for (const [clientId, deliversAt] of Object.entries(SUBSCRIBERS)) {
       const delivered: DeviceOptions['delivered'] = (message) => ledger.delivered(clientId, message)
       this.#addDevice({ clientId, deliversAt, filters: ['data/#'], delivered })
@@ -82,7 +98,7 @@ export class MqttMergeRun {
     for (const node of cluster.nodes.values()) node.idleConnections = world.random.below(10)
     world.note('cut', part)
     cluster.isolate(part)
-    await cluster.pass(world.between(500, CUT_MS_MAX) + world.between(0, CUT_MS_MAX))
+    await cluster.pass(world.between(500, CUT_MS_MAX) + (world.chance(0.7) ? LONG_CUT_MS : 0))
     world.note('heal')
     cluster.network.healAll()
     await cluster.poll('the sides have merged', RECOVERY_MS_MAX, () => cluster.areServing())
@@ -90,14 +106,22 @@ export class MqttMergeRun {
   }
 
   #addDevice(options: Pick<DeviceOptions, 'clientId' | 'filters'> & Partial<DeviceOptions>): Device {
+    let state: 'staying' | 'moving' | 'moved' = 'staying'
+    const move = (): void => {
+      state = 'moved'
+      device.reconnect()
+    }
     const device = new Device(this.#world, {
       isClean: false,
       site: () => this.#sites.pick(),
       delivered: () => {},
       acknowledged: (message) => this.#ledger.acknowledged(message),
       exchanging: () => {
-        if (this.#isOver || !this.#world.chance(INTERRUPT_CHANCE)) return
-        this.#world.schedule(this.#world.between(0, EXCHANGE_MS), () => device.reconnect())
+        if (this.#isOver || state === 'moving') return
+        state = this.#world.chance(state === 'moved' ? REPEATED_INTERRUPT_CHANCE : INTERRUPT_CHANCE)
+          ? 'moving'
+          : 'staying'
+        if (state === 'moving') this.#world.schedule(this.#world.between(0, EXCHANGE_MS), move)
       },
       ...options,
     })
