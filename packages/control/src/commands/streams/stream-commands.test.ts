@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { foundCluster } from '../../../test-support/fake-cluster.ts'
 import { FakeNode, run } from '../../../test-support/fake-node.ts'
 
-const NO_STREAM = "no stream 'none' in vhost 'shop'"
+const NO_STREAM = "not_found: no stream 'none' in vhost 'shop'"
 
 test.each([
   ['compact_stream', [], {}, NO_STREAM],

@@ -35,7 +35,7 @@ import {
 import { type Failure, refused } from '../../adapter/failures.ts'
 import { chosenColumns } from '../../lists/columns.ts'
 
-/** RabbitMQ's commands report a missing stream with a bare term. The commands that only Warren has name the stream. */
+/** RabbitMQ's commands report a missing stream with a bare term. The commands that only Warren has add its name. */
 const NOT_FOUND = refused('not_found')
 const ON_STREAM = { queue: (context: AppContext) => streamArgument(context, NOT_FOUND) }
 const ON_NAMED_STREAM = { queue: (context: AppContext) => streamArgument(context, noSuchStream(context)) }
@@ -70,7 +70,7 @@ async function streamArgument(
 }
 
 function noSuchStream({ request }: AppContext): Failure {
-  return refused(`no stream '${nameArgument(request, 0, 'queue name')}' in vhost '${vhostOption(request)}'`)
+  return refused(`not_found: no stream '${nameArgument(request, 0, 'queue name')}' in vhost '${vhostOption(request)}'`)
 }
 
 function statusTable({ epoch, replicas }: ActionOutput<typeof streamStatus>): ControlReply {
