@@ -346,6 +346,10 @@ export class MetadataService implements MetadataAccess {
     return this.#partition.servesAlone
   }
 
+  get suspectsSplit(): boolean {
+    return this.#partition.suspectsSplit
+  }
+
   /** This node has been cut off from the majority, which is about to declare it down. Called once for each cut. */
   onIsolated(listener: () => void): Unsubscribe {
     return this.#isolation.listen(listener)

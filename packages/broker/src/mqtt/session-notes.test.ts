@@ -138,6 +138,15 @@ describe('after a possible split (SESSION-5)', () => {
     expect([await claim(1), await claim(1)]).toEqual([undefined, ENDED])
   })
 
+  test('a claim that waited until a member became unreachable is repeated, although no split is recorded yet', async () => {
+    const { cluster, directory, claim } = await openExchanges()
+    vi.spyOn(directory, 'noteSafely').mockImplementationOnce((_queue, _note, done) => {
+      vi.spyOn(cluster.node('a').metadata, 'suspectsSplit', 'get').mockReturnValue(true)
+      done(true)
+    })
+    expect([await claim(1), await claim(1)]).toEqual([undefined, ENDED])
+  })
+
   test('a session that is created afterwards has no unknown ids', async () => {
     const { cluster, ask } = await open()
     vi.spyOn(cluster.node('a').metadata.metadata, 'parameter').mockReturnValue({ value: '0' })

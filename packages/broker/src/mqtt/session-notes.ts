@@ -13,7 +13,7 @@
  * message is sent again. It also reports that the client may hold unknown ids, until an owner releases them.
  */
 
-import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
+import { type Answered, BatchedRequest, type MetadataAccess, type RequestDependencies } from '@warren/cluster'
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import { isBelowMinimum, type PossibleSplits, possibleSplits } from '@warren/model'
 import type { NotingQueue, QueueSafety } from '../queues/local/views/noting-queue.ts'
@@ -54,7 +54,7 @@ export function serveSessionNotes(dependencies: RequestDependencies, directory: 
   return new BatchedRequest(dependencies, { name: 'mqtt.session', batchMax: 64 }, (question, done) => {
     const queue = directory.localQueue(question.uid)
     if (queue === undefined || isBelowMinimum(queue.record)) done(undefined)
-    else answer(directory, queue, question, () => possibleSplits(dependencies.metadata.metadata), done)
+    else answer(directory, queue, question, () => splitsOf(dependencies.metadata), done)
   })
 }
 
@@ -87,8 +87,11 @@ function answer(
   } else if (question.kind === 'claim') {
     const splits = currentSplits()
     if (!isOwner || sequence === 0) applySplits(queue, splits, generation > 0)
-    // The claim may become safe only because an unreachable replica is declared down. It must then be repeated.
-    const isValid = (): boolean => currentSplits().version === splits.version
+    // The claim may become safe only because an unreachable replica leaves the sync set. It must then be repeated.
+    const isValid = (): boolean => {
+      const { version, isOngoing } = currentSplits()
+      return version === splits.version && (splits.isOngoing || !isOngoing)
+    }
     const text = isOwner ? `${generation} ${sequence}` : `${generation + 1} 0`
     record(text, { kind: 'claimed', state: stateOf(queue) }, isValid)
   } else if (question.sequence < sequence) {
@@ -97,6 +100,12 @@ function answer(
     const missing = question.changes.flatMap((change) => apply(queue, change) ?? [])
     record(`${generation} ${question.sequence}`, { kind: 'written', missing })
   }
+}
+
+/** A replica can leave the sync set before its node is declared down, so the local view of the members counts too. */
+function splitsOf({ metadata, suspectsSplit }: MetadataAccess): PossibleSplits {
+  const { version, isOngoing } = possibleSplits(metadata)
+  return { version, isOngoing: isOngoing || suspectsSplit }
 }
 
 /** SESSION-5. The version is stored last, so that a crash cannot leave exchanges from before it. */

@@ -119,6 +119,8 @@ export interface MetadataAccess {
   hasExited(node: NodeId): boolean
   /** As in `status`: the node serves clients, but no metadata change can succeed and no node can be declared down. */
   readonly servesAlone: boolean
+  /** Whether an unreachable member that has not been declared down yet may be serving clients in another lineage. */
+  readonly suspectsSplit: boolean
   /** Reports the local view of peers. The replicated view changes with the nodeUp and nodeDown events. */
   onReachable(listener: (node: NodeId, reachable: boolean) => void): Unsubscribe
   status(): ClusterStatus

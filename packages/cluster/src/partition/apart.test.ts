@@ -118,3 +118,18 @@ test.each([
   cluster.until(() => other.service.metadata.member(node.id).running, 'the member has returned')
   expect([during, possibleSplits(other.service.metadata)]).toEqual([before, before])
 })
+
+test.each([
+  ['autoheal', 'is cut off', true],
+  ['autoheal', 'crashes', false],
+  ['auto', 'is cut off', false],
+])('with %s, a node suspects a split as soon as a member %s: %s', (kind, fault, isSuspected) => {
+  const cluster = new TestCluster({ handling: { kind } })
+  const [a, , c] = cluster.running('a', 'b', 'c')
+  const suspicions = []
+  a.service.onReachable(() => suspicions.push(a.service.suspectsSplit))
+  if (fault === 'crashes') c.crash()
+  else cluster.network.isolate(c.id)
+  cluster.until(() => suspicions.length > 0, 'the member is unreachable')
+  expect(suspicions).toEqual([isSuspected])
+})

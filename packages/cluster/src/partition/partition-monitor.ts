@@ -67,6 +67,10 @@ export class PartitionMonitor {
     return startsLineages(this.#handling, this.#view().discNodes)
   }
 
+  get suspectsSplit(): boolean {
+    return this.#apart().length > 0 && this.startsLineages
+  }
+
   /** Whether this lineage is about to be abandoned, so that no node may join it. */
   get isYielding(): boolean {
     return this.#partitionMerge.isYielding

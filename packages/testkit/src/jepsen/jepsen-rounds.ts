@@ -116,7 +116,8 @@ export async function jepsenRounds(options: JepsenOptions): Promise<JepsenResult
           seed,
           hasMergedSince: (timeMs, assumesSplit) =>
             canFork(mode, nodes) &&
-            (cluster.hasMergedSince(timeMs) || (assumesSplit && cluster.hasLostNodeSince(timeMs))),
+            (cluster.hasMergedSince(timeMs) ||
+              (assumesSplit && cluster.hasLostNodeSince(timeMs, 1000 * ticktimeSeconds))),
           mirroredPrefix: PREFIX,
         })
       : []

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import type { Cut } from '../network/cut.ts'
 import { type Mode, settingsOf } from '../network/expectation.ts'
 import { NetworkCluster } from '../network/network-cluster.ts'
-import { readLog } from '../network/node-log.ts'
+import { type LogEntry, readLog } from '../network/node-log.ts'
 import { logViolations } from '../network/partition-rounds.ts'
 import type { LocalNode } from '../nodes/index.ts'
 import type { ClusterUnderTest, QueuePlaces } from './cluster-under-test.ts'
@@ -109,14 +109,12 @@ export class WarrenUnderTest implements ClusterUnderTest {
     )
   }
 
-  /** Whether a node was declared down that may still have been running. Takes wall-clock time. */
-  hasLostNodeSince(sinceMs: number): boolean {
-    return this.nodes.some((node) =>
-      readLog(node).entries.some(
-        ({ timeMs, text, fields }) =>
-          timeMs >= sinceMs && text === 'node is down' && fields['reason'] === 'missed heartbeats',
-      ),
-    )
+  /** Whether a node has lost another that may still have been running. An exit is noticed before `ticktimeMs`. */
+  hasLostNodeSince(sinceMs: number, ticktimeMs: number): boolean {
+    const isLoss = ({ text, fields }: LogEntry): boolean =>
+      (text === 'node is down' && fields['reason'] === 'missed heartbeats') ||
+      (text === 'node unreachable' && Number(fields['silentMs']) >= ticktimeMs)
+    return this.nodes.some((node) => readLog(node).entries.some((entry) => entry.timeMs >= sinceMs && isLoss(entry)))
   }
 
   keepLogs(folder: string): void {
