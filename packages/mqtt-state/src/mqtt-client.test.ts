@@ -93,8 +93,8 @@ test.each([
 
 describe('a client that may hold ids from the other side of a partition (FLIGHT-3)', () => {
   const RELEASES = ['PUBREL 32769', 'PUBREL 32770']
-  function resume(qos, outgoing = [], hasUnknownIds = true) {
-    const options = { node: new FakeNode(), ...PERSISTENT, receiveMaximum: 1 }
+  function resume(qos, outgoing = [], hasUnknownIds = true, prefetch = 1) {
+    const options = { node: new FakeNode(), ...PERSISTENT, receiveMaximum: 1, prefetch }
     const first = connect(options)
     first.subscribe(subscription('t', { qos }))
     first.client.close(false)
@@ -107,6 +107,10 @@ describe('a client that may hold ids from the other side of a partition (FLIGHT-
     ['neither', 1, [], []],
   ])('with %s gets its PUBREL packets after the CONNACK', (_, qos, outgoing, releases) => {
     expect(resume(qos, outgoing).greeting).toEqual(['resumed', ...releases])
+  })
+
+  test('also gets those for the ids of an earlier connection with a larger window', () => {
+    expect(resume(2, [], true, 2).greeting).toEqual(['resumed', ...RELEASES, 'PUBREL 32771', 'PUBREL 32772'])
   })
 
   test('gets its first QoS 2 message only after it has answered', () => {

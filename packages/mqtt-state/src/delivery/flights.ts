@@ -5,9 +5,9 @@
  * without anything being stored. If that id is in use, the message gets one from the upper half of the ids.
  * FLIGHT-2 In a persistent session, a QoS 2 id is recorded before its PUBLISH is sent, and its message is removed
  * before its PUBREL is sent. So the client never gets the message under two ids, nor again after PUBREL.
- * FLIGHT-3 Those QoS 2 ids come from a pool of twice the connection's window. If the client may hold ids from the other
- * side of a partition (SESSION-5), each id of the pool is released before it is used. The client then passes on a message
- * that waits for PUBREL, and does not mistake the next one for a duplicate.
+ * FLIGHT-3 Those QoS 2 ids come from a pool of twice the largest window that a connection can have. If the client may
+ * hold ids from the other side of a partition (SESSION-5), each id of the pool is released before it is used. The client
+ * then passes on a message that waits for PUBREL, and does not mistake the next one for a duplicate.
  * FLIGHT-4 An unanswered PUBREL may have been ignored, or may not have arrived. After a timeout its exchange no longer
  * counts against the window, but keeps its id and its record until the client acknowledges a later delivery.
  */
@@ -61,10 +61,10 @@ export class Flights {
   /** The ids that were in use when exchanges became overdue. Any other id belongs to a later delivery. */
   #idsAtTimeout: ReadonlySet<number> | undefined = undefined
 
-  constructor(sink: MqttSink, store: SessionStore | undefined, inFlightMax: number) {
+  constructor(sink: MqttSink, store: SessionStore | undefined, windowMax: number) {
     this.#sink = sink
     this.#store = store
-    this.#poolSize = 2 * inFlightMax
+    this.#poolSize = 2 * windowMax
   }
 
   /** Continues the QoS 2 exchanges of earlier connections (MQTT-4.4.0-1). */

@@ -37,6 +37,7 @@ function open({ isPersistent = false, ...limits } = {}) {
     sink: { deliver, release: (id) => events.push(`PUBREL ${id}`) },
     output: { hasCapacity: vi.fn(() => state.capacity > 0) },
     receiveMaximum: 10_000,
+    prefetch: 10_000,
     backlogBytesMax: 2 ** 30,
     node: { totals, waiting },
     isOpen: true,
@@ -267,6 +268,13 @@ describe('in a persistent session', () => {
     writes[0]([1, 2, 3])
     expect(take()).toEqual(['write completed 32769', 'ack 1', 'write received 2', 'PUBLISH 3', 'PUBLISH 4'])
     expect(waiting.bytes).toBe(0)
+  })
+
+  test('at most 256 QoS 2 messages are unacknowledged, however large the window is', () => {
+    const { offer, drain, state } = open({ isPersistent: true })
+    state.capacity = 0
+    for (let number = 1; number <= 300; number += 1) offer(number, 2, QUEUED)
+    expect(drain()).toHaveLength(256)
   })
 
   test('a close returns the queued messages, and releases the memory of all waiting messages', () => {

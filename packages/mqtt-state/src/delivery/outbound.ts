@@ -22,6 +22,8 @@ const SMALL_BACKLOG_BYTES = 65_536
 const WAITING_OVERHEAD_BYTES = 256
 /** Above this, a queue keeps its further messages. */
 const QUEUED_BACKLOG_BYTES_MAX = 262_144
+/** Limits a persistent session's window for QoS 2, and so the number of ids to release after a split (FLIGHT-3). */
+const RECORDED_IN_FLIGHT_MAX = 256
 /** Some clients ignore a PUBREL for an id that they do not hold. Their deliveries continue after this time. */
 const UNKNOWN_ID_TIMEOUT_MS = 10_000
 
@@ -57,6 +59,7 @@ interface Receiver {
   readonly sink: MqttSink
   readonly output: Backpressure
   readonly receiveMaximum: number
+  readonly prefetch: number
   readonly backlogBytesMax: number
   readonly qos0BacklogMax: number | undefined
   readonly node: { readonly totals: DeliveryTotals; readonly waiting: WaitingMessages }
@@ -94,7 +97,7 @@ export class Outbound {
     this.#totals = receiver.node.totals
     this.#waiting = receiver.node.waiting
     this.#inFlightMax = Math.min(receiver.receiveMaximum, IN_FLIGHT_MAX)
-    this.flights = new Flights(receiver.sink, store, this.#inFlightMax)
+    this.flights = new Flights(receiver.sink, store, Math.min(receiver.prefetch, RECORDED_IN_FLIGHT_MAX))
   }
 
   get hasCapacity(): boolean {
@@ -210,9 +213,8 @@ export class Outbound {
   }
 
   #canSend(qos: Qos, bytes: number): boolean {
-    return (
-      (qos === 0 || this.flights.count < this.#inFlightMax) && this.#receiver.output.hasCapacity(sizeEstimateOf(bytes))
-    )
+    const max = this.#needsRecord(qos) ? Math.min(this.#inFlightMax, RECORDED_IN_FLIGHT_MAX) : this.#inFlightMax
+    return (qos === 0 || this.flights.count < max) && this.#receiver.output.hasCapacity(sizeEstimateOf(bytes))
   }
 
   #needsRecord(qos: Qos): boolean {

@@ -34,6 +34,7 @@ export function agreeTerms(shared: SharedState, level: ProtocolLevel, packet: Co
   const askedExpiry = version === 5 ? (properties.sessionExpirySeconds ?? 0) : cleanStart ? 0 : NEVER
   // Only a session that outlives the connection can receive its own will.
   const publisherId = askedExpiry > 0 && (isBridge || version === 5) ? clientId : ''
+  const prefetch = config.prefetch || RECEIVE_MAXIMUM_DEFAULT
   return {
     version,
     isBridge,
@@ -45,10 +46,8 @@ export function agreeTerms(shared: SharedState, level: ProtocolLevel, packet: Co
     keepAliveSeconds: packet.keepAliveSeconds,
     expirySeconds: grantedExpiry(askedExpiry, config),
     hasAskedForExpiry: askedExpiry > 0,
-    receiveMaximum: Math.min(
-      config.prefetch || RECEIVE_MAXIMUM_DEFAULT,
-      properties.receiveMaximum ?? RECEIVE_MAXIMUM_DEFAULT,
-    ),
+    receiveMaximum: Math.min(prefetch, properties.receiveMaximum ?? RECEIVE_MAXIMUM_DEFAULT),
+    prefetch,
     backlogBytesMax: config.backlogBytesMax,
     qos0BacklogMax: config.qos0BacklogMax,
     sessionQueueType: config.sessionQueueType,
