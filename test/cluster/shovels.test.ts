@@ -82,6 +82,34 @@ test('nothing is lost when the broker that gets the messages dies, nor when the 
   await victim.ready()
 })
 
+test('the node that takes over from a killed one continues in a stream without a gap (SHOVEL-9)', async () => {
+  const ends = { 'src-uri': other.uri, 'src-queue': 'log', 'dest-uri': other.uri, 'dest-queue': 'copy' }
+  await withChannel(other, async (channel) => {
+    const seen = new Set<number>()
+    const publish = (from: number): Promise<void> => {
+      for (let i = from; i < from + 500; i += 1) channel.sendToQueue('log', Buffer.from(String(i)))
+      return channel.waitForConfirms()
+    }
+    await channel.assertQueue('log', { arguments: { 'x-queue-type': 'stream' } })
+    await channel.assertQueue('copy')
+    await channel.consume('copy', (message) => seen.add(Number(String(message?.content))), { noAck: true })
+    await define(cluster.node(1), 'log', ends)
+    const { node: name } = await runs(cluster.node(1), 'log')
+    const owner = cluster.nodes.find((node) => node.name === name) ?? other
+    await publish(0)
+    await until('the first messages have arrived', () => seen.size === 500)
+    await owner.mustCtl('add_vhost', 'after-the-position') // Commits after the shovel's proposal.
+    await owner.kill()
+    await publish(500)
+    await until('all messages have arrived', () => seen.size === 1000, 60_000)
+    owner.start()
+    await owner.ready()
+    await publish(1000)
+    await until('the restarted node has continued', () => seen.size === 1500, 60_000)
+    await owner.mustCtl('clear_parameter', 'shovel', 'log')
+  })
+})
+
 test('the node that takes a shovel over continues its count for src-delete-after (SHOVEL-7)', async () => {
   const ends = { 'src-uri': other.uri, 'src-queue': 'counted', 'dest-uri': other.uri, 'dest-queue': 'four' }
   await withChannel(other, async (channel) => {

@@ -33,7 +33,7 @@ export { ContentAssembler, type ContentBuffers } from './content/content-assembl
 export * from './content/content-extension.ts'
 export { rewriteContent } from './content/content-rewriter.ts'
 export * from './content/delivery-writer.ts'
-export { readContentHeader, repairHeaders } from './content/header-lookup.ts'
+export { readContentHeader, readFrameHeader, repairHeaders } from './content/header-lookup.ts'
 export * from './content/mqtt-content.ts'
 export { PropertyEditor } from './content/property-editor.ts'
 export { FLAG_EXPIRATION, FLAG_HEADERS, FLAG_REPLY_TO, FLAG_USER_ID } from './content/property-flags.ts'

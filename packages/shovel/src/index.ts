@@ -18,5 +18,6 @@ export {
   shovelFaults,
 } from './parameters/shovel-parameter.ts'
 export type { ShovelStatus } from './shovels/shovel.ts'
+export type { StaticProgress } from './shovels/shovel-progress.ts'
 export type { CarriedReport } from './shovels/shovels.ts'
 export { Shovels } from './shovels/shovels.ts'

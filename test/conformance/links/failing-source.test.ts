@@ -15,9 +15,8 @@ afterAll(() => brokers.close())
 
 /** A relay to `there` that cuts the connection instead of passing on the marked message, until it is repaired. */
 async function failingSource() {
-  const state = { connections: 0, failures: 0, isRepaired: false }
+  const state = { failures: 0, isRepaired: false }
   const relay = createServer((client) => {
-    state.connections += 1
     const server = connect(brokers.there.port, '127.0.0.1')
     client.on('error', () => undefined).on('close', () => server.destroy())
     server.on('error', () => undefined).on('close', () => client.destroy())
@@ -93,24 +92,24 @@ test('a source that delivers nothing is tried ever less often, and at once after
   )
 })
 
-test('a shovel that has reconnected to a stream skips no later message', async () => {
+test('a shovel that has reconnected to a stream skips no message', async () => {
   const { uri, state } = await failingSource()
   const status = async () => (await brokers.ask('GET', '/shovels/vhost/%2F/stream')).value as Facts
   await withChannel(brokers.there, async (channel) => {
     await channel.assertQueue('stream', { arguments: { 'x-queue-type': 'stream' } })
     await setShovel('stream', { 'src-uri': uri, 'src-queue': 'stream' })
     await until('the shovel runs', async () => (await status())?.['state'] === 'running')
-    const before = state.connections
     channel.sendToQueue('stream', Buffer.from(MARK))
-    await until('it has reconnected', async () => state.connections > before && (await status())['state'] === 'running')
+    await until('the source has failed', () => state.failures > 0)
+    state.isRepaired = true
     for (const body of HEALTHY) channel.sendToQueue('stream', Buffer.from(body))
     await channel.waitForConfirms()
   })
   await withChannel(brokers.here, async (channel) => {
     const received = new Set<string>()
     await channel.consume('stream', (message) => received.add(String(message?.content)), { noAck: true })
-    await until('all messages have arrived', () => received.size === HEALTHY.length)
-    expect([...received]).toEqual(HEALTHY)
+    await until('all messages have arrived', () => received.size === HEALTHY.length + 1)
+    expect([...received]).toEqual([MARK, ...HEALTHY])
   })
 })
 

@@ -5,14 +5,19 @@ import { FRAME_HEAD_BYTES } from '../frames/frame.ts'
 import type { FieldValue } from '../tables/field-table.ts'
 import { readValue } from '../tables/field-table-codec.ts'
 import { repairTable, tableEntryEnd } from '../tables/table-scan.ts'
-import { flagsOffset, headersOffset } from './content.ts'
+import { contentHeaderOffset, headersOffset } from './content.ts'
 import { FLAG_HEADERS } from './property-flags.ts'
 
 /**
  * The first header with this ASCII name in the content at `start`. A value that cannot be decoded is returned as void.
  */
 export function readContentHeader(buffer: Buffer, start: number, name: string): FieldValue | undefined {
-  const flagsAt = flagsOffset(buffer, start)
+  return readFrameHeader(buffer, contentHeaderOffset(buffer, start), name)
+}
+
+/** As `readContentHeader`, for the header frame at `frame`. */
+export function readFrameHeader(buffer: Buffer, frame: number, name: string): FieldValue | undefined {
+  const flagsAt = frame + FRAME_HEAD_BYTES + 12 // The flags follow the class, weight and body size.
   if ((readU16(buffer, flagsAt) & FLAG_HEADERS) === 0) return undefined
   const table = headersOffset(buffer, flagsAt)
   const end = table + 4 + readU32(buffer, table)

@@ -95,7 +95,8 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
       createListeners: ({ broker }, fence, onStop) => createListeners(options, broker, fence, onStop),
       complete: (core, { resources, spans }, clientListeners, onStop) => {
         const { metadata, broker } = core
-        const shovels = startShovels({ metadata, broker, self: self.id, staticShovels: config.staticShovels, log })
+        const { staticShovels, dataDirectory } = config
+        const shovels = startShovels({ metadata, broker, self: self.id, staticShovels, dataDirectory, log })
         onStop('shovels', () => shovels.stop())
         const serve = async (): Promise<void> => {
           await clientListeners.open('starting')

@@ -18,6 +18,7 @@ import {
 } from '@warren/shovel'
 import { CLOSED_BY_NODE, connectInside, innerAmqp10 } from './inner-stream.ts'
 import { SocketStream } from './socket-stream.ts'
+import { openStaticProgress } from './static-progress.ts'
 
 /** Clients may declare thousands of queues a second. */
 const TOPOLOGY_MS = 200
@@ -27,6 +28,7 @@ interface NodeShovelsOptions {
   readonly broker: Broker
   readonly self: NodeId
   readonly staticShovels: readonly StaticShovel[]
+  readonly dataDirectory: string
   readonly log: Log
 }
 
@@ -40,7 +42,9 @@ export interface NodeShovels {
 }
 
 /** Call this once the cluster knows the node as running. By then the nodes that ran its shovels have released them. */
-export function startShovels({ metadata, broker, self, staticShovels, log }: NodeShovelsOptions): NodeShovels {
+export function startShovels(options: NodeShovelsOptions): NodeShovels {
+  const { metadata, broker, self, staticShovels, dataDirectory, log } = options
+  const staticNames = staticShovels.map(({ name }) => name)
   let isReleased = false
   const mayRun = (): boolean => isReleased && !metadata.status().isPaused
   const amqp10 = innerAmqp10()
@@ -69,6 +73,7 @@ export function startShovels({ metadata, broker, self, staticShovels, log }: Nod
     ...parts,
     log: log.scope('shovel'),
     staticShovels,
+    staticProgress: openStaticProgress(dataDirectory, staticNames, log.scope('shovel')),
     saveProgress: (parameter) => metadata.propose({ kind: 'setParameter', ...parameter }, () => {}),
     finished: ({ component, vhost, name }) =>
       metadata.propose({ kind: 'clearParameter', component, vhost, name }, (outcome) => {

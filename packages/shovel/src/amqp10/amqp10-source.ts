@@ -1,15 +1,21 @@
 /** Consumes over an AMQP 1.0 link. Its credit is the prefetch count minus the unsettled deliveries. */
 import { Code } from '@warren/amqp10'
-import type { Sections } from '@warren/amqp10-codec'
+import { type MapEntry, type Sections, symbolValue, type Value } from '@warren/amqp10-codec'
 import type { Source } from '../carrying/ends.ts'
 import type { Amqp10ClientConnection } from '../client/amqp10-connection.ts'
-import type { ClientLink, LinkOptions } from '../client/amqp10-session.ts'
-import type { Consumers } from '../client/channel-calls.ts'
+import { type ClientLink, Ended, type LinkOptions } from '../client/amqp10-session.ts'
+import type { Consumers, StreamStart } from '../client/channel-calls.ts'
 import type { ConnectionOwner } from '../client/client-connection.ts'
 import { DeliveryReporter, UnsettledIds } from './deliveries.ts'
 
 /** The credit that stands for an unlimited prefetch count. */
 const CREDIT_MAX = 65_535
+const OFFSET_SPEC = symbolValue('rabbitmq:stream-offset-spec')
+
+function filterOf({ offset, timeMs = 0 }: StreamStart): MapEntry {
+  const value: Value = offset === undefined ? { type: 'timestamp', value: timeMs } : { type: 'ulong', value: offset }
+  return [OFFSET_SPEC, { type: 'described', descriptor: OFFSET_SPEC, value }]
+}
 
 export class Amqp10Source implements Source, Consumers {
   readonly #connection: Amqp10ClientConnection
@@ -64,11 +70,24 @@ export class Amqp10Source implements Source, Consumers {
     })
   }
 
+  /** Attaches without credit. Resolves to false if the source is no stream, and the connection must then be closed. */
+  async attachToStream(start: StreamStart): Promise<boolean> {
+    try {
+      this.#link = await this.#connection.session.attach({ ...this.#options, filter: filterOf(start) })
+      return this.#link.isFiltered
+    } catch (error) {
+      // A queue of Warren or RabbitMQ 4 ignores the filter. Other brokers, whose addresses differ, may refuse it.
+      const mayRefuse = !this.#options.address.startsWith('/queues/')
+      if (mayRefuse && error instanceof Ended && error.condition !== 'amqp:not-found') return false
+      throw error
+    }
+  }
+
   /** One link serves all consumers, and has the prefetch count of the latest. */
-  async consume(consumerTag: string, prefetch: number): Promise<void> {
+  async consume(consumerTag: string, prefetch: number, start?: StreamStart): Promise<void> {
     this.#consumerTag = consumerTag
     this.#prefetch = prefetch || CREDIT_MAX
-    this.#link ??= await this.#connection.session.attach(this.#options)
+    this.#link ??= await this.#connection.session.attach({ ...this.#options, filter: start && filterOf(start) })
     this.flush()
   }
 

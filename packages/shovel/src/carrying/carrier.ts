@@ -9,7 +9,7 @@
  * of both ends are charged to the node's account. While that is full the limit is lower, but no link waits for another.
  * SHOVEL-4 A nacked message is requeued at most once, because its queue may have a delivery limit (20 by default for
  * quorum queues in RabbitMQ 4). On redelivery a copy is kept and republished until it is confirmed. Republished copies
- * are the exception to SHOVEL-1.
+ * are the exception to SHOVEL-1. A stream requeues nothing, so each of its messages has a copy.
  * SHOVEL-5 A message that makes the destination close the channel is not requeued repeatedly either. After the first
  * time, the next carrier is wary: it takes one message at a time, which identifies that message and spares the others.
  * It holds the message unacknowledged and republishes its copy on new connections until one accepts it.
@@ -17,7 +17,7 @@
  * SHOVEL-6 A message whose properties exceed the destination's frame_max can never be published. It stays
  * unacknowledged at the source, and the messages behind it move on.
  */
-import { FRAME_HEAD_BYTES, fieldInteger, PropertyEditor, readU32, tableLookup } from '@warren/codec'
+import { fieldInteger, readFrameHeader } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
 import { STREAM_OFFSET } from '../client/channel-calls.ts'
 import type { ConnectionOwner } from '../client/client-connection.ts'
@@ -26,6 +26,7 @@ import type { Destination, LinkMemory, Source } from './ends.ts'
 import { OpenTags } from './open-tags.ts'
 import type { ShovelPublisher } from './publisher.ts'
 import { Repeats } from './repeats.ts'
+import type { StreamCursor } from './stream-cursor.ts'
 import { type BodySample, Tally } from './tally.ts'
 
 /** The owner of a wary carrier (SHOVEL-5). The source must have a prefetch count of 1. */
@@ -57,6 +58,8 @@ export interface CarrierOptions {
   readonly tally: Tally | undefined
   /** If undefined, losing the destination ends the carrier. */
   readonly wary: WaryOwner | undefined
+  /** Only if the source may be a stream. */
+  readonly cursor?: StreamCursor | undefined
   /** A message stays at the source (SHOVEL-6). */
   skipped(): void
   /** Called once, with the failure, or with undefined if the limit was reached. The callee closes both connections. */
@@ -78,13 +81,8 @@ const DRAIN_STEP_MS = 50
 
 export const SKIPPED_TEXT = "message not moved: its properties exceed the destination's frame_max"
 
-/** In a header frame, after the class, the weight and the body size. */
-const FLAGS_OFFSET = FRAME_HEAD_BYTES + 12
-
-function streamOffsetOf(buffer: Buffer, header: number): number | undefined {
-  const end = header + FRAME_HEAD_BYTES + readU32(buffer, header + 3)
-  const { headers = [] } = new PropertyEditor(buffer, header + FLAGS_OFFSET, end).original
-  const field = tableLookup(headers, STREAM_OFFSET)
+export function streamOffsetOf(buffer: Buffer, header: number): number | undefined {
+  const field = readFrameHeader(buffer, header, STREAM_OFFSET)
   const offset = Number(field && fieldInteger(field))
   return Number.isSafeInteger(offset) && offset >= 0 ? offset : undefined
 }
@@ -198,7 +196,7 @@ export class Carrier {
       delivered: (tag, buffer, addressStart, addressEnd, header, end) => {
         // Ignored deliveries are requeued when the source connection closes.
         if (this.#isOver || this.#drained !== undefined || tag > (this.#options.limit ?? tag)) return
-        const { publisher, source } = this.#options
+        const { publisher, source, cursor } = this.#options
         const destination = this.#destination
         const { out, frameBytesMax } = destination
         const tally = this.#tally
@@ -210,6 +208,7 @@ export class Carrier {
         }
         this.#lastTag = tag
         if (this.#wary !== undefined) this.#streamOffset = streamOffsetOf(buffer, header)
+        if (cursor?.isQueue === false) cursor.delivered(streamOffsetOf(buffer, header))
         this.#open.open()
         tally.open += 1
         if (source.isRedelivered) tally.again += 1
@@ -305,8 +304,8 @@ export class Carrier {
    * count.
    */
   #needsCopy(): boolean {
-    const { source, limit, ackMode } = this.#options
-    if (this.#wary !== undefined) return ackMode === 'on-confirm'
+    const { source, limit, ackMode, cursor } = this.#options
+    if (this.#wary !== undefined || cursor?.isQueue === false) return ackMode === 'on-confirm'
     return limit === undefined ? this.#wasRefused && source.isRedelivered : ackMode === 'on-confirm'
   }
 
@@ -335,9 +334,10 @@ export class Carrier {
 
   /** Acks or nacks the delivery `tag` at the source, according to the outcome of its publish `number`. */
   #answer(number: number, tag: number, multiple: boolean, positive: boolean): void {
-    const { source } = this.#options
+    const { source, cursor } = this.#options
     const settled = this.#open.settle(number, multiple)
     if (settled === 0) return
+    cursor?.settled(tag, multiple)
     if (this.#skipped.size > 0 && this.#skipped.has(tag)) {
       this.#count(settled, false)
       return
@@ -367,6 +367,7 @@ export class Carrier {
       source.flush()
     }
     this.#count(this.#open.settle(this.#lastTag, true), true)
+    this.#options.cursor?.settled(this.#lastTag, true)
     this.#settleSamples(this.#lastTag, true, true)
     this.#checkLimit()
     if (this.#wary !== undefined) this.#checkPassed(this.#wary)

@@ -12,7 +12,7 @@
  * skip or repeat messages. A message in another queue may have an offset too, but the broker then refuses the argument.
  */
 import type { Clock } from '@warren/kernel'
-import type { Consumers } from '../client/channel-calls.ts'
+import type { Consumers, StreamStart } from '../client/channel-calls.ts'
 import type { AckMode } from '../parameters/shovel-parameter.ts'
 import type { Source } from './ends.ts'
 
@@ -58,6 +58,8 @@ interface SubscriptionOptions {
   readonly ackMode: AckMode
   /** False if the queue is known to have been empty when the run began. */
   readonly mayHaveBacklog: boolean
+  /** Where the first consumer of a stream starts, instead of its configured offset. */
+  readonly start?: StreamStart | undefined
   readonly recovery: Recovery
   readonly clock: Clock
 }
@@ -71,11 +73,13 @@ export class Subscription {
   #sinceMs = 0
   /** The offset at which the next consumer starts (RECONNECT-4). */
   #nextOffset: number | undefined
+  #start: StreamStart | undefined
   #isTryingOffset = false
   #changes: Promise<void> = Promise.resolve()
 
   constructor(options: SubscriptionOptions) {
     this.#options = options
+    this.#start = options.start
   }
 
   get isActive(): boolean {
@@ -120,7 +124,9 @@ export class Subscription {
       const offset = this.#nextOffset
       this.#nextOffset = undefined
       this.#isTryingOffset = offset !== undefined
-      await consumers.consume(wanted, recovery.isWary ? 1 : prefetch, offset)
+      const start = offset === undefined ? this.#start : { offset }
+      this.#start = undefined
+      await consumers.consume(wanted, recovery.isWary ? 1 : prefetch, start)
       this.#isTryingOffset = false
     }
     if (previous !== undefined) await consumers.cancel(previous)

@@ -25,6 +25,8 @@ export const WINDOW = 0x7fffffff
 export const CALL_MS = 30_000
 /** The terminus durability `unsettled-state`, with which RabbitMQ declares a durable queue for an old address. */
 const DURABLE = 2
+/** The place of the filters among the fields of a source. */
+const FILTER_FIELD = 7
 
 export class ClientLink {
   readonly handle: number
@@ -38,6 +40,8 @@ export class ClientLink {
   limit = 0
   /** The number of flows without `drain` that the broker has sent for the link. */
   echoes = 0
+  /** Whether the broker has confirmed a filter of the source (AMQP 1.0 §3.5.3). */
+  isFiltered = false
 
   constructor(handle: number, name: string, isReceiver: boolean) {
     this.handle = handle
@@ -56,6 +60,7 @@ export interface LinkOptions {
   /** Asks the sender for settled deliveries. */
   readonly isSettled?: boolean
   readonly properties?: readonly MapEntry[]
+  readonly filter?: MapEntry | undefined
   /** Waits as long as the connection lasts, because a broker in an alarm may not read the request. */
   readonly isPatient?: boolean
 }
@@ -119,7 +124,8 @@ export class ClientSession {
     return this.#nextDeliveryId
   }
 
-  async attach({ isReceiver, address, isSettled = false, properties, isPatient }: LinkOptions): Promise<ClientLink> {
+  async attach(options: LinkOptions): Promise<ClientLink> {
+    const { isReceiver, address, isSettled = false, properties, filter, isPatient } = options
     let handle = 0
     while (this.#links.has(handle)) handle += 1
     this.#attached += 1
@@ -129,7 +135,8 @@ export class ClientSession {
       isReceiver,
     )
     this.#links.set(handle, link)
-    const node = [stringValue(address), uint(DURABLE)]
+    const node: (Value | undefined)[] = [stringValue(address), uint(DURABLE)]
+    if (filter !== undefined) node.push(...Array(FILTER_FIELD - node.length), { type: 'map', value: [filter] })
     this.#frames.performative(0, Code.attach, [
       stringValue(link.name),
       uint(handle),
@@ -217,6 +224,8 @@ export class ClientSession {
     if (link?.state !== 'attaching') throw new Error('attach of an unknown link')
     link.remoteHandle = fields.number(1) ?? ABSENT
     if (link.isReceiver) link.deliveryCount = link.limit = fields.number(9) ?? 0
+    const filters = fieldsOf(fields.value(5), Code.source)?.value(FILTER_FIELD)
+    link.isFiltered = filters?.type === 'map' && filters.value.length > 0
     // Without its terminus the link is refused, and a detach with the reason follows.
     if (fields.value(link.isReceiver ? 5 : 6) !== undefined) link.state = 'attached'
   }

@@ -1,5 +1,5 @@
 /** The AMQP calls with which shovels and federation links set up a connection. Each rejects if the broker refuses. */
-import type { FieldTable } from '@warren/codec'
+import type { FieldTable, FieldValue } from '@warren/codec'
 import type { AckMode, Declaration } from '../parameters/shovel-parameter.ts'
 import { type ClientConnection, Refused } from './client-connection.ts'
 
@@ -8,22 +8,28 @@ export const PASSIVE = { ...QUEUE, passive: true, durable: false, arguments: [] 
 
 export const STREAM_OFFSET = 'x-stream-offset'
 
+/** The offset takes precedence over the time. */
+export interface StreamStart {
+  readonly offset?: number
+  readonly timeMs?: number
+}
+
 export function consumersOf(
   source: ClientConnection,
   { ackMode, ...consumer }: { readonly queue: string; readonly ackMode: AckMode; readonly arguments: FieldTable },
 ): Consumers {
   const noAck = ackMode === 'no-ack'
   return {
-    async consume(consumerTag, prefetch, streamOffset) {
+    async consume(consumerTag, prefetch, start) {
       const qos = { kind: 'basic.qos', prefetchSize: 0, prefetchCount: prefetch, global: false } as const
       if (!noAck) await source.call(qos, 'basic.qos-ok')
       const flags = { noLocal: false, noAck, exclusive: false, noWait: false }
       const table: FieldTable =
-        streamOffset === undefined
+        start === undefined
           ? consumer.arguments
           : [
               ...consumer.arguments.filter(({ name }) => name !== STREAM_OFFSET),
-              { name: STREAM_OFFSET, value: { type: 'long', value: streamOffset } },
+              { name: STREAM_OFFSET, value: startField(start) },
             ]
       const consume = { kind: 'basic.consume', queue: consumer.queue, arguments: table, consumerTag, ...flags } as const
       await source.call(consume, 'basic.consume-ok')
@@ -34,13 +40,20 @@ export function consumersOf(
   }
 }
 
+/** A timestamp is rounded down to seconds, so that it skips nothing. */
+function startField({ offset, timeMs = 0 }: StreamStart): FieldValue {
+  return offset === undefined
+    ? { type: 'timestamp', value: Math.floor(timeMs / 1000) }
+    : { type: 'long', value: offset }
+}
+
 /** Starts and cancels the consumers of a source. */
 export interface Consumers {
   /**
    * An empty tag lets the broker generate one. A prefetch count of 0 is unlimited. A source whose consumers each have
-   * a position of their own starts at `streamOffset`.
+   * a position of their own starts at `start`.
    */
-  consume(consumerTag: string, prefetch: number, streamOffset?: number): Promise<void>
+  consume(consumerTag: string, prefetch: number, start?: StreamStart): Promise<void>
   cancel(consumerTag: string): Promise<void>
 }
 

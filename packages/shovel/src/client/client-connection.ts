@@ -45,6 +45,8 @@ const CAPABILITIES = [
 const LENGTH_BYTES = 4
 
 const NOT_FOUND = 404
+const RESOURCE_LOCKED = 405
+const PRECONDITION_FAILED = 406
 const CONNECTION_FORCED = 320
 const INTERNAL_ERROR = 541
 
@@ -375,10 +377,13 @@ export class Refused extends Error {
   /** Whether the cause was a shutdown or an operator, rather than something that the client sent. */
   readonly isForced: boolean
   readonly isInternal: boolean
+  /** Whether the request does not suit the queue: its type, or its being exclusive. */
+  readonly isUnsuitable: boolean
 
   constructor(code: number, text: string) {
     super(text)
     this.isNotFound = code === NOT_FOUND
+    this.isUnsuitable = code === PRECONDITION_FAILED || code === RESOURCE_LOCKED
     this.isInternal = code === INTERNAL_ERROR
     this.isForced = code === CONNECTION_FORCED
   }

@@ -1,32 +1,62 @@
 /**
- * The stored count of a dynamic shovel with `src-delete-after`.
+ * The stored progress of a shovel: its count for `src-delete-after`, and its position in a stream.
  *
- * SHOVEL-7 A shovel continues its count at each start, on any node. The count is stored when the shovel starts and stops,
- * and once a second in between. It includes only settled messages, so a crash can make the shovel move more messages than
- * asked, but never fewer.
+ * SHOVEL-7 A dynamic shovel continues its count at each start, on any node. The progress is stored when the shovel starts
+ * and stops, and at intervals in between. It includes only settled messages, so a crash can make the shovel move more
+ * messages than asked, but never fewer.
  */
+import { parseJson } from '@warren/kernel'
 import { type Metadata, type ParameterRecord, SHOVEL_PROGRESS, SHOVEL_PROGRESS_FLAG } from '@warren/model'
+import type { StreamPosition } from '../carrying/stream-cursor.ts'
 import { hash } from './owner-of.ts'
 
-/** Limits the metadata changes of one shovel. */
-export const PROGRESS_MS = 1_000
+/** These intervals limit the metadata changes of one shovel. An old position costs only duplicates. */
+export const COUNT_MS = 1_000
+export const POSITION_MS = 5_000
 
-interface Progress {
-  /** The hash of the shovel's value. A count that was proposed for an earlier value may be applied after the change. */
-  readonly definition: number
-  readonly left: number
+export interface Progress {
+  /** The messages still to move, if the shovel has a limit and has run before. */
+  readonly left?: number | undefined
+  /** Null once the source has turned out to be no stream, which is not stored. */
+  readonly stream?: StreamPosition | null | undefined
 }
 
-/** The number of messages that the shovel has yet to move, if it is stored. */
-export function storedLeft(metadata: Metadata, shovel: ParameterRecord): number | undefined {
-  const stored = metadata.parameter({ ...shovel, component: SHOVEL_PROGRESS })
-  const progress = stored && (JSON.parse(stored.value) as Progress) // No operator can set this component.
-  return progress?.definition === hash(shovel.value) ? progress.left : undefined
+/** `definition` is a hash. */
+type Stored = Progress & { readonly definition?: number }
+
+/** The encoded progress of this node's static shovels, by name. It survives a restart of the node. */
+export interface StaticProgress {
+  get(name: string): string | undefined
+  set(name: string, value: string): void
 }
 
-/** The parameter that stores `left`. Undefined if it is stored already, or cannot be stored. */
-export function progressOf(metadata: Metadata, shovel: ParameterRecord, left: number): ParameterRecord | undefined {
-  if (!metadata.featureFlags.has(SHOVEL_PROGRESS_FLAG.name) || storedLeft(metadata, shovel) === left) return undefined
-  const progress: Progress = { definition: hash(shovel.value), left }
-  return { ...shovel, component: SHOVEL_PROGRESS, value: JSON.stringify(progress) }
+/** Empty if it belongs to another definition: progress that was proposed before a change may be applied after it. */
+export function decodeProgress(stored: string | undefined, definition: string): Progress {
+  const parsed = parseJson(stored ?? '')
+  const found = parsed.ok ? (parsed.value as Stored | null) : null // No operator can set the value.
+  return found?.definition === hash(definition) ? { left: found.left, stream: found.stream } : {}
+}
+
+/** Undefined if `stored` has this progress already. */
+export function encodeProgress(stored: string | undefined, definition: string, progress: Progress): string | undefined {
+  const encode = ({ left, stream }: Progress): string =>
+    JSON.stringify({ definition: hash(definition), left, stream: stream ?? undefined })
+  const value = encode(progress)
+  return value === encode(decodeProgress(stored, definition)) ? undefined : value
+}
+
+export function storedProgress(metadata: Metadata, shovel: ParameterRecord): Progress {
+  return decodeProgress(metadata.parameter({ ...shovel, component: SHOVEL_PROGRESS })?.value, shovel.value)
+}
+
+/** The parameter that stores `progress`. Undefined if it is stored already, or cannot be stored. */
+export function progressOf(
+  metadata: Metadata,
+  shovel: ParameterRecord,
+  progress: Progress,
+): ParameterRecord | undefined {
+  if (!metadata.featureFlags.has(SHOVEL_PROGRESS_FLAG.name)) return undefined
+  const place = { ...shovel, component: SHOVEL_PROGRESS }
+  const value = encodeProgress(metadata.parameter(place)?.value, shovel.value, progress)
+  return value === undefined ? undefined : { ...place, value }
 }

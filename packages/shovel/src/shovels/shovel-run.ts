@@ -6,6 +6,7 @@ import { Rotation } from '../amqp10/rotation.ts'
 import { Carrier, type CarrierOptions, SKIPPED_TEXT, type WaryOwner } from '../carrying/carrier.ts'
 import { ShovelPublisher } from '../carrying/publisher.ts'
 import { type Recovery, Subscription } from '../carrying/recovery.ts'
+import { StreamCursor, type StreamPosition } from '../carrying/stream-cursor.ts'
 import type { Tally } from '../carrying/tally.ts'
 import { countConsumers, findQueue } from '../client/channel-calls.ts'
 import type { ClientConnection } from '../client/client-connection.ts'
@@ -15,6 +16,8 @@ import { DemandConsumer } from './demand-consumer.ts'
 import { amqp10Changes, propertiesRewriter } from './forward-headers.ts'
 import type { LinkParts } from './recurring-run.ts'
 import { type OpenDestination, type OpenSource, openDestination, openSource } from './shovel-ends.ts'
+import type { Progress } from './shovel-progress.ts'
+import { firstPosition, needsPosition, probeStream } from './stream-start.ts'
 
 export interface ShovelIdentity {
   readonly vhost: string
@@ -26,15 +29,13 @@ interface RunOwner {
   /** The run holds a message until the destination has confirmed it (SHOVEL-5 in carrier.ts). */
   waiting(reason: string): void
   /** Called after `stop`, never inside it, when the outstanding confirms have arrived or the wait is over. */
-  stopped(left: number | undefined): void
+  stopped(progress: Progress): void
   /** Called once, unless the run is stopped. */
-  ended(end: Pick<Past, 'left' | 'rotation'> & { readonly reason: string | undefined }): void
+  ended(end: Progress & Pick<Past, 'rotation'> & { readonly reason: string | undefined }): void
 }
 
 /** The state that one run passes to the next. */
-export interface Past {
-  /** The messages still to move, if the shovel has a limit. */
-  readonly left: number | undefined
+export interface Past extends Progress {
   /** Defined once the source is to be inspected: see `openSource`. */
   readonly rotation: Rotation | undefined
   readonly recovery: Recovery
@@ -42,6 +43,8 @@ export interface Past {
 }
 
 const DEMAND_TAG = 'on-demand'
+const REPLACED_TEXT =
+  'source: the stream was declared again, or its clock is ahead: continuing by time instead of offset'
 const VANISHED_TEXT = 'messages left the source queue without being moved or consumed'
 
 export class ShovelRun {
@@ -57,6 +60,9 @@ export class ShovelRun {
   #pause: Timer | undefined
   #demand: DemandConsumer | undefined
   #limit: number | undefined
+  #cursor: StreamCursor | undefined
+  /** The position while there is no cursor. */
+  #stream: Progress['stream']
   #isOver = false
 
   constructor(identity: ShovelIdentity, settings: ShovelSettings, past: Past, parts: LinkParts, owner: RunOwner) {
@@ -66,6 +72,7 @@ export class ShovelRun {
     this.#owner = owner
     this.#past = past
     this.#limit = past.left
+    this.#stream = past.stream
     this.#connections = new RunConnections(`Shovel ${identity.name}`, parts)
     this.#watch(this.#begin())
   }
@@ -74,9 +81,9 @@ export class ShovelRun {
     return this.#carrier?.isBlocked ?? false
   }
 
-  /** As in `Past`. */
-  get left(): number | undefined {
-    return this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
+  get progress(): Progress {
+    const left = this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
+    return { left, stream: this.#cursor?.isQueue === true ? null : (this.#cursor?.position ?? this.#stream) }
   }
 
   /** Briefly waits for outstanding confirms before it closes the connections. */
@@ -85,9 +92,9 @@ export class ShovelRun {
     this.#pause?.cancel()
     this.#demand?.stop()
     const close = (): void => {
-      const { left } = this
+      const { progress } = this
       this.#connections.close()
-      this.#parts.timers.soon(() => this.#owner.stopped(left))
+      this.#parts.timers.soon(() => this.#owner.stopped(progress))
     }
     if (this.#carrier === undefined) close()
     else this.#carrier.drain(close)
@@ -104,9 +111,11 @@ export class ShovelRun {
       this.#end(undefined)
       return
     }
+    const start = needsPosition(this.#settings) ? await named('source', this.#findStart(from.queue)) : undefined
+    if (this.#isOver) return
     const { onDemand, prefetch } = settings
     const subscription = new Subscription({
-      ...{ source: from.source, consumers: from.consumers, prefetch, ackMode, recovery },
+      ...{ source: from.source, consumers: from.consumers, prefetch, ackMode, recovery, start },
       consumerTag: onDemand === undefined ? '' : DEMAND_TAG,
       mayHaveBacklog: from.ready !== 0,
       clock: this.#parts.clock,
@@ -118,6 +127,30 @@ export class ShovelRun {
     if (onDemand === undefined || from.basic === undefined) await named('source', subscription.set(true))
     else this.#followDemand(onDemand, subscription, from.basic, from.queue)
     if (!this.#isOver) this.#owner.running(from.shown, to.shown)
+  }
+
+  /** Creates the cursor. Resolves to undefined if the consumer starts as it is configured. */
+  async #findStart(queue: string): Promise<StreamPosition | undefined> {
+    const { clock } = this.#parts
+    const position = this.#stream
+    if (!position) {
+      const first = position === null ? undefined : firstPosition(this.#settings, clock.wallMs())
+      this.#cursor = new StreamCursor(first, clock)
+      return undefined
+    }
+    const isStream = await probeStream({
+      ...{ connections: this.#connections, settings: this.#settings, queue, position },
+      replaced: () => {
+        this.#cursor = undefined
+        this.#stream = { timeMs: position.timeMs }
+        this.#end(REPLACED_TEXT)
+      },
+      lost: (reason) => this.#end(`source: ${reason}`),
+    })
+    if (this.#isOver) return undefined
+    if (isStream) this.#cursor = new StreamCursor(position, clock)
+    else this.#stream = null
+    return isStream ? position : undefined
   }
 
   #followDemand(settings: OnDemand, subscription: Subscription, source: ClientConnection, queue: string): void {
@@ -185,6 +218,7 @@ export class ShovelRun {
       clock,
       tally: this.#past.tally,
       wary,
+      cursor: this.#cursor,
       publisher: this.#publisher(from, to),
       skipped: () => this.#parts.log.warn(SKIPPED_TEXT, { ...this.#identity }),
       ended: (reason) => this.#end(reason),
@@ -207,7 +241,7 @@ export class ShovelRun {
 
   #end(reason: string | undefined): void {
     if (this.#isOver) return
-    const { left } = this
+    const { progress } = this
     const { failedAttempts } = this.#past.recovery
     this.#subscription?.failed(this.#carrier?.deliveries ?? 0)
     // RabbitMQ closes the connection if it cannot convert the first message, which AMQP 1.0 may deliver.
@@ -218,7 +252,7 @@ export class ShovelRun {
     this.#demand?.stop()
     this.#carrier?.stop()
     this.#connections.close()
-    this.#owner.ended({ reason, left, rotation })
+    this.#owner.ended({ reason, ...progress, rotation })
   }
 }
 

@@ -4,8 +4,9 @@ import { Rotation } from '../amqp10/rotation.ts'
 import type { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { type LinkParts, RecurringRun } from './recurring-run.ts'
-import { PROGRESS_MS } from './shovel-progress.ts'
+import { COUNT_MS, POSITION_MS, type Progress } from './shovel-progress.ts'
 import { type Past, type ShovelIdentity, ShovelRun } from './shovel-run.ts'
+import { needsPosition } from './stream-start.ts'
 
 /** The addresses of the source and the destination. */
 interface Ends {
@@ -16,10 +17,9 @@ interface Ends {
 interface ShovelOwner {
   /** Keeps counting across runs. */
   readonly tally: Tally
-  /** The messages still to move, if the shovel has a limit and has run before. */
-  readonly left: number | undefined
-  /** Reports the messages still to move, at the times of SHOVEL-7. The last call may come after `stop`. */
-  counted(left: number): void
+  readonly progress: Progress
+  /** Called at the times of SHOVEL-7. The last call may come after `stop`. */
+  progressed(progress: Progress): void
   /** Called when the shovel has moved all the messages that it was meant to. */
   done(): void
 }
@@ -29,17 +29,17 @@ export class Shovel {
   readonly #settings: ShovelSettings
   readonly #life: RecurringRun<Ends, ShovelRun>
   readonly #owner: ShovelOwner
-  #past: Pick<Past, 'left' | 'rotation'>
+  #past: Progress & Pick<Past, 'rotation'>
   #countTimer: Timer | undefined
   /** Set while a stopped run waits for its last confirms, which the next run must not count again. */
   #afterStop: 'restart' | 'end' | undefined
 
   constructor(identity: ShovelIdentity, settings: ShovelSettings, parts: LinkParts, owner: ShovelOwner) {
-    const { tally, left, done } = owner
+    const { tally, progress, done } = owner
     this.#owner = owner
     this.#identity = identity
     this.#settings = settings
-    this.#past = { left, rotation: settings.keepsProtocol?.inspects === true ? new Rotation() : undefined }
+    this.#past = { ...progress, rotation: settings.keepsProtocol?.inspects === true ? new Rotation() : undefined }
     tally.source.restart()
     const { timers, clock, log } = parts
     const { reconnectMs: pauseMs } = settings
@@ -55,10 +55,10 @@ export class Shovel {
             running({ source, destination })
             this.#report()
           },
-          stopped: (leftAtStop) => {
+          stopped: (atStop) => {
             const isRestart = this.#afterStop === 'restart'
             this.#afterStop = undefined
-            this.#past = { ...this.#past, left: leftAtStop }
+            this.#past = { ...this.#past, ...atStop }
             this.#report()
             if (isRestart) this.#life.restart()
           },
@@ -77,13 +77,14 @@ export class Shovel {
           },
         }),
     })
+    const isCounted = settings.source.endsAfter !== undefined
     const reportLater = (): void => {
-      this.#countTimer = timers.after(PROGRESS_MS, () => {
+      this.#countTimer = timers.after(isCounted ? COUNT_MS : POSITION_MS, () => {
         reportLater()
         this.#report()
       })
     }
-    if (settings.source.endsAfter !== undefined) reportLater()
+    if (isCounted || needsPosition(settings)) reportLater()
   }
 
   get status(): ShovelStatus {
@@ -112,7 +113,10 @@ export class Shovel {
 
   restart(): void {
     if (this.#afterStop !== undefined) return
-    if (this.#life.run?.left === undefined) this.#life.restart()
+    const { run } = this.#life
+    this.#past = { ...this.#past, ...run?.progress }
+    const hasProgress = this.#past.left !== undefined || (needsPosition(this.#settings) && this.#past.stream !== null)
+    if (run === undefined || !hasProgress) this.#life.restart()
     else {
       this.#afterStop = 'restart'
       this.#life.stop()
@@ -127,8 +131,8 @@ export class Shovel {
   }
 
   #report(): void {
-    const left = this.#life.run?.left ?? this.#past.left
-    if (left !== undefined) this.#owner.counted(left)
+    const { left, stream } = this.#life.run?.progress ?? this.#past
+    this.#owner.progressed({ left, stream })
   }
 }
 

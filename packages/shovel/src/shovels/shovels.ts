@@ -11,16 +11,24 @@ import { NO_VHOST, readShovel, type ShovelSettings, type StaticShovel } from '..
 import { ownerOf } from './owner-of.ts'
 import type { LinkParts } from './recurring-run.ts'
 import { Shovel, type ShovelStatus } from './shovel.ts'
-import { progressOf, storedLeft } from './shovel-progress.ts'
+import {
+  decodeProgress,
+  encodeProgress,
+  type Progress,
+  progressOf,
+  type StaticProgress,
+  storedProgress,
+} from './shovel-progress.ts'
 import type { ShovelIdentity } from './shovel-run.ts'
 
 interface ShovelsOptions extends LinkParts {
   readonly self: NodeId
   readonly staticShovels?: readonly StaticShovel[]
+  readonly staticProgress?: StaticProgress
   metadata(): Metadata
   /** False while the node refuses clients. Another node may then be running its shovels. */
   mayRun(): boolean
-  /** Proposes the parameter with a shovel's count. A running shovel repeats the call if the proposal fails. */
+  /** Proposes the parameter with a shovel's progress. A running shovel repeats the call if the proposal fails. */
   saveProgress(parameter: ParameterRecord): void
   /** Called when a shovel has moved its limit of messages, so that its parameter is deleted. */
   finished(parameter: ParameterRecord): void
@@ -101,8 +109,15 @@ export class Shovels {
         this.#staticWanted.delete(name)
         this.follow()
       }
-      const counted = (left: number): void => void this.#staticLeft.set(name, left)
-      const owner = { tally: new Tally(), left: this.#staticLeft.get(name), counted, done }
+      const { staticProgress } = this.#options
+      const definition = sourceOf(settings)
+      const progressed = ({ left, stream }: Progress): void => {
+        if (left !== undefined) this.#staticLeft.set(name, left)
+        const value = encodeProgress(staticProgress?.get(name), definition, { stream })
+        if (value !== undefined) staticProgress?.set(name, value)
+      }
+      const progress = { ...decodeProgress(staticProgress?.get(name), definition), left: this.#staticLeft.get(name) }
+      const owner = { tally: new Tally(), progress, progressed, done }
       this.#staticRunning.set(name, new Shovel({ vhost: NO_VHOST, name }, settings, this.#options, owner))
     }
   }
@@ -115,17 +130,25 @@ export class Shovels {
     const { metadata, saveProgress } = this.#options
     const shovel: Shovel = new Shovel(identity, settings, this.#options, {
       tally: this.#tallies.of(identity, settings),
-      left: storedLeft(metadata(), parameter),
-      counted: (left) => {
+      progress: storedProgress(metadata(), parameter),
+      progressed: (current) => {
         // A shovel that was deleted and defined again has another record, even if its value is the same.
         const isDefined = metadata().parameter(parameter) === parameter || this.#running.get(key)?.shovel === shovel
-        const progress = isDefined ? progressOf(metadata(), parameter, left) : undefined
+        const progress = isDefined ? progressOf(metadata(), parameter, current) : undefined
         if (progress !== undefined) saveProgress(progress)
       },
       done: () => this.#options.finished(parameter),
     })
     this.#running.set(key, { value, shovel })
   }
+}
+
+/** The settings on which a static shovel's position depends. The others may have another form in a later version. */
+function sourceOf({ source, static: fixed }: ShovelSettings): string {
+  const { origin, addresses } = source
+  const name = origin.kind === 'queue' ? origin.queue : origin.kind === 'address' ? origin.address : ''
+  const plain = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? String(value) : value)
+  return JSON.stringify([addresses, name, fixed?.consumerArguments], plain)
 }
 
 function keyOf(vhost: string, name: string): string {

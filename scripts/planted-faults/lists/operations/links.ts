@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const FAILING_SOURCE = 'test/conformance/links/failing-source.test.ts'
 const AMQP10 = 'test/conformance/links/amqp10-links.test.ts'
+const STREAM = 'packages/server/src/links/shovel-stream.test.ts'
 const CONNECTION = 'packages/shovel/src/client/client-connection.test.ts'
 const INSPECTION = 'packages/shovel/src/amqp10/inspecting-source.test.ts'
 
@@ -14,6 +15,15 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
       'this.#nextOffset = undefined',
       'RECONNECT-4',
     ],
+  }),
+  ...faultsIn('links', 'packages/shovel/src/carrying/stream-cursor.ts', STREAM, {
+    'position-passes-unsettled-messages': ['this.#offsets.size > 0 ?', 'false ?', 'SHOVEL-8'],
+  }),
+  ...faultsIn('links', 'packages/shovel/src/shovels/shovel-run.ts', STREAM, {
+    'stream-starts-at-its-configured-offset': ['isStream ? position : undefined', 'undefined', 'SHOVEL-9'],
+  }),
+  ...faultsIn('links', 'packages/shovel/src/shovels/stream-start.ts', STREAM, {
+    'keeps-the-offset-of-a-deleted-stream': ['< (position.offset ?? 0)', '< 0', 'SHOVEL-10'],
   }),
   ...faultsIn('links', 'packages/shovel/src/amqp10/amqp10-destination.ts', AMQP10, {
     'takes-any-outcome-for-a-confirm': ['outcome === Code.accepted', 'outcome !== Code.received', 'SHOVEL-2'],

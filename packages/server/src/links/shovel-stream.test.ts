@@ -1,0 +1,171 @@
+/** A shovel from a stream skips no message, however it is interrupted (SHOVEL-8 to SHOVEL-10). */
+import { type NodeId, SILENT_LOG } from '@warren/kernel'
+import { SHOVEL_PROGRESS, SHOVEL_PROGRESS_FLAG } from '@warren/model'
+import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
+import { readShovel, Shovels, type StreamOwner } from '@warren/shovel'
+import { until } from '@warren/testkit/nodes'
+import { connect } from 'amqplib'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { addMember, nodeUp, Replica } from '../../../model/src/metadata.arbitrary.ts'
+import { startBroker } from '../index.ts'
+import { SocketStream } from './socket-stream.ts'
+
+const self = 'a' as NodeId
+const PLACE = { component: 'shovel', vhost: '/', name: 's' }
+const STREAM = { arguments: { 'x-queue-type': 'stream' } }
+
+let broker: Awaited<ReturnType<typeof startBroker>>
+let count = 0
+beforeAll(async () => {
+  broker = await startBroker()
+})
+afterAll(() => broker.stop())
+
+async function running(protocol: string, { isStatic = false, source = STREAM, destination = {} } = {}) {
+  count += 1
+  const [from, to] = [`from-${count}`, `to-${count}`]
+  const connection = await connect(broker.url)
+  const channel = await connection.createConfirmChannel()
+  await channel.assertQueue(from, source)
+  await channel.assertQueue(to, { arguments: destination })
+  const origin =
+    protocol === 'amqp10' ? { 'src-address': `/queues/${from}` } : { 'src-queue': from, 'src-predeclared': true }
+  const ends = { 'src-protocol': protocol, 'src-uri': broker.url, 'dest-uri': broker.url, 'dest-queue': to }
+  const definition = { ...ends, ...origin, 'reconnect-delay': 0.01 }
+  const replica = new Replica()
+  const featureFlags = [SHOVEL_PROGRESS_FLAG.name]
+  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: '', featureFlags })
+  for (const command of [addMember(self), nodeUp(self, 1)]) replica.do({ ...command, featureFlags })
+  const define = () => replica.do({ kind: 'setParameter', ...PLACE, value: JSON.stringify(definition) })
+  if (!isStatic) define()
+  const node = { mayStore: true, isConnected: true }
+  const sockets: [SocketStream, StreamOwner][] = []
+  const files = new Map<string, string>()
+  const start = (): Shovels =>
+    new Shovels({
+      ...{ self, timers: NODE_TIMERS, clock: NODE_CLOCK, random: NODE_RANDOM, log: SILENT_LOG },
+      dialer: {
+        dial: (address, owner) => {
+          const socket = new SocketStream(address, owner)
+          sockets.push([socket, owner])
+          if (!node.isConnected) setImmediate(cut)
+          return socket
+        },
+      },
+      memory: { charge: () => {}, isFull: () => false },
+      staticShovels: isStatic ? [{ name: 's', settings: readShovel(definition) }] : [],
+      staticProgress: { get: (name) => files.get(name), set: (name, value) => node.mayStore && files.set(name, value) },
+      clusterName: () => 'c',
+      metadata: () => replica.metadata,
+      mayRun: () => true,
+      saveProgress: (parameter) => node.mayStore && replica.do({ kind: 'setParameter', ...parameter }),
+      finished: () => {},
+    })
+  const cut = (): void => {
+    for (const [socket, owner] of sockets.splice(0)) {
+      socket.destroy()
+      owner.closed('cut')
+    }
+  }
+  let shovels = start()
+  onTestFinished(async () => {
+    shovels.stop()
+    await connection.close()
+  })
+  const runs = () => until('the shovel runs', () => shovels.list()[0]?.state === 'running')
+  await runs()
+  const received: string[] = []
+  return {
+    channel,
+    from,
+    to,
+    received,
+    progress: () => replica.metadata.parameter({ ...PLACE, component: SHOVEL_PROGRESS })?.value,
+    publish(...bodies: string[]): Promise<void> {
+      for (const body of bodies) channel.sendToQueue(from, Buffer.from(body))
+      return channel.waitForConfirms()
+    },
+    /** Returns the distinct messages that have arrived by the time that `last` has. */
+    async arrived(last: string): Promise<string[]> {
+      await until(`${last} has arrived`, async () => {
+        const message = await channel.get(to, { noAck: true })
+        if (message) received.push(String(message.content))
+        return received.includes(last)
+      })
+      return [...new Set(received)].sort()
+    },
+    async during(event: 'reconnect' | 'restart' | 'crash' | 'deletion', work: () => Promise<unknown>): Promise<void> {
+      node.mayStore = event !== 'crash'
+      node.isConnected = event !== 'reconnect'
+      if (event === 'reconnect') cut()
+      else shovels.stop()
+      await until('the source has no consumer', async () => !(await channel.checkQueue(from)).consumerCount)
+      if (event === 'deletion') replica.do({ kind: 'clearParameter', ...PLACE })
+      await work()
+      Object.assign(node, { mayStore: true, isConnected: true })
+      if (event === 'deletion') define()
+      if (event !== 'reconnect') shovels = start()
+      await runs()
+    },
+  }
+}
+
+describe.each(['amqp091', 'amqp10'])('from a stream over %s', (protocol) => {
+  describe.each(['reconnect', 'restart', 'crash'] as const)('after a %s', (event) => {
+    test.each(['dynamic', 'static'])('a %s shovel skips nothing, before or after its first delivery', async (kind) => {
+      const shovel = await running(protocol, { isStatic: kind === 'static' })
+      await shovel.during(event, () => shovel.publish('a', 'b'))
+      await shovel.publish('c')
+      expect(await shovel.arrived('c')).toEqual(['a', 'b', 'c'])
+      await shovel.during(event, () => shovel.publish('d', 'e'))
+      await shovel.publish('f')
+      expect(await shovel.arrived('f')).toEqual(['a', 'b', 'c', 'd', 'e', 'f'])
+    })
+  })
+
+  test('a restart continues at the first message that the destination has refused', async () => {
+    const shovel = await running(protocol, { destination: { 'x-max-length': 2, 'x-overflow': 'reject-publish' } })
+    await shovel.publish('a', 'b', 'c')
+    await until('the destination is full', async () => (await shovel.channel.checkQueue(shovel.to)).messageCount === 2)
+    await shovel.during('restart', async () => expect(shovel.progress()).toContain('"offset":2'))
+    await shovel.arrived('c')
+    expect(shovel.received).toEqual(['a', 'b', 'c'])
+  })
+
+  test('a nacked message is published again, although a stream does not requeue it', async () => {
+    const shovel = await running(protocol, { destination: { 'x-max-length': 1, 'x-overflow': 'reject-publish' } })
+    await shovel.publish('a', 'b')
+    expect(await shovel.arrived('b')).toEqual(['a', 'b'])
+  })
+
+  test('a shovel that is deleted and created again starts at the end', async () => {
+    const shovel = await running(protocol)
+    await shovel.during('deletion', () => shovel.publish('a'))
+    await shovel.publish('b')
+    expect(await shovel.arrived('b')).toEqual(['b'])
+  })
+
+  test.each([1, 4])('a stream that was declared again is read from its start, with %i messages', async (length) => {
+    const shovel = await running(protocol)
+    const bodies = Array.from({ length }, (_, number) => `new ${number}`)
+    await shovel.publish('a', 'b', 'c')
+    await shovel.arrived('c')
+    const second = Math.ceil(Date.now() / 1000)
+    await shovel.during('restart', async () => {
+      await shovel.channel.deleteQueue(shovel.from)
+      await shovel.channel.assertQueue(shovel.from, STREAM)
+      await until('the next second has begun', () => Date.now() > second * 1000)
+      await shovel.publish(...bodies)
+    })
+    for (const body of bodies) await shovel.arrived(body)
+    expect(await shovel.arrived('c')).toEqual(['a', 'b', 'c', ...bodies])
+  })
+
+  test('a queue that is no stream keeps its order after a reconnect, and has no position', async () => {
+    const shovel = await running(protocol, { source: { arguments: { 'x-queue-type': 'quorum' } } })
+    await shovel.during('reconnect', () => shovel.publish('a', 'b'))
+    await shovel.arrived('b')
+    expect(shovel.received).toEqual(['a', 'b'])
+    await shovel.during('restart', async () => expect(shovel.progress()).not.toContain('stream'))
+  })
+})

@@ -1,0 +1,92 @@
+/**
+ * Decides where a run starts if its source is a stream.
+ *
+ * SHOVEL-9 A run continues at the position of the previous one. Before the first delivery no protocol reports an offset,
+ * so the position is the time of the first subscription. It relies on the source's clock not being behind.
+ * SHOVEL-10 Neither protocol reports a queue's type or identity, so a run with a position first opens a probe: a consumer
+ * on its own connection that starts at the position's time. A queue refuses it. In a stream that was deleted and declared
+ * again, it receives an offset that the shovel has passed. The shovel then continues at that time instead, which can only
+ * repeat messages if the cause is a clock that is ahead.
+ */
+import { plainToTable, tableLookup } from '@warren/codec'
+import { parseAgeMs } from '@warren/model'
+import { Amqp10Source } from '../amqp10/amqp10-source.ts'
+import { streamOffsetOf } from '../carrying/carrier.ts'
+import type { Source } from '../carrying/ends.ts'
+import type { StreamPosition } from '../carrying/stream-cursor.ts'
+import { consumersOf, STREAM_OFFSET } from '../client/channel-calls.ts'
+import { Refused } from '../client/client-connection.ts'
+import type { RunConnections } from '../client/run-connections.ts'
+import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
+
+/** A migration's shovels move only queues, and the broker stores the position of a consumer group. */
+export function needsPosition(settings: ShovelSettings): boolean {
+  if (settings.source.origin.kind === 'exchange' || settings.keepsProtocol !== undefined) return false
+  return settings.source.onDemand === undefined && argumentOf(settings, 'x-stream-group') === undefined
+}
+
+/** Undefined if the configured offset means the same message at any time. */
+export function firstPosition(settings: ShovelSettings, nowMs: number): StreamPosition | undefined {
+  const configured = argumentOf(settings, STREAM_OFFSET) ?? { type: 'longstr', value: 'next' }
+  if (configured.type !== 'longstr' || configured.value === 'first') return undefined
+  return { timeMs: Math.max(0, nowMs - (parseAgeMs(configured.value) ?? 0)) }
+}
+
+function argumentOf({ static: fixed, source }: ShovelSettings, name: string): ReturnType<typeof tableLookup> {
+  return tableLookup(fixed?.consumerArguments ?? plainToTable(source.consumerArguments), name)
+}
+
+interface Probe {
+  readonly connections: RunConnections
+  readonly settings: ShovelSettings
+  readonly queue: string
+  readonly position: StreamPosition
+  /** The stream is not the one to which the position's offset refers. */
+  replaced(): void
+  lost(reason: string): void
+}
+
+/** Resolves to false if the source is no stream. Otherwise the probe stays open until its first delivery. */
+export async function probeStream(probe: Probe): Promise<boolean> {
+  const { connections, queue, position } = probe
+  const { addresses, origin } = probe.settings.source
+  // AMQP 0-9-1 has whole seconds. An earlier time would find messages that were moved.
+  const start = { timeMs: Math.ceil((position.timeMs + 1) / 1000) * 1000 }
+  const watch = (source: Source, close: () => void): void => {
+    let hasDelivered = false
+    const nothing = (): void => undefined
+    source.listen({
+      ...{ settled: nothing, returned: nothing, blocked: nothing, drained: nothing },
+      delivered: (_tag, buffer, _addressStart, _addressEnd, header) => {
+        hasDelivered = true
+        if ((streamOffsetOf(buffer, header) ?? Number.POSITIVE_INFINITY) < (position.offset ?? 0)) probe.replaced()
+      },
+      turnEnded: () => {
+        if (hasDelivered) close()
+      },
+      lost: (reason) => {
+        if (isOpen) probe.lost(reason)
+      },
+    })
+  }
+  let isOpen = false
+  if (origin.kind === 'address') {
+    const connection = await connections.connectAmqp10(addresses)
+    const source = new Amqp10Source(connection, { address: queue })
+    watch(source, () => connections.drop(connection))
+    isOpen = await source.attachToStream(start)
+    if (isOpen) await source.consume('', 1)
+    else connections.drop(connection)
+    return isOpen
+  }
+  const connection = await connections.connect(addresses)
+  watch(connection, () => connections.drop(connection))
+  try {
+    await consumersOf(connection, { queue, ackMode: 'on-confirm', arguments: [] }).consume('', 1, start)
+    isOpen = true
+  } catch (error) {
+    connections.drop(connection)
+    if (!(error instanceof Refused && error.isUnsuitable)) throw error
+  }
+  return isOpen
+}
