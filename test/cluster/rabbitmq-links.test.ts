@@ -137,3 +137,28 @@ compared('a federated queue is fed from the other side while its consumers wait'
     })
   }
 })
+
+compared('a shovel continues in a stream of RabbitMQ after its connections are closed (SHOVEL-9)', async () => {
+  const ends = { 'src-uri': theirs.url, 'src-queue': 'log', 'dest-uri': 'amqp://', 'dest-queue': 'log' }
+  await withChannel(theirs, (source) =>
+    withChannel(warren, async (destination) => {
+      const received = new Set<string>()
+      await source.assertQueue('log', { arguments: { 'x-queue-type': 'stream' } })
+      await destination.assertQueue('log')
+      await destination.consume('log', (message) => received.add(String(message?.content)), { noAck: true })
+      await ask('/parameters/shovel/%2F/log', { value: { ...ends, 'reconnect-delay': 2 } })
+      for (const bodies of ['ab', 'cd']) {
+        let pids: string[] = []
+        await until('the shovel is connected', () => {
+          const listed = rabbitmq.ctl('list_connections', 'pid', 'client_properties')
+          pids = listed.split('\n').flatMap((line) => (line.includes('Shovel log') ? line.split('\t', 1) : []))
+          return pids.length > 0
+        })
+        rabbitmq.ctl('close_connection', pids[0] ?? '', 'test')
+        for (const body of bodies) source.sendToQueue('log', Buffer.from(body))
+        await until('the messages have arrived', () => [...bodies].every((body) => received.has(body)))
+      }
+      expect([...received]).toEqual([...'abcd'])
+    }),
+  )
+})
