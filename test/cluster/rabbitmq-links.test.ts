@@ -140,6 +140,9 @@ compared('a federated queue is fed from the other side while its consumers wait'
 
 compared('a shovel continues in a stream of RabbitMQ after its connections are closed (SHOVEL-9)', async () => {
   const ends = { 'src-uri': theirs.url, 'src-queue': 'log', 'dest-uri': 'amqp://', 'dest-queue': 'log' }
+  const headers = { authorization: `Basic ${Buffer.from('guest:guest').toString('base64')}` }
+  const is = async (state: string): Promise<boolean> =>
+    (await (await fetch(`${warren.httpUrl}/api/shovels/vhost/%2F/log`, { headers })).text()).includes(`"${state}"`)
   await withChannel(theirs, (source) =>
     withChannel(warren, async (destination) => {
       const received = new Set<string>()
@@ -148,14 +151,13 @@ compared('a shovel continues in a stream of RabbitMQ after its connections are c
       await destination.consume('log', (message) => received.add(String(message?.content)), { noAck: true })
       await ask('/parameters/shovel/%2F/log', { value: { ...ends, 'reconnect-delay': 2 } })
       for (const bodies of ['ab', 'cd']) {
-        let pids: string[] = []
-        await until('the shovel is connected', () => {
-          const listed = rabbitmq.ctl('list_connections', 'pid', 'client_properties')
-          pids = listed.split('\n').flatMap((line) => (line.includes('Shovel log') ? line.split('\t', 1) : []))
-          return pids.length > 0
-        })
-        rabbitmq.ctl('close_connection', pids[0] ?? '', 'test')
+        await until('the shovel runs', () => is('running'))
+        const listed = rabbitmq.ctl('list_connections', 'pid', 'client_properties').split('\n')
+        const [pid = ''] = listed.find((line) => line.includes('Shovel log'))?.split('\t') ?? []
+        rabbitmq.ctl('close_connection', pid, 'test')
+        await until('the shovel has failed', () => is('terminated'))
         for (const body of bodies) source.sendToQueue('log', Buffer.from(body))
+        await source.waitForConfirms()
         await until('the messages have arrived', () => [...bodies].every((body) => received.has(body)))
       }
       expect([...received]).toEqual([...'abcd'])
