@@ -7,11 +7,11 @@ import { WorkloadRun } from './workload-runs.ts'
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-function runOf(hasMergedSince: (timeMs: number) => boolean) {
+function runOf(hasMergedSince: (timeMs: number) => boolean, assumesSplit = false) {
   const anomalies: Anomaly[] = []
   const clients = new Clients([], new SeededRandom(1))
   const history = { confirmed: 0, anomalies: () => anomalies }
-  const run = new WorkloadRun({ name: 'w', history, start: async () => {} }, clients, hasMergedSince)
+  const run = new WorkloadRun({ name: 'w', assumesSplit, history, start: async () => {} }, clients, hasMergedSince)
   const round = async (during: () => void): Promise<string[]> => {
     run.beginRound(false)
     const violations = run.endRound()
@@ -37,5 +37,15 @@ test('a merge allows the anomalies of its own round and of the next one only', a
   mergeMs = Date.now()
   expect(await round(duplicate('during'))).toEqual([])
   expect(await round(duplicate('next'))).toEqual([])
+  expect(await round(duplicate('later'))).toEqual(['w: 1 duplicate (later)'])
+})
+
+test('a workload that assumes splits may have duplicates until its clients have reconnected', async () => {
+  const lostMs = Date.now()
+  const { anomalies, round } = runOf((timeMs, assumesSplit) => assumesSplit && lostMs >= timeMs, true)
+  const duplicate = (text: string) => () => void anomalies.push(unlessMerged('duplicate', text))
+  for (const text of ['during', 'next', 'reconnect']) expect(await round(duplicate(text))).toEqual([])
+  await vi.advanceTimersByTimeAsync(13_000)
+  await round(() => {})
   expect(await round(duplicate('later'))).toEqual(['w: 1 duplicate (later)'])
 })

@@ -7,7 +7,7 @@ import { CONSUMER_GROUP, Groups, messageGroups } from './groups.ts'
 import { MqttSessions } from './mqtt-sessions.ts'
 import { NamedPublishers } from './named-publishers.ts'
 import { Transactions } from './transactions.ts'
-import { Clients, type Workload } from './workload.ts'
+import { Clients, CONNECTION_MS_MAX, type Workload } from './workload.ts'
 
 export const WORKLOAD_KINDS = ['streams', 'groups', 'mqtt', 'transactions'] as const
 export type WorkloadKind = (typeof WORKLOAD_KINDS)[number]
@@ -165,11 +165,14 @@ export class WorkloadRun {
       return undefined
     }
     const anomalies = this.#workload.history.anomalies().filter((anomaly) => !this.#reported.has(keyOf(anomaly)))
+    const { assumesSplit = false } = this.#workload
+    // A session's exchanges start again at its first reconnect after the split, which can be several short rounds later.
+    const sinceMs = this.#previousStartMs - (assumesSplit ? CONNECTION_MS_MAX : 0)
     let hasMerged: boolean | undefined
     const isAllowed = (anomaly: Anomaly): boolean => {
       if (!anomaly.isAllowedByMerge) return false
       if (this.#allowed.has(keyOf(anomaly))) return true
-      hasMerged ??= this.#hasMergedSince(this.#previousStartMs, this.#workload.assumesSplit === true)
+      hasMerged ??= this.#hasMergedSince(sinceMs, assumesSplit)
       return hasMerged
     }
     this.#allowed = new Map(anomalies.filter(isAllowed).map((anomaly) => [keyOf(anomaly), anomaly]))
