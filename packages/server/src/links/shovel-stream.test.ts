@@ -21,7 +21,9 @@ beforeAll(async () => {
 })
 afterAll(() => broker.stop())
 
-async function running(protocol: string, { isStatic = false, source = STREAM, destination = {} } = {}) {
+async function running(protocol: string, options = {}) {
+  const { isStatic = false, source = STREAM, destination = {}, keys = {}, aheadMs = 0 } = options
+  const clock = { nowMs: () => NODE_CLOCK.nowMs(), wallMs: () => NODE_CLOCK.wallMs() + aheadMs }
   count += 1
   const [from, to] = [`from-${count}`, `to-${count}`]
   const connection = await connect(broker.url)
@@ -31,7 +33,7 @@ async function running(protocol: string, { isStatic = false, source = STREAM, de
   const origin =
     protocol === 'amqp10' ? { 'src-address': `/queues/${from}` } : { 'src-queue': from, 'src-predeclared': true }
   const ends = { 'src-protocol': protocol, 'src-uri': broker.url, 'dest-uri': broker.url, 'dest-queue': to }
-  const definition = { ...ends, ...origin, 'reconnect-delay': 0.01 }
+  const definition = { ...ends, ...origin, ...keys, 'reconnect-delay': 0.01 }
   const replica = new Replica()
   const featureFlags = [SHOVEL_PROGRESS_FLAG.name]
   replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: '', featureFlags })
@@ -43,7 +45,7 @@ async function running(protocol: string, { isStatic = false, source = STREAM, de
   const files = new Map<string, string>()
   const start = (): Shovels =>
     new Shovels({
-      ...{ self, timers: NODE_TIMERS, clock: NODE_CLOCK, random: NODE_RANDOM, log: SILENT_LOG },
+      ...{ self, timers: NODE_TIMERS, clock, random: NODE_RANDOM, log: SILENT_LOG },
       dialer: {
         dial: (address, owner) => {
           const socket = new SocketStream(address, owner)
@@ -161,6 +163,23 @@ describe.each(['amqp091', 'amqp10'])('from a stream over %s', (protocol) => {
     expect(await shovel.arrived('c')).toEqual(['a', 'b', 'c', ...bodies])
   })
 
+  test("a source whose clock is a few seconds behind loses nothing before the shovel's first delivery", async () => {
+    const shovel = await running(protocol, { aheadMs: 4000 })
+    await shovel.during('restart', () => shovel.publish('a'))
+    await shovel.publish('b')
+    expect(await shovel.arrived('b')).toEqual(['a', 'b'])
+  })
+
+  test('the probe does not delete an auto-delete queue', async () => {
+    const shovel = await running(protocol, { source: {} })
+    await shovel.during('restart', async () => {
+      await shovel.channel.deleteQueue(shovel.from)
+      await shovel.channel.assertQueue(shovel.from, { autoDelete: true })
+      await shovel.publish('a', 'b')
+    })
+    expect(await shovel.arrived('b')).toEqual(['a', 'b'])
+  })
+
   test('a queue that is no stream keeps its order after a reconnect, and has no position', async () => {
     const shovel = await running(protocol, { source: { arguments: { 'x-queue-type': 'quorum' } } })
     await shovel.during('reconnect', () => shovel.publish('a', 'b'))
@@ -168,4 +187,14 @@ describe.each(['amqp091', 'amqp10'])('from a stream over %s', (protocol) => {
     expect(shovel.received).toEqual(['a', 'b'])
     await shovel.during('restart', async () => expect(shovel.progress()).not.toContain('stream'))
   })
+})
+
+test('with `last`, a shovel that has had no delivery continues at the start of the stream', async () => {
+  const keys = { 'src-consumer-args': { 'x-stream-offset': 'last' } }
+  const shovel = await running('amqp091', { keys, aheadMs: 3_600_000 })
+  await shovel.during('restart', async () => {
+    for (const body of 'ab') await shovel.publish(body)
+  })
+  await shovel.publish('c')
+  expect(await shovel.arrived('c')).toEqual(['a', 'b', 'c'])
 })

@@ -70,16 +70,21 @@ export class Amqp10Source implements Source, Consumers {
     })
   }
 
-  /** Attaches without credit. Resolves to false if the source is no stream, and the connection must then be closed. */
-  async attachToStream(start: StreamStart): Promise<boolean> {
+  /**
+   * Attaches without credit. Resolves to false if the source is no stream, and the connection must then be closed.
+   * `wasStream`: the source has delivered an offset before.
+   */
+  async attachToStream(start: StreamStart, wasStream: boolean): Promise<boolean> {
     try {
       this.#link = await this.#connection.session.attach({ ...this.#options, filter: filterOf(start) })
       return this.#link.isFiltered
     } catch (error) {
       // A queue of Warren or RabbitMQ 4 ignores the filter. Other brokers, whose addresses differ, may refuse it.
       const mayRefuse = !this.#options.address.startsWith('/queues/')
-      if (mayRefuse && error instanceof Ended && error.condition !== 'amqp:not-found') return false
-      throw error
+      if (!mayRefuse || !(error instanceof Ended) || error.condition === 'amqp:not-found') throw error
+      // RabbitMQ reports a stream without a running replica on the node as an internal error.
+      if (wasStream && error.condition === 'amqp:internal-error') throw error
+      return false
     }
   }
 

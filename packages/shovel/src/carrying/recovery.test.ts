@@ -37,3 +37,13 @@ test.each([{ deliveries: 1 }, { mayHaveBacklog: false }, { lastsMs: 60_000 }])(
     expect(recovery.pauseMs(5_000)).toBe(5_000)
   },
 )
+
+test('a stream continues at its next offset, although it has refused an offset before (RECONNECT-4)', async () => {
+  const recovery = Object.assign(new Recovery(), { isWary: true, mayBeStream: false })
+  const starts: unknown[] = []
+  const consumers = { consume: async (_tag, _count, start) => void starts.push(start), cancel: async () => {} }
+  const subscription = new Subscription({ consumers, consumerTag: '', start: { offset: 7 }, recovery, clock: new ManualTime() })
+  await subscription.set(true)
+  await subscription.widen(7)
+  expect(starts).toEqual([{ offset: 7 }, { offset: 8 }])
+})

@@ -95,9 +95,9 @@ export class Subscription {
 
   /** Called when the requeued messages have passed. */
   widen(streamOffset: number | undefined): Promise<void> {
-    const { recovery } = this.#options
+    const { recovery, start } = this.#options
     recovery.isWary = false
-    if (streamOffset !== undefined && recovery.mayBeStream) this.#nextOffset = streamOffset + 1
+    if (streamOffset !== undefined && (recovery.mayBeStream || start !== undefined)) this.#nextOffset = streamOffset + 1
     return this.set(this.#isWanted)
   }
 

@@ -46,7 +46,6 @@ const LENGTH_BYTES = 4
 
 const NOT_FOUND = 404
 const RESOURCE_LOCKED = 405
-const PRECONDITION_FAILED = 406
 const CONNECTION_FORCED = 320
 const INTERNAL_ERROR = 541
 
@@ -377,13 +376,13 @@ export class Refused extends Error {
   /** Whether the cause was a shutdown or an operator, rather than something that the client sent. */
   readonly isForced: boolean
   readonly isInternal: boolean
-  /** Whether the request does not suit the queue: its type, or its being exclusive. */
-  readonly isUnsuitable: boolean
+  /** Whether the queue is exclusive to another connection. */
+  readonly isLocked: boolean
 
   constructor(code: number, text: string) {
     super(text)
     this.isNotFound = code === NOT_FOUND
-    this.isUnsuitable = code === PRECONDITION_FAILED || code === RESOURCE_LOCKED
+    this.isLocked = code === RESOURCE_LOCKED
     this.isInternal = code === INTERNAL_ERROR
     this.isForced = code === CONNECTION_FORCED
   }

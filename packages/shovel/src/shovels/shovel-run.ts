@@ -17,7 +17,7 @@ import { amqp10Changes, propertiesRewriter } from './forward-headers.ts'
 import type { LinkParts } from './recurring-run.ts'
 import { type OpenDestination, type OpenSource, openDestination, openSource } from './shovel-ends.ts'
 import type { Progress } from './shovel-progress.ts'
-import { firstPosition, needsPosition, probeStream } from './stream-start.ts'
+import { CLOCK_BEHIND_MS, firstPosition, needsPosition, probeStream } from './stream-start.ts'
 
 export interface ShovelIdentity {
   readonly vhost: string
@@ -61,8 +61,9 @@ export class ShovelRun {
   #demand: DemandConsumer | undefined
   #limit: number | undefined
   #cursor: StreamCursor | undefined
-  /** The position while there is no cursor. */
+  /** The position while the cursor has none. */
   #stream: Progress['stream']
+  #closeProbe: (() => void) | undefined
   #isOver = false
 
   constructor(identity: ShovelIdentity, settings: ShovelSettings, past: Past, parts: LinkParts, owner: RunOwner) {
@@ -126,6 +127,7 @@ export class ShovelRun {
     if (this.#isOver) return
     if (onDemand === undefined || from.basic === undefined) await named('source', subscription.set(true))
     else this.#followDemand(onDemand, subscription, from.basic, from.queue)
+    this.#closeProbe?.()
     if (!this.#isOver) this.#owner.running(from.shown, to.shown)
   }
 
@@ -142,15 +144,18 @@ export class ShovelRun {
       ...{ connections: this.#connections, settings: this.#settings, queue, position },
       replaced: () => {
         this.#cursor = undefined
-        this.#stream = { timeMs: position.timeMs }
+        this.#stream = { timeMs: Math.max(0, position.timeMs - CLOCK_BEHIND_MS) }
         this.#end(REPLACED_TEXT)
       },
       lost: (reason) => this.#end(`source: ${reason}`),
+      afterSubscribing: (close) => {
+        this.#closeProbe = close
+      },
     })
-    if (this.#isOver) return undefined
-    if (isStream) this.#cursor = new StreamCursor(position, clock)
-    else this.#stream = null
-    return isStream ? position : undefined
+    const start = isStream ? position : undefined
+    // Only a delivery without an offset discards the position, because a refusal may be temporary.
+    if (!this.#isOver) this.#cursor = new StreamCursor(start, clock)
+    return start
   }
 
   #followDemand(settings: OnDemand, subscription: Subscription, source: ClientConnection, queue: string): void {

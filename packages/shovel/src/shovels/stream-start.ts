@@ -2,11 +2,12 @@
  * Decides where a run starts if its source is a stream.
  *
  * SHOVEL-9 A run continues at the position of the previous one. Before the first delivery no protocol reports an offset,
- * so the position is the time of the first subscription. It relies on the source's clock not being behind.
+ * so the position is the time of the first subscription. It relies on the source's clock being at most
+ * `CLOCK_BEHIND_MS` behind.
  * SHOVEL-10 Neither protocol reports a queue's type or identity, so a run with a position first opens a probe: a consumer
  * on its own connection that starts at the position's time. A queue refuses it. In a stream that was deleted and declared
  * again, it receives an offset that the shovel has passed. The shovel then continues at that time instead, which can only
- * repeat messages if the cause is a clock that is ahead.
+ * repeat messages if the cause is a clock that is ahead. Any other refusal fails the run, which keeps the position.
  */
 import { plainToTable, tableLookup } from '@warren/codec'
 import { parseAgeMs } from '@warren/model'
@@ -19,6 +20,9 @@ import { Refused } from '../client/client-connection.ts'
 import type { RunConnections } from '../client/run-connections.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 
+/** A position in time is set back by this much, in case the source's clock is behind. */
+export const CLOCK_BEHIND_MS = 5_000
+
 /** A migration's shovels move only queues, and the broker stores the position of a consumer group. */
 export function needsPosition(settings: ShovelSettings): boolean {
   if (settings.source.origin.kind === 'exchange' || settings.keepsProtocol !== undefined) return false
@@ -29,7 +33,9 @@ export function needsPosition(settings: ShovelSettings): boolean {
 export function firstPosition(settings: ShovelSettings, nowMs: number): StreamPosition | undefined {
   const configured = argumentOf(settings, STREAM_OFFSET) ?? { type: 'longstr', value: 'next' }
   if (configured.type !== 'longstr' || configured.value === 'first') return undefined
-  return { timeMs: Math.max(0, nowMs - (parseAgeMs(configured.value) ?? 0)) }
+  // The last batch may have any age. Unless the stream is empty, its delivery replaces this position at once.
+  if (configured.value === 'last') return { timeMs: 0 }
+  return { timeMs: Math.max(0, nowMs - CLOCK_BEHIND_MS - (parseAgeMs(configured.value) ?? 0)) }
 }
 
 function argumentOf({ static: fixed, source }: ShovelSettings, name: string): ReturnType<typeof tableLookup> {
@@ -44,6 +50,8 @@ interface Probe {
   /** The stream is not the one to which the position's offset refers. */
   replaced(): void
   lost(reason: string): void
+  /** Calls `close` once the run has its own consumer, because an auto-delete queue is deleted with its last one. */
+  afterSubscribing(close: () => void): void
 }
 
 /** Resolves to false if the source is no stream. Otherwise the probe stays open until its first delivery. */
@@ -74,9 +82,9 @@ export async function probeStream(probe: Probe): Promise<boolean> {
     const connection = await connections.connectAmqp10(addresses)
     const source = new Amqp10Source(connection, { address: queue })
     watch(source, () => connections.drop(connection))
-    isOpen = await source.attachToStream(start)
+    isOpen = await source.attachToStream(start, position.offset !== undefined)
     if (isOpen) await source.consume('', 1)
-    else connections.drop(connection)
+    else probe.afterSubscribing(() => connections.drop(connection))
     return isOpen
   }
   const connection = await connections.connect(addresses)
@@ -86,7 +94,8 @@ export async function probeStream(probe: Probe): Promise<boolean> {
     isOpen = true
   } catch (error) {
     connections.drop(connection)
-    if (!(error instanceof Refused && error.isUnsuitable)) throw error
+    // RabbitMQ refuses with the same code if a stream has no running replica on the node.
+    if (!(error instanceof Refused && (error.isLocked || error.message.includes(STREAM_OFFSET)))) throw error
   }
   return isOpen
 }
