@@ -42,7 +42,13 @@ test('a stream continues at its next offset, although it has refused an offset b
   const recovery = Object.assign(new Recovery(), { isWary: true, mayBeStream: false })
   const starts: unknown[] = []
   const consumers = { consume: async (_tag, _count, start) => void starts.push(start), cancel: async () => {} }
-  const subscription = new Subscription({ consumers, consumerTag: '', start: { offset: 7 }, recovery, clock: new ManualTime() })
+  const subscription = new Subscription({
+    consumers,
+    consumerTag: '',
+    start: { offset: 7 },
+    recovery,
+    clock: new ManualTime(),
+  })
   await subscription.set(true)
   await subscription.widen(7)
   expect(starts).toEqual([{ offset: 7 }, { offset: 8 }])
