@@ -5,9 +5,10 @@
  * so the position is the time of the first subscription. It relies on the source's clock being at most
  * `CLOCK_BEHIND_MS` behind.
  * SHOVEL-10 Neither protocol reports a queue's type or identity, so a run with a position first opens a probe: a consumer
- * on its own connection that starts at the position's time. A queue refuses it. In a stream that was deleted and declared
- * again, it receives an offset that the shovel has passed. The shovel then continues at that time instead, which can only
- * repeat messages if the cause is a clock that is ahead. Any other refusal fails the run, which keeps the position.
+ * on its own connection that starts at the position's time. A queue refuses that start, or ignores it over AMQP 1.0. Other
+ * refusals fail the run, which keeps the position. In a stream that was deleted and declared again, the probe receives an
+ * offset that the shovel has passed. The shovel then continues `CLOCK_BEHIND_MS` before that time instead, which can only
+ * repeat messages if the cause is a clock that is ahead.
  */
 import { plainToTable, tableLookup } from '@warren/codec'
 import { parseAgeMs } from '@warren/model'
@@ -33,7 +34,7 @@ export function needsPosition(settings: ShovelSettings): boolean {
 export function firstPosition(settings: ShovelSettings, nowMs: number): StreamPosition | undefined {
   const configured = argumentOf(settings, STREAM_OFFSET) ?? { type: 'longstr', value: 'next' }
   if (configured.type !== 'longstr' || configured.value === 'first') return undefined
-  // The last batch may have any age. Unless the stream is empty, its delivery replaces this position at once.
+  // The last batch may have any age. If this run delivers nothing, the next run therefore moves the whole stream.
   if (configured.value === 'last') return { timeMs: 0 }
   return { timeMs: Math.max(0, nowMs - CLOCK_BEHIND_MS - (parseAgeMs(configured.value) ?? 0)) }
 }

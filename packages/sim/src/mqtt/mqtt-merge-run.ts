@@ -89,7 +89,7 @@ export class MqttMergeRun {
     await cluster.pass(world.between(100, 500))
   }
 
-  /** A short cut ends before a side continues alone, or before the other side has noticed it. */
+  /** A short partition ends before a side continues alone, or before the other side has noticed it. */
   async #partition(): Promise<void> {
     const [world, cluster] = [this.#world, this.#cluster]
     const ids = [...cluster.nodes.keys()]
