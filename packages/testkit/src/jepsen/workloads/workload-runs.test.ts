@@ -14,9 +14,13 @@ function runOf(hasMergedSince: (timeMs: number) => boolean, assumesSplit = false
   const run = new WorkloadRun({ name: 'w', assumesSplit, history, start: async () => {} }, clients, hasMergedSince)
   const round = async (during: () => void): Promise<string[]> => {
     run.beginRound(false)
-    const violations = run.endRound()
+    let isOver = false
+    const violations = run.endRound().finally(() => {
+      isOver = true
+    })
     during()
-    await vi.runAllTimersAsync()
+    // Test files share a process, so a recurring timer of an earlier file can keep the timers from ever running out.
+    while (!isOver) await vi.advanceTimersToNextTimerAsync()
     return violations
   }
   return { anomalies, clients, round }
