@@ -396,7 +396,8 @@ test('a stream that only the lost history had is republished into the stream of 
   expect(await cluster.read('b')).toBe('0:lost')
 })
 
-test('saved messages do not reach a stream of another vhost that has their uid after a forced start', async () => {
+/** The stopped node a has the message `lost` from a lost history, and the winning side has `y` in its place. */
+async function withLostMessage(): Promise<StreamCluster> {
   const cluster = await StreamCluster.open('abc')
   await cluster.publish('a', 'x')
   for (const node of 'bc') cluster.hold('a', node)
@@ -404,6 +405,11 @@ test('saved messages do not reach a stream of another vhost that has their uid a
   await cluster.crash('a')
   await cluster.publish('b', 'y')
   await loseHistory(cluster, 'a')
+  return cluster
+}
+
+test('saved messages do not reach a stream of another vhost that has their uid after a forced start', async () => {
+  const cluster = await withLostMessage()
   const { dataDisk } = cluster.queues.node('a')
   const history = await readLostHistory(dataDisk)
   await writeHistory(dataDisk, { ...history, queues: history.queues.map((queue) => ({ ...queue, vhost: 'other' })) })
@@ -422,13 +428,7 @@ test('a log stays marked if the node crashes just after it has forgotten the los
 })
 
 test('saved chunks stay on disk if their republishing fails (DIVERGED-3)', async () => {
-  const cluster = await StreamCluster.open('abc')
-  await cluster.publish('a', 'x')
-  for (const node of 'bc') cluster.hold('a', node)
-  await cluster.publish('a', 'lost')
-  await cluster.crash('a')
-  await cluster.publish('b', 'y')
-  await loseHistory(cluster, 'a')
+  const cluster = await withLostMessage()
   await cluster.restart('a')
   const confirm = vi.spyOn(cluster.stream('a'), 'confirm')
   confirm.mockImplementation((tracker, seqNo) => tracker.partFailed(seqNo))

@@ -139,11 +139,7 @@ export class MqttMergeRun {
   }
 
   #repeat(gapMsMax: number, act: () => void): void {
-    this.#world.schedule(this.#world.between(1, gapMsMax), () => {
-      if (this.#isOver) return
-      act()
-      this.#repeat(gapMsMax, act)
-    })
+    this.#world.repeat(gapMsMax, () => this.#isOver, act)
   }
 
   /** A device is not idle while it holds a packet id, so every exchange must end. */

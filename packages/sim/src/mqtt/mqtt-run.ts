@@ -227,11 +227,7 @@ export class MqttRun {
   }
 
   #repeat(gapMsMax: number, act: () => void): void {
-    this.#world.schedule(this.#world.between(1, gapMsMax), () => {
-      if (this.#isOver) return
-      act()
-      this.#repeat(gapMsMax, act)
-    })
+    this.#world.repeat(gapMsMax, () => this.#isOver, act)
   }
 
   #settle(what: string): Promise<void> {

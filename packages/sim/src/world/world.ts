@@ -63,6 +63,15 @@ export class World {
     return event
   }
 
+  /** Calls `act` at random intervals of 1 to `gapMsMax` ms, until `isOver`. */
+  repeat(gapMsMax: number, isOver: () => boolean, act: () => void): void {
+    this.schedule(this.between(1, gapMsMax), () => {
+      if (isOver()) return
+      act()
+      this.repeat(gapMsMax, isOver, act)
+    })
+  }
+
   /** Notes an event for the failure report. `details` must not change afterwards. */
   note(what: string, ...details: readonly unknown[]): void {
     this.#trace.add(this.#nowMs, what, details)
