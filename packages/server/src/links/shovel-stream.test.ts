@@ -189,12 +189,15 @@ describe.each(['amqp091', 'amqp10'])('from a stream over %s', (protocol) => {
   })
 })
 
-test('with `last`, a shovel that has had no delivery continues at the start of the stream', async () => {
+test.each([
+  ['recent', 0, ['a', 'b', 'c']],
+  ['an hour old', 3_600_000, ['c']],
+])('with `last`, a shovel without a delivery continues by time: the messages are %s', async (_, aheadMs, moved) => {
   const keys = { 'src-consumer-args': { 'x-stream-offset': 'last' } }
-  const shovel = await running('amqp091', { keys, aheadMs: 3_600_000 })
+  const shovel = await running('amqp091', { keys, aheadMs })
   await shovel.during('restart', async () => {
     for (const body of 'ab') await shovel.publish(body)
   })
   await shovel.publish('c')
-  expect(await shovel.arrived('c')).toEqual(['a', 'b', 'c'])
+  expect(await shovel.arrived('c')).toEqual(moved)
 })
