@@ -250,7 +250,7 @@ export class Flights {
     return index === 0 || this.#flights.has(derived) ? this.#freeId() : derived
   }
 
-  /** FLIGHT-3. Only exchanges of earlier connections and overdue ones can exhaust the pool. Other ids are not released. */
+  /** FLIGHT-3. Only exchanges of earlier connections and overdue ones can exhaust the pool. Ids beyond the pool are not released. */
   #pooledId(): number {
     for (let left = this.#poolSize; left > 0; left -= 1) {
       const packetId = POOL_START + this.#poolOffset

@@ -1,4 +1,4 @@
-/** A shovel from a stream skips no message, however it is interrupted (SHOVEL-8 to SHOVEL-10). */
+/** A shovel from a stream continues at its position, however it is interrupted (SHOVEL-8 to SHOVEL-10). */
 import { type NodeId, SILENT_LOG } from '@warren/kernel'
 import { SHOVEL_PROGRESS, SHOVEL_PROGRESS_FLAG } from '@warren/model'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'

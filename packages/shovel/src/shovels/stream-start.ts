@@ -34,7 +34,7 @@ export function needsPosition(settings: ShovelSettings): boolean {
 export function firstPosition(settings: ShovelSettings, nowMs: number): StreamPosition | undefined {
   const configured = argumentOf(settings, STREAM_OFFSET) ?? { type: 'longstr', value: 'next' }
   if (configured.type !== 'longstr' || configured.value === 'first') return undefined
-  // With `last` this may miss an older last batch. The only position that cannot is the start of the whole stream.
+  // With `last`, this position misses an older last batch. The alternative would be to move the whole stream.
   return { timeMs: Math.max(0, nowMs - CLOCK_BEHIND_MS - (parseAgeMs(configured.value) ?? 0)) }
 }
 

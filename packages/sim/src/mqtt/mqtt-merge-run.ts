@@ -2,7 +2,7 @@
  * One seed of MQTT under `autoheal`. Devices with persistent sessions publish and subscribe at QoS 2, and move between the
  * sides of a partition with open exchanges. One subscriber passes a message on at PUBLISH, and the other at PUBREL.
  *
- * SIM-MQTT-1 holds as in `mqtt-ledger.ts`. SIM-MQTT-2 holds until the first cut, also while a node is stopped and started again.
+ * SIM-MQTT-1 holds as in `mqtt-ledger.ts`. SIM-MQTT-2 holds until the first partition, also while a node is stopped and started again.
  */
 import type { NodeId, PolicyName, VhostName } from '@warren/kernel'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
