@@ -67,14 +67,20 @@ test.each([
   ['autoheal', 'is cut off', true],
   ['autoheal', 'crashes', false],
   ['auto', 'is cut off', false],
-])('with %s, the majority records a split if a member %s: %s (SPLIT-1)', (kind, fault, isRecorded) => {
-  const cluster = new TestCluster({ handling: { kind } })
-  const [a, , c] = cluster.running('a', 'b', 'c')
-  if (fault === 'crashes') c.crash()
-  else cluster.network.isolate(c.id)
-  cluster.until(() => a.service.metadata.member(c.id).running === false, 'the member is down')
-  expect(possibleSplits(a.service.metadata).isOngoing).toBe(isRecorded)
-})
+])(
+  'with %s, the majority suspects a split at once, and then records it, if a member %s: %s (SPLIT-1)',
+  (kind, fault, isRecorded) => {
+    const cluster = new TestCluster({ handling: { kind } })
+    const [a, , c] = cluster.running('a', 'b', 'c')
+    const suspicions = []
+    a.service.onReachable(() => suspicions.push(a.service.suspectsSplit))
+    if (fault === 'crashes') c.crash()
+    else cluster.network.isolate(c.id)
+    cluster.until(() => a.service.metadata.member(c.id).running === false, 'the member is down')
+    expect(suspicions).toEqual([isRecorded])
+    expect(possibleSplits(a.service.metadata).isOngoing).toBe(isRecorded)
+  },
+)
 
 function merge(cluster: TestCluster, nodes: readonly TestNode[]): void {
   cluster.until(() => nodes.every(isAlone), 'both sides serve')
@@ -117,19 +123,4 @@ test.each([
   node.startOver()
   cluster.until(() => other.service.metadata.member(node.id).running, 'the member has returned')
   expect([during, possibleSplits(other.service.metadata)]).toEqual([before, before])
-})
-
-test.each([
-  ['autoheal', 'is cut off', true],
-  ['autoheal', 'crashes', false],
-  ['auto', 'is cut off', false],
-])('with %s, a node suspects a split as soon as a member %s: %s', (kind, fault, isSuspected) => {
-  const cluster = new TestCluster({ handling: { kind } })
-  const [a, , c] = cluster.running('a', 'b', 'c')
-  const suspicions = []
-  a.service.onReachable(() => suspicions.push(a.service.suspectsSplit))
-  if (fault === 'crashes') c.crash()
-  else cluster.network.isolate(c.id)
-  cluster.until(() => suspicions.length > 0, 'the member is unreachable')
-  expect(suspicions).toEqual([isSuspected])
 })

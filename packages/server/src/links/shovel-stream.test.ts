@@ -45,7 +45,11 @@ async function running(protocol: string, options = {}) {
   const files = new Map<string, string>()
   const start = (): Shovels =>
     new Shovels({
-      ...{ self, timers: NODE_TIMERS, clock, random: NODE_RANDOM, log: SILENT_LOG },
+      self,
+      timers: NODE_TIMERS,
+      clock,
+      random: NODE_RANDOM,
+      log: SILENT_LOG,
       dialer: {
         dial: (address, owner) => {
           const socket = new SocketStream(address, owner)

@@ -116,7 +116,12 @@ export class ShovelRun {
     if (this.#isOver) return
     const { onDemand, prefetch } = settings
     const subscription = new Subscription({
-      ...{ source: from.source, consumers: from.consumers, prefetch, ackMode, recovery, start },
+      source: from.source,
+      consumers: from.consumers,
+      prefetch,
+      ackMode,
+      recovery,
+      start,
       consumerTag: onDemand === undefined ? '' : DEMAND_TAG,
       mayHaveBacklog: from.ready !== 0,
       clock: this.#parts.clock,
@@ -141,7 +146,10 @@ export class ShovelRun {
       return undefined
     }
     const isStream = await probeStream({
-      ...{ connections: this.#connections, settings: this.#settings, queue, position },
+      connections: this.#connections,
+      settings: this.#settings,
+      queue,
+      position,
       replaced: () => {
         this.#cursor = undefined
         this.#stream = { timeMs: Math.max(0, position.timeMs - CLOCK_BEHIND_MS) }

@@ -64,7 +64,10 @@ export async function probeStream(probe: Probe): Promise<boolean> {
     let hasDelivered = false
     const nothing = (): void => undefined
     source.listen({
-      ...{ settled: nothing, returned: nothing, blocked: nothing, drained: nothing },
+      settled: nothing,
+      returned: nothing,
+      blocked: nothing,
+      drained: nothing,
       delivered: (_tag, buffer, _addressStart, _addressEnd, header) => {
         hasDelivered = true
         if ((streamOffsetOf(buffer, header) ?? Number.POSITIVE_INFINITY) < (position.offset ?? 0)) probe.replaced()
