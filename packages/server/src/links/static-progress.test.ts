@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SILENT_LOG } from '@warren/kernel'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { removals } from '../node/data-removal.ts'
 import { openStaticProgress } from './static-progress.ts'
 
 function emptyDirectory() {
@@ -26,4 +27,19 @@ test('a damaged file is ignored, and progress that could not be written does not
   rmSync(directory, { recursive: true })
   progress.set('a', 'of a')
   expect(progress.get('a')).toBeUndefined()
+})
+
+test('progress survives a reset, as the shovel and its remote stream do', async () => {
+  const { directory, open } = emptyDirectory()
+  open('a').set('a', 'of a')
+  await removals(directory, { syncDirectory: async () => {} }).wipe()
+  expect(open('a').get('a')).toBe('of a')
+})
+
+test.each(['{"version":1}', '{"version":2,"progress":[["a","of a"]]}'])('the file %s is reported', (text) => {
+  const { directory } = emptyDirectory()
+  writeFileSync(join(directory, 'static-shovels.json'), text)
+  const error = vi.fn()
+  expect(openStaticProgress(directory, ['a'], { error }).get('a')).toBeUndefined()
+  expect(error).toHaveBeenCalledOnce()
 })

@@ -6,10 +6,17 @@ import { LOCK_FILE } from '@warren/node-files'
 import { type NodeDisk, START_RESERVE_FILE } from '@warren/platform'
 import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
 import type { IdentityFiles } from '../lifecycle/identity-store.ts'
+import { STATIC_PROGRESS_FILE } from '../links/static-progress.ts'
 
 /** In the data directory. A detached node has no terminal to log to. */
 export const DETACHED_LOG_FILE = 'warren.log'
-const PRESERVED_FILES: readonly string[] = [IDENTITY_FILE, DETACHED_LOG_FILE, PLUGINS_FILE, START_RESERVE_FILE]
+const PRESERVED_FILES: readonly string[] = [
+  IDENTITY_FILE,
+  DETACHED_LOG_FILE,
+  PLUGINS_FILE,
+  START_RESERVE_FILE,
+  STATIC_PROGRESS_FILE,
+]
 
 /** Each removal is synced before it resolves, because the identity file then records it as done. */
 export function removals(
