@@ -56,7 +56,7 @@ test('a drained node sends its clients away and passes on its queues, until it i
     await declaring.close()
     const load = new ConfirmedLoad('ha.flow')
     const consumer = new OrderedConsumer('ha.flow')
-    await load.start(two.uri)
+    await load.start(two.uri, consumer.delivered)
     await consumer.start(three.uri)
     await load.flows()
     expect(await leader(two, 'ha.flow')).toBe(one.name)
@@ -98,8 +98,7 @@ test('a drained node sends its clients away and passes on its queues, until it i
     await load.flows()
 
     await load.stop()
-    // The publisher is faster than the consumer, so a backlog remains.
-    await until('what was confirmed is delivered', () => consumer.missing(load.confirmed) === 0, 90_000)
+    expect(await consumer.catchUp(load.confirmed)).toEqual([])
     await consumer.stop()
     expect(consumer).toMatchObject({ late: [], unmarked: [], isCancelled: false })
   } finally {

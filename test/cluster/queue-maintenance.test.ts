@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { ConfirmedLoad, OrderedConsumer, open } from '@warren/testkit/clients'
 import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
-import { queueFacts, until } from '@warren/testkit/nodes'
+import { queueFacts } from '@warren/testkit/nodes'
 import mqtt from 'mqtt'
 import rhea from 'rhea'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
@@ -136,14 +136,14 @@ test.each([
   await declare(name, 1, table)
   const [load, consumer] = [new ConfirmedLoad(name), new OrderedConsumer(name)]
   await consumer.start(node(3).uri)
-  await load.start(node(2).uri)
+  await load.start(node(2).uri, consumer.delivered)
   for (const to of [2, 3, 3, 1, 3, 2, 1]) {
     await node(1).mustCtl('move_queue', name, node(to).name)
     expect(await queue(name)).toMatchObject({ node: node(to).name, policy: null })
     await load.flows(200)
   }
   await load.stop()
-  await until('every confirmed message is delivered', () => consumer.missing(load.confirmed) === 0, 60_000)
+  expect(await consumer.catchUp(load.confirmed)).toEqual([])
   await consumer.stop()
   const { isCancelled, late, unmarked } = consumer
   expect({ nacked: load.nacked.size, isCancelled, late, unmarked }).toEqual({

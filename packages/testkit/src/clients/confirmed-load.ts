@@ -3,6 +3,7 @@ import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib'
 import { until } from '../nodes/index.ts'
 
 const WINDOW = 200
+const BACKLOG_MAX = 10_000
 const CONNECT_MS = 15_000
 
 export interface Drained {
@@ -36,13 +37,17 @@ export class ConfirmedLoad {
     return this.#next - 1
   }
 
-  /** Publishes persistent messages with up to 200 outstanding until `stop` or until the connection breaks. */
-  async start(uri: string): Promise<void> {
+  /**
+   * Publishes persistent messages with up to 200 outstanding until `stop` or until the connection breaks. With a
+   * consumer's `delivered`, it waits while that consumer is `BACKLOG_MAX` messages behind. An unbounded backlog grows
+   * with every step that has to copy it, so a test's duration would grow much faster than the machine's load.
+   */
+  async start(uri: string, delivered?: ReadonlySet<number>): Promise<void> {
     const connection = await open(uri)
     const channel = await connection.createConfirmChannel()
     channel.on('error', () => this.#halt())
     this.#running = true
-    this.#done = this.#run(connection, channel)
+    this.#done = this.#run(connection, channel, delivered)
   }
 
   /** Resolves once all outstanding publishes are answered or the connection has broken. */
@@ -61,7 +66,7 @@ export class ConfirmedLoad {
     this.#running = false
   }
 
-  async #run(connection: ChannelModel, channel: ConfirmChannel): Promise<void> {
+  async #run(connection: ChannelModel, channel: ConfirmChannel, delivered?: ReadonlySet<number>): Promise<void> {
     let outstanding = 0
     let isBroken = false
     let wake: (() => void) | undefined
@@ -76,6 +81,10 @@ export class ConfirmedLoad {
       wake?.()
     })
     while (this.#running) {
+      if (delivered !== undefined && this.confirmed.size - delivered.size >= BACKLOG_MAX) {
+        await new Promise((retry) => setTimeout(retry, 10))
+        continue
+      }
       const number = this.#next
       this.#next += 1
       outstanding += 1

@@ -1,8 +1,10 @@
 // A consumer for a ConfirmedLoad. It acknowledges every message and checks the order of first deliveries.
 import type { ChannelModel } from 'amqplib'
+import { until } from '../nodes/index.ts'
 import { open } from './confirmed-load.ts'
 
 const PREFETCH = 100
+const STALLED_MS = 60_000
 
 export class OrderedConsumer {
   /** The numbers that were delivered. */
@@ -42,11 +44,18 @@ export class OrderedConsumer {
     this.#connection = undefined
   }
 
-  /** Counts the `numbers` that have not been delivered. */
-  missing(numbers: ReadonlySet<number>): number {
-    let count = 0
-    for (const number of numbers) if (!this.delivered.has(number)) count += 1
-    return count
+  /**
+   * Waits until all `numbers` are delivered, and returns those that are not. It gives up only when the next of them takes
+   * `STALLED_MS`, so a slow consumer is not mistaken for a lost message.
+   */
+  async catchUp(numbers: ReadonlySet<number>): Promise<number[]> {
+    const isMissing = (number: number): boolean => !this.delivered.has(number)
+    try {
+      for (const number of numbers) if (isMissing(number)) await until('', () => !isMissing(number), STALLED_MS)
+    } catch {
+      // The caller reports the missing numbers.
+    }
+    return [...numbers].filter(isMissing)
   }
 
   #take(number: number, redelivered: boolean): void {

@@ -33,8 +33,6 @@ const PAUSE_MS = 1_000
 /** Freezes range from barely noticed to long enough for the node to be declared down. */
 const FREEZE_MS = 8_000
 const CONFIRMS = 50
-/** A consumer may need minutes to catch up with its publisher, so the run ends only after this long without a delivery. */
-const STALLED_MS = 60_000
 
 interface MovesOptions {
   readonly moves: number
@@ -216,12 +214,8 @@ class QueueMoves {
 /** Stops publisher and consumer once all confirmed messages are delivered. Returns the violations. */
 async function settle({ queue, load, consumer }: Flow): Promise<string[]> {
   await load.stop()
-  for (let count = -1; consumer.delivered.size > count; ) {
-    count = consumer.delivered.size
-    await until('', () => consumer.missing(load.confirmed) === 0, STALLED_MS).catch(() => undefined) // Reported below.
-  }
+  const missing = (await consumer.catchUp(load.confirmed)).length
   await consumer.stop()
-  const missing = consumer.missing(load.confirmed)
   return [
     ...(missing > 0 ? [`${queue}: ${missing} confirmed, not delivered`] : []),
     ...broken({ queue, load, consumer }),
