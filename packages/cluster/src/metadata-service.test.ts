@@ -198,6 +198,24 @@ test('barriers of one moment share a round, and survive a lost answer', () => {
   expect(rounds).toBe(2)
 })
 
+test('a barrier that a restarted leader refuses is repeated once a tick, and succeeds under the next leader', () => {
+  const cluster = new TestCluster({ settings: { tickMs: 100 } })
+  const nodes = cluster.running('a', 'b', 'c')
+  const reader = follower(nodes)
+  let refusals = 0
+  cluster.network.loses = (_from, to, { message }) => {
+    if (to === reader.id && message?.kind === 'readIndexReply' && !message.granted) refusals += 1
+    return false
+  }
+  const beginMs = cluster.time.nowMs()
+  cluster.leader().node.startOver()
+  const barrier = reader.barrier()
+  cluster.until(() => barrier() !== undefined, 'the barrier')
+  expect(barrier().error).toBeUndefined()
+  expect(refusals).toBeGreaterThan(0)
+  expect(refusals).toBeLessThanOrEqual(1 + (cluster.time.nowMs() - beginMs) / 100)
+})
+
 test('a crashed node is declared down by the leader, with the incarnation that died', () => {
   const cluster = new TestCluster()
   const nodes = cluster.running('a', 'b', 'c')

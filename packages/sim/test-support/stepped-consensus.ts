@@ -208,8 +208,6 @@ export class CommitGate implements ControlLanes {
   send(peer: NodeId, message: ControlMessage): void {
     const raft = message.kind === 'raft' ? message.message : undefined
     if (this.isShut && raft?.kind === 'requestVote') return
-    // A refused read is repeated at once. Without network delay, that would be a busy loop until the next election.
-    if (raft?.kind === 'readIndexReply' && !raft.granted) return
     const incarnation = this.formerIncarnation
     const isDisguised = message.kind === 'heartbeat' && incarnation !== undefined
     this.#lanes.send(peer, isDisguised ? { ...message, incarnation } : message)

@@ -409,6 +409,7 @@ export class MetadataReplica {
       this.#options.log.info('raft role changed', { role, term, leader })
       if (role !== 'leader') this.#book.failConfigurations('the leader changed')
       this.#forwarder.flush()
+      this.#barrier.retryLost()
       this.visibility.leaderChanged()
       this.#options.leaderChanged(leader as NodeId | undefined)
     }

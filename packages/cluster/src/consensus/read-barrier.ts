@@ -23,6 +23,8 @@ export class ReadBarrier {
   #asked: Waiter[] = []
   #context = 0
   #askedAtMs = 0
+  /** The context of the last round that was refused or ended without a response. */
+  #lostContext: number | undefined = undefined
   /** Rounds whose index is known but not yet applied, in index order. */
   #confirmed: { readonly index: number; readonly waiters: readonly Waiter[] }[] = []
 
@@ -55,9 +57,14 @@ export class ReadBarrier {
     this.#asked = []
   }
 
-  /** Called when the leader changed during a round. The round is repeated at once. */
+  /** The round is not repeated at once, because a restarted former leader refuses every round until the election. */
   lost(context: number): void {
-    if (context === this.#context) this.#askedAtMs = Number.NEGATIVE_INFINITY
+    if (context === this.#context) this.#lostContext = context
+  }
+
+  /** Lets `advance` repeat a lost round. Called at each tick, and when the leader changes. */
+  retryLost(): void {
+    if (this.#lostContext === this.#context) this.#askedAtMs = Number.NEGATIVE_INFINITY
   }
 
   /** Repeats all rounds in a new lineage, whose log may never reach an index that the old lineage has reported. */
@@ -88,6 +95,7 @@ export class ReadBarrier {
     for (const waiter of expired) {
       waiter.done({ kind: 'unavailable', text: 'no majority of the disc nodes confirmed the read in time' })
     }
+    this.retryLost()
     this.advance(nowMs)
   }
 
