@@ -163,7 +163,15 @@ export class LeaderDuties {
 
   /** SPLIT-1 */
   #recordPossibleSplit(member: MemberRecord): void {
-    if (member.role === 'disc' && this.#startsLineages()) this.#host.propose(possibleSplitRecord(member), () => {})
+    if (member.role !== 'disc' || !this.#startsLineages()) return
+    this.#host.propose(possibleSplitRecord(member), (outcome) => {
+      if (outcome.ok) return
+      const fields = { node: member.name, reason: outcome.error.kind }
+      this.#host.log.warn(
+        'cannot record a possible partition: MQTT QoS 2 clients that change sides may lose messages',
+        fields,
+      )
+    })
   }
 
   /**

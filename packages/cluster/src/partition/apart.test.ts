@@ -82,6 +82,15 @@ test.each([
   },
 )
 
+test('a leader that cannot record a possible split logs a warning (SPLIT-1)', () => {
+  const featureFlags = FEATURE_FLAG_NAMES.filter((name) => name !== 'parameters')
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' }, featureFlags })
+  const [a, , c] = cluster.running('a', 'b', 'c')
+  cluster.network.isolate(c.id)
+  cluster.until(() => a.service.metadata.member(c.id).running === false, 'the member is down')
+  expect(a.loggedWarnings).toContainEqual(expect.stringContaining('cannot record a possible partition'))
+})
+
 function merge(cluster: TestCluster, nodes: readonly TestNode[]): void {
   cluster.until(() => nodes.every(isAlone), 'both sides serve')
   cluster.network.heal()
