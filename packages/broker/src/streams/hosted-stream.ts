@@ -20,8 +20,6 @@ const CHECK_PATIENCE_MS = 10_000
 export interface HostingOptions {
   readonly turns: CatchUpTurns
   readonly coordinator: CreateCoordinator | undefined
-  /** The last incarnation of each node that was removed from the cluster while this node was running. */
-  readonly removedNodes: ReadonlyMap<NodeId, number>
 }
 
 /** One epoch in which this node leads. */
@@ -194,11 +192,10 @@ export class HostedStream {
     )
   }
 
-  /** A node that the local metadata has never listed may have just joined. */
+  /** An unlisted node was removed, because `StreamDirectory` passes on no batch of a node that may have just joined. */
   #isDown(node: NodeId, incarnation: number): boolean {
-    if (incarnation <= (this.#options.removedNodes.get(node) ?? -1)) return true
     const member = this.#node.metadata.metadata.member(node)
-    return member !== undefined && hasEnded(member, incarnation)
+    return member === undefined || hasEnded(member, incarnation)
   }
 
   #refuse(from: NodeId, address: StreamAddress, message: ToLeader): void {

@@ -1,6 +1,6 @@
 /** Publishing, reading and tracking, at the leader (a), at a replica (b) and at a node without one (c). */
 import { chunkFirstOffset, chunkRecords } from '@warren/codec'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { StreamCluster } from '../../test-support/stream-cluster.ts'
 
 const open = (more = {}) => StreamCluster.open('abc', { 'x-initial-cluster-size': 2, ...more })
@@ -156,6 +156,38 @@ test('a batch that a removed node resends takes no publishing ids (PRODUCER-4)',
   cluster.append('b', 'p', [[1, 'new']])
   await cluster.queues.quiet()
   expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['na', '0:new'])
+})
+
+test.each(['restart', 'snapshot'])(
+  'a removed node takes no publishing ids at a leader that has no event of the removal after a %s (PRODUCER-4)',
+  async (cause) => {
+    const cluster = await StreamCluster.open('abc', { 'x-initial-cluster-size': 1 })
+    const { queues } = cluster
+    const { streams } = queues.node('a').directory
+    queues.network.break('a', 'c')
+    cluster.append('c', 'p', [[1, 'old']])
+    queues.node('c').metadata.isLagging = true
+    if (cause === 'snapshot') vi.spyOn(streams, 'onEvents').mockImplementation(() => streams.reconcile())
+    await cluster.commit({ kind: 'nodeDown', node: 'c', incarnation: queues.node('c').incarnation })
+    await cluster.commit({ kind: 'removeMember', id: 'c' })
+    if (cause === 'restart') await cluster.crash('a').then(() => cluster.restart('a'))
+    else queues.network.connect('a', 'c')
+    await cluster.seconds(1)
+    cluster.append('b', 'p', [[1, 'new']])
+    await queues.quiet()
+    expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['wa', '0:new'])
+  },
+)
+
+test('the batch of a node that has just joined is stored once the leader lists that node (PRODUCER-4)', async () => {
+  const cluster = await open()
+  const { metadata } = cluster.queues.node('a').metadata
+  const member = metadata.member.bind(metadata)
+  const lagging = vi.spyOn(metadata, 'member').mockImplementation((id) => (id === 'c' ? undefined : member(id)))
+  await cluster.publish('c', 'x')
+  lagging.mockRestore()
+  await cluster.queues.declare('any change', 'b')
+  expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['a', '0:x'])
 })
 
 test('at the limit of names each user can still add some, also under a new leader', async () => {

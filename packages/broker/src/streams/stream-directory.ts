@@ -48,6 +48,7 @@ export class StreamDirectory implements StreamPlugin {
   readonly #handles = new Map<QueueUid, StreamHandle>()
   /** The logs that are being compared with their leader's or removed. */
   readonly #leaving = new Set<QueueUid>()
+  /** The last incarnation of each node whose removal this node has applied as an event. */
   readonly #removedNodes = new Map<NodeId, number>()
   readonly #deletionListeners = new Set<(stream: Stream) => void>()
   readonly #storeCaches: CacheHolder = { reclaim: () => this.#node.store.dropCaches() }
@@ -58,7 +59,7 @@ export class StreamDirectory implements StreamPlugin {
     const network = new StreamNetwork(host, (from, envelope, bytes) => this.#receive(from, envelope, bytes))
     this.crc32 = crc32
     this.#node = { ...host, store, diverged, crc32, network }
-    this.#hosting = { turns: new CatchUpTurns(), coordinator, removedNodes: this.#removedNodes }
+    this.#hosting = { turns: new CatchUpTurns(), coordinator }
     this.#handleOptions = {
       pool: new ProducerPool(),
       settle,
@@ -148,7 +149,7 @@ export class StreamDirectory implements StreamPlugin {
     const read = readEnvelope(buffer, start, end)
     if (!read.ok) return 'malformed'
     const { envelope, bytesStart } = read.value
-    if (this.#isAhead(envelope)) return 'wait'
+    if (this.#isAhead(envelope) || this.#isFromUnknownNode(peer, envelope)) return 'wait'
     const bytes = buffer.subarray(bytesStart, end)
     this.#receive(peer, envelope, isOwned || bytes.length === 0 ? bytes : Buffer.from(bytes))
     return 'taken'
@@ -272,6 +273,12 @@ export class StreamDirectory implements StreamPlugin {
     const record = metadata.queueByUid(uid)
     if (record === undefined) return metadata.mayBeDeclaredLater(uid)
     return record.epoch < epoch || (body.kind === 'open' && metadata.appliedIndex < body.mirrorsChangedAt)
+  }
+
+  /** PRODUCER-4. The node has just joined, or a snapshot has removed it. Its batch waits until it is a member. */
+  #isFromUnknownNode(peer: NodeId, { body }: Envelope): boolean {
+    if (body.kind !== 'batch' || this.#node.metadata.metadata.member(peer) !== undefined) return false
+    return body.incarnation > (this.#removedNodes.get(peer) ?? -1)
   }
 
   #receive(from: NodeId, { uid, epoch, body }: Envelope, bytes: Buffer): void {
