@@ -276,6 +276,14 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: `${BROKER}/stream-access.test.ts`,
   },
   {
+    name: 'stream/keeps-the-log-of-another-vhost',
+    rules: ['DIVERGED-4'],
+    file: `${BROKER}/replica/local-replica.ts`,
+    original: 'former.vhost === this.record.vhost',
+    faulty: 'true',
+    test: `${BROKER}/stream-replication.test.ts`,
+  },
+  {
     name: 'stream/named-publisher-is-not-deduplicated',
     file: `${BROKER}/leader/chunk-intake.ts`,
     original: '?? this.#leader.log.tracking.sequences.get(publisher) ',

@@ -41,6 +41,7 @@ function setUp(facts = {}) {
   const diverged = {
     marked: false,
     isMarked: () => diverged.marked,
+    nameOf: () => undefined,
     unmark: recorded('unmark'),
     save: async (_stream, fork, chunks) => saved.push(`${fork.offset}:${textsOf(chunks)}`),
   }

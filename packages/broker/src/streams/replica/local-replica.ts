@@ -91,7 +91,17 @@ export class LocalReplica {
 
   /** Only for a task. */
   async open(): Promise<StreamLog> {
-    if (this.#log !== undefined) return this.#log
+    const log = this.#log ?? (await this.#openLog())
+    const former = this.#node.diverged.nameOf(this.uid)
+    if (former === undefined || this.record === undefined || former.vhost === this.record.vhost) return log
+    this.#isReplacing = true // DIVERGED-4. The log stays hidden if saving it fails.
+    await this.#saveFrom(log, former, 0)
+    await this.replace(() => log.reset())
+    await this.#node.diverged.unmark(this.uid)
+    return log
+  }
+
+  async #openLog(): Promise<StreamLog> {
     const { metadata, timers } = this.#node
     // DRIVER-8. Without a log, this replica neither leads nor acknowledges.
     while (this.record !== undefined && !metadata.isStored(this.uid)) {
@@ -164,7 +174,10 @@ export class LocalReplica {
 
   /** Only for a task. Saves the chunks from `index` on for republishing. */
   async save(stream: StreamName, index: number): Promise<void> {
-    const log = await this.open()
+    await this.#saveFrom(await this.open(), stream, index)
+  }
+
+  async #saveFrom(log: StreamLog, stream: StreamName, index: number): Promise<void> {
     if (index >= log.endIndex) return
     let fork: SavedStream['fork']
     const isIntact = await readRange(log, index, log.endIndex, (chunks) => {

@@ -6,6 +6,8 @@
  * history has committed all that remains of the log.
  * DIVERGED-2 The chunks that a marked log loses are saved to files first.
  * DIVERGED-3 A file is removed only once its messages are committed again, at new offsets.
+ * DIVERGED-4 A forced start can give one uid, and so one first epoch, to streams of two vhosts (decision 0010). A log that
+ * is marked with the other vhost is saved, emptied and unmarked before any use.
  */
 import { type ChunkCrc32, chunkEpoch, chunkFirstIndex, chunkFirstOffset, envelopeChecksum } from '@warren/codec'
 import type { Disk, QueueUid } from '@warren/kernel'
@@ -82,10 +84,7 @@ export class DivergedStreams {
   }
 
   /** DIVERGED-2. A file is one line of JSON that names the stream, followed by chunks. */
-  async save(stream: StreamName, fork: SavedStream['fork'], chunks: Buffer): Promise<void> {
-    // A forced start can give one uid to streams of two vhosts (decision 0010).
-    const former = this.nameOf(stream.uid) ?? stream
-    const { uid, vhost, name } = former.vhost === stream.vhost ? stream : former
+  async save({ uid, vhost, name }: StreamName, fork: SavedStream['fork'], chunks: Buffer): Promise<void> {
     const index = String(chunkFirstIndex(chunks)).padStart(16, '0')
     const file = `${uid}-${index}-${chunkEpoch(chunks)}${SUFFIX}`
     const lost = this.#marks.get(uid)?.lost
