@@ -92,9 +92,10 @@ test.each([
 })
 
 describe('a client that may hold ids from the other side of a partition (FLIGHT-3)', () => {
-  const RELEASES = ['PUBREL 32769', 'PUBREL 32770']
-  function resume(qos, outgoing = [], hasUnknownIds = true, prefetch = 1) {
-    const options = { node: new FakeNode(), ...PERSISTENT, receiveMaximum: 1, prefetch }
+  const POOL = Array.from({ length: 512 }, (_, i) => 32_769 + i)
+  const RELEASES = POOL.map((id) => `PUBREL ${id}`)
+  function resume(qos, outgoing = [], hasUnknownIds = true) {
+    const options = { node: new FakeNode(), ...PERSISTENT, receiveMaximum: 1 }
     const first = connect(options)
     first.subscribe(subscription('t', { qos }))
     first.client.close(false)
@@ -109,22 +110,26 @@ describe('a client that may hold ids from the other side of a partition (FLIGHT-
     expect(resume(qos, outgoing).greeting).toEqual(['resumed', ...releases])
   })
 
-  test('also gets those for the ids of an earlier connection with a larger window', () => {
-    expect(resume(2, [], true, 2).greeting).toEqual(['resumed', ...RELEASES, 'PUBREL 32771', 'PUBREL 32772'])
+  test('also gets those for the ids of a node with the largest window', () => {
+    const node = new FakeNode()
+    const { subscribe, deliver } = connect({ node, ...PERSISTENT, receiveMaximum: 65_535 })
+    subscribe(subscription('t', { qos: 2 }))
+    const sent = Array.from({ length: 300 }, (_, i) => deliver(SESSION, i + 1, mqttContent('t', { qos: 2 }))).flat()
+    expect(sent).toHaveLength(256)
+    expect(resume(2).greeting).toEqual(expect.arrayContaining(sent.map((line) => `PUBREL ${line.split(' ')[1]}`)))
   })
 
   test('gets its first QoS 2 message only after it has answered', () => {
     const { client, subscribe, deliver, take } = resume(1)
     subscribe(subscription('t', { qos: 2 }))
     expect(deliver(SESSION, 1, mqttContent('t', { qos: 2 }))).toEqual(RELEASES)
-    client.completed(32_769)
-    client.completed(32_770)
+    for (const id of POOL) client.completed(id)
     expect(take()).toEqual(['PUBLISH 32769 at QoS 2'])
   })
 
   test.each([
     ['first', [], true],
-    ['next', [32_769, 32_770].map((id) => [id, 0]), false],
+    ['next', POOL.map((id) => [id, 0]), false],
   ])('gets messages after a timeout if it ignores the PUBREL packets of its %s connection', (_, outgoing, isFirst) => {
     const { node, deliver, take } = resume(2, outgoing, isFirst)
     expect(deliver(SESSION, 1, mqttContent('t', { qos: 2 }))).toEqual([])

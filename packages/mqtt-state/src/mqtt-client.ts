@@ -61,7 +61,6 @@ export class MqttClient implements MqttSession, ClientContext {
   readonly permissions: MqttPermissions
   readonly clientId: string
   readonly receiveMaximum: number
-  readonly prefetch: number
   readonly backlogBytesMax: number
   readonly qos0BacklogMax: number | undefined
   readonly sessionQueueType: MqttOptions['sessionQueueType']
@@ -100,7 +99,6 @@ export class MqttClient implements MqttSession, ClientContext {
     this.permissions = new MqttPermissions(node.broker, vhost.space, session)
     this.clientId = options.clientId
     this.receiveMaximum = options.receiveMaximum
-    this.prefetch = options.prefetch
     this.backlogBytesMax = options.backlogBytesMax
     this.qos0BacklogMax = options.qos0BacklogMax
     this.sessionQueueType = options.sessionQueueType

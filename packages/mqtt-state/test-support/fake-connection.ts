@@ -16,7 +16,6 @@ export const OPTIONS = {
   cleanStart: true,
   expirySeconds: 0,
   receiveMaximum: 100,
-  prefetch: 100,
   backlogBytesMax: 2 ** 20,
   sessionQueueType: 'classic',
   defersQueue: false,

@@ -42,22 +42,14 @@ test('QoS 2 ids cycle through the pool, and leave it only if earlier connections
   expect(flights.begin(2, undefined)).toBe(32_773)
 })
 
-test('a release of the pool records each free id, and its timeout spares the exchanges that began since (FLIGHT-3)', () => {
+test('a release of the pool ends with its last answer, and its timeout spares the exchanges that began since (FLIGHT-3)', () => {
   const { flights, own, take, finishWrites } = open()
   flights.resume([[POOL[1], 0]])
   const free = [POOL[0], POOL[2], POOL[3]]
   flights.releasePool()
   const timedOut = flights.watchReleases()
-  expect([take(), flights.count]).toEqual([
-    [
-      `PUBREL ${POOL[1]}`,
-      ...free.map((id) => `write sent ${id} 0`),
-      'write idsKnown',
-      ...free.map((id) => `PUBREL ${id}`),
-    ],
-    4,
-  ])
-  flights.completed(POOL[0])
+  expect([take(), flights.count]).toEqual([[POOL[1], ...free].map((id) => `PUBREL ${id}`), 4])
+  expect([flights.completed(POOL[0]), take()]).toEqual([true, []])
   flights.received(flights.begin(2, own(5)), false)
   finishWrites()
   take()
@@ -65,6 +57,17 @@ test('a release of the pool records each free id, and its timeout spares the exc
   expect([[...flights.awaited()].length, flights.count, take()]).toEqual([4, 1, []])
   flights.received(POOL[1], false)
   expect([POOL.map((id) => flights.completed(id)), flights.count]).toEqual([[true, true, true, true], 0])
+  const writes = [`write completed ${POOL[0]}`, `write completed ${POOL[1]}`, 'write idsKnown']
+  expect(take()).toEqual([`PUBREL ${POOL[1]}`, ...writes])
+})
+
+test('a release of the pool that the client ignores ends with its answer to a later delivery (FLIGHT-4)', () => {
+  const { flights, own, take } = open()
+  flights.releasePool()
+  flights.watchReleases()()
+  take()
+  flights.acknowledged(flights.begin(1, own(5)), false)
+  expect(take()).toEqual(['own ack 5', 'write idsKnown'])
 })
 
 test.each([

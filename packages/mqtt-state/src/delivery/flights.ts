@@ -5,11 +5,11 @@
  * without anything being stored. If that id is in use, the message gets one from the upper half of the ids.
  * FLIGHT-2 In a persistent session, a QoS 2 id is recorded before its PUBLISH is sent, and its message is removed
  * before its PUBREL is sent. So the client never gets the message under two ids, nor again after PUBREL.
- * FLIGHT-3 Those QoS 2 ids come from a pool of twice the largest window that a connection can have. If the client may
- * hold ids from the other side of a partition (SESSION-5), each id of the pool is released before it is used. The client
- * then passes on a message that waits for PUBREL, and does not mistake the next one for a duplicate.
+ * FLIGHT-3 Those QoS 2 ids come from a pool of twice the largest window that any configuration allows. If the client
+ * may hold ids from the other side of a partition (SESSION-5), each id of the pool is released before it is used. The
+ * client then passes on a message that waits for PUBREL, and does not mistake the next one for a duplicate.
  * FLIGHT-4 An unanswered PUBREL may have been ignored, or may not have arrived. After a timeout its exchange no longer
- * counts against the window, but keeps its id and its record until the client acknowledges a later delivery.
+ * counts against the window, but keeps its id and any record until the client acknowledges a later delivery.
  */
 import type { QueueHandle, SessionChange, SessionState } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
@@ -60,6 +60,8 @@ export class Flights {
   #poolOffset = 0
   /** The ids that were in use when exchanges became overdue. Any other id belongs to a later delivery. */
   #idsAtTimeout: ReadonlySet<number> | undefined = undefined
+  /** The unanswered ids of `releasePool`. */
+  #unknownIds: Set<number> | undefined = undefined
 
   constructor(sink: MqttSink, store: SessionStore | undefined, windowMax: number) {
     this.#sink = sink
@@ -72,12 +74,11 @@ export class Flights {
     for (const [packetId, index] of outgoing) this.#resumeExchange(packetId, index)
   }
 
-  /** FLIGHT-3 */
+  /** FLIGHT-3. The pool's ids are not recorded, because the session reports unknown ids until all are answered. */
   releasePool(): void {
     const pool = Array.from({ length: this.#poolSize }, (_, offset) => POOL_START + offset)
     const unknown = pool.filter((packetId) => !this.#flights.has(packetId))
-    const changes = unknown.map((packetId) => ({ kind: 'sent', packetId, index: 0 }) as const)
-    this.#store?.write([...changes, { kind: 'idsKnown' }])
+    this.#unknownIds = new Set(unknown)
     for (const packetId of unknown) this.#resumeExchange(packetId, 0)
   }
 
@@ -130,7 +131,7 @@ export class Flights {
   cancel(packetId: number, outcome: 'ack' | 'discard'): void {
     const flight = this.#flights.get(packetId)
     if (flight === undefined) return
-    if (flight.state !== 'awaitsPuback') this.#store?.write([{ kind: 'completed', packetId }])
+    if (flight.state !== 'awaitsPuback') this.#recordCompleted([packetId])
     this.#end(packetId, flight, outcome)
   }
 
@@ -198,14 +199,26 @@ export class Flights {
 
   /** FLIGHT-4 */
   #endOverdue(): void {
-    const changes: SessionChange[] = []
+    const overdue: number[] = []
     for (const [packetId, { state }] of this.#flights) {
       if (state !== 'overdue') continue
       this.#flights.delete(packetId)
-      changes.push({ kind: 'completed', packetId })
+      overdue.push(packetId)
     }
     this.#idsAtTimeout = undefined
-    this.#store?.write(changes)
+    this.#recordCompleted(overdue)
+  }
+
+  #recordCompleted(packetIds: readonly number[]): void {
+    if (this.#store === undefined) return
+    const changes: SessionChange[] = []
+    for (const packetId of packetIds)
+      if (this.#unknownIds?.delete(packetId) !== true) changes.push({ kind: 'completed', packetId })
+    if (this.#unknownIds?.size === 0) {
+      this.#unknownIds = undefined
+      changes.push({ kind: 'idsKnown' })
+    }
+    if (changes.length > 0) this.#store.write(changes)
   }
 
   #resumeExchange(packetId: number, index: number): void {

@@ -37,7 +37,6 @@ function open({ isPersistent = false, ...limits } = {}) {
     sink: { deliver, release: (id) => events.push(`PUBREL ${id}`) },
     output: { hasCapacity: vi.fn(() => state.capacity > 0) },
     receiveMaximum: 10_000,
-    prefetch: 10_000,
     backlogBytesMax: 2 ** 30,
     node: { totals, waiting },
     isOpen: true,

@@ -59,7 +59,6 @@ interface Receiver {
   readonly sink: MqttSink
   readonly output: Backpressure
   readonly receiveMaximum: number
-  readonly prefetch: number
   readonly backlogBytesMax: number
   readonly qos0BacklogMax: number | undefined
   readonly node: { readonly totals: DeliveryTotals; readonly waiting: WaitingMessages }
@@ -97,7 +96,7 @@ export class Outbound {
     this.#totals = receiver.node.totals
     this.#waiting = receiver.node.waiting
     this.#inFlightMax = Math.min(receiver.receiveMaximum, IN_FLIGHT_MAX)
-    this.flights = new Flights(receiver.sink, store, Math.min(receiver.prefetch, RECORDED_IN_FLIGHT_MAX))
+    this.flights = new Flights(receiver.sink, store, RECORDED_IN_FLIGHT_MAX)
   }
 
   get hasCapacity(): boolean {

@@ -18,8 +18,6 @@ export interface MqttOptions {
   readonly expirySeconds: number
   /** The most QoS 1 and 2 deliveries that may be unacknowledged. */
   readonly receiveMaximum: number
-  /** The highest `receiveMaximum` that any connection can have. */
-  readonly prefetch: number
   /** The most that may wait for a client without a persistent session. */
   readonly backlogBytesMax: number
   /** Such a client loses QoS 0 messages while its output is congested and this many wait. Undefined: a limit in bytes. */

@@ -47,7 +47,6 @@ export function agreeTerms(shared: SharedState, level: ProtocolLevel, packet: Co
     expirySeconds: grantedExpiry(askedExpiry, config),
     hasAskedForExpiry: askedExpiry > 0,
     receiveMaximum: Math.min(prefetch, properties.receiveMaximum ?? RECEIVE_MAXIMUM_DEFAULT),
-    prefetch,
     backlogBytesMax: config.backlogBytesMax,
     qos0BacklogMax: config.qos0BacklogMax,
     sessionQueueType: config.sessionQueueType,
