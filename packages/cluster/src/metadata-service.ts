@@ -350,6 +350,10 @@ export class MetadataService implements MetadataAccess {
     return this.#partition.suspectsSplit
   }
 
+  confirmLineage(known: readonly NodeId[], done: (isConfirmed: boolean) => void): void {
+    this.#partition.confirmLineage(known, done)
+  }
+
   /** This node has been cut off from the majority, which is about to declare it down. Called once for each cut. */
   onIsolated(listener: () => void): Unsubscribe {
     return this.#isolation.listen(listener)

@@ -274,6 +274,14 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     test: MERGE_SIMULATION,
   },
   {
+    name: 'mqtt/ignores-a-member-that-does-not-confirm-its-lineage',
+    rules: ['SESSION-6'],
+    file: 'packages/broker/src/mqtt/session-notes.ts',
+    original: 'serve(question, done, true)',
+    faulty: 'done(given)',
+    test: 'packages/sim/src/mqtt/one-way-split.test.ts',
+  },
+  {
     name: 'mqtt/releases-no-unknown-ids',
     rules: ['FLIGHT-3'],
     file: 'packages/mqtt-state/src/delivery/outbound.ts',

@@ -11,6 +11,8 @@
  * SESSION-5 If the other side of a partition may have served the client since the last claim, a recorded packet id may
  * now stand for another message. The claim then ends all exchanges, so a repeated PUBLISH is routed again and a queued
  * message is sent again. It also reports that the client may hold unknown ids, until an owner releases them.
+ * SESSION-6 The other side may serve before this node suspects it. The sync set shows its lineage by storing the claim.
+ * Unless the other disc members confirm theirs, SESSION-5 applies too.
  */
 
 import { type Answered, BatchedRequest, type MetadataAccess, type RequestDependencies } from '@warren/cluster'
@@ -26,7 +28,7 @@ export type SessionChange =
   | { readonly kind: 'sent'; readonly packetId: number; readonly index: number }
   | { readonly kind: 'received'; readonly index: number }
   | { readonly kind: 'completed'; readonly packetId: number }
-  /** The earlier changes have recorded every id that the client may hold. An older leader ignores this change. */
+  /** Every id that the client may still hold is recorded. An older leader ignores this change. */
   | { readonly kind: 'idsKnown' }
 
 type SessionQuestion = { readonly uid: QueueUid; readonly owner: string } & (
@@ -51,11 +53,21 @@ type SessionAnswer =
 export type SessionNotes = BatchedRequest<SessionQuestion, SessionAnswer>
 
 export function serveSessionNotes(dependencies: RequestDependencies, directory: QueueDirectory): SessionNotes {
-  return new BatchedRequest(dependencies, { name: 'mqtt.session', batchMax: 64 }, (question, done) => {
+  const { metadata } = dependencies
+  const serve = (question: SessionQuestion, done: Answered<SessionAnswer>, assumesSplit = false): void => {
     const queue = directory.localQueue(question.uid)
-    if (queue === undefined || isBelowMinimum(queue.record)) done(undefined)
-    else answer(directory, queue, question, () => splitsOf(dependencies.metadata), done)
-  })
+    if (queue === undefined || isBelowMinimum(queue.record)) {
+      done(undefined)
+      return
+    }
+    const currentSplits = (): PossibleSplits => splitsOf(metadata, assumesSplit)
+    answer(directory, queue, question, currentSplits, (given) => {
+      const checked = (isConfirmed: boolean): void => (isConfirmed ? done(given) : serve(question, done, true))
+      if (given?.kind !== 'claimed' || currentSplits().isOngoing) done(given)
+      else metadata.confirmLineage(queue.record.syncSet, checked) // SESSION-6
+    })
+  }
+  return new BatchedRequest(dependencies, { name: 'mqtt.session', batchMax: 64 }, serve)
 }
 
 /** Whether a client has connected to the session since its queue was declared. */
@@ -103,9 +115,9 @@ function answer(
 }
 
 /** A replica can leave the sync set before its node is declared down, so the local view of the members counts too. */
-function splitsOf({ metadata, suspectsSplit }: MetadataAccess): PossibleSplits {
+function splitsOf({ metadata, suspectsSplit }: MetadataAccess, assumesSplit: boolean): PossibleSplits {
   const { version, isOngoing } = possibleSplits(metadata)
-  return { version, isOngoing: isOngoing || suspectsSplit }
+  return { version, isOngoing: isOngoing || suspectsSplit || assumesSplit }
 }
 
 /** SESSION-5. The version is stored last, so that a crash cannot leave exchanges from before it. */

@@ -121,6 +121,11 @@ export interface MetadataAccess {
   readonly servesAlone: boolean
   /** Whether an unreachable member that has not been declared down yet may be serving clients in another lineage. */
   readonly suspectsSplit: boolean
+  /**
+   * Reports true if no running disc member, apart from those in `known`, had started another lineage before this call.
+   * A member that does not respond causes false after a second or two. `done` may be called inside this call.
+   */
+  confirmLineage(known: readonly NodeId[], done: (isConfirmed: boolean) => void): void
   /** Reports the local view of peers. The replicated view changes with the nodeUp and nodeDown events. */
   onReachable(listener: (node: NodeId, reachable: boolean) => void): Unsubscribe
   status(): ClusterStatus

@@ -91,6 +91,32 @@ test('a leader that cannot record a possible split logs a warning (SPLIT-1)', ()
   expect(a.loggedWarnings).toContainEqual(expect.stringContaining('cannot record a possible partition'))
 })
 
+test.each([
+  ['autoheal', 'responds', [], true],
+  ['autoheal', 'crashes', [], true],
+  ['autoheal', 'is cut off', [], false],
+  ['autoheal', 'is cut off', ['c'], true],
+  ['autoheal', 'has started a lineage', [], false],
+  ['auto', 'is cut off', [], true],
+])(
+  'with %s, if a member %s and the known members are %j, the lineage is confirmed: %s',
+  (kind, fault, known, expected) => {
+    const cluster = new TestCluster({ handling: { kind } })
+    const [a, , c] = cluster.running('a', 'b', 'c')
+    if (fault === 'crashes') c.crash()
+    else if (fault === 'is cut off') cluster.network.isolate(c.id)
+    else if (fault !== 'responds') {
+      cluster.network.loses = (_from, to, { kind }) => to === c.id && kind !== 'request'
+      cluster.until(() => isAlone(c), 'the member continues alone')
+    }
+    const answers = []
+    const ids = known.map(() => c.id)
+    for (let i = 0; i < 3; i += 1) a.service.confirmLineage(ids, (isConfirmed) => answers.push(isConfirmed))
+    cluster.until(() => answers.length === 3, 'all answers')
+    expect(answers).toEqual([expected, expected, expected])
+  },
+)
+
 function merge(cluster: TestCluster, nodes: readonly TestNode[]): void {
   cluster.until(() => nodes.every(isAlone), 'both sides serve')
   cluster.network.heal()

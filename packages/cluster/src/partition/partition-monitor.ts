@@ -6,6 +6,7 @@ import type { Lineage, NodeId, NodeName } from '@warren/kernel'
 import { drawLineage, FORCED_LINEAGE_FLAG, type NodeIncarnation } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
+import { LineageCheck } from './lineage-check.ts'
 import { type PartitionHandling, startsLineages } from './partition-handling.ts'
 import { PartitionMerge, type PartitionMergeEvents } from './partition-merge.ts'
 import { PartitionPolicy, type PartitionView } from './partition-policy.ts'
@@ -32,6 +33,7 @@ export class PartitionMonitor {
   readonly #events: PartitionEvents
   readonly #policy: PartitionPolicy
   readonly #election: SideElection
+  readonly #lineageCheck: LineageCheck
   readonly #partitionMerge: PartitionMerge
   readonly #quorumAdvice: QuorumLossAdvice
   #cutOffSinceMs: number | undefined = undefined
@@ -45,6 +47,7 @@ export class PartitionMonitor {
     this.#events = events
     this.#policy = new PartitionPolicy(handling)
     this.#partitionMerge = new PartitionMerge(host, events)
+    this.#lineageCheck = new LineageCheck(host)
     this.#quorumAdvice = new QuorumLossAdvice(host)
     const isCutOff = () => this.#policy.isCutOff
     this.#election = new SideElection(host, isCutOff, () => this.#startOwnLineage())
@@ -69,6 +72,11 @@ export class PartitionMonitor {
 
   get suspectsSplit(): boolean {
     return this.#apart().length > 0 && this.startsLineages
+  }
+
+  confirmLineage(known: readonly NodeId[], done: (isConfirmed: boolean) => void): void {
+    if (this.startsLineages) this.#lineageCheck.confirm(known, done)
+    else done(true)
   }
 
   /** Whether this lineage is about to be abandoned, so that no node may join it. */

@@ -1,0 +1,63 @@
+/**
+ * Asks disc members whether they still follow this node's lineage. Heartbeats cannot show that: a member that has lost
+ * this node's heartbeats first can continue alone for seconds before this node suspects it.
+ */
+import type { NodeId } from '@warren/kernel'
+import type { ClusterHost } from '../host/cluster-host.ts'
+import { POSITION } from '../protocol/partition-messages.ts'
+
+/** A member is asked again for this long, because a broken connection is seen before the exit that has caused it. */
+const PATIENCE_MS = 900
+const RETRY_MS = 50
+
+type Checked = (isConfirmed: boolean) => void
+
+export class LineageCheck {
+  readonly #host: ClusterHost
+  /** The members that are being asked, with the callers that came too late for that request and share the next one. */
+  readonly #next = new Map<NodeId, Checked[]>()
+
+  constructor(host: ClusterHost) {
+    this.#host = host
+  }
+
+  /** See `MetadataAccess.confirmLineage`. */
+  confirm(known: readonly NodeId[], done: Checked): void {
+    const { self, metadata } = this.#host
+    const asked = [...metadata.members()].filter(
+      ({ id, role, running }) => id !== self.id && role === 'disc' && running && !known.includes(id),
+    )
+    let [left, areConfirmed] = [asked.length, true]
+    const checked: Checked = (isConfirmed) => {
+      areConfirmed &&= isConfirmed
+      left -= 1
+      if (left === 0) done(areConfirmed)
+    }
+    if (left === 0) done(true)
+    for (const { id } of asked) {
+      const next = this.#next.get(id)
+      if (next === undefined) this.#begin(id, [checked])
+      else next.push(checked)
+    }
+  }
+
+  #begin(node: NodeId, callers: readonly Checked[]): void {
+    const next: Checked[] = []
+    this.#next.set(node, next)
+    this.#ask(node, this.#host.clock.nowMs() + PATIENCE_MS, (isConfirmed) => {
+      if (next.length > 0) this.#begin(node, next)
+      else this.#next.delete(node)
+      for (const checked of callers) checked(isConfirmed)
+    })
+  }
+
+  #ask(node: NodeId, deadlineMs: number, done: Checked): void {
+    const host = this.#host
+    host.query(node, POSITION, undefined, (position) => {
+      if (position !== undefined) done(position.lineage === host.lineage)
+      else if (host.detector.isGone(node, host.metadata.member(node)?.incarnation ?? 0)) done(true)
+      else if (host.clock.nowMs() >= deadlineMs) done(false)
+      else host.timers.after(RETRY_MS, () => this.#ask(node, deadlineMs, done))
+    })
+  }
+}
