@@ -1,6 +1,6 @@
 // For each alert of deploy/prometheus-alerts.yml: metrics under which it fires, and similar ones under which it must not.
 
-import { type Finding, findingType } from '../../../packages/operations/src/index.ts'
+import { type Finding, findingCode } from '../../../packages/operations/src/index.ts'
 
 /** One value a minute, as promtool writes series. A series without an instance is that of the node `hare`. */
 type Series = Readonly<Record<string, string>>
@@ -32,16 +32,16 @@ const DAY = 86_400
 /** Present in three of four scrapes. */
 const INTERRUPTED = '1 1 1 0 '.repeat(12).trim()
 
-type Code = Finding['code']
+type FindingType = Finding['type']
 
 /** Both nodes report it, and it must count once. */
-function ofCluster(code: Code, severity: string, values: string): Series {
-  const labels = `type="${findingType(code)}",code="${code}",severity="${severity}"`
+function ofCluster(type: FindingType, severity: string, values: string): Series {
+  const labels = `type="${type}",code="${findingCode(type)}",severity="${severity}"`
   return { [`rabbitmq_cluster_findings{${labels}}`]: values, [`rabbitmq_cluster_findings{${labels},${FOX}}`]: values }
 }
 
-function ofNode(code: Code, severity: string, values: string): Series {
-  return { [`rabbitmq_node_findings{type="${findingType(code)}",code="${code}",severity="${severity}"}`]: values }
+function ofNode(type: FindingType, severity: string, values: string): Series {
+  return { [`rabbitmq_node_findings{type="${type}",code="${findingCode(type)}",severity="${severity}"}`]: values }
 }
 
 export const ALERT_CASES: readonly AlertCase[] = [
@@ -129,19 +129,19 @@ export const ALERT_CASES: readonly AlertCase[] = [
   },
   {
     alert: 'BrokerNoMetadataQuorum',
-    fires: ofCluster('no_majority', 'error', '1x5'),
+    fires: ofCluster('no_quorum', 'error', '1x5'),
     afterMinutes: 3,
     labels: CRITICAL,
     summary: 'The cluster has no metadata quorum: declarations and failovers do not work',
-    silent: [ofCluster('no_majority', 'error', '0 1 0x5')],
+    silent: [ofCluster('no_quorum', 'error', '0 1 0x5')],
   },
   {
     alert: 'BrokerQueueDown',
-    fires: ofCluster('not_served', 'error', '2x5'),
+    fires: ofCluster('queue_unavailable', 'error', '2x5'),
     afterMinutes: 3,
     labels: CRITICAL,
     summary: 'Queues that are down or cannot confirm publishes: 2',
-    silent: [ofCluster('not_served', 'error', '0 2 0x5'), ofCluster('not_served', 'muted', '2x5')],
+    silent: [ofCluster('queue_unavailable', 'error', '0 2 0x5'), ofCluster('queue_unavailable', 'muted', '2x5')],
   },
   {
     alert: 'BrokerQueueAtRisk',
@@ -155,14 +155,17 @@ export const ALERT_CASES: readonly AlertCase[] = [
     alert: 'BrokerReplicasMissing',
     // The node is down, and then replaced by one without replicas.
     fires: {
-      ...ofCluster('lacks_replicas', 'warning', '3x8 0x12'),
+      ...ofCluster('replicas_out_of_sync', 'warning', '3x8 0x12'),
       ...ofCluster('under_replicated', 'warning', '0x8 3x12'),
     },
     afterMinutes: 17,
     labels: WARNING,
     summary:
       'Queues have replicas that are missing or out of sync: when all nodes are running, run ctl rebalance all --repair',
-    silent: [ofCluster('lacks_replicas', 'warning', '3x8 0x12'), ofCluster('lacks_replicas', 'muted', '3x20')],
+    silent: [
+      ofCluster('replicas_out_of_sync', 'warning', '3x8 0x12'),
+      ofCluster('replicas_out_of_sync', 'muted', '3x20'),
+    ],
   },
   {
     alert: 'BrokerZoneCritical',
@@ -195,7 +198,7 @@ export const ALERT_CASES: readonly AlertCase[] = [
   },
   {
     alert: 'BrokerConsumersStuck',
-    fires: ofNode('in_circles', 'warning', INTERRUPTED),
+    fires: ofNode('redelivery_loop', 'warning', INTERRUPTED),
     afterMinutes: 25,
     labels: WARNING,
     summary: 'Consumers do not acknowledge their messages, or keep requeueing them',
@@ -203,11 +206,11 @@ export const ALERT_CASES: readonly AlertCase[] = [
   },
   {
     alert: 'BrokerBacklogGrowing',
-    fires: ofNode('too_slow', 'warning', INTERRUPTED),
+    fires: ofNode('slow_consumers', 'warning', INTERRUPTED),
     afterMinutes: 30,
     labels: WARNING,
     summary: 'A queue keeps growing because its consumers are too slow',
-    silent: [ofNode('too_slow', 'warning', '0x5 1x8 0x20')],
+    silent: [ofNode('slow_consumers', 'warning', '0x5 1x8 0x20')],
   },
   {
     alert: 'BrokerMessagesWait',

@@ -41,7 +41,7 @@ function use(name, { table = {}, ready = 1, consumers = 0, ageMs = 1000, hasTtl 
 async function counts() {
   const { clusterFindings, nodeFindings } = await healthReport(place)
   const found = [...clusterFindings, ...nodeFindings].filter(({ count }) => count > 0)
-  return Object.fromEntries(found.map(({ code, severity, count }) => [`${code} ${severity}`, count]))
+  return Object.fromEntries(found.map(({ type, severity, count }) => [`${type} ${severity}`, count]))
 }
 
 const listed = async () => (await run(node, 'attention', [])).rows.map(({ code, object }) => `${code} ${object}`)
@@ -102,7 +102,11 @@ test('a list that is cut says by how much, and the counts are complete', async (
   const { rows, reply } = await run(node, 'attention', [])
   expect(rows).toHaveLength(500)
   expect(JSON.stringify(reply)).toContain('141 more findings are not shown')
-  expect(await counts()).toEqual({ 'node_down warning': 1, 'lacks_replicas warning': 510, 'no_consumers warning': 130 })
+  expect(await counts()).toEqual({
+    'node_down warning': 1,
+    'replicas_out_of_sync warning': 510,
+    'no_consumers warning': 130,
+  })
 })
 
 test('every node counts the queues of a node that is down', async () => {

@@ -10,7 +10,7 @@ import {
   BACKUP_SCOPES,
   certifiedListeners,
   type FindingCount,
-  findingType,
+  findingCode,
   type HealthReport,
   lastBackupMs,
   membersOf,
@@ -82,10 +82,10 @@ export function findingInfoLines(
   vhosts: readonly string[] = [],
 ): Iterable<string> {
   const problems = [...clusterFindings, ...nodeFindings].filter(({ severity }) => severity !== 'info')
-  const labels = problems.flatMap(({ code, severity, examples }) =>
+  const labels = problems.flatMap(({ type, severity, examples }) =>
     examples
       .filter((object) => !('vhost' in object) || isSelected(object, vhosts))
-      .map((object) => labelText({ type: findingType(code), code, severity, vhost: '', ...object })),
+      .map((object) => labelText({ type, code: findingCode(type), severity, vhost: '', ...object })),
   )
   // An object can have a finding twice, such as a node with two alarms. Prometheus refuses duplicate series.
   const samples = Array.from(new Set(labels), (text) => ({ labels: text, value: 1 }))
@@ -138,7 +138,7 @@ function statusCounts(known: readonly string[], states: readonly string[]): read
 
 /** The label `code` is deprecated. It has the former name of six types. */
 function countSamples(counts: readonly FindingCount[]): readonly Sample[] {
-  return counts.map(({ code, severity, count }) => sample({ type: findingType(code), code, severity }, count))
+  return counts.map(({ type, severity, count }) => sample({ type, code: findingCode(type), severity }, count))
 }
 
 function isSelected({ vhost }: { readonly vhost: string }, vhosts: readonly string[]): boolean {

@@ -52,12 +52,19 @@ test('a paused queue without a backlog is diagnosed as paused first', async () =
   const steady = { code: 'steady', severity: 'info', object: OBJECT, facts: {} }
   const place = { ...PLACE, app: { ...PLACE.app, askPeer: async () => ok([steady]) } }
   const found = await diagnoseQueue(place, { ...QUEUE, pausedAtMs: 1 } as unknown as QueueRecord)
-  expect(found).toMatchObject({ value: [{ code: 'paused' }, { code: 'steady' }] })
+  expect(found).toMatchObject({ value: [{ type: 'paused' }, { type: 'steady' }] })
+})
+
+test('a code from another node is listed with its standard type', async () => {
+  const sent = { code: 'in_circles', severity: 'warning', object: OBJECT, since: null, facts: {} }
+  const place = { ...PLACE, app: { ...PLACE.app, askPeer: async () => ok([sent]) } }
+  const found = await clusterFindings(place, { sees: () => true, isWhole: false })
+  expect(JSON.stringify(found)).toBe(JSON.stringify([{ ...sent, type: 'redelivery_loop' }]))
 })
 
 test('a stuck queue lists its consumers under the standard and the former names', async () => {
   const found = await diagnoseQueue(PLACE, QUEUE as unknown as QueueRecord)
   const consumers = HOLDERS.map((one) => ({ ...one, unacked_ms: 1 }))
-  const stuck = found.ok && found.value.find(({ code }) => code === 'stuck')
+  const stuck = found.ok && found.value.find(({ type }) => type === 'stuck')
   expect(stuck).toMatchObject({ facts: { unacked_by_consumer: consumers, holders: consumers } })
 })

@@ -15,7 +15,15 @@ import { defineAction, defineQueueAction, type Outcome, seesUser } from '../regi
 import { type CommandRows, MONITORING } from '../registry/entry-points.ts'
 import { VHOST } from '../registry/fields.ts'
 import { membersOf, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
-import { type Finding, type FindingType, findingOf, findingType, worstFirst } from './finding.ts'
+import {
+  type CodedFinding,
+  decodeFinding,
+  encodeFinding,
+  type Finding,
+  type FindingType,
+  findingOf,
+  worstFirst,
+} from './finding.ts'
 import {
   domainFindings,
   eachLedQueue,
@@ -31,7 +39,7 @@ import { stateFindings } from './state-findings.ts'
 
 /** Per response. */
 const FINDINGS_MAX = 500
-/** Per node and code. The longest queues are reported. */
+/** Per node and type. The longest queues are reported. */
 const QUEUES_MAX = 100
 const HOLDERS_MAX = 20
 /** A finding has both names of these fields and facts, because programs may still read the former. */
@@ -46,7 +54,7 @@ const FORMER_NAMES = {
 }
 
 /** `type` names the problem. `code` is the same, except where it keeps a former name. */
-export type ListedFinding = Finding & { readonly type: FindingType; readonly muted?: true }
+export type ListedFinding = CodedFinding & { readonly type: FindingType; readonly muted?: true }
 
 /** The first finding is the main cause. `seesUser`: whether the caller may see that user's connections. */
 export async function diagnoseQueue(
@@ -60,21 +68,25 @@ export async function diagnoseQueue(
   if (isStream(record)) return ok(worstFirst([...ofReplicas, ...(await streamFindings(place, record))]))
   const answer = await runOnQueue(place, flowOfQueue, record, {})
   if (!answer.ok) return answer
-  const flow = answer.value
+  const flow = answer.value.map(decodeFinding)
   const [stopping, lacking] = [ofReplicas.filter(isError), ofReplicas.filter((one) => !isError(one))]
-  const problems = flow.filter(({ code }) => code !== 'steady').map((one) => withoutHiddenConsumer(one, seesUser))
-  const found = [...stopping, ...problems, ...lacking, ...flow.filter(({ code }) => code === 'steady')]
-  if (!found.some(({ code }) => code === 'stuck')) return ok(found)
+  const problems = flow.filter(({ type }) => type !== 'steady').map((one) => withoutHiddenConsumer(one, seesUser))
+  const found = [...stopping, ...problems, ...lacking, ...flow.filter(({ type }) => type === 'steady')]
+  if (!found.some(({ type }) => type === 'stuck')) return ok(found)
   const holders = (await holdersOf(place, record.uid)).filter(({ user }) => seesUser(user)).slice(0, HOLDERS_MAX)
   const unacked = { unacked_by_consumer: holders, holders }
-  return ok(found.map((one) => (one.code === 'stuck' ? { ...one, facts: { ...one.facts, ...unacked } } : one)))
+  return ok(found.map((one) => (one.type === 'stuck' ? { ...one, facts: { ...one.facts, ...unacked } } : one)))
 }
 
 /** Any replica of a stream may be damaged, so every node is asked. */
 async function streamFindings(place: Place, { vhost, name }: QueueRecord): Promise<readonly Finding[]> {
-  const { answers } = await runOnAllNodes(place, findingsOnNode, {})
-  const found = answers.flatMap(({ value }) => value)
+  const found = await findingsOfNodes(place)
   return found.filter(({ object }) => object.kind === 'queue' && object.vhost === vhost && object.name === name)
+}
+
+async function findingsOfNodes(place: Place): Promise<readonly Finding[]> {
+  const { answers } = await runOnAllNodes(place, findingsOnNode, {})
+  return answers.flatMap(({ value }) => value.map(decodeFinding))
 }
 
 function withoutHiddenConsumer(finding: Finding, seesUser: (user: string) => boolean): Finding {
@@ -101,8 +113,7 @@ export async function clusterFindings(
   place: Place,
   { sees, isWhole, seesUser = () => true, includesMuted = false }: FindingScope,
 ): Promise<readonly ListedFinding[]> {
-  const { answers } = await runOnAllNodes(place, findingsOnNode, {})
-  const reported = answers.flatMap(({ value }) => value)
+  const reported = await findingsOfNodes(place)
   const fromNodes = reported
     .filter(({ object }) => 'vhost' in object && (object.kind === 'queue' || isWhole) && seesObject(object, sees))
     .map((one) => withOmitted(withoutHiddenConsumer(one, seesUser), 0))
@@ -135,14 +146,13 @@ function withOmitted(finding: Finding, omitted: number): Finding {
 
 /**
  * Returns a lookup of a queue's errors and warnings, for lists. Findings from the metadata are complete; each leader reports the
- * others only for its `QUEUES_MAX` longest queues per code.
+ * others only for its `QUEUES_MAX` longest queues per type.
  */
 export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord) => readonly ListedFinding[]> {
   const members = membersOf(place)
   const keyOf = ({ vhost, name }: { readonly vhost?: string; readonly name: string }) => JSON.stringify([vhost, name])
-  const { answers } = await runOnAllNodes(place, findingsOnNode, {})
   const fromLeaders = grouped(
-    answers.flatMap(({ value }) => value).filter(({ object }) => object.kind === 'queue'),
+    (await findingsOfNodes(place)).filter(({ object }) => object.kind === 'queue'),
     ({ object }) => keyOf(object),
   )
   const isMuted = mutedTest(place.app.metadata)
@@ -186,7 +196,7 @@ export const flowOfQueue = defineQueueAction({
   runsOn: 'queueLeader',
   run({ app }, _input, uid) {
     const queue = app.ledQueue(uid)
-    return ok(queue === undefined ? [] : flowFindings(queue, queueContext(app)))
+    return ok(queue === undefined ? [] : flowFindings(queue, queueContext(app)).map(encodeFinding))
   },
 })
 
@@ -199,12 +209,11 @@ export const findingsOnNode = defineAction({
     const isMuted = mutedTest(place.app.metadata)
     const found = [...serviceFindings(place), ...(await ledQueueFindings(place.app))]
     // Muted findings have a limit of their own, so that they displace no others.
-    const groups = grouped(found, (one) => (isMuted(one) ? `muted ${one.code}` : one.code))
-    return ok(
-      [...groups].flatMap(([key, group]) =>
-        key.startsWith('muted ') ? group.slice(0, QUEUES_MAX) : limited(group, QUEUES_MAX),
-      ),
+    const groups = grouped(found, (one) => (isMuted(one) ? `muted ${one.type}` : one.type))
+    const reported = [...groups].flatMap(([key, group]) =>
+      key.startsWith('muted ') ? group.slice(0, QUEUES_MAX) : limited(group, QUEUES_MAX),
     )
+    return ok(reported.map(encodeFinding))
   },
 })
 
@@ -256,7 +265,7 @@ export const listFindings = defineAction({
 })
 
 function listed(finding: Finding): ListedFinding {
-  return { ...finding, type: findingType(finding.code) }
+  return { ...encodeFinding(finding), type: finding.type }
 }
 
 function asMuted(finding: Finding): ListedFinding {
@@ -317,7 +326,7 @@ function isError({ severity }: Finding): boolean {
   return severity === 'error'
 }
 
-function findingRows(findings: readonly Finding[]): CommandRows {
+function findingRows(findings: readonly ListedFinding[]): CommandRows {
   const rows = findings.map(({ object, ...finding }) => ({
     ...finding,
     object: 'vhost' in object ? `${object.vhost}: ${object.name}` : object.name,

@@ -1,4 +1,4 @@
-/** A finding is a problem as a code with its evidence. ctl and the console provide the wording. */
+/** A finding is a problem as a type with its evidence. ctl and the console provide the wording. */
 import type { Json } from '@warren/model'
 
 /** `error`: messages are lost or clients are not served. `warning`: that will happen unless something changes. */
@@ -9,8 +9,7 @@ type FindingObject =
   | { readonly kind: 'queue' | 'shovel' | 'link'; readonly vhost: string; readonly name: string }
   | { readonly kind: 'node' | 'cluster'; readonly name: string }
 
-export type Finding = {
-  readonly code: FindingCode
+type FindingDetails = {
   readonly severity: Severity
   readonly object: FindingObject
   /** When the problem began, in milliseconds since 1970; null if unknown. */
@@ -18,14 +17,19 @@ export type Finding = {
   readonly facts: { readonly [name: string]: Json }
 }
 
+export type Finding = { readonly type: FindingType } & FindingDetails
+
+/** A finding as nodes send it to each other. Older nodes know only the code. */
+export type CodedFinding = { readonly code: FindingCode } & FindingDetails
+
 /** The findings that every node derives from the metadata, with their severity. */
 export const CLUSTER_FINDINGS = {
-  no_majority: 'error',
+  no_quorum: 'error',
   node_down: 'warning',
   zone_critical: 'warning',
   no_zone: 'warning',
-  not_served: 'error',
-  lacks_replicas: 'warning',
+  queue_unavailable: 'error',
+  replicas_out_of_sync: 'warning',
   under_replicated: 'warning',
   paused: 'warning',
 } as const satisfies Record<string, Severity>
@@ -42,42 +46,55 @@ export const NODE_FINDINGS = {
   commits_blocked: 'warning',
   old_transaction: 'warning',
   no_consumers: 'warning',
-  in_circles: 'warning',
-  too_slow: 'warning',
-  one_works: 'info',
+  redelivery_loop: 'warning',
+  slow_consumers: 'warning',
+  single_active_consumer: 'info',
   burst: 'info',
 } as const satisfies Record<string, Severity>
 
 /** `steady` is the diagnosis of a queue without a problem. */
-export type FindingCode = keyof typeof CLUSTER_FINDINGS | keyof typeof NODE_FINDINGS | 'steady'
+export type FindingType = keyof typeof CLUSTER_FINDINGS | keyof typeof NODE_FINDINGS | 'steady'
 
-/** The standard names of the codes that were released under another name. Programs match the codes, so those stay. */
-const TYPE_OF_CODE = {
-  not_served: 'queue_unavailable',
-  in_circles: 'redelivery_loop',
-  one_works: 'single_active_consumer',
-  too_slow: 'slow_consumers',
-  lacks_replicas: 'replicas_out_of_sync',
-  no_majority: 'no_quorum',
-} as const satisfies Partial<Record<FindingCode, string>>
+/**
+ * The code is a type's released name, and differs for these types. Responses, metrics, stored mutes and messages between
+ * nodes have the code, because programs and older nodes match it.
+ */
+const CODE_OF_TYPE = {
+  queue_unavailable: 'not_served',
+  redelivery_loop: 'in_circles',
+  single_active_consumer: 'one_works',
+  slow_consumers: 'too_slow',
+  replicas_out_of_sync: 'lacks_replicas',
+  no_quorum: 'no_majority',
+} as const satisfies Partial<Record<FindingType, string>>
 
-type Renamed = keyof typeof TYPE_OF_CODE
-export type FindingType = Exclude<FindingCode, Renamed> | (typeof TYPE_OF_CODE)[Renamed]
+const TYPE_OF_CODE = new Map<string, string>(Object.entries(CODE_OF_TYPE).map(([type, code]) => [code, type]))
 
-export function findingType(code: FindingCode): FindingType {
-  return Object.hasOwn(TYPE_OF_CODE, code) ? TYPE_OF_CODE[code as Renamed] : (code as FindingType)
+type Renamed = keyof typeof CODE_OF_TYPE
+export type FindingCode = Exclude<FindingType, Renamed> | (typeof CODE_OF_TYPE)[Renamed]
+
+export function findingCode(type: FindingType): FindingCode {
+  return Object.hasOwn(CODE_OF_TYPE, type) ? CODE_OF_TYPE[type as Renamed] : (type as FindingCode)
 }
 
-const SEVERITY_OF: Readonly<Record<FindingCode, Severity>> = { ...CLUSTER_FINDINGS, ...NODE_FINDINGS, steady: 'info' }
+export function encodeFinding({ type, ...details }: Finding): CodedFinding {
+  return { code: findingCode(type), ...details }
+}
 
-/** A finding with the usual severity of its code. */
+export function decodeFinding({ code, ...details }: CodedFinding): Finding {
+  return { type: (TYPE_OF_CODE.get(code) ?? code) as FindingType, ...details } // Every other code is its own type.
+}
+
+const SEVERITY_OF: Readonly<Record<FindingType, Severity>> = { ...CLUSTER_FINDINGS, ...NODE_FINDINGS, steady: 'info' }
+
+/** A finding with the usual severity of its type. */
 export function findingOf(
-  code: FindingCode,
+  type: FindingType,
   object: FindingObject,
   facts: Finding['facts'],
   since: number | null = null,
 ): Finding {
-  return { code, severity: SEVERITY_OF[code], object, since, facts }
+  return { type, severity: SEVERITY_OF[type], object, since, facts }
 }
 
 /** A mute is stored as a global parameter whose name has this prefix. */

@@ -4,17 +4,17 @@ import { type FailureDomains, failureDomains } from '../cluster/failure-domains.
 import type { Place } from '../node/node-control.ts'
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import { membersOf } from '../registry/run-action.ts'
-import { CLUSTER_FINDINGS, type Finding, type FindingCode, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
+import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
 import { domainFindings, eachLedQueue, eachQueue, memberFindings, serviceFindings } from './local-findings.ts'
 import { type MutedTest, mutedTest } from './mutes.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { availabilityOf, isAtRisk, replicasInSync, stateFindings } from './state-findings.ts'
 
-/** Per code and severity. It bounds the series that name an object. */
+/** Per type and severity. It bounds the series that name an object. */
 const EXAMPLES_MAX = 100
 
 export interface FindingCount {
-  readonly code: FindingCode
+  readonly type: FindingType
   readonly severity: Severity | 'muted'
   count: number
   readonly examples: Finding['object'][]
@@ -76,12 +76,12 @@ async function countQueues(place: Place, tally: FindingTally): Promise<QueueCoun
 function hasBacklog({ record, numbers }: LeaderQueueState, findings: readonly Finding[], isMuted: MutedTest): boolean {
   if (record.pausedAtMs !== undefined) return false
   if (numbers.messagesReady === 0 || roleOf(record.name).isInternal || isDeviceQueue(record)) return false
-  return !findings.some((one) => one.code === 'no_consumers' && (one.severity === 'info' || isMuted(one)))
+  return !findings.some((one) => one.type === 'no_consumers' && (one.severity === 'info' || isMuted(one)))
 }
 
 class FindingTally {
   readonly #isMuted: MutedTest
-  readonly #counts = new Map<FindingCode, FindingCount[]>()
+  readonly #counts = new Map<FindingType, FindingCount[]>()
 
   constructor(isMuted: MutedTest) {
     this.#isMuted = isMuted
@@ -89,26 +89,26 @@ class FindingTally {
 
   add(findings: readonly Finding[]): void {
     for (const finding of findings) {
-      const { code, severity, object } = finding
-      const entry = this.#entry(code, severity !== 'info' && this.#isMuted(finding) ? 'muted' : severity)
+      const { type, severity, object } = finding
+      const entry = this.#entry(type, severity !== 'info' && this.#isMuted(finding) ? 'muted' : severity)
       entry.count += 1
       if (entry.examples.length < EXAMPLES_MAX) entry.examples.push(object)
     }
   }
 
-  /** Each code has a count for its usual severity even if it is 0, so that averages over time are correct. */
-  of(usual: Readonly<Partial<Record<FindingCode, Severity>>>): readonly FindingCount[] {
-    return (Object.entries(usual) as [FindingCode, Severity][]).flatMap(([code, severity]) => {
-      this.#entry(code, severity)
-      return this.#counts.get(code) ?? []
+  /** Each type has a count for its usual severity even if it is 0, so that averages over time are correct. */
+  of(usual: Readonly<Partial<Record<FindingType, Severity>>>): readonly FindingCount[] {
+    return (Object.entries(usual) as [FindingType, Severity][]).flatMap(([type, severity]) => {
+      this.#entry(type, severity)
+      return this.#counts.get(type) ?? []
     })
   }
 
-  #entry(code: FindingCode, severity: FindingCount['severity']): FindingCount {
-    const entries = this.#counts.get(code) ?? []
+  #entry(type: FindingType, severity: FindingCount['severity']): FindingCount {
+    const entries = this.#counts.get(type) ?? []
     for (const entry of entries) if (entry.severity === severity) return entry
-    const added = { code, severity, count: 0, examples: [] }
-    this.#counts.set(code, [...entries, added])
+    const added = { type, severity, count: 0, examples: [] }
+    this.#counts.set(type, [...entries, added])
     return added
   }
 }

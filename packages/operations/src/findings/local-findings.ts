@@ -74,7 +74,7 @@ export function memberFindings(app: AppControl): readonly Finding[] {
   if (quorumAdvice !== undefined) {
     found.push(
       findingOf(
-        'no_majority',
+        'no_quorum',
         { kind: 'cluster', name: metadata.clusterName },
         { advice: quorumAdvice, way_out: quorumAdvice },
       ),

@@ -9,22 +9,37 @@ import { VHOST } from '../registry/fields.ts'
 import { memberNamed, proposeAll } from '../registry/run-action.ts'
 import { listFederationLinks, listShovels } from '../shovels/cluster-shovels.ts'
 import { seesObject } from './diagnosis.ts'
-import { type FindingCode, findingType } from './finding.ts'
+import { type FindingType, findingCode } from './finding.ts'
 import { muteName, mutesIn } from './mutes.ts'
 
 /** Mutes are replicated metadata, and outlive the objects that they name. */
 const MUTES_MAX = 1_000
 /** Alarms and a lost quorum affect every client, so they cannot be muted. */
-const MUTABLE_CODES = [
-  ...(['not_served', 'lacks_replicas', 'damaged', 'dead_letters_blocked', 'no_consumers', 'stuck'] as const),
-  ...(['in_circles', 'too_slow', 'old_transaction', 'commits_blocked', 'node_down', 'partition'] as const),
-  ...(['under_replicated', 'zone_critical', 'no_zone', 'paused', 'shovel_down', 'link_down'] as const),
-]
+const MUTABLE_TYPES = [
+  'queue_unavailable',
+  'replicas_out_of_sync',
+  'damaged',
+  'dead_letters_blocked',
+  'no_consumers',
+  'stuck',
+  'redelivery_loop',
+  'slow_consumers',
+  'old_transaction',
+  'commits_blocked',
+  'node_down',
+  'partition',
+  'under_replicated',
+  'zone_critical',
+  'no_zone',
+  'paused',
+  'shovel_down',
+  'link_down',
+] as const
 
 type MuteSubject = 'queue' | 'node' | 'zone' | 'shovel' | 'federation link'
 
 /** The other mutable findings are about queues. */
-const MUTE_SUBJECTS: Partial<Record<FindingCode, MuteSubject>> = {
+const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
   shovel_down: 'shovel',
   link_down: 'federation link',
   node_down: 'node',
@@ -42,7 +57,7 @@ export const muteFinding = defineAction({
   name: 'muteFinding',
   summary: 'Mute or unmute a finding',
   input: z.object({
-    code: z.enum([...MUTABLE_CODES, ...MUTABLE_CODES.map(findingType)]).describe('The type or the code of the finding'),
+    code: z.enum([...MUTABLE_TYPES.map(findingCode), ...MUTABLE_TYPES]).describe('The type or the code of the finding'),
     name: z.string().describe('The name of the queue, node, zone, shovel or federation link that the finding is about'),
     vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, shovel or federation link'),
     muted: z.boolean(),
@@ -50,9 +65,10 @@ export const muteFinding = defineAction({
   permission: { tag: 'policymaker' },
   async run(context, { code: given, name, vhost, muted }) {
     const { app, user } = context
+    const type = present(MUTABLE_TYPES.find((one) => one === given || findingCode(one) === given))
     // Nodes of every version look a mute up by its code.
-    const code = present(MUTABLE_CODES.find((one) => one === given || findingType(one) === given))
-    const subject = MUTE_SUBJECTS[code] ?? 'queue'
+    const code = findingCode(type)
+    const subject = MUTE_SUBJECTS[type] ?? 'queue'
     const hasVhost = subject !== 'node' && subject !== 'zone'
     const seesSubject = user === undefined || subject === 'queue' || user.isMonitor
     const isVisible = seesSubject && (!hasVhost || seesObject({ vhost }, (one) => user?.seesVhost(one) ?? true))

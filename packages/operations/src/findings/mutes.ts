@@ -1,7 +1,7 @@
 /** The names under which muted findings are stored, and the test for whether a finding is muted. */
 import { createHash } from 'node:crypto'
 import type { Metadata, ParameterRecord } from '@warren/model'
-import { type Finding, MUTE_PREFIX } from './finding.ts'
+import { type Finding, type FindingCode, findingCode, MUTE_PREFIX } from './finding.ts'
 
 export type MutedTest = (finding: Finding) => boolean
 
@@ -9,7 +9,10 @@ export type MutedTest = (finding: Finding) => boolean
  * A mute is a global parameter, which nodes of every version replicate and export. Its name is a hash, because every
  * policymaker can list global parameters and must not learn the queue names of other vhosts. Its value is the code.
  */
-export function muteName(code: string, { vhost, name }: { readonly vhost?: string; readonly name: string }): string {
+export function muteName(
+  code: FindingCode,
+  { vhost, name }: { readonly vhost?: string; readonly name: string },
+): string {
   const hash = createHash('sha256').update(JSON.stringify([code, vhost, name]))
   return MUTE_PREFIX + hash.digest('hex').slice(0, 32)
 }
@@ -27,8 +30,9 @@ export function mutedTest(metadata: Metadata): MutedTest {
   const codes = new Set(mutes.map(({ value }) => value))
   const nodes = [...metadata.members()].filter(({ name }) => names.has(muteName('node_down', { name })))
   const isNodeMuted = (node: unknown): boolean => nodes.some(({ name }) => name === node)
-  return ({ code, object, facts: { missing } }) => {
+  return ({ type, object, facts: { missing } }) => {
+    const code = findingCode(type)
     if (codes.has(`"${code}"`) && names.has(muteName(code, object))) return true
-    return code === 'lacks_replicas' && Array.isArray(missing) && missing.length > 0 && missing.every(isNodeMuted)
+    return type === 'replicas_out_of_sync' && Array.isArray(missing) && missing.length > 0 && missing.every(isNodeMuted)
   }
 }

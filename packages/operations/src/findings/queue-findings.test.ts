@@ -44,7 +44,7 @@ function findings(
     lost,
   }
   return flowFindings(state, { wallMs: 1_000_000, isDeadLetterTarget: () => false, hasExpiringHead: () => false }).map(
-    ({ code, since, facts }) => ({ code, since, facts }),
+    ({ type, since, facts }) => ({ type, since, facts }),
   )
 }
 
@@ -52,7 +52,7 @@ test('nobody consumes: since when, and who was the last', () => {
   const deserted = { forMs: 60_000, channelName: 'c (1)', user: 'anna' }
   expect(findings({ messagesReady: 5 }, { deserted })).toEqual([
     {
-      code: 'no_consumers',
+      type: 'no_consumers',
       since: 940_000,
       facts: { messages_ready: 5, last_consumer: { channel: 'c (1)', user: 'anna' } },
     },
@@ -64,24 +64,24 @@ test('messages that a disk has lost are told first, until somebody forgets them'
     { first: 7 as LogIndex, count: 2, node: 'rabbit@a', file: 'f', offset: 1, foundMs: 500 },
     { first: 9 as LogIndex, count: 1, node: 'rabbit@a', file: 'f', offset: 9, foundMs: 400 },
   ]
-  const damaged = { code: 'damaged', since: 400, facts: { messages: 3, nodes: ['rabbit@a'] } }
-  expect(findings({ messagesReady: 5 }, {}, { lost })).toMatchObject([damaged, { code: 'no_consumers' }])
+  const damaged = { type: 'damaged', since: 400, facts: { messages: 3, nodes: ['rabbit@a'] } }
+  expect(findings({ messagesReady: 5 }, {}, { lost })).toMatchObject([damaged, { type: 'no_consumers' }])
 })
 
 test('consumers that acknowledge nothing for a minute are stuck', () => {
   const numbers = { consumers: 1, messagesUnacknowledged: 10 }
-  expect(findings(numbers, { stuckMs: 59_000 })).toMatchObject([{ code: 'steady' }])
-  expect(findings(numbers, { stuckMs: 61_000 })).toMatchObject([{ code: 'stuck', since: 939_000 }])
+  expect(findings(numbers, { stuckMs: 59_000 })).toMatchObject([{ type: 'steady' }])
+  expect(findings(numbers, { stuckMs: 61_000 })).toMatchObject([{ type: 'stuck', since: 939_000 }])
 })
 
 test('messages that come back as often as they go out run in circles', () => {
-  expect(findings({ consumers: 1 }, { delivered: 10, redelivered: 5 })).toMatchObject([{ code: 'in_circles' }])
-  expect(findings({ consumers: 1 }, { delivered: 10, redelivered: 4 })).toMatchObject([{ code: 'steady' }])
+  expect(findings({ consumers: 1 }, { delivered: 10, redelivered: 5 })).toMatchObject([{ type: 'redelivery_loop' }])
+  expect(findings({ consumers: 1 }, { delivered: 10, redelivered: 4 })).toMatchObject([{ type: 'steady' }])
 })
 
 test('dead-lettered messages that wait for their target are reported', () => {
   expect(findings({ messagesDeadLettered: 3 }, {})).toMatchObject([
-    { code: 'dead_letters_blocked', facts: { messages: 3 } },
+    { type: 'dead_letters_blocked', facts: { messages: 3 } },
   ])
 })
 
@@ -95,11 +95,11 @@ test('consumers with full hands that acknowledge less than comes are too slow, a
   const numbers = { consumers: 2, messagesReady: 100 }
   const trend = { published: 30, publishedHourly: 30, acknowledged: 20, growth: 10 }
   expect(findings(numbers, trend, { lacksConsumerCredit: true })).toMatchObject([
-    { code: 'too_slow', facts: { consumers_needed: 3, ms_per_message: 100 } },
+    { type: 'slow_consumers', facts: { consumers_needed: 3, ms_per_message: 100 } },
   ])
   expect(findings(numbers, { ...trend, publishedHourly: 5 }, { lacksConsumerCredit: true })).toMatchObject([
-    { code: 'burst' },
-    { code: 'too_slow' },
+    { type: 'burst' },
+    { type: 'slow_consumers' },
   ])
 })
 
@@ -109,7 +109,7 @@ test('slow consumers with a prefetch of 1 are distinguished from those with a la
     findings({ consumers: 2, messagesReady: 100, messagesUnacknowledged }, trend, {
       lacksConsumerCredit: true,
       isOneServed,
-    }).find(({ code }) => code === 'too_slow')?.facts
+    }).find(({ type }) => type === 'slow_consumers')?.facts
   const expected = [true, false].map((isOne) => ({ prefetch_is_one: isOne, one_at_a_time: isOne }))
   expect([factsWith(2), factsWith(20)]).toMatchObject(expected)
   expect([factsWith(1, true), factsWith(2, true)]).toMatchObject(expected)
@@ -117,18 +117,18 @@ test('slow consumers with a prefetch of 1 are distinguished from those with a la
 
 test('of a queue with nothing wrong it is told when it will be empty, or full', () => {
   expect(findings({ consumers: 1, messagesReady: 600 }, { growth: -10 })).toMatchObject([
-    { code: 'steady', facts: { empty_in_seconds: 60, full_in_seconds: null } },
+    { type: 'steady', facts: { empty_in_seconds: 60, full_in_seconds: null } },
   ])
   expect(findings({ consumers: 1, messagesReady: 600 }, { growth: 10 }, { messagesMax: 1000 })).toMatchObject([
-    { code: 'steady', facts: { full_in_seconds: 40 } },
+    { type: 'steady', facts: { full_in_seconds: 40 } },
   ])
   expect(findings({ consumers: 3, messagesReady: 1 }, {}, { isOneServed: true })).toMatchObject([
-    { code: 'one_works', facts: { waiting: 2 } },
+    { type: 'single_active_consumer', facts: { waiting: 2 } },
   ])
 })
 
 test('what an exchange keeps for itself waits for its time, not for consumers', () => {
-  expect(findings({ messagesReady: 5 }, {}, { name: 'amq.delayed.later' })).toMatchObject([{ code: 'steady' }])
+  expect(findings({ messagesReady: 5 }, {}, { name: 'amq.delayed.later' })).toMatchObject([{ type: 'steady' }])
 })
 
 test('findings report the latest rates, and end as soon as those contradict the mean', () => {
@@ -136,18 +136,21 @@ test('findings report the latest rates, and end as soon as those contradict the 
   const mean = { published: 12, publishedHourly: 30, acknowledged: 8, growth: 4 }
   const latest = { published: 30, acknowledged: 20, delivered: 20, redelivered: 0, growth: 10 }
   expect(findings(numbers, { ...mean, latest }, { lacksConsumerCredit: true })).toMatchObject([
-    { code: 'too_slow', facts: { published_per_second: 30, acknowledged_per_second: 20, ms_per_message: 100 } },
+    { type: 'slow_consumers', facts: { published_per_second: 30, acknowledged_per_second: 20, ms_per_message: 100 } },
   ])
   expect(
     findings(numbers, { ...mean, latest: { ...latest, published: 0, growth: -20 } }, { lacksConsumerCredit: true }),
-  ).toMatchObject([{ code: 'steady', facts: { empty_in_seconds: 30 } }])
+  ).toMatchObject([{ type: 'steady', facts: { empty_in_seconds: 30 } }])
   expect(findings(numbers, { latest }, { messagesMax: 1000 })).toMatchObject([{ facts: { full_in_seconds: null } }])
-  expect(findings(numbers, { latest: undefined })).toMatchObject([{ code: 'steady', facts: { measured: false } }])
+  expect(findings(numbers, { latest: undefined })).toMatchObject([{ type: 'steady', facts: { measured: false } }])
 })
 
 test('consumers on standby do not count towards the time per message', () => {
   const trend = { published: 30, publishedHourly: 30, acknowledged: 20, growth: 10 }
   expect(
     findings({ consumers: 4, messagesReady: 9 }, trend, { lacksConsumerCredit: true, isOneServed: true }),
-  ).toMatchObject([{ code: 'one_works' }, { code: 'too_slow', facts: { consumers: 1, ms_per_message: 50 } }])
+  ).toMatchObject([
+    { type: 'single_active_consumer' },
+    { type: 'slow_consumers', facts: { consumers: 1, ms_per_message: 50 } },
+  ])
 })

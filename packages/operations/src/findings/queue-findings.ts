@@ -4,7 +4,7 @@ import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/b
 import { COMMIT_QUEUE, type QueueRecord, roleOf, servedResource } from '@warren/model'
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
-import { type Finding, type FindingCode, findingOf } from './finding.ts'
+import { type Finding, type FindingType, findingOf } from './finding.ts'
 import { isDeviceQueue, type QueueTest } from './queue-purpose.ts'
 
 const STUCK_MS = 60_000
@@ -53,8 +53,8 @@ export function flowProblems(state: LeaderQueueState, context: QueueContext): re
 }
 
 /** `reason` becomes a fact. */
-function asExpected({ code, object, since, facts }: Finding, reason: string): Finding {
-  return { code, severity: 'info', object, since, facts: { ...facts, [reason]: true } }
+function asExpected({ type, object, since, facts }: Finding, reason: string): Finding {
+  return { type, severity: 'info', object, since, facts: { ...facts, [reason]: true } }
 }
 
 type Check = (state: LeaderQueueState, context: QueueContext) => Finding | undefined
@@ -106,11 +106,11 @@ const CONSUMER_CHECKS: readonly Check[] = [
     if (trend?.latest === undefined || !isLooping(trend) || !isLooping(trend.latest)) return undefined
     const { delivered, redelivered } = trend.latest
     const facts = { delivered_per_second: rate(delivered), redelivered_per_second: rate(redelivered) }
-    return finding(record, 'in_circles', facts)
+    return finding(record, 'redelivery_loop', facts)
   },
   ({ record, numbers, isOneServed }) => {
     if (!isOneServed || numbers.consumers < 2 || numbers.messagesReady === 0) return undefined
-    return finding(record, 'one_works', {
+    return finding(record, 'single_active_consumer', {
       waiting: numbers.consumers - 1,
       messages_ready: numbers.messagesReady,
     })
@@ -133,7 +133,7 @@ const CONSUMER_CHECKS: readonly Check[] = [
     const consumers = isOneServed ? 1 : numbers.consumers
     // The consumers have no credit left, so the unacknowledged count equals their total prefetch.
     const isPrefetchOne = numbers.messagesUnacknowledged === consumers
-    return finding(record, 'too_slow', {
+    return finding(record, 'slow_consumers', {
       published_per_second: rate(published),
       acknowledged_per_second: rate(acknowledged),
       consumers,
@@ -181,11 +181,11 @@ function steady({ record, numbers, trend }: LeaderQueueState): Finding {
 
 function finding(
   { vhost, name }: QueueRecord,
-  code: FindingCode,
+  type: FindingType,
   facts: Finding['facts'],
   since: number | null = null,
 ): Finding {
-  return findingOf(code, { kind: 'queue', vhost, name }, facts, since)
+  return findingOf(type, { kind: 'queue', vhost, name }, facts, since)
 }
 
 function rate(perSecond: number): number {

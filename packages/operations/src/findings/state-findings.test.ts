@@ -19,7 +19,7 @@ test.each([
   ['stream', { ...QUORUM, type: 'stream', stream: {} }],
 ])('a %s on two of three nodes is under-replicated, and the finding names the repair', (_, settings) => {
   expect(stateFindings(...queueIn('abc', settings, 'ab'))).toMatchObject([
-    { code: 'under_replicated', facts: { replicas: 2, replicas_wanted: 3, at_risk: true, repair: REPAIR } },
+    { type: 'under_replicated', facts: { replicas: 2, replicas_wanted: 3, at_risk: true, repair: REPAIR } },
   ])
   expect(stateFindings(...queueIn('abc', settings, 'abc'))).toEqual([])
 })
@@ -54,7 +54,7 @@ test.each([
 
 test('a paused queue is reported with the time of the pause', () => {
   const [record, members] = queueIn('a', { type: 'classic' }, 'a')
-  expect(stateFindings({ ...record, pausedAtMs: 7 }, members)).toMatchObject([{ code: 'paused', since: 7 }])
+  expect(stateFindings({ ...record, pausedAtMs: 7 }, members)).toMatchObject([{ type: 'paused', since: 7 }])
 })
 
 test('a converted queue is not served while too few of its new replicas are running', () => {
@@ -62,9 +62,9 @@ test('a converted queue is not served while too few of its new replicas are runn
     const [record, members] = queueIn(nodes, QUORUM, 'abc', 'a')
     return stateFindings({ ...record, parted: [], isForming: true }, members)[0]
   }
-  expect(findingIn('abC').code).toBe('lacks_replicas')
+  expect(findingIn('abC').type).toBe('replicas_out_of_sync')
   expect(findingIn('aBC')).toMatchObject({
-    code: 'not_served',
+    type: 'queue_unavailable',
     facts: { state: 'minority', in_sync: 1, in_step: 1, needed: 2 },
   })
 })

@@ -55,7 +55,12 @@ function shortfalls(record: QueueRecord, members: Members, wanted: number): read
   const missing = [leader, ...mirrors].filter((node) => members.get(node)?.running !== true).map(nameOf)
   if (record.state === 'down') {
     return [
-      findingOf('not_served', object, { state: 'down', leader: nameOf(leader), missing, durable: record.durable }),
+      findingOf('queue_unavailable', object, {
+        state: 'down',
+        leader: nameOf(leader),
+        missing,
+        durable: record.durable,
+      }),
     ]
   }
   if (isInMinority(record, members)) {
@@ -63,7 +68,7 @@ function shortfalls(record: QueueRecord, members: Members, wanted: number): read
     const { length } = record.syncSet
     // `in_step` and `mirrors_in_step` are former names, which programs may still read.
     const facts = { state: 'minority', in_sync: length, in_step: length, needed, missing }
-    return [findingOf('not_served', object, facts)]
+    return [findingOf('queue_unavailable', object, facts)]
   }
   const found: Finding[] = []
   const isGroup = settings.mirroring?.mode === 'group'
@@ -78,7 +83,7 @@ function shortfalls(record: QueueRecord, members: Members, wanted: number): read
       missing,
       at_risk: isAtRisk(record, members),
     }
-    found.push(findingOf('lacks_replicas', object, missing.length === 0 ? { ...facts, repair: REPAIR } : facts))
+    found.push(findingOf('replicas_out_of_sync', object, missing.length === 0 ? { ...facts, repair: REPAIR } : facts))
   }
   if (replicas < wanted) {
     const facts = { replicas, replicas_wanted: wanted, at_risk: isAtRisk(record, members), repair: REPAIR }
