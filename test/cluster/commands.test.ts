@@ -30,7 +30,7 @@ describe.each(RELEASES)('commands answer like those of RabbitMQ %s', (release) =
 
 test('every deviation that is meant is one', () => {
   const idle = COMMAND_DEVIATIONS.filter((deviation) => !found.some((one) => isMeantBy(deviation, one)))
-  expect(idle.map(({ why }) => why)).toEqual([])
+  expect(idle.map(({ why, line }) => `${why} ${line}`)).toEqual([])
 })
 
 test('the compatibility page lists every deviation', () => {

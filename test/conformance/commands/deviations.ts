@@ -12,6 +12,10 @@ export interface CommandDeviation {
   readonly release?: Release
 }
 
+/** The manual summarises the differences that change no result. A comment above each entry has the detail. */
+const WORDING = 'Some banners, progress messages and error texts are worded differently.'
+const ORDER = 'Nodes, limits and tags may be listed in another order or notation.'
+
 const OUTPUT = ['output'] as const
 const ERRORS = ['errors'] as const
 const TEXTS = ['output', 'errors'] as const
@@ -31,14 +35,12 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
     line: /(?:status|memory_breakdown) --unit bogus/,
     at: ERRORS,
   },
-  { why: '`--version` together with other options is reported as an invalid option.', line: /--version/, at: ERRORS },
-  {
-    why: '`change_cluster_node_type` names the queues that it deletes on standard error.',
-    line: /-n node3 change_cluster_node_type ram$/,
-    at: ERRORS,
-    release: '3.10',
-  },
-  { why: '`ping` does not mention epmd.', line: / ping/, at: OUTPUT },
+  // `--version` together with other options is reported as an invalid option.
+  { why: WORDING, line: /--version/, at: ERRORS },
+  // `change_cluster_node_type` names the queues that it deletes on standard error.
+  { why: WORDING, line: /-n node3 change_cluster_node_type ram$/, at: ERRORS, release: '3.10' },
+  // `ping` does not mention epmd.
+  { why: WORDING, line: / ping/, at: OUTPUT },
   {
     why: "Status, environment, memory, log, TLS and feature flag reports describe Warren's own components.",
     line: /(?:ctl (?:-n \w+ )?(?:status|cluster_status|environment|report|list_feature_flags)|-diagnostics (?:memory_breakdown|os_env|command_line_arguments|list_network_interfaces|tls_versions|cipher_suites|certificates|erlang_cookie_hash|log_location|log_tail|log_tail_stream))\b/,
@@ -50,47 +52,39 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
     at: TEXTS,
   },
   { why: 'Health checks in JSON include the node name and a message.', line: /check_\w+ --formatter json/, at: OUTPUT },
-  { why: 'Nodes may be listed in a different order.', line: /cluster_nodes\(running\)|cluster_state/, at: OUTPUT },
-  {
-    why: 'Errors in regular expressions are worded differently.',
-    line: /set_(?:topic_)?permissions .*'\*'|set_policy broken '\('/,
-    at: ERRORS,
-  },
+  // Nodes may be listed in a different order.
+  { why: ORDER, line: /cluster_nodes\(running\)|cluster_state/, at: OUTPUT },
+  // Errors in regular expressions are worded differently.
+  { why: WORDING, line: /set_(?:topic_)?permissions .*'\*'|set_policy broken '\('/, at: ERRORS },
   { why: '`list_user_limits` without a user lists all users, not guest.', line: /list_user_limits$/, at: OUTPUT },
-  {
-    why: '`list_vhost_limits` shows limits in the order in which they were set.',
-    line: /list_vhost_limits/,
-    at: OUTPUT,
-  },
+  // `list_vhost_limits` shows limits in the order in which they were set.
+  { why: ORDER, line: /list_vhost_limits/, at: OUTPUT },
   { why: '`list_global_parameters` omits the cluster name and id.', line: /list_global_parameters/, at: OUTPUT },
-  { why: '`set_user_limits` reports invalid limits like `set_vhost_limits`.', line: /set_user_limits bob/, at: ERRORS },
+  // `set_user_limits` reports invalid limits like `set_vhost_limits`.
+  { why: WORDING, line: /set_user_limits bob/, at: ERRORS },
   { why: 'An unknown default queue type is a bad argument (exit code 65).', line: /--default-queue-type bananas/ },
   {
     why: '`clear_vhost_limits` and `trace_on` fail for a virtual host that does not exist.',
     line: /(?:clear_vhost_limits|trace_on) -p nope/,
   },
   { why: '`export_definitions` writes only JSON.', line: /--format bananas/, at: ERRORS },
-  { why: '`list_vhosts` shows all tags in the same notation.', line: /list_vhosts name description tags$/, at: OUTPUT },
-  {
-    why: '`set_log_level` prints its banner before it refuses an unknown level.',
-    line: /set_log_level loud/,
-    at: OUTPUT,
-  },
+  // `list_vhosts` shows all tags in the same notation.
+  { why: ORDER, line: /list_vhosts name description tags$/, at: OUTPUT },
+  // `set_log_level` prints its banner before it refuses an unknown level.
+  { why: WORDING, line: /set_log_level loud/, at: OUTPUT },
   { why: '`federation_status` prints nothing if there are no links.', line: /federation_status/, at: OUTPUT },
-  { why: '`post_upgrade` does not list the leaders that it moved.', line: /post_upgrade/, at: OUTPUT },
-  { why: '`drain` prints no banner for an unreachable node.', line: /nobody@localhost drain/, at: OUTPUT },
-  {
-    why: '`forget_cluster_node --offline` on a running node explains the refusal.',
-    line: /forget_cluster_node node3 --offline/,
-  },
-  {
-    why: '`start_app` reports the cause of a failure without Erlang terms around it.',
-    line: /node3 start_app/,
-    at: ERRORS,
-  },
+  // `post_upgrade` does not list the leaders that it moved.
+  { why: WORDING, line: /post_upgrade/, at: OUTPUT },
+  // `drain` prints no banner for an unreachable node.
+  { why: WORDING, line: /nobody@localhost drain/, at: OUTPUT },
+  // `forget_cluster_node --offline` on a running node explains the refusal.
+  { why: WORDING, line: /forget_cluster_node node3 --offline/ },
+  // `start_app` reports the cause of a failure without Erlang terms around it.
+  { why: WORDING, line: /node3 start_app/, at: ERRORS },
   { why: '`import_definitions` returns only when the import is complete.', line: /import_definitions/, at: OUTPUT },
   { why: '`list_queues leader` shows the leader of classic queues too.', line: /list_queues name leader/, at: OUTPUT },
-  { why: 'An invalid option is named by its short form.', line: /--timeout soon/, at: ERRORS },
+  // An invalid option is named by its short form.
+  { why: WORDING, line: /--timeout soon/, at: ERRORS },
   { why: "`quorum_status` shows the indexes of Warren's own log.", line: /quorum_status ledger/, at: OUTPUT },
   { why: '`rebalance` may place leaders differently.', line: /rebalance /, at: OUTPUT },
   {
@@ -101,7 +95,8 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
 ]
 
 const FROM_3_10: readonly CommandDeviation[] = [
-  { why: '`rebalance` also offers the type stream, as in RabbitMQ 4.', line: /rebalance bananas/, at: ERRORS },
+  // `rebalance` also offers the type stream, as in RabbitMQ 4.
+  { why: WORDING, line: /rebalance bananas/, at: ERRORS },
   { why: '`join_cluster` works on a running node.', line: /^rabbitmqctl -n node3 join_cluster node1$/ },
 ]
 
@@ -146,13 +141,15 @@ const FROM_4_2: readonly CommandDeviation[] = [
     why: 'A forgotten node must be reset before it starts again, as in 3.10; 4.2 resets it automatically.',
     line: /^rabbitmqctl -n node3 (?:start_app|force_reset)$/,
   },
+  // Banners and messages that 4.2 has reworded keep the wording of 3.10.
   {
-    why: 'Banners and messages that 4.2 has reworded keep the wording of 3.10.',
+    why: WORDING,
     line: /check_certificate_expiration|check_if_node_is_quorum_critical|await_online_quorum_plus_one|node3 join_cluster node1$/,
     at: TEXTS,
   },
+  // Error texts that 4.2 has reworded keep the wording of 3.10.
   {
-    why: 'Error texts that 4.2 has reworded keep the wording of 3.10.',
+    why: WORDING,
     line: /nonsense$|team rabbits|--apply-to bananas|delete_queue |delete_member orders|delete_shovel|forget_cluster_node|join_cluster nobody/,
     at: ERRORS,
   },
