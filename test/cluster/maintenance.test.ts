@@ -98,7 +98,7 @@ test('a drained node sends its clients away and passes on its queues, until it i
     await load.flows()
 
     await load.stop()
-    expect(await consumer.catchUp(load.confirmed)).toEqual([])
+    await consumer.catchUp(load.confirmed)
     await consumer.stop()
     expect(consumer).toMatchObject({ late: [], unmarked: [], isCancelled: false })
   } finally {

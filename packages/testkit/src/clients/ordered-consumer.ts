@@ -18,6 +18,8 @@ export class OrderedConsumer {
   readonly #queue: string
   #connection: ChannelModel | undefined
   #highest = 0
+  /** The error that closed the channel or the connection. */
+  #closedBy: string | undefined
 
   constructor(queue: string) {
     this.#queue = queue
@@ -27,7 +29,9 @@ export class OrderedConsumer {
     const connection = await open(uri)
     this.#connection = connection
     const channel = await connection.createChannel()
-    channel.on('error', () => undefined) // A failure shows as a closed connection or a missing message.
+    this.#closedBy = undefined
+    channel.on('error', (error: Error) => (this.#closedBy = error.message))
+    connection.on('close', (error?: Error) => (this.#closedBy ??= error?.message))
     await channel.prefetch(PREFETCH)
     await channel.consume(this.#queue, (message) => {
       if (message === null) {
@@ -45,17 +49,19 @@ export class OrderedConsumer {
   }
 
   /**
-   * Waits until all `numbers` are delivered, and returns those that are not. It gives up only when the next of them takes
-   * `STALLED_MS`, so a slow consumer is not mistaken for a lost message.
+   * Waits until all `numbers` are delivered. It fails only when the next of them takes `STALLED_MS`, so a slow consumer is
+   * not mistaken for a lost message.
    */
-  async catchUp(numbers: ReadonlySet<number>): Promise<number[]> {
+  async catchUp(numbers: ReadonlySet<number>): Promise<void> {
     const isMissing = (number: number): boolean => !this.delivered.has(number)
-    try {
-      for (const number of numbers) if (isMissing(number)) await until('', () => !isMissing(number), STALLED_MS)
-    } catch {
-      // The caller reports the missing numbers.
+    for (const number of numbers) {
+      if (!isMissing(number)) continue
+      await until(`message ${number} is delivered`, () => !isMissing(number), STALLED_MS).catch((cause: unknown) => {
+        const count = [...numbers].filter(isMissing).length
+        const state = `highest delivered: ${this.#highest}, cancelled: ${this.isCancelled}, closed: ${this.#closedBy ?? false}`
+        throw new Error(`${count} confirmed, not delivered (first: ${number}, ${state})`, { cause })
+      })
     }
-    return [...numbers].filter(isMissing)
   }
 
   #take(number: number, redelivered: boolean): void {

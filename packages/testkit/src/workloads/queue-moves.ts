@@ -3,7 +3,7 @@
 import { copyFileSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { SeededRandom } from '@warren/kernel'
+import { errorMessage, SeededRandom } from '@warren/kernel'
 import { ConfirmedLoad, OrderedConsumer, open } from '../clients/index.ts'
 import { type LocalNode, type ProcessCluster, startCluster, until } from '../nodes/index.ts'
 
@@ -214,12 +214,12 @@ class QueueMoves {
 /** Stops publisher and consumer once all confirmed messages are delivered. Returns the violations. */
 async function settle({ queue, load, consumer }: Flow): Promise<string[]> {
   await load.stop()
-  const missing = (await consumer.catchUp(load.confirmed)).length
+  const missing = await consumer.catchUp(load.confirmed).then(
+    () => [],
+    (error: unknown) => [`${queue}: ${errorMessage(error)}`],
+  )
   await consumer.stop()
-  return [
-    ...(missing > 0 ? [`${queue}: ${missing} confirmed, not delivered`] : []),
-    ...broken({ queue, load, consumer }),
-  ]
+  return [...missing, ...broken({ queue, load, consumer })]
 }
 
 /** The violations that can be detected while both clients run. */
