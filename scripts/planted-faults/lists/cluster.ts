@@ -251,8 +251,8 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     name: 'cluster/shovel-counts-from-zero',
     rules: ['SHOVEL-7'],
     file: 'packages/shovel/src/shovels/shovels.ts',
-    original: 'progress: storedProgress(metadata(), parameter)',
-    faulty: 'progress: {}',
+    original: 'stored: () => storedProgress(metadata(), parameter)',
+    faulty: 'stored: () => ({})',
     test: 'packages/server/src/links/shovel-progress.test.ts',
   },
   {

@@ -2,8 +2,8 @@
 
 import type { QueueConsumerFacts, QueueError, QueueStatistics } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
-import { errorMessage, type Log, type NodeId, type QueueName, type Result, type VhostName } from '@warren/kernel'
-import type { Metadata, MetadataEvent } from '@warren/model'
+import { type Clock, errorMessage, type Log, type NodeId, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import type { Metadata, MetadataEvent, ParameterRecord } from '@warren/model'
 import { COMPONENTS } from '@warren/operations'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
 import type { Broker } from '@warren/session'
@@ -22,6 +22,8 @@ import { openStaticProgress } from './static-progress.ts'
 
 /** Clients may declare thousands of queues a second. */
 const TOPOLOGY_MS = 200
+/** Without a metadata quorum, every shovel fails to store its progress every few seconds. */
+const WARNING_MS = 60_000
 
 interface NodeShovelsOptions {
   readonly metadata: MetadataService
@@ -74,7 +76,7 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
     log: log.scope('shovel'),
     staticShovels,
     staticProgress: openStaticProgress(dataDirectory, staticNames, log.scope('shovel')),
-    saveProgress: (parameter) => metadata.propose({ kind: 'setParameter', ...parameter }, () => {}),
+    saveProgress: progressSaver(metadata, log.scope('shovel'), NODE_CLOCK),
     finished: ({ component, vhost, name }) =>
       metadata.propose({ kind: 'clearParameter', component, vhost, name }, (outcome) => {
         if (!outcome.ok)
@@ -114,6 +116,20 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
       federationLinks.stop()
     },
   }
+}
+
+/** Proposes the progress of dynamic shovels, and logs at most one failure a minute for all of them. */
+export function progressSaver(metadata: Pick<MetadataService, 'propose'>, log: Log, clock: Clock) {
+  let warnedAtMs = Number.NEGATIVE_INFINITY
+  return (parameter: ParameterRecord, done: () => void): void =>
+    metadata.propose({ kind: 'setParameter', ...parameter }, (outcome) => {
+      if (!outcome.ok && clock.nowMs() - warnedAtMs >= WARNING_MS) {
+        warnedAtMs = clock.nowMs()
+        const fields = { vhost: parameter.vhost, name: parameter.name, reason: outcome.error }
+        log.warn('shovel progress not stored: a failover may repeat messages, and new stream shovels wait', fields)
+      }
+      done()
+    })
 }
 
 function isConcerned(event: MetadataEvent): boolean {

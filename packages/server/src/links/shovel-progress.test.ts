@@ -47,7 +47,10 @@ async function stalled(deleteAfter: number | string, isStatic = false) {
       clusterName: () => 'c',
       metadata: () => replica.metadata,
       mayRun: () => node.mayRun,
-      saveProgress: (parameter) => node.mayPropose && replica.do({ kind: 'setParameter', ...parameter }),
+      saveProgress: (parameter, done) => {
+        if (node.mayPropose) replica.do({ kind: 'setParameter', ...parameter })
+        done()
+      },
       finished: () => {
         replica.do({ kind: 'clearParameter', ...PLACE })
         scenario.shovels.follow()

@@ -22,7 +22,7 @@ beforeAll(async () => {
 afterAll(() => broker.stop())
 
 async function running(protocol: string, options = {}) {
-  const { isStatic = false, source = STREAM, destination = {}, keys = {}, aheadMs = 0 } = options
+  const { isStatic = false, source = STREAM, destination = {}, keys = {}, aheadMs = 0, mayStore = true } = options
   const clock = { nowMs: () => NODE_CLOCK.nowMs(), wallMs: () => NODE_CLOCK.wallMs() + aheadMs }
   count += 1
   const [from, to] = [`from-${count}`, `to-${count}`]
@@ -40,7 +40,7 @@ async function running(protocol: string, options = {}) {
   for (const command of [addMember(self), nodeUp(self, 1)]) replica.do({ ...command, featureFlags })
   const define = () => replica.do({ kind: 'setParameter', ...PLACE, value: JSON.stringify(definition) })
   if (!isStatic) define()
-  const node = { mayStore: true, isConnected: true }
+  const node = { mayStore, isConnected: true }
   const sockets: [SocketStream, StreamOwner][] = []
   const files = new Map<string, string>()
   const start = (): Shovels =>
@@ -64,7 +64,10 @@ async function running(protocol: string, options = {}) {
       clusterName: () => 'c',
       metadata: () => replica.metadata,
       mayRun: () => true,
-      saveProgress: (parameter) => node.mayStore && replica.do({ kind: 'setParameter', ...parameter }),
+      saveProgress: (parameter, done) => {
+        if (node.mayStore) replica.do({ kind: 'setParameter', ...parameter })
+        done()
+      },
       finished: () => {},
     })
   const cut = (): void => {
@@ -182,6 +185,12 @@ describe.each(['amqp091', 'amqp10'])('from a stream over %s', (protocol) => {
       await shovel.publish('a', 'b')
     })
     expect(await shovel.arrived('b')).toEqual(['a', 'b'])
+  })
+
+  test('a queue that is no stream is moved while no position can be stored (SHOVEL-12)', async () => {
+    const shovel = await running(protocol, { source: {}, mayStore: false })
+    await shovel.publish('a')
+    expect(await shovel.arrived('a')).toEqual(['a'])
   })
 
   test('a queue that is no stream keeps its order after a reconnect, and has no position', async () => {

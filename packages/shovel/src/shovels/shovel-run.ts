@@ -25,6 +25,9 @@ export interface ShovelIdentity {
 }
 
 interface RunOwner {
+  storedPosition(): Progress['stream']
+  /** Stores `progress` unless a position is stored already. Resolves to false if that fails (SHOVEL-12). */
+  ensureStored(progress: Progress): Promise<boolean>
   running(sourceAddress: string, destinationAddress: string): void
   /** The run holds a message until the destination has confirmed it (SHOVEL-5 in carrier.ts). */
   waiting(reason: string): void
@@ -45,6 +48,7 @@ export interface Past extends Progress {
 const DEMAND_TAG = 'on-demand'
 const REPLACED_TEXT =
   'source: the stream was declared again, or its clock is ahead: continuing by time instead of offset'
+const NOT_STORED_TEXT = 'the start position in the stream could not be stored'
 const VANISHED_TEXT = 'messages left the source queue without being moved or consumed'
 
 export class ShovelRun {
@@ -139,10 +143,14 @@ export class ShovelRun {
   /** Creates the cursor. Resolves to undefined if the consumer starts as it is configured. */
   async #findStart(queue: string): Promise<StreamPosition | undefined> {
     const { clock } = this.#parts
-    const position = this.#stream
-    if (!position) {
-      const first = position === null ? undefined : firstPosition(this.#settings, clock.wallMs())
-      this.#cursor = new StreamCursor(first, clock)
+    // A merge adds a shovel before its position.
+    const known = this.#stream === undefined ? this.#owner.storedPosition() : this.#stream
+    const position = known === undefined ? firstPosition(this.#settings, clock.wallMs()) : known
+    this.#stream = position
+    const isStored = !position || (await this.#owner.ensureStored(this.progress))
+    if (this.#isOver) return undefined
+    if (!position || (known === undefined && isStored)) {
+      this.#cursor = new StreamCursor(position ?? undefined, clock)
       return undefined
     }
     const isStream = await probeStream({
@@ -160,6 +168,7 @@ export class ShovelRun {
         this.#closeProbe = close
       },
     })
+    if (isStream && !isStored) throw new Error(NOT_STORED_TEXT)
     const start = isStream ? position : undefined
     // Only a delivery without an offset discards the position, because a refusal may be temporary.
     if (!this.#isOver) this.#cursor = new StreamCursor(start, clock)

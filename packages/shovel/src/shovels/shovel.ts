@@ -17,9 +17,11 @@ interface Ends {
 interface ShovelOwner {
   /** Keeps counting across runs. */
   readonly tally: Tally
-  readonly progress: Progress
-  /** Called at the times of SHOVEL-7. The last call may come after `stop`. */
-  progressed(progress: Progress): void
+  stored(): Progress
+  /** False until the feature flag is enabled. */
+  canStore(): boolean
+  /** Called at the times of SHOVEL-7, also after `stop`. Calls `settled` when the write has succeeded or failed. */
+  progressed(progress: Progress, settled: () => void): void
   /** Called when the shovel has moved all the messages that it was meant to. */
   done(): void
 }
@@ -35,11 +37,11 @@ export class Shovel {
   #afterStop: 'restart' | 'end' | undefined
 
   constructor(identity: ShovelIdentity, settings: ShovelSettings, parts: LinkParts, owner: ShovelOwner) {
-    const { tally, progress, done } = owner
+    const { tally, done } = owner
     this.#owner = owner
     this.#identity = identity
     this.#settings = settings
-    this.#past = { ...progress, rotation: settings.keepsProtocol?.inspects === true ? new Rotation() : undefined }
+    this.#past = { ...owner.stored(), rotation: settings.keepsProtocol?.inspects === true ? new Rotation() : undefined }
     tally.source.restart()
     const { timers, clock, log } = parts
     const { reconnectMs: pauseMs } = settings
@@ -50,6 +52,12 @@ export class Shovel {
       failed: (reason, retryInMs) => log.warn('shovel failed', { ...identity, reason, retryInMs }),
       begin: ({ recovery, running, waiting, interrupted }) =>
         new ShovelRun(identity, settings, { ...this.#past, recovery, tally }, parts, {
+          storedPosition: () => owner.stored().stream,
+          ensureStored: async (progress) => {
+            const isMissing = (): boolean => owner.canStore() && !owner.stored().stream
+            if (isMissing()) await new Promise<void>((resolve) => owner.progressed(progress, resolve))
+            return !isMissing()
+          },
           running: (source, destination) => {
             log.info('shovel started', { ...identity, source, destination })
             running({ source, destination })
@@ -132,7 +140,7 @@ export class Shovel {
 
   #report(): void {
     const { left, stream } = this.#life.run?.progress ?? this.#past
-    this.#owner.progressed({ left, stream })
+    this.#owner.progressed({ left, stream }, () => undefined)
   }
 }
 

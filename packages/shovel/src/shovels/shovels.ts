@@ -3,7 +3,7 @@
  * metadata, so each dynamic shovel has one owner. When the owner is declared down, another node takes over.
  */
 import type { NodeId } from '@warren/kernel'
-import { type Json, type Metadata, type ParameterRecord, SHOVEL } from '@warren/model'
+import { type Json, type Metadata, type ParameterRecord, SHOVEL, SHOVEL_PROGRESS_FLAG } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import { type BodySample, Tally } from '../carrying/tally.ts'
 import { isObject } from '../parameters/field-rules.ts'
@@ -28,8 +28,8 @@ interface ShovelsOptions extends LinkParts {
   metadata(): Metadata
   /** False while the node refuses clients. Another node may then be running its shovels. */
   mayRun(): boolean
-  /** Proposes the parameter with a shovel's progress. A running shovel repeats the call if the proposal fails. */
-  saveProgress(parameter: ParameterRecord): void
+  /** Proposes the parameter with a shovel's progress. Calls `done` with any outcome. A shovel repeats a failed call. */
+  saveProgress(parameter: ParameterRecord, done: () => void): void
   /** Called when a shovel has moved its limit of messages, so that its parameter is deleted. */
   finished(parameter: ParameterRecord): void
 }
@@ -109,15 +109,19 @@ export class Shovels {
         this.#staticWanted.delete(name)
         this.follow()
       }
-      const { staticProgress } = this.#options
+      const { staticProgress, metadata } = this.#options
       const definition = sourceOf(settings)
-      const progressed = ({ left, stream }: Progress): void => {
+      const progressed = ({ left, stream }: Progress, settled: () => void): void => {
         if (left !== undefined) this.#staticLeft.set(name, left)
-        const value = encodeProgress(staticProgress?.get(name), definition, { stream })
+        const value = encodeProgress(staticProgress?.get(name), definition, { stream }, metadata())
         if (value !== undefined) staticProgress?.set(name, value)
+        settled()
       }
-      const progress = { ...decodeProgress(staticProgress?.get(name), definition), left: this.#staticLeft.get(name) }
-      const owner = { tally: new Tally(), progress, progressed, done }
+      const stored = (): Progress => ({
+        stream: decodeProgress(staticProgress?.get(name), definition, metadata()).stream,
+        left: this.#staticLeft.get(name),
+      })
+      const owner = { tally: new Tally(), stored, canStore: () => staticProgress !== undefined, progressed, done }
       this.#staticRunning.set(name, new Shovel({ vhost: NO_VHOST, name }, settings, this.#options, owner))
     }
   }
@@ -130,12 +134,14 @@ export class Shovels {
     const { metadata, saveProgress } = this.#options
     const shovel: Shovel = new Shovel(identity, settings, this.#options, {
       tally: this.#tallies.of(identity, settings),
-      progress: storedProgress(metadata(), parameter),
-      progressed: (current) => {
+      stored: () => storedProgress(metadata(), parameter),
+      canStore: () => metadata().featureFlags.has(SHOVEL_PROGRESS_FLAG.name),
+      progressed: (current, settled) => {
         // A shovel that was deleted and defined again has another record, even if its value is the same.
         const isDefined = metadata().parameter(parameter) === parameter || this.#running.get(key)?.shovel === shovel
         const progress = isDefined ? progressOf(metadata(), parameter, current) : undefined
-        if (progress !== undefined) saveProgress(progress)
+        if (progress === undefined) settled()
+        else saveProgress(progress, settled)
       },
       done: () => this.#options.finished(parameter),
     })

@@ -9,6 +9,8 @@
  * refusals fail the run, which keeps the position. In a stream that was deleted and declared again, the probe receives an
  * offset that the shovel has passed. The shovel then continues `CLOCK_BEHIND_MS` before that time instead, which can only
  * repeat messages if the cause is a clock that is ahead.
+ * SHOVEL-12 A run subscribes to a stream only once a position is stored, because after a crash the configured offset
+ * would mean a later message. If the write fails, the probe decides: a queue needs no position.
  */
 import { plainToTable, tableLookup } from '@warren/codec'
 import { parseAgeMs } from '@warren/model'

@@ -4,6 +4,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const FAILING_SOURCE = 'test/conformance/links/failing-source.test.ts'
 const AMQP10 = 'test/conformance/links/amqp10-links.test.ts'
 const STREAM = 'packages/server/src/links/shovel-stream.test.ts'
+const WORKLOAD = 'packages/shovel/src/shovels/stream-workload.test.ts'
 const CONNECTION = 'packages/shovel/src/client/client-connection.test.ts'
 const INSPECTION = 'packages/shovel/src/amqp10/inspecting-source.test.ts'
 
@@ -24,6 +25,13 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('links', 'packages/shovel/src/shovels/stream-start.ts', STREAM, {
     'keeps-the-offset-of-a-deleted-stream': ['< (position.offset ?? 0)', '< 0', 'SHOVEL-10'],
+  }),
+  ...faultsIn('links', 'packages/shovel/src/shovels/shovel-progress.ts', WORKLOAD, {
+    'keeps-the-offset-of-a-losing-side': ['history.includes(place)', 'true', 'SHOVEL-11'],
+  }),
+  ...faultsIn('links', 'packages/shovel/src/shovels/shovel-run.ts', WORKLOAD, {
+    'subscribes-before-its-start-is-stored': ['(await this.#owner.ensureStored(this.progress))', 'true', 'SHOVEL-12'],
+    'ignores-a-merged-position': ['? this.#owner.storedPosition() :', '? undefined :', 'SHOVEL-11'],
   }),
   ...faultsIn('links', 'packages/shovel/src/amqp10/amqp10-destination.ts', AMQP10, {
     'takes-any-outcome-for-a-confirm': ['outcome === Code.accepted', 'outcome !== Code.received', 'SHOVEL-2'],
