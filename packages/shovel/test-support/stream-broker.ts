@@ -5,10 +5,10 @@ import {
   encodeBodyFrames,
   encodeContentHeader,
   encodeMethodFrame,
+  type FieldValue,
   FRAME_HEAD_BYTES,
   FRAME_METHOD,
   FRAME_OVERHEAD_BYTES,
-  type FieldValue,
   type Method,
   PROTOCOL_HEADER,
   tableLookup,
@@ -136,7 +136,8 @@ class Connection implements ByteStream {
 
   #respond(channel: number, method: Method): void {
     const send = (response: Method): void => this.#send(channel, response)
-    if (method.kind === 'connection.start-ok') send({ kind: 'connection.tune', channelMax: 0, frameMax: 0, heartbeat: 0 })
+    if (method.kind === 'connection.start-ok')
+      send({ kind: 'connection.tune', channelMax: 0, frameMax: 0, heartbeat: 0 })
     else if (method.kind === 'connection.open') send({ kind: 'connection.open-ok' })
     else if (method.kind === 'connection.close') send({ kind: 'connection.close-ok' })
     else if (method.kind === 'channel.open') send({ kind: 'channel.open-ok' })
@@ -155,7 +156,8 @@ class Connection implements ByteStream {
       send({ kind: 'basic.cancel-ok', consumerTag: method.consumerTag })
     } else if (method.kind === 'basic.ack' || method.kind === 'basic.nack') {
       const { deliveryTag, multiple } = method
-      for (const tag of this.#unacked.keys()) if (tag === deliveryTag || (multiple && tag < deliveryTag)) this.#unacked.delete(tag)
+      for (const tag of this.#unacked.keys())
+        if (tag === deliveryTag || (multiple && tag < deliveryTag)) this.#unacked.delete(tag)
     }
   }
 

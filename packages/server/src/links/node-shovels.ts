@@ -2,7 +2,15 @@
 
 import type { QueueConsumerFacts, QueueError, QueueStatistics } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
-import { type Clock, errorMessage, type Log, type NodeId, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import {
+  type Clock,
+  errorMessage,
+  type Log,
+  type NodeId,
+  type QueueName,
+  type Result,
+  type VhostName,
+} from '@warren/kernel'
 import type { Metadata, MetadataEvent, ParameterRecord } from '@warren/model'
 import { COMPONENTS } from '@warren/operations'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'

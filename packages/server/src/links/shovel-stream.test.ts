@@ -42,6 +42,7 @@ async function running(protocol: string, options = {}) {
   if (!isStatic) define()
   const node = { mayStore, isConnected: true }
   const sockets: [SocketStream, StreamOwner][] = []
+  const warnings: string[] = []
   const files = new Map<string, string>()
   const start = (): Shovels =>
     new Shovels({
@@ -49,7 +50,7 @@ async function running(protocol: string, options = {}) {
       timers: NODE_TIMERS,
       clock,
       random: NODE_RANDOM,
-      log: SILENT_LOG,
+      log: Object.create(SILENT_LOG, { warn: { value: (text: string) => warnings.push(text) } }),
       dialer: {
         dial: (address, owner) => {
           const socket = new SocketStream(address, owner)
@@ -89,6 +90,9 @@ async function running(protocol: string, options = {}) {
     from,
     to,
     received,
+    warnings,
+    status: () => shovels.list()[0],
+    skipped: () => warnings.includes("message not moved: its properties exceed the destination's frame_max"),
     progress: () => replica.metadata.parameter({ ...PLACE, component: SHOVEL_PROGRESS })?.value,
     publish(...bodies: string[]): Promise<void> {
       for (const body of bodies) channel.sendToQueue(from, Buffer.from(body))
@@ -200,6 +204,22 @@ describe.each(['amqp091', 'amqp10'])('from a stream over %s', (protocol) => {
     expect(shovel.received).toEqual(['a', 'b'])
     await shovel.during('restart', async () => expect(shovel.progress()).not.toContain('stream'))
   })
+})
+
+test.each([
+  ['blocks the shovel of a stream', STREAM],
+  ['is skipped in a queue, although it has an offset', {}],
+])('a message whose headers exceed frame_max %s (SHOVEL-6)', async (_, source) => {
+  // Only a static shovel can set headers.
+  const headers = [{ name: 'trace', value: { type: 'longstr', value: 'x'.repeat(200_000) } }]
+  const shovel = await running('amqp091', { source, isStatic: true, keys: { 'dest-publish-properties': { headers } } })
+  shovel.channel.sendToQueue(shovel.from, Buffer.from('a'), { headers: { 'x-stream-offset': 0 } })
+  await until('the message is reported', () => shovel.skipped() || /offset 0 /.test(shovel.status()?.reason ?? ''))
+  if (source !== STREAM) await until('the message is skipped', shovel.skipped)
+  else {
+    await until('the next run fails at it too', () => shovel.warnings.length > 1)
+    expect([shovel.skipped(), shovel.status()?.reason]).toEqual([false, expect.stringContaining('offset 0 ')])
+  }
 })
 
 test.each([

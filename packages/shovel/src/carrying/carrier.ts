@@ -15,7 +15,8 @@
  * It holds the message unacknowledged and republishes its copy on new connections until one accepts it.
  * A wary carrier that loses its source ends only when the destination has confirmed the message in flight.
  * SHOVEL-6 A message whose properties exceed the destination's frame_max can never be published. It stays
- * unacknowledged at the source, and the messages behind it move on.
+ * unacknowledged at the source, and the messages behind it move on. A stream would never deliver it again, so there the
+ * carrier ends once the earlier messages are settled, and the next run starts at that message.
  */
 import { fieldInteger, readFrameHeader } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
@@ -60,6 +61,8 @@ export interface CarrierOptions {
   readonly wary: WaryOwner | undefined
   /** Only if the source may be a stream. */
   readonly cursor?: StreamCursor | undefined
+  /** False if the source is known to be a queue, whose messages can have the header of an offset too. */
+  readonly mayBeStream?: boolean
   /** A message stays at the source (SHOVEL-6). */
   skipped(): void
   /** Called once, with the failure, or with undefined if the limit was reached. The callee closes both connections. */
@@ -105,6 +108,8 @@ export class Carrier {
   #wasRefused = false
   /** Delivery tags that must never be acknowledged (SHOVEL-6). */
   readonly #skipped = new Set<number>()
+  /** Set at a stream's message that can never be published (SHOVEL-6). Later deliveries are ignored. */
+  #oversizedReason: string | undefined
   readonly #tally: Tally
   /** A sample counts only once its message is confirmed: until then the message is not moved yet, rather than lost. */
   #unconfirmedSamples: { readonly tag: number; readonly sample: BodySample }[] = []
@@ -196,19 +201,26 @@ export class Carrier {
       delivered: (tag, buffer, addressStart, addressEnd, header, end) => {
         // Ignored deliveries are requeued when the source connection closes.
         if (this.#isOver || this.#drained !== undefined || tag > (this.#options.limit ?? tag)) return
-        const { publisher, source, cursor } = this.#options
+        if (this.#oversizedReason !== undefined) return
+        const { publisher, source, cursor, mayBeStream } = this.#options
         const destination = this.#destination
         const { out, frameBytesMax } = destination
         const tally = this.#tally
         const start = out.length
         const fits = publisher.publish(out, frameBytesMax, buffer, addressStart, addressEnd, header, end)
+        if (cursor?.isQueue === false) cursor.delivered(streamOffsetOf(buffer, header))
+        if (!fits && mayBeStream === true && cursor?.isQueue === false) {
+          out.length = start
+          const offset = streamOffsetOf(buffer, header)
+          this.#oversizedReason = `destination: the properties of the message at offset ${offset} exceed frame_max`
+          return
+        }
         if (!fits) {
           this.#skipped.add(tag)
           this.#options.skipped()
         }
         this.#lastTag = tag
         if (this.#wary !== undefined) this.#streamOffset = streamOffsetOf(buffer, header)
-        if (cursor?.isQueue === false) cursor.delivered(streamOffsetOf(buffer, header))
         this.#open.open()
         tally.open += 1
         if (source.isRedelivered) tally.again += 1
@@ -223,6 +235,7 @@ export class Carrier {
       turnEnded: () => {
         this.#destination.flush()
         if (this.#options.ackMode !== 'on-confirm') this.#settleSent()
+        this.#checkOversized()
         this.#applyBackPressure()
       },
       settled: () => undefined,
@@ -256,6 +269,7 @@ export class Carrier {
         this.#options.source.flush()
         this.#applyBackPressure()
         this.#checkLimit()
+        this.#checkOversized()
         if (this.#sourceFailure !== undefined && this.#unsettled === 0) this.#end(this.#sourceFailure)
         if (this.#wary !== undefined) this.#checkPassed(this.#wary)
         if (this.#drained !== undefined && this.#open.size === 0) this.stop()
@@ -391,6 +405,10 @@ export class Carrier {
 
   #checkLimit(): void {
     if (this.#lastTag === this.#options.limit && this.#unsettled === 0) this.#end(undefined)
+  }
+
+  #checkOversized(): void {
+    if (this.#oversizedReason !== undefined && this.#unsettled === 0) this.#end(this.#oversizedReason)
   }
 
   #backOff(): void {

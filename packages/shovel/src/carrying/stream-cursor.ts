@@ -1,8 +1,7 @@
 /**
  * Tracks how far one run has moved a stream, which remembers no consumer's position and requeues nothing.
  *
- * SHOVEL-8 The position never passes a message that is unsettled. A message that can never be moved (SHOVEL-6) counts as
- * settled, because the stream keeps it.
+ * SHOVEL-8 The position never passes a message that is unsettled, or that can never be moved (SHOVEL-6).
  */
 import { type Clock, NumberRing } from '@warren/kernel'
 import { OpenTags } from './open-tags.ts'

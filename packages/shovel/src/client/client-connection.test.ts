@@ -11,6 +11,7 @@ import { expect, test } from 'vitest'
 import { type BrokerAddress, parseBrokerAddress } from '../addresses/broker-address.ts'
 import { Carrier, type CarrierOptions } from '../carrying/carrier.ts'
 import { type PublishRules, ShovelPublisher } from '../carrying/publisher.ts'
+import { StreamCursor } from '../carrying/stream-cursor.ts'
 import { Tally } from '../carrying/tally.ts'
 import type { StreamOwner } from './byte-stream.ts'
 import { CARRYING, ClientConnection } from './client-connection.ts'
@@ -99,6 +100,31 @@ test.each<[CarrierOptions['ackMode'], number, PublishRules['rewrite']]>([
     expect(Buffer.concat(destination.written).length).toBeLessThan(4_096)
   },
 )
+
+/** The second of three messages with an offset is too large. */
+function withOversizedOffset(mayBeStream: boolean) {
+  const cursor = new StreamCursor(undefined, new ManualTime())
+  const ends = shovel({ cursor, mayBeStream })
+  for (const tag of [1, 2, 3]) {
+    const offset = { name: 'x-stream-offset', value: { type: 'long', value: 10 + tag } } as const
+    ends.source.send(delivery(tag, { headers: [offset, ...(headersOf(tag === 2 ? 200_000 : 1).headers ?? [])] }))
+  }
+  return { ...ends, cursor }
+}
+
+test('a stream is not moved past a message whose properties exceed frame_max (SHOVEL-6, SHOVEL-8)', () => {
+  const { source, destination, events, cursor } = withOversizedOffset(true)
+  expect([events, destination.written.length]).toEqual([[], 1])
+  destination.send(ack(1))
+  expect(events).toEqual([expect.stringMatching(/offset 12 .* frame_max/)])
+  expect([cursor.position?.offset, Buffer.concat(source.written)]).toEqual([12, ack(1)])
+})
+
+test('such a message does not block a queue, although it has an offset', () => {
+  const { source, destination, events } = withOversizedOffset(false)
+  destination.send(ack(3, true))
+  expect([events, Buffer.concat(source.written)]).toEqual([['skipped'], Buffer.concat([ack(1), ack(3)])])
+})
 
 test('data that follows a protocol error is ignored', () => {
   const { source, events } = shovel()

@@ -10,7 +10,13 @@
  * no position survives in memory.
  */
 import { parseJson } from '@warren/kernel'
-import { type Metadata, type ParameterRecord, type PlaceInHistory, SHOVEL_PROGRESS, SHOVEL_PROGRESS_FLAG } from '@warren/model'
+import {
+  type Metadata,
+  type ParameterRecord,
+  type PlaceInHistory,
+  SHOVEL_PROGRESS,
+  SHOVEL_PROGRESS_FLAG,
+} from '@warren/model'
 import type { StreamPosition } from '../carrying/stream-cursor.ts'
 import { hash } from './owner-of.ts'
 

@@ -67,6 +67,8 @@ export class ShovelRun {
   #cursor: StreamCursor | undefined
   /** The position while the cursor has none. */
   #stream: Progress['stream']
+  /** False once this run or an earlier one has found the source to be a queue. */
+  #mayBeStream: boolean
   #closeProbe: (() => void) | undefined
   #isOver = false
 
@@ -78,6 +80,7 @@ export class ShovelRun {
     this.#past = past
     this.#limit = past.left
     this.#stream = past.stream
+    this.#mayBeStream = past.stream !== null
     this.#connections = new RunConnections(`Shovel ${identity.name}`, parts)
     this.#watch(this.#begin())
   }
@@ -169,6 +172,7 @@ export class ShovelRun {
       },
     })
     if (isStream && !isStored) throw new Error(NOT_STORED_TEXT)
+    this.#mayBeStream = isStream
     const start = isStream ? position : undefined
     // Only a delivery without an offset discards the position, because a refusal may be temporary.
     if (!this.#isOver) this.#cursor = new StreamCursor(start, clock)
@@ -241,6 +245,7 @@ export class ShovelRun {
       tally: this.#past.tally,
       wary,
       cursor: this.#cursor,
+      mayBeStream: this.#mayBeStream,
       publisher: this.#publisher(from, to),
       skipped: () => this.#parts.log.warn(SKIPPED_TEXT, { ...this.#identity }),
       ended: (reason) => this.#end(reason),

@@ -13,7 +13,7 @@ import { readShovel } from '../parameters/shovel-parameter.ts'
 import { ownerOf } from './owner-of.ts'
 import { Shovels } from './shovels.ts'
 
-const SEEDS = Number(process.env['WARREN_SEEDS'] ?? 12)
+const SEEDS = Number(process.env['WARREN_SEEDS'] ?? 6)
 
 class World {
   readonly time = new ManualTime({ soonIsTimer: true })

@@ -40,6 +40,7 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
     'replaces-a-message-by-its-body': [' || !convertsTo(sections, address, properties)', '', 'INSPECT-5'],
   }),
   ...faultsIn('links', 'packages/shovel/src/carrying/carrier.ts', CONNECTION, {
+    'skips-an-oversized-stream-message': ['mayBeStream === true &&', 'false &&', 'SHOVEL-6'],
     'keeps-its-memory-charge': ['    this.#charge(0)\n', '', 'SHOVEL-3'],
   }),
   ...faultsIn('links', 'packages/migration/src/verifying/carried-sums.ts', AMQP10, {
