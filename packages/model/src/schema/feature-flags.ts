@@ -243,7 +243,7 @@ export const EXACT_LIMITS = stableFlag('exact_limits', 'Simultaneous declaration
 /** Older members would keep the parameter `SHOVEL_PROGRESS` when its shovel is changed or deleted. */
 export const SHOVEL_PROGRESS_FLAG = stableFlag(
   'shovel_progress',
-  'A restarted shovel keeps its stream position and its count for src-delete-after',
+  'A restarted dynamic shovel keeps its stream position and src-delete-after count',
 )
 
 /** An older member with a full disk would stop applying changes, and would keep the Raft leadership. */

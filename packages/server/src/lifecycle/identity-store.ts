@@ -8,7 +8,7 @@ import { rememberDefinitions } from './lost-definitions.ts'
 
 export interface IdentityFiles {
   readonly disk: Disk
-  /** Removes everything below the data directory but the lock and the identity. */
+  /** Empties the data directory, except for the lock, the pid file and `PRESERVED_FILES` in data-removal.ts. */
   readonly wipe: () => Promise<void>
   /** Removes the Raft log and snapshot. */
   readonly forgetRaft: () => Promise<void>

@@ -32,6 +32,7 @@ export function openStaticProgress(directory: string, names: readonly string[], 
 
 function readProgress(file: string): Map<string, string> {
   const { version, progress } = JSON.parse(readFileSync(file, 'utf8'))
-  if (version !== VERSION || !Array.isArray(progress)) throw new Error(`the file does not have format ${VERSION}`)
+  if (version !== VERSION || !Array.isArray(progress))
+    throw new Error(`the file does not have format version ${VERSION}`)
   return new Map(progress)
 }
