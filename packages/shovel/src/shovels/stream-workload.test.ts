@@ -38,8 +38,9 @@ class World {
     return this.time.until(new Promise<void>((resolve) => this.time.after(ms, resolve)))
   }
 
+  /** Faults are more frequent during the first start. */
   isFault(oneIn: number): boolean {
-    return this.hasFaults && this.random.below(oneIn) === 0
+    return this.hasFaults && this.random.below(this.published < 12 ? 2 : oneIn) === 0
   }
 
   async untilStarted(side: Side): Promise<void> {
