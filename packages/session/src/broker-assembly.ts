@@ -158,7 +158,10 @@ function createQueues(
   tracer: Tracer | undefined,
 ): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers'> & Omit<BrokerParts, 'context'> {
   const { nodeId, incarnation, metadata, lanes, messageLog, recovered, clock, timers, random, log } = options
-  const streamGroups = new StreamGroups(options)
+  const streamGroups: StreamGroups = new StreamGroups({
+    ...options,
+    commits: { inquire: (part, done) => commits.inquire(part, done), isDeleted: (uid) => commits.isDeleted(uid) },
+  })
   const streams: StreamOptions | undefined = options.streams && {
     ...options.streams,
     coordinator: (host) => streamGroups.coordinate(host),
@@ -188,7 +191,7 @@ function createQueues(
     },
     createStreams: streams && ((host) => new StreamDirectory(host, streams)),
   })
-  const commits = new CommitServer({ directory, metadata, timers })
+  const commits = new CommitServer({ directory, metadata, timers }, streamGroups)
   const transactions = new NodeTransactions({ ...directory.publishing, directory })
   const streamConsumers = new StreamConsumers({
     ...directory.publishing,

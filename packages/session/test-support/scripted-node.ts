@@ -191,7 +191,10 @@ export class ScriptedNode {
         channel: (action: string) => events.push(`channel.${action}`),
         consumer: (action: string, _channel, { tag }) => events.push(`consumer.${action} ${tag}`),
       },
-      streamConsumers: { consume: (stream, options, more, done) => stream.consume({ ...options, ...more }, done) },
+      streamConsumers: {
+        consume: (stream, options, more, done) => stream.consume({ ...options, ...more }, done),
+        settlementsOf: () => new Map(),
+      },
       alarms: new Alarms(),
       replies: new DirectReplies({ nodeId, metadata, secrets, log }),
       counters: new BrokerCounters(),

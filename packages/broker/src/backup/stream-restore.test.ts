@@ -112,14 +112,19 @@ test('the end restores the tracking values that clients have not set, and groups
   tracking.sequences.set('publisher', 9n)
   tracking.offsets.set('consumer', 9n)
   tracking.states.set('used', 'new')
-  const group = { generation: 2, missed: 0, deliveredEnd: 14 }
+  const group = { generation: 2, missed: 0, deliveredEnd: 14, finished: [[12, 13]], rejected: [[11, 12]] }
   const names = ['publisher', 'consumer']
   const written = await restore.finish({
     ...STATE,
     firstOffset: 10,
     sequences: names.map((name) => [name, '1']),
     offsets: names.map((name) => [name, '2']),
-    states: Object.entries({ used: 'old', other: 'text', 'group:g': JSON.stringify({ ...group, member: 'gone' }) }),
+    states: Object.entries({
+      used: 'old',
+      other: 'text',
+      'amq.commit.c 1': '{}',
+      'group:g': JSON.stringify({ ...group, member: 'gone' }),
+    }),
   })
   expect(written).toEqual({ skipped: 0, isMoved: false, outdated: 2 })
   const tracked = [

@@ -29,12 +29,15 @@ import type { StreamState } from './stream-backup.ts'
 /** The state's value is the source offset up to which the stream is restored, `same` or `moved`, and `end` at the end. */
 const PROGRESS_STATE = INTERNAL_STREAM_STATES.restoreProgress
 
+const RANGES = z.array(z.tuple([z.number(), z.number()])).optional()
 /** The member that held a group belongs to the cluster of the backup, so it is dropped. */
 const GROUP_STATE = z.object({
   generation: z.number(),
   isAtStart: z.boolean().optional(),
   missed: z.number(),
   deliveredEnd: z.number(),
+  finished: RANGES,
+  rejected: RANGES,
 })
 
 export interface StreamWrite {
@@ -123,7 +126,8 @@ export class StreamRestore {
       for (const pair of sequences) restore('sequence', pair)
       for (const pair of offsets) restore('offset', pair)
       for (const [name, text] of states) {
-        if (tracking.states.has(name)) continue
+        // The coordinator of a prepared commit belongs to the cluster of the backup.
+        if (tracking.states.has(name) || name.startsWith(INTERNAL_STREAM_STATES.preparedCommit)) continue
         const isGroup = name.startsWith(GROUP_STATE_PREFIX)
         builder.track({
           kind: 'state',

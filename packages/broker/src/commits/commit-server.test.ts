@@ -14,7 +14,8 @@ const APPLIED = ['ack 5', 'flush', '10 m']
 /** This node leads queue 1, which has message 5. Another node leads the coordinator's queue 2. */
 function serving() {
   const node = new CommitNode()
-  const server = new CommitServer(node.dependencies)
+  const groups = { reply: undefined, request: (_stream, _request, done) => done(groups.reply) }
+  const server = new CommitServer(node.dependencies, groups)
   const [queue, coordinator] = [node.add(1), node.add(2, 'remote')]
   queue.held.add(5)
   const answers: Answer[] = []
@@ -26,7 +27,7 @@ function serving() {
     for (let left = count; left > 0; left -= 1) server.tick()
     node.run()
   }
-  return { node, server, queue, coordinator, answers, send, tick }
+  return { node, server, groups, queue, coordinator, answers, send, tick }
 }
 
 function prepared() {
@@ -37,13 +38,25 @@ function prepared() {
   return served
 }
 
-test('a request is answered without being sent if its queue is unknown, down, closed or a stream', () => {
-  const { node, queue, coordinator, answers, send } = serving()
-  node.add(3, 'stream')
+test('a request is answered without being sent if its queue is unknown, down or closed', () => {
+  const { queue, coordinator, answers, send } = serving()
   coordinator.isDown = true
   queue.isClosed = true
-  for (const uid of [1, 2, 3, 51, 50]) send(PREPARE, uid)
-  expect(answers).toEqual([UNSENT, UNSENT, UNSENT, UNSENT, DELETED])
+  for (const uid of [1, 2, 51, 50]) send(PREPARE, uid)
+  expect(answers).toEqual([UNSENT, UNSENT, UNSENT, DELETED])
+})
+
+test.each([
+  [{ ok: true, value: {} }, DONE],
+  [{ ok: true, value: { obstacle: 'reassigned' } }, refused(3, 'reassigned')],
+  [{ ok: false, error: { kind: 'notFound' } }, DELETED],
+  [{ ok: false, error: { kind: 'timeout' } }, UNKNOWN],
+])('a stream is never the coordinator, and its reply %j to a prepare is the answer %j', (reply, answer) => {
+  const { node, groups, answers, send } = serving()
+  node.add(3, 'stream')
+  groups.reply = reply
+  for (const request of [{ kind: 'commit' }, PREPARE]) send(request, 3)
+  expect(answers).toEqual([UNSENT, answer])
 })
 
 test.each([

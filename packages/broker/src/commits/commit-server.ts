@@ -11,6 +11,9 @@ import { assertNever, type QueueUid } from '@warren/kernel'
 import type { CommitQueue } from '../queues/local/commit-queue.ts'
 import type { CommitService } from '../queues/peers/server/peer-server.ts'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
+import type { Stream } from '../stream-operations.ts'
+import type { StreamPart } from '../streams/groups/prepared-settlements.ts'
+import type { StreamGroups } from '../streams/groups/stream-groups.ts'
 import type { Obstacle } from './commit.ts'
 import { CommitCoordinator, type CoordinatorHost } from './commit-coordinator.ts'
 import {
@@ -30,13 +33,15 @@ import { PreparedPart } from './prepared-part.ts'
 export class CommitServer implements CommitService, CoordinatorHost {
   readonly #directory: QueueDirectory
   readonly #dependencies: CommitDependencies
+  readonly #groups: StreamGroups
   /** Both by `keyOf`. An entry of a closed queue stays until it is replaced, or until the next tick. */
   readonly #coordinators = new Map<string, CommitCoordinator>()
   readonly #parts = new Map<string, PreparedPart>()
   readonly #inquiring = new Set<PreparedPart>()
   #isStopped = false
 
-  constructor(dependencies: CommitDependencies) {
+  constructor(dependencies: CommitDependencies, groups: StreamGroups) {
+    this.#groups = groups
     this.#dependencies = dependencies
     this.#directory = dependencies.directory
   }
@@ -64,7 +69,8 @@ export class CommitServer implements CommitService, CoordinatorHost {
     const queue = record && this.#directory.get(record)
     if (queue === undefined) answered(metadata.mayBeDeclaredLater(uid) ? UNSENT : DELETED)
     else if (queue.kind === 'local') this.#handle(queue.commits, request, answered)
-    else if (queue.kind === 'stream' || queue.isDown) answered(UNSENT)
+    else if (queue.isDown) answered(UNSENT)
+    else if (queue.kind === 'stream') this.#askStream(queue, request, answered)
     else {
       queue.commit(JSON.stringify(request), (result) => {
         if (result.ok)
@@ -72,6 +78,18 @@ export class CommitServer implements CommitService, CoordinatorHost {
         else answered(result.error.kind === 'notFound' ? DELETED : UNKNOWN)
       })
     }
+  }
+
+  /** Asks the coordinator of a prepared part. `done` receives true if the attempt will never be decided (SERVE-1). */
+  inquire({ id, attempt, coordinator }: Omit<StreamPart, 'settlements'>, done: (isAborted: boolean) => void): void {
+    this.ask(coordinator, { kind: 'inquire', id, attempt }, ({ kind }) =>
+      done(kind === 'refused' || this.isDeleted(coordinator)),
+    )
+  }
+
+  isDeleted(uid: QueueUid): boolean {
+    const { metadata } = this.#dependencies.metadata
+    return metadata.queueByUid(uid) === undefined && !metadata.mayBeDeclaredLater(uid)
   }
 
   answer(queue: CommitQueue, text: string, done: (answer: string) => void): void {
@@ -148,7 +166,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
         break
       case 'apply':
         if (part !== undefined) this.#apply(part, done)
-        else if (this.#isDeleted(request.coordinator)) done(refusal(queue.uid, 'unavailable'))
+        else if (this.isDeleted(request.coordinator)) done(refusal(queue.uid, 'unavailable'))
         else this.#answerSafely(queue, DONE, done)
         break
       case 'abort':
@@ -164,9 +182,16 @@ export class CommitServer implements CommitService, CoordinatorHost {
     }
   }
 
-  #isDeleted(uid: QueueUid): boolean {
-    const { metadata } = this.#dependencies.metadata
-    return metadata.queueByUid(uid) === undefined && !metadata.mayBeDeclaredLater(uid)
+  /** A stream takes part in a commit through its consumer groups, and is never the coordinator. */
+  #askStream(stream: Stream, request: Request, done: Answered): void {
+    if (request.kind !== 'prepare' && request.kind !== 'apply' && request.kind !== 'abort') {
+      done(UNSENT)
+      return
+    }
+    this.#groups.request(stream, request, (reply) => {
+      if (!reply.ok) done(reply.error.kind === 'notFound' ? DELETED : UNKNOWN)
+      else done(reply.value.obstacle === undefined ? DONE : refusal(stream.record.uid, reply.value.obstacle))
+    })
   }
 
   /** SERVE-2 */
@@ -235,9 +260,9 @@ export class CommitServer implements CommitService, CoordinatorHost {
     else if (part.isApplying) this.#apply(part, () => {})
     else if (!this.#inquiring.has(part)) {
       this.#inquiring.add(part)
-      this.ask(coordinator, { kind: 'inquire', id: part.id, attempt }, ({ kind }) => {
+      this.inquire({ id: part.id, attempt, coordinator }, (isAborted) => {
         this.#inquiring.delete(part)
-        if (kind === 'refused' || this.#isDeleted(coordinator)) this.#abort(part)
+        if (isAborted) this.#abort(part)
       })
     }
   }

@@ -4,6 +4,7 @@ import { isTransactionQueue, type QueueRecord, readTransactionHeaders } from '@w
 import type { FlowGate } from '../flow-gate.ts'
 import type { Demand } from '../queues/local/admission.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import type { GroupSettlement } from '../streams/groups/group-messages.ts'
 import { headerLookup } from '../transactions/transaction-messages.ts'
 
 export interface CommitPublish {
@@ -28,6 +29,8 @@ export interface Commit {
   readonly publishes: readonly CommitPublish[]
   /** Only for queues that exist, and not for streams. */
   readonly removals: ReadonlyMap<QueueUid, Removals>
+  /** The acknowledgements and rejections of consumer groups, by stream. */
+  readonly groups?: ReadonlyMap<QueueUid, readonly GroupSettlement[]> | undefined
   /** The messages that wait in the commit queue, by target. Each target must have space for them (STAGED-2). */
   readonly staged?: ReadonlyMap<QueueHandle, Demand>
   readonly client: { readonly isOpen: boolean; readonly host: { waitAtGate(gate: FlowGate): void } }
@@ -49,6 +52,8 @@ const OBSTACLES = {
   diskFull: 'is on a node whose disk is full',
   removed: 'no longer has a message that the transaction acknowledges',
   busy: 'has a message of this transaction locked for another one',
+  reassigned: 'has been reassigned to another member of the consumer group',
+  scattered: 'has too many unacknowledged messages between the settled ones of a consumer group',
 } as const
 
 /** Why a queue cannot take part in a commit. */

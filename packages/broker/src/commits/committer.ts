@@ -9,9 +9,11 @@
  * the same message, only one publishes its result.
  * COMMIT-5 Any other commit is a `TwoPhaseCommit`, within a `StagedCommit` if it is large or publishes to a stream. Until
  * `atomic_commits` is enabled, it is published like confirmed messages and settled afterwards, which is not atomic.
+ * COMMIT-6 A stream whose consumer groups settle messages is a part of the `TwoPhaseCommit`. It cannot store the decision,
+ * so the vhost's commit queue does, unless the commit has a queue that outlives a crash.
  */
 
-import { MessageRef, type Timer } from '@warren/kernel'
+import { MessageRef, type QueueUid, type Timer } from '@warren/kernel'
 import { ATOMIC_COMMITS, isBelowMinimum, isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
@@ -33,8 +35,8 @@ import {
   rolledBack,
 } from './commit.ts'
 import type { Ask, CommitDependencies } from './commit-protocol.ts'
-import { StagedCommit, type StagingHost } from './staged-commit.ts'
-import { TwoPhaseCommit } from './two-phase-commit.ts'
+import { StagedCommit, type StagingHost, withCommitQueue } from './staged-commit.ts'
+import { isTemporary, TwoPhaseCommit } from './two-phase-commit.ts'
 
 /** Each queue's messages are encoded and stored as text in one turn. This many bytes take about 100 ms. */
 const TWO_PHASE_BYTES_MAX = 16 * 1024 ** 2
@@ -151,12 +153,30 @@ export class Committer {
     this.#phasedCount += 1
     const id = `${this.#idPrefix}.${this.#phasedCount}`
     const streams = targets.filter(({ kind }) => kind === 'stream')
-    const unsafe = streams.find(({ record }) => isBelowMinimum(record))
-    if (unsafe !== undefined) done(rolledBack(unsafe.record, 'unsafe'))
-    else if (!isLarge && streams.length === 0)
-      new TwoPhaseCommit(this.#dependencies, this.#ask, id, commit, done).send()
-    else if (commit.staged === undefined) new StagedCommit(this.#stagingHost, id, commit, isLarge, done).begin()
+    const sources = this.#recordsOf(commit.groups?.keys() ?? [])
+    const unsafe = [...streams.map(({ record }) => record), ...sources].find((record) => isBelowMinimum(record))
+    if (unsafe !== undefined) done(rolledBack(unsafe, 'unsafe'))
+    else if (!isLarge && streams.length === 0) {
+      const send = (whole: Commit): void => new TwoPhaseCommit(this.#dependencies, this.#ask, id, whole, done).send()
+      const vhost = sources[0]?.vhost
+      if (vhost === undefined || this.#hasLastingQueue(commit, targets)) send(commit)
+      else {
+        withCommitQueue(this.#dependencies, vhost, done, ({ uid }) =>
+          send({ ...commit, removals: new Map(commit.removals).set(uid, { acks: [], discards: [] }) }),
+        )
+      }
+    } else if (commit.staged === undefined) new StagedCommit(this.#stagingHost, id, commit, isLarge, done).begin()
     else done(TOO_LARGE)
+  }
+
+  /** COMMIT-6 */
+  #hasLastingQueue({ removals }: Commit, targets: readonly QueueHandle[]): boolean {
+    const queues = [...targets.map(({ record }) => record), ...this.#recordsOf(removals.keys())]
+    return queues.some((record) => record.durable && !isTemporary(record))
+  }
+
+  #recordsOf(uids: Iterable<QueueUid>): readonly QueueRecord[] {
+    return [...uids].flatMap((uid) => this.#dependencies.metadata.metadata.queueByUid(uid) ?? [])
   }
 
   #mayRefuse(record: QueueRecord): boolean {
@@ -180,7 +200,8 @@ export class Committer {
   }
 
   /** Undefined unless COMMIT-3 applies. It does not to a rejection, which goes on to a dead-letter target. */
-  #localSources({ removals }: Commit, demands: Demands): readonly LocalSource[] | undefined {
+  #localSources({ removals, groups }: Commit, demands: Demands): readonly LocalSource[] | undefined {
+    if ((groups?.size ?? 0) > 0) return undefined
     for (const target of demands.keys()) if (!isOnlyLocal(target)) return undefined
     const sources: LocalSource[] = []
     for (const [uid, removed] of removals) {
@@ -274,6 +295,7 @@ function isLogged({ record }: QueueHandle, message: MessageRef): boolean {
 }
 
 /** One message to one queue is atomic by itself. */
-function isSinglePublish({ publishes, removals, staged }: Commit): boolean {
-  return removals.size + (staged?.size ?? 0) === 0 && publishes.length === 1 && publishes[0]?.targets.length === 1
+function isSinglePublish({ publishes, removals, staged, groups }: Commit): boolean {
+  const others = removals.size + (staged?.size ?? 0) + (groups?.size ?? 0)
+  return others === 0 && publishes.length === 1 && publishes[0]?.targets.length === 1
 }

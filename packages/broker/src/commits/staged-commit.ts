@@ -88,24 +88,16 @@ export class StagedCommit {
   }
 
   begin(): void {
-    const { directory, metadata } = this.#host
+    const { directory } = this.#host
     const vhost = this.#staged[0]?.targets[0]?.record.vhost
     const fits = ({ vhost, declaredBy }: QueueRecord, { bodyBytes }: Demand): boolean =>
       directory.lengthLimits.takes(vhost, declaredBy, bodyBytes)
     const refusing = [...this.#demands].find(
       ([target, demand]) => target.kind === 'stream' && !fits(target.record, demand),
     )
-    const queue = vhost && metadata.metadata.queue(vhost, COMMIT_QUEUE)
     if (refusing !== undefined) this.#done(rolledBack(refusing[0].record, 'refused'))
     else if (vhost === undefined) this.#host.commitRest({ ...this.#commit, staged: new Map() }, this.#done)
-    else if (queue) this.#stage(queue, 0)
-    else {
-      metadata.propose(declareCommitQueue(vhost, directory.nodeId), () => {
-        const declared = metadata.metadata.queue(vhost, COMMIT_QUEUE)
-        if (declared === undefined) this.#done(rolledBack({ name: COMMIT_QUEUE }, 'unavailable'))
-        else this.#stage(declared, 0)
-      })
-    }
+    else withCommitQueue(this.#host, vhost, this.#done, (queue) => this.#stage(queue, 0))
   }
 
   #stage(queue: QueueRecord, from: number): void {
@@ -185,6 +177,22 @@ export class StagedCommit {
     const record = this.#host.metadata.metadata.queueByUid(uid)
     return record === undefined ? [] : [this.#host.directory.get(record)]
   }
+}
+
+/** Passes the vhost's commit queue to `use`, after declaring it if necessary. If that fails, the commit is rolled back. */
+export function withCommitQueue(
+  { directory, metadata }: CommitDependencies,
+  vhost: VhostName,
+  done: CommitDone,
+  use: (queue: QueueRecord) => void,
+): void {
+  const proceed = (): void => {
+    const queue = metadata.metadata.queue(vhost, COMMIT_QUEUE)
+    if (queue === undefined) done(rolledBack({ name: COMMIT_QUEUE }, 'unavailable'))
+    else use(queue)
+  }
+  if (metadata.metadata.queue(vhost, COMMIT_QUEUE) !== undefined) proceed()
+  else metadata.propose(declareCommitQueue(vhost, directory.nodeId), proceed)
 }
 
 function declareCommitQueue(vhost: VhostName, leader: DeclareQueue['leader']): DeclareQueue {

@@ -3,7 +3,7 @@
  * leader changes. Once the coordinator has the commit, the outcome does not depend on this node.
  */
 import { MessageRef, NO_TTL, type QueueUid, type Timer } from '@warren/kernel'
-import { isDelayQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { isDelayQueue, isStream, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { withBuffer } from '../transactions/with-buffer.ts'
 import { COMMITTED, type Commit, type CommitDone, type CommitOutcome, readPublish, rolledBack } from './commit.ts'
@@ -58,7 +58,12 @@ export class TwoPhaseCommit {
       return
     }
     const [uid, own] = first
-    const epoch = metadata.queueByUid(uid)?.epoch ?? 0
+    const record = metadata.queueByUid(uid)
+    if (record !== undefined && isStream(record)) {
+      this.#end({ kind: 'rolledBack', reason: 'its queues were deleted' }) // No queue is left to store the decision.
+      return
+    }
+    const epoch = record?.epoch ?? 0
     this.#attempt += 1
     this.#isInDoubt = true
     const request = { kind: 'commit', id: this.#id, attempt: this.#attempt, epoch, isRepeated, own, others } as const
@@ -113,11 +118,16 @@ export class TwoPhaseCommit {
 /** The coordinator should outlive the other queues, and be available when they are. */
 function rankOf(record: QueueRecord | undefined): number {
   if (record === undefined) return 0
-  const isTemporary = record.autoDelete || record.exclusiveOwner !== undefined
-  return (isTemporary ? 0 : 4) + (record.durable ? 2 : 0) + (record.mirrors.length > 0 ? 1 : 0)
+  if (isStream(record)) return -1
+  return (isTemporary(record) ? 0 : 4) + (record.durable ? 2 : 0) + (record.mirrors.length > 0 ? 1 : 0)
 }
 
-function partsOf(directory: QueueDirectory, { publishes, removals, staged }: Commit, isStrict: boolean): QueuePart[] {
+export function isTemporary({ autoDelete, exclusiveOwner }: QueueRecord): boolean {
+  return autoDelete || exclusiveOwner !== undefined
+}
+
+function partsOf(directory: QueueDirectory, commit: Commit, isStrict: boolean): QueuePart[] {
+  const { publishes, removals, staged, groups = [] } = commit
   const parts = new Map<QueueUid, Part>()
   for (const [uid, removed] of removals) parts.set(uid, { ...removed, records: [], isStrict })
   for (const [{ record }, demand] of staged ?? [])
@@ -137,5 +147,5 @@ function partsOf(directory: QueueDirectory, { publishes, removals, staged }: Com
       })
     }
   }
-  return Array.from(parts, ([uid, part]) => [uid, JSON.stringify(part)])
+  return [...parts, ...groups].map(([uid, part]) => [uid, JSON.stringify(part)])
 }

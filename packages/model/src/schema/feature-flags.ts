@@ -225,6 +225,12 @@ export const SUPER_STREAM_BINDINGS = stableFlag(
 /** Older members would not answer the requests of a two-phase commit, or continue one from a queue's notes. */
 export const ATOMIC_COMMITS = stableFlag('atomic_commits', 'Transactions are atomic across nodes and replicated queues')
 
+/** An older leader of a stream would misread the requests of a commit, and ignore the parts that it finds. */
+export const ATOMIC_GROUP_COMMITS = stableFlag(
+  'atomic_group_commits',
+  'Transactions include the acknowledgements of consumer groups',
+)
+
 /** Older members would deliver from a paused queue, and would not finish the move of a queue without replicas. */
 export const QUEUE_MAINTENANCE = stableFlag('queue_maintenance', 'Pausing queues, and moving them to another node', [
   'setQueuePaused',
@@ -301,6 +307,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   FAILURE_DOMAINS,
   MESSAGE_SELECTORS,
   ATOMIC_COMMITS,
+  ATOMIC_GROUP_COMMITS,
   SUPER_STREAM_BINDINGS,
   QUEUE_MAINTENANCE,
   SALVAGE_DEDUPLICATION,

@@ -99,6 +99,7 @@ export const INTERNAL_STREAM_STATES = {
   restoreProgress: `${RESERVED_PREFIX}restore.`,
   nameAllowance: `${RESERVED_PREFIX}names.`,
   producer: `${RESERVED_PREFIX}producer.`,
+  preparedCommit: `${RESERVED_PREFIX}commit.`,
   publisherIds: `${RESERVED_PREFIX}publisher-ids`,
   salvagedRange: `${RESERVED_PREFIX}salvaged.`,
   salvagedChecksums: `${RESERVED_PREFIX}checksums.`,

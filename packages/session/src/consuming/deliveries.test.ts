@@ -315,7 +315,7 @@ describe('lookups by tag', () => {
     const deliveries = create()
     deliveries.annotate(17, Buffer.alloc(0))
     expect([deliveries.originOf(17), deliveries.consumerOf(17)]).toEqual([undefined, undefined])
-    expect(deliveries.originOf(1)).toEqual({ uid: 7, index: 11 })
+    expect(deliveries.originOf(1)).toEqual({ uid: 7, index: 11, isStream: false })
   })
 
   test('the outstanding tags skip the settled ones', () => {

@@ -239,10 +239,12 @@ export class Deliveries {
   }
 
   /** The queue of an unacknowledged delivery, and the message's index there. */
-  originOf(tag: number): { readonly uid: QueueUid; readonly index: LogIndex } | undefined {
+  originOf(tag: number): { readonly uid: QueueUid; readonly index: LogIndex; readonly isStream: boolean } | undefined {
     const place = this.#unacked.find(tag)
     const queue = place < 0 ? undefined : this.#sources[this.#unacked.sourceAt(place)]?.queue
-    return queue && { uid: queue.record.uid, index: this.#unacked.indexAt(place) as LogIndex } // As `nextTag` got it.
+    if (queue === undefined) return undefined
+    const index = this.#unacked.indexAt(place) as LogIndex // As `nextTag` got it.
+    return { uid: queue.record.uid, index, isStream: queue.kind === 'stream' }
   }
 
   idOf(tag: number): DeliveredId | undefined {

@@ -55,9 +55,9 @@ describe('settlements', () => {
     expect([commits, bytes()]).toEqual([[{ publishes: [], removals: [{ acks: [11], discards }] }], 0])
   })
 
-  test.each(['a stream', 'a deleted queue'])('the acknowledgements of %s follow the commit', (kind) => {
-    const { node, channel, commits, commit } = start(kind === 'a stream' ? STREAM : {})
-    if (kind !== 'a stream') node.service.commit({ kind: 'deleteQueue', vhost: '/', name: 'q', force: true })
+  test.each(['a stream without a group', 'a deleted queue'])('the acknowledgements of %s follow the commit', (kind) => {
+    const { node, channel, commits, commit } = start(kind === 'a deleted queue' ? {} : STREAM)
+    if (kind === 'a deleted queue') node.service.commit({ kind: 'deleteQueue', vhost: '/', name: 'q', force: true })
     channel.settle(1, false, 'ack')
     expect([commit(), commits[0].removals]).toEqual([['q: ack 11', 'done'], []])
   })

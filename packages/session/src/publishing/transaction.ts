@@ -3,11 +3,12 @@
  * until the commit. A publish is routed and checked on arrival, but a mandatory one is returned if none of its queues
  * is left at the commit.
  *
- * `Committer` makes the publishes, acknowledgements and rejections take effect together. Requeues, direct replies and the
- * settlements of streams are not stored, and follow a successful commit.
+ * `Committer` makes the publishes, acknowledgements and rejections take effect together. Requeues and direct replies
+ * are not stored, and follow a successful commit.
  */
 
 import {
+  type Commit,
   type CommitOutcome,
   type CommitPublish,
   contentMessageId,
@@ -18,7 +19,6 @@ import {
   type SettleOutcome,
 } from '@warren/broker'
 import { MessageRef, NO_TTL, type QueueUid } from '@warren/kernel'
-import { isStream } from '@warren/model'
 import type { Deliveries } from '../consuming/deliveries.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
@@ -171,11 +171,11 @@ export class Transaction {
       const { source, contentStart, contentEnd } = bufferedMessage(publish)
       scope.sink.returned(0, source, contentStart, contentEnd)
     }
-    const removals = this.#removals()
+    const { removals, groups } = this.#settled()
     const pinned = this.#publishes
     this.#publishes = [] // A channel that closes meanwhile must not unpin them.
     scope.begin()
-    scope.broker.committer.commit({ publishes, removals, client: scope }, (outcome) => {
+    scope.broker.committer.commit({ publishes, removals, groups, client: scope }, (outcome) => {
       if (outcome.kind === 'committed') this.#sendReplies(pinned)
       this.#unpin(pinned)
       scope.finish(() => {
@@ -185,19 +185,23 @@ export class Transaction {
     })
   }
 
-  #removals(): ReadonlyMap<QueueUid, Removals> {
+  #settled(): Pick<Commit, 'removals' | 'groups'> {
     const { metadata } = this.#scope.broker.metadata
     const removals = new Map<QueueUid, Removals>()
+    const ofStreams = new Map<number, SettleOutcome>()
     for (const { tag, outcome } of this.#settlements) {
       const origin = outcome === 'ack' || outcome === 'discard' ? this.#deliveries.originOf(tag) : undefined
-      const record = origin && metadata.queueByUid(origin.uid)
-      if (origin === undefined || record === undefined || isStream(record)) continue
+      if (origin === undefined) continue
+      // A super stream's deliveries name its first partition, and the others outlive a deletion of that one.
+      if (origin.isStream) ofStreams.set(origin.index, outcome)
+      if (origin.isStream || metadata.queueByUid(origin.uid) === undefined) continue
       const removed = removals.get(origin.uid) ?? { acks: [], discards: [] }
       removals.set(origin.uid, removed)
       if (outcome === 'ack') removed.acks.push(origin.index)
       else removed.discards.push([origin.index, this.#annotations?.get(tag)?.toString('base64') ?? ''])
     }
-    return removals
+    const groups = ofStreams.size === 0 ? undefined : this.#scope.broker.streamConsumers.settlementsOf(ofStreams)
+    return { removals, groups }
   }
 
   #sendReplies(publishes: readonly BufferedPublish[]): void {

@@ -8,13 +8,16 @@
  * messages.
  * GROUPFEED-4 The feed keeps only offsets, and reads a requeued or rejected message again. One that the stream has
  * removed meanwhile is finished, and counts as missed.
+ * GROUPFEED-5 A message that a transaction of an earlier member has settled is not delivered again. If the transaction
+ * rejected it, the feed dead-letters it.
  */
 import type { Timer } from '@warren/kernel'
 import type { GateWaiter } from '../../flow-gate.ts'
 import type { SettleOutcome } from '../../queue-operations.ts'
 import type { ChunkListener, Stream } from '../../stream-operations.ts'
 import type { GroupClaim } from '../groups/group-claim.ts'
-import type { GroupProgress } from '../groups/group-messages.ts'
+import type { GroupProgress, GroupSettlement, SettledRanges } from '../groups/group-messages.ts'
+import { advanceTo, mergeRanges, type OffsetRange } from '../groups/offset-ranges.ts'
 import type { ConsumerDependencies, StreamMessage } from './consume-options.ts'
 import type { ContentCache, ContentFormat } from './content-cache.ts'
 import { type CursorDependencies, MessageCursor } from './message-cursor.ts'
@@ -57,6 +60,9 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
   #isThrottled = false
   /** Removed messages count as missed once the position has passed them, so that no other member counts them again. */
   readonly #gaps: { readonly end: number; readonly count: number }[] = []
+  /** From the grant, in descending order (GROUPFEED-5). */
+  readonly #finishedBefore: OffsetRange[]
+  readonly #rejectedBefore: OffsetRange[]
   #progress: GroupProgress
   #deliveredEnd: number
   #commitTimer: Timer | undefined = undefined
@@ -64,7 +70,7 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
 
   constructor(
     stream: Stream,
-    start: GroupProgress,
+    start: GroupProgress & SettledRanges,
     claim: GroupClaim,
     subscription: StreamSubscription,
     dependencies: GroupDependencies,
@@ -75,6 +81,8 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
     this.#format = dependencies.contents.formatOf(stream, true)
     this.#progress = { position: start.position, missed: start.missed, deliveredEnd: start.deliveredEnd }
     this.#deliveredEnd = start.deliveredEnd
+    this.#finishedBefore = start.finished?.toReversed() ?? []
+    this.#rejectedBefore = start.rejected?.toReversed() ?? []
     const { filters, streamOptions } = subscription
     this.cursor = new MessageCursor(stream, start.position, filters, this, dependencies)
     const createLookup = (readable: () => void): MessageLookup =>
@@ -105,17 +113,20 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
     const { cursor } = this
     const step = cursor.step()
     if (cursor.gap > 0) this.#noteGap(cursor.gap, step === 'message' ? cursor.offset : cursor.position)
-    if (step === 'message') {
+    if (step === 'message' && !advanceTo(this.#finishedBefore, cursor.offset)) {
       this.#unfinished.add(cursor.offset)
       this.#dependencies.account.charge('subscription', UNFINISHED_BYTES)
-      this.#deliver(cursor)
+      if (advanceTo(this.#rejectedBefore, cursor.offset)) {
+        this.#unsettled += 1
+        this.settle(cursor.offset, 'discard')
+      } else this.#deliver(cursor)
     } else if (this.#unfinished.size === 0 && cursor.position > this.#progress.position) this.#commitSoon()
     cursor.forgetMessage()
     return step === 'idle' ? -1 : cursor.workBytes
   }
 
   settle(offset: number, outcome: SettleOutcome): void {
-    if (outcome === 'discard' && this.#subscription.streamOptions.group?.deadLetterExchange !== undefined) {
+    if (this.#isDeadLettered(outcome)) {
       this.#rejections.add(offset)
       return
     }
@@ -127,6 +138,31 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
       this.readable()
     }
     this.#settled()
+  }
+
+  /** The group's progress if a transaction acknowledges or discards these offsets. The feed itself does not change. */
+  settlementOf(outcomes: ReadonlyMap<number, SettleOutcome>): GroupSettlement {
+    const finished: OffsetRange[] = []
+    const rejected: OffsetRange[] = []
+    let position: number | undefined
+    let [from, left] = [0, outcomes.size]
+    for (const offset of this.#unfinished) {
+      const outcome = outcomes.get(offset)
+      if (outcome !== undefined) left -= 1
+      if (outcome !== undefined && !this.#isDeadLettered(outcome)) continue
+      if (outcome !== undefined) rejected.push([offset, offset + 1])
+      if (position !== undefined && from < offset) finished.push([from, offset])
+      position ??= offset
+      from = left === 0 ? this.cursor.position : offset + 1
+      if (left === 0) break
+    }
+    if (position !== undefined && from < this.cursor.position) finished.push([from, this.cursor.position])
+    position ??= this.cursor.position
+    let { missed } = this.#progress
+    for (const { end, count } of this.#gaps) if (end <= position) missed += count
+    const { group, id, generation } = this.#claim.report()
+    const member = this.#dependencies.groups.memberId(id)
+    return { group, member, generation, position, missed, finished, rejected: mergeRanges(position, rejected) ?? [] }
   }
 
   /** A later call replaces `done`. */
@@ -158,6 +194,10 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
 
   /** The member notices a deleted stream in the metadata. */
   deleted(): void {}
+
+  #isDeadLettered(outcome: SettleOutcome): boolean {
+    return outcome === 'discard' && this.#subscription.streamOptions.group?.deadLetterExchange !== undefined
+  }
 
   /** GROUPFEED-2 */
   #redeliver(): number {

@@ -1,7 +1,7 @@
 /** A member's interest in one stream: it waits for the stream, and has a feed for the time of each grant. */
 import type { Stream } from '../../stream-operations.ts'
 import type { ClaimSink, GroupClaim } from '../groups/group-claim.ts'
-import type { GroupProgress } from '../groups/group-messages.ts'
+import type { GroupProgress, SettledRanges } from '../groups/group-messages.ts'
 import type { JoinOptions } from '../groups/stream-groups.ts'
 import { type GroupDependencies, GroupFeed } from './group-feed.ts'
 import { ParentGate } from './parent-gate.ts'
@@ -40,7 +40,7 @@ export class GroupPartition implements ClaimSink {
     this.#unlist = stream.addConsumer(() => subscription.facts(this.#feed !== undefined))
   }
 
-  activate(start: GroupProgress): void {
+  activate(start: GroupProgress & SettledRanges): void {
     this.#gate = new ParentGate([this.#stream, ...this.#ancestors], this.#group, this.#dependencies, () => {
       this.#feed = new GroupFeed(this.#stream, start, this.#claim, this.#subscription, this.#dependencies)
     })

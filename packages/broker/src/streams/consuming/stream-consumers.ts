@@ -1,10 +1,11 @@
 /** The consumers of streams on this node that receive single messages, over any protocol but the stream protocol. */
-import { fail, ok, type Result } from '@warren/kernel'
-import type { MetadataEvent } from '@warren/model'
+import { fail, ok, type QueueUid, type Result } from '@warren/kernel'
+import { ATOMIC_COMMITS, ATOMIC_GROUP_COMMITS, type MetadataEvent } from '@warren/model'
 import type { MemoryRefusal } from '../../memory/memory-uses.ts'
 import type { ConsumeOptions, ConsumerHandle, QueueError, SettleOutcome } from '../../queue-operations.ts'
 import type { OffsetSpec, Stream, StreamDone } from '../../stream-operations.ts'
 import { SubBatchCache } from '../access/sub-batch-cache.ts'
+import type { GroupSettlement } from '../groups/group-messages.ts'
 import type { ConsumerDependencies, GroupOptions, StreamConsumeOptions } from './consume-options.ts'
 import { ContentCache } from './content-cache.ts'
 import type { GroupDependencies, GroupFeed } from './group-feed.ts'
@@ -111,6 +112,27 @@ export class StreamConsumers {
     const delivery = this.#deliveries.get(index)
     this.#deliveries.delete(index)
     delivery?.feed.settle(delivery.offset, outcome)
+  }
+
+  /**
+   * The parts of a commit that acknowledges or discards the deliveries with these indexes, by stream. A consumer outside
+   * a group stores nothing, and so has no part.
+   */
+  settlementsOf(outcomes: ReadonlyMap<number, SettleOutcome>): ReadonlyMap<QueueUid, readonly GroupSettlement[]> {
+    const { featureFlags } = this.#dependencies.metadata.metadata
+    const parts = new Map<QueueUid, GroupSettlement[]>()
+    if (!featureFlags.has(ATOMIC_COMMITS.name) || !featureFlags.has(ATOMIC_GROUP_COMMITS.name)) return parts
+    const feeds = new Map<GroupFeed, Map<number, SettleOutcome>>()
+    for (const [index, outcome] of outcomes) {
+      const delivery = this.#deliveries.get(index)
+      if (delivery === undefined) continue
+      feeds.set(delivery.feed, (feeds.get(delivery.feed) ?? new Map()).set(delivery.offset, outcome))
+    }
+    for (const [feed, settled] of feeds) {
+      const { uid } = feed.cursor.stream.record
+      parts.set(uid, [...(parts.get(uid) ?? []), feed.settlementOf(settled)])
+    }
+    return parts
   }
 
   close(): void {

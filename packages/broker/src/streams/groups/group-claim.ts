@@ -1,10 +1,10 @@
 /** One member's claim to one stream. The member holds the stream from `activate` until it has called `deactivate`'s `done`. */
 import type { LinkedMember } from './group-link.ts'
-import type { CoordinatorNotice, GroupProgress, MemberReport } from './group-messages.ts'
+import type { CoordinatorNotice, GroupProgress, MemberReport, SettledRanges } from './group-messages.ts'
 
 export interface ClaimSink {
   /** `start` is the group's stored progress. */
-  activate(start: GroupProgress): void
+  activate(start: GroupProgress & SettledRanges): void
   /** The member must stop delivering. Nobody else is activated until it calls `done` or leaves. */
   deactivate(done: () => void): void
   /** `mayDeliver` is true again, after it was false for an active member. */

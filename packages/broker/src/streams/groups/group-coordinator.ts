@@ -25,15 +25,18 @@ import type {
   GroupFacts,
   GroupReply,
   GroupRequest,
+  MemberId,
   MemberMessage,
   MemberReport,
   NodeReport,
   ShareReport,
 } from './group-messages.ts'
-import { type GroupState, GroupStore, type MemberId } from './group-store.ts'
+import { type GroupState, GroupStore, isSame } from './group-store.ts'
+import { type CommitCoordinators, PreparedSettlements } from './prepared-settlements.ts'
 
 interface CoordinatorDependencies {
   readonly timers: Timers
+  readonly commits: CommitCoordinators
   /** Whether the cluster has declared this incarnation of the node down. */
   isDown(node: NodeId, incarnation: number): boolean
   closed(coordinator: GroupCoordinator): void
@@ -56,6 +59,7 @@ export class GroupCoordinator implements StreamCoordinator {
   readonly #host: CoordinatorHost
   readonly #dependencies: CoordinatorDependencies
   readonly #store: GroupStore
+  readonly #prepared: PreparedSettlements
   /** The incarnation of each connected node. */
   readonly #nodes = new Map<NodeId, number>()
   /** The last `hello` of each node. */
@@ -70,6 +74,11 @@ export class GroupCoordinator implements StreamCoordinator {
     this.#host = host
     this.#dependencies = dependencies
     this.#store = new GroupStore(host)
+    this.#prepared = new PreparedSettlements(this.#store, host.tracking.states, {
+      timers: dependencies.timers,
+      commits: dependencies.commits,
+      ended: (group) => this.#reconcile(group),
+    })
     this.#inherited = new Set([...this.#store.coordinated()].filter((group) => this.#store.state(group).holder))
     this.#settling = dependencies.timers.after(SETTLING_MS, () => {
       this.#settling = undefined
@@ -112,6 +121,7 @@ export class GroupCoordinator implements StreamCoordinator {
 
   close(): void {
     this.#settling?.cancel()
+    this.#prepared.close()
     this.#dependencies.closed(this)
   }
 
@@ -197,7 +207,7 @@ export class GroupCoordinator implements StreamCoordinator {
     const candidates = members.filter(({ report }) => report.share === undefined && !report.isLeaving)
     const index = candidates[0]?.report.partitionIndex
     const chosen = candidates[(index ?? 0) % candidates.length]
-    const isFree = this.#store.state(group).holder === undefined
+    const isFree = this.#store.state(group).holder === undefined && !this.#prepared.isPending(group)
     if (isFree && chosen !== undefined && this.#store.admit(group, chosen.report.user)) {
       const holder = { node: chosen.node, incarnation: chosen.incarnation, id: chosen.id }
       this.#store.write(group, { holder, generation: Math.max(state.generation, chosen.report.generation) + 1 })
@@ -229,12 +239,12 @@ export class GroupCoordinator implements StreamCoordinator {
 
   #grant(member: Member, group: string): void {
     this.#countMissedIfCompacted(group)
-    const { generation, missed, deliveredEnd } = this.#store.state(group)
+    const { generation, missed, deliveredEnd, finished, rejected } = this.#store.state(group)
     const position = this.#store.position(group) ?? this.#host.firstOffset
     member.granted = generation
     const sendGrant = (): void => {
       if (this.#members.get(group)?.includes(member) !== true) return // GROUP-6
-      this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd })
+      this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd, finished, rejected })
     }
     this.#store.afterCommit(sendGrant)
   }
@@ -270,6 +280,7 @@ export class GroupCoordinator implements StreamCoordinator {
       const names = new Set([...store.coordinated(), ...this.#host.tracking.offsets.keys()])
       return { groups: Array.from(names, (name) => this.#describe(name)) }
     }
+    if ('attempt' in request) return this.#prepared.answer(request)
     const { group } = request
     if (request.kind === 'activate') {
       this.#reconcile(group, true)
@@ -278,12 +289,18 @@ export class GroupCoordinator implements StreamCoordinator {
     const hasHolder = store.state(group).holder !== undefined
     if (request.kind === 'delete') {
       if (hasHolder || this.#members.has(group)) return { refusal: 'inUse' }
+      this.#prepared.cancel(group)
       store.delete(group)
       return {}
     }
     if (request.kind === 'rewind') {
       if (!store.admit(group, undefined)) return { refusal: 'tooManyGroups' }
-      store.write(group, { isRewound: hasHolder || undefined }, request.position)
+      this.#prepared.cancel(group)
+      store.write(
+        group,
+        { isRewound: hasHolder || undefined, finished: undefined, rejected: undefined },
+        request.position,
+      )
       this.#reconcile(group)
     } else if (request.start !== undefined && store.position(group) === undefined) {
       if (!store.admit(group, request.user)) return { refusal: 'tooManyGroups' }
@@ -314,10 +331,6 @@ export class GroupCoordinator implements StreamCoordinator {
   #send({ node, incarnation, id }: MemberId, notice: CoordinatorNotice): void {
     this.#host.send(node, { ...notice, incarnation, id } satisfies CoordinatorMessage)
   }
-}
-
-function isSame(one: MemberId | undefined, other: MemberId | undefined): boolean {
-  return one !== undefined && one.node === other?.node && one.incarnation === other.incarnation && one.id === other.id
 }
 
 function byAge(one: Member, other: Member): number {

@@ -1,4 +1,12 @@
 /** What the members of consumer groups and a stream's coordinator send to each other, as JSON. */
+import type { NodeId, QueueUid } from '@warren/kernel'
+import type { OffsetRange } from './offset-ranges.ts'
+
+export interface MemberId {
+  readonly node: NodeId
+  readonly incarnation: number
+  readonly id: number
+}
 
 /** The whole state of one member. It is sent after each change, and again to each new coordinator. */
 export interface MemberReport {
@@ -32,6 +40,29 @@ export interface GroupProgress {
   readonly deliveredEnd: number
 }
 
+/** The messages at or above a group's position that transactions have settled. */
+export interface SettledRanges {
+  readonly finished?: readonly OffsetRange[] | undefined
+  /** These may not have reached their dead-letter exchange yet. */
+  readonly rejected?: readonly OffsetRange[] | undefined
+}
+
+/** The progress of a group on one stream if a transaction commits. */
+export interface GroupSettlement extends Pick<GroupProgress, 'position' | 'missed'> {
+  readonly group: string
+  readonly member: MemberId
+  readonly generation: number
+  readonly finished: readonly OffsetRange[]
+  readonly rejected: readonly OffsetRange[]
+}
+
+/** From the coordinator of a commit. `text` is a list of `GroupSettlement`. Needs `atomic_group_commits`. */
+export type SettlementRequest = { readonly id: string; readonly attempt: number } & (
+  | { readonly kind: 'prepare'; readonly coordinator: QueueUid; readonly text: string }
+  | { readonly kind: 'apply'; readonly coordinator: QueueUid }
+  | { readonly kind: 'abort' }
+)
+
 export interface ShareReport {
   readonly superStream: string
   readonly partitions: readonly string[]
@@ -49,6 +80,7 @@ export type GroupRequest =
   | { readonly kind: 'activate'; readonly group: string }
   | { readonly kind: 'delete'; readonly group: string }
   | { readonly kind: 'describe' }
+  | SettlementRequest
 
 export interface GroupReply {
   readonly position?: number | undefined
@@ -58,6 +90,8 @@ export interface GroupReply {
   readonly isKnown?: boolean
   readonly groups?: readonly GroupFacts[]
   readonly refusal?: 'tooManyGroups' | 'inUse'
+  /** Why a `SettlementRequest` is refused. */
+  readonly obstacle?: 'reassigned' | 'scattered' | 'unavailable'
 }
 
 export interface GroupFacts {
@@ -90,7 +124,7 @@ export type MemberMessage =
 export type CoordinatorMessage = { readonly incarnation: number; readonly id: number } & CoordinatorNotice
 
 export type CoordinatorNotice =
-  | ({ readonly kind: 'grant'; readonly generation: number } & GroupProgress)
+  | ({ readonly kind: 'grant'; readonly generation: number } & GroupProgress & SettledRanges)
   | { readonly kind: 'revoke'; readonly generation: number }
   | { readonly kind: 'assign'; readonly partitions: readonly string[] }
   /** No coordinator will wait for this member again. */

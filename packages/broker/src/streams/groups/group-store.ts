@@ -3,17 +3,12 @@
  * StoreOffset puts it: under the group's name, as the last offset that was processed.
  */
 import type { TrackingEntry } from '@warren/codec'
-import type { NodeId } from '@warren/kernel'
 import type { CoordinatorHost } from '../../stream-operations.ts'
-
-export interface MemberId {
-  readonly node: NodeId
-  readonly incarnation: number
-  readonly id: number
-}
+import type { MemberId, SettledRanges } from './group-messages.ts'
+import { mergeRanges } from './offset-ranges.ts'
 
 /** Stored as JSON. */
-export interface GroupState {
+export interface GroupState extends SettledRanges {
   /** The number of the last grant. */
   readonly generation: number
   readonly holder?: MemberId | undefined
@@ -67,16 +62,17 @@ export class GroupStore {
     let state = { ...this.state(group), ...changes }
     if (position !== undefined && position !== this.position(group)) {
       entries.push({ kind: 'offset', name: group, value: position === 0 ? undefined : BigInt(position - 1) })
-      state = { ...state, isAtStart: position === 0 || undefined }
+      const [finished, rejected] = [mergeRanges(position, state.finished), mergeRanges(position, state.rejected)]
+      state = { ...state, isAtStart: position === 0 || undefined, finished, rejected }
     }
     const name = GROUP_STATE_PREFIX + group
     const value = JSON.stringify(state)
     if (value !== this.#host.state(name)) entries.push({ kind: 'state', name, value })
-    if (entries.length > 0) this.#track(entries)
+    if (entries.length > 0) this.track(entries)
   }
 
   delete(group: string): void {
-    this.#track([
+    this.track([
       { kind: 'offset', name: group, value: undefined },
       { kind: 'state', name: GROUP_STATE_PREFIX + group, value: undefined },
     ])
@@ -88,7 +84,8 @@ export class GroupStore {
     else this.#waiting.push(done)
   }
 
-  #track(entries: readonly TrackingEntry[]): void {
+  /** Writes the entries even if they change nothing. */
+  track(entries: readonly TrackingEntry[]): void {
     const waiting: (() => void)[] = []
     this.#waiting = waiting
     this.#host.track(entries, () => {
@@ -96,4 +93,8 @@ export class GroupStore {
       for (const done of waiting) done()
     })
   }
+}
+
+export function isSame(one: MemberId | undefined, other: MemberId | undefined): boolean {
+  return one !== undefined && one.node === other?.node && one.incarnation === other.incarnation && one.id === other.id
 }

@@ -6,10 +6,13 @@ import type { CoordinatorHost, Stream, StreamCoordinator, StreamDone } from '../
 import { type ClaimIdentity, type ClaimSink, GroupClaim } from './group-claim.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
 import { GroupLink, type LinkedMember } from './group-link.ts'
-import type { GroupFacts, GroupReply, GroupRequest } from './group-messages.ts'
+import type { GroupFacts, GroupReply, GroupRequest, MemberId } from './group-messages.ts'
+import type { CommitCoordinators } from './prepared-settlements.ts'
 
 interface StreamGroupsDependencies {
   readonly metadata: MetadataAccess
+  readonly commits: CommitCoordinators
+  readonly nodeId: NodeId
   readonly incarnation: number
   readonly clock: Clock
   readonly timers: Timers
@@ -58,6 +61,7 @@ export class StreamGroups {
   coordinate(host: CoordinatorHost): StreamCoordinator {
     const coordinator = new GroupCoordinator(host, {
       timers: this.#dependencies.timers,
+      commits: this.#dependencies.commits,
       isDown: (node, incarnation) => this.#isDown(node, incarnation),
       closed: (closed) => this.#coordinators.delete(closed),
     })
@@ -78,6 +82,11 @@ export class StreamGroups {
   /** The identity of a new member. */
   identify({ group, label, user }: JoinOptions): Omit<ClaimIdentity, 'partitionIndex'> {
     return { id: this.#nextId(), group, label, user, joinedAtMs: this.#dependencies.clock.wallMs() }
+  }
+
+  /** Identifies a member of this node in the cluster. */
+  memberId(id: number): MemberId {
+    return { node: this.#dependencies.nodeId, incarnation: this.#dependencies.incarnation, id }
   }
 
   update(stream: Stream, member: LinkedMember): void {
