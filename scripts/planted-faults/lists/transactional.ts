@@ -6,6 +6,8 @@ const COMMIT_SIMULATION = 'test/sim/commits.test.ts'
 const COMMIT_TEST = 'packages/amqp/src/channel/publishing/atomic-commit.test.ts'
 const STAGED_TEST = 'packages/amqp/src/channel/publishing/staged-commit.test.ts'
 const LARGE_TEST = 'packages/amqp/src/channel/publishing/large-commit.test.ts'
+const GROUP_TEST = 'packages/amqp/src/channel/publishing/group-commit.test.ts'
+const GROUPS = 'packages/broker/src/streams/groups'
 const BACKUP_TEST = 'packages/backup/src/backup.test.ts'
 const COMMITS = 'packages/broker/src/commits'
 const FOLDER = 'packages/broker/src/transactions'
@@ -108,8 +110,8 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('commits', `${COMMITS}/commit-server.ts`, COMMIT_TEST, {
     'aborts-without-the-coordinator': [
-      "if (kind === 'refused' || this.#isDeleted(coordinator)) this",
-      'this',
+      "done(kind === 'refused' || this.isDeleted(coordinator))",
+      'done(true)',
       'SERVE-1',
     ],
   }),
@@ -123,6 +125,22 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_TEST, {
     'delivers-before-the-sync': ['queue.withholdFrom(queue.nextIndex)', '', 'COMMIT-3', 'DELIVERY-8'],
     'splits-the-block': ['messageLog.beginGroup()', '', 'COMMIT-3'],
+  }),
+  ...faultsIn('commits', 'packages/session/src/publishing/transaction.ts', COMMIT_SIMULATION, {
+    'acknowledges-a-group-afterwards': ['removals, groups, client', 'removals, client', 'COMMIT-6'],
+  }),
+  ...faultsIn('commits', 'packages/broker/src/streams/consuming/group-feed.ts', GROUP_TEST, {
+    'redelivers-a-range-of-a-group': ['start.finished?.toReversed() ?? []', '[]', 'GROUPFEED-5'],
+  }),
+  ...faultsIn('commits', `${GROUPS}/group-coordinator.ts`, GROUP_TEST, {
+    'reassigns-a-prepared-partition': [' && !this.#prepared.isPending(group)', '', 'SETTLE-2'],
+  }),
+  ...faultsIn('commits', `${GROUPS}/prepared-settlements.ts`, GROUP_TEST, {
+    'prepares-for-a-former-member': ["if (!isHolder) return { obstacle: 'reassigned' }", '', 'SETTLE-1'],
+    'overrides-a-rewind': ['settlements.length === entry.part.settlements.length', 'true', 'SETTLE-4'],
+  }),
+  ...faultsIn('commits', `${GROUPS}/prepared-settlements.ts`, `${GROUPS}/prepared-settlements.test.ts`, {
+    'a-stream-answers-without-a-write': ['this.#end(name) // SETTLE-3', 'if (part) this.#end(name)', 'SETTLE-3'],
   }),
   {
     name: 'transactional/forgets-a-decision-before-its-messages',

@@ -7,8 +7,13 @@ import type { World } from '../world/world.ts'
 import type { CommitLedger, SimCommit, SimMessage } from './commit-ledger.ts'
 
 export const QUEUES = ['classic', 'limited', 'mirrored', 'quorum']
-/** No worker consumes the stream. */
-export const TARGETS = [...QUEUES, 'stream']
+/** The workers consume this stream as one group, so its messages follow the same rules as those of a queue. */
+export const GROUPED = 'grouped'
+/** No worker consumes `stream`. */
+export const STREAMS = ['stream', GROUPED]
+export const TARGETS = [...QUEUES, ...STREAMS]
+export const FROM_FIRST = { 'x-stream-offset': 'first' }
+export const IN_GROUP = { ...FROM_FIRST, 'x-stream-group': 'workers' }
 /** Large enough for a commit to cross the end of a log segment. */
 const BODY_BYTES_MAX = 3_000
 
@@ -29,6 +34,7 @@ export class CommitClient {
         this.#client.send(1, { kind: 'channel.open' })
         this.#client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 2, global: false })
         for (const queue of QUEUES) if (world.chance(0.5)) this.#client.send(1, consumeMethod(queue))
+        if (world.chance(0.5)) this.#client.send(1, consumeMethod(GROUPED, IN_GROUP))
         this.#client.send(1, { kind: 'tx.select' })
       },
       received: (_channel, method, content) => this.#received(method, content),
@@ -48,6 +54,7 @@ export class CommitClient {
     const world = this.#world
     const commit = this.#ledger.begin()
     this.#running = commit
+    if (world.chance(0.3)) this.#held.reverse() // A group's messages are then settled out of order.
     for (const [deliveryTag, message] of this.#held.splice(0, world.random.below(4))) {
       this.#ledger.acknowledge(commit, message)
       if (world.chance(0.9)) this.#client.send(1, { kind: 'basic.ack', deliveryTag, multiple: false })

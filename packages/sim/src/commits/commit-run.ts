@@ -1,7 +1,7 @@
 /**
  * One seed of the commit workload: real nodes, whose clients consume and publish in AMQP
- * transactions, also to a stream. One queue is often full. Clients and nodes crash, leaders move and links break. At the end all queues
- * are read. The rules are in `commit-ledger.ts`.
+ * transactions, also with streams and a consumer group. One queue is often full. Clients and nodes crash, leaders move and
+ * links break. At the end all queues are read, and the group's remaining messages. The rules are in `commit-ledger.ts`.
  */
 import { plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName, QueueName } from '@warren/kernel'
@@ -13,7 +13,7 @@ import { AmqpClient } from '../combined/amqp-client.ts'
 import { VHOST } from '../combined/queue-plan.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import { World } from '../world/world.ts'
-import { CommitClient, TARGETS } from './commit-client.ts'
+import { CommitClient, FROM_FIRST, GROUPED, IN_GROUP, STREAMS, TARGETS } from './commit-client.ts'
 import { CommitLedger } from './commit-ledger.ts'
 
 /** The clients connect and commit before the first fault, so that no seed is without commits. */
@@ -76,7 +76,7 @@ export class CommitRun {
     const policy = { name: 'mirrored' as PolicyName, pattern: '^mirrored$', applyTo: 'queues', priority: 0 } as const
     if (!this.#isSingle) metadata.propose({ kind: 'setPolicy', vhost: VHOST, ...policy, definition })
     for (const name of TARGETS) {
-      const stream = name === 'stream' ? { 'x-queue-type': 'stream' } : {}
+      const stream = STREAMS.includes(name) ? { 'x-queue-type': 'stream' } : {}
       const limit = name === 'limited' ? { 'x-max-length': 5, 'x-overflow': 'reject-publish' } : {}
       // Without a delivery limit, no message is dropped however often its consumers crash.
       const type = name === 'quorum' && !this.#isSingle ? { 'x-queue-type': 'quorum', 'x-delivery-limit': -1 } : {}
@@ -116,7 +116,7 @@ export class CommitRun {
       if (this.#phase !== 'running') return
       const queue = metadata.committed.queue(
         VHOST,
-        world.pick(['mirrored', 'quorum', 'stream', COMMIT_QUEUE]) as QueueName,
+        world.pick(['mirrored', 'quorum', ...STREAMS, COMMIT_QUEUE]) as QueueName,
       )
       const to = world.pick(queue?.syncSet ?? [])
       if (queue !== undefined && to !== undefined) metadata.propose({ kind: 'transferLeader', uid: queue.uid, to })
@@ -138,7 +138,7 @@ export class CommitRun {
         client.send(1, { kind: 'channel.open' })
         client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 10_000, global: false })
         for (const name of TARGETS)
-          client.send(1, consumeMethod(name, name === 'stream' ? { 'x-stream-offset': 'first' } : {}))
+          client.send(1, consumeMethod(name, name === GROUPED ? IN_GROUP : name === 'stream' ? FROM_FIRST : {}))
       },
       received: (_channel, method, content) => {
         if (method.kind === 'basic.deliver') this.#ledger.left(String(content?.body))
