@@ -158,8 +158,8 @@ describe('while a decided commit has not reached the stream', () => {
   }
 
   test('no other member gets the partition, also from a new leader (SETTLE-2)', async () => {
-    const { cluster, client, join, moveStream, proceed } = await decide()
-    client.vanish()
+    const { cluster, join, kill, moveStream, proceed } = await decide()
+    await kill('a')
     const next = await join('b')
     await moveStream('c')
     await cluster.pass(5_000)
@@ -194,8 +194,8 @@ describe('while a decided commit has not reached the stream', () => {
   })
 
   test('a rewind overrides the commit (SETTLE-4)', async () => {
-    const { client, join, request, proceed } = await decide()
-    client.vanish()
+    const { join, kill, request, proceed } = await decide()
+    await kill('a')
     const next = await join('b')
     request({ kind: 'rewind', group: 'g', position: 0 })
     await proceed()
