@@ -73,12 +73,13 @@ const FROM_ANY_RELEASE: readonly CommandDeviation[] = [
   // `set_log_level` prints its banner before it refuses an unknown level.
   { why: WORDING, line: /set_log_level loud/, at: OUTPUT },
   { why: '`federation_status` prints nothing if there are no links.', line: /federation_status/, at: OUTPUT },
-  // `post_upgrade` does not list the leaders that it moved.
-  { why: WORDING, line: /post_upgrade/, at: OUTPUT },
+  { why: '`post_upgrade` does not list the leaders that it moved.', line: /post_upgrade/, at: OUTPUT },
   // `drain` prints no banner for an unreachable node.
   { why: WORDING, line: /nobody@localhost drain/, at: OUTPUT },
-  // `forget_cluster_node --offline` on a running node explains the refusal.
-  { why: WORDING, line: /forget_cluster_node node3 --offline/ },
+  {
+    why: '`forget_cluster_node --offline` on a running node exits with 69 instead of 64.',
+    line: /forget_cluster_node node3 --offline/,
+  },
   // `start_app` reports the cause of a failure without Erlang terms around it.
   { why: WORDING, line: /node3 start_app/, at: ERRORS },
   { why: '`import_definitions` returns only when the import is complete.', line: /import_definitions/, at: OUTPUT },
