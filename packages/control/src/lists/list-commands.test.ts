@@ -203,6 +203,12 @@ test('list_queues: the numbers', async () => {
   ])
 })
 
+test('list_queues counts the messages that wait for a retry', async () => {
+  node.running.statistics.set(declare('q1', IDS.a), { ...IDLE, messagesDelayed: 4 })
+  const columns = ['messages_ready', 'messages_delayed']
+  expect(await rows('list_queues', { columns })).toEqual([{ messages_ready: 0, messages_delayed: 4 }])
+})
+
 test('list_queues asks nobody when no column needs a number', async () => {
   declare('qb', IDS.b)
   node.running.peer = () => Promise.reject(new Error('asked'))
