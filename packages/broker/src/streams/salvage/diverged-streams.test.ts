@@ -33,6 +33,15 @@ test('a mark keeps the name from the lost history through restarts and later his
   expect((await DivergedStreams.open(data, [7])).nameOf(7)).toEqual(NAME)
 })
 
+test('a log stays marked while its mark cannot be removed from the disk (DIVERGED-4)', async () => {
+  const { data, diverged, disk } = await marked()
+  vi.spyOn(disk, 'replaceFile').mockRejectedValueOnce(new Error('the disk is full'))
+  await expect(diverged.unmark(7)).rejects.toThrow('the disk is full')
+  expect(diverged.nameOf(7)).toEqual(NAME)
+  await diverged.unmark(7)
+  expect((await DivergedStreams.open(data, [7])).isMarked(7)).toBe(false)
+})
+
 test('a node without marked logs writes no marks', async () => {
   const data = new MemoryDisk()
   await (await DivergedStreams.open(data, [7])).unmark(7)

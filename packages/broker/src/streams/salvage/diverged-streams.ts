@@ -74,8 +74,15 @@ export class DivergedStreams {
     return vhost === undefined || name === undefined ? undefined : { uid, vhost, name }
   }
 
+  /** The mark stays if the write fails. Otherwise the log could get new chunks that DIVERGED-4 removes after a restart. */
   async unmark(uid: QueueUid): Promise<void> {
-    if (this.#marks.delete(uid)) await this.#writeMarks()
+    const mark = this.#marks.get(uid)
+    if (mark === undefined) return
+    this.#marks.delete(uid)
+    await this.#writeMarks().catch((error: unknown) => {
+      this.#marks.set(uid, mark)
+      throw error
+    })
   }
 
   /** The saved files. Those of one stream are in the order of its log. */
