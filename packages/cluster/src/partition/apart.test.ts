@@ -117,6 +117,48 @@ test.each([
   },
 )
 
+function confirmLineage(cluster: TestCluster, node: TestNode): () => boolean {
+  const answers: boolean[] = []
+  node.service.confirmLineage([], (isConfirmed) => answers.push(isConfirmed))
+  return () => {
+    cluster.until(() => answers.length > 0, 'an answer')
+    return answers[0]
+  }
+}
+
+test('a lineage is confirmed although one request times out, as it does when the asking node stalls', () => {
+  const { cluster, a } = twoNodes()
+  let requests = 0
+  cluster.network.loses = (_from, _to, { name }) => name === 'cluster.position' && ++requests === 1
+  expect([confirmLineage(cluster, a)(), requests]).toEqual([true, 2])
+})
+
+test('a lineage is confirmed if the member stops its application meanwhile, and its port stays open', () => {
+  const { cluster, a, b } = twoNodes()
+  cluster.network.loses = (_from, _to, { name }) => name === 'cluster.position'
+  const answer = confirmLineage(cluster, a)
+  b.service.stop(() => {})
+  expect([answer(), a.service.metadata.member(b.id).running]).toEqual([true, false])
+})
+
+test('a lineage is not confirmed if the member is declared down meanwhile, because it is unreachable', () => {
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
+  const [a, , c] = cluster.running('a', 'b', 'c')
+  cluster.network.isolate(c.id)
+  cluster.until(() => a.service.suspectsSplit, 'the member is suspected')
+  expect([confirmLineage(cluster, a)(), a.service.metadata.member(c.id).running]).toEqual([false, false])
+})
+
+test('all callers share the failure of a member that does not respond, which is logged once', () => {
+  const { cluster, a } = twoNodes()
+  cluster.network.loses = (_from, _to, { name }) => name === 'cluster.position'
+  const answers = []
+  for (let i = 0; i < 3; i += 1) a.service.confirmLineage([], (isConfirmed) => answers.push(isConfirmed))
+  cluster.until(() => answers.length > 0, 'an answer')
+  expect(answers).toEqual([false, false, false])
+  expect(a.loggedWarnings.filter((text) => text.includes('node did not respond'))).toHaveLength(1)
+})
+
 function merge(cluster: TestCluster, nodes: readonly TestNode[]): void {
   cluster.until(() => nodes.every(isAlone), 'both sides serve')
   cluster.network.heal()

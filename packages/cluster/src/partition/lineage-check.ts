@@ -3,10 +3,14 @@
  * this node's heartbeats first can continue alone for seconds before this node suspects it.
  */
 import type { NodeId } from '@warren/kernel'
+import { possibleSplits } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { POSITION } from '../protocol/partition-messages.ts'
 
-/** A member is asked again for this long, because a broken connection is seen before the exit that has caused it. */
+/**
+ * The last request is sent after this time. A broken connection is seen before the exit that has caused it, and one
+ * request can time out because this node has stalled.
+ */
 const PATIENCE_MS = 900
 const RETRY_MS = 50
 
@@ -45,19 +49,28 @@ export class LineageCheck {
     const next: Checked[] = []
     this.#next.set(node, next)
     this.#ask(node, this.#host.clock.nowMs() + PATIENCE_MS, (isConfirmed) => {
-      if (next.length > 0) this.#begin(node, next)
+      if (isConfirmed && next.length > 0) this.#begin(node, next)
       else this.#next.delete(node)
-      for (const checked of callers) checked(isConfirmed)
+      // The later callers share a failure, because a second round would outlast the timeout of their own request.
+      for (const checked of isConfirmed ? callers : [...callers, ...next]) checked(isConfirmed)
     })
   }
 
   #ask(node: NodeId, deadlineMs: number, done: Checked): void {
     const host = this.#host
+    const isLast = host.clock.nowMs() >= deadlineMs
     host.query(node, POSITION, undefined, (position) => {
+      const member = host.metadata.member(node)
       if (position !== undefined) done(position.lineage === host.lineage)
-      else if (host.detector.isGone(node, host.metadata.member(node)?.incarnation ?? 0)) done(true)
-      else if (host.clock.nowMs() >= deadlineMs) done(false)
-      else host.timers.after(RETRY_MS, () => this.#ask(node, deadlineMs, done))
+      else if (member?.running !== true) done(!possibleSplits(host.metadata).isOngoing)
+      else if (host.detector.isGone(node, member.incarnation)) done(true)
+      else if (!isLast) host.timers.after(RETRY_MS, () => this.#ask(node, deadlineMs, done))
+      else {
+        host.log.warn('node did not respond: reconnecting MQTT clients may repeat QoS 2 messages', {
+          node: member.name,
+        })
+        done(false)
+      }
     })
   }
 }

@@ -112,6 +112,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
   /** Whether a node has lost another that may still have been running. An exit is noticed before `ticktimeMs`. */
   hasLostNodeSince(sinceMs: number, ticktimeMs: number): boolean {
     const isLoss = ({ text, fields }: LogEntry): boolean =>
+      text.startsWith('node did not respond: reconnecting MQTT clients') ||
       (text === 'node is down' && fields['reason'] === 'missed heartbeats') ||
       (text === 'node unreachable' && Number(fields['silentMs']) >= ticktimeMs)
     return this.nodes.some((node) => readLog(node).entries.some((entry) => entry.timeMs >= sinceMs && isLoss(entry)))
