@@ -282,6 +282,14 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     test: 'packages/sim/src/mqtt/one-way-split.test.ts',
   },
   {
+    name: 'mqtt/forgets-the-unanswered-ids-of-an-interrupted-release',
+    rules: ['FLIGHT-3'],
+    file: 'packages/mqtt-state/src/delivery/flights.ts',
+    original: "[...changes, { kind: 'idsKnown' }]",
+    faulty: "[{ kind: 'idsKnown' }]",
+    test: 'packages/mqtt-state/src/delivery/flights.test.ts',
+  },
+  {
     name: 'mqtt/releases-no-unknown-ids',
     rules: ['FLIGHT-3'],
     file: 'packages/mqtt-state/src/delivery/outbound.ts',

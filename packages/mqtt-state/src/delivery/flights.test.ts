@@ -61,6 +61,20 @@ test('a release of the pool ends with its last answer, and its timeout spares th
   expect(take()).toEqual([`PUBREL ${POOL[1]}`, ...writes])
 })
 
+test.each([
+  ['some', [POOL[0], POOL[1]], [`write sent ${POOL[2]} 0`, `write sent ${POOL[3]} 0`, 'write idsKnown']],
+  ['none', [], []],
+  ['all', POOL, ['write idsKnown']],
+])('a client that disconnects after answering %s of the pool keeps its progress (FLIGHT-3)', (_, answered, writes) => {
+  const { flights, take } = open()
+  flights.releasePool()
+  take()
+  for (const id of answered) flights.completed(id)
+  flights.close()
+  flights.close()
+  expect(take()).toEqual(writes)
+})
+
 test('a release of the pool that the client ignores ends with its answer to a later delivery (FLIGHT-4)', () => {
   const { flights, own, take } = open()
   flights.releasePool()

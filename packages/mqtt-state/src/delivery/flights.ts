@@ -62,6 +62,8 @@ export class Flights {
   #idsAtTimeout: ReadonlySet<number> | undefined = undefined
   /** The unanswered ids of `releasePool`. */
   #unknownIds: Set<number> | undefined = undefined
+  /** How many ids `releasePool` has released. */
+  #releasedCount = 0
 
   constructor(sink: MqttSink, store: SessionStore | undefined, windowMax: number) {
     this.#sink = sink
@@ -79,6 +81,7 @@ export class Flights {
     const pool = Array.from({ length: this.#poolSize }, (_, offset) => POOL_START + offset)
     const unknown = pool.filter((packetId) => !this.#flights.has(packetId))
     this.#unknownIds = new Set(unknown)
+    this.#releasedCount = unknown.length
     for (const packetId of unknown) this.#resumeExchange(packetId, 0)
   }
 
@@ -195,6 +198,16 @@ export class Flights {
   close(): void {
     for (const flight of this.#flights.values()) this.#leaveQueue(flight, 'return')
     this.#flights.clear()
+    this.#recordUnknownIds()
+  }
+
+  /** FLIGHT-3. Without this record, a client that never answers the whole pool in one connection would get no message. */
+  #recordUnknownIds(): void {
+    const unanswered = this.#unknownIds
+    this.#unknownIds = undefined
+    if (unanswered === undefined || unanswered.size === this.#releasedCount) return
+    const changes = [...unanswered].map((packetId) => ({ kind: 'sent', packetId, index: 0 }) as const)
+    this.#store?.write([...changes, { kind: 'idsKnown' }])
   }
 
   /** FLIGHT-4 */
