@@ -170,6 +170,44 @@ test('a message that moves to a sealed queue before its own queue is sealed is i
   ])
 })
 
+test("a backup does not have a group's acknowledgement without the result of its commit (SNAPSHOT-5)", async () => {
+  const source = await site({ s: STREAM, out: {} })
+  const { cluster } = source
+  const group = { 'x-stream-group': 'g', 'x-stream-offset': 'first' }
+  await source.publish('s', ['a', 'b', 'c', 'd'])
+  const worker = await StreamConsumer.open(cluster, 's', group)
+  await worker.take()
+  await worker.client.call(1, { kind: 'tx.select' })
+  const process = (tag: number): void => {
+    worker.ack(tag)
+    worker.client.publish(1, 'out', `result ${tag}`, { properties: { deliveryMode: 2 } })
+    worker.client.send(1, COMMIT)
+  }
+  process(1)
+  await cluster.pass(200)
+  const { ask } = BackupService.prototype
+  const delayed = vi.spyOn(BackupService.prototype, 'ask').mockImplementation(async function (node, kind, ...more) {
+    const answer = await ask.call(this, node, kind, ...more)
+    if (kind !== 'seal') return answer
+    for (const tag of [2, 4]) process(tag)
+    await new Promise((resolve) => cluster.time.after(1_000, resolve))
+    return answer
+  })
+  const records = await source.backUp().finally(() => delayed.mockRestore())
+  expect(await source.bodies('out')).toEqual(['result 1', 'result 2', 'result 4'])
+  const target = await site({})
+  await target.restore(records)
+  const next = await StreamConsumer.open(target.cluster, 's', group)
+  expect([await target.bodies('out'), await next.bodies()]).toEqual([['result 1'], 'b c d'])
+})
+
+test("a backup omits a stream's prepared parts, whose coordinators belong to one cluster", async () => {
+  const source = await site({ s: STREAM })
+  source.handle('s').track(['amq.commit.c 1', 'other'].map((name) => ({ kind: 'state', name, value: '{}' })))
+  await source.publish('s', ['a'])
+  expect(String(Buffer.concat(await source.backUp()))).toContain('"states":[["other","{}"]]')
+})
+
 test('a backup fails if a message of its snapshot is lost before it is read', async () => {
   const source = await site({ q: {} })
   await source.publish('q', ['1', '2'])

@@ -263,6 +263,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('commits', 'packages/backup/src/run/cluster-snapshot.ts', BACKUP_TEST, {
     'omits-staged-messages-silently': ['this.unreleased.push(commits)', 'return', 'SNAPSHOT-4'],
+    'backs-up-later-acknowledgements': ['withProgressOf(first, latest.state)', 'latest.state', 'SNAPSHOT-5'],
   }),
   ...faultsIn(
     'commits',

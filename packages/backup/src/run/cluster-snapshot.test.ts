@@ -8,6 +8,7 @@ import { ClusterSnapshot, SKIP_ADVICE } from './cluster-snapshot.ts'
 
 const STREAM = { stream: {} }
 const SEALED = { isEmpty: false, received: {} }
+const STATE = { offsets: [], states: [] }
 const RECEIVED = { sender: { floor: 3, above: [] } }
 const SKIP_ALL = () => true
 const NO_LEADER = 'it has no leader, or waits for a commit'
@@ -16,7 +17,7 @@ const NO_STREAM_LEADER = 'it has no leader, or too few replicas are in sync'
 function setUp() {
   const cluster = new FakeCluster()
   cluster.answers.seal = ({ queues }) => answered(queues.map(() => SEALED))
-  cluster.answers.sealStream = () => answered({ endIndex: 5, received: {} })
+  cluster.answers.sealStream = () => answered({ state: STATE, endIndex: 5, received: {} })
   const snapshot = new ClusterSnapshot(new ClusterAccess(cluster.service), 'id')
   return {
     cluster,
@@ -31,7 +32,7 @@ function refusal(name: string, reason: string): string {
   return `these queues are unavailable:\n  queue '${name}' in vhost '/': ${reason}\n${SKIP_ADVICE}`
 }
 
-test('all running nodes are opened before any queue is sealed, and streams are sealed last (SNAPSHOT-1)', async () => {
+test('all running nodes are opened before any queue is sealed, and streams first and last (SNAPSHOT-1, SNAPSHOT-5)', async () => {
   const { cluster, snapshot, take, steps } = setUp()
   cluster.declare('stream', STREAM)
   cluster.declare('q', {}, 'b')
@@ -41,7 +42,7 @@ test('all running nodes are opened before any queue is sealed, and streams are s
     { backup: 'id' },
     [{ backup: 'id', queues: [[2, 1]] }],
   ])
-  expect(steps()).toEqual(['open a', 'open b', 'seal b', 'keep a', 'keep b', 'sealStream a'])
+  expect(steps()).toEqual(['open a', 'open b', 'sealStream a', 'seal b', 'keep a', 'keep b', 'sealStream a'])
   expect([[...snapshot.streams.keys()], [...snapshot.queues.keys()]]).toEqual([[1], [2]])
   expect(snapshot.received).toEqual({})
 })
@@ -118,7 +119,7 @@ test('an empty queue has no content, but the sequences that it or a stream has r
   cluster.declare('q')
   cluster.declare('stream', STREAM)
   cluster.answers.seal = () => answered([{ isEmpty: true, received: RECEIVED }])
-  cluster.answers.sealStream = () => answered({ endIndex: 1, received: RECEIVED })
+  cluster.answers.sealStream = () => answered({ state: STATE, endIndex: 1, received: RECEIVED })
   await take()
   expect([snapshot.queues.size, snapshot.received]).toEqual([0, { 1: RECEIVED, 2: RECEIVED }])
 })
@@ -127,7 +128,7 @@ test('a stream that was never written to, or was deleted, has no content', async
   const { cluster, snapshot } = setUp()
   const [unused, deleted] = ['unused', 'deleted'].map((name) => cluster.declare(name, STREAM))
   cluster.queues.delete(deleted.uid)
-  cluster.answers.sealStream = () => answered({ endIndex: 0, received: {} })
+  cluster.answers.sealStream = () => answered({ state: STATE, endIndex: 0, received: {} })
   expect([await snapshot.sealStream(unused), await snapshot.sealStream(deleted), snapshot.streams.size]).toEqual([
     undefined,
     undefined,
@@ -154,6 +155,14 @@ test('an unavailable stream ends the backup without another attempt', async () =
 test('an unavailable stream is skipped on request', async () => {
   const { cluster, take, reasons } = withUnavailableStream()
   expect([await cluster.time.until(take(SKIP_ALL)), reasons()]).toEqual([undefined, [['stream', NO_STREAM_LEADER]]])
+})
+
+test('the lease is renewed without ending the sealing while a stream delays the queues', async () => {
+  const { cluster, take, steps } = withUnavailableStream()
+  cluster.declare('q')
+  await cluster.time.until(take(SKIP_ALL))
+  expect(cluster.questions('seal')[0]).toEqual({ backup: 'id', queues: [] })
+  expect(steps().slice(-3)).toEqual(['seal a', 'keep a', 'keep b'])
 })
 
 test('a stream that refuses the seal is never skipped', async () => {

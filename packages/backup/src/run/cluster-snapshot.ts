@@ -1,5 +1,11 @@
 /** The snapshots of all nodes for one backup. `NodeSnapshot` in the broker has the invariants. */
-import type { ReceivedByTargets, SealedQueue, SealedStream } from '@warren/broker'
+import {
+  type ReceivedByTargets,
+  type SealedQueue,
+  type SealedStream,
+  type StreamState,
+  withProgressOf,
+} from '@warren/broker'
 import { grouped, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
 import { COMMIT_QUEUE, isStream, type QueueRecord } from '@warren/model'
 import { listed, queueLabel, UnavailableError } from '../backup-error.ts'
@@ -23,6 +29,8 @@ export class ClusterSnapshot {
   readonly unreleased: QueueRecord[] = []
   readonly #cluster: ClusterAccess
   readonly #nodes: readonly NodeId[]
+  /** The state of each stream at its first seal (SNAPSHOT-5). */
+  readonly #firstStates = new Map<QueueUid, StreamState>()
   #renewal: Timer | undefined = undefined
 
   constructor(cluster: ClusterAccess, id: string) {
@@ -49,6 +57,9 @@ export class ClusterSnapshot {
     }
     const unopened = this.#refusal(maySkip)
     if (unopened !== undefined) return unopened
+    this.#renewLater('seal')
+    const streams = reachable.filter(isStream)
+    await this.#sealStreams(streams, maySkip !== undefined) // SNAPSHOT-5
     await inGroups([...new Set(reachable.map(({ vhost }) => vhost))], async (vhost) => {
       const commits = cluster.metadata.queue(vhost, COMMIT_QUEUE)
       if (commits === undefined) return
@@ -64,25 +75,19 @@ export class ClusterSnapshot {
     await Promise.all(Array.from(queues, ([node, led]) => this.#seal(node, led)))
     const unsealed = this.#refusal(maySkip)
     if (unsealed !== undefined) return unsealed
-    this.#renew()
-    await inGroups(reachable.filter(isStream), async (stream) => {
-      try {
-        await this.sealStream(stream)
-      } catch (error) {
-        if (!(error instanceof UnavailableError)) throw error
-        this.unavailable.set(stream, 'it has no leader, or too few replicas are in sync')
-      }
-    })
-    // The streams have had their time, so another attempt would only double the wait.
-    const late = maySkip === undefined ? this.#refusal(undefined) : undefined
-    if (late !== undefined) throw new UnavailableError(late.text)
+    this.#renew('keep')
+    await this.#sealStreams(streams, maySkip !== undefined)
     return undefined
   }
 
-  /** Sealing a stream again moves its end. Undefined if it was deleted. */
+  /** Sealing a stream again moves its end, but not the progress of its consumers. Undefined if it was deleted. */
   async sealStream(record: QueueRecord): Promise<SealedStream | undefined> {
-    const sealed = (await this.#cluster.askLeader(record, 'sealStream', { uid: record.uid }))?.value
-    if (sealed === undefined || sealed.endIndex === 0) return undefined
+    const latest = (await this.#cluster.askLeader(record, 'sealStream', { uid: record.uid }))?.value
+    if (latest === undefined) return undefined
+    const first = this.#firstStates.get(record.uid)
+    if (first === undefined) this.#firstStates.set(record.uid, latest.state)
+    if (latest.endIndex === 0) return undefined
+    const sealed = first === undefined ? latest : { ...latest, state: withProgressOf(first, latest.state) }
     this.streams.set(record.uid, { record, sealed })
     if (Object.keys(sealed.received).length > 0) this.received[record.uid] = sealed.received
     return sealed
@@ -92,6 +97,23 @@ export class ClusterSnapshot {
   close(): void {
     this.#renewal?.cancel()
     for (const node of this.#nodes) void this.#cluster.service.ask(node, 'close', { backup: this.id })
+  }
+
+  async #sealStreams(streams: readonly QueueRecord[], maySkip: boolean): Promise<void> {
+    const available = streams.filter((stream) => !this.unavailable.has(stream))
+    await inGroups(available, async (stream) => {
+      this.streams.delete(stream.uid) // The stream may have been deleted, or have become unavailable, since its first seal.
+      delete this.received[stream.uid]
+      try {
+        await this.sealStream(stream)
+      } catch (error) {
+        if (!(error instanceof UnavailableError)) throw error
+        this.unavailable.set(stream, 'it has no leader, or too few replicas are in sync')
+      }
+    })
+    // The streams have had their time, so another attempt would only double the wait.
+    const late = maySkip ? undefined : this.#refusal(undefined)
+    if (late !== undefined) throw new UnavailableError(late.text)
   }
 
   async #seal(node: NodeId, led: readonly QueueRecord[]): Promise<void> {
@@ -132,9 +154,17 @@ export class ClusterSnapshot {
     return this.#cluster.metadata.queueByUid(uid) === undefined
   }
 
-  #renew(): void {
+  /** `keep` also ends the sealing. Until then, a `seal` without queues renews the lease. */
+  #renew(kind: 'seal' | 'keep'): void {
     const { service } = this.#cluster
-    for (const node of this.#nodes) void service.ask(node, 'keep', { backup: this.id })
-    this.#renewal = service.dependencies.timers.after(SNAPSHOT_LEASE_MS / 6, () => this.#renew())
+    const backup = this.id
+    for (const node of this.#nodes)
+      void (kind === 'keep' ? service.ask(node, kind, { backup }) : service.ask(node, kind, { backup, queues: [] }))
+    this.#renewLater(kind)
+  }
+
+  #renewLater(kind: 'seal' | 'keep'): void {
+    this.#renewal?.cancel()
+    this.#renewal = this.#cluster.service.dependencies.timers.after(SNAPSHOT_LEASE_MS / 6, () => this.#renew(kind))
   }
 }

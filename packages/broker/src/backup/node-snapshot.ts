@@ -11,6 +11,8 @@
  * A later commit can be partial, but the backup then still has the messages that it settled (SNAPSHOT-1).
  * SNAPSHOT-4 A selection can omit the commit queue. So no queue is sealed before the targets have the staged messages of
  * the commits that were decided at the opening. If that takes too long, a backup without the commit queue warns.
+ * SNAPSHOT-5 A stream is sealed before and after the queues. The backup has its stored offsets and consumer groups from the
+ * first seal, and its messages from the last. So the results of every acknowledged stream message are in the backup.
  */
 
 import type { Clock, QueueUid } from '@warren/kernel'

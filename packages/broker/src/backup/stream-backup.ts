@@ -13,12 +13,13 @@ import {
   cutChunk,
 } from '@warren/codec'
 import { INTERNAL_PUBLISHERS } from '@warren/model'
+import { GROUP_STATE_PREFIX } from '../streams/groups/group-store.ts'
 import type { LeaderService } from '../streams/leader/leader-service.ts'
 import { PAGE_BYTES } from './queue-snapshot.ts'
 import type { ReceivedSequences } from './released-messages.ts'
 
-/** These names describe the nodes, exchanges and restores of one cluster, and would mislead another. */
-const CLUSTER_NAME = /^amq\.(?:producer|transactions|restore)\./
+/** These names describe the nodes, exchanges, commits and restores of one cluster, and would mislead another. */
+const CLUSTER_NAME = /^amq\.(?:producer|transactions|commit|restore)\./
 
 type TrackedValues = readonly (readonly [name: string, value: string])[]
 
@@ -64,6 +65,13 @@ export async function sealStream({ leader, intake }: LeaderService): Promise<Sea
   )
   await new Promise<void>((resolve) => intake.whenCommitted(resolve))
   return { state, endIndex, received }
+}
+
+/** `later` with the stored offsets and the consumer groups of `earlier` (SNAPSHOT-5). */
+export function withProgressOf(earlier: StreamState, later: StreamState): StreamState {
+  const isGroup = ([name]: TrackedValues[number]): boolean => name.startsWith(GROUP_STATE_PREFIX)
+  const states = [...later.states.filter((state) => !isGroup(state)), ...earlier.states.filter(isGroup)]
+  return { ...later, offsets: earlier.offsets, states }
 }
 
 /** The chunks with the next messages from `offset` on. Resolves to undefined if they cannot be read yet. */

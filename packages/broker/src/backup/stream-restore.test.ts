@@ -122,7 +122,6 @@ test('the end restores the tracking values that clients have not set, and groups
     states: Object.entries({
       used: 'old',
       other: 'text',
-      'amq.commit.c 1': '{}',
       'group:g': JSON.stringify({ ...group, member: 'gone' }),
     }),
   })

@@ -126,8 +126,7 @@ export class StreamRestore {
       for (const pair of sequences) restore('sequence', pair)
       for (const pair of offsets) restore('offset', pair)
       for (const [name, text] of states) {
-        // The coordinator of a prepared commit belongs to the cluster of the backup.
-        if (tracking.states.has(name) || name.startsWith(INTERNAL_STREAM_STATES.preparedCommit)) continue
+        if (tracking.states.has(name)) continue
         const isGroup = name.startsWith(GROUP_STATE_PREFIX)
         builder.track({
           kind: 'state',
