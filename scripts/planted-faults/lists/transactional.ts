@@ -110,8 +110,8 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('commits', `${COMMITS}/commit-server.ts`, COMMIT_TEST, {
     'aborts-without-the-coordinator': [
-      "done(kind === 'refused' || this.isDeleted(coordinator))",
-      'done(true)',
+      "if (kind === 'refused' || this.isDeleted(coordinator)) done(true)",
+      'if (kind) done(true)',
       'SERVE-1',
     ],
   }),

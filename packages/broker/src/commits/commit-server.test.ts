@@ -214,6 +214,21 @@ test.each([
   },
 )
 
+test.each([
+  ['is still unknown after a read barrier is aborted', undefined, false, 0],
+  ['is unknown without a metadata quorum stays', { text: 'timeout' }, false, 1],
+  ['arrives with a read barrier stays', undefined, true, 1],
+])("a part whose coordinator's queue %s", (_, error, isDeclared, size) => {
+  const { node, server, coordinator, tick } = prepared()
+  node.appliedIndex = 1
+  coordinator.delete()
+  tick(2)
+  if (isDeclared) node.add(2, 'remote')
+  node.barriers[0](error)
+  node.run()
+  expect(server.size).toBe(size)
+})
+
 test('a late answer about an aborted attempt does not delete the part of the next one', () => {
   const { server, queue, coordinator, send, tick } = prepared()
   tick(2)

@@ -82,9 +82,14 @@ export class CommitServer implements CommitService, CoordinatorHost {
 
   /** Asks the coordinator of a prepared part. `done` receives true if the attempt will never be decided (SERVE-1). */
   inquire({ id, attempt, coordinator }: Omit<StreamPart, 'settlements'>, done: (isAborted: boolean) => void): void {
-    this.ask(coordinator, { kind: 'inquire', id, attempt }, ({ kind }) =>
-      done(kind === 'refused' || this.isDeleted(coordinator)),
-    )
+    const { metadata } = this.#dependencies
+    const isMissing = (): boolean => metadata.metadata.queueByUid(coordinator) === undefined
+    this.ask(coordinator, { kind: 'inquire', id, attempt }, ({ kind }) => {
+      if (kind === 'refused' || this.isDeleted(coordinator)) done(true)
+      else if (!isMissing()) done(false)
+      // The uid of a queue from the losing side of a partition looks like that of a declaration which has yet to arrive.
+      else metadata.barrier((error) => this.later(() => done(error === undefined && isMissing())))
+    })
   }
 
   isDeleted(uid: QueueUid): boolean {

@@ -219,9 +219,11 @@ export class CommitNode {
       return this.dispatcher.gate
     },
   }
+  readonly barriers: ((error?: object) => void)[] = []
   readonly dependencies = {
     timers: this.time,
     metadata: {
+      barrier: (done: (error?: object) => void) => this.barriers.push(done),
       propose: (command: Command, done: () => void) => this.proposals.push({ command, done }),
       metadata: {
         featureFlags: this.featureFlags,

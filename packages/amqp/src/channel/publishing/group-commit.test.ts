@@ -15,6 +15,8 @@ import {
 import { bindOf } from '../../../test-support/test-client.ts'
 
 const vhost = '/' as VhostName
+/** The uid of a queue that was declared at index 5 of a lineage that the cluster does not know. */
+const OF_LOST_LINEAGE = 7 * 2 ** 32 + 5
 const DEAD_LETTERING = { 'x-dead-letter-exchange': 'amq.direct', 'x-dead-letter-routing-key': 'dead' }
 
 /** Workers use node a. Node b leads the streams `s` and `t`, and node c the queues. `s` has four messages. */
@@ -218,6 +220,23 @@ test('the stream aborts its part if the coordinator has lost an undecided commit
   await cluster.pass(3_000)
   expect(await next.bodies()).toBe('a! b! c! d!')
   expect(await drainQueues(await openClient(cluster, 'b'), ['out'])).toEqual([])
+})
+
+test('the stream aborts its part if the coordinator was declared on the losing side of a partition', async () => {
+  const { cluster, begin, join, kill } = await open()
+  const { client } = await begin([1], ['out'])
+  const groups = cluster.node('c').broker.streamGroups
+  const send = groups.request.bind(groups)
+  vi.spyOn(groups, 'request').mockImplementation((stream, request) =>
+    send(stream, { ...request, coordinator: OF_LOST_LINEAGE }, () => {}),
+  )
+  client.send(1, COMMIT)
+  await cluster.quiet()
+  await kill('a')
+  const next = await join('b')
+  expect(await next.bodies()).toBe('')
+  await cluster.pass(3_000)
+  expect(await next.bodies()).toBe('a! b! c! d!')
 })
 
 test('a rewind forgets the acknowledgements above the offset', async () => {
