@@ -136,7 +136,8 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     'reassigns-a-prepared-partition': [' && !this.#prepared.isPending(group)', '', 'SETTLE-2'],
   }),
   ...faultsIn('commits', `${GROUPS}/prepared-settlements.ts`, GROUP_TEST, {
-    'prepares-for-a-former-member': ["if (!isHolder) return { obstacle: 'reassigned' }", '', 'SETTLE-1'],
+    'prepares-for-a-former-member': ["if (!isHolder) return 'reassigned'", '', 'SETTLE-1'],
+    'forgets-a-commit-of-one-stream': ['this.#apply(settlements) // SETTLE-5', '', 'SETTLE-5'],
     'overrides-a-rewind': ['settlements.length === entry.part.settlements.length', 'true', 'SETTLE-4'],
   }),
   ...faultsIn('commits', `${GROUPS}/prepared-settlements.ts`, `${GROUPS}/prepared-settlements.test.ts`, {

@@ -51,11 +51,11 @@ test.each([
   [{ ok: true, value: { obstacle: 'reassigned' } }, refused(3, 'reassigned')],
   [{ ok: false, error: { kind: 'notFound' } }, DELETED],
   [{ ok: false, error: { kind: 'timeout' } }, UNKNOWN],
-])('a stream is never the coordinator, and its reply %j to a prepare is the answer %j', (reply, answer) => {
+])('a stream coordinates no other part, and its reply %j to a prepare is the answer %j', (reply, answer) => {
   const { node, groups, answers, send } = serving()
   node.add(3, 'stream')
   groups.reply = reply
-  for (const request of [{ kind: 'commit' }, PREPARE]) send(request, 3)
+  for (const request of [{ kind: 'commit', others: [[1, '']] }, PREPARE]) send(request, 3)
   expect(answers).toEqual([UNSENT, answer])
 })
 

@@ -187,13 +187,19 @@ export class CommitServer implements CommitService, CoordinatorHost {
     }
   }
 
-  /** A stream takes part in a commit through its consumer groups, and is never the coordinator. */
+  /** A stream takes part in a commit through its consumer groups, and never coordinates other parts. */
   #askStream(stream: Stream, request: Request, done: Answered): void {
-    if (request.kind !== 'prepare' && request.kind !== 'apply' && request.kind !== 'abort') {
+    const { kind, id, attempt } = request
+    if (
+      kind !== 'prepare' &&
+      kind !== 'apply' &&
+      kind !== 'abort' &&
+      (kind !== 'commit' || request.others.length > 0)
+    ) {
       done(UNSENT)
       return
     }
-    this.#groups.request(stream, request, (reply) => {
+    this.#groups.request(stream, kind === 'commit' ? { kind, id, attempt, text: request.own } : request, (reply) => {
       if (!reply.ok) done(reply.error.kind === 'notFound' ? DELETED : UNKNOWN)
       else done(reply.value.obstacle === undefined ? DONE : refusal(stream.record.uid, reply.value.obstacle))
     })

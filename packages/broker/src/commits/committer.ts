@@ -9,8 +9,8 @@
  * the same message, only one publishes its result.
  * COMMIT-5 Any other commit is a `TwoPhaseCommit`, within a `StagedCommit` if it is large or publishes to a stream. Until
  * `atomic_commits` is enabled, it is published like confirmed messages and settled afterwards, which is not atomic.
- * COMMIT-6 A stream whose consumer groups settle messages is a part of the `TwoPhaseCommit`. It cannot store the decision,
- * so the vhost's commit queue does, unless the commit has a queue that outlives a crash.
+ * COMMIT-6 A stream whose consumer groups settle messages is a part of the `TwoPhaseCommit`. It cannot store the decision
+ * for other parts, so the vhost's commit queue does, unless the commit has a queue that outlives a crash.
  */
 
 import { MessageRef, type QueueUid, type Timer } from '@warren/kernel'
@@ -159,7 +159,8 @@ export class Committer {
     else if (!isLarge && streams.length === 0) {
       const send = (whole: Commit): void => new TwoPhaseCommit(this.#dependencies, this.#ask, id, whole, done).send()
       const vhost = sources[0]?.vhost
-      if (vhost === undefined || this.#hasLastingQueue(commit, targets)) send(commit)
+      const isOnlyPart = sources.length === 1 && targets.length + commit.removals.size === 0
+      if (vhost === undefined || isOnlyPart || this.#hasLastingQueue(commit, targets)) send(commit)
       else {
         withCommitQueue(this.#dependencies, vhost, done, ({ uid }) =>
           send({ ...commit, removals: new Map(commit.removals).set(uid, { acks: [], discards: [] }) }),

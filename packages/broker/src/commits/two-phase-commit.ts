@@ -14,6 +14,10 @@ export const DEADLINE_MS = 30_000
 export const RETRY_MS = 100
 /** A leader change, or the end of another commit, removes these obstacles. */
 const TEMPORARY: ReadonlySet<Refused['obstacle']> = new Set(['unavailable', 'busy'])
+const REASSIGNED: CommitOutcome = {
+  kind: 'unknown',
+  reason: 'its stream has been reassigned to another member of the consumer group',
+}
 
 export class TwoPhaseCommit {
   readonly #dependencies: CommitDependencies
@@ -59,7 +63,7 @@ export class TwoPhaseCommit {
     }
     const [uid, own] = first
     const record = metadata.queueByUid(uid)
-    if (record !== undefined && isStream(record)) {
+    if (record !== undefined && isStream(record) && others.length > 0) {
       this.#end({ kind: 'rolledBack', reason: 'its queues were deleted' }) // No queue is left to store the decision.
       return
     }
@@ -91,6 +95,8 @@ export class TwoPhaseCommit {
     const isDown = metadata.metadata.queueByUid(uid)?.state === 'down'
     // Only consuming frees a full disk, so acknowledgements are then settled without being stored first.
     if (obstacle === 'diskFull' && !this.#hasPublishes) this.#end(COMMITTED)
+    // A stream that is the only part keeps no decision, and may have applied this request before it was resent (SETTLE-5).
+    else if (obstacle === 'reassigned' && uid === coordinator) this.#end(REASSIGNED)
     else if (!TEMPORARY.has(obstacle) || isDown || (answer.kind === 'deleted' && wasInDoubt)) this.#giveUp()
     else timers.after(RETRY_MS, () => this.send())
   }

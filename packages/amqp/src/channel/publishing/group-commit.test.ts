@@ -1,9 +1,9 @@
 import { plainToTable } from '@warren/codec'
-import type { NodeId, QueueName, VhostName } from '@warren/kernel'
+import { type NodeId, ok, type QueueName, type VhostName } from '@warren/kernel'
 import { COMMIT_QUEUE } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
-import { COMMIT, drainQueues, PERSISTENT, ROLLED_BACK } from '../../../test-support/commit-clients.ts'
+import { COMMIT, drainQueues, LARGE, PERSISTENT, ROLLED_BACK } from '../../../test-support/commit-clients.ts'
 import {
   declarePartitions,
   declareStream,
@@ -237,6 +237,72 @@ test('the stream aborts its part if the coordinator was declared on the losing s
   expect(await next.bodies()).toBe('')
   await cluster.pass(3_000)
   expect(await next.bodies()).toBe('a! b! c! d!')
+})
+
+describe('a commit whose only part is one stream (SETTLE-5)', () => {
+  test('is stored without the commit queue', async () => {
+    const { begin, join, kill, recordOf } = await open()
+    expect((await (await begin([1, 3], [])).client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+    await kill('a')
+    expect([await (await join('b')).bodies(), recordOf(COMMIT_QUEUE)]).toEqual(['b! d!', undefined])
+  })
+
+  test("succeeds although the stream's leader is killed", async () => {
+    const { cluster, begin, join, kill } = await open()
+    const { client } = await begin([1, 3], [])
+    client.send(1, COMMIT)
+    await kill('b')
+    await cluster.pass(3_000)
+    expect(await client.kinds()).toEqual(['tx.commit-ok'])
+    client.vanish()
+    expect(await (await join('c')).bodies()).toBe('b! d!')
+  })
+
+  test('has an unknown outcome if the partition was reassigned, because the request may be a repetition', async () => {
+    const { cluster, begin } = await open()
+    const { client } = await begin([1], [])
+    const groups = cluster.node('a').broker.streamGroups
+    vi.spyOn(groups, 'request').mockImplementation((_stream, _request, done) => done(ok({ obstacle: 'reassigned' })))
+    client.send(1, COMMIT)
+    expect((await client.all()).map(({ method }) => [method.kind, method.replyCode])).toEqual([
+      ['connection.close', 541],
+    ])
+  })
+})
+
+test('the commit queue stores the decision of a commit that only acknowledges on two partitions', async () => {
+  const { cluster, third, begin, join, kill, recordOf } = await open()
+  await declarePartitions(third, 'orders', 0, 2)
+  await cluster.pass(1_000)
+  for (const name of ['orders-0', 'orders-1']) await publishAll(third, name, 'old')
+  expect((await (await begin([1, 2], [], {}, 'orders')).client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+  await kill('a')
+  expect([await (await join('b', {}, 'orders')).bodies(), recordOf(COMMIT_QUEUE)?.name]).toEqual(['', COMMIT_QUEUE])
+})
+
+test('a consumer that is cancelled before the commit keeps its partition until then', async () => {
+  const { begin, join } = await open()
+  const { client } = await begin([1, 2, 3, 4], ['out'])
+  await client.call(1, { kind: 'basic.cancel', consumerTag: 'tag', noWait: false })
+  const next = await join('b')
+  expect([(await client.call(1, COMMIT)).method.kind, await next.bodies()]).toEqual(['tx.commit-ok', ''])
+})
+
+test('a commit publishes its messages although the stream was deleted', async () => {
+  const { third, begin, drain } = await open()
+  const { client } = await begin([1], ['out'])
+  await third.call(1, { kind: 'queue.delete', queue: 's', ifUnused: false, ifEmpty: false, noWait: false })
+  await client.all()
+  expect([(await client.call(1, COMMIT)).method.kind, await drain('out')]).toEqual(['tx.commit-ok', ['out: result']])
+})
+
+test("a large commit includes the group's acknowledgements", async () => {
+  const { begin, join, kill } = await open()
+  const { client } = await begin([1, 3], [])
+  for (let count = 0; count < 3; count += 1) client.publish(1, 'out', LARGE, PERSISTENT)
+  expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
+  await kill('a')
+  expect(await (await join('b')).bodies()).toBe('b! d!')
 })
 
 test('a rewind forgets the acknowledgements above the offset', async () => {

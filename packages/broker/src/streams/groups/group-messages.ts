@@ -56,11 +56,15 @@ export interface GroupSettlement extends Pick<GroupProgress, 'position' | 'misse
   readonly rejected: readonly OffsetRange[]
 }
 
-/** From the coordinator of a commit. `text` is a list of `GroupSettlement`. Needs `atomic_group_commits`. */
+/**
+ * From the coordinator of a commit, or from the client's node if the stream is the only part (SETTLE-5). `text` is a list of
+ * `GroupSettlement`. Needs `atomic_group_commits`.
+ */
 export type SettlementRequest = { readonly id: string; readonly attempt: number } & (
   | { readonly kind: 'prepare'; readonly coordinator: QueueUid; readonly text: string }
   | { readonly kind: 'apply'; readonly coordinator: QueueUid }
   | { readonly kind: 'abort' }
+  | { readonly kind: 'commit'; readonly text: string }
 )
 
 export interface ShareReport {

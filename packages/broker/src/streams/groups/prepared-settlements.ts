@@ -9,6 +9,7 @@
  * SETTLE-3 A request is answered only after a write that followed it is committed. A replaced leader would otherwise
  * report a part as applied that only its successor has.
  * SETTLE-4 Rewinding or deleting a group cancels its prepared settlements, as if the commit had come first.
+ * SETTLE-5 A commit whose only part is this stream is checked and applied in one write. Repeating it changes nothing.
  */
 import type { QueueUid, Timer, Timers } from '@warren/kernel'
 import { INTERNAL_STREAM_STATES } from '@warren/model'
@@ -65,14 +66,22 @@ export class PreparedSettlements {
   /** The caller sends the reply once the store's writes are committed. */
   answer(request: SettlementRequest): GroupReply {
     const name = `${PREFIX}${request.id} ${request.attempt}`
-    if (request.kind === 'prepare') return this.#prepare(name, request)
+    if (request.kind === 'prepare' || request.kind === 'commit') {
+      const settlements = this.#admit(request.text)
+      if (typeof settlements === 'string') return { obstacle: settlements }
+      if (request.kind === 'commit') {
+        this.#apply(settlements) // SETTLE-5
+        this.#write(name, undefined) // SETTLE-3 requires a write also if nothing has changed.
+        return {}
+      }
+      const part = { id: request.id, attempt: request.attempt, coordinator: request.coordinator, settlements }
+      this.#write(name, part)
+      this.#add(name, part)
+      return {}
+    }
     const part = this.#parts.get(name)?.part
     const isApplied = request.kind === 'apply'
-    for (const settlement of isApplied ? (part?.settlements ?? []) : []) {
-      const { group, position, missed } = settlement
-      if (position > (this.#store.position(group) ?? -1)) this.#store.write(group, { missed }, position)
-      this.#store.write(group, this.#merged(settlement))
-    }
+    if (isApplied) this.#apply(part?.settlements ?? [])
     this.#end(name) // SETTLE-3
     const mayBeAborted = isApplied && part === undefined && this.#dependencies.commits.isDeleted(request.coordinator)
     return mayBeAborted ? { obstacle: 'unavailable' } : {}
@@ -93,22 +102,28 @@ export class PreparedSettlements {
     this.#parts.clear()
   }
 
-  #prepare(name: string, { id, attempt, coordinator, text }: SettlementRequest & { kind: 'prepare' }): GroupReply {
+  /** The settlements to store, or why the stream refuses them. */
+  #admit(text: string): readonly GroupSettlement[] | 'reassigned' | 'scattered' {
     const settlements: GroupSettlement[] = []
     // As `TwoPhaseCommit` wrote it.
     for (const settlement of JSON.parse(text) as GroupSettlement[]) {
       const { holder, generation, isRewound } = this.#store.state(settlement.group)
       const isHolder = isSame(holder, settlement.member) && generation === settlement.generation
-      if (!isHolder) return { obstacle: 'reassigned' } // SETTLE-1
+      if (!isHolder) return 'reassigned' // SETTLE-1
       if (isRewound === true) continue // GROUP-4
       const { finished = [], rejected = [] } = this.#merged(settlement)
-      if (finished.length + rejected.length > RANGES_MAX) return { obstacle: 'scattered' }
+      if (finished.length + rejected.length > RANGES_MAX) return 'scattered'
       settlements.push(settlement)
     }
-    const part = { id, attempt, coordinator, settlements }
-    this.#write(name, part)
-    this.#add(name, part)
-    return {}
+    return settlements
+  }
+
+  #apply(settlements: readonly GroupSettlement[]): void {
+    for (const settlement of settlements) {
+      const { group, position, missed } = settlement
+      if (position > (this.#store.position(group) ?? -1)) this.#store.write(group, { missed }, position)
+      this.#store.write(group, this.#merged(settlement))
+    }
   }
 
   #merged({ group, position, finished, rejected }: GroupSettlement): SettledRanges {
