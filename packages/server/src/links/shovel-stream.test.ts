@@ -1,12 +1,13 @@
 /** A shovel from a stream continues at its position, however it is interrupted (SHOVEL-8 to SHOVEL-10). */
-import { type NodeId, SILENT_LOG } from '@warren/kernel'
+import { assert, type NodeId, SILENT_LOG } from '@warren/kernel'
 import { SHOVEL_PROGRESS, SHOVEL_PROGRESS_FLAG } from '@warren/model'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
 import { readShovel, Shovels, type StreamOwner } from '@warren/shovel'
 import { until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { addMember, nodeUp, Replica } from '../../../model/src/metadata.arbitrary.ts'
+import { addMember, declareQueue, nodeUp, Replica } from '../../../model/src/metadata.arbitrary.ts'
+import { parseBrokerAddress } from '../../../shovel/src/addresses/broker-address.ts'
 import { startBroker } from '../index.ts'
 import { SocketStream } from './socket-stream.ts'
 
@@ -23,6 +24,7 @@ afterAll(() => broker.stop())
 
 async function running(protocol: string, options = {}) {
   const { isStatic = false, source = STREAM, destination = {}, keys = {}, aheadMs = 0, mayStore = true } = options
+  const { isLocal = false, isStoreStalled = false, committed = (value: string) => value } = options
   const clock = { nowMs: () => NODE_CLOCK.nowMs(), wallMs: () => NODE_CLOCK.wallMs() + aheadMs }
   count += 1
   const [from, to] = [`from-${count}`, `to-${count}`]
@@ -34,12 +36,16 @@ async function running(protocol: string, options = {}) {
     protocol === 'amqp10' ? { 'src-address': `/queues/${from}` } : { 'src-queue': from, 'src-predeclared': true }
   const ends = { 'src-protocol': protocol, 'src-uri': broker.url, 'dest-uri': broker.url, 'dest-queue': to }
   const definition = { ...ends, ...origin, ...keys, 'reconnect-delay': 0.01 }
+  const remote = parseBrokerAddress(broker.url)
+  assert(remote.ok)
+  if (isLocal) definition['src-uri'] = 'amqp://guest:guest@'
   const replica = new Replica()
   const featureFlags = [SHOVEL_PROGRESS_FLAG.name]
   replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: '', featureFlags })
   for (const command of [addMember(self), nodeUp(self, 1)]) replica.do({ ...command, featureFlags })
   const define = () => replica.do({ kind: 'setParameter', ...PLACE, value: JSON.stringify(definition) })
   if (!isStatic) define()
+  if (isLocal) replica.do(declareQueue(from, { leader: self }))
   const node = { mayStore, isConnected: true }
   const sockets: [SocketStream, StreamOwner][] = []
   const warnings: string[] = []
@@ -52,8 +58,8 @@ async function running(protocol: string, options = {}) {
       random: NODE_RANDOM,
       log: Object.create(SILENT_LOG, { warn: { value: (text: string) => warnings.push(text) } }),
       dialer: {
-        dial: (address, owner) => {
-          const socket = new SocketStream(address, owner)
+        dial: (_, owner) => {
+          const socket = new SocketStream(remote.value, owner)
           sockets.push([socket, owner])
           if (!node.isConnected) setImmediate(cut)
           return socket
@@ -66,7 +72,8 @@ async function running(protocol: string, options = {}) {
       metadata: () => replica.metadata,
       mayRun: () => true,
       saveProgress: (parameter, done) => {
-        if (node.mayStore) replica.do({ kind: 'setParameter', ...parameter })
+        if (isStoreStalled) return
+        if (node.mayStore) replica.do({ kind: 'setParameter', ...parameter, value: committed(parameter.value) })
         done()
       },
       finished: () => {},
@@ -83,7 +90,7 @@ async function running(protocol: string, options = {}) {
     await connection.close()
   })
   const runs = () => until('the shovel runs', () => shovels.list()[0]?.state === 'running')
-  await runs()
+  if (!isStoreStalled) await runs()
   const received: string[] = []
   return {
     channel,
@@ -197,6 +204,12 @@ describe.each(['amqp091', 'amqp10'])('from a stream over %s', (protocol) => {
     expect(await shovel.arrived('a')).toEqual(['a'])
   })
 
+  test('a queue that is no stream is moved without waiting for a write (SHOVEL-12)', async () => {
+    const shovel = await running(protocol, { source: {}, isStoreStalled: true })
+    await shovel.publish('a')
+    expect(await shovel.arrived('a')).toEqual(['a'])
+  })
+
   test('a queue that is no stream keeps its order after a reconnect, and has no position', async () => {
     const shovel = await running(protocol, { source: { arguments: { 'x-queue-type': 'quorum' } } })
     await shovel.during('reconnect', () => shovel.publish('a', 'b'))
@@ -204,6 +217,20 @@ describe.each(['amqp091', 'amqp10'])('from a stream over %s', (protocol) => {
     expect(shovel.received).toEqual(['a', 'b'])
     await shovel.during('restart', async () => expect(shovel.progress()).not.toContain('stream'))
   })
+})
+
+test('a position that a merge stores during the first start replaces the configured offset (SHOVEL-11)', async () => {
+  const committed = (value: string): string => JSON.stringify({ ...JSON.parse(value), stream: { timeMs: 0 } })
+  const shovel = await running('amqp091', { committed })
+  await shovel.during('deletion', () => shovel.publish('a'))
+  await shovel.publish('b')
+  expect(await shovel.arrived('b')).toEqual(['a', 'b'])
+})
+
+test('a shovel from a local queue that is no stream stores no position', async () => {
+  const shovel = await running('amqp091', { source: {}, isLocal: true })
+  await shovel.during('restart', async () => {})
+  expect(shovel.progress()).toBeUndefined()
 })
 
 test.each([

@@ -26,6 +26,8 @@ export interface ShovelIdentity {
 
 interface RunOwner {
   storedPosition(): Progress['stream']
+  /** True if this cluster has such a queue, and the queue is not a stream. */
+  isLocalQueue(vhost: string, name: string): boolean
   /** Stores `progress` unless a position is stored already. Resolves to false if that fails (SHOVEL-12). */
   ensureStored(progress: Progress): Promise<boolean>
   running(sourceAddress: string, destinationAddress: string): void
@@ -67,6 +69,8 @@ export class ShovelRun {
   #cursor: StreamCursor | undefined
   /** The position while the cursor has none. */
   #stream: Progress['stream']
+  /** The position of a first start until it is stored. An offset must not replace it earlier (SHOVEL-11). */
+  #unstoredStart: StreamPosition | undefined
   /** False once this run or an earlier one has found the source to be a queue. */
   #mayBeStream: boolean
   #closeProbe: (() => void) | undefined
@@ -91,7 +95,8 @@ export class ShovelRun {
 
   get progress(): Progress {
     const left = this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
-    return { left, stream: this.#cursor?.isQueue === true ? null : (this.#cursor?.position ?? this.#stream) }
+    if (this.#cursor?.isQueue === true) return { left, stream: null }
+    return { left, stream: this.#unstoredStart ?? this.#cursor?.position ?? this.#stream }
   }
 
   /** Briefly waits for outstanding confirms before it closes the connections. */
@@ -119,7 +124,7 @@ export class ShovelRun {
       this.#end(undefined)
       return
     }
-    const start = needsPosition(this.#settings) ? await named('source', this.#findStart(from.queue)) : undefined
+    const start = needsPosition(this.#settings) ? await named('source', this.#findStart(from)) : undefined
     if (this.#isOver) return
     const { onDemand, prefetch } = settings
     const subscription = new Subscription({
@@ -139,24 +144,49 @@ export class ShovelRun {
     if (this.#isOver) return
     if (onDemand === undefined || from.basic === undefined) await named('source', subscription.set(true))
     else this.#followDemand(onDemand, subscription, from.basic, from.queue)
+    await named('source', this.#storeStart(from.queue))
     this.#closeProbe?.()
     if (!this.#isOver) this.#owner.running(from.shown, to.shown)
   }
 
   /** Creates the cursor. Resolves to undefined if the consumer starts as it is configured. */
-  async #findStart(queue: string): Promise<StreamPosition | undefined> {
+  async #findStart({ queue, basic }: OpenSource): Promise<StreamPosition | undefined> {
     const { clock } = this.#parts
     // A merge adds a shovel before its position.
-    const known = this.#stream === undefined ? this.#owner.storedPosition() : this.#stream
-    const position = known === undefined ? firstPosition(this.#settings, clock.wallMs()) : known
-    this.#stream = position
-    const isStored = !position || (await this.#owner.ensureStored(this.progress))
-    if (this.#isOver) return undefined
-    if (!position || (known === undefined && isStored)) {
-      this.#cursor = new StreamCursor(position ?? undefined, clock)
+    const position = this.#stream === undefined ? this.#owner.storedPosition() : this.#stream
+    if (!position) {
+      const isLocal = basic !== undefined && basic.address.host === undefined
+      if (isLocal && this.#owner.isLocalQueue(basic.address.vhost, queue)) this.#mayBeStream = false
+      if (this.#mayBeStream) this.#unstoredStart = firstPosition(this.#settings, clock.wallMs())
+      this.#cursor = new StreamCursor(this.#unstoredStart, clock)
       return undefined
     }
-    const isStream = await probeStream({
+    this.#stream = position
+    this.#mayBeStream = await this.#probe(queue, position)
+    if (this.#isOver) return undefined
+    if (this.#mayBeStream && !(await this.#owner.ensureStored(this.progress))) throw new Error(NOT_STORED_TEXT)
+    const start = this.#mayBeStream ? position : undefined
+    // Only a delivery without an offset discards the position, because a refusal may be temporary.
+    if (!this.#isOver) this.#cursor = new StreamCursor(start, clock)
+    return start
+  }
+
+  /** Fails if the source is a stream and its first position cannot be stored (SHOVEL-12). */
+  async #storeStart(queue: string): Promise<void> {
+    const start = this.#unstoredStart
+    const isNeeded = (): boolean => !this.#isOver && this.#cursor?.isQueue !== true
+    if (start === undefined || !isNeeded()) return
+    const isStored = await this.#owner.ensureStored(this.progress)
+    // A merge may have stored another position meanwhile, at which the next run must start.
+    this.#unstoredStart = this.#owner.storedPosition() ?? start
+    const hasFailed = !isStored || this.#unstoredStart.timeMs !== start.timeMs
+    if (hasFailed && isNeeded() && (await this.#probe(queue, start))) throw new Error(NOT_STORED_TEXT)
+    this.#unstoredStart = undefined
+  }
+
+  /** Resolves to true if the source is a stream. */
+  #probe(queue: string, position: StreamPosition): Promise<boolean> {
+    return probeStream({
       connections: this.#connections,
       settings: this.#settings,
       queue,
@@ -171,12 +201,6 @@ export class ShovelRun {
         this.#closeProbe = close
       },
     })
-    if (isStream && !isStored) throw new Error(NOT_STORED_TEXT)
-    this.#mayBeStream = isStream
-    const start = isStream ? position : undefined
-    // Only a delivery without an offset discards the position, because a refusal may be temporary.
-    if (!this.#isOver) this.#cursor = new StreamCursor(start, clock)
-    return start
   }
 
   #followDemand(settings: OnDemand, subscription: Subscription, source: ClientConnection, queue: string): void {

@@ -18,6 +18,7 @@ interface ShovelOwner {
   /** Keeps counting across runs. */
   readonly tally: Tally
   stored(): Progress
+  isLocalQueue(vhost: string, name: string): boolean
   /** False until the feature flag is enabled. */
   canStore(): boolean
   /** Called at the times of SHOVEL-7, also after `stop`. Calls `settled` when the write has succeeded or failed. */
@@ -53,6 +54,7 @@ export class Shovel {
       begin: ({ recovery, running, waiting, interrupted }) =>
         new ShovelRun(identity, settings, { ...this.#past, recovery, tally }, parts, {
           storedPosition: () => owner.stored().stream,
+          isLocalQueue: owner.isLocalQueue,
           ensureStored: async (progress) => {
             const isMissing = (): boolean => owner.canStore() && !owner.stored().stream
             if (isMissing()) await new Promise<void>((resolve) => owner.progressed(progress, resolve))

@@ -2,8 +2,8 @@
  * Runs this node's static shovels, and the dynamic ones that `ownerOf` assigns to it. All nodes follow the same
  * metadata, so each dynamic shovel has one owner. When the owner is declared down, another node takes over.
  */
-import type { NodeId } from '@warren/kernel'
-import { type Json, type Metadata, type ParameterRecord, SHOVEL, SHOVEL_PROGRESS_FLAG } from '@warren/model'
+import type { NodeId, QueueName, VhostName } from '@warren/kernel'
+import { isStream, type Json, type Metadata, type ParameterRecord, SHOVEL, SHOVEL_PROGRESS_FLAG } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import { type BodySample, Tally } from '../carrying/tally.ts'
 import { isObject } from '../parameters/field-rules.ts'
@@ -43,6 +43,10 @@ export class Shovels {
   /** By name: the messages that a static shovel with `delete_after` has yet to move. */
   readonly #staticLeft = new Map<string, number>()
   readonly #tallies: Tallies
+  readonly #isLocalQueue = (vhost: string, name: string): boolean => {
+    const queue = this.#options.metadata().queue(vhost as VhostName, name as QueueName) // Only a lookup.
+    return queue !== undefined && !isStream(queue)
+  }
   #isOver = false
 
   constructor(options: ShovelsOptions) {
@@ -121,7 +125,8 @@ export class Shovels {
         stream: decodeProgress(staticProgress?.get(name), definition, metadata()).stream,
         left: this.#staticLeft.get(name),
       })
-      const owner = { tally: new Tally(), stored, canStore: () => staticProgress !== undefined, progressed, done }
+      const canStore = (): boolean => staticProgress !== undefined
+      const owner = { tally: new Tally(), stored, isLocalQueue: this.#isLocalQueue, canStore, progressed, done }
       this.#staticRunning.set(name, new Shovel({ vhost: NO_VHOST, name }, settings, this.#options, owner))
     }
   }
@@ -135,6 +140,7 @@ export class Shovels {
     const shovel: Shovel = new Shovel(identity, settings, this.#options, {
       tally: this.#tallies.of(identity, settings),
       stored: () => storedProgress(metadata(), parameter),
+      isLocalQueue: this.#isLocalQueue,
       canStore: () => metadata().featureFlags.has(SHOVEL_PROGRESS_FLAG.name),
       progressed: (current, settled) => {
         // A shovel that was deleted and defined again has another record, even if its value is the same.

@@ -9,8 +9,9 @@
  * refusals fail the run, which keeps the position. In a stream that was deleted and declared again, the probe receives an
  * offset that the shovel has passed. The shovel then continues `CLOCK_BEHIND_MS` before that time instead, which can only
  * repeat messages if the cause is a clock that is ahead.
- * SHOVEL-12 A run subscribes to a stream only once a position is stored, because after a crash the configured offset
- * would mean a later message. If the write fails, the probe decides: a queue needs no position.
+ * SHOVEL-12 A shovel from a stream counts as running only once a position is stored, because after a crash the configured
+ * offset would mean a later message. The first run subscribes before the write, so that a queue never waits for the
+ * metadata. If the write fails, the probe decides: a stream's run fails, and a queue needs no position.
  */
 import { plainToTable, tableLookup } from '@warren/codec'
 import { parseAgeMs } from '@warren/model'

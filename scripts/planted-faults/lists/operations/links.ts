@@ -21,7 +21,7 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
     'position-passes-unsettled-messages': ['this.#offsets.size > 0 ?', 'false ?', 'SHOVEL-8'],
   }),
   ...faultsIn('links', 'packages/shovel/src/shovels/shovel-run.ts', STREAM, {
-    'stream-starts-at-its-configured-offset': ['isStream ? position : undefined', 'undefined', 'SHOVEL-9'],
+    'stream-starts-at-its-configured-offset': ['this.#mayBeStream ? position : undefined', 'undefined', 'SHOVEL-9'],
   }),
   ...faultsIn('links', 'packages/shovel/src/shovels/stream-start.ts', STREAM, {
     'keeps-the-offset-of-a-deleted-stream': ['< (position.offset ?? 0)', '< 0', 'SHOVEL-10'],
@@ -30,8 +30,11 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
     'keeps-the-offset-of-a-losing-side': ['history.includes(place)', 'true', 'SHOVEL-11'],
   }),
   ...faultsIn('links', 'packages/shovel/src/shovels/shovel-run.ts', WORKLOAD, {
-    'subscribes-before-its-start-is-stored': ['(await this.#owner.ensureStored(this.progress))', 'true', 'SHOVEL-12'],
-    'ignores-a-merged-position': ['? this.#owner.storedPosition() :', '? undefined :', 'SHOVEL-11'],
+    'runs-before-its-start-is-stored': ['= await this.#owner.ensureStored(this.progress)', '= true', 'SHOVEL-12'],
+    'retries-without-storing-its-start': ['!(await this.#owner.ensureStored(this.progress))', 'false', 'SHOVEL-12'],
+  }),
+  ...faultsIn('links', 'packages/shovel/src/shovels/shovel-run.ts', STREAM, {
+    'ignores-a-merged-position': ['this.#owner.storedPosition() ?? start', 'start', 'SHOVEL-11'],
   }),
   ...faultsIn('links', 'packages/shovel/src/amqp10/amqp10-destination.ts', AMQP10, {
     'takes-any-outcome-for-a-confirm': ['outcome === Code.accepted', 'outcome !== Code.received', 'SHOVEL-2'],
