@@ -103,9 +103,9 @@ async function split(context: TestContext, run: (cluster: NetworkCluster) => Pro
   }
 }
 
-/** The side with more clients wins. */
+/** The side with more clients wins. A shovel has up to three connections. */
 async function heal(cluster: NetworkCluster, winner: LocalNode): Promise<void> {
-  const clients = await Promise.all([open(winner.uri), open(winner.uri)])
+  const clients = await Promise.all(Array.from({ length: 5 }, () => open(winner.uri)))
   await until('the clients are counted', async () => {
     const rows = (await winner.list('list_connections', ['name']))?.rows
     return rows?.length === clients.length
@@ -153,4 +153,40 @@ test(
       expect(drained.sort()).toEqual([...numbered('one', 0, EACH), ...numbered('two', 0, EACH)].sort())
     }),
   120_000,
+)
+
+test(
+  "a shovel of the losing side moves the winning side's stream messages after the merge (SHOVEL-11)",
+  (context) =>
+    split(context, async (cluster) => {
+      const [winner, loser] = [cluster.node(1), cluster.node(2)]
+      const stream = { 'x-queue-type': 'stream', 'x-initial-cluster-size': 1, 'x-queue-leader-locator': 'client-local' }
+      for (const node of cluster.nodes) {
+        await withClient(node, async (connection) => {
+          await (await connection.createChannel()).assertQueue('log', { arguments: stream })
+        })
+      }
+      const shovel = { 'src-uri': 'amqp://', 'src-queue': 'log', 'dest-uri': 'amqp://', 'dest-queue': 'on two' }
+      await loser.control('set_parameter', ['shovel', 'log', JSON.stringify(shovel)])
+      await until('the shovel runs', async () =>
+        JSON.stringify(await loser.control('shovel_status', [])).includes('running'),
+      )
+      // The losing side's offset is within the winning side's stream, so only its history shows that it is invalid.
+      await publish(winner, 'log', 'won', 40)
+      await publish(loser, 'log', 'lost', 20)
+      await until(
+        'the messages are moved',
+        async () => (await queueFacts(loser, 'on two', 'messages'))?.messages === 20,
+      )
+      await loser.control('restart_shovel', ['log']) // Stores the offset.
+      await heal(cluster, winner)
+      await publish(winner, 'log', 'after', 1)
+      const moved = new Set<string>()
+      await until('the last message is moved', async () => {
+        for (const body of await take(winner, 'on two')) moved.add(body)
+        return moved.has('after-0')
+      })
+      expect(moved).toEqual(new Set([...numbered('won', 0, 40), ...numbered('lost', 0, 20), 'after-0']))
+    }),
+  180_000,
 )
