@@ -208,6 +208,19 @@ test("a backup omits a stream's prepared parts, whose coordinators belong to one
   expect(String(Buffer.concat(await source.backUp()))).toContain('"states":[["other","{}"]]')
 })
 
+test('a restore ignores a prepared part in the file, so a malformed one cannot stop the node', async () => {
+  const source = await site({ s: STREAM })
+  await source.publish('s', ['a'])
+  const records = (await source.backUp()).map(decodeRecord).map(({ head, data }) => {
+    if (head.kind === 'streamEnd') head.state.states.push(['amq.commit.c 1', '{}'])
+    return encodeRecord(head, data)
+  })
+  const target = await site({})
+  expect((await target.restore(records)).ok).toBe(true)
+  const member = await StreamConsumer.open(target.cluster, 's', { 'x-stream-group': 'g', 'x-stream-offset': 'first' })
+  expect(await member.bodies()).toBe('a')
+})
+
 test('a backup fails if a message of its snapshot is lost before it is read', async () => {
   const source = await site({ q: {} })
   await source.publish('q', ['1', '2'])

@@ -126,7 +126,8 @@ export class StreamRestore {
       for (const pair of sequences) restore('sequence', pair)
       for (const pair of offsets) restore('offset', pair)
       for (const [name, text] of states) {
-        if (tracking.states.has(name)) continue
+        // Only an edited file has a prepared part, which the stream's leader would read without validating it.
+        if (tracking.states.has(name) || name.startsWith(INTERNAL_STREAM_STATES.preparedCommit)) continue
         const isGroup = name.startsWith(GROUP_STATE_PREFIX)
         builder.track({
           kind: 'state',
