@@ -692,6 +692,24 @@ test('a backup names the queues that are down, and skips them only on request', 
   expect((await target.restore(records, only({ q: 'q' }))).value.missing).toEqual([])
 })
 
+test('a queue is not skipped because its leader moves while the backup waits for a stream', async () => {
+  const source = await site({ s: STREAM, q: QUORUM }, ['a', 'b', 'c'])
+  await source.publish('q', ['1'])
+  await source.cluster.pass(1_000)
+  const { ask } = BackupService.prototype
+  const spy = vi.spyOn(BackupService.prototype, 'ask').mockImplementation(async function (node, kind, ...more) {
+    if (kind !== 'sealStream') return ask.call(this, node, kind, ...more)
+    const { uid, leader } = source.record('q')
+    if (leader === 'a') void source.cluster.commit({ kind: 'transferLeader', uid, to: 'b' })
+    return { kind: 'unavailable', text: 'no leader' }
+  })
+  const records = await source.backUp(undefined, { maySkip: true }).finally(() => spy.mockRestore())
+  expect([source.record('q').leader, (await listed(records)).skipped]).toMatchObject(['b', [{ name: 's' }]])
+  const target = await site({})
+  await target.restore(records)
+  expect(await target.bodies('q')).toEqual(['1'])
+})
+
 test('a queue whose node fails before it is read is named at the end of the backup', async () => {
   const source = await site({ q: {} }, ['a', 'b', 'c'])
   const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false, mirrors: [] }

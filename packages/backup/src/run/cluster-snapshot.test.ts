@@ -4,7 +4,7 @@ import { answered, FakeCluster, unavailable } from '../../test-support/fake-clus
 import { UnavailableError } from '../backup-error.ts'
 import { SNAPSHOT_LEASE_MS } from '../node/backup-service.ts'
 import { ClusterAccess, Setback } from './cluster-access.ts'
-import { ClusterSnapshot, SKIP_ADVICE } from './cluster-snapshot.ts'
+import { ClusterSnapshot, SKIP_ADVICE, STREAM_TIMED_OUT } from './cluster-snapshot.ts'
 
 const STREAM = { stream: {} }
 const SEALED = { isEmpty: false, received: {} }
@@ -14,11 +14,11 @@ const SKIP_ALL = () => true
 const NO_LEADER = 'it has no leader, or waits for a commit'
 const NO_STREAM_LEADER = 'it has no leader, or too few replicas are in sync'
 
-function setUp() {
+function setUp(timedOutStreams = new Set()) {
   const cluster = new FakeCluster()
   cluster.answers.seal = ({ queues }) => answered(queues.map(() => SEALED))
   cluster.answers.sealStream = () => answered({ state: STATE, endIndex: 5, received: {} })
-  const snapshot = new ClusterSnapshot(new ClusterAccess(cluster.service), 'id')
+  const snapshot = new ClusterSnapshot(new ClusterAccess(cluster.service), 'id', timedOutStreams)
   return {
     cluster,
     snapshot,
@@ -137,8 +137,8 @@ test('a stream that was never written to, or was deleted, has no content', async
 })
 
 /** The stream does not answer within the 30 s that a question may take. */
-function withUnavailableStream() {
-  const all = setUp()
+function withUnavailableStream(timedOutStreams = new Set()) {
+  const all = setUp(timedOutStreams)
   all.cluster.declare('stream', STREAM)
   all.cluster.answers.sealStream = () => {
     all.cluster.time.skip(30_000)
@@ -152,17 +152,28 @@ test('an unavailable stream ends the backup without another attempt', async () =
   await expect(cluster.time.until(take())).rejects.toEqual(new UnavailableError(refusal('stream', NO_STREAM_LEADER)))
 })
 
-test('an unavailable stream is skipped on request', async () => {
-  const { cluster, take, reasons } = withUnavailableStream()
-  expect([await cluster.time.until(take(SKIP_ALL)), reasons()]).toEqual([undefined, [['stream', NO_STREAM_LEADER]]])
+test('an unavailable stream is skipped on request, by a second snapshot that does not wait for it', async () => {
+  const timedOutStreams = new Set()
+  const first = withUnavailableStream(timedOutStreams)
+  expect(await first.cluster.time.until(first.take(SKIP_ALL))).toBe(STREAM_TIMED_OUT)
+  const { cluster, take, reasons } = withUnavailableStream(timedOutStreams)
+  expect([await take(SKIP_ALL), reasons()]).toEqual([undefined, [['stream', NO_STREAM_LEADER]]])
+  expect(cluster.questions('sealStream')).toEqual([])
 })
 
 test('the lease is renewed without ending the sealing while a stream delays the queues', async () => {
-  const { cluster, take, steps } = withUnavailableStream()
+  const { cluster, take, steps } = setUp()
+  cluster.declare('stream', STREAM)
   cluster.declare('q')
-  await cluster.time.until(take(SKIP_ALL))
+  const { sealStream } = cluster.answers
+  cluster.answers.sealStream = () => {
+    cluster.answers.sealStream = sealStream
+    cluster.time.skip(20_000)
+    return unavailable('no leader')
+  }
+  await cluster.time.until(take())
   expect(cluster.questions('seal')[0]).toEqual({ backup: 'id', queues: [] })
-  expect(steps().slice(-3)).toEqual(['seal a', 'keep a', 'keep b'])
+  expect(steps().slice(-5)).toEqual(['sealStream a', 'seal a', 'keep a', 'keep b', 'sealStream a'])
 })
 
 test('a stream that refuses the seal is never skipped', async () => {

@@ -15,6 +15,9 @@ import { type ClusterAccess, inGroups, Setback } from './cluster-access.ts'
 /** Sealing this many queues takes a few milliseconds. */
 const SEALED_AT_ONCE = 512
 export const SKIP_ADVICE = 'Use --skip-unavailable to back up the other queues.'
+const NO_STREAM_LEADER = 'it has no leader, or too few replicas are in sync'
+/** Queue leaders may have moved during the long wait, so another snapshot must be taken at once, without that stream. */
+export const STREAM_TIMED_OUT = new Setback('a stream did not respond in time')
 
 export class ClusterSnapshot {
   readonly id: string
@@ -31,10 +34,13 @@ export class ClusterSnapshot {
   readonly #nodes: readonly NodeId[]
   /** The state of each stream at its first seal (SNAPSHOT-5). */
   readonly #firstStates = new Map<QueueUid, StreamState>()
+  readonly #timedOutStreams: Set<QueueUid>
   #renewal: Timer | undefined = undefined
 
-  constructor(cluster: ClusterAccess, id: string) {
+  /** All snapshots of one backup share `timedOutStreams`, so that the backup waits for a stream only once. */
+  constructor(cluster: ClusterAccess, id: string, timedOutStreams: Set<QueueUid>) {
     this.#cluster = cluster
+    this.#timedOutStreams = timedOutStreams
     this.id = id
     this.#nodes = [...cluster.metadata.members()].filter(({ running }) => running).map((member) => member.id)
   }
@@ -52,7 +58,8 @@ export class ClusterSnapshot {
     const reachable: QueueRecord[] = []
     for (const queue of [...cluster.metadata.queues()].filter(isSelected)) {
       const answer = answers[this.#nodes.indexOf(queue.leader)]
-      if (answer?.kind === 'answered') reachable.push(queue)
+      if (this.#timedOutStreams.has(queue.uid)) this.unavailable.set(queue, NO_STREAM_LEADER)
+      else if (answer?.kind === 'answered') reachable.push(queue)
       else this.#miss(queue, queue.leader, answer?.text ?? 'the node is down')
     }
     const unopened = this.#refusal(maySkip)
@@ -60,6 +67,7 @@ export class ClusterSnapshot {
     this.#renewLater('seal')
     const streams = reachable.filter(isStream)
     await this.#sealStreams(streams, maySkip !== undefined) // SNAPSHOT-5
+    if (streams.some(({ uid }) => this.#timedOutStreams.has(uid))) return STREAM_TIMED_OUT
     await inGroups([...new Set(reachable.map(({ vhost }) => vhost))], async (vhost) => {
       const commits = cluster.metadata.queue(vhost, COMMIT_QUEUE)
       if (commits === undefined) return
@@ -100,18 +108,18 @@ export class ClusterSnapshot {
   }
 
   async #sealStreams(streams: readonly QueueRecord[], maySkip: boolean): Promise<void> {
-    const available = streams.filter((stream) => !this.unavailable.has(stream))
-    await inGroups(available, async (stream) => {
+    await inGroups(streams, async (stream) => {
       this.streams.delete(stream.uid) // The stream may have been deleted, or have become unavailable, since its first seal.
       delete this.received[stream.uid]
       try {
         await this.sealStream(stream)
       } catch (error) {
         if (!(error instanceof UnavailableError)) throw error
-        this.unavailable.set(stream, 'it has no leader, or too few replicas are in sync')
+        this.unavailable.set(stream, NO_STREAM_LEADER)
+        this.#timedOutStreams.add(stream.uid)
       }
     })
-    // The streams have had their time, so another attempt would only double the wait.
+    // Each stream was retried until its deadline, so another attempt would only double the wait.
     const late = maySkip ? undefined : this.#refusal(undefined)
     if (late !== undefined) throw new UnavailableError(late.text)
   }

@@ -1,7 +1,7 @@
 /** Writes the records of a backup, in the order in which a restore applies them. */
 import type { SealedStream } from '@warren/broker'
 import { ByteWriter, encodeTable } from '@warren/codec'
-import type { Result } from '@warren/kernel'
+import type { QueueUid, Result } from '@warren/kernel'
 import {
   COMMIT_QUEUE,
   isDelayQueue,
@@ -16,8 +16,8 @@ import {
 import { asResult, BackupError, queueLabel, UnavailableError } from '../backup-error.ts'
 import { encodeHead, NO_DATA, type QueueHead, type RecordHead, type SkippedQueue } from '../format/records.ts'
 import type { BackupService } from '../node/backup-service.ts'
-import { ClusterAccess } from './cluster-access.ts'
-import { ClusterSnapshot, SKIP_ADVICE } from './cluster-snapshot.ts'
+import { ClusterAccess, type Setback } from './cluster-access.ts'
+import { ClusterSnapshot, SKIP_ADVICE, STREAM_TIMED_OUT } from './cluster-snapshot.ts'
 
 /** Compaction runs at most once a minute, so a second or third pass over the newest messages finds no gap. */
 const COMPACTED_PASSES_MAX = 16
@@ -81,14 +81,17 @@ class BackupWriter {
     const isSelected = (queue: QueueRecord): boolean => isBackedUp(queue) && this.#options.isSelected(queue)
     let attempt = 0
     let snapshot: ClusterSnapshot | undefined
+    const timedOutStreams = new Set<QueueUid>()
+    const take = async (): Promise<ClusterSnapshot | Setback> => {
+      snapshot?.close()
+      attempt += 1
+      snapshot = new ClusterSnapshot(cluster, `${this.#options.id} ${attempt}`, timedOutStreams)
+      const setback = await snapshot.take(isSelected, this.#options.maySkip === true ? maySkip : undefined)
+      // The wait for the stream may have used up the time that `persist` allows.
+      return setback === STREAM_TIMED_OUT ? take() : (setback ?? snapshot)
+    }
     try {
-      const taken = await cluster.persist(async () => {
-        snapshot?.close()
-        attempt += 1
-        snapshot = new ClusterSnapshot(cluster, `${this.#options.id} ${attempt}`)
-        return (await snapshot.take(isSelected, this.#options.maySkip === true ? maySkip : undefined)) ?? snapshot
-      })
-      return await this.#writeAll(taken)
+      return await this.#writeAll(await cluster.persist(take))
     } finally {
       snapshot?.close()
     }
