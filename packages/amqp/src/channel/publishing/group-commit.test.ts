@@ -58,7 +58,7 @@ async function open() {
     request(request: object): void {
       cluster.node('b').broker.streamGroups.request(streamOf(cluster, 's', 'b'), request, () => {})
     },
-    /** Keeps back the requests of this kind from the commit's coordinator to the stream, until the result is called. */
+    /** Delays the coordinator's requests of this kind to the stream, until the returned function is called. */
     delay(kind: 'prepare' | 'apply'): () => Promise<void> {
       const groups = cluster.node('c').broker.streamGroups
       const send = groups.request.bind(groups)

@@ -43,7 +43,7 @@ export interface GroupProgress {
 /** The messages at or above a group's position that transactions have settled. */
 export interface SettledRanges {
   readonly finished?: readonly OffsetRange[] | undefined
-  /** These may not have reached their dead-letter exchange yet. */
+  /** The rejected messages may not have reached their dead-letter exchange yet. */
   readonly rejected?: readonly OffsetRange[] | undefined
 }
 

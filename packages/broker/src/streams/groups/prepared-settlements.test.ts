@@ -26,11 +26,13 @@ function setUp() {
   commit()
   const commits = { inquire: vi.fn(), isDeleted: vi.fn(() => false) }
   const prepared = new PreparedSettlements(store, values.state, { timers: time, commits, ended() {} })
-  const prepare = (changes = {}) => {
+  const send = (kind: string, changes = {}) => {
     const settlement = { group: 'g', member: HOLDER, generation: 3, position: 4, missed: 0, finished: [], rejected: [] }
-    return prepared.answer({ kind: 'prepare', ...ATTEMPT, text: JSON.stringify([{ ...settlement, ...changes }]) })
+    return prepared.answer({ kind, ...ATTEMPT, text: JSON.stringify([{ ...settlement, ...changes }]) })
   }
-  return { time, store, commit, commits, prepared, prepare, end: (kind) => prepared.answer({ kind, ...ATTEMPT }) }
+  const prepare = (changes = {}) => send('prepare', changes)
+  const end = (kind: string) => prepared.answer({ kind, ...ATTEMPT })
+  return { time, store, commit, commits, prepared, send, prepare, end }
 }
 
 test.each([{ generation: 2 }, { member: { ...HOLDER, node: 'b' } }])('%j is not the holder (SETTLE-1)', (changes) => {
@@ -75,6 +77,32 @@ test('a commit after a rewind succeeds, and stores nothing', () => {
   const { store, prepare, end } = setUp()
   store.write('g', { isRewound: true }, 1)
   expect([prepare(), end('apply'), store.position('g')]).toEqual([{}, {}, 1])
+})
+
+test('a repeated commit changes nothing, and is answered only after a write (SETTLE-3, SETTLE-5)', () => {
+  const { store, commit, send } = setUp()
+  const first = { finished: [[7, 9]] }
+  send('commit', first)
+  send('commit', { position: 5 })
+  commit()
+  const replied = vi.fn()
+  expect([send('commit', first), store.position('g'), store.state('g').finished]).toEqual([{}, 5, [[7, 9]]])
+  store.afterCommit(replied)
+  expect(replied).not.toHaveBeenCalled()
+  commit()
+  expect(replied).toHaveBeenCalled()
+})
+
+test.each([
+  ['holds the partition', { isRewound: true }, {}],
+  ['has released the partition', { holder: undefined }, { obstacle: 'reassigned' }],
+  ['has a new grant', { generation: 4 }, { obstacle: 'reassigned' }],
+])('a repeated commit does not undo a rewind if its member %s (SETTLE-5)', (_, state, reply) => {
+  const { store, send } = setUp()
+  const settlement = { finished: [[7, 9]] }
+  send('commit', settlement)
+  store.write('g', { ...state, finished: undefined }, 1)
+  expect([send('commit', settlement), store.position('g'), store.state('g').finished]).toEqual([reply, 1, undefined])
 })
 
 test('a commit that leaves more than 4,096 ranges is refused', () => {

@@ -4,8 +4,8 @@
  *
  * SETTLE-1 A part is prepared only for the holder of the current generation. So of two members that received the same
  * message, only one commits its result.
- * SETTLE-2 A group gets no new holder while it has a prepared part. The part ends only on the word of the commit's
- * coordinator, which the stream asks until it has an answer.
+ * SETTLE-2 A group gets no new holder while it has a prepared part. The part ends only with the decision of the
+ * commit's coordinator, which the stream queries until it has a response.
  * SETTLE-3 A request is answered only after a write that followed it is committed. A replaced leader would otherwise
  * report a part as applied that only its successor has.
  * SETTLE-4 Rewinding or deleting a group cancels its prepared settlements, as if the commit had come first.
@@ -105,7 +105,7 @@ export class PreparedSettlements {
   /** The settlements to store, or why the stream refuses them. */
   #admit(text: string): readonly GroupSettlement[] | 'reassigned' | 'scattered' {
     const settlements: GroupSettlement[] = []
-    // As `TwoPhaseCommit` wrote it.
+    // Only `TwoPhaseCommit` writes this text.
     for (const settlement of JSON.parse(text) as GroupSettlement[]) {
       const { holder, generation, isRewound } = this.#store.state(settlement.group)
       const isHolder = isSame(holder, settlement.member) && generation === settlement.generation
