@@ -99,8 +99,13 @@ test("each order has one result, although the stream's leader is killed", { time
     [stompWorker, true],
     [amqpWorker, false],
   ] as const) {
-    const facts = await queueFacts(cluster.node(1), 'orders', 'leader')
-    const leader = cluster.nodes.find(({ name }) => name === facts?.leader)
+    let leader: LocalNode | undefined
+    const findLeader = async (): Promise<boolean> => {
+      const facts = await queueFacts(cluster.node(1), 'orders', 'leader')
+      leader = cluster.nodes.find(({ name }) => name === facts?.leader)
+      return leader !== undefined
+    }
+    await until("the stream's leader is listed", findLeader, WAIT_MS)
     const other = cluster.nodes.find((node) => node !== leader)
     const round = new AbortController()
     let commits = 0
@@ -125,7 +130,7 @@ test("each order has one result, although the stream's leader is killed", { time
     const expected = orders.filter(hasResult)
     const found: string[] = []
     await channel.consume('results', (message) => found.push(String(message?.content)), { noAck: true })
-    await expect.poll(() => found.length).toBeGreaterThanOrEqual(expected.length)
+    await expect.poll(() => found.length, { timeout: WAIT_MS }).toBeGreaterThanOrEqual(expected.length)
     await channel.checkQueue('results')
     expect(found.sort()).toEqual(expected.sort())
   })

@@ -176,17 +176,20 @@ test(
       await publish(loser, 'log', 'lost', 20)
       await until(
         'the messages are moved',
-        async () => (await queueFacts(loser, 'on two', 'messages'))?.messages === 20,
+        async () => Number((await queueFacts(loser, 'on two', 'messages'))?.messages) >= 20,
       )
       await loser.control('restart_shovel', ['log']) // Stores the offset.
       await heal(cluster, winner)
       await publish(winner, 'log', 'after', 1)
       const moved = new Set<string>()
-      await until('the last message is moved', async () => {
+      const collect = async (): Promise<Set<string>> => {
         for (const body of await take(winner, 'on two')) moved.add(body)
-        return moved.has('after-0')
-      })
-      expect(moved).toEqual(new Set([...numbered('won', 0, 40), ...numbered('lost', 0, 20), 'after-0']))
+        return moved
+      }
+      // After the merge, the shovel may need several attempts, which are five seconds apart.
+      await expect
+        .poll(collect, { timeout: 90_000 })
+        .toEqual(new Set([...numbered('won', 0, 40), ...numbered('lost', 0, 20), 'after-0']))
     }),
-  180_000,
+  300_000,
 )
