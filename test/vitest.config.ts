@@ -32,6 +32,9 @@ const EXHAUSTIVE = [
 /** The longest of the other unit test files. With them, `npm test` takes more than four minutes on a slow machine. */
 const LONG = [
   'packages/amqp/src/{channel/delivering/holders,connection/hostile-input}.test.ts',
+  'packages/amqp/src/channel/publishing/{large,staged}-commit.test.ts',
+  'packages/amqp10/src/nodes/selectors.test.ts',
+  'packages/backup/src/backup.test.ts',
   'packages/broker/src/queues/{local/pump/sliced-work,notes/dead-letter-notes}.test.ts',
   'packages/cluster/src/partition/removed-side.test.ts',
   'packages/config/src/config-fuzz.test.ts',
@@ -41,6 +44,7 @@ const LONG = [
   'packages/platform/src/heap/young-generation.test.ts',
   'packages/rpc/src/{peer-endpoint,tls/tls-endpoint}.test.ts',
   'packages/server/src/{embedded/start-broker,settings/configured-limits}.test.ts',
+  'packages/server/src/links/shovel-{progress,stream}.test.ts',
   'packages/sim/src/disk/failed-write.test.ts',
   'packages/storage/src/messages/damage/{damaged-messages,lost-header}.test.ts',
 ]
