@@ -1,6 +1,7 @@
 /** A shovel from a stream continues at its position, however it is interrupted (SHOVEL-8 to SHOVEL-10). */
+import { plainToTable } from '@warren/codec'
 import { assert, type NodeId, SILENT_LOG } from '@warren/kernel'
-import { SHOVEL_PROGRESS, SHOVEL_PROGRESS_FLAG } from '@warren/model'
+import { FEATURE_FLAG_NAMES, SHOVEL_PROGRESS } from '@warren/model'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
 import { readShovel, Shovels, type StreamOwner } from '@warren/shovel'
 import { until } from '@warren/testkit/nodes'
@@ -40,7 +41,7 @@ async function running(protocol: string, options = {}) {
   assert(remote.ok)
   if (isLocal) definition['src-uri'] = 'amqp://guest:guest@'
   const replica = new Replica()
-  const featureFlags = [SHOVEL_PROGRESS_FLAG.name]
+  const featureFlags = FEATURE_FLAG_NAMES
   replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: '', featureFlags })
   for (const command of [addMember(self), nodeUp(self, 1)]) replica.do({ ...command, featureFlags })
   const define = () => replica.do({ kind: 'setParameter', ...PLACE, value: JSON.stringify(definition) })
@@ -98,6 +99,7 @@ async function running(protocol: string, options = {}) {
     to,
     received,
     warnings,
+    replica,
     status: () => shovels.list()[0],
     skipped: () => warnings.includes("message not moved: its properties exceed the destination's frame_max"),
     progress: () => replica.metadata.parameter({ ...PLACE, component: SHOVEL_PROGRESS })?.value,
@@ -231,6 +233,22 @@ test('a shovel from a local queue that is no stream stores no position', async (
   const shovel = await running('amqp091', { source: {}, isLocal: true })
   await shovel.during('restart', async () => {})
   expect(shovel.progress()).toBeUndefined()
+})
+
+test('a shovel skips nothing once its local queue has been replaced by a stream (SHOVEL-12)', async () => {
+  const shovel = await running('amqp091', { source: {}, isLocal: true })
+  await shovel.publish('a')
+  await shovel.arrived('a')
+  await shovel.during('reconnect', async () => {
+    await shovel.channel.deleteQueue(shovel.from)
+    await shovel.channel.assertQueue(shovel.from, STREAM)
+    const { uid, vhost, name } = shovel.replica.metadata.queue('/', shovel.from)
+    shovel.replica.do({ kind: 'deleteQueue', uid, vhost, name })
+    shovel.replica.do(declareQueue(shovel.from, { leader: self, arguments: plainToTable(STREAM.arguments) }))
+  })
+  await shovel.during('reconnect', () => shovel.publish('b'))
+  await shovel.publish('c')
+  expect(await shovel.arrived('c')).toEqual(['a', 'b', 'c'])
 })
 
 test.each([

@@ -156,7 +156,7 @@ export class ShovelRun {
     const position = this.#stream === undefined ? this.#owner.storedPosition() : this.#stream
     if (!position) {
       const isLocal = basic !== undefined && basic.address.host === undefined
-      if (isLocal && this.#owner.isLocalQueue(basic.address.vhost, queue)) this.#mayBeStream = false
+      if (isLocal) this.#mayBeStream = !this.#owner.isLocalQueue(basic.address.vhost, queue)
       if (this.#mayBeStream) this.#unstoredStart = firstPosition(this.#settings, clock.wallMs())
       this.#cursor = new StreamCursor(this.#unstoredStart, clock)
       return undefined
