@@ -6,6 +6,7 @@ import {
   encodeContentHeader,
   encodeMethodFrame,
   type FieldValue,
+  FRAME_BODY,
   FRAME_HEAD_BYTES,
   FRAME_METHOD,
   FRAME_OVERHEAD_BYTES,
@@ -18,8 +19,6 @@ import type { ManualTime } from '@warren/testkit/fakes'
 import type { ByteStream, Dialer, StreamOwner } from '../src/client/byte-stream.ts'
 import { STREAM_OFFSET } from '../src/client/channel-calls.ts'
 import { CARRYING } from '../src/client/client-connection.ts'
-
-const FRAME_BODY = 3
 
 export class StreamBroker implements Dialer {
   /** An entry's index is its offset. */

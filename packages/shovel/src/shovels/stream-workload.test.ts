@@ -182,7 +182,7 @@ async function skippedIn(kind: string, seed: number): Promise<number[]> {
 
 test.each([
   ['a dynamic shovel', 'dynamic'],
-  ['a shovel that is defined on the losing side', 'new'],
+  ['a shovel from the losing side whose position is merged before it has connected', 'new'],
   ['a static shovel on the losing side', 'static'],
 ])('%s skips no message of a stream, through failures and a merge', async (_, kind) => {
   for (let seed = 1; seed <= SEEDS; seed += 1) expect(await skippedIn(kind, seed), `seed ${seed}`).toEqual([])

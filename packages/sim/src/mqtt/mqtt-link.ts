@@ -46,6 +46,11 @@ export class MqttSites {
   pick(): BrokerSite | undefined {
     return this.#world.pick([...this.#sites.values()].filter(({ host }) => !host.listeners.isClosed))
   }
+
+  /** Undefined unless the node is serving. */
+  of(node: NodeId): BrokerSite | undefined {
+    return this.#sites.get(node)
+  }
 }
 
 export interface Message {

@@ -17,12 +17,6 @@ test('a QoS 2 client loses nothing on a side that has not noticed the partition 
   cluster.metadata.propose({ kind: 'setPolicy', ...policy })
   await cluster.settle('the policy exists')
   const [a, b, c] = cluster.nodes.keys()
-  const siteOf = (node) => {
-    for (;;) {
-      const site = sites.pick()
-      if (site.host.id === node) return site
-    }
-  }
   const delivered: string[] = []
   const options = { isClean: false, filters: [], delivered: () => {}, acknowledged: () => {} }
   let subscriberNode = a
@@ -35,16 +29,16 @@ test('a QoS 2 client loses nothing on a side that has not noticed the partition 
     ...options,
     clientId: 'subscriber',
     filters: ['t'],
-    site: () => siteOf(subscriberNode),
+    site: () => sites.of(subscriberNode),
     delivered: ({ payload }) => delivered.push(payload),
     exchanging: () => moveTo(a), // The exchange stays open, so the client holds its packet id.
   })
   const publisherAt = (node) =>
-    new Device(world, { ...options, isClean: true, clientId: node, site: () => siteOf(node) })
+    new Device(world, { ...options, isClean: true, clientId: node, site: () => sites.of(node) })
   const [majority, minority] = [publisherAt(a), publisherAt(c)]
   await cluster.settle('the session exists', () => subscriber.isIdle)
 
-  // The node c misses heartbeats first, and its own stop arriving just before it would report that.
+  // First c stops receiving. It is cut off completely just before its heartbeats would tell the others about that.
   for (const node of [a, b]) cluster.network.cut(node, c)
   await cluster.pass(2.9 * HEARTBEAT_MS)
   cluster.isolate([c])
@@ -53,7 +47,7 @@ test('a QoS 2 client loses nothing on a side that has not noticed the partition 
   await cluster.poll('the subscriber is on c', 5_000, () => subscriber.isIdle)
   minority.publish({ topic: 't', payload: 'minority', qos: 2, retain: false })
   await cluster.poll('the subscriber leaves c', 5_000, () => subscriberNode === a)
-  expect(siteOf(a).host.service.suspectsSplit).toBe(false)
+  expect(sites.of(a).host.service.suspectsSplit).toBe(false)
   const { connections } = subscriber
   await cluster.poll('the subscriber is on a', 10_000, () => subscriber.connections > connections)
   majority.publish({ topic: 't', payload: 'majority', qos: 2, retain: false })
