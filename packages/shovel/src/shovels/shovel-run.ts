@@ -71,7 +71,7 @@ export class ShovelRun {
   #stream: Progress['stream']
   /** The position of a first start until it is stored. An offset must not replace it earlier (SHOVEL-11). */
   #unstoredStart: StreamPosition | undefined
-  /** False once this run or an earlier one has found the source to be a queue. */
+  /** False if the source was last found to be a queue. Only a local source is checked again in each run. */
   #mayBeStream: boolean
   #closeProbe: (() => void) | undefined
   #isOver = false
