@@ -38,6 +38,13 @@ import {
 } from './apply/policy.ts'
 import { decideConnectionClosed, decideDeclareQueue, decideDeleteQueue, decideSetQueuePaused } from './apply/queue.ts'
 import {
+  decideAdvanceSwitchover,
+  decideBeginSwitchover,
+  decideRebalanceStandby,
+  decideSetStandbyVhosts,
+  decideStandbyUp,
+} from './apply/site.ts'
+import {
   decideAddUser,
   decideChangePassword,
   decideClearPermissions,
@@ -111,6 +118,11 @@ const DECIDERS: Deciders = {
   enableFeatureFlag: decideEnableFeatureFlag,
   mergeDefinition: (state, command) => decideMergeDefinition(state, command, decide),
   settleDefinitions: decideSettleDefinitions,
+  standbyUp: decideStandbyUp,
+  setStandbyVhosts: decideSetStandbyVhosts,
+  rebalanceStandby: decideRebalanceStandby,
+  beginSwitchover: decideBeginSwitchover,
+  advanceSwitchover: decideAdvanceSwitchover,
 }
 
 export function decide(state: MetadataState, command: Command): Decision {

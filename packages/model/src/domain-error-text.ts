@@ -160,6 +160,9 @@ type OperatorError = Extract<
       | 'memberNameTaken'
       | 'lastDiscMember'
       | 'partitioned'
+      | 'standbyMember'
+      | 'unknownSite'
+      | 'siteConflict'
       | 'diskFull'
       | 'featureFlagUnsupported'
       | 'featureFlagsMissing'
@@ -179,6 +182,12 @@ const MOVE_REFUSALS = {
   notListed: 'its policy does not list the node in ha-params',
   minority: 'too few of its replicas are in sync',
   moving: 'one of its replicas is moving already; try again when that move has finished',
+} as const
+
+const SITE_CONFLICTS = {
+  noStandby: 'the cluster has no standby site',
+  noStandbyDisc: 'the standby site has no disc node',
+  switchoverInProgress: 'a switchover is in progress: wait until it has finished, or cancel it',
 } as const
 
 /** Texts for the errors of operator and node commands. The tools replace most of them with their own. */
@@ -230,6 +239,10 @@ function operatorText(error: OperatorError): string {
       return `'${error.node}' is the only disc node in the cluster`
     case 'partitioned':
       return `this change is refused during a network partition: wait until ${error.nodes.join(', ')} is reachable, or run forget_cluster_node`
+    case 'standbyMember':
+    case 'unknownSite':
+    case 'siteConflict':
+      return siteText(error)
     case 'diskFull':
       return `the disk of node '${error.node}' is full: only deletions are accepted until disk space is freed`
     case 'staleIncarnation':
@@ -239,6 +252,17 @@ function operatorText(error: OperatorError): string {
     default:
       return featureFlagText(error)
   }
+}
+
+function siteText(error: Extract<OperatorError, { kind: 'standbyMember' | 'unknownSite' | 'siteConflict' }>): string {
+  if (error.kind === 'standbyMember') return `node '${error.node}' belongs to the standby site`
+  if (error.kind === 'siteConflict') return SITE_CONFLICTS[error.reason]
+
+  const { node, site, sites } = error
+  const [primary, standby] = sites
+  return standby === undefined
+    ? `node '${node}' names no site: set cluster_site to '${primary}' to join the primary site, or to another name for a standby site`
+    : `node '${node}' belongs to the site '${site}', but the cluster already has the sites '${primary}' and '${standby}': set cluster_site to one of them`
 }
 
 function featureFlagText(error: Extract<OperatorError, { kind: `featureFlag${string}` }>): string {

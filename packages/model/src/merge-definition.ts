@@ -164,7 +164,7 @@ function replacedPassword({ users }: MetadataState, command: Command): string | 
 
 function hasSeveralDiscs({ members }: MetadataState): boolean {
   let discs = 0
-  for (const { role } of members.values()) if (role === 'disc') discs += 1
+  for (const { role, isStandby } of members.values()) if (role === 'disc' && !isStandby) discs += 1
   return discs > 1
 }
 

@@ -70,6 +70,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from './schema/record.ts'
+import type { SitesRecord } from './schema/site.ts'
 import { Change } from './state/change.ts'
 import { countLimitRefusal } from './state/count-limit.ts'
 import { partitionRefusal } from './state/partition-rules.ts'
@@ -430,10 +431,30 @@ export class Metadata {
     return mayBeDeclaredLater(this.#state, uid)
   }
 
-  members(): Iterable<MemberRecord> {
+  /** The members of the primary site, which are all members of a cluster without a standby site. */
+  *members(): Iterable<MemberRecord> {
+    for (const member of this.#state.members.values()) if (!member.isStandby) yield member
+  }
+
+  *standbyMembers(): Iterable<MemberRecord> {
+    for (const member of this.#state.members.values()) if (member.isStandby) yield member
+  }
+
+  /** The members of both sites. */
+  allMembers(): Iterable<MemberRecord> {
     return this.#state.members.values()
   }
 
+  get sites(): SitesRecord {
+    return this.#state.sites
+  }
+
+  /** Undefined without standby members. */
+  get standbySite(): string | undefined {
+    return this.#state.standbySite
+  }
+
+  /** Finds a member of either site. */
   member(id: NodeId): MemberRecord | undefined {
     return this.#state.members.get(id)
   }

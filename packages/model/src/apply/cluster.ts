@@ -8,6 +8,7 @@ import type { MetadataState } from '../state/state.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
 import { matchPoliciesAgain } from './policy.ts'
+import { cancelSwitchover, changePrimarySite } from './site.ts'
 import { addVhost } from './vhost.ts'
 
 const DEFAULT_VHOST = '/' as VhostName
@@ -50,11 +51,18 @@ export function decideEnableFeatureFlag(state: MetadataState, command: EnableFea
 
 /** Repeating the command has no effect. The node that starts the lineage is never among the forgotten ones. */
 export function decideStartLineage(state: MetadataState, command: StartLineage): Decision {
-  const { lineage, node, forgotten, takesOver, apart } = command
+  const { lineage, node, forgotten, takesOver, promotesSite, apart } = command
   if (state.lineage === lineage) return keep()
-  if (!state.members.has(node)) return refuse({ kind: 'noSuchMember', node })
+  const starter = state.members.get(node)
+  if (starter === undefined) return refuse({ kind: 'noSuchMember', node })
+  if (starter.isStandby && promotesSite !== true) return refuse({ kind: 'standbyMember', node: starter.name })
+
   return change((target) => {
     target.startLineage({ lineage, since: target.index, node, ...(apart === undefined ? {} : { apart }) })
+    if (promotesSite === true) target.replaceSites({ ...state.sites, promotions: state.sites.promotions + 1 })
+    if (starter.isStandby) changePrimarySite(target, starter.site, 'forced')
+    else cancelSwitchover(target) // SITE-6
+
     const isOrdered = state.featureFlags.has(REPLICA_SUCCESSION.name)
     const mayReturn = apart !== undefined && apart.length > 0 && state.featureFlags.has(WARREN_0_4.name)
     if (isOrdered) takeAllDown(target, takesOver === true ? undefined : node, mayReturn ? 'unreachable' : 'failed')

@@ -4,19 +4,32 @@
  */
 import type { Incarnation, NodeName } from '@warren/kernel'
 import type { AddMember, RemoveMember, RenameMember, SetFailureDomain, SetMemberRole } from '../schema/command.ts'
+import type { DomainError } from '../schema/domain-error.ts'
+import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import type { MemberRecord } from '../schema/record.ts'
+import { DEFAULT_SITE } from '../schema/site.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { assignStandbys, reassignStandbys } from '../state/standby-placement.ts'
 import type { MetadataState } from '../state/state.ts'
 import { leaveQueues, takeDown } from './node.ts'
+import { cancelSwitchover } from './site.ts'
 
 const NEVER_UP = 0 as Incarnation
 
 export function decideAddMember(state: MetadataState, command: AddMember): Decision {
-  const { id, name, role, host, clusterPort } = command
+  const { id, name, role, host, clusterPort, site = DEFAULT_SITE } = command
   if (state.members.has(id)) return keep()
   if (isTaken(state, name)) return refuse({ kind: 'memberNameTaken', node: name })
-  return change((target) =>
+  const refusal = siteRefusal(state, name, site)
+  if (refusal !== undefined) return refuse(refusal)
+
+  return change((target) => {
+    const isFounder = state.members.size === 0
+    if (isFounder && site !== state.sites.primary) target.replaceSites({ ...state.sites, primary: site })
+
+    const isStandby = site !== state.sites.primary
+    const isFirstStandby = isStandby && state.standbySite === undefined
     target.addMember({
       id,
       name,
@@ -34,15 +47,32 @@ export function decideAddMember(state: MetadataState, command: AddMember): Decis
       featureFlags: command.featureFlags ?? [],
       zone: undefined,
       machine: undefined,
-    }),
-  )
+      site,
+      isStandby,
+    })
+    if (!isFirstStandby) return
+
+    assignStandbys(target, 'keep')
+    target.replaceSites({ ...state.sites, assignedAt: target.index })
+  })
+}
+
+/** A cluster has at most two sites. A node without a site name never starts a standby site, because that is a mistake. */
+function siteRefusal(state: MetadataState, node: NodeName, site: string): DomainError | undefined {
+  if (state.members.size === 0) return undefined
+  const { standbySite } = state
+  const sites = standbySite === undefined ? [state.sites.primary] : [state.sites.primary, standbySite]
+  if (sites.includes(site)) return undefined
+
+  if (standbySite !== undefined || site === DEFAULT_SITE) return { kind: 'unknownSite', node, site, sites }
+  return state.featureFlags.has(WARREN_0_4.name) ? undefined : { kind: 'featureFlagDisabled', flag: WARREN_0_4.name }
 }
 
 /** A running member is marked down first. */
 export function decideRemoveMember(state: MetadataState, command: RemoveMember): Decision {
   const member = state.members.get(command.id)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.id })
-  if (member.role === 'disc' && isOnlyDisc(state)) return refuse({ kind: 'lastDiscMember', node: member.name })
+  if (isOnlyDisc(state, member)) return refuse({ kind: 'lastDiscMember', node: member.name })
   return change((target) => expelMember(target, member))
 }
 
@@ -52,14 +82,21 @@ export function expelMember(target: Change, member: MemberRecord): void {
   leaveQueues(target, member.id)
   target.removeMember(target.state.members.get(member.id) ?? member)
   target.state.proposers.forget(member.id, Number.POSITIVE_INFINITY)
+  if (!member.isStandby) return
+
+  cancelSwitchover(target) // SITE-6
+  reassignStandbys(target, 'keep')
 }
 
 export function decideSetMemberRole(state: MetadataState, command: SetMemberRole): Decision {
   const member = state.members.get(command.id)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.id })
   if (member.role === command.role) return keep()
-  if (member.role === 'disc' && isOnlyDisc(state)) return refuse({ kind: 'lastDiscMember', node: member.name })
-  return change((target) => target.replaceMember('memberChanged', { ...member, role: command.role }))
+  if (isOnlyDisc(state, member)) return refuse({ kind: 'lastDiscMember', node: member.name })
+  return change((target) => {
+    if (member.isStandby) cancelSwitchover(target) // SITE-6
+    target.replaceMember('memberChanged', { ...member, role: command.role })
+  })
 }
 
 export function decideRenameMember(state: MetadataState, command: RenameMember): Decision {
@@ -82,8 +119,8 @@ function isTaken(state: MetadataState, name: NodeName): boolean {
   return false
 }
 
-function isOnlyDisc(state: MetadataState): boolean {
-  let discs = 0
-  for (const member of state.members.values()) if (member.role === 'disc') discs += 1
-  return discs === 1
+/** Whether the member is the last disc node of the primary site. */
+function isOnlyDisc(state: MetadataState, member: MemberRecord): boolean {
+  const discs = [...state.members.values()].filter(({ role, isStandby }) => role === 'disc' && !isStandby)
+  return discs.length === 1 && discs[0] === member
 }

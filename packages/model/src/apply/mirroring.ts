@@ -144,7 +144,7 @@ export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica
   const queue = quorumQueue(state, uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
   if (queue.leader === node || queue.mirrors.includes(node)) return keep()
-  const isAvailable = isMerged ? state.members.has(node) : state.isRunning(node)
+  const isAvailable = isMerged ? state.isPrimary(node) : state.isRunning(node)
   if (!isAvailable) return refuse({ kind: 'nodeNotRunning', node: state.nodeName(node) })
   if (queue.state === 'down' && !isMerged) return refuse(homeNodeDown(state, queue))
   return change((target) => {

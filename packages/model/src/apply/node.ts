@@ -78,6 +78,7 @@ function isCurrent(member: MemberRecord, command: NodeDown | NodeUnreachable | N
 export function decideNodeUp(state: MetadataState, command: NodeUp): Decision {
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
+  if (member.isStandby) return refuse({ kind: 'standbyMember', node: member.name }) // SITE-1
   const { incarnation: received } = command
   const { incarnation: recorded, running } = member
   if (received === recorded && running) return keep()

@@ -26,6 +26,7 @@ import type { QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { change, changeTo, type Decision, homeNodeDown, isLockedFor, keep, locked, refuse } from '../state/decision.ts'
 import { placeGroup, placeNew } from '../state/placement.ts'
+import { standbyFor } from '../state/standby-placement.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange, removeInbound } from './binding.ts'
 import { queueLimitReached } from './parameter.ts'
@@ -84,7 +85,7 @@ export function addQueue(target: Change, command: DeclareQueue): QueueRecord {
 
 /**
  * Declares a queue from the losing side of a partition. It waits for its leader on that side, or gets a running leader
- * if that node is not a member.
+ * if that node is not a member of the primary site.
  */
 export function decideMergeQueue(state: MetadataState, command: DeclareQueue): Decision {
   const { vhost, name, leader } = command
@@ -93,7 +94,7 @@ export function decideMergeQueue(state: MetadataState, command: DeclareQueue): D
   if (topology.queue(name) !== undefined) return keep()
   const source = retainedFrom(name)
   if (source !== undefined && !topology.queues.has(source)) return keep()
-  const home = state.members.has(leader) ? leader : [...state.members.values()].find(({ running }) => running)?.id
+  const home = state.isPrimary(leader) ? leader : [...state.members.values()].find(({ running }) => running)?.id
   return change((target) => {
     const queue = newQueue(state, { ...command, leader: home ?? leader }, target.index)
     const waiting = placeGroup(state, { ...queue, state: 'down' }, target.index)
@@ -230,6 +231,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
     syncSet: [leader, ...mirrors.filter((node) => state.members.size === 0 || state.isRunning(node))],
     parted: NOBODY,
     quorum: NOBODY,
+    standby: standbyFor(state, { vhost, name, durable: isDurable(command) }),
     state: 'running',
     former: command.former && {
       ...command.former,

@@ -32,6 +32,7 @@ import {
   readUser,
   readVhost,
 } from './record-encoding.ts'
+import { readAdvanceSwitchover, readStandbyVhosts } from './site-encoding.ts'
 import { bytesToTable, embedded, type Read, UnknownCommandError, type WireNumber, wireInteger } from './wire.ts'
 
 type Readers = { readonly [Kind in Command['kind']]: (command: Read<'Command'>) => Command }
@@ -98,10 +99,18 @@ const READERS: Readers = {
     return { kind: 'setClusterName', name: embedded<'SetClusterName'>(command.setClusterName).name }
   },
   addMember(command) {
-    const { id, name, ram, host, clusterPort, featureFlags } = embedded<'AddMember'>(command.addMember)
+    const { id, name, ram, host, clusterPort, featureFlags, site } = embedded<'AddMember'>(command.addMember)
     const role = ram ? 'ram' : 'disc'
     const names = { id: id as NodeId, name: name as NodeName }
-    return { kind: 'addMember', ...names, role, host, clusterPort, ...optionalFlags(featureFlags) }
+    return {
+      kind: 'addMember',
+      ...names,
+      role,
+      host,
+      clusterPort,
+      ...optionalFlags(featureFlags),
+      ...(site == null ? {} : { site }),
+    }
   },
   removeMember(command) {
     return { kind: 'removeMember', id: embedded<'RemoveMember'>(command.removeMember).id as NodeId }
@@ -208,16 +217,28 @@ const READERS: Readers = {
     return { kind: 'enableFeatureFlag', name: embedded<'EnableFeatureFlag'>(command.enableFeatureFlag).name }
   },
   startLineage(command) {
-    const { lineage, node, forgotten, takesOver, apart } = embedded<'StartLineage'>(command.startLineage)
+    const { lineage, node, forgotten, takesOver, promotesSite, apart } = embedded<'StartLineage'>(command.startLineage)
     return {
       kind: 'startLineage',
       lineage: wireInteger(lineage) as Lineage,
       node: node as NodeId,
       forgotten: forgotten as NodeId[],
       ...(takesOver ? { takesOver } : {}),
+      ...(promotesSite === true ? { promotesSite } : {}),
       ...readApart(apart),
     }
   },
+  standbyUp(command) {
+    const message = embedded<'NodeUp'>(command.standbyUp)
+    const { host, clusterPort, amqpPort, version, featureFlags } = message
+    return { kind: 'standbyUp', ...readNode(message), host, clusterPort, amqpPort, version, featureFlags }
+  },
+  setStandbyVhosts(command) {
+    return { kind: 'setStandbyVhosts', vhosts: readStandbyVhosts(embedded<'StandbyVhosts'>(command.setStandbyVhosts)) }
+  },
+  rebalanceStandby: () => ({ kind: 'rebalanceStandby' }),
+  beginSwitchover: () => ({ kind: 'beginSwitchover' }),
+  advanceSwitchover: (command) => readAdvanceSwitchover(embedded<'AdvanceSwitchover'>(command.advanceSwitchover)),
   mergeDefinition(command) {
     const message = embedded<'MergeDefinition'>(command.mergeDefinition)
     const { seen, isRecreated } = message

@@ -1,6 +1,7 @@
 /** Encodes commands as protobuf messages. The cases of the oneof are named after the kinds of `Command`. */
 import type { AddMember, Command, DeclareQueue, NodeUp } from '../schema/command.ts'
 import { writeBinding, writeFormer, writeUser, writeVhost } from './record-encoding.ts'
+import { writeStandbyVhosts } from './site-encoding.ts'
 import { tableToBytes, type Written } from './wire.ts'
 
 type Writers = {
@@ -66,6 +67,11 @@ const WRITERS: Writers = {
     return { mergeDefinition: { command: writeCommand(command), seen: [...seen], isRecreated, side: [...side] } }
   },
   settleDefinitions: (command) => ({ settleDefinitions: command }),
+  standbyUp: (command) => ({ standbyUp: { ...command, featureFlags: [...command.featureFlags] } }),
+  setStandbyVhosts: ({ vhosts }) => ({ setStandbyVhosts: writeStandbyVhosts(vhosts) }),
+  rebalanceStandby: () => ({ rebalanceStandby: {} }),
+  beginSwitchover: () => ({ beginSwitchover: {} }),
+  advanceSwitchover: (command) => ({ advanceSwitchover: command }),
 }
 
 export function writeCommand(command: Command): Written<'Command'> {

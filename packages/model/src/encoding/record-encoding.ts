@@ -38,14 +38,27 @@ import type {
   UserRecord,
   VhostRecord,
 } from '../schema/record.ts'
+import { DEFAULT_SITE } from '../schema/site.ts'
 import type { MetadataState } from '../state/state.ts'
 import { bytesToTable, embedded, MalformedError, type Read, tableToBytes, type Written, wireInteger } from './wire.ts'
 
 export function writeMember(member: MemberRecord): Written<'Member'> {
-  const { role, featureFlags, isDraining, mayReturn, returns, zone = null, machine = null, ...rest } = member
+  const {
+    role,
+    featureFlags,
+    isDraining,
+    mayReturn,
+    returns,
+    zone = null,
+    machine = null,
+    site,
+    isStandby,
+    ...rest
+  } = member
   // Omitted when false or 0, so that the state hash matches that of versions without these fields.
   const newer = { ...(isDraining && { isDraining }), ...(mayReturn && { mayReturn }), ...(returns > 0 && { returns }) }
-  return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], zone, machine, ...newer }
+  const ofSite = { ...(site !== DEFAULT_SITE && { site }), ...(isStandby && { isStandby }) }
+  return { ...rest, ram: role === 'ram', featureFlags: [...featureFlags], zone, machine, ...newer, ...ofSite }
 }
 
 export function readMember(message: Read<'Member'>): MemberRecord {
@@ -66,6 +79,8 @@ export function readMember(message: Read<'Member'>): MemberRecord {
     featureFlags: message.featureFlags,
     zone: message.zone ?? undefined,
     machine: message.machine ?? undefined,
+    site: message.site ?? DEFAULT_SITE,
+    isStandby: message.isStandby,
   }
 }
 
@@ -113,6 +128,7 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
     syncSet: [...queue.syncSet],
     parted: [...queue.parted],
     quorum: [...queue.quorum],
+    standby: queue.standby ?? null,
     down: queue.state === 'down',
     policy: queue.policy ?? null,
     operatorPolicy: queue.operatorPolicy ?? null,
@@ -177,6 +193,7 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     syncSet: state.sharedIds(message.syncSet as NodeId[]),
     parted: state.sharedIds(message.parted as NodeId[]),
     quorum: state.sharedIds(message.quorum as NodeId[]),
+    standby: message.standby == null ? undefined : state.sharedId(message.standby as NodeId),
     state: message.down ? 'down' : 'running',
     former: message.former == null ? undefined : readFormer(embedded<'FormerQueue'>(message.former)),
     move: message.move == null ? undefined : readMove(embedded<'ReplicaMove'>(message.move), state),

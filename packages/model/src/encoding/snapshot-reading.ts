@@ -23,6 +23,7 @@ import { MetadataState, parameterKey, permissionKey, topicPermissionKey } from '
 import { readCommand } from './command-decoding.ts'
 import type { EncodingError } from './proposal-encoding.ts'
 import * as records from './record-encoding.ts'
+import { readSites } from './site-encoding.ts'
 import { SNAPSHOT_FORMAT } from './snapshot.ts'
 import { embedded, MalformedError, type Read, type WireReader, wireInteger, wireReader } from './wire.ts'
 
@@ -122,6 +123,7 @@ function readHead(snapshot: Read<'Snapshot'>): MetadataState {
   state.permissionGeneration = state.appliedIndex
   state.clusterName = snapshot.clusterName
   state.recent.sharedUpTo = wireInteger(snapshot.sharedUpTo ?? 0)
+  if (snapshot.sites != null) state.sites = readSites(embedded<'Sites'>(snapshot.sites))
   for (const item of snapshot.lineages) state.lineages.push(records.readLineage(embedded<'Lineage'>(item)))
   for (const flag of snapshot.featureFlags) state.featureFlags.add(flag)
   for (const item of snapshot.proposers) restoreSession(state, embedded<'ProposerSession'>(item))

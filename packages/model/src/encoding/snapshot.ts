@@ -8,11 +8,13 @@ import { assert } from '@warren/kernel'
 import { warren } from '../generated/metadata.js'
 import type { BindingNode } from '../routing/graph/node.ts'
 import type { ExchangeRecord, QueueRecord } from '../schema/record.ts'
+import { INITIAL_SITES } from '../schema/site.ts'
 import type { ProposerSession } from '../state/proposer-sessions.ts'
 import type { RecentDefinition } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 import { writeCommand } from './command-encoding.ts'
 import * as records from './record-encoding.ts'
+import { writeSites } from './site-encoding.ts'
 import type { Written } from './wire.ts'
 
 export interface SnapshotParts {
@@ -89,6 +91,7 @@ function* collectParts(state: MetadataState): Generator<undefined, ((() => Part)
     policies: [...state.policies.values()].flatMap((table) => table.records()).map(records.writePolicy),
     operatorPolicies: [...state.operatorPolicies.values()].flatMap((table) => table.records()).map(records.writePolicy),
     ...(state.recent.sharedUpTo === 0 ? {} : { sharedUpTo: state.recent.sharedUpTo }),
+    ...(state.sites === INITIAL_SITES ? {} : { sites: writeSites(state.sites) }),
   }
   return [
     () => head,

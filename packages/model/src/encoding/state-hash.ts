@@ -4,6 +4,7 @@
  */
 import { warren } from '../generated/metadata.js'
 import type { QueueRecord } from '../schema/record.ts'
+import { INITIAL_SITES } from '../schema/site.ts'
 import type { MetadataState } from '../state/state.ts'
 import {
   writeBinding,
@@ -14,6 +15,7 @@ import {
   writeUser,
   writeVhost,
 } from './record-encoding.ts'
+import { writeSites } from './site-encoding.ts'
 import { writeRecent } from './snapshot.ts'
 
 const {
@@ -28,6 +30,7 @@ const {
   Permission,
   TopicPermission,
   RecentDefinition,
+  Sites,
 } = warren.metadata
 
 interface RecordHash {
@@ -59,6 +62,7 @@ export class StateHash {
     for (const [proposer, session] of state.proposers.entries()) {
       this.#addText(`${proposer} ${session.floor} ${[...session.applied].join()}`)
     }
+    if (state.sites !== INITIAL_SITES) this.#add(state.sites, writeSites, Sites) // Older versions have no sites.
     for (const member of state.members.values()) this.#add(member, writeMember, Member)
     for (const topology of state.vhosts.values()) {
       this.#add(topology.record, writeVhost, AddVhost)

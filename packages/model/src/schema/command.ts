@@ -29,6 +29,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from './record.ts'
+import type { SiteCommand } from './site.ts'
 
 /**
  * A cluster's first boot. Creates the vhost `/` and the administrator guest with all permissions. Has no effect a
@@ -222,6 +223,8 @@ export interface AddMember {
   readonly clusterPort: number
   /** The flags that the node supports. */
   readonly featureFlags?: readonly string[]
+  /** Absent for `DEFAULT_SITE`. The first member's site is the primary one. Needs `WARREN_0_4`. */
+  readonly site?: string
 }
 
 /** For forget_cluster_node and reset. Deletes the member's queues unless another replica can take over. */
@@ -326,6 +329,8 @@ export interface StartLineage {
   readonly forgotten: readonly NodeId[]
   /** Set by force_boot. The node then leads every down queue that it once had in sync. */
   readonly takesOver?: boolean
+  /** Set by a forced promotion. The node's site becomes the primary site. Needs `WARREN_0_4`. */
+  readonly promotesSite?: true
   /** The disc members that may continue in another lineage, with their incarnations. */
   readonly apart?: readonly NodeIncarnation[]
 }
@@ -407,6 +412,7 @@ export type Command =
   | EnableFeatureFlag
   | MergeDefinition
   | SettleDefinitions
+  | SiteCommand
 
 /** `changed` is false if the state was already as requested, as after a redeclare. */
 export type CommandOk =

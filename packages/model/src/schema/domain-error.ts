@@ -148,6 +148,11 @@ export type DomainError =
   | { readonly kind: 'memberNameTaken'; readonly node: string }
   /** The change would be undone if this side lost against the side of `nodes`. */
   | { readonly kind: 'partitioned'; readonly nodes: readonly string[] }
+  // Sites.
+  | { readonly kind: 'standbyMember'; readonly node: string }
+  /** The node cannot join as a member of `site`. `sites` are those of the cluster, the primary one first. */
+  | { readonly kind: 'unknownSite'; readonly node: string; readonly site: string; readonly sites: readonly string[] }
+  | { readonly kind: 'siteConflict'; readonly reason: 'noStandby' | 'noStandbyDisc' | 'switchoverInProgress' }
   // Feature flags.
   /** `node` is a member that does not support the flag. */
   | { readonly kind: 'featureFlagUnsupported'; readonly flag: string; readonly node: string }

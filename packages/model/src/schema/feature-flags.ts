@@ -265,7 +265,15 @@ export const FULL_DISK_TOLERANCE = stableFlag(
 export const WARREN_0_4 = stableFlag(
   'warren_0.4.0',
   'The changes of Warren 0.4.0 that every node must support; upgrading.md lists them',
-  ['nodeUnreachable', 'nodeReturned'],
+  [
+    'nodeUnreachable',
+    'nodeReturned',
+    'standbyUp',
+    'setStandbyVhosts',
+    'rebalanceStandby',
+    'beginSwitchover',
+    'advanceSwitchover',
+  ],
 )
 
 /** The queue argument that selects 2 or 32 priorities. It needs `WARREN_0_4`. */

@@ -16,6 +16,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from './record.ts'
+import type { SitesRecord } from './site.ts'
 
 export type QueueDeletedReason = 'deleted' | 'nodeDown' | 'connectionClosed' | 'memberRemoved'
 
@@ -52,9 +53,10 @@ export type MetadataEvent =
   | { readonly kind: 'parameterCleared'; readonly parameter: ParameterRecord }
   | { readonly kind: 'clusterNameChanged'; readonly name: string }
   | { readonly kind: 'lineageStarted'; readonly lineage: LineageRecord }
+  | { readonly kind: 'sitesChanged'; readonly sites: SitesRecord; readonly before: SitesRecord }
   | { readonly kind: 'featureFlagEnabled'; readonly name: string }
   | { readonly kind: 'memberAdded'; readonly member: MemberRecord }
-  /** The name, role or maintenance status changed. */
+  /** The name, role, maintenance status or `isStandby` changed, or a standby member has started. */
   | { readonly kind: 'memberChanged'; readonly member: MemberRecord; readonly before: MemberRecord }
   | { readonly kind: 'memberRemoved'; readonly member: MemberRecord }
   /** `nodeUp` and `nodeDown` also change the node's unreplicated queues (`livesAlone`), without further events. */

@@ -187,8 +187,8 @@ export interface QueueRecord {
   /** The replicas other than the leader, oldest first, including those on nodes that are down. */
   readonly mirrors: readonly NodeId[]
   /**
-   * The Raft index at which a mirror was last added, dropped, removed from the sync set, started or stopped. See
-   * GrowSyncSet.
+   * The Raft index at which a mirror was last added, dropped, removed from the sync set, started or stopped, or
+   * the standby replica changed. See GrowSyncSet.
    */
   readonly mirrorsChangedAt: number
   /** The replicas that have every confirmed message, including the leader, oldest first. */
@@ -200,6 +200,8 @@ export interface QueueRecord {
   readonly parted: readonly NodeId[]
   /** The replicas of a quorum queue that have every confirmed message, running or not. See schema/quorum.ts. */
   readonly quorum: readonly NodeId[]
+  /** The standby member that copies the queue. See state/standby-placement.ts. */
+  readonly standby: NodeId | undefined
   /** `down`: its leader's node is not running and no synchronised mirror could take over. */
   readonly state: 'running' | 'down'
   /** Undefined if the queue was never changed in place. */
@@ -397,6 +399,10 @@ export interface MemberRecord {
   /** The node's failure domains, from its configuration. See state/spread.ts. */
   readonly zone: string | undefined
   readonly machine: string | undefined
+  /** The node's site, from its configuration when it joined. */
+  readonly site: string
+  /** True unless the site is the primary one. A standby member is never `running`. */
+  readonly isStandby: boolean
 }
 
 export interface FormerQueue {

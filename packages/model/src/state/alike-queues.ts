@@ -76,6 +76,7 @@ function isPlacedAlike(one: QueueRecord, other: QueueRecord): boolean {
     one.durable === other.durable &&
     one.isForming === other.isForming &&
     one.move === other.move &&
+    (one.standby === undefined) === (other.standby === undefined) &&
     isSameList(one.mirrors, other.mirrors) &&
     isSameList(one.syncSet, other.syncSet) &&
     isSameList(one.parted, other.parted) &&

@@ -32,6 +32,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from '../schema/record.ts'
+import type { SitesRecord } from '../schema/site.ts'
 import { withParted } from './parted.ts'
 import { type MetadataState, parameterKey, permissionKey, topicPermissionKey } from './state.ts'
 
@@ -54,6 +55,12 @@ export class Change {
   enableFeatureFlag(name: string): void {
     this.state.featureFlags.add(name)
     this.events.push({ kind: 'featureFlagEnabled', name })
+  }
+
+  replaceSites(sites: SitesRecord): void {
+    const before = this.state.sites
+    this.state.sites = sites
+    this.events.push({ kind: 'sitesChanged', sites, before })
   }
 
   startLineage(record: LineageRecord): void {

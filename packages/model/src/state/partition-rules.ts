@@ -57,6 +57,9 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   rebuildReplica: 'refused',
   growReplicas: 'refused',
   moveQueue: 'refused',
+  setStandbyVhosts: 'refused',
+  rebalanceStandby: 'refused',
+  beginSwitchover: 'refused',
 
   bootstrap: 'transient',
   startLineage: 'transient',
@@ -64,6 +67,8 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   nodeDown: 'transient',
   nodeUnreachable: 'transient',
   nodeReturned: 'transient',
+  standbyUp: 'transient',
+  advanceSwitchover: 'transient',
   setDraining: 'transient',
   setFailureDomain: 'transient',
   setMemberRole: 'transient',

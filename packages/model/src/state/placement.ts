@@ -199,7 +199,7 @@ interface Succession {
   readonly index: number
 }
 
-/** A queue without mirrors is on the same node in every history, so it remembers only its newest epoch. */
+/** A queue that is on the same node in every history remembers only its newest epoch. */
 export function nextEpoch(
   state: MetadataState,
   queue: QueueRecord,
@@ -207,7 +207,8 @@ export function nextEpoch(
 ): Pick<QueueRecord, 'epoch' | 'epochs'> {
   const epoch = (queue.epoch + 1) as Epoch
   const newest = { epoch, begunAt: begunAt(state.lineage, index), leader }
-  return { epoch, epochs: queue.mirrors.length === 0 ? [newest] : [...queue.epochs.slice(1 - EPOCHS_MAX), newest] }
+  const hasOneReplica = queue.mirrors.length === 0 && queue.standby === undefined
+  return { epoch, epochs: hasOneReplica ? [newest] : [...queue.epochs.slice(1 - EPOCHS_MAX), newest] }
 }
 
 export function without(nodes: readonly NodeId[], node: NodeId): readonly NodeId[] {
@@ -285,14 +286,14 @@ function fill(
   return [...mirrors, ...pickSpread(state, placed, candidates, count - mirrors.length)]
 }
 
-/** Completes a new group with members that are down or drained. */
-function fillWithAnyMember(
+/** Completes a new group with members of the primary site that are down or drained. */
+export function fillWithAnyMember(
   state: MetadataState,
   queue: QueueRecord,
   mirrors: readonly NodeId[],
   count: number,
 ): readonly NodeId[] {
-  const others = [...state.members.keys()].filter((id) => id !== queue.leader && !mirrors.includes(id))
+  const others = state.memberIds('primary').filter((id) => id !== queue.leader && !mirrors.includes(id))
   return fill(state, queue, mirrors, others, count)
 }
 

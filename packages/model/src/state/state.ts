@@ -34,6 +34,7 @@ import type {
   TopicPermissionRecord,
   UserRecord,
 } from '../schema/record.ts'
+import { INITIAL_SITES } from '../schema/site.ts'
 import { ProposerSessions } from './proposer-sessions.ts'
 import { RecentDefinitions } from './recent-definitions.ts'
 
@@ -72,6 +73,8 @@ export class MetadataState {
   readonly topicPermissions = new Map<string, TopicPermissionRecord>()
   /** By `parameterKey`. */
   readonly parameters = new Map<string, ParameterRecord>()
+  sites = INITIAL_SITES
+  /** The members of both sites. */
   readonly members = new Map<NodeId, MemberRecord>()
   /** The number of leaders and mirrors on each node; derived. */
   readonly #replicaCounts = new Map<NodeId, number>()
@@ -98,6 +101,23 @@ export class MetadataState {
     const { apart = [] } = this.lineages.at(-1) ?? {}
     const stillApart = apart.filter(({ node, incarnation }) => this.members.get(node)?.incarnation === incarnation)
     return stillApart.map(({ node }) => node)
+  }
+
+  /** Undefined without standby members. */
+  get standbySite(): string | undefined {
+    for (const { site, isStandby } of this.members.values()) if (isStandby) return site
+    return undefined
+  }
+
+  memberIds(site: 'primary' | 'standby'): readonly NodeId[] {
+    const ids: NodeId[] = []
+    for (const { id, isStandby } of this.members.values()) if (isStandby === (site === 'standby')) ids.push(id)
+    return ids
+  }
+
+  /** True for a member of the primary site, running or not. */
+  isPrimary(node: NodeId): boolean {
+    return this.members.get(node)?.isStandby === false
   }
 
   exchange(vhost: VhostName, name: ExchangeName): ExchangeRecord | undefined {

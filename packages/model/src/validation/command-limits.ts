@@ -69,6 +69,8 @@ const LIMITS: Limits = {
   clearParameter: null,
   mergeDefinition: null,
 
+  setStandbyVhosts: ({ vhosts = [] }) => vhosts.map((vhost) => requiredName('vhost', vhost)).find(Boolean),
+
   // These carry only values that nodes generate, or names that must already exist.
   bootstrap: null,
   addMember: null,
@@ -79,6 +81,10 @@ const LIMITS: Limits = {
   nodeDown: null,
   nodeUnreachable: null,
   nodeReturned: null,
+  standbyUp: null,
+  rebalanceStandby: null,
+  beginSwitchover: null,
+  advanceSwitchover: null,
   setDraining: null,
   setFailureDomain: null, // The configuration limits the labels.
   connectionClosed: null,

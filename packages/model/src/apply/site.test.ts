@@ -1,0 +1,170 @@
+import type { Lineage, NodeId, VhostName } from '@warren/kernel'
+import { expect, test } from 'vitest'
+import {
+  addMember,
+  allFlagsExcept,
+  currentCluster,
+  currentNodeUp,
+  declareQueue,
+  hare,
+  mole,
+  nodeDown,
+  type Replica,
+  table,
+  vole,
+} from '../metadata.arbitrary.ts'
+import { Metadata } from '../metadata.ts'
+import type { Command } from '../schema/command.ts'
+import { FEATURE_FLAG_NAMES, WARREN_0_4 } from '../schema/feature-flags.ts'
+
+const [wren, lark] = ['wren-id', 'lark-id'] as [NodeId, NodeId]
+const QUORUM = { arguments: table({ 'x-queue-type': { type: 'longstr', value: 'quorum' } }) }
+const joins = (id: NodeId, site = 'west') => ({ ...addMember(id), site, featureFlags: FEATURE_FLAG_NAMES }) as Command
+const promotes = (node: NodeId): Command => ({
+  kind: 'startLineage',
+  lineage: 7 as Lineage,
+  node,
+  forgotten: [],
+  promotesSite: true,
+})
+const selects = (...vhosts: string[]): Command => ({ kind: 'setStandbyVhosts', vhosts: vhosts as VhostName[] })
+
+function withStandby(): Replica {
+  const replica = currentCluster([hare, mole, vole])
+  replica.do(declareQueue('classic'))
+  replica.do(declareQueue('quorum', QUORUM))
+  replica.do(declareQueue('transient', { durable: false }))
+  replica.do(joins(wren))
+  return replica
+}
+
+function advance(replica: Replica, ...steps: ('pause' | 'finish' | 'cancel')[]): void {
+  const begunAt = replica.metadata.sites.switchover?.begunAt ?? 0
+  for (const step of steps) replica.do({ kind: 'advanceSwitchover', begunAt, step })
+}
+
+function switchOver(replica: Replica): void {
+  replica.do({ kind: 'beginSwitchover' })
+  advance(replica, 'pause', 'finish')
+}
+
+test('the first node of another site copies every durable queue, and is no mirror (SITE-2)', () => {
+  const replica = withStandby()
+  replica.do(declareQueue('later', QUORUM))
+
+  const standbys = ['classic', 'quorum', 'later', 'transient'].map((name) => replica.queue(name)?.standby)
+  expect(standbys).toEqual([wren, wren, wren, undefined])
+  expect(replica.queue('later')?.mirrors).toEqual([mole, vole])
+  expect(Array.from(replica.metadata.members(), ({ id }) => id)).toEqual([hare, mole, vole])
+})
+
+test('a standby member announces its incarnations, but never runs (SITE-1)', () => {
+  const replica = withStandby()
+  const { reachableNodes, ...announced } = currentNodeUp(wren, 3)
+  replica.do({ ...announced, kind: 'standbyUp', featureFlags: FEATURE_FLAG_NAMES })
+
+  expect(replica.metadata.member(wren)).toMatchObject({ incarnation: 3, running: false })
+  expect(replica.metadata.evaluate(currentNodeUp(wren, 4))).toMatchObject({ error: { kind: 'standbyMember' } })
+})
+
+test('a third site, and a standby site without the feature flag, are refused', () => {
+  expect(withStandby().metadata.evaluate(joins(lark, 'north'))).toMatchObject({ error: { kind: 'unknownSite' } })
+  const older = currentCluster([hare], allFlagsExcept(WARREN_0_4))
+  expect(older.metadata.evaluate(joins(wren))).toMatchObject({ error: { kind: 'featureFlagDisabled' } })
+})
+
+test('a disc node of the standby site does not replace the last one of the primary site', () => {
+  const replica = currentCluster([hare])
+  replica.do(joins(wren))
+  const removal = replica.metadata.evaluate({ kind: 'removeMember', id: hare })
+  expect(removal).toMatchObject({ error: { kind: 'lastDiscMember' } })
+})
+
+test('standby replicas move only on request, or when their member is removed (SITE-3)', () => {
+  const replica = withStandby()
+  for (let i = 0; i < 20; i += 1) replica.do(declareQueue(`q${i}`))
+  const holders = () => new Set(Array.from(replica.metadata.queues(), ({ standby }) => standby ?? wren))
+  const { assignedAt } = replica.metadata.sites
+
+  replica.do(joins(lark))
+  expect(holders()).toEqual(new Set([wren]))
+  expect(replica.metadata.sites.assignedAt, 'the lag stays valid').toBe(assignedAt)
+
+  replica.do({ kind: 'rebalanceStandby' })
+  expect(holders()).toEqual(new Set([wren, lark]))
+  expect(replica.metadata.sites.assignedAt).toBe(replica.metadata.appliedIndex)
+
+  replica.do({ kind: 'removeMember', id: lark })
+  expect(holders()).toEqual(new Set([wren]))
+})
+
+test('a switchover covers the vhosts that are not selected until it is cancelled', () => {
+  const replica = withStandby()
+  replica.do(selects('other'))
+  expect(replica.queue('classic')?.standby).toBeUndefined()
+  replica.do({ kind: 'beginSwitchover' })
+  expect(replica.queue('classic')?.standby).toBe(wren)
+  advance(replica, 'cancel')
+  expect(replica.queue('classic')?.standby).toBeUndefined()
+})
+
+test('a switchover swaps the leader and the standby replica, and deletes transient queues (SITE-4, SITE-5)', () => {
+  const replica = withStandby()
+  switchOver(replica)
+
+  expect(replica.metadata.sites).toMatchObject({ primary: 'west', promotions: 0, lastChange: { isPlanned: true } })
+  expect(replica.queue('classic')).toMatchObject({ leader: wren, standby: hare, epoch: 2, state: 'down' })
+  expect(replica.queue('transient')).toBeUndefined()
+  expect(replica.metadata.member(hare)).toMatchObject({ isStandby: true, running: false })
+
+  replica.do(currentNodeUp(wren, 1))
+  expect(replica.queue('quorum')).toMatchObject({ state: 'running', mirrors: [], syncSet: [wren], quorum: [wren] })
+})
+
+test('a group regains its size when the larger site is the primary again', () => {
+  const replica = withStandby()
+  switchOver(replica)
+  replica.do(currentNodeUp(wren, 1))
+  switchOver(replica)
+  expect(replica.queue('quorum')).toMatchObject({ leader: hare, mirrors: [mole, vole], syncSet: [hare], parted: [] })
+})
+
+test('a switchover does not finish before its pause, or after the removal of a standby member (SITE-6)', () => {
+  const replica = withStandby()
+  replica.do(joins(lark))
+  replica.do({ kind: 'beginSwitchover' })
+  advance(replica, 'finish', 'pause')
+  expect(replica.metadata.sites).toMatchObject({ primary: 'default', switchover: { phase: 'paused' } })
+
+  const begunAt = replica.metadata.sites.switchover?.begunAt ?? 0
+  replica.do({ kind: 'removeMember', id: lark })
+  replica.do({ kind: 'advanceSwitchover', begunAt, step: 'finish' })
+  expect(replica.metadata.sites).toMatchObject({ primary: 'default', switchover: undefined })
+})
+
+test('a promotion is counted, and a queue without a standby replica continues in the new site (SITE-5)', () => {
+  const replica = withStandby()
+  replica.do(selects('other'))
+  replica.do(nodeDown(hare, 1))
+  replica.do(promotes(wren))
+  replica.do(currentNodeUp(wren, 1))
+
+  expect(replica.metadata.sites).toMatchObject({ primary: 'west', promotions: 1, lastChange: { isPlanned: false } })
+  expect(replica.queue('classic')).toMatchObject({ leader: wren, standby: undefined, state: 'running' })
+})
+
+test('a standby member starts no lineage without a promotion', () => {
+  const outcome = withStandby().metadata.evaluate({ kind: 'startLineage', lineage: 7, node: wren, forgotten: [] })
+  expect(outcome).toMatchObject({ error: { kind: 'standbyMember' } })
+})
+
+test('a snapshot keeps the sites', () => {
+  const replica = withStandby()
+  replica.do(selects('/'))
+  replica.do(promotes(wren))
+  replica.do({ kind: 'beginSwitchover' })
+
+  const restored = Metadata.restore(replica.metadata.snapshot())
+  expect(restored.sites).toEqual(replica.metadata.sites)
+  expect(restored.hash()).toBe(replica.metadata.hash())
+})

@@ -1,0 +1,135 @@
+/**
+ * Commands that concern the standby site, and the change of the primary site (decision 0069).
+ *
+ * SITE-4 One command changes the primary site. It takes every member down, and so deletes everything transient. The
+ * members of both sites then restart in their new roles.
+ * SITE-5 The standby replica of each queue becomes its leader in a new epoch, and the former leader becomes its standby
+ * replica. A queue without a standby replica continues empty.
+ * SITE-6 A switchover finishes only from the phase `paused` of the same attempt. A new lineage cancels it, and so does
+ * the removal of a standby member or a change of its role, because the standby site may then be unable to take over.
+ */
+import { type NodeId, present } from '@warren/kernel'
+import { begunAt } from '../history/lineage.ts'
+import { missingFeatureFlags } from '../schema/feature-flags.ts'
+import { needsMajority } from '../schema/queue-types.ts'
+import type { QueueRecord } from '../schema/record.ts'
+import { replicaCount, replicasWanted } from '../schema/replica-count.ts'
+import type { AdvanceSwitchover, SetStandbyVhosts, StandbyUp } from '../schema/site.ts'
+import type { Change } from '../state/change.ts'
+import { change, type Decision, keep, refuse } from '../state/decision.ts'
+import { fillWithAnyMember, nextEpoch } from '../state/placement.ts'
+import { assignStandbys, isCovered, nodeFor, reassignStandbys } from '../state/standby-placement.ts'
+import type { MetadataState } from '../state/state.ts'
+import { takeAllDown, takeDown } from './node.ts'
+
+export function decideStandbyUp(state: MetadataState, command: StandbyUp): Decision {
+  const { node, incarnation, host, clusterPort, amqpPort, version, featureFlags } = command
+  const member = state.members.get(node)
+  if (member === undefined) return refuse({ kind: 'noSuchMember', node })
+  if (!member.isStandby || incarnation <= member.incarnation) return keep()
+  const missing = missingFeatureFlags(state.featureFlags, featureFlags)
+  if (missing.length > 0) return refuse({ kind: 'featureFlagsMissing', node: member.name, flags: missing })
+
+  return change((target) => {
+    const announced = { incarnation, host, clusterPort, amqpPort, version, featureFlags }
+    target.replaceMember('memberChanged', { ...member, ...announced, returns: 0 })
+    state.proposers.forget(member.id, incarnation)
+  })
+}
+
+export function decideSetStandbyVhosts(state: MetadataState, command: SetStandbyVhosts): Decision {
+  const vhosts = command.vhosts === undefined ? undefined : [...new Set(command.vhosts)].sort()
+  if (JSON.stringify(vhosts) === JSON.stringify(state.sites.vhosts)) return keep()
+  if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
+
+  return change((target) => {
+    target.replaceSites({ ...state.sites, vhosts })
+    reassignStandbys(target, 'keep')
+  })
+}
+
+export function decideRebalanceStandby(state: MetadataState): Decision {
+  if (state.memberIds('standby').length === 0) return refuse({ kind: 'siteConflict', reason: 'noStandby' })
+  if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
+  return change((target) => reassignStandbys(target, 'rebalance'))
+}
+
+export function decideBeginSwitchover(state: MetadataState): Decision {
+  if (state.sites.switchover !== undefined) return keep()
+  const standbys = [...state.members.values()].filter(({ isStandby }) => isStandby)
+  if (standbys.length === 0) return refuse({ kind: 'siteConflict', reason: 'noStandby' })
+  if (!standbys.some(({ role }) => role === 'disc')) return refuse({ kind: 'siteConflict', reason: 'noStandbyDisc' })
+
+  return change((target) => {
+    target.replaceSites({ ...state.sites, switchover: { begunAt: target.index, phase: 'copying' } })
+    assignStandbys(target, 'keep') // The lag of the vhosts that were covered before stays valid.
+  })
+}
+
+/** SITE-6 */
+export function decideAdvanceSwitchover(state: MetadataState, command: AdvanceSwitchover): Decision {
+  const { switchover } = state.sites
+  if (switchover?.begunAt !== command.begunAt) return keep()
+  if (command.step === 'cancel') return change(cancelSwitchover)
+
+  if (command.step === 'pause') {
+    if (switchover.phase !== 'copying') return keep()
+    return change((target) => target.replaceSites({ ...state.sites, switchover: { ...switchover, phase: 'paused' } }))
+  }
+
+  if (switchover.phase !== 'paused') return keep()
+  const standby = present(state.standbySite, 'SITE-6: a switchover ends when a standby member is removed')
+  return change((target) => changePrimarySite(target, standby, 'planned'))
+}
+
+/** Does nothing unless a switchover is in progress. */
+export function cancelSwitchover(target: Change): void {
+  const { sites } = target.state
+  if (sites.switchover === undefined) return
+  target.replaceSites({ ...sites, switchover: undefined })
+  assignStandbys(target, 'keep')
+}
+
+/** SITE-4. `site` must be the standby site. */
+export function changePrimarySite(target: Change, site: string, mode: 'planned' | 'forced'): void {
+  const { state, index } = target
+  takeAllDown(target, undefined, 'failed')
+  for (const member of [...state.members.values()]) if (member.mayReturn) takeDown(target, member, 'failed')
+
+  for (const member of [...state.members.values()]) {
+    target.replaceMember('memberChanged', { ...member, isStandby: member.site !== site })
+  }
+  const lastChange = { begunAt: begunAt(state.lineage, index), isPlanned: mode === 'planned' }
+  target.replaceSites({ ...state.sites, primary: site, assignedAt: index, switchover: undefined, lastChange })
+
+  const primaries = state.memberIds('primary')
+  for (const queue of state.queuesWhere(() => true)) {
+    target.putQueue(state.shared.record(inNewSite(state, queue, primaries, index)))
+  }
+}
+
+/** SITE-5. The queue runs after its new leader's `nodeUp`, which also places the mirrors that its policy asks for. */
+function inNewSite(state: MetadataState, queue: QueueRecord, primaries: readonly NodeId[], index: number): QueueRecord {
+  const leader = queue.standby ?? present(nodeFor(queue, primaries), 'the new primary site has a member')
+  const alone: QueueRecord = {
+    ...queue,
+    ...nextEpoch(state, queue, { successor: leader, index }),
+    leader,
+    standby: isCovered(state, queue) ? queue.leader : undefined,
+    mirrors: [],
+    mirrorsChangedAt: index,
+    syncSet: [leader],
+    parted: [],
+    quorum: needsMajority(queue) ? [leader] : [],
+    state: 'down',
+    move: undefined,
+    isForming: false,
+  }
+  if (!needsMajority(queue)) return alone
+
+  // A group that does not fit a smaller site regains its size in the next site that has enough members.
+  const size = replicasWanted(queue, primaries.length)
+  const formerSize = Math.max(replicaCount(queue), queue.formerGroupSize ?? 0)
+  const formerGroupSize = formerSize > size ? formerSize : undefined
+  return { ...alone, mirrors: fillWithAnyMember(state, alone, [], size - 1), formerGroupSize }
+}

@@ -1,0 +1,45 @@
+/** Converts the state of the sites, and their commands, to and from protobuf messages. */
+import type { VhostName } from '@warren/kernel'
+import { type AdvanceSwitchover, type SitesRecord, SWITCHOVER_STEPS } from '../schema/site.ts'
+import { embedded, MalformedError, type Read, type Written, wireInteger } from './wire.ts'
+
+export function writeSites(sites: SitesRecord): Written<'Sites'> {
+  const { primary, promotions, vhosts, assignedAt, switchover, lastChange } = sites
+  return {
+    primary,
+    promotions,
+    vhosts: writeStandbyVhosts(vhosts),
+    assignedAt,
+    switchoverBegunAt: switchover?.begunAt ?? null,
+    isPaused: switchover?.phase === 'paused',
+    changedAt: lastChange?.begunAt ?? null,
+    wasPlanned: lastChange?.isPlanned === true,
+  }
+}
+
+export function readSites(message: Read<'Sites'>): SitesRecord {
+  const { primary, switchoverBegunAt, isPaused, changedAt, wasPlanned } = message
+  const phase = isPaused ? 'paused' : 'copying'
+  return {
+    primary,
+    promotions: wireInteger(message.promotions),
+    vhosts: readStandbyVhosts(embedded<'StandbyVhosts'>(message.vhosts)),
+    assignedAt: wireInteger(message.assignedAt),
+    switchover: switchoverBegunAt == null ? undefined : { begunAt: wireInteger(switchoverBegunAt), phase },
+    lastChange: changedAt == null ? undefined : { begunAt: wireInteger(changedAt), isPlanned: wasPlanned },
+  }
+}
+
+export function writeStandbyVhosts(vhosts: readonly VhostName[] | undefined): Written<'StandbyVhosts'> {
+  return { isSelection: vhosts !== undefined, names: [...(vhosts ?? [])] }
+}
+
+export function readStandbyVhosts({ isSelection, names }: Read<'StandbyVhosts'>): readonly VhostName[] | undefined {
+  return isSelection ? (names as VhostName[]) : undefined
+}
+
+export function readAdvanceSwitchover(message: Read<'AdvanceSwitchover'>): AdvanceSwitchover {
+  const step = SWITCHOVER_STEPS.find((known) => known === message.step)
+  if (step === undefined) throw new MalformedError('a step of a switchover is unknown')
+  return { kind: 'advanceSwitchover', begunAt: wireInteger(message.begunAt), step }
+}

@@ -1,0 +1,88 @@
+/** The sites of a cluster: a primary site that serves clients, and at most one standby site (decision 0069). */
+import type { Incarnation, NodeId, VhostName } from '@warren/kernel'
+
+/** The site of a node whose configuration names none. */
+export const DEFAULT_SITE = 'default'
+
+export interface SitesRecord {
+  /** The name of the primary site. The members of any other site are standby members. */
+  readonly primary: string
+  /** The number of forced promotions. Of two lineages, the one with more promotions wins. */
+  readonly promotions: number
+  /** The vhosts whose queues the standby site copies. Undefined means all. */
+  readonly vhosts: readonly VhostName[] | undefined
+  /**
+   * The Raft index of the last command after which some existing queue needed a first copy. A lag that was measured
+   * before that index says nothing about the present standby replicas.
+   */
+  readonly assignedAt: number
+  /** The planned switchover that is in progress. */
+  readonly switchover: Switchover | undefined
+  /** Undefined if the primary site has never changed. */
+  readonly lastChange: SiteChange | undefined
+}
+
+export interface Switchover {
+  /** The Raft index of `beginSwitchover`, which identifies the attempt. */
+  readonly begunAt: number
+  /** `copying`: every durable queue is copied, with its transient messages. `paused`: the primary site serves no client. */
+  readonly phase: 'copying' | 'paused'
+}
+
+/** The command that made the primary site the primary. */
+export interface SiteChange {
+  /** The lineage and Raft index, as in the `EpochRecord` of the epoch that the command began in every queue. */
+  readonly begunAt: number
+  /** True for a switchover, before which the standby replicas had everything. */
+  readonly isPlanned: boolean
+}
+
+export const INITIAL_SITES: SitesRecord = {
+  primary: DEFAULT_SITE,
+  promotions: 0,
+  vhosts: undefined,
+  assignedAt: 0,
+  switchover: undefined,
+  lastChange: undefined,
+}
+
+/** Announces a new incarnation of a standby member, which still does not count as running. Ignored for other members. */
+export interface StandbyUp {
+  readonly kind: 'standbyUp'
+  readonly node: NodeId
+  readonly incarnation: Incarnation
+  readonly host: string
+  readonly clusterPort: number
+  readonly amqpPort: number
+  readonly version: string
+  readonly featureFlags: readonly string[]
+}
+
+/** Selects the vhosts that the standby site copies. They need not exist yet. */
+export interface SetStandbyVhosts {
+  readonly kind: 'setStandbyVhosts'
+  /** Undefined selects all vhosts. */
+  readonly vhosts: readonly VhostName[] | undefined
+}
+
+/** Spreads the standby replicas evenly over the standby members. A replica that moves is copied again. */
+export interface RebalanceStandby {
+  readonly kind: 'rebalanceStandby'
+}
+
+/** Starts a planned switchover. Has no effect while one is in progress. */
+export interface BeginSwitchover {
+  readonly kind: 'beginSwitchover'
+}
+
+export const SWITCHOVER_STEPS = ['pause', 'finish', 'cancel'] as const
+
+/** Ignored unless the attempt is still in progress, and in the phase that precedes the step. */
+export interface AdvanceSwitchover {
+  readonly kind: 'advanceSwitchover'
+  /** As in `Switchover`. */
+  readonly begunAt: number
+  readonly step: (typeof SWITCHOVER_STEPS)[number]
+}
+
+export type SiteCommand = StandbyUp | SetStandbyVhosts | RebalanceStandby | BeginSwitchover | AdvanceSwitchover
