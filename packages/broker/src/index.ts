@@ -99,6 +99,7 @@ export { KIND_STREAM, readConsumerFacts, writeConsumerFacts } from './queues/wir
 export { isAnyDelaying, publishDelayed } from './routing/delayed-publish.ts'
 export { isReplyName, REPLY_NAME_PREFIX } from './routing/reply-names.ts'
 export { isHistoryOnly, isNoneUp, type Route, RouteCache, UnopenedQueues } from './routing/route-cache.ts'
+export type { Mark, MarkReport, StandbySource } from './standby/standby-source.ts'
 export { Histogram } from './statistics/histogram.ts'
 export type { DeadByType } from './statistics/node-counts.ts'
 export { BURST_FACTOR, type QueueTrend, type RecentRates } from './statistics/queue-trends.ts'

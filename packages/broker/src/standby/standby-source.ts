@@ -1,0 +1,32 @@
+/** The interface between the rounds of a standby site and the data that a primary node copies to it (decision 0069). */
+
+export interface Mark {
+  /** Ascends within a lineage, also from one Raft leader to the next. */
+  readonly round: number
+  /** True if the previous round was clean, so that this round can release the changes before the previous marks. */
+  readonly mayRelease: boolean
+  /** The changes before this node's mark of that round are released. 0 if the Raft leader has released none. */
+  readonly releasedRound: number
+}
+
+export interface MarkReport {
+  /**
+   * True if the standby members have on disk everything that this node had confirmed when it was asked, and have applied
+   * the released changes.
+   */
+  readonly isClean: boolean
+  /** Increases whenever a queue falls behind, and whenever this node begins or ceases to lead a covered queue. */
+  readonly gaps: number
+  /** The queues whose standby replicas may lack something. */
+  readonly behindCount: number
+  /** An estimate of the bytes that the standby members lack. */
+  readonly pendingBytes: number
+}
+
+/** The queues of a node are one source, and its streams another. */
+export interface StandbySource {
+  /** Calls `done` at most once. A source that still waits for a standby member drops the call at its next mark. */
+  mark(mark: Mark, done: (report: MarkReport) => void): void
+  /** The report of a round that cannot be awaited any longer. It is never clean. */
+  reportNow(): MarkReport
+}
