@@ -1,5 +1,15 @@
 /** Dispatches a command to the function that decides it. */
 
+import {
+  decideAddUser,
+  decideChangePassword,
+  decideClearPermissions,
+  decideClearTopicPermissions,
+  decideDeleteUser,
+  decideSetPermissions,
+  decideSetTopicPermissions,
+  decideSetUserTags,
+} from './apply/access/user.ts'
 import { decideBind, decideChangeBindings, decideUnbind } from './apply/binding.ts'
 import { decideChangeQueue } from './apply/change-queue.ts'
 import { decideBootstrap, decideEnableFeatureFlag, decideSetClusterName, decideStartLineage } from './apply/cluster.ts'
@@ -44,16 +54,6 @@ import {
   decideSetStandbyVhosts,
   decideStandbyUp,
 } from './apply/site.ts'
-import {
-  decideAddUser,
-  decideChangePassword,
-  decideClearPermissions,
-  decideClearTopicPermissions,
-  decideDeleteUser,
-  decideSetPermissions,
-  decideSetTopicPermissions,
-  decideSetUserTags,
-} from './apply/user.ts'
 import { decideAddVhost, decideDeleteVhost } from './apply/vhost.ts'
 import { decideMergeDefinition, decideSettleDefinitions } from './merge-definition.ts'
 import type { Command } from './schema/command.ts'

@@ -87,7 +87,7 @@ export {
 } from './schema/quorum.ts'
 export * from './schema/record.ts'
 export { replicaCount, replicasWanted } from './schema/replica-count.ts'
-export * from './schema/site.ts'
+export * from './schema/sites/site.ts'
 export { proposerName } from './state/proposer-sessions.ts'
 export { gain as spreadGain, hasLabels } from './state/spread.ts'
 export type { Access } from './users/access-control.ts'

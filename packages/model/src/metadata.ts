@@ -70,7 +70,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from './schema/record.ts'
-import type { SitesRecord } from './schema/site.ts'
+import type { SitesRecord } from './schema/sites/site.ts'
 import { Change } from './state/change.ts'
 import { countLimitRefusal } from './state/count-limit.ts'
 import { partitionRefusal } from './state/partition-rules.ts'

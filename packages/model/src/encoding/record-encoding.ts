@@ -38,7 +38,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from '../schema/record.ts'
-import { DEFAULT_SITE } from '../schema/site.ts'
+import { DEFAULT_SITE } from '../schema/sites/site.ts'
 import type { MetadataState } from '../state/state.ts'
 import { bytesToTable, embedded, MalformedError, type Read, tableToBytes, type Written, wireInteger } from './wire.ts'
 

@@ -1,6 +1,6 @@
 /** Converts the state of the sites, and their commands, to and from protobuf messages. */
 import type { VhostName } from '@warren/kernel'
-import { type AdvanceSwitchover, type SitesRecord, SWITCHOVER_STEPS } from '../schema/site.ts'
+import { type AdvanceSwitchover, type SitesRecord, SWITCHOVER_STEPS } from '../schema/sites/site.ts'
 import { embedded, MalformedError, type Read, type Written, wireInteger } from './wire.ts'
 
 export function writeSites(sites: SitesRecord): Written<'Sites'> {

@@ -4,7 +4,7 @@
  */
 import { warren } from '../generated/metadata.js'
 import type { QueueRecord } from '../schema/record.ts'
-import { INITIAL_SITES } from '../schema/site.ts'
+import { INITIAL_SITES } from '../schema/sites/site.ts'
 import type { MetadataState } from '../state/state.ts'
 import {
   writeBinding,

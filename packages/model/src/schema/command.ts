@@ -29,7 +29,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from './record.ts'
-import type { SiteCommand } from './site.ts'
+import type { SiteCommand } from './sites/site.ts'
 
 /**
  * A cluster's first boot. Creates the vhost `/` and the administrator guest with all permissions. Has no effect a

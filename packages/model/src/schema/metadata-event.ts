@@ -16,7 +16,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from './record.ts'
-import type { SitesRecord } from './site.ts'
+import type { SitesRecord } from './sites/site.ts'
 
 export type QueueDeletedReason = 'deleted' | 'nodeDown' | 'connectionClosed' | 'memberRemoved'
 

@@ -200,7 +200,7 @@ export interface QueueRecord {
   readonly parted: readonly NodeId[]
   /** The replicas of a quorum queue that have every confirmed message, running or not. See schema/quorum.ts. */
   readonly quorum: readonly NodeId[]
-  /** The standby member that copies the queue. See state/standby-placement.ts. */
+  /** The standby member that copies the queue. See state/sites/standby-placement.ts. */
   readonly standby: NodeId | undefined
   /** `down`: its leader's node is not running and no synchronised mirror could take over. */
   readonly state: 'running' | 'down'

@@ -32,7 +32,7 @@ import type {
   UserRecord,
   VhostRecord,
 } from '../schema/record.ts'
-import type { SitesRecord } from '../schema/site.ts'
+import type { SitesRecord } from '../schema/sites/site.ts'
 import { withParted } from './parted.ts'
 import { type MetadataState, parameterKey, permissionKey, topicPermissionKey } from './state.ts'
 

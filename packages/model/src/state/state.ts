@@ -34,7 +34,7 @@ import type {
   TopicPermissionRecord,
   UserRecord,
 } from '../schema/record.ts'
-import { INITIAL_SITES } from '../schema/site.ts'
+import { INITIAL_SITES } from '../schema/sites/site.ts'
 import { ProposerSessions } from './proposer-sessions.ts'
 import { RecentDefinitions } from './recent-definitions.ts'
 

@@ -7,10 +7,10 @@
  * SITE-3 A standby replica stays on its member, also while that member is away, because a move needs a new first copy.
  */
 import type { NodeId } from '@warren/kernel'
-import { hashText } from '../routing/matchers/text-hash.ts'
-import type { QueueRecord } from '../schema/record.ts'
-import type { Change } from './change.ts'
-import type { MetadataState } from './state.ts'
+import { hashText } from '../../routing/matchers/text-hash.ts'
+import type { QueueRecord } from '../../schema/record.ts'
+import type { Change } from '../change.ts'
+import type { MetadataState } from '../state.ts'
 
 type QueueFacts = Pick<QueueRecord, 'vhost' | 'name' | 'durable'>
 

@@ -1,7 +1,7 @@
 /** Users of the internal authentication backend, and their permissions. */
 
 import type { UserName, VhostName } from '@warren/kernel'
-import { compilePattern } from '../patterns/pattern.ts'
+import { compilePattern } from '../../patterns/pattern.ts'
 import type {
   AddUser,
   ChangePassword,
@@ -11,12 +11,12 @@ import type {
   SetPermissions,
   SetTopicPermissions,
   SetUserTags,
-} from '../schema/command.ts'
-import type { DomainError } from '../schema/domain-error.ts'
-import { LOOK_AROUND } from '../schema/feature-flags.ts'
-import { USER_LIMITS } from '../schema/parameters.ts'
-import { change, type Decision, keep, refuse } from '../state/decision.ts'
-import { type MetadataState, parameterKey } from '../state/state.ts'
+} from '../../schema/command.ts'
+import type { DomainError } from '../../schema/domain-error.ts'
+import { LOOK_AROUND } from '../../schema/feature-flags.ts'
+import { USER_LIMITS } from '../../schema/parameters.ts'
+import { change, type Decision, keep, refuse } from '../../state/decision.ts'
+import { type MetadataState, parameterKey } from '../../state/state.ts'
 
 export function decideAddUser(state: MetadataState, command: AddUser): Decision {
   const { name, passwordHash, tags } = command
