@@ -1,3 +1,13 @@
+export { CopyRegistry, type CopySource } from './copies/copy-registry.ts'
+export type { LocalCopy, SavedState } from './copies/saved-copy.ts'
+export {
+  type SavedEntry,
+  type SavedList,
+  SavedMessages,
+  type SavedOutcome,
+  type SavedRefusal,
+  type SavedSelection,
+} from './copies/saved-messages.ts'
 export { type DropLimits, stricterLimit } from './drop-limits.ts'
 export {
   isSameQueue,

@@ -2,11 +2,9 @@
 
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { parseJson } from '@warren/model'
+import { isCount, isRuns, type Runs } from './copies/runs.ts'
 import type { DropLimits } from './drop-limits.ts'
 import type { SalvageFileFormat } from './salvage-file.ts'
-
-/** Pairs of a first index and a count, ascending, neither touching nor overlapping. */
-export type Runs = readonly (readonly [first: number, count: number])[]
 
 export interface SalvageFileFacts {
   /** The format of both files. */
@@ -64,21 +62,4 @@ export function parseSalvageFileFacts(bytes: Uint8Array): SalvageFileFacts | und
 export function parseObject(bytes: Uint8Array): { readonly [key: string]: unknown } | undefined {
   const json = parseJson(Buffer.from(bytes).toString())
   return typeof json === 'object' && json !== null ? (json as { readonly [key: string]: unknown }) : undefined
-}
-
-export function isRuns(value: unknown): value is Runs {
-  if (!Array.isArray(value)) return false
-  let end = -1
-  for (const run of value as readonly unknown[]) {
-    if (!Array.isArray(run) || run.length !== 2) return false
-    const [first, count] = run as readonly unknown[]
-    if (!isCount(first) || !isCount(count) || count === 0 || first <= end || !isCount(first + count)) return false
-    end = first + count
-  }
-  return true
-}
-
-/** Whether the value is a non-negative safe integer. */
-export function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
 }

@@ -5,7 +5,7 @@
 import { jsonObject, type RequestType } from '@warren/cluster'
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
-import { isCount, isRuns, type Runs } from './salvage-file-facts.ts'
+import { countOf, isCount, isRuns, type Runs, toIndexRuns, toRuns } from './copies/runs.ts'
 import type { SalvagePort } from './salvage-port.ts'
 
 /** The most indexes in one question. Looking them up takes a few milliseconds. */
@@ -102,13 +102,6 @@ export async function askPublished(
   return published === 'yes' || published === 'no' || published === 'unknown' ? published : undefined
 }
 
-export function toIndexRuns(runs: Runs): IndexRuns {
-  return new IndexRuns(
-    Float64Array.from(runs, ([first]) => first),
-    Float64Array.from(runs, ([, count]) => count),
-  )
-}
-
 /** Undefined unless the answer is a subset of `asked`. */
 function parseStored(answer: SalvageAnswer | undefined, asked: Runs): Runs | undefined {
   const held = answer?.held
@@ -125,12 +118,7 @@ function storedOf(uid: QueueUid, runs: Runs, port: SalvagePort): Runs | null {
       if (isStored) held.push(index)
     }
   }
-  const { firsts, counts } = IndexRuns.of(held)
-  return Array.from(firsts, (first, i) => [first, counts[i] as number]) // Both arrays have the same length.
-}
-
-function countOf(runs: Runs): number {
-  return runs.reduce((sum, [, count]) => sum + count, 0)
+  return toRuns(IndexRuns.of(held))
 }
 
 function* pieces(runs: Runs): Generator<Runs> {

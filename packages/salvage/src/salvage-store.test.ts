@@ -1,7 +1,8 @@
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { isRuns, parseSalvageFileFacts, type SalvageFileFacts } from './salvage-file-facts.ts'
+import { isRuns } from './copies/runs.ts'
+import { parseSalvageFileFacts, type SalvageFileFacts } from './salvage-file-facts.ts'
 import { SalvageStore } from './salvage-store.ts'
 
 const FACTS: SalvageFileFacts = {

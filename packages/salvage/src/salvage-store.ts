@@ -6,8 +6,8 @@
  * dealt with. Former mirrors ask for that before they delete their own copies, unless they may have had more messages.
  */
 import type { Disk, NodeId } from '@warren/kernel'
+import { isCount } from './copies/runs.ts'
 import {
-  isCount,
   parseObject,
   parseSalvageFileFacts,
   type SalvageFileFacts,

@@ -22,6 +22,7 @@ import {
 import type { Metadata } from '@warren/model'
 import { IndexRuns, readProducerNote, SettleRanges } from '@warren/queue'
 import type { Crc32, MessageLog, Notes, RecoveredQueue, RecoveredQueues } from '@warren/storage'
+import type { Runs } from './copies/runs.ts'
 import { stricterLimit } from './drop-limits.ts'
 import {
   type DroppedMessages,
@@ -34,7 +35,7 @@ import {
   writeHistory,
 } from './lost-history.ts'
 import { SalvageFileWriter } from './salvage-file.ts'
-import { type Runs, SALVAGE_FORMAT, type SalvageFileFacts } from './salvage-file-facts.ts'
+import { SALVAGE_FORMAT, type SalvageFileFacts } from './salvage-file-facts.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './salvage-plan.ts'
 import { SalvageStore } from './salvage-store.ts'
 

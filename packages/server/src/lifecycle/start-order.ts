@@ -30,7 +30,15 @@ import {
 } from '@warren/kernel'
 import type { MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
-import { DirectorySalvagePort, Salvager, SalvageStore, saveForSalvage, sumSharedLimits } from '@warren/salvage'
+import {
+  CopyRegistry,
+  DirectorySalvagePort,
+  Salvager,
+  SalvageStore,
+  SavedMessages,
+  saveForSalvage,
+  sumSharedLimits,
+} from '@warren/salvage'
 import { Broker, type BrokerOptions } from '@warren/session'
 import { MessageLog } from '@warren/storage'
 import { openStreamStorage, type StreamOptions } from '@warren/streams'
@@ -116,6 +124,8 @@ export interface ApplicationCore {
   readonly broker: Broker
   readonly messageLog: MessageLog
   readonly salvager: Salvager
+  /** Lists, republishes and discards the saved messages of all nodes. */
+  readonly savedMessages: SavedMessages
   stop(): Promise<void>
 }
 
@@ -172,6 +182,8 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   raft.releaseRecovery()
   await restoreLostDefinitions(disk, metadata, timers, log.scope('cluster'))
   await sumSharedLimits(disk, metadata.metadata)
+  const registry = await CopyRegistry.open({ disk, self: options.self.id, metadata, timers, log: log.scope('queue') })
+  onStop('saved copies', () => registry.stop())
   let queueWrites = (): number => 0
   const brokerOptions = { ...options, ...options.brokerTime }
   const streams = await openStreams(brokerOptions, onStop, () => queueWrites())
@@ -194,7 +206,11 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   onStop('partition handler', () => partitions.stop())
   const salvager = await startSalvage(options, metadata, broker)
   onStop('salvage', () => salvager.stop())
-  return ok(host.complete({ metadata, broker, messageLog, salvager, stop }, opened, clientListeners, onStop))
+  registry.serve()
+  const savedMessages = new SavedMessages({ registry, metadata, clock: options.clock })
+  return ok(
+    host.complete({ metadata, broker, messageLog, salvager, savedMessages, stop }, opened, clientListeners, onStop),
+  )
 }
 
 async function startMetadata(

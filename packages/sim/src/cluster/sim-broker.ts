@@ -3,7 +3,7 @@ import type { QueueDirectory } from '@warren/broker'
 import type { MetadataService } from '@warren/cluster'
 import type { Incarnation, NodeId, Random, Timers } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import type { Salvager } from '@warren/salvage'
+import type { Salvager, SavedMessages } from '@warren/salvage'
 import type { Fence, FencedConnection, StoredParts } from '@warren/server/lifecycle'
 import type { Broker } from '@warren/session'
 import type { MessageLog } from '@warren/storage'
@@ -52,6 +52,7 @@ export class SimBroker {
   /** Set before the listeners open. */
   fence: Fence | undefined = undefined
   salvager: Salvager | undefined = undefined
+  savedMessages: SavedMessages | undefined = undefined
   /** Until this true time it may serve although it was declared down, because a firewall made it look as if it had exited. */
   falselyDownUntilMs = Number.NEGATIVE_INFINITY
   readonly #random: Random

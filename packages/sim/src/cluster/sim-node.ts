@@ -406,6 +406,7 @@ export class SimNode {
       },
       complete: (started, { host }) => {
         host.salvager = started.salvager
+        host.savedMessages = started.savedMessages
         return { ...started, host }
       },
     })

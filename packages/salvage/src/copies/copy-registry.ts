@@ -1,0 +1,267 @@
+/**
+ * This node's copies of saved messages with the decisions on them, and its view of the other nodes' copies. The queues are
+ * one source of copies, and the streams another.
+ *
+ * DECISION-1 A decision is on disk before the node acts on it or confirms it.
+ * DECISION-2 The record of a resolved copy stays until every member has answered, and none has an unresolved copy of the
+ * same queue.
+ */
+import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
+import {
+  assertNever,
+  type Disk,
+  errorMessage,
+  fail,
+  type Log,
+  type NodeId,
+  ok,
+  type QueueUid,
+  type Result,
+  type Timer,
+  type Timers,
+} from '@warren/kernel'
+import { WARREN_0_4 } from '@warren/model'
+import { DecisionFile } from './decision-file.ts'
+import { isCount } from './runs.ts'
+import { type Decision, isSavedCopy, type LocalCopy, type SavedCopy } from './saved-copy.ts'
+
+/** A page ends after this many bytes, so that it does not delay the heartbeats on its lane. */
+const PAGE_BYTES = 131_072
+const PRUNE_INTERVAL_MS = 60_000
+
+export interface CopySource {
+  /** With a uid, only the copies of that queue. */
+  copies(uid: QueueUid | undefined): Iterable<LocalCopy>
+  /** Called when the source should act on the decisions. */
+  wake(): void
+}
+
+/** An absent field selects all. */
+export interface CopyFilter {
+  readonly vhost?: string | undefined
+  readonly queue?: string | undefined
+  readonly uid?: QueueUid | undefined
+}
+
+/** `copies` returns the page after the id `after`. `start` follows once every node has answered `decide`. */
+type Question =
+  | ({ readonly kind: 'copies'; readonly after: string } & CopyFilter)
+  | { readonly kind: 'decide'; readonly ids: readonly string[]; readonly decision: Decision }
+  | { readonly kind: 'start' }
+
+interface Answer {
+  readonly copies: readonly SavedCopy[]
+  readonly hasMore: boolean
+}
+
+const NO_COPIES: Answer = { copies: [], hasMore: false }
+
+/** Needs `WARREN_0_4`. */
+const COPIES_REQUEST: RequestType<Question, Answer> = {
+  name: 'saved-copies',
+  question: jsonObject<Question & { after?: string; ids?: readonly string[]; decision?: Decision }>(
+    ({ kind, after, ids, decision }) => {
+      if (kind === 'decide') return Array.isArray(ids) && isDecision(decision)
+      return kind === 'start' || (kind === 'copies' && typeof after === 'string')
+    },
+  ),
+  answer: jsonObject(({ copies }) => Array.isArray(copies) && copies.every(isSavedCopy)),
+  timeoutMs: 5_000,
+}
+
+export interface GatheredCopies {
+  readonly copies: readonly SavedCopy[]
+  readonly unanswered: readonly NodeId[]
+}
+
+export interface CopyRegistryOptions {
+  /** The data directory. */
+  readonly disk: Disk
+  readonly self: NodeId
+  readonly metadata: Pick<MetadataAccess, 'metadata' | 'request' | 'handle' | 'reachable'>
+  readonly timers: Timers
+  readonly log: Log
+}
+
+export class CopyRegistry {
+  readonly #options: CopyRegistryOptions
+  readonly #decisions: DecisionFile
+  readonly #sources: CopySource[] = []
+  #pruneTimer: Timer | undefined = undefined
+  #isStopped = false
+
+  private constructor(options: CopyRegistryOptions, decisions: DecisionFile) {
+    this.#options = options
+    this.#decisions = decisions
+  }
+
+  static async open(options: CopyRegistryOptions): Promise<CopyRegistry> {
+    return new CopyRegistry(options, await DecisionFile.open(options.disk, options.log))
+  }
+
+  add(source: CopySource): void {
+    this.#sources.push(source)
+  }
+
+  /** Call it once all sources are added: a decided copy that no source has counts as republished. */
+  serve(): void {
+    answerPeers(this.#options.metadata, COPIES_REQUEST, (question, respond) => this.#answer(question, respond))
+    this.#pruneLater()
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#pruneTimer?.cancel()
+    await this.#decisions.settled()
+  }
+
+  /** False while older nodes may be members. They do not report their copies. */
+  get isEnabled(): boolean {
+    return this.#options.metadata.metadata.featureFlags.has(WARREN_0_4.name)
+  }
+
+  decisionOn(id: string): Decision | undefined {
+    return this.#decisions.records.get(id)?.decision
+  }
+
+  /** Describes a copy of this node as the other nodes see it. */
+  describe(copy: LocalCopy): SavedCopy {
+    const decision = this.decisionOn(copy.id)
+    return { ...copy, node: this.#options.self, decision, isResolved: decision?.action === 'discard' }
+  }
+
+  /** Asks the members of both sites, including this node. */
+  async gather(filter: CopyFilter): Promise<GatheredCopies> {
+    const nodes = Array.from(this.#options.metadata.metadata.allMembers(), ({ id }) => id)
+    const answers = await Promise.all(nodes.map((node) => this.#copiesOn(node, filter)))
+    const copies = answers.flatMap((answer) => answer ?? [])
+    return { copies, unanswered: nodes.filter((_, at) => answers[at] === undefined) }
+  }
+
+  /** Resolves to true once the node has stored the decision on these copies. */
+  async decideOn(node: NodeId, ids: readonly string[], decision: Decision): Promise<boolean> {
+    return (await this.#ask(node, { kind: 'decide', ids, decision })) !== undefined
+  }
+
+  async startOn(node: NodeId): Promise<void> {
+    await this.#ask(node, { kind: 'start' })
+  }
+
+  /** DECISION-1. Discarding replaces an earlier decision to republish, but not the reverse. */
+  decide(ids: readonly string[], decision: Decision): Promise<void> {
+    const wanted = new Set(ids)
+    return this.#decisions.change((records) => {
+      for (const copy of this.#local(undefined)) {
+        const earlier = records.get(copy.id)?.decision?.action
+        if (!wanted.has(copy.id) || earlier === 'discard' || earlier === decision.action) continue
+        records.set(copy.id, { ...this.describe(copy), decision })
+      }
+    })
+  }
+
+  #answer(question: Question, respond: (answer: Result<Answer, string>) => void): void {
+    if (this.#isStopped) {
+      respond(fail('the application is stopping'))
+      return
+    }
+    switch (question.kind) {
+      case 'copies':
+        respond(ok(pageOf(this.#own(question), question.after)))
+        break
+      case 'decide':
+        this.decide(question.ids, question.decision).then(
+          () => respond(ok(NO_COPIES)),
+          (error: unknown) => respond(fail(errorMessage(error))),
+        )
+        break
+      case 'start':
+        for (const source of this.#sources) source.wake()
+        respond(ok(NO_COPIES))
+        break
+      default:
+        assertNever(question)
+    }
+  }
+
+  #local(uid: QueueUid | undefined): readonly LocalCopy[] {
+    return this.#sources.flatMap((source) => [...source.copies(uid)])
+  }
+
+  /** The copies of the sources, and the records of those that are gone. */
+  #own({ vhost, queue, uid }: CopyFilter): readonly SavedCopy[] {
+    const copies = new Map(this.#local(uid).map((copy) => [copy.id, this.describe(copy)]))
+    for (const record of this.#decisions.records.values()) {
+      const isGone = (uid === undefined || record.uid === uid) && !copies.has(record.id)
+      if (isGone) copies.set(record.id, { ...record, isResolved: true })
+    }
+    return [...copies.values()].filter(
+      (copy) => (vhost === undefined || copy.vhost === vhost) && (queue === undefined || copy.queue === queue),
+    )
+  }
+
+  /** Undefined if the node does not answer. */
+  async #copiesOn(node: NodeId, filter: CopyFilter): Promise<readonly SavedCopy[] | undefined> {
+    const pages: (readonly SavedCopy[])[] = []
+    for (let after = ''; ; ) {
+      const answer = await this.#ask(node, { ...filter, kind: 'copies', after })
+      if (answer === undefined) return undefined
+      pages.push(answer.copies)
+
+      const last = answer.copies.at(-1)
+      if (!answer.hasMore || last === undefined) return pages.flat()
+      after = last.id
+    }
+  }
+
+  #ask(node: NodeId, question: Question): Promise<Answer | undefined> {
+    const { metadata } = this.#options
+    if (this.#isStopped || !metadata.reachable(node)) return Promise.resolve(undefined)
+    return new Promise((resolve) => {
+      askPeer(metadata, node, COPIES_REQUEST, question, (answer) => resolve(answer.ok ? answer.value : undefined))
+    })
+  }
+
+  #pruneLater(): void {
+    const { timers, log } = this.#options
+    if (this.#isStopped) return
+    this.#pruneTimer = timers.after(PRUNE_INTERVAL_MS, () => {
+      this.#prune()
+        .catch((error: unknown) => log.warn('salvage: cannot delete old decisions', { reason: errorMessage(error) }))
+        .then(() => this.#pruneLater())
+    })
+  }
+
+  /** DECISION-2 */
+  async #prune(): Promise<void> {
+    const { metadata } = this.#options
+    if (this.#decisions.records.size === 0) return
+    if ([...metadata.metadata.allMembers()].some(({ id }) => !metadata.reachable(id))) return
+    const { copies, unanswered } = await this.gather({})
+    if (unanswered.length > 0 || this.#isStopped) return
+
+    const unresolved = copies.filter(({ isResolved }) => !isResolved)
+    const needed = new Set([...unresolved, ...this.#local(undefined)].map(({ uid }) => uid))
+    const obsolete = [...this.#decisions.records.values()].filter(({ uid }) => !needed.has(uid))
+    if (obsolete.length === 0) return
+    await this.#decisions.change((records) => {
+      for (const { id } of obsolete) records.delete(id)
+    })
+  }
+}
+
+function pageOf(all: readonly SavedCopy[], after: string): Answer {
+  const later = all.filter(({ id }) => id > after).sort((one, other) => (one.id < other.id ? -1 : 1))
+  const copies: SavedCopy[] = []
+  let bytes = 0
+  for (const copy of later) {
+    if (bytes >= PAGE_BYTES) break
+    copies.push(copy)
+    bytes += JSON.stringify(copy).length
+  }
+  return { copies, hasMore: copies.length < later.length }
+}
+
+function isDecision(value: unknown): value is Decision {
+  const { action, atMs } = (value ?? {}) as Partial<Decision>
+  return (action === 'republish' || action === 'discard') && isCount(atMs)
+}

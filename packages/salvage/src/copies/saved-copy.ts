@@ -1,0 +1,132 @@
+/**
+ * One node's saved messages of one queue or stream, and the share of them that this node answers for. Several replicas of
+ * a lost history save the same messages. Pure: every node computes the same shares from the same copies.
+ *
+ * SAVED-1 A message belongs to the first copy that has it, in the order of `isAhead`. So it is listed and republished once,
+ * and a copy moves up when the nodes ahead of it do not answer.
+ * SAVED-2 A resolved copy is ahead of all others, so a decision also holds for the nodes that return later. It holds only
+ * for its own messages: any other message of such a node needs a new decision.
+ * SAVED-3 Two copies have the same message only under the same index of an epoch that both histories share.
+ * SAVED-4 The queue's former leader also answers for the messages that only its mirrors have, because it had settled them.
+ */
+import type { NodeId, QueueUid } from '@warren/kernel'
+import { commonEpoch, type QueueRecord } from '@warren/model'
+import { countOf, isCount, isRuns, type Runs, runsWithout } from './runs.ts'
+
+/**
+ * `comparing`: the surviving history has not yet reported which messages it has, so their number may still change.
+ * `kept`: the messages wait for an operator. `waiting`: they are republished as soon as that is possible.
+ */
+export type SavedState = 'comparing' | 'kept' | 'waiting' | 'publishing'
+
+export interface Decision {
+  readonly action: 'republish' | 'discard'
+  /** The wall time on the node that took the operator's command. It only orders the copies. */
+  readonly atMs: number
+}
+
+/**
+ * The messages by their origin: a queue's indexes or a stream's offsets by epoch, or the places in a part of a commit by
+ * `commit <id>`.
+ */
+export type Contents = { readonly [origin: string]: Runs }
+
+export interface LocalCopy {
+  /** Unique on its node, and never used again. */
+  readonly id: string
+  readonly kind: 'queue' | 'stream'
+  readonly vhost: string
+  readonly queue: string
+  readonly uid: QueueUid
+  /** The lineage of the lost history. */
+  readonly lineage: number
+  /** The queue in the lost history. Undefined if unknown. */
+  readonly lost: Pick<QueueRecord, 'leader' | 'epoch' | 'epochs'> | undefined
+  /** Only on the queue's former leader: the replicas to which SAVED-4 does not apply. */
+  readonly mayHaveMore: readonly NodeId[] | undefined
+  /** Includes the messages that are already republished. Empty for the files of older versions. */
+  readonly contents: Contents
+  /** The messages that have yet to be republished, and their size on disk. */
+  readonly messages: number
+  readonly bytes: number
+  /** The messages republished since the node started. */
+  readonly published: number
+  readonly isStarted: boolean
+  /** The node cannot read the messages, so other copies must not rely on this one. */
+  readonly isDamaged: boolean
+  readonly state: SavedState
+  /** Why the messages are not being republished, or empty. */
+  readonly reason: string
+}
+
+export interface SavedCopy extends LocalCopy {
+  readonly node: NodeId
+  readonly decision: Decision | undefined
+  /** All its messages have been republished or discarded. */
+  readonly isResolved: boolean
+}
+
+/** The messages of `copy` that belong to none of `others`, which are copies of the same uid. */
+export function shareOf(copy: SavedCopy, others: readonly SavedCopy[]): { contents: Contents; messages: number } {
+  const ahead = others.filter((other) => isAhead(other, copy))
+  if (ahead.some((other) => answersFor(other, copy))) return { contents: {}, messages: 0 }
+
+  const contents: Record<string, Runs> = {}
+  let taken = 0
+  for (const [origin, all] of Object.entries(copy.contents)) {
+    const sharing = ahead.filter((other) => isSameOrigin(copy, other, origin))
+    const left = sharing.reduce((runs, other) => runsWithout(runs, other.contents[origin] ?? []), all)
+    taken += countOf(all) - countOf(left)
+    contents[origin] = left
+  }
+
+  const left = countOf(Object.values(contents).flat())
+  return { contents, messages: taken === 0 ? copy.messages : Math.min(copy.messages, left) }
+}
+
+/** SAVED-1 and SAVED-2 */
+function isAhead(one: SavedCopy, other: SavedCopy): boolean {
+  if (one.node === other.node && one.id === other.id) return false
+  const [own, others] = [rankOf(one), rankOf(other)]
+  const differing = own.findIndex((value, at) => value !== others[at])
+  if (differing >= 0) return (own[differing] as number) < (others[differing] as number) // Both have every place.
+  return one.node === other.node ? one.id < other.id : one.node < other.node
+}
+
+/** Lower values come first. */
+function rankOf({ isResolved, isDamaged, isStarted, decision, lost, node }: SavedCopy): readonly number[] {
+  return [
+    isResolved ? 0 : 1,
+    isDamaged ? 1 : 0,
+    isStarted ? 0 : 1,
+    decision?.atMs ?? Number.POSITIVE_INFINITY,
+    -(lost?.epoch ?? 0),
+    lost?.leader === node ? 0 : 1,
+  ]
+}
+
+/** SAVED-4 */
+function answersFor(leader: SavedCopy, mirror: SavedCopy): boolean {
+  const isOwnLeader = leader.node !== mirror.node && mirror.lost?.leader === leader.node
+  if (!isOwnLeader || leader.lineage !== mirror.lineage || leader.isDamaged) return false
+  return leader.mayHaveMore !== undefined && !leader.mayHaveMore.includes(mirror.node)
+}
+
+/** SAVED-3 */
+function isSameOrigin(one: SavedCopy, other: SavedCopy, origin: string): boolean {
+  if (one.vhost !== other.vhost || one.kind !== other.kind) return false
+  if (one.lineage === other.lineage) return true
+
+  // A forced start can give one uid to two queues. A stream's leaders on two sides can append in the same epoch.
+  if (one.kind === 'stream' || one.queue !== other.queue) return false
+  return one.lost !== undefined && other.lost !== undefined && Number(origin) <= commonEpoch(one.lost, other.lost).epoch
+}
+
+/** Checks the fields that the shares are computed from. */
+export function isSavedCopy(value: unknown): value is SavedCopy {
+  const { id, node, vhost, queue, uid, lineage, messages, bytes, contents, lost } = (value ?? {}) as Partial<SavedCopy>
+  const areTexts = [id, node, vhost, queue].every((text) => typeof text === 'string')
+  const areContents = typeof contents === 'object' && contents !== null && Object.values(contents).every(isRuns)
+  const isLost = lost === undefined || Array.isArray(lost?.epochs)
+  return areTexts && areContents && isLost && [uid, lineage, messages, bytes].every(isCount)
+}

@@ -1,0 +1,156 @@
+/**
+ * The operator's commands on the saved messages of the whole cluster: list, republish and discard. Any node of either site
+ * takes them. A decision reaches every copy that answered the listing, including the copies whose messages are listed under
+ * another node.
+ */
+import type { MetadataAccess } from '@warren/cluster'
+import { type Clock, fail, grouped, type NodeId, ok, type Result } from '@warren/kernel'
+import { WARREN_0_4 } from '@warren/model'
+import type { CopyRegistry, GatheredCopies } from './copy-registry.ts'
+import { type Decision, type SavedCopy, type SavedState, shareOf } from './saved-copy.ts'
+
+/** The most copies that one request decides on. */
+const DECIDED_MAX = 2_000
+
+/** An absent field selects all. `queue` is the name that a queue or stream had in the lost history. */
+export interface SavedSelection {
+  readonly vhost?: string | undefined
+  readonly queue?: string | undefined
+}
+
+/** The messages of one queue or stream that one node answers for. No message is in two entries. */
+export interface SavedEntry {
+  readonly vhost: string
+  readonly queue: string
+  readonly kind: 'queue' | 'stream'
+  /** The node's name. */
+  readonly node: string
+  /** The messages that have yet to be republished or discarded. */
+  readonly messages: number
+  /** Their size on disk. It is an estimate if they are only a part of the node's files. */
+  readonly bytes: number
+  /** The messages republished since the node started. */
+  readonly published: number
+  readonly state: SavedState
+  /** Why the messages are not being republished, or empty. */
+  readonly reason: string
+}
+
+export interface SavedList {
+  /** Sorted by vhost, queue and node. */
+  readonly entries: readonly SavedEntry[]
+  /** The names of the members that did not answer. They may have more messages. */
+  readonly unanswered: readonly string[]
+  /** False once republishing has finished for all selected messages on the nodes that answered. */
+  readonly isRepublishing: boolean
+}
+
+export type SavedRefusal = { readonly kind: 'featureFlagDisabled'; readonly flag: string }
+export type SavedOutcome = Promise<Result<SavedList, SavedRefusal>>
+
+interface SavedMessagesOptions {
+  readonly registry: CopyRegistry
+  readonly metadata: Pick<MetadataAccess, 'metadata'>
+  readonly clock: Clock
+}
+
+const FLAG_DISABLED = fail<SavedRefusal>({ kind: 'featureFlagDisabled', flag: WARREN_0_4.name })
+
+/** No method rejects. */
+export class SavedMessages {
+  readonly #options: SavedMessagesOptions
+
+  constructor(options: SavedMessagesOptions) {
+    this.#options = options
+  }
+
+  async list({ vhost, queue }: SavedSelection = {}): SavedOutcome {
+    const { registry } = this.#options
+    if (!registry.isEnabled) return FLAG_DISABLED
+    return ok(this.#listOf(await registry.gather({ vhost, queue })))
+  }
+
+  /**
+   * Resolves once the nodes have stored the decision, with the affected messages in their former state. Republishing then
+   * continues in the background, also after restarts, until `list` reports that it has finished. The decision does not
+   * cover the messages that only the nodes in `unanswered` have.
+   */
+  republish(selection: SavedSelection, { isDryRun = false } = {}): SavedOutcome {
+    return this.#decide('republish', selection, isDryRun)
+  }
+
+  /** As `republish`. It also ends republishing that has already begun. */
+  discard(selection: SavedSelection, { isDryRun = false } = {}): SavedOutcome {
+    return this.#decide('discard', selection, isDryRun)
+  }
+
+  async #decide(action: Decision['action'], { vhost, queue }: SavedSelection, isDryRun: boolean): SavedOutcome {
+    const { registry, clock } = this.#options
+    if (!registry.isEnabled) return FLAG_DISABLED
+    const { copies, unanswered } = await registry.gather({ vhost, queue })
+
+    // A stream's log that has not been compared yet has no files to decide on.
+    const decidable = copies.filter(({ isResolved, messages }) => isResolved || messages > 0)
+    if (isDryRun) return ok(this.#listOf({ copies: decidable, unanswered }))
+
+    const decision = { action, atMs: Math.floor(clock.wallMs()) }
+    const open = decidable.filter(({ isResolved }) => !isResolved)
+    const byNode = [...grouped(open, ({ node }) => node)]
+    const areStored = await Promise.all(byNode.map(([node, own]) => this.#decideOn(node, own, decision)))
+    const failed = byNode.filter((_, at) => areStored[at] !== true).map(([node]) => node)
+
+    // The nodes start only now, so that each finds the decision on the copies ahead of its own (SAVED-1).
+    await Promise.all(byNode.map(([node]) => registry.startOn(node)))
+    const decided = decidable.filter(({ node }) => !failed.includes(node))
+    const list = this.#listOf({ copies: decided, unanswered: [...unanswered, ...failed] })
+    return ok({ ...list, isRepublishing: action === 'republish' && list.entries.length > 0 })
+  }
+
+  async #decideOn(node: NodeId, copies: readonly SavedCopy[], decision: Decision): Promise<boolean> {
+    for (let at = 0; at < copies.length; at += DECIDED_MAX) {
+      const ids = copies.slice(at, at + DECIDED_MAX).map(({ id }) => id)
+      if (!(await this.#options.registry.decideOn(node, ids, decision))) return false
+    }
+    return true
+  }
+
+  #listOf({ copies, unanswered }: GatheredCopies): SavedList {
+    const byUid = grouped(copies, ({ uid }) => uid)
+    const entries = new Map<string, SavedEntry>()
+    for (const copy of copies) {
+      if (copy.isResolved) continue
+      const { messages } = shareOf(copy, byUid.get(copy.uid) ?? [])
+      const isUncounted = copy.messages === 0 && copy.state === 'comparing'
+      if (messages === 0 && !isUncounted) continue
+
+      const { vhost, queue, kind, published, state, reason } = copy
+      const node = this.#nameOf(copy.node)
+      const bytes = isUncounted ? 0 : Math.round(copy.bytes * (messages / copy.messages))
+      const entry = { vhost, queue, kind, node, messages, bytes, published, state, reason }
+      const key = [vhost, queue, node, kind, state].join('\0')
+      entries.set(key, sumOf(entry, entries.get(key)))
+    }
+
+    const sorted = [...entries].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, entry]) => entry)
+    return {
+      entries: sorted,
+      unanswered: unanswered.map((node) => this.#nameOf(node)).sort(),
+      isRepublishing: sorted.some(({ state }) => state === 'waiting' || state === 'publishing'),
+    }
+  }
+
+  #nameOf(node: NodeId): string {
+    return this.#options.metadata.metadata.member(node)?.name ?? node
+  }
+}
+
+function sumOf(entry: SavedEntry, other: SavedEntry | undefined): SavedEntry {
+  if (other === undefined) return entry
+  const { messages, bytes, published } = entry
+  return {
+    ...other,
+    messages: other.messages + messages,
+    bytes: other.bytes + bytes,
+    published: other.published + published,
+  }
+}
