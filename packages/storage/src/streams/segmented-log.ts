@@ -219,6 +219,20 @@ export class SegmentedLog implements StreamLog {
     if (index < this.endIndex || this.#core.cuts > 0) await this.#cut(index, () => this.#writer.truncate(index))
   }
 
+  async trackingAt(index: number): Promise<StreamTracking> {
+    const { directory, replay } = this.#core
+    for (;;) {
+      const segment = directory.segmentFor((end) => end.index > index)
+      if (segment === undefined) return this.#writer.durable.copy()
+      const state = await replay.within(segment, index)
+      if (!segment.isGone) return state
+    }
+  }
+
+  keepTrackingAt(index: number): void {
+    this.#core.keptTrackingIndex = index
+  }
+
   async base(): Promise<{ readonly index: number; readonly bytes: Buffer }> {
     const { directory, replay } = this.#core
     for (;;) {

@@ -26,6 +26,8 @@ export class LogCore implements ReadableLog {
   commitIndex = 0
   /** The messages below this offset are removed, by a head truncation or by age, but may still be on disk. */
   removedOffset = 0
+  /** Compaction must not change the tracking values at this index. */
+  keptTrackingIndex = 0
   /** The number of truncations and resets that have been requested and have not finished. */
   cuts = 0
   readonly #readers = new Set<LogReader>()

@@ -172,6 +172,10 @@ export interface StreamLog {
   commonIndex(epochs: readonly EpochStart[], endIndex: number): number
   /** Durably removes the chunks that end after `index`. Nothing may be appended until the promise resolves. */
   truncate(index: number): Promise<void>
+  /** The tracking values after the synced chunks that end at or before `index`, or at `firstIndex` if that is later. */
+  trackingAt(index: number): Promise<StreamTracking>
+  /** Makes compaction keep the tracking entries that `trackingAt(index)` needs, until the next call. */
+  keepTrackingAt(index: number): void
   /** The place, epochs and tracking state at `firstIndex`, encoded for another replica's `reset`. */
   base(): Promise<{ readonly index: number; readonly bytes: Buffer }>
   /**

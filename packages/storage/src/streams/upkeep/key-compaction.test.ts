@@ -210,3 +210,19 @@ test.each([
     expect(log.mayMissDeletions).toBe(expected)
   },
 )
+
+test.each([
+  [0, undefined],
+  [2, 1n],
+])('with the tracking kept at index %i, the offset at index 2 is %s after compaction (KEYS-4)', async (kept, value) => {
+  const stream = await TestStream.of(0, { compaction })
+  for (let n = 0; n < 8; n += 1) stream.append(`a=${n}`, [{ kind: 'offset', name: 'c', value: BigInt(n) }])
+  await commit(stream.log)
+  expect((await stream.log.trackingAt(2)).offsets.get('c'), 'before').toBe(1n)
+
+  stream.log.keepTrackingAt(kept)
+  await stream.log.compact()
+  expect(await stream.read()).toBe('a=7')
+  expect((await stream.log.trackingAt(2)).offsets.get('c')).toBe(value)
+  expect((await stream.log.trackingAt(8)).offsets.get('c'), 'at the end').toBe(7n)
+})

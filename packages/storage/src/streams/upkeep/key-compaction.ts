@@ -6,6 +6,7 @@
  * KEYS-2 A deletion is removed only after every earlier message of its key, so a crash cannot bring the key back.
  * KEYS-3 Offsets and indexes never change. A piece remains at the start of each epoch and at the end of each segment,
  * and so does the last tracking entry of each name. A replica that copies the result therefore gets the same state.
+ * KEYS-4 No tracking entry before the log's `keptTrackingIndex` is removed because of an entry after that index.
  */
 import {
   chunkBytes,
@@ -146,7 +147,9 @@ export class CompactionPass {
       if (this.#isObsolete(entry, buffer, at)) removed.add(entry.offset)
     }
     const tracked = chunkTracking(buffer, at)
-    const tracking = tracked.filter((entry) => state.agreesWith(entry))
+    const { keptTrackingIndex } = this.#core
+    const keepsTracking = chunkFirstIndex(buffer, at) < keptTrackingIndex && keptTrackingIndex < state.index // KEYS-4
+    const tracking = keepsTracking ? tracked : tracked.filter((entry) => state.agreesWith(entry))
     const keepsStart = this.#epochStarts.has(chunkFirstIndex(buffer, at))
     const keepsEnd = chunkEndIndex(buffer, at) === segmentEnd
     const isNeeded = chunkRecords(buffer, at) > 0 || tracking.length > 0 || keepsStart || keepsEnd
