@@ -6,6 +6,7 @@ import type { ChunkBatch, StreamDamage, StreamTracking } from '@warren/storage'
 import type { ConfirmParts } from './confirm-parts.ts'
 import type { FlowGate } from './flow-gate.ts'
 import type { ConsumerFacts, QueueError, QueueOperations } from './queue-operations.ts'
+import type { StandbySource } from './standby/standby-source.ts'
 
 export type StreamDone<Value> = (result: Result<Value, QueueError>) => void
 
@@ -227,6 +228,8 @@ export interface CoordinatorLink {
 /** The streams of a node. */
 export interface Streams {
   readonly crc32: ChunkCrc32
+  /** Answers the rounds of a standby site for the streams that this node leads. */
+  readonly standby: StandbySource
   /** The handle of a deleted stream discards publishes, and answers `notFound`. */
   get(record: QueueRecord): Stream
   /** Calls `listener` after each deletion of a stream that has a handle, until the returned function is called. */

@@ -5,8 +5,8 @@ import type { StreamLog } from '@warren/storage'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { LeadCheck } from './leader/lead-check.ts'
 import { LeaderService } from './leader/leader-service.ts'
-import type { CatchUpTurns } from './leader/replica-feed.ts'
-import { epochIdOf, StreamLeader } from './leader/stream-leader.ts'
+import { epochIdOf, type LeaderOptions, StreamLeader } from './leader/stream-leader.ts'
+import { isResetDue, resetPositions } from './promotion-reset.ts'
 import type { Batch, BatchId, StreamAddress, ToFollower, ToLeader } from './protocol/stream-messages.ts'
 import { LocalReplica } from './replica/local-replica.ts'
 import { StreamFollower } from './replica/stream-follower.ts'
@@ -17,8 +17,7 @@ const REOPEN_MS = 10_000
 /** Requests wait this long for the comparison with the other replicas, which may be starting too. */
 const CHECK_PATIENCE_MS = 10_000
 
-export interface HostingOptions {
-  readonly turns: CatchUpTurns
+export interface HostingOptions extends LeaderOptions {
   readonly coordinator: CreateCoordinator | undefined
 }
 
@@ -37,6 +36,11 @@ interface Term {
   readonly ignored: Set<NodeId>
   /** Set if the log could not be opened. */
   reopenAtMs: number | undefined
+}
+
+/** Whether the leader feeds a replica on `node`. */
+export function isFollower(record: QueueRecord | undefined, node: NodeId): boolean {
+  return record !== undefined && (record.mirrors.includes(node) || record.standby === node)
 }
 
 export class HostedStream {
@@ -61,9 +65,11 @@ export class HostedStream {
   update(record: QueueRecord | undefined): void {
     const { leadership, nodeId } = this.#node
     this.replica.update(record)
-    if (record?.epoch !== this.#follower?.address.epoch || record?.mirrors.includes(nodeId) !== true)
-      this.#stopFollowing()
-    if (record === undefined || !leadership.covers(record)) this.#resign()
+    if (record?.epoch !== this.#follower?.address.epoch || !isFollower(record, nodeId)) this.#stopFollowing()
+
+    const isLed = record !== undefined && leadership.covers(record)
+    this.#options.marks.setLed(this.replica.uid, isLed && record.standby !== undefined)
+    if (!isLed) this.#resign()
     else if (this.#term?.epochId === epochIdOf(record)) this.#term.service?.leader.update(record)
     else this.#lead(record)
   }
@@ -136,10 +142,27 @@ export class HostedStream {
       const log = await replica.open()
       const own = await replica.summary()
       if (this.#term !== term || replica.record === undefined) return
-      term.check = new LeadCheck(node, replica, { log, own }, () => this.#serve(term, log))
+      term.check = new LeadCheck(node, replica, { log, own }, () => this.#serveAfterReset(term, log))
       term.check.run()
     }
     replica.run(open, () => this.#failedToStart(term))
+  }
+
+  /** PROMOTED-1 */
+  #serveAfterReset(term: Term, log: StreamLog): void {
+    const { record } = this.replica
+    if (record === undefined || !isResetDue(this.#node.metadata.metadata, log)) {
+      this.#serve(term, log)
+      return
+    }
+
+    term.check = undefined
+    const isWanted = (): boolean => this.#term === term
+    const reset = async (): Promise<void> => {
+      await resetPositions(this.#node, record, log, isWanted)
+      if (isWanted()) this.#serve(term, log)
+    }
+    this.replica.run(reset, () => this.#failedToStart(term))
   }
 
   #serve(term: Term, log: StreamLog): void {
@@ -148,7 +171,7 @@ export class HostedStream {
     if (replica.record === undefined) return
     term.check = undefined
     replica.failure = undefined
-    const leader = new StreamLeader(node, replica, log, replica.record, this.#options.turns)
+    const leader = new StreamLeader(node, replica, log, replica.record, this.#options)
     term.service = new LeaderService(node, leader, this.#options.coordinator)
     for (const action of term.backlog.splice(0)) action(term.service)
     for (const from of term.ignored) node.network.send(from, leader, { kind: 'reconnect' })

@@ -34,6 +34,7 @@ async function setUp(placement: object | undefined, options = {}) {
   const metadata = Object.assign(node.metadata.metadata, {
     record: undefined,
     appliedIndex: 10,
+    sites: {},
     featureFlags: new Set(),
     queueByUid: (uid) => (uid === metadata.record?.uid ? metadata.record : undefined),
     queue: () => metadata.record,

@@ -10,7 +10,7 @@ import { errorMessage, fail, type NodeId, ok, type QueueUid, type VhostName } fr
 import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { type QueueIdentity, salvageTarget } from '@warren/salvage'
 import { ProducerPool } from './access/producer-pool.ts'
-import { HostedStream, type HostingOptions } from './hosted-stream.ts'
+import { HostedStream, type HostingOptions, isFollower } from './hosted-stream.ts'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { CatchUpTurns } from './leader/replica-feed.ts'
 import {
@@ -23,6 +23,7 @@ import {
 import { type Reply, StreamNetwork } from './protocol/stream-network.ts'
 import type { StreamNode, StreamStorage } from './replica/stream-node.ts'
 import { StreamRepublisher } from './salvage/stream-republisher.ts'
+import { StandbyMarks } from './standby/standby-marks.ts'
 import { type HandleOptions, StreamHandle } from './stream-handle.ts'
 import { storedUids } from './stream-storage.ts'
 
@@ -38,6 +39,7 @@ export interface StreamOptions extends StreamStorage {
 
 export class StreamDirectory implements StreamPlugin {
   readonly crc32: ChunkCrc32
+  readonly standby = new StandbyMarks()
   readonly #node: StreamNode
   readonly #hosting: HostingOptions
   readonly #handleOptions: HandleOptions
@@ -53,11 +55,12 @@ export class StreamDirectory implements StreamPlugin {
   #trackedLeases: VhostLeases | undefined = undefined
   #isClosed = false
 
-  constructor(host: StreamPluginHost, { store, diverged, crc32, coordinator, settle, salvage }: StreamOptions) {
+  constructor(host: StreamPluginHost, options: StreamOptions) {
+    const { store, diverged, released, crc32, coordinator, settle, salvage } = options
     const network = new StreamNetwork(host, (from, envelope, bytes) => this.#receive(from, envelope, bytes))
     this.crc32 = crc32
-    this.#node = { ...host, store, diverged, crc32, network }
-    this.#hosting = { turns: new CatchUpTurns(), coordinator }
+    this.#node = { ...host, store, diverged, released, crc32, network }
+    this.#hosting = { turns: new CatchUpTurns(), marks: this.standby, coordinator }
     this.#handleOptions = {
       pool: new ProducerPool(),
       settle,
@@ -68,7 +71,7 @@ export class StreamDirectory implements StreamPlugin {
       const record = salvageTarget(host.metadata.metadata, lost)
       return record !== undefined && isStream(record) ? this.get(record) : undefined
     }
-    const options = {
+    const republishing = {
       diverged,
       crc32,
       find,
@@ -76,7 +79,7 @@ export class StreamDirectory implements StreamPlugin {
       timers: host.timers,
       metadata: () => host.metadata.metadata,
     }
-    this.#republisher = salvage === 'keep' ? undefined : new StreamRepublisher(options)
+    this.#republisher = salvage === 'keep' ? undefined : new StreamRepublisher(republishing)
   }
 
   get(record: QueueRecord): StreamHandle {
@@ -157,9 +160,10 @@ export class StreamDirectory implements StreamPlugin {
   }
 
   tick(): void {
-    const { clock, store, network, leadership } = this.#node
+    const { clock, store, released, network, leadership } = this.#node
     const nowMs = clock.nowMs()
     store.maintain()
+    released.tick()
     network.tick(nowMs)
     this.#handleOptions.pool.tick()
     this.#chargeStore(store.cacheBytes)
@@ -228,8 +232,7 @@ export class StreamDirectory implements StreamPlugin {
   #hasReplica(record: QueueRecord | undefined): boolean {
     const { nodeId } = this.#node
     return (
-      record !== undefined &&
-      (record.leader === nodeId || record.mirrors.includes(nodeId) || record.parted.includes(nodeId))
+      record !== undefined && (record.leader === nodeId || isFollower(record, nodeId) || record.parted.includes(nodeId))
     )
   }
 
@@ -321,7 +324,8 @@ export class StreamDirectory implements StreamPlugin {
       case 'base':
       case 'chunks':
       case 'commit':
-        if (record?.epoch !== epoch || record.leader !== from || !record.mirrors.includes(nodeId)) break
+      case 'release':
+        if (record?.epoch !== epoch || record.leader !== from || !isFollower(record, nodeId)) break
         hosted?.toFollower(from, { uid, epoch }, body, bytes)
         break
       default:

@@ -253,6 +253,7 @@ export class StreamHandle implements Stream, ReaderSource {
 
   /** A replica that is not in sync may be far behind, so it is used only if the leader is unreachable. */
   readableReplica(): LocalReplica | undefined {
+    if (this.record.standby === this.#node.nodeId) return undefined
     const replica = this.#options.replicaOf(this.record.uid)
     const isBest = this.record.syncSet.includes(this.#node.nodeId) || !this.link.isConnected
     return isBest && replica?.log !== undefined ? replica : undefined

@@ -41,8 +41,14 @@ function absent(): never {
   assert(false, 'a node that uses streams has a stream store')
 }
 
+const NOTHING_BEHIND = { gaps: 0, behindCount: 0, pendingBytes: 0 }
+
 export const NO_STREAMS: StreamPlugin = {
   crc32: absent,
+  standby: {
+    mark: (_mark, done) => done({ ...NOTHING_BEHIND, isClean: true }),
+    reportNow: () => ({ ...NOTHING_BEHIND, isClean: false }),
+  },
   get: absent,
   onDeleted: () => () => {},
   sizes: () => [],

@@ -102,6 +102,7 @@ export const INTERNAL_STREAM_STATES = {
   preparedCommit: `${RESERVED_PREFIX}commit.`,
   publisherClaim: `${RESERVED_PREFIX}claim.`,
   publisherIds: `${RESERVED_PREFIX}publisher-ids`,
+  promotion: `${RESERVED_PREFIX}promotion`,
   salvagedRange: `${RESERVED_PREFIX}salvaged.`,
   salvagedChecksums: `${RESERVED_PREFIX}checksums.`,
 } as const

@@ -285,7 +285,10 @@ async function openStreams(options: CoreOptions, onStop: OnStop, queueWrites: ()
   const { disk, crc32, clock, timers, log, onFailure, salvage } = options
   const ports = { disk, crc32, clock, log: log.scope('storage'), onFailure }
   const storage = await openStreamStorage({ ...options.streams, ...ports, sharing: { timers, queueWrites } })
-  onStop('stream logs', () => storage.store.close())
+  onStop('stream logs', async () => {
+    await storage.released.close()
+    await storage.store.close()
+  })
   return { ...storage, salvage }
 }
 

@@ -309,7 +309,7 @@ export class GroupCoordinator implements StreamCoordinator {
       this.#reconcile(group)
     } else if (request.start !== undefined && store.position(group) === undefined) {
       if (!store.admit(group, request.user)) return { refusal: 'tooManyGroups' }
-      store.write(group, {}, request.start)
+      store.write(group, this.#host.record.standby === undefined ? {} : { start: request.start }, request.start)
     }
     const position = store.position(group)
     const isKnown = position !== undefined || store.state(group).generation > 0

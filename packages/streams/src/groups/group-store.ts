@@ -16,6 +16,8 @@ export interface GroupState extends SettledRanges {
   readonly isRewound?: boolean | undefined
   /** The position is 0, which a stored offset cannot express. */
   readonly isAtStart?: boolean | undefined
+  /** The position at which the group was created, if the stream had a standby replica then (PROMOTED-4). */
+  readonly start?: number | undefined
   readonly missed: number
   readonly deliveredEnd: number
 }

@@ -31,11 +31,15 @@ export class CoordinatorSlot {
     }
   }
 
+  /** Does nothing if the coordinator has been started. */
+  start(): void {
+    if (this.#coordinator !== undefined || this.#backlog !== undefined) return
+    this.#backlog = []
+    this.#start()
+  }
+
   received(from: NodeId, message: unknown): void {
-    if (this.#coordinator === undefined && this.#backlog === undefined) {
-      this.#backlog = []
-      this.#start()
-    }
+    this.start()
     this.#pass((coordinator) => coordinator.received(from, message))
   }
 
@@ -72,7 +76,10 @@ function hostOf(leader: StreamLeader, intake: ChunkIntake, network: StreamNetwor
     },
     track(entries, committed) {
       intake.track(entries)
-      if (committed !== undefined) intake.whenCommitted(committed)
+      intake.whenCommitted(() => {
+        leader.preparedParts.committed(entries)
+        committed?.()
+      })
     },
     admitName: (user) => intake.admitNames(1, user),
     send: (to, message) => network.send(to, leader, { kind: 'fromCoordinator', message }),

@@ -79,6 +79,10 @@ export class LeaderService {
   tick(nowMs: number): void {
     this.leader.tick(nowMs, this.#deferred.length > 0 || this.#isAppendRequested)
     this.#fetches.tick(nowMs)
+
+    // Marks wait for the inherited parts, which only the coordinator can end (STANDBY-STREAM-5).
+    const { record, preparedParts } = this.leader
+    if (record.standby !== undefined && !preparedParts.isEmpty) this.#coordinator.start()
   }
 
   /**

@@ -24,13 +24,29 @@ export interface FeedSource extends StreamAddress {
   readonly inheritedIndex: number
 }
 
-/** The turns of the replicas that catch up from this node. A turn lasts until the window is full. */
-export class CatchUpTurns {
+/** Decides how far and when a feed reads. Mirrors and standby replicas differ in this. */
+export interface FeedFlow {
+  limitIndex(log: StreamLog): number
+  /** Called before each read. If it returns false, the feed is pumped when its turn comes. */
+  take(feed: ReplicaFeed, isCatchingUp: boolean): boolean
+  /** The feed has stopped reading, for now or for the session. */
+  release(feed: ReplicaFeed): void
+  sent?(bytes: number): void
+  /** The replica has synced that many of the sent bytes, or their session has ended. */
+  settled?(bytes: number): void
+}
+
+/** The turns of the mirrors that catch up from this node. A turn lasts until the window is full. */
+export class CatchUpTurns implements FeedFlow {
   readonly #active = new Set<ReplicaFeed>()
   readonly #waiting = new Set<ReplicaFeed>()
 
-  /** If it returns false, the feed is pumped when its turn comes. */
-  take(feed: ReplicaFeed): boolean {
+  limitIndex(log: StreamLog): number {
+    return log.endIndex
+  }
+
+  take(feed: ReplicaFeed, isCatchingUp: boolean): boolean {
+    if (!isCatchingUp) return true
     if (this.#active.size < CATCH_UPS_MAX) this.#active.add(feed)
     if (!this.#active.has(feed)) this.#waiting.add(feed)
     return this.#active.has(feed)
@@ -57,7 +73,7 @@ export class ReplicaFeed {
   readonly #node: StreamNode
   readonly #source: FeedSource
   readonly #to: NodeId
-  readonly #turns: CatchUpTurns
+  readonly #flow: FeedFlow
   /** Defined from the replica's `have` on. */
   #reader: StreamReader | undefined = undefined
   #sentIndex = 0
@@ -70,11 +86,15 @@ export class ReplicaFeed {
   /** When a tick first saw the replica behind, since its last progress. */
   #behindSinceMs: number | undefined = undefined
 
-  constructor(node: StreamNode, source: FeedSource, to: NodeId, turns: CatchUpTurns) {
+  constructor(node: StreamNode, source: FeedSource, to: NodeId, flow: FeedFlow) {
     this.#node = node
     this.#source = source
     this.#to = to
-    this.#turns = turns
+    this.#flow = flow
+  }
+
+  get sentIndex(): number {
+    return this.#sentIndex
   }
 
   /** Whether the replica has been sent all that is committed, so that it may start to join the sync set. */
@@ -128,9 +148,11 @@ export class ReplicaFeed {
   acknowledge(syncedIndex: number): void {
     if (syncedIndex > this.acknowledged) this.#behindSinceMs = undefined
     this.acknowledged = syncedIndex
+    const bytesBefore = this.#unacknowledgedBytes
     while ((this.#unacknowledged[0]?.endIndex ?? Number.POSITIVE_INFINITY) <= syncedIndex) {
       this.#unacknowledgedBytes -= this.#unacknowledged.shift()?.bytes ?? 0
     }
+    this.#flow.settled?.(bytesBefore - this.#unacknowledgedBytes)
     this.pump()
   }
 
@@ -149,6 +171,14 @@ export class ReplicaFeed {
     return nowMs - (this.#behindSinceMs ?? nowMs) >= timeoutMs
   }
 
+  /** Frees the chunks that the reader has loaded from disk. They are read again if they are needed. */
+  dropBuffers(): void {
+    const reader = this.#reader
+    if (reader === undefined || reader.bufferedBytes === 0) return
+    this.#reader = this.#source.log.reader({ index: this.#sentIndex }, this.pump)
+    reader.close()
+  }
+
   pumpLater(): void {
     this.#node.network.later(this.pump)
   }
@@ -156,24 +186,26 @@ export class ReplicaFeed {
   readonly pump = (): void => {
     const { log, replica, record } = this.#source
     const reader = this.#reader
-    while (reader !== undefined && this.#sentIndex < log.endIndex && this.#unacknowledgedBytes < WINDOW_BYTES) {
+    const limitIndex = this.#flow.limitIndex(log)
+    while (reader !== undefined && this.#sentIndex < limitIndex && this.#unacknowledgedBytes < WINDOW_BYTES) {
       if (this.#node.network.mustWait(this.#to, this.pump)) return
       if (this.#sentIndex < log.firstIndex) {
         this.#sendBase()
         return
       }
       const isCatchingUp = !this.isInSync && !record.syncSet.includes(this.#to)
-      if (isCatchingUp && !this.#turns.take(this)) return
-      const batch = replica.read(reader, log.endIndex, undefined, this.pump)
+      if (!this.#flow.take(this, isCatchingUp)) return
+      const batch = replica.read(reader, limitIndex, undefined, this.pump)
       if (batch === undefined && reader.isLoading) return
       if (batch === undefined) break
       this.#send({ kind: 'chunks', session: this.session, fromIndex: this.#sentIndex }, batch.bytes)
       this.#sentIndex = reader.nextIndex
       this.#unacknowledged.push({ endIndex: this.#sentIndex, bytes: batch.bytes.length })
       this.#unacknowledgedBytes += batch.bytes.length
+      this.#flow.sent?.(batch.bytes.length)
       batch.release()
     }
-    this.#turns.release(this)
+    this.#flow.release(this)
   }
 
   #sendBase(): void {
@@ -197,8 +229,9 @@ export class ReplicaFeed {
     this.#reader = undefined
     this.#source.replica.forget(this.pump)
     this.#unacknowledged = []
+    this.#flow.settled?.(this.#unacknowledgedBytes)
     this.#unacknowledgedBytes = 0
-    this.#turns.release(this)
+    this.#flow.release(this)
   }
 
   #send(message: ToFollower, bytes?: Buffer): void {

@@ -25,7 +25,7 @@ async function leading(more = {}, inherited = '') {
   replica.update(streamRecord(more))
   const log = await replica.open()
   for (const text of inherited) log.append(builderOf(text), 1)
-  const leader = new StreamLeader(node, replica, log, replica.record, new CatchUpTurns())
+  const leader = new StreamLeader(node, replica, log, replica.record, { turns: new CatchUpTurns() })
   const coordinator = { received: vi.fn(), disconnected: vi.fn(), close: vi.fn() }
   const service = new LeaderService(node, leader, () => coordinator)
   const sentTo = (to: string, kind: string) => network.sent.filter((sent) => sent.to === to && sent.kind === kind)

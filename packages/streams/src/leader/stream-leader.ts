@@ -20,6 +20,8 @@
  * STREAM-9 The first chunk is appended only when every complete replica has created its log on disk. From then on, a
  * complete replica without files has lost them, and an empty one with files proves that nothing was confirmed.
  *
+ * A standby replica takes part in none of these rules except STREAM-1, STREAM-4 and STREAM-6 (`StandbyFeed`).
+ *
  * A session runs: open -> have, then chunks -> ack, and commit. If a replica crashes, confirms wait until its removal
  * from the sync set is committed. If the leader crashes, the metadata promotes a member of the sync set, and the nodes
  * resend their unconfirmed batches to it.
@@ -34,8 +36,17 @@ import type { StreamLog } from '@warren/storage'
 import type { ToLeader } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
+import { PreparedParts } from '../standby/prepared-parts.ts'
+import type { StandbyMarks } from '../standby/standby-marks.ts'
 import { DamageRescue } from './damage-rescue.ts'
 import { type CatchUpTurns, ReplicaFeed } from './replica-feed.ts'
+import { StandbyFeed } from './standby-feed.ts'
+
+/** The parts that the leaders of a node's streams share. */
+export interface LeaderOptions {
+  readonly turns: CatchUpTurns
+  readonly marks: StandbyMarks
+}
 
 /** The number by which chunks name the stream's current epoch (STREAM-6). A uid is such a number too. */
 export function epochIdOf({ uid, epochs }: QueueRecord): number {
@@ -48,27 +59,30 @@ export class StreamLeader {
   readonly replica: LocalReplica
   readonly log: StreamLog
   readonly inheritedIndex: number
+  readonly preparedParts: PreparedParts
   record: QueueRecord
   /** Called whenever `mayAppend` may have become true. */
   onReplicasChanged: () => void = () => {}
   readonly #node: StreamNode
-  readonly #turns: CatchUpTurns
+  readonly #options: LeaderOptions
   readonly #epochId: number
   readonly #feeds = new Map<NodeId, ReplicaFeed>()
   readonly #changes: SyncSetChanges
   readonly #rescue: DamageRescue
   /** The ends of the uncommitted chunks, each with the callbacks that wait for it. The first is the inherited log. */
   readonly #uncommitted: { readonly point: CommitPoint; readonly waiting: (() => void)[] }[] = []
+  #standby: StandbyFeed | undefined = undefined
   #lastSession = 0
   #isClosed = false
 
-  constructor(node: StreamNode, replica: LocalReplica, log: StreamLog, record: QueueRecord, turns: CatchUpTurns) {
+  constructor(node: StreamNode, replica: LocalReplica, log: StreamLog, record: QueueRecord, options: LeaderOptions) {
     this.#node = node
     this.replica = replica
     this.log = log
     this.inheritedIndex = log.endIndex
     this.record = record
-    this.#turns = turns
+    this.preparedParts = new PreparedParts(log.tracking.states.keys())
+    this.#options = options
     this.uid = record.uid
     this.epoch = record.epoch
     this.#epochId = epochIdOf(record)
@@ -120,9 +134,11 @@ export class StreamLeader {
 
     for (const node of mirrors) {
       if (this.#feeds.has(node)) continue
-      this.#feeds.set(node, new ReplicaFeed(this.#node, this, node, this.#turns))
+      this.#feeds.set(node, new ReplicaFeed(this.#node, this, node, this.#options.turns))
       this.#open(node)
     }
+
+    this.#updateStandby(changedAtBefore)
 
     // A member of the sync set has finished joining it.
     for (const node of syncSet) this.#changes.end(node)
@@ -147,6 +163,11 @@ export class StreamLeader {
     this.#markEnd()
   }
 
+  nextSession(): number {
+    this.#lastSession += 1
+    return this.#lastSession
+  }
+
   flush(): void {
     this.log.flush()
     for (const feed of this.#feeds.values()) feed.pump()
@@ -160,6 +181,11 @@ export class StreamLeader {
   }
 
   receive(from: NodeId, message: Extract<ToLeader, { session: number }>): void {
+    if (from === this.#standby?.to) {
+      this.#standby.receive(message) // STANDBY-STREAM-2
+      return
+    }
+
     // STREAM-1. Only the current session has compared the replica's log with this one.
     const feed = this.#feeds.get(from)
     if (feed?.session !== message.session) return
@@ -177,6 +203,7 @@ export class StreamLeader {
   }
 
   laneChanged(node: NodeId): void {
+    if (node === this.#standby?.to) this.#standby.restart()
     const feed = this.#feeds.get(node)
     if (feed === undefined) return
     this.#endSession(node, feed)
@@ -187,6 +214,7 @@ export class StreamLeader {
   tick(nowMs: number, isAppendWaiting: boolean): void {
     const { record } = this
     this.#rescue.tick()
+    this.#standby?.tick()
 
     for (const [node, feed] of this.#feeds) {
       const hasSession = feed.session !== 0
@@ -204,6 +232,7 @@ export class StreamLeader {
     this.#isClosed = true
     this.#changes.close()
     for (const feed of this.#feeds.values()) feed.close()
+    this.#standby?.close()
 
     this.replica.isCurrent = false
     this.replica.onSynced = () => {}
@@ -211,8 +240,17 @@ export class StreamLeader {
   }
 
   #open(node: NodeId): void {
-    this.#lastSession += 1
-    this.#feeds.get(node)?.open(this.#lastSession)
+    this.#feeds.get(node)?.open(this.nextSession())
+  }
+
+  #updateStandby(changedAtBefore: number): void {
+    const { standby, mirrorsChangedAt } = this.record
+    if (standby !== this.#standby?.to) {
+      this.#standby?.close()
+      this.#standby = standby && new StandbyFeed(this.#node, this, standby, this.#options.marks)
+    } else if (mirrorsChangedAt !== changedAtBefore) {
+      this.#standby?.restart() // The replica may have been removed and added again, and has then deleted its log.
+    }
   }
 
   #endSession(node: NodeId, feed: ReplicaFeed): void {
@@ -245,6 +283,7 @@ export class StreamLeader {
     assert(point.index <= this.log.syncedIndex, 'STREAM-2: the leader has synced every committed chunk')
     this.replica.commit(point)
     for (const feed of this.#feeds.values()) feed.commit(point)
+    this.#standby?.committed()
 
     for (const { waiting } of committed) for (const callback of waiting) callback()
   }

@@ -124,6 +124,8 @@ export type ToFollower =
   /** `fromIndex` is the end of the chunks that were sent before. */
   | { readonly kind: 'chunks'; readonly session: number; readonly fromIndex: number }
   | { readonly kind: 'commit'; readonly session: number; readonly point: CommitPoint }
+  /** Only for a standby replica: the index of the log at the last released mark. */
+  | { readonly kind: 'release'; readonly session: number; readonly index: number }
 
 /** An answer may reach a later incarnation of the node, whose batches have the same sequences. */
 export type BatchId = Pick<Batch, 'incarnation' | 'sequence'>

@@ -45,7 +45,7 @@ function setUp(facts = {}) {
     unmark: recorded('unmark'),
     save: async (_stream, fork, chunks) => saved.push(`${fork.offset}:${textsOf(chunks)}`),
   }
-  const node = { ...fakeNode(), store, diverged, turn: { hurry: vi.fn() } }
+  const node = { ...fakeNode(), store, diverged, released: { forget() {} }, turn: { hurry: vi.fn() } }
   const replica = new LocalReplica(node, 7)
   replica.update(streamRecord())
   const wake = vi.fn()

@@ -208,6 +208,7 @@ export class LocalReplica {
     this.#log = undefined
     this.#repair = undefined
     await this.replace(() => this.#node.store.remove(this.#name))
+    this.#node.released.forget(this.uid)
     await this.#node.diverged.unmark(this.uid)
   }
 

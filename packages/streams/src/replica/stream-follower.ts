@@ -38,6 +38,7 @@ export class StreamFollower {
     const log = this.#log
     if (message.session !== this.#session || log === undefined) return
     if (message.kind === 'commit') this.#replica.commit(message.point)
+    else if (message.kind === 'release') this.#release(log, message.index)
     else if (message.kind === 'base') this.#change(() => this.#startOver(log, bytes))
     else if (message.fromIndex === log.endIndex && log.appendChunks(bytes)) this.#flushLater(log)
     else {
@@ -50,6 +51,18 @@ export class StreamFollower {
     if (this.#isClosed) return
     this.#isClosed = true
     this.#pause()
+  }
+
+  #release(log: StreamLog, index: number): void {
+    this.#node.released.record(this.#replica.uid, log, index)
+    this.#keepReleasedTracking(log)
+  }
+
+  /** A promotion needs the consumers' positions at the released index (PROMOTED-1). */
+  #keepReleasedTracking(log: StreamLog): void {
+    const { nodeId, released } = this.#node
+    const { uid, record } = this.#replica
+    if (record?.standby === nodeId) log.keepTrackingAt(released.indexIn(uid, log))
   }
 
   async #startOver(log: StreamLog, base: Buffer): Promise<void> {
@@ -68,6 +81,7 @@ export class StreamFollower {
       if (!this.#isClosed && log.syncedIndex >= this.#confirmableIndex) await log.markVerified()
       if (this.#isClosed) return
       this.#log = log
+      this.#keepReleasedTracking(log)
       replica.becomeCurrent(log, this.#confirmableIndex)
       replica.onSynced = () => this.#send({ kind: 'ack', session: this.#session, syncedIndex: log.syncedIndex })
       const { endIndex, syncedIndex, isUnverified, isOnlyCut } = log

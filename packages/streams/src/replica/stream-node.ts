@@ -5,10 +5,12 @@ import type { ChunkCrc32 } from '@warren/codec'
 import type { StreamStore } from '@warren/storage'
 import type { StreamNetwork } from '../protocol/stream-network.ts'
 import type { DivergedStreams } from '../salvage/diverged-streams.ts'
+import type { ReleasedIndexes } from './released-indexes.ts'
 
 export interface StreamStorage {
   readonly store: StreamStore
   readonly diverged: DivergedStreams
+  readonly released: ReleasedIndexes
   readonly crc32: ChunkCrc32
 }
 

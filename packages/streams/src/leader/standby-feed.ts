@@ -1,0 +1,225 @@
+/**
+ * Feeds the standby replica of one stream in one epoch (decision 0069), through an ordinary replication session.
+ *
+ * STANDBY-STREAM-1 The standby replica receives only committed chunks, so no failover in the primary site truncates it.
+ * STANDBY-STREAM-2 The leader waits for it nowhere. It is not among the leader's feeds, takes no catch-up turn from a
+ * mirror, and is sent nothing outside its `StandbyWindow`.
+ *
+ * `StandbyMarks` has the rules for marks and releases.
+ */
+import type { NodeId, QueueUid } from '@warren/kernel'
+import type { StreamLog } from '@warren/storage'
+import type { ToLeader } from '../protocol/stream-messages.ts'
+import type { StreamNode } from '../replica/stream-node.ts'
+import type { PreparedParts } from '../standby/prepared-parts.ts'
+import type { MarkedStream, StandbyMarks } from '../standby/standby-marks.ts'
+import type { StandbyWindow, WindowUser } from '../standby/standby-window.ts'
+import { type FeedFlow, type FeedSource, ReplicaFeed } from './replica-feed.ts'
+
+/** An unanswered `open` takes this much of the window, so that about 200 sessions start at once. */
+const OPEN_BYTES = 16_384
+/** A feed that has sent this much in its turn yields to the waiting ones. */
+const TURN_BYTES = 4_194_304
+/** A mark is released two rounds later, or never. */
+const MARKS_MAX = 4
+
+export interface StandbyFeedSource extends FeedSource {
+  readonly preparedParts: PreparedParts
+  nextSession(): number
+}
+
+export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
+  readonly uid: QueueUid
+  readonly to: NodeId
+  readonly #node: StreamNode
+  readonly #source: StandbyFeedSource
+  readonly #marks: StandbyMarks
+  readonly #window: StandbyWindow
+  readonly #feed: ReplicaFeed
+  /** The marks that have not been released, oldest first. */
+  #unreleased: { readonly round: number; readonly index: number }[] = []
+  #releasedIndex = 0
+  /** The index of the last commit point that was sent in this session. */
+  #sentCommitIndex = 0
+  #turnBytes = 0
+  #isOpening = false
+  #isClosed = false
+
+  constructor(node: StreamNode, source: StandbyFeedSource, to: NodeId, marks: StandbyMarks) {
+    this.uid = source.uid
+    this.to = to
+    this.#node = node
+    this.#source = source
+    this.#marks = marks
+    this.#window = marks.windowOf(to)
+    this.#feed = new ReplicaFeed(node, source, to, this)
+    marks.changed(this)
+    this.pumpLater()
+  }
+
+  get preparedParts(): PreparedParts {
+    return this.#source.preparedParts
+  }
+
+  /** An earlier leader may have confirmed the whole inherited log. */
+  get confirmedIndex(): number {
+    return Math.max(this.#source.inheritedIndex, this.#source.log.commitIndex)
+  }
+
+  get syncedIndex(): number {
+    return this.#feed.acknowledged
+  }
+
+  get pendingBytes(): number {
+    const { diskBytes, firstIndex, endIndex } = this.#source.log
+    const missing = this.confirmedIndex - Math.max(this.syncedIndex, firstIndex)
+    return missing > 0 ? Math.ceil((diskBytes * missing) / (endIndex - firstIndex)) : 0
+  }
+
+  get isSettled(): boolean {
+    const { confirmedIndex } = this
+    return this.syncedIndex >= confirmedIndex && this.#releasedIndex >= confirmedIndex && this.preparedParts.isEmpty
+  }
+
+  mark(round: number): number {
+    const index = this.confirmedIndex
+    const isNew = index > (this.#unreleased.at(-1)?.index ?? this.#releasedIndex)
+    if (isNew) this.#unreleased = [...this.#unreleased.slice(1 - MARKS_MAX), { round, index }]
+    return index
+  }
+
+  releaseMarks(releasedRound: number): void {
+    const released = this.#unreleased.findLast(({ round }) => round <= releasedRound)
+    if (released === undefined) return
+    this.#unreleased = this.#unreleased.filter(({ round }) => round > releasedRound)
+    this.#releasedIndex = released.index
+    this.#sendRelease()
+  }
+
+  /** The commit point has advanced. */
+  committed(): void {
+    this.#marks.changed(this)
+    if (this.#feed.isReading) this.#feed.pump()
+  }
+
+  receive(message: Extract<ToLeader, { session: number }>): void {
+    const feed = this.#feed
+    if (message.session !== feed.session) return
+    this.#endOpening()
+
+    if (message.kind === 'restart') {
+      feed.close() // The next tick starts another session.
+    } else if (message.kind === 'have') {
+      this.#sentCommitIndex = this.#source.replica.committed.index
+      feed.positionReported(message)
+      if (feed.isReading) this.#marks.connected(this)
+      this.#sendRelease()
+    } else {
+      feed.acknowledge(message.syncedIndex)
+      this.#marks.advanced(this)
+    }
+  }
+
+  restart(): void {
+    this.#endSession()
+    this.pumpLater()
+  }
+
+  tick(): void {
+    if (this.#feed.session === 0) this.#pump()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#endSession()
+    this.#marks.closed(this)
+  }
+
+  pumpLater(): void {
+    this.#node.network.later(this.#pump)
+  }
+
+  /** STANDBY-STREAM-1 */
+  limitIndex(log: StreamLog): number {
+    return log.commitIndex
+  }
+
+  take(): boolean {
+    if (this.#turnBytes >= TURN_BYTES) {
+      this.#turnBytes = 0
+      if (this.#window.hasWaiting) this.release()
+      else this.#sendCommit()
+    }
+    return this.#window.take(this)
+  }
+
+  sent(bytes: number): void {
+    this.#turnBytes += bytes
+    this.#window.sent(bytes)
+  }
+
+  settled(bytes: number): void {
+    this.#window.settled(bytes)
+  }
+
+  release(): void {
+    this.#turnBytes = 0
+    this.#window.release(this)
+    if (!this.#feed.isReading) {
+      this.#marks.disconnected(this) // The session has ended, or the replica starts over.
+      return
+    }
+
+    this.#feed.dropBuffers() // STANDBY-STREAM-3
+    this.#sendCommit()
+  }
+
+  readonly #pump = (): void => {
+    if (this.#isClosed) return
+    if (this.#feed.isReading) this.#feed.pump()
+    else if (this.#feed.session === 0) this.#open()
+    else this.#window.release(this)
+  }
+
+  #open(): void {
+    const { network } = this.#node
+    if (!network.isOpen(this.to)) {
+      this.#window.release(this)
+      return
+    }
+    if (!this.#window.take(this) || network.mustWait(this.to, this.#pump)) return
+
+    this.#isOpening = true
+    this.#window.sent(OPEN_BYTES)
+    this.#feed.open(this.#source.nextSession())
+  }
+
+  #endOpening(): void {
+    if (!this.#isOpening) return
+    this.#isOpening = false
+    this.#window.settled(OPEN_BYTES)
+  }
+
+  #endSession(): void {
+    this.#endOpening()
+    this.#feed.close()
+  }
+
+  /**
+   * The replica applies its retention up to the commit point. A point follows only the chunks that were sent, so that
+   * no message accumulates for a frozen replica.
+   */
+  #sendCommit(): void {
+    const { committed } = this.#source.replica
+    const isDue = committed.index > this.#sentCommitIndex && this.#feed.sentIndex > this.#sentCommitIndex
+    if (!isDue) return
+    this.#sentCommitIndex = committed.index
+    this.#feed.commit(committed)
+  }
+
+  #sendRelease(): void {
+    const { session, isReading } = this.#feed
+    if (!isReading || this.#releasedIndex === 0) return
+    this.#node.network.send(this.to, this.#source, { kind: 'release', session, index: this.#releasedIndex })
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Answers the rounds of a standby site for the streams that this node leads (decision 0069). A mark sends no message,
+ * because the standby replicas acknowledge their syncs anyway. It visits only the streams that have changed since their
+ * last release, so idle streams cost nothing.
+ *
+ * STANDBY-STREAM-4 A mark is clean only when every covered stream that this node leads has a session, and its standby
+ * replica has synced all that was confirmed when the mark was asked.
+ * STANDBY-STREAM-5 A stream is marked only after the commit parts that were prepared at that moment have ended.
+ * STANDBY-STREAM-6 A standby replica is sent its log's index at a mark only when that mark's round has been released.
+ * STANDBY-STREAM-7 It is a gap when a session ends, when a replica starts over, and when this node begins or ceases to
+ * lead a covered stream.
+ */
+import type { Mark, MarkReport, StandbySource } from '@warren/broker'
+import type { NodeId, QueueUid } from '@warren/kernel'
+import type { PreparedParts } from './prepared-parts.ts'
+import { StandbyWindow } from './standby-window.ts'
+
+export interface MarkedStream {
+  readonly uid: QueueUid
+  readonly preparedParts: PreparedParts
+  /** The standby replica has synced the log below this index. */
+  readonly syncedIndex: number
+  readonly pendingBytes: number
+  /** Whether everything in the stream is synced on the standby replica, and released. */
+  readonly isSettled: boolean
+  /** Records the round's mark, and returns the index that the standby replica must sync for it. */
+  mark(round: number): number
+  releaseMarks(releasedRound: number): void
+}
+
+interface OpenMark {
+  /** The index that each stream must still reach. It is infinite while the stream waits for prepared parts. */
+  readonly awaited: Map<MarkedStream, number>
+  readonly done: (report: MarkReport) => void
+}
+
+export class StandbyMarks implements StandbySource {
+  readonly #windows = new Map<NodeId, StandbyWindow>()
+  /** The covered streams that this node leads, even if their logs are not open. */
+  readonly #led = new Set<QueueUid>()
+  /** Those of them that have no session with their standby replica. */
+  readonly #disconnected = new Set<QueueUid>()
+  readonly #unsettled = new Set<MarkedStream>()
+  #open: OpenMark | undefined = undefined
+  #gaps = 0
+
+  mark({ round, releasedRound }: Mark, done: (report: MarkReport) => void): void {
+    const open: OpenMark = { awaited: new Map(), done }
+    this.#open = undefined
+
+    for (const stream of this.#unsettled) {
+      stream.releaseMarks(releasedRound) // STANDBY-STREAM-6
+      if (stream.isSettled) this.#unsettled.delete(stream)
+      else this.#markStream(stream, round, open)
+    }
+
+    this.#open = open
+    this.#answerIfDecided()
+  }
+
+  reportNow(): MarkReport {
+    return this.#report(false)
+  }
+
+  windowOf(node: NodeId): StandbyWindow {
+    const window = this.#windows.get(node) ?? new StandbyWindow()
+    this.#windows.set(node, window)
+    return window
+  }
+
+  /** Records whether the stream has a standby replica and this node leads it. */
+  setLed(uid: QueueUid, isLed: boolean): void {
+    if (isLed === this.#led.has(uid)) return
+    this.#gaps += 1 // STANDBY-STREAM-7
+
+    for (const streams of [this.#led, this.#disconnected]) {
+      if (isLed) streams.add(uid)
+      else streams.delete(uid)
+    }
+    this.#answerIfDecided()
+  }
+
+  /** The stream has new committed chunks. */
+  changed(stream: MarkedStream): void {
+    this.#unsettled.add(stream)
+  }
+
+  connected(stream: MarkedStream): void {
+    this.#disconnected.delete(stream.uid)
+    this.#unsettled.add(stream) // The replica may have lost chunks since its last session.
+  }
+
+  disconnected({ uid }: MarkedStream): void {
+    if (!this.#led.has(uid) || this.#disconnected.has(uid)) return
+    this.#gaps += 1 // STANDBY-STREAM-7
+    this.#disconnected.add(uid)
+    this.#answerIfDecided()
+  }
+
+  /** The standby replica has synced more chunks. */
+  advanced(stream: MarkedStream): void {
+    const open = this.#open
+    const index = open?.awaited.get(stream)
+    if (index === undefined || stream.syncedIndex < index) return
+    open?.awaited.delete(stream)
+    this.#answerIfDecided()
+  }
+
+  closed(stream: MarkedStream): void {
+    this.#unsettled.delete(stream)
+    if (this.#open?.awaited.has(stream) === true) this.#answer(false)
+  }
+
+  #markStream(stream: MarkedStream, round: number, open: OpenMark): void {
+    const markNow = (): void => {
+      const index = stream.mark(round)
+      if (stream.syncedIndex < index)
+        open.awaited.set(stream, index) // STANDBY-STREAM-4
+      else open.awaited.delete(stream)
+      if (open === this.#open) this.#answerIfDecided()
+    }
+
+    open.awaited.set(stream, Number.POSITIVE_INFINITY)
+    stream.preparedParts.whenEnded(markNow) // STANDBY-STREAM-5
+  }
+
+  #answerIfDecided(): void {
+    if (this.#disconnected.size > 0) this.#answer(false)
+    else if (this.#open?.awaited.size === 0) this.#answer(true)
+  }
+
+  #answer(isClean: boolean): void {
+    const open = this.#open
+    this.#open = undefined
+    open?.done(this.#report(isClean))
+  }
+
+  #report(isClean: boolean): MarkReport {
+    let pendingBytes = 0
+    for (const stream of this.#unsettled) pendingBytes += stream.pendingBytes
+
+    const late = [...(this.#open?.awaited.keys() ?? [])].filter(({ uid }) => !this.#disconnected.has(uid))
+    return { isClean, gaps: this.#gaps, behindCount: this.#disconnected.size + late.length, pendingBytes }
+  }
+}
