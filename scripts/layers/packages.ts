@@ -37,6 +37,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
     traits: ['pure', 'charged', 'mutated'],
     imports: ['amqp10-codec', 'broker', 'cluster', 'codec', 'kernel', 'model', 'storage', 'salvage'],
   },
+  standby: { traits: ['pure', 'mutated'], imports: ['kernel', 'model', 'cluster', 'broker'] },
   backup: {
     traits: ['pure', 'charged', 'mutated'],
     imports: [
@@ -80,6 +81,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
       'backup',
       'auth',
       'streams',
+      'standby',
     ],
   },
   'stream-protocol': { traits: ['pure', 'charged'], imports: ['kernel', 'codec', 'session'] },
@@ -153,6 +155,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
       'auth',
       'streams',
       'salvage',
+      'standby',
     ],
   },
   sim: {
@@ -176,6 +179,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
       'testkit/ledger',
       'streams',
       'salvage',
+      'standby',
     ],
   },
   testkit: { traits: [], imports: ['kernel', 'codec', 'storage', 'rpc', 'server'] },

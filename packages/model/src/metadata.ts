@@ -454,6 +454,11 @@ export class Metadata {
     return this.#state.standbySite
   }
 
+  /** The number of queues and streams that have a standby replica and are down. O(1). */
+  get coveredDownCount(): number {
+    return this.#state.coveredDownCount
+  }
+
   /** Finds a member of either site. */
   member(id: NodeId): MemberRecord | undefined {
     return this.#state.members.get(id)

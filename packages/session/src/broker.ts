@@ -64,6 +64,8 @@ export interface ProtocolConnection {
   transportClosed(error?: Error): void
 }
 
+type ConfirmRefusal = 'noDiscNode' | 'switchover'
+
 export class Broker {
   readonly counters: BrokerCounters
   readonly turn: Turn
@@ -86,6 +88,8 @@ export class Broker {
   readonly #subscriptions: readonly (() => void)[]
   readonly #connections = new Map<number, OpenConnection>()
   #state: 'accepting' | 'stopped' = 'accepting'
+  #connectionRefusal: string | undefined = undefined
+  readonly #confirmRefusals = new Set<ConfirmRefusal>()
   readonly #connectionTimer: ConnectionTimer
   #allClosed: (() => void) | undefined = undefined
 
@@ -180,8 +184,9 @@ export class Broker {
     this.counters.connectionsOpened += 1
     const { connectionsMax } = config
     const isOverLimit = connectionsMax !== undefined && this.#connections.size > connectionsMax
-    if (this.#state !== 'accepting' || isOverLimit) {
-      log.warn('connection refused', { connection: connection.name, reason: isOverLimit ? 'limit' : this.#state })
+    const refusal = this.isStopped ? 'stopped' : this.#connectionRefusal
+    if (refusal !== undefined || isOverLimit) {
+      log.warn('connection refused', { connection: connection.name, reason: refusal ?? 'limit' })
       connection.destroy()
     }
     this.#connectionTimer.begin()
@@ -379,17 +384,31 @@ export class Broker {
     return this.#context.alarms.reasonFor(vhost) !== undefined
   }
 
-  /** While set, publishes that need a durable confirm are nacked and not enqueued. */
-  refuseConfirms(isRefusing: boolean): void {
-    this.directory.dispatcher.refusesConfirms = isRefusing
+  /** While it is set for any cause, publishes that need a durable confirm are nacked and not enqueued. */
+  refuseConfirms(isRefusing: boolean, cause: ConfirmRefusal = 'noDiscNode'): void {
+    if (isRefusing) this.#confirmRefusals.add(cause)
+    else this.#confirmRefusals.delete(cause)
+    this.directory.dispatcher.refusesConfirms = this.#confirmRefusals.size > 0
+  }
+
+  /** Refuses new connections, including those of HTTP requests and shovels, until it is called with undefined. */
+  refuseConnections(reason: string | undefined): void {
+    this.#connectionRefusal = reason
+  }
+
+  get connectionRefusal(): string | undefined {
+    return this.#connectionRefusal
+  }
+
+  /** Ends all connections without waiting for their clients. */
+  destroyConnections(): void {
+    for (const connection of this.#connections.values()) connection.destroy()
   }
 
   /** Closes every connection and waits, with a deadline, until they are gone. The caller closes the message log. */
   stop(done: () => void): void {
     this.#state = 'stopped'
-    const waiting = this.#timers.after(STOP_WAIT_MS, () => {
-      for (const connection of this.#connections.values()) connection.destroy()
-    })
+    const waiting = this.#timers.after(STOP_WAIT_MS, () => this.destroyConnections())
     const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allClosed?.())
     this.#allClosed = (): void => {
       this.#allClosed = undefined

@@ -14,7 +14,14 @@ import { missingFeatureFlags } from '../schema/feature-flags.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import { replicaCount, replicasWanted } from '../schema/replica-count.ts'
-import type { AdvanceSwitchover, SetStandbyVhosts, StandbyUp } from '../schema/sites/site.ts'
+import type {
+  AdvanceSwitchover,
+  BeginSwitchover,
+  CancelReason,
+  SetStandbyVhosts,
+  StandbyUp,
+  Switchover,
+} from '../schema/sites/site.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { fillWithAnyMember, nextEpoch } from '../state/placement.ts'
@@ -54,14 +61,15 @@ export function decideRebalanceStandby(state: MetadataState): Decision {
   return change((target) => reassignStandbys(target, 'rebalance'))
 }
 
-export function decideBeginSwitchover(state: MetadataState): Decision {
+export function decideBeginSwitchover(state: MetadataState, command: BeginSwitchover): Decision {
   if (state.sites.switchover !== undefined) return keep()
   const standbys = [...state.members.values()].filter(({ isStandby }) => isStandby)
   if (standbys.length === 0) return refuse({ kind: 'siteConflict', reason: 'noStandby' })
   if (!standbys.some(({ role }) => role === 'disc')) return refuse({ kind: 'siteConflict', reason: 'noStandbyDisc' })
 
   return change((target) => {
-    target.replaceSites({ ...state.sites, switchover: { begunAt: target.index, phase: 'copying' } })
+    const switchover: Switchover = { begunAt: target.index, phase: 'copying', isForced: command.isForced === true }
+    target.replaceSites({ ...state.sites, switchover, cancelled: undefined })
     assignStandbys(target, 'keep') // The lag of the vhosts that were covered before stays valid.
   })
 }
@@ -70,7 +78,7 @@ export function decideBeginSwitchover(state: MetadataState): Decision {
 export function decideAdvanceSwitchover(state: MetadataState, command: AdvanceSwitchover): Decision {
   const { switchover } = state.sites
   if (switchover?.begunAt !== command.begunAt) return keep()
-  if (command.step === 'cancel') return change(cancelSwitchover)
+  if (command.step === 'cancel') return change((target) => cancelSwitchover(target, command.reason ?? 'operator'))
 
   if (command.step === 'pause') {
     if (switchover.phase !== 'copying') return keep()
@@ -83,10 +91,10 @@ export function decideAdvanceSwitchover(state: MetadataState, command: AdvanceSw
 }
 
 /** Does nothing unless a switchover is in progress. */
-export function cancelSwitchover(target: Change): void {
+export function cancelSwitchover(target: Change, reason: CancelReason = 'membership'): void {
   const { sites } = target.state
   if (sites.switchover === undefined) return
-  target.replaceSites({ ...sites, switchover: undefined })
+  target.replaceSites({ ...sites, switchover: undefined, cancelled: { begunAt: sites.switchover.begunAt, reason } })
   assignStandbys(target, 'keep')
 }
 

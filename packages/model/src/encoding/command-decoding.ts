@@ -32,7 +32,7 @@ import {
   readUser,
   readVhost,
 } from './record-encoding.ts'
-import { readAdvanceSwitchover, readStandbyVhosts } from './site-encoding.ts'
+import { readAdvanceSwitchover, readBeginSwitchover, readStandbyVhosts } from './site-encoding.ts'
 import { bytesToTable, embedded, type Read, UnknownCommandError, type WireNumber, wireInteger } from './wire.ts'
 
 type Readers = { readonly [Kind in Command['kind']]: (command: Read<'Command'>) => Command }
@@ -237,7 +237,7 @@ const READERS: Readers = {
     return { kind: 'setStandbyVhosts', vhosts: readStandbyVhosts(embedded<'StandbyVhosts'>(command.setStandbyVhosts)) }
   },
   rebalanceStandby: () => ({ kind: 'rebalanceStandby' }),
-  beginSwitchover: () => ({ kind: 'beginSwitchover' }),
+  beginSwitchover: (command) => readBeginSwitchover(embedded<'BeginSwitchover'>(command.beginSwitchover)),
   advanceSwitchover: (command) => readAdvanceSwitchover(embedded<'AdvanceSwitchover'>(command.advanceSwitchover)),
   mergeDefinition(command) {
     const message = embedded<'MergeDefinition'>(command.mergeDefinition)

@@ -70,7 +70,7 @@ const WRITERS: Writers = {
   standbyUp: (command) => ({ standbyUp: { ...command, featureFlags: [...command.featureFlags] } }),
   setStandbyVhosts: ({ vhosts }) => ({ setStandbyVhosts: writeStandbyVhosts(vhosts) }),
   rebalanceStandby: () => ({ rebalanceStandby: {} }),
-  beginSwitchover: () => ({ beginSwitchover: {} }),
+  beginSwitchover: (command) => ({ beginSwitchover: command }),
   advanceSwitchover: (command) => ({ advanceSwitchover: command }),
 }
 

@@ -1,10 +1,17 @@
 /** Converts the state of the sites, and their commands, to and from protobuf messages. */
 import type { VhostName } from '@warren/kernel'
-import { type AdvanceSwitchover, type SitesRecord, SWITCHOVER_STEPS } from '../schema/sites/site.ts'
+import {
+  type AdvanceSwitchover,
+  type BeginSwitchover,
+  CANCEL_REASONS,
+  type CancelReason,
+  type SitesRecord,
+  SWITCHOVER_STEPS,
+} from '../schema/sites/site.ts'
 import { embedded, MalformedError, type Read, type Written, wireInteger } from './wire.ts'
 
 export function writeSites(sites: SitesRecord): Written<'Sites'> {
-  const { primary, promotions, vhosts, assignedAt, switchover, lastChange } = sites
+  const { primary, promotions, vhosts, assignedAt, switchover, cancelled, lastChange } = sites
   return {
     primary,
     promotions,
@@ -12,20 +19,28 @@ export function writeSites(sites: SitesRecord): Written<'Sites'> {
     assignedAt,
     switchoverBegunAt: switchover?.begunAt ?? null,
     isPaused: switchover?.phase === 'paused',
+    isForced: switchover?.isForced === true,
+    cancelledBegunAt: cancelled?.begunAt ?? null,
+    cancelReason: cancelled?.reason ?? '',
     changedAt: lastChange?.begunAt ?? null,
     wasPlanned: lastChange?.isPlanned === true,
   }
 }
 
 export function readSites(message: Read<'Sites'>): SitesRecord {
-  const { primary, switchoverBegunAt, isPaused, changedAt, wasPlanned } = message
+  const { primary, switchoverBegunAt, isPaused, isForced, cancelledBegunAt, cancelReason, changedAt, wasPlanned } =
+    message
   const phase = isPaused ? 'paused' : 'copying'
   return {
     primary,
     promotions: wireInteger(message.promotions),
     vhosts: readStandbyVhosts(embedded<'StandbyVhosts'>(message.vhosts)),
     assignedAt: wireInteger(message.assignedAt),
-    switchover: switchoverBegunAt == null ? undefined : { begunAt: wireInteger(switchoverBegunAt), phase },
+    switchover: switchoverBegunAt == null ? undefined : { begunAt: wireInteger(switchoverBegunAt), phase, isForced },
+    cancelled:
+      cancelledBegunAt == null
+        ? undefined
+        : { begunAt: wireInteger(cancelledBegunAt), reason: readCancelReason(cancelReason) },
     lastChange: changedAt == null ? undefined : { begunAt: wireInteger(changedAt), isPlanned: wasPlanned },
   }
 }
@@ -41,5 +56,16 @@ export function readStandbyVhosts({ isSelection, names }: Read<'StandbyVhosts'>)
 export function readAdvanceSwitchover(message: Read<'AdvanceSwitchover'>): AdvanceSwitchover {
   const step = SWITCHOVER_STEPS.find((known) => known === message.step)
   if (step === undefined) throw new MalformedError('a step of a switchover is unknown')
-  return { kind: 'advanceSwitchover', begunAt: wireInteger(message.begunAt), step }
+  const reason = message.reason == null ? {} : { reason: readCancelReason(message.reason) }
+  return { kind: 'advanceSwitchover', begunAt: wireInteger(message.begunAt), step, ...reason }
+}
+
+export function readBeginSwitchover({ isForced }: Read<'BeginSwitchover'>): BeginSwitchover {
+  return isForced == null ? { kind: 'beginSwitchover' } : { kind: 'beginSwitchover', isForced }
+}
+
+function readCancelReason(text: string): CancelReason {
+  const reason = CANCEL_REASONS.find((known) => known === text)
+  if (reason === undefined) throw new MalformedError('the reason for cancelling a switchover is unknown')
+  return reason
 }

@@ -86,6 +86,8 @@ export class MetadataState {
   readonly totals = new DefinitionTotals()
   /** The number of queues for which `livesAlone` is false; derived. */
   #notAloneCount = 0
+  /** The number of queues that have a standby replica and are down; derived. They never live alone. */
+  coveredDownCount = 0
   readonly shared = new SharedPlacements()
   readonly proposers = new ProposerSessions()
   readonly recent = new RecentDefinitions()
@@ -167,6 +169,7 @@ export class MetadataState {
     this.queuesByUid.set(uid, node)
     if (isStream(node.record)) this.streams.add(node)
     this.#countReplicas(node.record, 1)
+    if (isCoveredAndDown(node.record)) this.coveredDownCount += 1
     this.#followNode(node)
     if (exclusiveOwner === undefined) return
     const owned = this.queuesByOwner.get(exclusiveOwner)
@@ -179,6 +182,7 @@ export class MetadataState {
     const queue = node.record
     if (!livesAlone(before)) this.#notAloneCount -= 1
     this.#followNode(node)
+    this.coveredDownCount += Number(isCoveredAndDown(queue)) - Number(isCoveredAndDown(before))
     if (before.leader === queue.leader && before.mirrors === queue.mirrors) return
     this.#countReplicas(before, -1)
     this.#countReplicas(queue, 1)
@@ -188,6 +192,7 @@ export class MetadataState {
     const { uid, exclusiveOwner } = node.known
     this.#countReplicas(node.known, -1)
     if (!livesAlone(node.known)) this.#notAloneCount -= 1
+    if (isCoveredAndDown(node.known)) this.coveredDownCount -= 1
     this.streams.delete(node)
     this.queuesByUid.delete(uid)
     if (exclusiveOwner === undefined) return
@@ -276,6 +281,10 @@ export class MetadataState {
     counts.set(queue.leader, this.replicaCount(queue.leader) + change)
     for (const node of queue.mirrors) counts.set(node, this.replicaCount(node) + change)
   }
+}
+
+function isCoveredAndDown({ standby, state }: QueueRecord): boolean {
+  return standby !== undefined && state === 'down'
 }
 
 /** The length delimits the parts, because a name may contain any character. */

@@ -41,6 +41,8 @@ const VERIFY_RETRY_MS = 200
 const INPUT_POLL_MS = 10
 
 export class Fence {
+  /** While set, all client input waits. Output is not affected. */
+  isInputHeld = false
   readonly #options: FenceOptions
   #timer: Timer
   #beatsAtMs: readonly number[]
@@ -75,7 +77,7 @@ export class Fence {
 
   /** True if client input must be deferred with `waitWithInput`. New input never overtakes waiting input. */
   get holdsInput(): boolean {
-    return this.isShut || this.#inputs.length > 0 || !(this.#isStopped || this.#options.mayServe())
+    return this.isShut || this.#inputs.length > 0 || !(this.#isStopped || this.#mayServe())
   }
 
   waitWithInput(go: () => void, drop: () => void): void {
@@ -93,6 +95,10 @@ export class Fence {
     this.#isStopped = true
     this.#timer.cancel()
     this.#release('drop')
+  }
+
+  #mayServe(): boolean {
+    return !this.isInputHeld && this.#options.mayServe()
   }
 
   #beatLater(): Timer {
@@ -137,14 +143,14 @@ export class Fence {
     for (const deferred of this.#waiting) deferred[how]() // The list may grow during the loop.
     this.#waiting = []
     this.#isShut = false
-    if (how === 'drop' || this.#options.mayServe()) this.#releaseInputs(how)
+    if (how === 'drop' || this.#mayServe()) this.#releaseInputs(how)
   }
 
   #pollInputs(): void {
     this.#inputTimer ??= this.#options.timers.after(INPUT_POLL_MS, () => {
       this.#inputTimer = undefined
       if (this.#inputs.length === 0) return
-      if (this.isShut || !this.#options.mayServe()) this.#pollInputs()
+      if (this.isShut || !this.#mayServe()) this.#pollInputs()
       else this.#releaseInputs('go')
     })
   }

@@ -10,8 +10,8 @@ import { Fence } from './fence.ts'
 /** The ports on which clients connect. */
 export interface PausableListeners {
   readonly isClosed: boolean
-  open(closure: 'paused'): Promise<void>
-  close(closure: 'paused'): void
+  open(closure: 'paused' | 'switchover'): Promise<void>
+  close(closure: 'paused' | 'switchover'): void
 }
 
 interface PartitionHandlerOptions {

@@ -40,12 +40,14 @@ import {
   sumSharedLimits,
 } from '@warren/salvage'
 import { Broker, type BrokerOptions } from '@warren/session'
+import type { Standby } from '@warren/standby'
 import { MessageLog } from '@warren/storage'
 import { openStreamStorage, type StreamOptions } from '@warren/streams'
 import type { Fence } from './fence.ts'
 import { restoreLostDefinitions } from './lost-definitions.ts'
 import { openFence, PartitionHandler, type PausableListeners } from './partition-handler.ts'
 import { openRaftSource, type RaftSource, type RaftSourceOptions } from './raft-source.ts'
+import { startStandby } from './standby/node-standby.ts'
 import { nextTurn, sleep } from './waits.ts'
 
 /** A start waits for a majority of the disc nodes for up to a day, and logs that at this interval. */
@@ -126,6 +128,7 @@ export interface ApplicationCore {
   readonly salvager: Salvager
   /** Lists, republishes and discards the saved messages of all nodes. */
   readonly savedMessages: SavedMessages
+  readonly standby: Standby
   stop(): Promise<void>
 }
 
@@ -208,9 +211,10 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   onStop('salvage', () => salvager.stop())
   registry.serve()
   const savedMessages = new SavedMessages({ registry, metadata, clock: options.clock })
-  return ok(
-    host.complete({ metadata, broker, messageLog, salvager, savedMessages, stop }, opened, clientListeners, onStop),
-  )
+  const standby = await startStandby({ ...options, metadata, broker, fence, clientListeners, salvager })
+  onStop('standby', () => standby.stop())
+  const core = { metadata, broker, messageLog, salvager, savedMessages, standby, stop }
+  return ok(host.complete(core, opened, clientListeners, onStop))
 }
 
 async function startMetadata(

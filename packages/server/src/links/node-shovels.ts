@@ -56,7 +56,7 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
   const { metadata, broker, self, staticShovels, dataDirectory, log } = options
   const staticNames = staticShovels.map(({ name }) => name)
   let isReleased = false
-  const mayRun = (): boolean => isReleased && !metadata.status().isPaused
+  const mayRun = (): boolean => isReleased && !metadata.status().isPaused && broker.connectionRefusal === undefined
   const amqp10 = innerAmqp10()
   const open = (address: BrokerAddress, owner: StreamOwner, protocol?: 'amqp10'): ByteStream => {
     if (address.host !== undefined) return new SocketStream(address, owner)
@@ -147,6 +147,7 @@ function isConcerned(event: MetadataEvent): boolean {
     case 'nodeDown':
     case 'memberChanged':
     case 'memberRemoved':
+    case 'sitesChanged':
       return true
     default:
       return false

@@ -234,7 +234,8 @@ export class RunningApp implements AppControl {
   }
 
   get servingBroker(): AppControl['servingBroker'] {
-    return this.isPaused || !this.#isServing ? undefined : this.#application.broker
+    const { broker, standby } = this.#application
+    return this.isPaused || standby.isPaused || !this.#isServing ? undefined : broker
   }
 
   get clients(): ClientControl {

@@ -6,11 +6,12 @@ import type { Metadata } from '@warren/model'
 import type { Salvager, SavedMessages } from '@warren/salvage'
 import type { Fence, FencedConnection, StoredParts } from '@warren/server/lifecycle'
 import type { Broker } from '@warren/session'
+import type { Standby } from '@warren/standby'
 import type { MessageLog } from '@warren/storage'
 import type { StreamOptions } from '@warren/streams'
 import type { SimProcess } from '../process/sim-process.ts'
 
-type Closure = 'starting' | 'paused' | 'stopped'
+type Closure = 'starting' | 'paused' | 'switchover' | 'stopped'
 
 /** The listeners are open while no reason to close them remains. */
 class SimListeners {
@@ -53,6 +54,7 @@ export class SimBroker {
   fence: Fence | undefined = undefined
   salvager: Salvager | undefined = undefined
   savedMessages: SavedMessages | undefined = undefined
+  standby: Standby | undefined = undefined
   /** Until this true time it may serve although it was declared down, because a firewall made it look as if it had exited. */
   falselyDownUntilMs = Number.NEGATIVE_INFINITY
   readonly #random: Random

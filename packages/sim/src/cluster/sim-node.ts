@@ -407,6 +407,7 @@ export class SimNode {
       complete: (started, { host }) => {
         host.salvager = started.salvager
         host.savedMessages = started.savedMessages
+        host.standby = started.standby
         return { ...started, host }
       },
     })

@@ -18,6 +18,8 @@ export interface SitesRecord {
   readonly assignedAt: number
   /** The planned switchover that is in progress. */
   readonly switchover: Switchover | undefined
+  /** The latest switchover, if it was cancelled. */
+  readonly cancelled: CancelledSwitchover | undefined
   /** Undefined if the primary site has never changed. */
   readonly lastChange: SiteChange | undefined
 }
@@ -27,6 +29,17 @@ export interface Switchover {
   readonly begunAt: number
   /** `copying`: every durable queue is copied, with its transient messages. `paused`: the primary site serves no client. */
   readonly phase: 'copying' | 'paused'
+  /** The operator accepts the loss of the messages in non-durable queues. */
+  readonly isForced: boolean
+}
+
+export const CANCEL_REASONS = ['operator', 'timeout', 'nonDurableMessages', 'membership'] as const
+export type CancelReason = (typeof CANCEL_REASONS)[number]
+
+export interface CancelledSwitchover {
+  /** As in `Switchover`. */
+  readonly begunAt: number
+  readonly reason: CancelReason
 }
 
 /** The command that made the primary site the primary. */
@@ -43,6 +56,7 @@ export const INITIAL_SITES: SitesRecord = {
   vhosts: undefined,
   assignedAt: 0,
   switchover: undefined,
+  cancelled: undefined,
   lastChange: undefined,
 }
 
@@ -73,6 +87,8 @@ export interface RebalanceStandby {
 /** Starts a planned switchover. Has no effect while one is in progress. */
 export interface BeginSwitchover {
   readonly kind: 'beginSwitchover'
+  /** As in `Switchover`. */
+  readonly isForced?: boolean
 }
 
 export const SWITCHOVER_STEPS = ['pause', 'finish', 'cancel'] as const
@@ -83,6 +99,8 @@ export interface AdvanceSwitchover {
   /** As in `Switchover`. */
   readonly begunAt: number
   readonly step: (typeof SWITCHOVER_STEPS)[number]
+  /** For `cancel`. Default: `operator`. */
+  readonly reason?: CancelReason
 }
 
 export type SiteCommand = StandbyUp | SetStandbyVhosts | RebalanceStandby | BeginSwitchover | AdvanceSwitchover

@@ -1,0 +1,109 @@
+/** Connects the package `standby` to this node's broker, listeners and salvager. */
+import type { LocalMember, MetadataService } from '@warren/cluster'
+import { type Clock, type Disk, errorMessage, type Log, type QueueUid, type Timer, type Timers } from '@warren/kernel'
+import type { Salvager } from '@warren/salvage'
+import type { Broker } from '@warren/session'
+import { type PausableClients, Standby } from '@warren/standby'
+
+const OPEN_AGAIN_MS = 1000
+const CLOSE_TEXT = 'the cluster is switching over to its other site'
+
+interface NodeStandbyOptions {
+  readonly self: LocalMember
+  readonly metadata: MetadataService
+  readonly broker: Broker
+  readonly salvager: Salvager
+  readonly fence: { isInputHeld: boolean }
+  readonly clientListeners: { open(closure: 'switchover'): Promise<void>; close(closure: 'switchover'): void }
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly log: Log
+}
+
+export function startStandby(options: NodeStandbyOptions): Promise<Standby> {
+  const { self, metadata, broker, salvager, disk, clock, timers, log } = options
+  const { scheduler } = broker.turn
+  return Standby.start({
+    self: self.id,
+    incarnation: self.incarnation,
+    isStandby: metadata.metadata.member(self.id)?.isStandby === true,
+    cluster: metadata,
+    disk,
+    clock,
+    timers,
+    log: log.scope('cluster'),
+    sources: [],
+    clients: new NodeClients(options),
+    isSalvaging: () => salvager.facts().some(({ state }) => state === 'publishing'),
+    messageCount: (uid) => messageCount(broker, metadata, uid),
+    nextSlice: () => scheduler.nextSlice(scheduler.broker),
+  })
+}
+
+function messageCount({ directory }: Broker, { metadata }: MetadataService, uid: QueueUid): number {
+  const record = metadata.queueByUid(uid)
+  if (record === undefined || directory.isIdle(record)) return 0
+
+  const statistics = directory.observe(uid)?.numbers()
+  if (statistics === undefined) return 0
+  const { messagesReady, messagesUnacknowledged, messagesDelayed = 0, messagesDeadLettered = 0 } = statistics
+  return messagesReady + messagesUnacknowledged + messagesDelayed + messagesDeadLettered
+}
+
+class NodeClients implements PausableClients {
+  readonly #options: NodeStandbyOptions
+  #retry: Timer | undefined = undefined
+
+  constructor(options: NodeStandbyOptions) {
+    this.#options = options
+  }
+
+  get connectionCount(): number {
+    return this.#options.broker.connectionCount
+  }
+
+  stopInput(): void {
+    const { broker, clientListeners, fence } = this.#options
+    this.#retry?.cancel()
+    clientListeners.close('switchover')
+    broker.refuseConnections(CLOSE_TEXT)
+    fence.isInputHeld = true
+  }
+
+  hasUnconfirmed(): boolean {
+    for (const { messagesUnconfirmed } of this.#options.broker.eachChannel()) if (messagesUnconfirmed > 0) return true
+    return false
+  }
+
+  close(): void {
+    const { broker, fence } = this.#options
+    broker.closeConnections(CLOSE_TEXT)
+    fence.isInputHeld = false // A closing connection reads only its client's response.
+  }
+
+  seal(): void {
+    const { broker } = this.#options
+    broker.destroyConnections()
+    broker.refuseConfirms(true, 'switchover')
+  }
+
+  resume(): void {
+    const { broker, fence } = this.#options
+    fence.isInputHeld = false
+    broker.refuseConfirms(false, 'switchover')
+    broker.refuseConnections(undefined)
+    void this.#openListeners()
+  }
+
+  async #openListeners(): Promise<void> {
+    const { broker, clientListeners, timers, log } = this.#options
+    if (broker.isStopped || broker.connectionRefusal !== undefined) return
+    try {
+      await clientListeners.open('switchover')
+    } catch (error) {
+      log.error('client listeners not reopened: retrying', { reason: errorMessage(error) })
+      this.#retry = timers.after(OPEN_AGAIN_MS, () => void this.#openListeners())
+    }
+  }
+}

@@ -1,0 +1,150 @@
+/**
+ * Keeps the lag on every node of both sites. The Raft leader learns it from its rounds, and the other nodes ask the
+ * leader in the background, so that reading the lag never waits for another node.
+ *
+ * AGE-1 A node never reports a lag that is too short. The leader sends an age, not a time, and the node counts it back
+ * from the moment at which it asked. Neither a delayed answer nor a difference between the clocks shortens the lag.
+ * AGE-2 A lag holds only for the assignment of standby replicas under which it was measured (`assignedAt`).
+ */
+import { answerPeers, askPeer, jsonObject, NO_PAYLOAD, type RequestType } from '@warren/cluster'
+import { fail, ok, type Timer } from '@warren/kernel'
+import type { Dependencies } from '../interfaces/dependencies.ts'
+import type { Obstacle, StandbyLag } from '../interfaces/status.ts'
+import { ROUND_INTERVAL_MS, type RoundResult } from '../rounds/round-runner.ts'
+import type { StoredLag } from './lag-file.ts'
+
+/** Longer than a round that times out. */
+const REPORT_LIFETIME_MS = 5_000
+
+/** The moment before which the standby site has every confirmed message. */
+interface SafePoint extends Omit<StoredLag, 'localWallMs'> {
+  /** By this node's monotonic clock. */
+  readonly atMs: number
+}
+
+interface LagReport extends StandbyLag {
+  readonly assignedAt: number
+}
+
+const LAG: RequestType<undefined, LagReport> = {
+  name: 'standbyLag',
+  question: NO_PAYLOAD,
+  answer: jsonObject(({ assignedAt, pendingBytes }) => [assignedAt, pendingBytes].every(Number.isFinite)),
+  timeoutMs: REPORT_LIFETIME_MS,
+}
+
+interface LagTrackerOptions extends Dependencies {
+  readonly stored: StoredLag | undefined
+  onAdvanced(lag: StoredLag): void
+}
+
+export class LagTracker {
+  readonly #options: LagTrackerOptions
+  #point: SafePoint | undefined = undefined
+  #pendingBytes = 0
+  #obstacle: Obstacle | undefined = { kind: 'noReport' }
+  #reportedAtMs = Number.NEGATIVE_INFINITY
+  /** Identifies the current run of requests. Undefined while the cluster has no standby members. */
+  #polling: { timer: Timer | undefined } | undefined = undefined
+
+  constructor(options: LagTrackerOptions) {
+    const { cluster, clock, stored } = options
+    this.#options = options
+    if (stored !== undefined) {
+      // Only the wall clock spans a restart.
+      const atMs = clock.nowMs() - Math.max(0, clock.wallMs() - stored.localWallMs)
+      this.#point = { assignedAt: stored.assignedAt, confirmedBeforeMs: stored.confirmedBeforeMs, atMs }
+    }
+
+    answerPeers(cluster, LAG, (_question, respond) => {
+      const { assignedAt } = cluster.metadata.sites
+      respond(cluster.isLeader ? ok({ ...this.lag(), assignedAt }) : fail('this node is not the Raft leader'))
+    })
+  }
+
+  start(): void {
+    this.#polling = { timer: undefined }
+    this.#poll(this.#polling)
+  }
+
+  stop(): void {
+    this.#polling?.timer?.cancel()
+    this.#polling = undefined
+  }
+
+  lag(): StandbyLag {
+    const { cluster, clock } = this.#options
+    const nowMs = clock.nowMs()
+    const point = this.#point?.assignedAt === cluster.metadata.sites.assignedAt ? this.#point : undefined // AGE-2
+    return {
+      ageMs: point === undefined ? undefined : Math.ceil(nowMs - point.atMs),
+      confirmedBeforeMs: point?.confirmedBeforeMs,
+      pendingBytes: this.#pendingBytes,
+      obstacle: this.#currentObstacle(nowMs, point !== undefined),
+    }
+  }
+
+  /** On the Raft leader. */
+  roundEnded({ sites, complete, pendingBytes, obstacle }: RoundResult): void {
+    this.#reported(pendingBytes, obstacle)
+    if (complete === undefined) return
+
+    const { startedAtMs, startedAtWallMs } = complete
+    this.#advance({ assignedAt: sites.assignedAt, atMs: startedAtMs, confirmedBeforeMs: Math.floor(startedAtWallMs) })
+  }
+
+  #currentObstacle(nowMs: number, hasFirstCopy: boolean): Obstacle | undefined {
+    const { cluster } = this.#options
+    const hasLeader = cluster.leaderId !== undefined && cluster.reachable(cluster.leaderId)
+    if (!hasLeader || nowMs - this.#reportedAtMs > REPORT_LIFETIME_MS) return { kind: 'noReport' }
+
+    const obstacle = this.#obstacle
+    if (hasFirstCopy) return obstacle
+    return obstacle?.kind === 'catchingUp' ? { ...obstacle, kind: 'firstCopy' } : (obstacle ?? { kind: 'changing' })
+  }
+
+  #poll(polling: { timer: Timer | undefined }): void {
+    const { cluster, clock, timers, self } = this.#options
+    const askedAtMs = clock.nowMs()
+    const pollLater = (): void => {
+      const delayMs = Math.max(0, askedAtMs + ROUND_INTERVAL_MS - clock.nowMs())
+      polling.timer = timers.after(delayMs, () => this.#poll(polling))
+    }
+
+    const leader = cluster.leaderId
+    if (leader === undefined || leader === self) {
+      pollLater()
+      return
+    }
+    askPeer(cluster, leader, LAG, undefined, (report) => {
+      if (this.#polling !== polling) return
+      if (report.ok) this.#received(report.value, askedAtMs)
+      pollLater()
+    })
+  }
+
+  #received({ assignedAt, ageMs, confirmedBeforeMs, pendingBytes, obstacle }: LagReport, askedAtMs: number): void {
+    this.#reported(pendingBytes, obstacle)
+    if (ageMs === undefined || confirmedBeforeMs === undefined) return
+    this.#advance({ assignedAt, confirmedBeforeMs, atMs: askedAtMs - ageMs }) // AGE-1
+  }
+
+  #reported(pendingBytes: number, obstacle: Obstacle | undefined): void {
+    this.#pendingBytes = pendingBytes
+    this.#obstacle = obstacle
+    this.#reportedAtMs = this.#options.clock.nowMs()
+  }
+
+  #advance(point: SafePoint): void {
+    const { cluster, clock, onAdvanced } = this.#options
+    const { assignedAt, confirmedBeforeMs, atMs } = point
+    if (assignedAt !== cluster.metadata.sites.assignedAt) return // AGE-2
+
+    const known = this.#point?.assignedAt === assignedAt ? this.#point : undefined
+    const isNewer = known === undefined || (atMs > known.atMs && confirmedBeforeMs !== known.confirmedBeforeMs)
+    if (!isNewer) return
+
+    this.#point = point
+    onAdvanced({ assignedAt, confirmedBeforeMs, localWallMs: Math.floor(clock.wallMs() - (clock.nowMs() - atMs)) })
+  }
+}

@@ -1,0 +1,197 @@
+/**
+ * A node's part in a cluster with a standby site (decision 0069). It runs on the nodes of both sites, for one start of
+ * the application, and so in one role. Without standby members it has no timer and sends nothing.
+ */
+import type { StandbySource } from '@warren/broker'
+import type { ProposeOutcome, Unsubscribe } from '@warren/cluster'
+import { type Disk, fail, ok, type Result } from '@warren/kernel'
+import { type Command, domainErrorText, type MetadataEvent } from '@warren/model'
+import type { StandbyStatus } from './interfaces/status.ts'
+import { LagWriter, readStoredLag, type StoredLag } from './lag/lag-file.ts'
+import { LagTracker } from './lag/lag-tracker.ts'
+import { MarkResponder } from './rounds/mark-responder.ts'
+import { RoundRunner } from './rounds/round-runner.ts'
+import { ClientPause, type PausableClients } from './switchover/client-pause.ts'
+import { SwitchoverDriver } from './switchover/switchover-driver.ts'
+import {
+  type SwitchoverAttempt,
+  type SwitchoverError,
+  type SwitchoverOutcome,
+  switchoverOutcome,
+} from './switchover/switchover-outcome.ts'
+import { type PlannerOptions, type SwitchoverPlan, SwitchoverPlanner } from './switchover/switchover-plan.ts'
+
+export interface StandbyOptions extends Omit<PlannerOptions, 'connectionCount'> {
+  /** The role in which the application has started. */
+  readonly isStandby: boolean
+  /** The data directory. */
+  readonly disk: Disk
+  readonly sources: readonly StandbySource[]
+  readonly clients: PausableClients
+  /** Whether the node is republishing messages from the losing side of a partition. */
+  isSalvaging(): boolean
+}
+
+interface SwitchoverOptions {
+  /** Accepts the loss of the messages in non-durable queues. */
+  readonly isForced?: boolean | undefined
+}
+
+export class Standby {
+  readonly #options: StandbyOptions
+  readonly #writer: LagWriter
+  readonly #tracker: LagTracker
+  readonly #planner: SwitchoverPlanner
+  readonly #pause: ClientPause
+  readonly #driver: SwitchoverDriver
+  readonly #responder: MarkResponder
+  readonly #subscriptions: readonly Unsubscribe[]
+  /** Exists on a primary node while the cluster has standby members. */
+  #runner: RoundRunner | undefined = undefined
+  #hasStandbyMembers = false
+
+  /** Must be called before the client listeners open, because a switchover may be in its pause. */
+  static async start(options: StandbyOptions): Promise<Standby> {
+    const stored = options.isStandby ? await readStoredLag(options.disk, options.log) : undefined
+    return new Standby(options, stored)
+  }
+
+  private constructor(options: StandbyOptions, stored: StoredLag | undefined) {
+    const { cluster, clients, disk, isStandby } = options
+    this.#options = options
+    this.#writer = new LagWriter(disk, options)
+    const onAdvanced = (lag: StoredLag): void => {
+      if (isStandby) this.#writer.store(lag)
+    }
+    this.#tracker = new LagTracker({ ...options, stored, onAdvanced })
+    this.#planner = new SwitchoverPlanner({ ...options, connectionCount: () => clients.connectionCount })
+    this.#pause = new ClientPause(clients, options)
+    this.#driver = new SwitchoverDriver({ ...options, siteLoad: () => this.#planner.siteLoad() })
+    this.#responder = new MarkResponder({ ...options, isPaused: () => this.#pause.isPaused })
+
+    this.#subscriptions = [
+      cluster.onEvents((events) => {
+        if (events.some(concernsSites)) this.#follow()
+      }),
+      cluster.onRestored(() => this.#follow()),
+    ]
+    this.#follow()
+  }
+
+  async stop(): Promise<void> {
+    for (const unsubscribe of this.#subscriptions) unsubscribe()
+    this.#runner?.stop()
+    this.#responder.stop()
+    this.#driver.stop()
+    this.#pause.stop()
+    this.#tracker.stop()
+    await this.#writer.stop()
+  }
+
+  /** Whether a switchover keeps this primary node from serving clients and from moving messages. */
+  get isPaused(): boolean {
+    return !this.#pause.isServing
+  }
+
+  /** O(members), and asks no other node. */
+  status(): StandbyStatus {
+    const { cluster, self } = this.#options
+    const { metadata } = cluster
+    const { primary, vhosts, switchover, cancelled } = metadata.sites
+    const members = Array.from(metadata.allMembers(), ({ id, name, site, isStandby, role }) => {
+      return { id, name, site, isStandby, role, isReachable: cluster.reachable(id) }
+    })
+    return {
+      primarySite: primary,
+      standbySite: metadata.standbySite,
+      isStandby: metadata.member(self)?.isStandby === true,
+      members,
+      vhosts,
+      switchover,
+      cancelled,
+      lag: this.#hasStandbyMembers ? this.#tracker.lag() : undefined,
+    }
+  }
+
+  /** The dry run of `switchOver`. */
+  planSwitchover({ isForced = false }: SwitchoverOptions = {}): Promise<SwitchoverPlan> {
+    return this.#planner.plan(isForced)
+  }
+
+  /**
+   * Begins a switchover, from a node of either site. It continues without the caller, who polls `outcome` on the
+   * `Standby` of whichever application is running, or `switchoverOutcome`: every node restarts when it finishes.
+   */
+  async switchOver({ isForced = false }: SwitchoverOptions = {}): Promise<Result<SwitchoverAttempt, SwitchoverError>> {
+    const { to, refusals } = await this.#planner.plan(isForced)
+    const [refusal] = refusals
+    if (refusal !== undefined || to === undefined) return fail(refusal ?? { kind: 'noStandby' })
+
+    const proposed = await this.#propose({ kind: 'beginSwitchover', isForced })
+    if (!proposed.ok) return proposed
+
+    // The response can be so late that the attempt has already ended. It has finished if it was not cancelled.
+    const { sites, appliedIndex } = this.#options.cluster.metadata
+    return ok({ to, begunAt: (sites.switchover ?? sites.cancelled)?.begunAt ?? appliedIndex })
+  }
+
+  outcome(attempt: SwitchoverAttempt): SwitchoverOutcome {
+    return switchoverOutcome(this.#options.cluster.metadata, attempt)
+  }
+
+  /** Cancels the switchover that is in progress. The primary site then serves clients again. */
+  async cancelSwitchover(): Promise<Result<undefined, SwitchoverError>> {
+    const { cluster } = this.#options
+    const { switchover, primary } = cluster.metadata.sites
+    if (switchover === undefined) return fail({ kind: 'notInProgress' })
+
+    const { begunAt } = switchover
+    const proposed = await this.#propose({ kind: 'advanceSwitchover', begunAt, step: 'cancel', reason: 'operator' })
+    return cluster.metadata.sites.primary === primary ? proposed : fail({ kind: 'alreadyFinished' })
+  }
+
+  async #propose(command: Command): Promise<Result<undefined, SwitchoverError>> {
+    const outcome = await new Promise<ProposeOutcome>((resolve) => this.#options.cluster.propose(command, resolve))
+    if (outcome.ok) return ok(undefined)
+
+    const { error } = outcome
+    if (error.kind === 'unavailable') return fail(error)
+    if (error.kind !== 'siteConflict') return fail({ kind: 'unavailable', text: domainErrorText(error).text })
+    return fail({ kind: error.reason === 'switchoverInProgress' ? 'inProgress' : error.reason })
+  }
+
+  #follow(): void {
+    const { cluster, isStandby } = this.#options
+    if (!isStandby) {
+      this.#pause.follow()
+      this.#driver.follow()
+    }
+
+    const hasStandbyMembers = cluster.metadata.standbySite !== undefined
+    if (hasStandbyMembers === this.#hasStandbyMembers) return
+    this.#hasStandbyMembers = hasStandbyMembers
+
+    if (hasStandbyMembers) {
+      this.#tracker.start()
+      if (!isStandby) this.#runner = this.#startRounds()
+    } else {
+      this.#tracker.stop()
+      this.#runner?.stop()
+      this.#runner = undefined
+    }
+  }
+
+  #startRounds(): RoundRunner {
+    return new RoundRunner({
+      ...this.#options,
+      onRound: (result) => {
+        this.#tracker.roundEnded(result)
+        this.#driver.roundEnded(result)
+      },
+    })
+  }
+}
+
+function concernsSites({ kind }: MetadataEvent): boolean {
+  return kind === 'sitesChanged' || kind === 'memberAdded' || kind === 'memberChanged' || kind === 'memberRemoved'
+}

@@ -1,0 +1,95 @@
+/**
+ * Advances a switchover. Its state is in the metadata, so any Raft leader continues where another has stopped.
+ *
+ * SWITCH-1 The pause begins only after a round that began in the phase `copying` is complete, so that clients wait for
+ * the last few messages and never for a first copy.
+ * SWITCH-2 The switchover finishes only after a round is complete that began when all primary nodes were paused. The
+ * standby site then has every confirmed message, and every settlement of a client.
+ * SWITCH-3 Unless it is forced, the switchover is cancelled if a non-durable queue has messages once the clients are
+ * disconnected. The check before it began does not cover messages that were published since.
+ * SWITCH-4 Every primary node cancels a pause that it has observed for too long. That needs neither the standby site,
+ * nor a round, nor the same Raft leader throughout.
+ */
+import type { Timer } from '@warren/kernel'
+import type { AdvanceSwitchover, Switchover } from '@warren/model'
+import type { Dependencies } from '../interfaces/dependencies.ts'
+import type { RoundResult } from '../rounds/round-runner.ts'
+import type { SiteLoad } from './switchover-plan.ts'
+
+/** A pause normally takes two seconds. This allows for the failure of a node in it. */
+export const PAUSE_MS_MAX = 30_000
+const CANCEL_RETRY_MS = 1_000
+
+type Step = Pick<AdvanceSwitchover, 'step' | 'reason'>
+
+interface SwitchoverDriverOptions extends Dependencies {
+  siteLoad(): Promise<SiteLoad>
+}
+
+export class SwitchoverDriver {
+  readonly #options: SwitchoverDriverOptions
+  /** A step is being prepared or proposed. If it fails, a later round repeats it. */
+  #isAdvancing = false
+  #deadline: { readonly begunAt: number; timer: Timer } | undefined = undefined
+  #isStopped = false
+
+  constructor(options: SwitchoverDriverOptions) {
+    this.#options = options
+  }
+
+  /** Call it whenever the sites may have changed. SWITCH-4 */
+  follow(): void {
+    const { switchover } = this.#options.cluster.metadata.sites
+    const begunAt = switchover?.phase === 'paused' ? switchover.begunAt : undefined
+    if (begunAt === this.#deadline?.begunAt) return
+
+    this.#deadline?.timer.cancel()
+    this.#deadline = undefined
+    if (begunAt !== undefined) this.#cancelAfter(begunAt, PAUSE_MS_MAX)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#deadline?.timer.cancel()
+  }
+
+  /** On the Raft leader. The rounds of a series have all begun in the same phase of the same attempt. */
+  roundEnded({ sites: { switchover }, complete, isCompleteWhilePaused }: RoundResult): void {
+    if (switchover === undefined || this.#isAdvancing) return
+    const isDue = switchover.phase === 'copying' ? complete !== undefined : isCompleteWhilePaused // SWITCH-1, SWITCH-2
+    if (isDue) void this.#advance(switchover)
+  }
+
+  async #advance(switchover: Switchover): Promise<void> {
+    this.#isAdvancing = true
+    const step = await this.#nextStep(switchover)
+    if (step !== undefined && !this.#isStopped) await this.#propose(switchover.begunAt, step)
+    this.#isAdvancing = false
+  }
+
+  async #nextStep({ phase, isForced }: Switchover): Promise<Step | undefined> {
+    if (phase === 'copying') return { step: 'pause' }
+    if (isForced) return { step: 'finish' }
+
+    // SWITCH-3
+    const { nonDurableMessages, unresponsive } = await this.#options.siteLoad()
+    if (nonDurableMessages > 0) return { step: 'cancel', reason: 'nonDurableMessages' }
+    return unresponsive.length === 0 ? { step: 'finish' } : undefined
+  }
+
+  #cancelAfter(begunAt: number, delayMs: number): void {
+    const cancel = async (): Promise<void> => {
+      await this.#propose(begunAt, { step: 'cancel', reason: 'timeout' })
+      const isStillPaused = this.#deadline?.begunAt === begunAt && !this.#isStopped
+      if (isStillPaused) this.#cancelAfter(begunAt, CANCEL_RETRY_MS)
+    }
+    this.#deadline = { begunAt, timer: this.#options.timers.after(delayMs, () => void cancel()) }
+  }
+
+  /** The callers read the outcome from the metadata. */
+  #propose(begunAt: number, step: Step): Promise<void> {
+    const { cluster, log } = this.#options
+    log.info('switchover step proposed', step)
+    return new Promise((resolve) => cluster.propose({ kind: 'advanceSwitchover', begunAt, ...step }, () => resolve()))
+  }
+}

@@ -1,0 +1,215 @@
+/** Nodes of two sites with real metadata and a real `Standby`, whose Raft group, sources and clients a test scripts. */
+import { fail, ok, SILENT_LOG } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES, Metadata } from '@warren/model'
+import { ManualTime, MemoryDisk, promisesSettled } from '@warren/testkit/fakes'
+import { addMember, currentNodeUp, declareQueue } from '../../model/src/metadata.arbitrary.ts'
+import { Standby } from '../src/index.ts'
+
+export { currentNodeUp, declareQueue, nodeDown, table } from '../../model/src/metadata.arbitrary.ts'
+
+const STEP_MS = 50
+
+class ScriptedSource {
+  marks = []
+  gaps = 0
+  behindCount = 0
+  pendingBytes = 0
+  /** Undefined for a source that never reports. */
+  delayMs = 0
+  onMark = () => {}
+
+  constructor(time) {
+    this.time = time
+  }
+
+  get released() {
+    return Math.max(0, ...this.marks.map(({ releasedRound }) => releasedRound))
+  }
+
+  mark(mark, done) {
+    this.marks.push({ ...mark, atWallMs: this.time.wallMs() })
+    this.onMark(mark)
+    if (this.delayMs === undefined) return
+    this.time.after(this.delayMs, () => done({ ...this.reportNow(), isClean: this.behindCount === 0 }))
+  }
+
+  reportNow() {
+    return { isClean: false, gaps: this.gaps, behindCount: this.behindCount, pendingBytes: this.pendingBytes }
+  }
+}
+
+class ScriptedClients {
+  calls = []
+  connectionCount = 2
+  unconfirmed = 0
+  /** Connections that outlive `close` and `seal`. */
+  stuck = 0
+
+  hasUnconfirmed = () => this.unconfirmed > 0
+  stopInput = () => this.calls.push('stopInput')
+  seal = () => this.calls.push('seal')
+  resume = () => this.calls.push('resume')
+
+  close() {
+    this.calls.push('close')
+    this.connectionCount = this.stuck
+  }
+}
+
+class ScriptedNode {
+  metadata = new Metadata()
+  disk = new MemoryDisk()
+  handlers = new Map()
+  listeners = new Set()
+  incarnation = 1
+  /** The node applies no command, except for a barrier. */
+  isLagging = false
+  isCutOff = false
+  /** The node believes that it is the Raft leader, which no barrier confirms. */
+  isDeposed = false
+  isSalvaging = false
+  suspectsSplit = false
+  messagesPerQueue = 0
+  wallOffsetMs = 0
+  /** For each response to this node. */
+  delayMs = 0
+
+  constructor(id, sites) {
+    this.id = id
+    this.sites = sites
+    this.queues = new ScriptedSource(sites.time)
+    this.streams = new ScriptedSource(sites.time)
+  }
+
+  get lag() {
+    return this.standby.status().lag
+  }
+
+  async start() {
+    const { time } = this.sites
+    await this.standby?.stop()
+    this.clients = new ScriptedClients()
+    this.standby = await Standby.start({
+      self: this.id,
+      incarnation: this.incarnation,
+      isStandby: this.metadata.member(this.id).isStandby,
+      cluster: this,
+      disk: this.disk,
+      clock: { nowMs: () => time.nowMs(), wallMs: () => time.wallMs() + this.wallOffsetMs },
+      timers: time,
+      log: SILENT_LOG,
+      sources: [this.queues, this.streams],
+      clients: this.clients,
+      isSalvaging: () => this.isSalvaging,
+      messageCount: () => this.messagesPerQueue,
+      nextSlice: async () => {},
+    })
+  }
+
+  catchUp() {
+    const { commands } = this.sites
+    let outcome: unknown
+    for (let index = this.metadata.appliedIndex + 1; index <= commands.length; index += 1) {
+      const proposal = { proposer: 'test', sequence: index, floor: index - 1, command: commands[index - 1] }
+      const applied = this.metadata.apply(index, proposal)
+      for (const listener of this.listeners) listener(applied.events, index)
+      outcome = applied.outcome
+    }
+    return outcome
+  }
+
+  // The rest is the node's `MetadataAccess`.
+
+  get isLeader() {
+    return this.sites.leader === this.id || this.isDeposed
+  }
+
+  get leaderId() {
+    return this.sites.leader
+  }
+
+  status = () => ({ term: this.sites.term })
+  reachable = (id) => id === this.id || !(this.isCutOff || this.sites[id].isCutOff)
+  handle = (name, handler) => this.handlers.set(name, handler)
+  onRestored = () => () => {}
+
+  onEvents(listener) {
+    this.listeners.add(listener)
+    return () => this.listeners.delete(listener)
+  }
+
+  barrier(done) {
+    this.sites.time.after(1, () => {
+      if (this.isDeposed) return done({ kind: 'unavailable', text: 'deposed' })
+      this.catchUp()
+      done()
+    })
+  }
+
+  propose(command, done) {
+    this.sites.time.after(1, () => done(this.sites.commit(command)))
+  }
+
+  request(id, name, payload, done) {
+    const { time } = this.sites
+    this.sites.requestCount += 1
+    const respond = (answer) => {
+      time.after(this.delayMs, () => done(answer.ok ? ok(answer.value) : fail({ kind: 'refused', text: answer.error })))
+    }
+    time.after(1, () =>
+      this.reachable(id) ? this.sites[id].handlers.get(name)(this.id, payload, respond) : respond(fail('cut off')),
+    )
+  }
+}
+
+/** `a` and `b` are the primary site, `a` is the Raft leader, and `s` is the standby. The queue `jobs` is on `b`. */
+export class ScriptedSites {
+  time = new ManualTime({ soonIsTimer: true })
+  commands = []
+  leader = 'a'
+  term = 1
+  requestCount = 0
+  a = new ScriptedNode('a', this)
+  b = new ScriptedNode('b', this)
+  s = new ScriptedNode('s', this)
+
+  static async start({ hasStandby = true } = {}) {
+    const sites = new ScriptedSites()
+    const featureFlags = FEATURE_FLAG_NAMES
+    sites.commit({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags })
+    for (const id of ['a', 'b']) {
+      sites.commit(addMember(id))
+      sites.commit(currentNodeUp(id, 1, id === 'b' ? ['a'] : []))
+    }
+    sites.commit(declareQueue('jobs', { leader: 'b' }))
+    if (hasStandby) sites.commit({ ...addMember('s'), site: 'west', featureFlags })
+
+    for (const node of hasStandby ? [sites.a, sites.b, sites.s] : [sites.a, sites.b]) await node.start()
+    return sites
+  }
+
+  get record() {
+    return this.a.metadata.sites
+  }
+
+  commit(command) {
+    this.commands.push(command)
+    const outcomes = [this.a, this.b, this.s].filter((node) => !node.isLagging).map((node) => node.catchUp())
+    return outcomes[0]
+  }
+
+  /** Lets time pass, and promises settle. */
+  async run(ms, isDone = () => false) {
+    for (let left = ms; left > 0 && !isDone(); left -= STEP_MS) {
+      this.time.advance(Math.min(left, STEP_MS), isDone)
+      await promisesSettled()
+    }
+  }
+
+  /** Until `b` has marked `count` more times and the rounds have ended. */
+  async rounds(count) {
+    const wanted = this.b.queues.marks.length + count
+    await this.run(count * 5_000, () => this.b.queues.marks.length >= wanted)
+    await this.run(STEP_MS)
+  }
+}
