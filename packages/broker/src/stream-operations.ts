@@ -229,7 +229,10 @@ export interface CoordinatorLink {
 export interface Streams {
   readonly crc32: ChunkCrc32
   /** Answers the rounds of a standby site for the streams that this node leads. */
-  readonly standby: StandbySource
+  readonly standby: StandbySource & {
+    /** The returned function is true once a later mark of this node is released. It is for positions in streams. */
+    watchRelease(): () => boolean
+  }
   /** The handle of a deleted stream discards publishes, and answers `notFound`. */
   get(record: QueueRecord): Stream
   /** Calls `listener` after each deletion of a stream that has a handle, until the returned function is called. */

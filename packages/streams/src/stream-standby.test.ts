@@ -162,6 +162,16 @@ describe('a mark', () => {
     expect([...(await sites.log('s')).tracking.states.keys()]).toEqual([])
   })
 
+  test('releases only what was watched before it (SHOVEL-16)', async () => {
+    const sites = await StreamSites.open()
+    const before = await sites.mark()
+    const isReleased = sites.nodes.get('a').directory.standby.watchRelease()
+    const after = await sites.mark(before.round)
+    expect(isReleased()).toBe(false)
+    await sites.mark(after.round)
+    expect(isReleased()).toBe(true)
+  })
+
   test('sends nothing for idle streams', async () => {
     const sites = await StreamSites.open()
     const uids = Array.from({ length: 300 }, (_, n) => 100 + n)

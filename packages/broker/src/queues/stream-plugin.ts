@@ -48,6 +48,7 @@ export const NO_STREAMS: StreamPlugin = {
   standby: {
     mark: (_mark, done) => done({ ...NOTHING_BEHIND, isClean: true }),
     reportNow: () => ({ ...NOTHING_BEHIND, isClean: false }),
+    watchRelease: () => () => false,
   },
   get: absent,
   onDeleted: () => () => {},

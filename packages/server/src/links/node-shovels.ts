@@ -80,6 +80,7 @@ export function startShovels(options: NodeShovelsOptions): NodeShovels {
     log: log.scope('shovel'),
     staticShovels,
     staticProgress: openStaticProgress(dataDirectory, staticNames, log.scope('shovel')),
+    watchRelease: () => broker.directory.streams.standby.watchRelease(),
     saveProgress: progressSaver(metadata, log.scope('shovel'), NODE_CLOCK),
     finished: ({ component, vhost, name }) =>
       metadata.propose({ kind: 'clearParameter', component, vhost, name }, (outcome) => {

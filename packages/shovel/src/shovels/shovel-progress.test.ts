@@ -1,13 +1,14 @@
 import type { Lineage } from '@warren/kernel'
 import type { PlaceInHistory } from '@warren/model'
 import { expect, test } from 'vitest'
-import { decodeProgress, encodeProgress } from './shovel-progress.ts'
+import { decodeProgress, encodeProgress, ReleasedPosition } from './shovel-progress.ts'
 
 const D = { text: 'd', sources: [1, 2] }
 
 /** A history that has the entries before `fork`. */
-function history(appliedIndex: number, fork = Number.POSITIVE_INFINITY) {
-  return { lineage: 0 as Lineage, appliedIndex, includes: ({ index }: PlaceInHistory) => index < fork }
+function history(appliedIndex: number, fork = Number.POSITIVE_INFINITY, promotions = 0) {
+  const includes = ({ index }: PlaceInHistory) => index < fork
+  return { lineage: 0 as Lineage, appliedIndex, includes, sites: { promotions } }
 }
 
 test('few checkpoints are stored, and one is shortly before any fork (SHOVEL-11)', () => {
@@ -47,4 +48,33 @@ test('the position of an older version gets its source, although the shovel has 
   const { sources: _, ...older } = JSON.parse(encodeProgress(undefined, D, { stream }, history(0)) ?? '')
   const stored = encodeProgress(JSON.stringify(older), D, { stream }, history(1))
   expect(decodeProgress(stored, { ...D, text: 'changed' }, history(2)).stream).toEqual(stream)
+})
+
+test('a forced promotion discards the positions after the released one, once (SHOVEL-16)', () => {
+  const [start, released, stream] = [{ timeMs: 1 }, { offset: 5, timeMs: 5 }, { offset: 9, timeMs: 9 }]
+  const promoted = history(9, Number.POSITIVE_INFINITY, 1)
+  const unreleased = encodeProgress(undefined, D, { stream, start }, history(1))
+  expect(decodeProgress(unreleased, D, promoted).stream, 'without a release').toEqual(start)
+
+  const stored = encodeProgress(unreleased, D, { stream, released }, history(2))
+  expect(encodeProgress(stored, D, { stream }, history(3)), 'after a restart').toBeUndefined()
+  expect(decodeProgress(stored, D, history(3)).stream, 'without a promotion').toEqual(stream)
+  expect(decodeProgress(stored, D, promoted)).toEqual({ stream: released, start })
+
+  const later = { offset: 7, timeMs: 20 }
+  expect(decodeProgress(encodeProgress(stored, D, { stream: later }, promoted), D, promoted).stream).toEqual(later)
+})
+
+test('a position counts as released only after a release that was awaited since then (SHOVEL-16)', () => {
+  let releases = 0
+  const released = new ReleasedPosition(() => {
+    const before = releases
+    return () => releases > before
+  })
+  const next = (offset: number) => released.next({ offset, timeMs: 0 })?.offset
+  expect([next(1), next(2)]).toEqual([undefined, undefined])
+  releases += 1
+  expect([next(3), next(3)]).toEqual([1, 1])
+  releases += 1
+  expect(next(3)).toBe(3)
 })

@@ -9,6 +9,8 @@
  * positions. A shovel starts at the last one that the current history includes. The nodes of a losing side restart, so
  * no position survives in memory.
  * SHOVEL-14 A changed shovel counts from zero, but keeps its position unless its source has changed.
+ * SHOVEL-16 A stored position reaches a standby site before the moved messages do. So the last position whose messages
+ * the standby site is known to have is stored too, and a forced promotion discards all later ones (decision 0069).
  */
 import { parseJson } from '@warren/kernel'
 import {
@@ -33,6 +35,8 @@ export interface Progress {
   readonly stream?: StreamPosition | undefined
   /** The time from which the shovel moves messages, unless its configured offset means the same at any time. */
   readonly start?: StreamPosition | undefined
+  /** A position that is still valid after a forced promotion. Without it, the stored one stays (SHOVEL-16). */
+  readonly released?: StreamPosition | undefined
 }
 
 /** The version of a shovel to which progress belongs. */
@@ -60,9 +64,15 @@ interface Stored {
   readonly stream?: Checkpoint
   /** Oldest first. */
   readonly earlier?: readonly Checkpoint[]
+  readonly released?: StreamPosition
+  /** The cluster's number of forced promotions when the value was stored, unless that is 0. */
+  readonly promotions?: number
 }
 
-type History = Pick<Metadata, 'lineage' | 'appliedIndex' | 'includes'>
+type History = Pick<Metadata, 'lineage' | 'appliedIndex' | 'includes' | 'sites'>
+
+/** The returned function is true once a standby site has every message that was confirmed before this call. */
+export type WatchRelease = () => () => boolean
 
 /** The encoded progress of this node's static shovels, by name. It survives a restart of the node. */
 export interface StaticProgress {
@@ -75,13 +85,23 @@ function readStored(stored: string | undefined, definition: Definition, history:
   const parsed = parseJson(stored ?? '')
   const found = (parsed.ok ? (parsed.value as Stored | null) : null) ?? {} // No operator can set the value.
   const isUnchanged = found.definition === hash(definition.text)
-  const { stream, earlier = [] }: Stored = isUnchanged || haveSameSource(found, definition) ? found : {}
+  const { stream, earlier = [], released }: Stored = isUnchanged || haveSameSource(found, definition) ? found : {}
   const all = stream === undefined ? [] : [...earlier, stream]
+
+  const isPromoted = (found.promotions ?? 0) !== history.sites.promotions
+  const valid = isPromoted ? afterPromotion(all, released) : all
   return {
-    isOutdated: stored !== undefined && !(isUnchanged && found.sources !== undefined),
+    isOutdated: stored !== undefined && (isPromoted || !(isUnchanged && found.sources !== undefined)),
+    released,
     left: isUnchanged ? found.left : undefined,
-    checkpoints: all.filter(({ place }) => place === undefined || history.includes(place)),
+    checkpoints: valid.filter(({ place }) => place === undefined || history.includes(place)),
   }
+}
+
+/** SHOVEL-16. The time of the first start claims no moved message, so it stays. */
+function afterPromotion([first]: readonly Checkpoint[], released: StreamPosition | undefined): readonly Checkpoint[] {
+  const start = first !== undefined && first.offset === undefined ? [first] : []
+  return released === undefined ? start : [...start, released]
 }
 
 export function decodeProgress(stored: string | undefined, definition: Definition, history: History): Progress {
@@ -96,19 +116,46 @@ export function decodeProgress(stored: string | undefined, definition: Definitio
 export function encodeProgress(
   stored: string | undefined,
   definition: Definition,
-  { left, stream, start }: Progress,
+  { left, stream, start, released: newlyReleased }: Progress,
   history: History,
 ): string | undefined {
   const known = readStored(stored, definition, history)
   const last = known.checkpoints.at(-1)
   const isSame = stream === undefined || (stream.offset === last?.offset && stream.timeMs === last?.timeMs)
-  if (isSame && left === known.left && !known.isOutdated) return undefined
+  const released = newlyReleased ?? known.released
+  const isUpToDate = isSame && left === known.left && released?.offset === known.released?.offset
+  if (isUpToDate && !known.isOutdated) return undefined
 
   const lacksStart = last === undefined && start !== undefined && stream?.offset !== undefined
   const all = isSame ? known.checkpoints : withPosition(lacksStart ? [start] : known.checkpoints, stream, history)
   const earlier = all.length > 1 ? all.slice(0, -1) : undefined
   const { text, sources } = definition
-  return JSON.stringify({ definition: hash(text), sources, left, stream: all.at(-1), earlier })
+  const promotions = history.sites.promotions || undefined
+  return JSON.stringify({ definition: hash(text), sources, left, stream: all.at(-1), earlier, released, promotions })
+}
+
+/** Finds the positions of one running shovel that a forced promotion may keep (SHOVEL-16). */
+export class ReleasedPosition {
+  readonly #watchRelease: WatchRelease | undefined
+  #candidate: { readonly position: StreamPosition; readonly isReleased: () => boolean } | undefined = undefined
+  #released: StreamPosition | undefined = undefined
+
+  constructor(watchRelease: WatchRelease | undefined) {
+    this.#watchRelease = watchRelease
+  }
+
+  /** Returns the latest released position among those of the earlier calls. Call it periodically. */
+  next(position: StreamPosition | undefined): StreamPosition | undefined {
+    if (this.#candidate?.isReleased() === true) {
+      this.#released = this.#candidate.position
+      this.#candidate = undefined
+    }
+
+    const isCandidate = this.#candidate === undefined && position?.offset !== undefined
+    if (isCandidate && this.#watchRelease !== undefined)
+      this.#candidate = { position, isReleased: this.#watchRelease() }
+    return this.#released
+  }
 }
 
 /** Appends a checkpoint, and drops those that are close to their neighbours for their age. The first one stays. */

@@ -5,7 +5,7 @@ import type { StreamPosition } from '../carrying/stream-cursor.ts'
 import type { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { type LinkParts, RecurringRun } from './recurring-run.ts'
-import { COUNT_MS, POSITION_MS, type Progress } from './shovel-progress.ts'
+import { COUNT_MS, POSITION_MS, type Progress, ReleasedPosition, type WatchRelease } from './shovel-progress.ts'
 import { type Past, type ShovelIdentity, ShovelRun } from './shovel-run.ts'
 import { needsPosition } from './stream-start.ts'
 
@@ -20,6 +20,7 @@ interface ShovelOwner {
   readonly tally: Tally
   /** Replaces the stored position at the first start. */
   readonly position?: StreamPosition | undefined
+  readonly watchRelease?: WatchRelease | undefined
   stored(): Progress
   isLocalQueue(vhost: string, name: string): boolean
   /** False until the feature flag is enabled. */
@@ -35,6 +36,7 @@ export class Shovel {
   readonly #settings: ShovelSettings
   readonly #life: RecurringRun<Ends, ShovelRun>
   readonly #owner: ShovelOwner
+  readonly #released: ReleasedPosition
   #past: Progress & Pick<Past, 'rotation' | 'isQueue'>
   #countTimer: Timer | undefined
   /** Set while a stopped run waits for its last confirms, which the next run must not count again. */
@@ -43,6 +45,7 @@ export class Shovel {
   constructor(identity: ShovelIdentity, settings: ShovelSettings, parts: LinkParts, owner: ShovelOwner) {
     const { tally, done } = owner
     this.#owner = owner
+    this.#released = new ReleasedPosition(owner.watchRelease)
     this.#identity = identity
     this.#settings = settings
     const stored = owner.stored()
@@ -152,7 +155,7 @@ export class Shovel {
 
   #report(): void {
     const { left, stream, start } = this.#life.run?.progress ?? this.#past
-    this.#owner.progressed({ left, stream, start }, () => undefined)
+    this.#owner.progressed({ left, stream, start, released: this.#released.next(stream) }, () => undefined)
   }
 }
 

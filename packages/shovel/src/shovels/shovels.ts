@@ -20,6 +20,7 @@ import {
   progressOf,
   type StaticProgress,
   storedProgress,
+  type WatchRelease,
 } from './shovel-progress.ts'
 import type { ShovelIdentity } from './shovel-run.ts'
 import { sourceHashes } from './stream-start.ts'
@@ -28,6 +29,7 @@ interface ShovelsOptions extends LinkParts {
   readonly self: NodeId
   readonly staticShovels?: readonly StaticShovel[]
   readonly staticProgress?: StaticProgress
+  readonly watchRelease?: WatchRelease
   metadata(): Metadata
   /** False while the node refuses clients. Another node may then be running its shovels. */
   mayRun(): boolean
@@ -123,11 +125,11 @@ export class Shovels {
         this.#staticWanted.delete(name)
         this.follow()
       }
-      const { staticProgress, metadata } = this.#options
+      const { staticProgress, metadata, watchRelease } = this.#options
       const definition = { text: sourceOf(settings), sources: sourceHashes(settings) }
-      const progressed = ({ left, stream, start }: Progress, settled: () => void): void => {
+      const progressed = ({ left, ...position }: Progress, settled: () => void): void => {
         if (left !== undefined) this.#staticLeft.set(name, left)
-        const value = encodeProgress(staticProgress?.get(name), definition, { stream, start }, metadata())
+        const value = encodeProgress(staticProgress?.get(name), definition, position, metadata())
         if (value !== undefined) staticProgress?.set(name, value)
         settled()
       }
@@ -136,7 +138,8 @@ export class Shovels {
         left: this.#staticLeft.get(name),
       })
       const canStore = (): boolean => staticProgress !== undefined
-      const owner = { tally: new Tally(), stored, isLocalQueue: this.#isLocalQueue, canStore, progressed, done }
+      const isLocalQueue = this.#isLocalQueue
+      const owner = { tally: new Tally(), watchRelease, stored, isLocalQueue, canStore, progressed, done }
       this.#staticRunning.set(name, new Shovel({ vhost: NO_VHOST, name }, settings, this.#options, owner))
     }
   }
@@ -155,6 +158,7 @@ export class Shovels {
     const shovel: Shovel = new Shovel(identity, settings, this.#options, {
       tally: this.#tallies.of(identity, settings),
       position: isContinued ? former.shovel.position : undefined,
+      watchRelease: this.#options.watchRelease,
       stored: () => storedProgress(metadata(), parameter, definition),
       isLocalQueue: this.#isLocalQueue,
       canStore: () => metadata().featureFlags.has(SHOVEL_PROGRESS_FLAG.name),

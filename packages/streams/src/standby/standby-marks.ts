@@ -43,10 +43,14 @@ export class StandbyMarks implements StandbySource {
   readonly #unsettled = new Set<MarkedStream>()
   #open: OpenMark | undefined = undefined
   #gaps = 0
+  #lastRound = 0
+  #releasedRound = 0
 
   mark({ round, releasedRound }: Mark, done: (report: MarkReport) => void): void {
     const open: OpenMark = { awaited: new Map(), done }
     this.#open = undefined
+    this.#lastRound = round
+    if (releasedRound > 0) this.#releasedRound = releasedRound
 
     for (const stream of this.#unsettled) {
       stream.releaseMarks(releasedRound) // STANDBY-STREAM-6
@@ -60,6 +64,12 @@ export class StandbyMarks implements StandbySource {
 
   reportNow(): MarkReport {
     return this.#report(false)
+  }
+
+  /** As in `Streams`. */
+  watchRelease(): () => boolean {
+    const roundBefore = this.#lastRound
+    return () => this.#releasedRound > roundBefore
   }
 
   windowOf(node: NodeId): StandbyWindow {
