@@ -64,11 +64,13 @@ export class HostedStream {
   /** `record` is undefined if the metadata does not have the stream. */
   update(record: QueueRecord | undefined): void {
     const { leadership, nodeId } = this.#node
+    const isDeclared = this.replica.record === undefined && record?.epoch === 1 // A restart begins a new epoch.
     this.replica.update(record)
     if (record?.epoch !== this.#follower?.address.epoch || !isFollower(record, nodeId)) this.#stopFollowing()
 
     const isLed = record !== undefined && leadership.covers(record)
-    this.#options.marks.setLed(this.replica.uid, isLed && record.standby !== undefined)
+    const cause = isDeclared ? 'declared' : record === undefined ? 'deleted' : 'changed'
+    this.#options.marks.setLed(this.replica.uid, isLed && record.standby !== undefined, cause)
     if (!isLed) this.#resign()
     else if (this.#term?.epochId === epochIdOf(record)) this.#term.service?.leader.update(record)
     else this.#lead(record)

@@ -148,6 +148,21 @@ describe('a mark', () => {
     expect((await sites.mark()).report).toMatchObject({ isClean: true, gaps: gaps + 2 })
   })
 
+  test('counts no gap for a stream that is declared or deleted, but waits for its messages', async () => {
+    const sites = await StreamSites.open()
+    const { gaps } = (await sites.mark()).report
+    sites.freeze('s')
+    await sites.place({}, [8])
+    await sites.publish(['one'], 8)
+    const asked = await sites.mark()
+    expect(asked.report).toBeUndefined()
+
+    const queue = sites.records.get(8)
+    sites.records.delete(8)
+    sites.nodes.get('a').directory.onEvents([{ kind: 'queueDeleted', queue }])
+    expect(asked.report).toMatchObject({ isClean: true, gaps })
+  })
+
   test('waits for the parts that were prepared when it was asked, also inherited ones (STANDBY-STREAM-5)', async () => {
     const sites = await StreamSites.open()
     await sites.track(part('x'))

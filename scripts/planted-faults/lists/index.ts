@@ -20,6 +20,7 @@ import { RATE_FAULTS } from './queues/rate.ts'
 import { SELECTOR_FAULTS } from './queues/selectors.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { WORKLOAD_FAULTS } from './simulator/workloads.ts'
+import { STANDBY_STREAM_FAULTS } from './standby/streams.ts'
 import { STORAGE_FAULTS } from './storage.ts'
 import { STREAM_GROUP_FAULTS } from './stream-groups.ts'
 import { STREAM_FAULTS } from './streams.ts'
@@ -34,6 +35,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...STORAGE_FAULTS,
   ...STREAM_FAULTS,
   ...STREAM_GROUP_FAULTS,
+  ...STANDBY_STREAM_FAULTS,
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
   ...AMQP10_FAULTS,

@@ -43,6 +43,7 @@ export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
   #sentCommitIndex = 0
   #turnBytes = 0
   #isOpening = false
+  #isConnected = false
   #isClosed = false
 
   constructor(node: StreamNode, source: StandbyFeedSource, to: NodeId, marks: StandbyMarks) {
@@ -112,7 +113,8 @@ export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
     } else if (message.kind === 'have') {
       this.#sentCommitIndex = this.#source.replica.committed.index
       feed.positionReported(message)
-      if (feed.isReading) this.#marks.connected(this)
+      this.#isConnected = feed.isReading
+      if (this.#isConnected) this.#marks.connected(this)
       this.#sendRelease()
     } else {
       feed.acknowledge(message.syncedIndex)
@@ -166,7 +168,8 @@ export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
     this.#turnBytes = 0
     this.#window.release(this)
     if (!this.#feed.isReading) {
-      this.#marks.disconnected(this) // The session has ended, or the replica starts over.
+      if (this.#isConnected) this.#marks.disconnected(this) // The session has ended, or the replica starts over.
+      this.#isConnected = false
       return
     }
 

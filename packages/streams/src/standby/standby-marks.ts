@@ -3,12 +3,12 @@
  * because the standby replicas acknowledge their syncs anyway. It visits only the streams that have changed since their
  * last release, so idle streams cost nothing.
  *
- * STANDBY-STREAM-4 A mark is clean only when every covered stream that this node leads has a session, and its standby
- * replica has synced all that was confirmed when the mark was asked.
+ * STANDBY-STREAM-4 A mark is clean only when the standby replica of every covered stream that this node leads has synced
+ * all that was confirmed when the mark was asked.
  * STANDBY-STREAM-5 A stream is marked only after the commit parts that were prepared at that moment have ended.
  * STANDBY-STREAM-6 A standby replica is sent its log's index at a mark only when that mark's round has been released.
  * STANDBY-STREAM-7 It is a gap when a session ends, when a replica starts over, and when this node begins or ceases to
- * lead a covered stream.
+ * lead a covered stream. Declaring or deleting one is no gap, so that short-lived streams do not stop the rounds.
  */
 import type { Mark, MarkReport, StandbySource } from '@warren/broker'
 import type { NodeId, QueueUid } from '@warren/kernel'
@@ -38,7 +38,7 @@ export class StandbyMarks implements StandbySource {
   readonly #windows = new Map<NodeId, StandbyWindow>()
   /** The covered streams that this node leads, even if their logs are not open. */
   readonly #led = new Set<QueueUid>()
-  /** Those of them that have no session with their standby replica. */
+  /** Those of them that have had no session with their standby replica since a gap. */
   readonly #disconnected = new Set<QueueUid>()
   readonly #unsettled = new Set<MarkedStream>()
   #open: OpenMark | undefined = undefined
@@ -79,15 +79,15 @@ export class StandbyMarks implements StandbySource {
   }
 
   /** Records whether the stream has a standby replica and this node leads it. */
-  setLed(uid: QueueUid, isLed: boolean): void {
+  setLed(uid: QueueUid, isLed: boolean, cause: 'declared' | 'deleted' | 'changed'): void {
     if (isLed === this.#led.has(uid)) return
-    this.#gaps += 1 // STANDBY-STREAM-7
+    if (isLed) this.#led.add(uid)
+    else this.#led.delete(uid)
 
-    for (const streams of [this.#led, this.#disconnected]) {
-      if (isLed) streams.add(uid)
-      else streams.delete(uid)
-    }
-    this.#answerIfDecided()
+    this.#disconnected.delete(uid)
+    if (cause !== 'changed') return
+    if (isLed) this.#disconnected.add(uid)
+    this.#countGap()
   }
 
   /** The stream has new committed chunks. */
@@ -102,9 +102,8 @@ export class StandbyMarks implements StandbySource {
 
   disconnected({ uid }: MarkedStream): void {
     if (!this.#led.has(uid) || this.#disconnected.has(uid)) return
-    this.#gaps += 1 // STANDBY-STREAM-7
     this.#disconnected.add(uid)
-    this.#answerIfDecided()
+    this.#countGap()
   }
 
   /** The standby replica has synced more chunks. */
@@ -117,8 +116,15 @@ export class StandbyMarks implements StandbySource {
   }
 
   closed(stream: MarkedStream): void {
+    this.disconnected(stream)
     this.#unsettled.delete(stream)
-    if (this.#open?.awaited.has(stream) === true) this.#answer(false)
+    if (this.#open?.awaited.delete(stream) === true) this.#answerIfDecided() // The stream was deleted.
+  }
+
+  /** STANDBY-STREAM-7 */
+  #countGap(): void {
+    this.#gaps += 1
+    this.#answer(false)
   }
 
   #markStream(stream: MarkedStream, round: number, open: OpenMark): void {
