@@ -21,6 +21,7 @@
 
 import { fail, type Lineage, type NodeId, type QueueUid, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
+import { clusterStatus } from './cluster-status.ts'
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
 import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
@@ -39,7 +40,7 @@ import {
 } from './interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from './interfaces/subscription.ts'
 import { Absences } from './membership/absences.ts'
-import { stopGracefully } from './membership/graceful-stop.ts'
+import { stopAsStandby, stopGracefully } from './membership/graceful-stop.ts'
 import { LeaderDuties } from './membership/leader-duties.ts'
 import { MembershipCheck } from './membership/membership-check.ts'
 import { type ForgetError, forgetMember } from './membership/membership-client.ts'
@@ -53,6 +54,7 @@ import { PartitionMonitor } from './partition/partition-monitor.ts'
 import { type PartitionEvent, PartitionNotifier } from './partition/partition-notifier.ts'
 import { PeerWatch } from './peers/peer-watch.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
+import { StandbyMember } from './sites/standby-member.ts'
 import { Ticker } from './ticker.ts'
 
 const CUT_OFF_TEXT = 'no majority of the disc nodes can be reached'
@@ -73,6 +75,7 @@ export class MetadataService implements MetadataAccess {
   readonly #rebuilder: ReplicaRebuilder | undefined
   readonly #membershipCheck: MembershipCheck
   readonly #standing: OwnStanding
+  readonly #standby: StandbyMember
   readonly #partition: PartitionMonitor
   readonly #isolation: IsolationDetector
   readonly #ticker: Ticker
@@ -131,6 +134,7 @@ export class MetadataService implements MetadataAccess {
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = options.rebuild && new ReplicaRebuilder(this, options.rebuild, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
+    this.#standby = new StandbyMember(this.#host, () => this.#replica.failPending(CUT_OFF_TEXT))
     this.#partitionNotifier = new PartitionNotifier({
       self,
       standing: this.#standing,
@@ -184,13 +188,18 @@ export class MetadataService implements MetadataAccess {
     return this.#replica.node.role === 'leader'
   }
 
+  /** Whether the node has started as a standby member. It does not change until the service stops (LEARNER-5). */
+  get isStandby(): boolean {
+    return this.#standing.isStandby
+  }
+
   get leaderId(): NodeId | undefined {
     return this.#replica.node.leader as NodeId | undefined
   }
 
   /**
    * Dials the peers and starts Raft. Calls `done` when the local replica has everything that was committed before the
-   * start, or with the reason why it cannot. After a refusal, the caller must call `stop`.
+   * start, or with the reason why it cannot. A standby member needs only its own log. After a refusal, the caller must call `stop`.
    */
   start(timeoutMs: number, done: (started: Result<undefined, StartRefusal>) => void): void {
     const { random, forced, contacts, recovery } = this.#options
@@ -199,7 +208,9 @@ export class MetadataService implements MetadataAccess {
     this.#replica.start()
     if (forced !== undefined) this.#force(drawLineage(random), forced.forget)
     this.#ticker.start()
-    this.#startUp = new StartUp(this.#host, newContactsOf(recovery, contacts), timeoutMs, (started) => {
+    const needsLeader = forced !== undefined || this.#options.hasLostHistory === true
+    const how = { newContacts: newContactsOf(recovery, contacts), timeoutMs, needsLeader }
+    this.#startUp = new StartUp(this.#host, how, (started) => {
       this.#startUp = undefined
       if (started.ok) {
         this.#standing.caughtUp()
@@ -209,7 +220,7 @@ export class MetadataService implements MetadataAccess {
     })
   }
 
-  /** Proposes nodeUp with this node's addresses. Must be called after `start` has succeeded. */
+  /** Proposes nodeUp with this node's addresses. Must be called after `start` has succeeded, unless `isStandby`. */
   announce(done: ProposeDone): void {
     const { id, incarnation, host, clusterPort, amqpPort, version } = this.#options.self
     const reachableNodes = this.#watch.reachablePeers()
@@ -233,15 +244,15 @@ export class MetadataService implements MetadataAccess {
     }
     this.#state = 'stopping'
     this.#standing.stop()
-    stopGracefully(this.#host, () => {
+    const stop = this.isStandby || this.#host.isStandby(this.#options.self.id) ? stopAsStandby : stopGracefully
+    stop(this.#host, () => {
       this.#halt()
       done()
     })
   }
 
   propose(command: Command, done: ProposeDone): void {
-    if (this.#partitionNotifier.isRefusing)
-      this.#options.timers.soon(() => done(fail({ kind: 'unavailable', text: CUT_OFF_TEXT })))
+    if (this.#isCutOff) this.#options.timers.soon(() => done(fail({ kind: 'unavailable', text: CUT_OFF_TEXT })))
     else this.#filter(0, command, done)
   }
 
@@ -254,8 +265,7 @@ export class MetadataService implements MetadataAccess {
   }
 
   barrier(done: BarrierDone): void {
-    if (this.#partitionNotifier.isRefusing)
-      this.#options.timers.soon(() => done({ kind: 'unavailable', text: CUT_OFF_TEXT }))
+    if (this.#isCutOff) this.#options.timers.soon(() => done({ kind: 'unavailable', text: CUT_OFF_TEXT }))
     else this.#replica.barrier(done)
   }
 
@@ -265,7 +275,7 @@ export class MetadataService implements MetadataAccess {
 
   /** Whether the local replica has every change acknowledged to any client. Cheap; `nowMs` is the service's clock. */
   isCurrent(nowMs: number): boolean {
-    return this.#replica.visibility.isCurrent(nowMs)
+    return !this.isStandby && this.#replica.visibility.isCurrent(nowMs) // LEARNER-1
   }
 
   /**
@@ -303,8 +313,8 @@ export class MetadataService implements MetadataAccess {
   }
 
   /**
-   * Reports, once, that the cluster has ended this running incarnation or removed the node. The application must stop,
-   * and restart unless the node was removed. An absence from which the node may return is not reported.
+   * Reports, once, that the cluster has ended this incarnation, removed the node or changed the primary site. The
+   * application must stop, and restart unless the node was removed. An absence from which the node may return is not reported.
    */
   onDeclaredDown(listener: (reason: DeclaredDown) => void): Unsubscribe {
     return this.#standing.onDeclaredDown(listener)
@@ -372,28 +382,11 @@ export class MetadataService implements MetadataAccess {
   }
 
   status(): ClusterStatus {
-    const [replica, partition] = [this.#replica, this.#partition]
-    const { node, metadata, appliedIndex } = replica
-    const members = Array.from(metadata.members(), (record) => ({ record, reachable: this.reachable(record.id) }))
-    return {
-      self: this.#options.self.id,
-      leader: node.leader as NodeId | undefined,
-      raftRole: node.role,
-      term: node.term,
-      commitIndex: node.commitIndex,
-      appliedIndex,
-      lastIndex: node.lastIndex,
-      snapshotIndex: node.firstIndex - 1,
-      commitLatencyMs: replica.commitLatencyMs,
-      voters: node.configuration.voters as readonly NodeId[],
-      clusterName: metadata.clusterName,
-      lineage: replica.appliedLineage,
-      isPaused: partition.isPaused,
-      servesAlone: partition.servesAlone,
-      partitioned: partition.membersOfOtherLineages().map(({ id }) => id),
-      quorumAdvice: partition.quorumAdvice,
-      members,
-    }
+    return clusterStatus(this.#host, this.#replica, this.#partition)
+  }
+
+  get #isCutOff(): boolean {
+    return this.#partitionNotifier.isRefusing || this.#standby.isCutOff
   }
 
   #membersChanged(): void {
@@ -453,9 +446,11 @@ export class MetadataService implements MetadataAccess {
     this.#absences.tick(nowMs)
     this.#duties.tick()
     if (this.#state !== 'started') return
+    this.#startUp?.tick()
     this.#isolation.tick(nowMs, this.#replica.node.configuration.voters as readonly NodeId[], this.isCurrent(nowMs))
     this.#partition.tick(nowMs, this.#standing.isAnnounced)
     if (this.#standing.isStarted) this.#membershipCheck.tick(nowMs)
+    if (this.#standing.isStarted && this.isStandby) this.#standby.tick(nowMs)
     if (!this.#standing.isAnnounced) return
     this.#absences.proposeOwnReturn()
     this.#labels.publish()

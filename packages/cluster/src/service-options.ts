@@ -39,6 +39,8 @@ export interface MetadataServiceOptions {
   readonly rebuild?: RebuildSettings
   /** Starts a new lineage alone and removes these members (force_boot, forget_cluster_node --offline). */
   readonly forced?: { readonly forget: readonly NodeId[] }
+  /** The node has left a lineage, and must compare its data with current metadata. A standby member then waits for it. */
+  readonly hasLostHistory?: boolean
   /** Enforce this node's configuration, in this order. */
   readonly proposalFilters?: readonly ProposalFilter[]
   /** Supplies the application's part of each heartbeat. */

@@ -69,8 +69,9 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
 }
 
 function describeFailureDomains(config: Config): Record<string, Json> {
-  const { zone, machine, rebuildAfterSeconds, isReconciling, targetGroupSize } = config
+  const { site, zone, machine, rebuildAfterSeconds, isReconciling, targetGroupSize } = config
   const values = {
+    cluster_site: site,
     'node.zone': zone,
     'node.machine': machine,
     'replicas.rebuild_after': rebuildAfterSeconds,

@@ -8,6 +8,7 @@ import { FAILURE_DOMAIN_SETTINGS } from './cluster/failure-domain-settings.ts'
 import { FORMATION_SETTINGS } from './cluster/formation-settings.ts'
 import { INTER_NODE_TLS_SETTINGS } from './cluster/inter-node-tls.ts'
 import { PARTITION_SETTINGS } from './cluster/partition-settings.ts'
+import { SITE_SETTINGS } from './cluster/site-settings.ts'
 import { BACKEND_SETTINGS } from './login/backend-settings.ts'
 import { HTTP_BACKEND_SETTINGS } from './login/http-settings.ts'
 import { LDAP_SETTINGS } from './login/ldap-settings.ts'
@@ -63,6 +64,7 @@ export function settingsTable(ownHost: string) {
     ...PASSWORD_SETTINGS,
     ...CLUSTER_SETTINGS,
     ...FAILURE_DOMAIN_SETTINGS,
+    ...SITE_SETTINGS,
     ...PARTITION_SETTINGS,
     ...FORMATION_SETTINGS,
     ...INTER_NODE_TLS_SETTINGS,

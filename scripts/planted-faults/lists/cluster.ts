@@ -173,7 +173,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     name: 'cluster/sends-raft-messages-before-the-sync',
     rules: ['DRIVER-2'],
     file: 'packages/cluster/src/consensus/raft-driver.ts',
-    original: 'if (!isToBeWritten(ready)) this.#send(ready.messages)',
+    original: 'if (!this.#isWritten) this.#send(ready.messages)',
     faulty: 'this.#send(ready.messages)',
     test: 'packages/cluster/src/consensus/raft-driver.test.ts',
   },

@@ -279,7 +279,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
         this.stored.reconcile()
       }),
     )
-    const others = Array.from(this.#metadata.metadata.members(), ({ id }) => id).filter((id) => id !== this.nodeId)
+    const others = Array.from(this.#metadata.metadata.allMembers(), ({ id }) => id).filter((id) => id !== this.nodeId)
     this.#links.open(others)
   }
 

@@ -3,7 +3,7 @@
  * sync covers all entries, so after a crash the node is either blank or a complete cluster of one.
  */
 import type { DiskDone, Incarnation } from '@warren/kernel'
-import { type Command, encodeProposal, FEATURE_FLAG_NAMES, proposerName } from '@warren/model'
+import { type Command, DEFAULT_SITE, encodeProposal, FEATURE_FLAG_NAMES, proposerName } from '@warren/model'
 import type { Entry } from '@warren/raft'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import type { RaftRecovery, RaftStore } from '../interfaces/raft-store.ts'
@@ -25,7 +25,8 @@ export function foundCluster(
 ): RaftRecovery {
   const { self, store, clusterName, guestPasswordHash, commands = [] } = options
   const proposer = proposerName(self.id, FOUNDING)
-  const { id, name, role, host, clusterPort, featureFlags = FEATURE_FLAG_NAMES } = self
+  const { id, name, role, host, clusterPort, site = DEFAULT_SITE, featureFlags = FEATURE_FLAG_NAMES } = self
+  const named = site === DEFAULT_SITE ? {} : { site }
   const entries: readonly Entry[] = [
     {
       index: 1,
@@ -36,7 +37,7 @@ export function foundCluster(
         proposer,
         sequence: 1,
         floor: 0,
-        command: { kind: 'addMember', id, name, role, host, clusterPort, featureFlags },
+        command: { kind: 'addMember', id, name, role, host, clusterPort, featureFlags, ...named },
       }),
     },
     {

@@ -353,6 +353,7 @@ export class MetadataReplica {
     return {
       send: (message) => this.#options.send(message),
       apply: (entry) => this.#apply(entry),
+      storesCommitFirst: () => this.metadata.member(this.#options.self.id)?.isStandby === true, // LEARNER-3
       setAheadOfStore: (isAhead) => {
         this.#storedQueues = isAhead ? (this.#storedQueues ?? this.#ownQueues()) : undefined
       },
@@ -369,8 +370,8 @@ export class MetadataReplica {
   #ownQueues(): ReadonlySet<QueueUid> {
     const { id } = this.#options.self
     const own = new Set<QueueUid>()
-    for (const { uid, leader, mirrors } of this.metadata.queues())
-      if (leader === id || mirrors.includes(id)) own.add(uid)
+    for (const { uid, leader, mirrors, standby } of this.metadata.queues())
+      if (leader === id || standby === id || mirrors.includes(id)) own.add(uid)
     return own
   }
 

@@ -12,6 +12,7 @@ const SLOW_MS = 4
 
 const QUIET_HOST: Omit<RaftDriverHost, 'apply'> = {
   send: () => undefined,
+  storesCommitFirst: () => false,
   beginRestore: () => ({ step: () => true }),
   beginSnapshot: () => ({ next: () => undefined }),
   readyHandled: () => undefined,

@@ -16,6 +16,7 @@
  * DRIVER-8 Such a node may restart without the others, and would then discard the messages of the queues that it leads
  * or mirrors only by unstored entries. So no confirm depends on its copy of those queues (`MetadataAccess.isStored`).
  * DRIVER-9 A snapshot of a large state collects its records over several turns. No entry is applied meanwhile.
+ * DRIVER-10 If the host asks for it, entries are applied only after the commit index that covers them is durable.
  */
 import type { Clock, Timers } from '@warren/kernel'
 import type { Entry, HardState, Message, RaftNode, Ready, Snapshot } from '@warren/raft'
@@ -28,6 +29,8 @@ export interface RaftDriverHost {
   send(message: Message): void
   /** Returns the number of changes that the entry made. */
   apply(entry: Entry): number
+  /** Whether a restart without a leader must reach the state that was applied before (DRIVER-10). */
+  storesCommitFirst(): boolean
   /** Called with true before each unstored entry or snapshot is applied, and with false once all are stored. */
   setAheadOfStore(isAhead: boolean): void
   /** Starts replacing the state with a snapshot from the leader. The replacement takes effect in the last step. */
@@ -81,8 +84,12 @@ export class RaftDriver {
   #isRoundFull = false
   /** How many parts of the current Ready are unfinished: applying, and persisting with any restore. */
   #partsUnderWay = 0
+  /** Whether the current Ready has a write, which sends its messages. */
+  #isWritten = false
   /** The current Ready, while the driver waits for its write. */
   #writing: Ready | undefined = undefined
+  /** The current Ready, if it is applied only after its write (DRIVER-10). */
+  #deferred: Ready | undefined = undefined
   /** The size of the unfinished writes that the driver no longer waits for (DRIVER-7). */
   #behindBytes = 0
   /** The lowest index in those writes. */
@@ -168,7 +175,7 @@ export class RaftDriver {
     this.#written(ready)
   }
 
-  /** Takes the next Ready and starts to send and persist it. The caller applies it. */
+  /** Takes the next Ready and starts to send and persist it. The caller applies the Ready that it receives. */
   #next(): Ready | undefined {
     const isBlocked = this.#store.isBlocked === true
     this.#node.setDiskFirst(!this.isLoadLow && !isBlocked && this.#pace.isQuick(this.#clock.nowMs()))
@@ -187,9 +194,14 @@ export class RaftDriver {
     if (length > 0) this.#averageEntries += (length - this.#averageEntries) / 8
     this.#send(ready.messagesNow)
     if (ready.hardState !== undefined) this.#unsavedHardState = ready.hardState
-    this.#partsUnderWay = isToBeWritten(ready) ? 2 : 1
-    if (isToBeWritten(ready)) this.#persist(ready)
-    return ready
+    const hasNewCommit =
+      ready.committed.length > 0 && ready.snapshot === undefined && this.#unsavedHardState !== undefined
+    const isDeferred = hasNewCommit && this.#host.storesCommitFirst()
+    this.#deferred = isDeferred ? ready : undefined
+    this.#isWritten = isDeferred || isToBeWritten(ready)
+    this.#partsUnderWay = this.#isWritten ? 2 : 1
+    if (this.#isWritten) this.#persist(ready)
+    return isDeferred ? undefined : ready
   }
 
   #send(messages: readonly Message[]): void {
@@ -245,7 +257,7 @@ export class RaftDriver {
     this.#host.readyHandled(ready)
     if (this.#isStopped) return
     // A changed commit index alone is only a hint, and is persisted with the next sync.
-    if (!isToBeWritten(ready)) this.#send(ready.messages)
+    if (!this.#isWritten) this.#send(ready.messages)
     this.#finishPart(ready)
   }
 
@@ -277,6 +289,7 @@ export class RaftDriver {
     this.#send(ready.messages)
     if (ready.snapshot === undefined) {
       this.#finishPart(ready)
+      if (this.#deferred === ready) this.#apply(ready, 0)
       return
     }
     this.#snapshots.abandon() // A local snapshot in progress is older than the received one.

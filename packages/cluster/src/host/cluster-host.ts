@@ -70,6 +70,7 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     isLeased: (node: NodeId): boolean => replica.visibility.isLeased(node),
     /** On the leader: the last index that the node has reported as applied, or 0. */
     appliedBy: (node: NodeId): number => replica.visibility.appliedBy(node),
+    ...standbyView(replica),
     /** Whether the node is running, as far as this node can tell. */
     runs,
     /**
@@ -124,5 +125,20 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     ): void {
       askPeer(watch.requests, node, type, question, (answer) => done(answer.ok ? answer.value : undefined))
     },
+  }
+}
+
+/** The facts that standby members add to the view. */
+function standbyView(replica: MetadataReplica) {
+  const isStandby = (node: NodeId): boolean => replica.metadata.member(node)?.isStandby === true
+  return {
+    /** Whether the applied metadata lists the node as a standby member. */
+    isStandby,
+    /** Empty, except between a switchover and the move of the votes (sites/vote-handover.ts). */
+    standbyVoters: (): readonly NodeId[] => (replica.node.configuration.voters as readonly NodeId[]).filter(isStandby),
+    /** Whether the log reaches the entry that started this lineage. */
+    isWhole: (): boolean => replica.isWhole,
+    /** Whether the log has committed entries that are not applied yet. */
+    isReplaying: (): boolean => replica.appliedIndex < replica.node.commitIndex,
   }
 }

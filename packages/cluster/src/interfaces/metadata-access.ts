@@ -16,6 +16,8 @@ export interface LocalMember {
   readonly version: string
   readonly zone?: string | undefined
   readonly machine?: string | undefined
+  /** The configured site, which counts only when the node founds or joins a cluster. Default: `DEFAULT_SITE`. */
+  readonly site?: string | undefined
   /** The feature flags that the software supports. Default: all. Tests restrict them to imitate an older release. */
   readonly featureFlags?: readonly string[]
 }
@@ -67,7 +69,11 @@ export interface ClusterStatus {
   readonly partitioned: readonly NodeId[]
   /** Advice for the operator, with commands, if the metadata quorum is lost and will not return by itself. */
   readonly quorumAdvice: string | undefined
+  /** The members of the primary site. */
   readonly members: readonly MemberStatus[]
+  readonly standbyMembers: readonly MemberStatus[]
+  /** The standby members that still vote after a switchover. The primary site depends on them until there are none. */
+  readonly standbyVoters: readonly NodeId[]
 }
 
 /**

@@ -8,6 +8,9 @@
  *   uncommitted entry of the node has a lower term than the new lineage, and Raft's log matching replaces it.
  * - No replica that lacks confirmed messages has replaced the node's. A forced start may promote one, and so may a
  *   policy. Only a restart salvages those messages.
+ *
+ * A standby member has confirmed nothing, so only the first two conditions apply to it, and further lineages may have
+ * followed. It avoids a restart where it can, because a standby site without a log cannot be promoted.
  */
 import type { Lineage, NodeId } from '@warren/kernel'
 import { FOUNDING_LINEAGE, type Metadata, type QueueRecord } from '@warren/model'
@@ -15,16 +18,24 @@ import type { ClusterHost } from '../host/cluster-host.ts'
 import type { LogPosition } from '../protocol/partition-messages.ts'
 
 /** Undefined if this node cannot follow any lineage in place. */
-export function ownLogPosition({ self, node, metadata, lineage, ownVitals }: ClusterHost): LogPosition | undefined {
+export function ownLogPosition({
+  self,
+  node,
+  metadata,
+  lineage,
+  ownVitals,
+  isStandby,
+}: ClusterHost): LogPosition | undefined {
   const { role, commitIndex, configuration, configurationIndex } = node
   const isSettled = role !== 'leader' && configurationIndex <= commitIndex && metadata.lineage === lineage
-  if (!isSettled || !ownVitals().isRunning) return undefined
+  if (!isSettled || !(ownVitals().isRunning || isStandby(self.id))) return undefined
   return { incarnation: self.incarnation, commitIndex, voters: configuration.voters as readonly NodeId[] }
 }
 
 /** LINEAGE-2. `metadata` is that of the later lineage, and the other arguments describe the node that was left behind. */
 export function mayFollow(metadata: Metadata, id: NodeId, lineage: Lineage, position: LogPosition): boolean {
   const member = metadata.member(id)
+  if (member?.isStandby === true) return mayFollowAsStandby(metadata, id, lineage, position)
   if (member?.mayReturn !== true || member.incarnation !== position.incarnation) return false
 
   const later = metadata.lineages.at(-1)
@@ -35,6 +46,20 @@ export function mayFollow(metadata: Metadata, id: NodeId, lineage: Lineage, posi
   if (metadata.queuesNotAlone().some((queue) => mayHaveLostMessages(queue, id))) return false
 
   return position.voters.length === 2 && position.voters.includes(later.node)
+}
+
+function mayFollowAsStandby(
+  { lineages }: Metadata,
+  id: NodeId,
+  lineage: Lineage,
+  { commitIndex, voters }: LogPosition,
+): boolean {
+  const at = lineages.findIndex((record) => record.lineage === lineage)
+  const next = at < 0 && lineage !== FOUNDING_LINEAGE ? undefined : lineages[at + 1]
+  if (next === undefined || commitIndex >= next.since) return false
+
+  // A voter may have been a primary node in its own lineage, with messages to salvage.
+  return voters.length <= 2 && voters.includes(next.node) && !voters.includes(id)
 }
 
 function mayHaveLostMessages({ durable, settings, mirrors, epochs }: QueueRecord, id: NodeId): boolean {

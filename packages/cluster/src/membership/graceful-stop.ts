@@ -37,6 +37,15 @@ export function stopGracefully(host: ClusterHost, done: () => void): void {
   )
 }
 
+/**
+ * For a node that is not running, because it is a standby member or was one at its start. It leads only after a
+ * switchover, and the others must then learn that the switchover is committed.
+ */
+export function stopAsStandby(host: ClusterHost, done: () => void): void {
+  if (host.node.role === 'leader') host.timers.after(COMMIT_NOTICE_MS, done)
+  else host.timers.soon(done)
+}
+
 function leave(host: ClusterHost, done: () => void): void {
   const { node, self } = host
   const declareDown = () => {

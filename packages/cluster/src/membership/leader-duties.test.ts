@@ -25,6 +25,7 @@ test.each([
     isStopping: () => false,
     isDiskFull: () => false,
     canReach: () => true,
+    standbyVoters: () => [],
     propose,
     changeVoters: propose,
   })

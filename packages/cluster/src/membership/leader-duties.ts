@@ -13,6 +13,7 @@ import type { NodeId } from '@warren/kernel'
 import { type MemberRecord, possibleSplitRecord, WARREN_0_4 } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { fullDisk } from '../host/full-disk.ts'
+import { VoteHandover } from '../sites/vote-handover.ts'
 import type { Absences } from './absences.ts'
 import { voterToRestore } from './membership-rules.ts'
 
@@ -35,6 +36,7 @@ export class LeaderDuties {
   /** Whether a disc node without a majority continues in a new lineage. */
   readonly #startsLineages: () => boolean
   readonly #absences: Absences
+  readonly #voteHandover: VoteHandover
   /** Members with a pending nodeDown or nodeUnreachable proposal. */
   readonly #proposed = new Set<NodeId>()
   /** Members that the leader cannot reach but another voter can, and since when. */
@@ -52,6 +54,7 @@ export class LeaderDuties {
   constructor(host: ClusterHost, absences: Absences, startsLineages: () => boolean) {
     this.#host = host
     this.#absences = absences
+    this.#voteHandover = new VoteHandover(host)
     this.#startsLineages = startsLineages
   }
 
@@ -64,7 +67,8 @@ export class LeaderDuties {
     }
     this.checkMembers()
     for (const member of metadata.members()) if (member.id !== self.id) this.#promote(member)
-    this.#restoreVote()
+    if (this.#host.standbyVoters().length > 0) this.#voteHandover.tick()
+    else this.#restoreVote() // VOTES-2
     this.#settleDefinitions()
     this.#yieldIfDiskFull()
   }
@@ -235,7 +239,7 @@ export class LeaderDuties {
     const successor = node.configuration.voters.find((voter) => {
       if (voter === node.id || !this.#host.canReach(voter as NodeId) || this.#host.isDiskFull(voter as NodeId))
         return false
-      const reachableNodes = this.#host.reachableFrom(voter as NodeId)
+      const reachableNodes = this.#host.reachableFrom(voter as NodeId).filter((peer) => !this.#host.isStandby(peer))
       return reachableNodes.includes(id) && reachableNodes.length > reachableCount
     })
     const nowMs = clock.nowMs()

@@ -12,10 +12,12 @@ import {
   JOIN,
   type JoinQuestion,
   type JoinRefusal,
+  joinRequestFor,
   LEAVE,
   type LeaveQuestion,
   type LeaveRefusal,
   MEMBERSHIP,
+  SITES_UNSUPPORTED,
 } from '../protocol/membership-messages.ts'
 import { askPeer, nonMemberQuestion } from '../protocol/request-type.ts'
 
@@ -30,6 +32,7 @@ export interface Joined {
   readonly members: readonly Peer[]
   /** The lineage to follow: `MetadataServiceOptions.lineage` for later starts. */
   readonly lineage: Lineage
+  readonly isStandby?: boolean
 }
 
 /**
@@ -47,17 +50,21 @@ export function joinCluster(
   },
   done: (joined: Result<Joined, JoinError>) => void,
 ): void {
-  const { id, name, role, host, clusterPort, featureFlags = FEATURE_FLAG_NAMES } = options.self
-  const where = { host, clusterPort, featureFlags }
+  const { id, name, role, host, clusterPort, site, featureFlags = FEATURE_FLAG_NAMES } = options.self
+  const where = { host, clusterPort, featureFlags, site }
   const question: JoinQuestion = { id, formerId: options.formerId, name, role, ...where }
-  options.lanes.ask(options.seed, { ...nonMemberQuestion(JOIN, question), expectedId: options.seed.id }, (response) => {
+  const type = joinRequestFor(question)
+  options.lanes.ask(options.seed, { ...nonMemberQuestion(type, question), expectedId: options.seed.id }, (response) => {
+    const isUnknownRequest =
+      !response.ok && response.error.kind === 'refused' && response.error.text.includes(type.name)
+    if (isUnknownRequest && type !== JOIN) return done(fail({ kind: 'joinRefused', refusal: SITES_UNSUPPORTED }))
     if (!response.ok) return done(response)
     const answer = JOIN.answer.decode(response.value.payload)
     if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
     switch (answer.value.kind) {
       case 'joined':
       case 'alreadyMember':
-        return done(ok({ kind: answer.value.kind, members: answer.value.members, lineage: answer.value.lineage }))
+        return done(ok(answer.value))
       case 'refused':
         return done(fail({ kind: 'joinRefused', refusal: answer.value.refusal }))
       case 'unavailable':

@@ -6,13 +6,14 @@
  * taken it for exited, or may not have missed it at all.
  */
 
-import { type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
-import { type Command, FOUNDING_LINEAGE, missingFeatureFlags, possibleSplitRecord } from '@warren/model'
+import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
+import { type Command, DEFAULT_SITE, FOUNDING_LINEAGE, missingFeatureFlags, possibleSplitRecord } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import type { RequestDone } from '../interfaces/metadata-access.ts'
 import {
   JOIN,
+  JOIN_SITE,
   type JoinAnswer,
   type JoinQuestion,
   LEAVE,
@@ -27,7 +28,7 @@ import {
 import { REJOIN, type RejoinAnswer, type RejoinQuestion } from '../protocol/partition-messages.ts'
 import { answerPeers, encodeJson, type RequestType } from '../protocol/request-type.ts'
 import { mayFollow } from './follow-lineage.ts'
-import { checkJoin, checkLeave, demotionsBeforeStop, hasQuorumWithout } from './membership-rules.ts'
+import { checkJoin, checkLeave, checkSite, demotionsBeforeStop, hasQuorumWithout } from './membership-rules.ts'
 
 type Answer = (response: Result<Uint8Array, string>) => void
 /** A job whose attempt returns 'again' is retried at the next tick. */
@@ -53,6 +54,7 @@ export class MembershipCoordinator {
     this.#host = host
     this.#startsLineages = startsLineages
     this.#handleAtLeader(JOIN, (question, answer) => this.#join(question, answer))
+    this.#handleAtLeader(JOIN_SITE, (question, answer) => this.#join(question, answer))
     this.#handleAtLeader(LEAVE, (question, answer) => this.#leave(question, answer))
     this.#handleAtLeader(STOPPING, (question, answer) => this.#stopping(question, answer))
     this.#handleAtLeader(REJOIN, (question, answer) => this.#rejoin(question, answer))
@@ -86,19 +88,23 @@ export class MembershipCoordinator {
         const question = type.question.decode(payload)
         return question.ok ? decide(question.value, answer) : answer(question)
       }
-      const relay: RequestDone = (response) =>
-        response.ok ? answer(response) : unavailable(answer, response.error.text)
+      const relay: RequestDone = (response) => {
+        // The refusal tells a joining node that the leader runs an older version.
+        if (response.ok) answer(response)
+        else if (type.name === JOIN_SITE.name && response.error.kind === 'refused') answer(fail(response.error.text))
+        else unavailable(answer, response.error.text)
+      }
       return requests.request(leader, type.name, payload, relay, FORWARD_TIMEOUT_MS)
     })
   }
 
   #join(question: JoinQuestion, answer: Answer): void {
-    const { id, name, role, host, clusterPort, featureFlags = [], joined } = question
+    const { id, name, role, host, clusterPort, featureFlags = [], joined, site = DEFAULT_SITE } = question
     this.#enqueue(answer, () => {
       const { self, metadata } = this.#host
       if (this.#host.isYielding()) return unavailable(answer, YIELDING_TEXT)
-      const refusal = checkJoin(metadata.members(), question, self.name)
-      if (refusal === 'member') return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#whereTo() })
+      const refusal = checkJoin(metadata.allMembers(), question, self.name)
+      if (refusal === 'member') return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#placeOf(id) })
       if (refusal !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
       if (joined !== undefined && metadata.includes(joined)) {
         const forgotten = { kind: 'inconsistentCluster', thinks: name, clusteredWith: self.name } as const
@@ -108,14 +114,18 @@ export class MembershipCoordinator {
       if (missing.length > 0) {
         return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: { kind: 'featureFlagsMissing', missing } })
       }
-      const command: Command = { kind: 'addMember', id, name, role, host, clusterPort, featureFlags }
+      const named = site === DEFAULT_SITE ? {} : { site }
+      const command = { kind: 'addMember', id, name, role, host, clusterPort, featureFlags, ...named } as const
+      const siteRefusal = checkSite(metadata, command)
+      if (siteRefusal !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: siteRefusal })
+
       const isAppended = this.#host.proposeConfiguration({ kind: 'addLearner', peer: id }, command, (outcome) => {
         if (!outcome.ok) {
           unavailable(answer, outcome.error.kind)
           return
         }
-        this.#host.log.info('node joined the cluster', { node: name, id, role })
-        this.#reply<JoinAnswer>(answer, { kind: 'joined', ...this.#whereTo() })
+        this.#host.log.info('node joined the cluster', { node: name, id, role, ...named })
+        this.#reply<JoinAnswer>(answer, { kind: 'joined', ...this.#placeOf(id) })
       })
       return isAppended ? 'done' : 'again'
     })
@@ -125,7 +135,7 @@ export class MembershipCoordinator {
     const patienceEndsMs = this.#host.clock.nowMs() + STALE_REPORT_MS
     this.#enqueue(answer, () => {
       const { node, metadata, log, clock } = this.#host
-      const refusal = checkLeave(metadata.members(), id, isForget)
+      const refusal = checkLeave(metadata.allMembers(), id, isForget)
       if (refusal !== undefined) return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal })
       const running = isForget && this.#isSeenRunning(id) ? metadata.member(id)?.name : undefined
       if (running !== undefined && clock.nowMs() < patienceEndsMs) return 'again'
@@ -157,6 +167,8 @@ export class MembershipCoordinator {
   #isSeenRunning(id: NodeId): boolean {
     const { metadata, vitals, canReach, isSeparate, reachableFrom } = this.#host
     const seen = vitals(id)
+    // A standby member is never recorded as running, so only its heartbeats show that its application runs.
+    if (seen !== undefined && this.#host.isStandby(id) && canReach(id)) return true
     if (seen !== undefined) return !canReach(id) && seen.isRunning && !isSeparate(seen.lineage)
     return [...metadata.members()].some((member) => canReach(member.id) && reachableFrom(member.id).includes(id))
   }
@@ -248,8 +260,12 @@ export class MembershipCoordinator {
     return { members: this.#members(), lineage: this.#host.lineage }
   }
 
+  #placeOf(id: NodeId): Omit<Extract<JoinAnswer, { readonly lineage: Lineage }>, 'kind'> {
+    return { ...this.#whereTo(), isStandby: this.#host.isStandby(id) }
+  }
+
   #members(): readonly Peer[] {
-    return Array.from(this.#host.metadata.members(), ({ id, name, host, clusterPort }) => ({
+    return Array.from(this.#host.metadata.allMembers(), ({ id, name, host, clusterPort }) => ({
       id,
       name,
       host,

@@ -1,6 +1,6 @@
 /** Pure rules for joining, leaving and removing members, and for keeping a quorum through a planned stop. */
 import type { NodeId, NodeName } from '@warren/kernel'
-import type { MemberRecord } from '@warren/model'
+import { type Command, DEFAULT_SITE, domainErrorText, type MemberRecord, type Metadata } from '@warren/model'
 import type { Configuration } from '@warren/raft'
 import type { JoinRefusal, LeaveRefusal } from '../protocol/membership-messages.ts'
 
@@ -19,6 +19,24 @@ export function checkJoin(
   return undefined
 }
 
+/** Checked before the proposal, because Raft would add the learner even if the command were refused. */
+export function checkSite(
+  metadata: Metadata,
+  command: Extract<Command, { kind: 'addMember' }>,
+): JoinRefusal | undefined {
+  const { site = DEFAULT_SITE, role } = command
+  if (site === metadata.sites.primary) return undefined
+  const outcome = metadata.evaluate(command)
+  if (outcome?.ok === false) return { kind: 'siteRefused', text: domainErrorText(outcome.error).text }
+
+  const isFirstOfSite = metadata.standbySite === undefined
+  if (role === 'disc' || !isFirstOfSite) return undefined
+  return {
+    kind: 'siteRefused',
+    text: 'the first node of a standby site must be a disc node, which stores the metadata',
+  }
+}
+
 /** `isForget` is true if another node asks for the removal. The leaving node must then be stopped. */
 export function checkLeave(
   members: Iterable<MemberRecord>,
@@ -29,7 +47,7 @@ export function checkLeave(
   let otherDiscNodes = 0
   for (const member of members) {
     if (member.id === leaver) record = member
-    else if (member.role === 'disc') otherDiscNodes += 1
+    else if (member.role === 'disc' && !member.isStandby) otherDiscNodes += 1
   }
   if (record === undefined) return { kind: 'notMember' }
   if (isForget && record.running) return { kind: 'running', node: record.name }

@@ -1,6 +1,6 @@
 /** Tracks this node's status in the cluster: caught up, announced, or declared down or removed while it still runs. */
 import type { Log } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
+import { DEFAULT_SITE, type Metadata } from '@warren/model'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 
@@ -15,6 +15,9 @@ export class OwnStanding {
   readonly #listeners = new Set<(reason: DeclaredDown) => void>()
   /** `declaredDown` is final: the node continues only as a new incarnation. A node that may return stays `announced`. */
   #state: 'catchingUp' | 'caughtUp' | 'announced' | 'declaredDown' = 'catchingUp'
+  #isStandby = false
+  /** Identifies the last change of the primary site before the node caught up. */
+  #siteChangedAt: number | undefined = undefined
   #isRemoved = false
   #isStopping = false
 
@@ -32,13 +35,32 @@ export class OwnStanding {
     return this.#state === 'announced'
   }
 
+  /** Whether the node was a standby member when it caught up. Such a node is never announced. */
+  get isStandby(): boolean {
+    return this.#isStandby
+  }
+
   /** Whether the node is no longer a member of its lineage, so that it need not announce its stop. */
   get isRemoved(): boolean {
     return this.#isRemoved
   }
 
   caughtUp(): void {
-    if (this.#state === 'catchingUp') this.#state = 'caughtUp'
+    if (this.#state !== 'catchingUp') return
+    const { self, log } = this.#options
+    const metadata = this.#options.metadata()
+    const record = metadata.member(self.id)
+    this.#state = 'caughtUp'
+    this.#isStandby = record?.isStandby === true
+    this.#siteChangedAt = metadata.sites.lastChange?.begunAt
+
+    const configured = self.site ?? DEFAULT_SITE
+    if (record === undefined || record.site === configured) return
+    log.warn('cluster_site ignored: a node stays in the site in which it joined the cluster', {
+      configured,
+      site: record.site,
+      help: 'to move the node to another site, reset it and join the cluster again',
+    })
   }
 
   announced(): void {
@@ -61,8 +83,12 @@ export class OwnStanding {
 
   membersChanged(): void {
     const { id, incarnation } = this.#options.self
-    const record = this.#options.metadata().member(id)
+    const metadata = this.#options.metadata()
+    const record = metadata.member(id)
+    // LEARNER-5. A snapshot can skip two changes, after which the role is the same but every queue has moved.
+    const hasSiteChanged = metadata.sites.lastChange?.begunAt !== this.#siteChangedAt
     if (record === undefined) this.declareDown('removed')
+    else if (hasSiteChanged) this.declareDown('siteChanged')
     else if (this.isAnnounced && !((record.running || record.mayReturn) && record.incarnation === incarnation))
       this.declareDown('down')
   }
@@ -72,10 +98,13 @@ export class OwnStanding {
     this.#state = 'declaredDown'
     this.#isRemoved = reason === 'removed'
     const { incarnation } = this.#options.self
-    this.#options.log.error('this node was declared down', { reason, incarnation })
+    if (reason !== 'siteChanged') this.#options.log.error('this node was declared down', { reason, incarnation })
     for (const listener of this.#listeners) listener(reason)
   }
 }
 
-/** `down`: the node was unreachable for too long. `removed`: it is no longer a member. */
-export type DeclaredDown = 'down' | 'removed'
+/**
+ * `down`: the node was unreachable for too long. `removed`: it is no longer a member. `siteChanged`: another site has
+ * become the primary one, so the node must restart in its new role.
+ */
+export type DeclaredDown = 'down' | 'removed' | 'siteChanged'

@@ -1,6 +1,9 @@
 /**
  * Waits until the local replica has everything that was committed before the start, and checks that this node is still
  * a member. A node that was removed while stopped would never catch up, so it also asks its peers.
+ *
+ * A standby member needs only the entries that its own log records as committed (LEARNER-2). A primary node does not
+ * wait for the answer of a standby member (LEARNER-4).
  */
 
 import { fail, type NodeId, type NodeName, ok, type Result, type Timer } from '@warren/kernel'
@@ -23,15 +26,24 @@ export type StartRefusal =
 const ASK_MS = 10
 const ASK_AGAIN_MS = 2000
 
+interface StartUpOptions {
+  /** Contacts that the local log has never listed, as after update_cluster_nodes. They may deny the membership too. */
+  readonly newContacts: ReadonlySet<string>
+  readonly timeoutMs: number
+  /** Whether even a standby member must catch up with a leader. */
+  readonly needsLeader: boolean
+}
+
 export class StartUp {
   readonly #host: ClusterHost
   readonly #done: (started: Result<undefined, StartRefusal>) => void
-  /** Contacts that the local log has never listed, as after update_cluster_nodes. They may deny the membership too. */
-  readonly #newContacts: ReadonlySet<string>
+  readonly #options: StartUpOptions
   readonly #deadline: Timer
   #askAgain: Timer | undefined = undefined
   /** Peers whose address now belongs to a node that does not know this one, usually because the peer was reset. */
   readonly #replaced = new Set<NodeId>()
+  /** The last such node that may speak for this cluster once all peers have been replaced. */
+  #replacement: NodeName | undefined = undefined
   /**
    * Peers that may still deny the membership. The start waits for them, because a sole voter catches up at once. The
    * first confirmation clears the set.
@@ -40,16 +52,11 @@ export class StartUp {
   #isCaughtUp = false
   #isOver = false
 
-  constructor(
-    host: ClusterHost,
-    newContacts: ReadonlySet<string>,
-    timeoutMs: number,
-    done: (started: Result<undefined, StartRefusal>) => void,
-  ) {
+  constructor(host: ClusterHost, options: StartUpOptions, done: (started: Result<undefined, StartRefusal>) => void) {
     this.#host = host
-    this.#newContacts = newContacts
+    this.#options = options
     this.#done = done
-    this.#deadline = host.timers.after(timeoutMs, () => {
+    this.#deadline = host.timers.after(options.timeoutMs, () => {
       this.#finish(fail({ kind: 'timeout', tried: host.peers().map((peer) => peer.name) }))
     })
     for (const { id } of host.peers()) this.#unanswered.add(id)
@@ -63,6 +70,11 @@ export class StartUp {
 
   refuse(refusal: StartRefusal): void {
     this.#finish(fail(refusal))
+  }
+
+  /** Called at each tick, because the replay of the local log causes no other call. */
+  tick(): void {
+    this.#finishWhenAnswered()
   }
 
   #awaitBarrier(): void {
@@ -107,13 +119,33 @@ export class StartUp {
     if (answer.value.kind !== 'stranger') return
     // Only the member itself can speak for this cluster, unless all peers have been replaced.
     if (from.id !== peer.id) this.#replaced.add(peer.id)
-    if (this.#host.isInOtherCluster(peer.id) && !this.#newContacts.has(peer.id)) return
-    const isLast = this.#host.peers().every(({ id }) => this.#replaced.has(id))
-    if (from.id === peer.id || isLast) this.#finish(fail({ kind: 'inconsistentCluster', remote: from.name }))
+    if (this.#host.isInOtherCluster(peer.id) && !this.#options.newContacts.has(peer.id)) return
+    if (from.id === peer.id) this.#finish(fail({ kind: 'inconsistentCluster', remote: from.name }))
+    else this.#replacement = from.name
   }
 
   #finishWhenAnswered(): void {
-    if (this.#isCaughtUp && this.#unanswered.size === 0) this.#finish(ok(undefined))
+    const { self, isStandby, isReplaying, isWhole } = this.#host
+    const remote = this.#replacement
+    if (remote !== undefined && this.#isAbandoned()) {
+      this.#finish(fail({ kind: 'inconsistentCluster', remote }))
+      return
+    }
+
+    const startsAlone = isStandby(self.id) && !this.#options.needsLeader && isWhole() && !isReplaying()
+    const isAnswered = [...this.#unanswered].every(isStandby)
+    if ((this.#isCaughtUp || startsAlone) && isAnswered) this.#finish(ok(undefined))
+  }
+
+  /**
+   * Whether all other primary nodes have been replaced. A standby member starts nevertheless, because it may have the
+   * only copy of the data. The log must be replayed first, to tell the two sites apart.
+   */
+  #isAbandoned(): boolean {
+    const { self, isStandby, peers, isReplaying } = this.#host
+    if (isReplaying() || this.#host.isApplyingMembers() || isStandby(self.id)) return false
+    const primaries = peers().filter(({ id }) => !isStandby(id))
+    return primaries.length > 0 && primaries.every(({ id }) => this.#replaced.has(id))
   }
 
   #finish(started: Result<undefined, StartRefusal>): void {

@@ -21,7 +21,12 @@ import { FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, forkIndex } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { ownLogPosition } from '../membership/follow-lineage.ts'
-import { JOIN, type JoinQuestion, MEMBERSHIP, type MembershipQuestion } from '../protocol/membership-messages.ts'
+import {
+  type JoinQuestion,
+  joinRequestFor,
+  MEMBERSHIP,
+  type MembershipQuestion,
+} from '../protocol/membership-messages.ts'
 import {
   REJOIN,
   REJOIN_TIMEOUT_MS,
@@ -363,10 +368,10 @@ export class PartitionMerge {
       return
     }
     const { id, name, role, host: address, clusterPort, featureFlags = FEATURE_FLAG_NAMES } = host.self
-    const where = { host: address, clusterPort, featureFlags, joined }
+    const where = { host: address, clusterPort, featureFlags, joined, site: host.metadata.member(id)?.site }
     const question: JoinQuestion = { id, formerId: id, name, role, ...where }
     this.#isAsking = true
-    host.query(asked, { ...JOIN, timeoutMs: REJOIN_TIMEOUT_MS }, question, (answer) => {
+    host.query(asked, { ...joinRequestFor(question), timeoutMs: REJOIN_TIMEOUT_MS }, question, (answer) => {
       this.#isAsking = false
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind !== 'refused') {
@@ -454,11 +459,14 @@ function isAhead(host: ClusterHost, id: NodeId): boolean {
   return vitals?.isRunning === true && vitals.generation > host.ownVitals().generation
 }
 
-/** The reachable peers of other lineages, including non-members. */
+/**
+ * The reachable peers of other lineages, including non-members. A standby member only follows a side, so it counts only
+ * once it runs as a primary node there (LEARNER-4).
+ */
 function peersInOtherLineages(host: ClusterHost): readonly Peer[] {
   return host.peers().filter(({ id }) => {
     const vitals = host.vitals(id)
-    return vitals !== undefined && vitals.lineage !== host.lineage
+    return vitals !== undefined && vitals.lineage !== host.lineage && (vitals.isRunning || !host.isStandby(id))
   })
 }
 

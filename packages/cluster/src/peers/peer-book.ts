@@ -98,7 +98,8 @@ export class PeerBook {
   #wanted(metadata: Metadata, nowMs: number): Map<NodeId, Peer> {
     const wasMember = this.#members.has(this.#self)
     const members = new Map<NodeId, Peer>()
-    for (const { id, name, host, clusterPort } of metadata.members()) members.set(id, { id, name, host, clusterPort })
+    for (const { id, name, host, clusterPort } of metadata.allMembers())
+      members.set(id, { id, name, host, clusterPort })
     for (const id of this.#members) {
       if (!members.has(id)) this.#contacts.delete(id) // The member was removed.
     }

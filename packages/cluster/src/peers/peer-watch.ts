@@ -105,7 +105,7 @@ export class PeerWatch {
 
   membersChanged(): void {
     const members: Peer[] = []
-    for (const { id, name, host, clusterPort } of this.#options.metadata().members()) {
+    for (const { id, name, host, clusterPort } of this.#options.metadata().allMembers()) {
       members.push({ id, name, host, clusterPort })
     }
     if (members.length > 0) for (const listener of this.#memberListeners) listener(members)

@@ -1,7 +1,7 @@
 /** Membership requests and responses. They are rare and small, so they are JSON in a control message's payload. */
 
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
-import type { MemberRole, PlaceInHistory } from '@warren/model'
+import { DEFAULT_SITE, type MemberRole, type PlaceInHistory } from '@warren/model'
 import type { Peer } from '../interfaces/control.ts'
 import { jsonObject, type RequestType } from './request-type.ts'
 
@@ -17,10 +17,17 @@ export interface JoinQuestion {
   readonly featureFlags?: readonly string[]
   /** Where the node joined the other side of a partition. If this side includes that entry, it has removed the node. */
   readonly joined?: PlaceInHistory
+  /** Default: `DEFAULT_SITE`. */
+  readonly site?: string | undefined
 }
 export type JoinAnswer =
   /** `lineage` is the lineage to follow. */
-  | { readonly kind: 'joined' | 'alreadyMember'; readonly members: readonly Peer[]; readonly lineage: Lineage }
+  | {
+      readonly kind: 'joined' | 'alreadyMember'
+      readonly members: readonly Peer[]
+      readonly lineage: Lineage
+      readonly isStandby?: boolean
+    }
   | { readonly kind: 'refused'; readonly refusal: JoinRefusal }
   /** There is no leader, or the request timed out. It may be retried on any member. */
   | { readonly kind: 'unavailable'; readonly text: string }
@@ -54,11 +61,11 @@ export type StoppingAnswer = { readonly kind: 'done' } | { readonly kind: 'unava
 export const JOIN: RequestType<JoinQuestion, JoinAnswer> = {
   name: 'cluster.join',
   question: jsonObject((question) => {
-    const { id, formerId, name, host, role, featureFlags = [] } = question
+    const { id, formerId, name, host, role, featureFlags = [], site = DEFAULT_SITE } = question
     const hasFlags = Array.isArray(featureFlags) && featureFlags.every(isText)
     return (
       isPeer(question) &&
-      [id, formerId, name, host].every(isText) &&
+      [id, formerId, name, host, site].every(isText) &&
       (role === 'disc' || role === 'ram') &&
       hasFlags &&
       hasValidJoin(question)
@@ -70,6 +77,22 @@ export const JOIN: RequestType<JoinQuestion, JoinAnswer> = {
       : isRefused(answer) || isUnavailable(answer),
   ),
   timeoutMs: 10_000,
+}
+
+/**
+ * `JOIN` for a node that names its site. An older version would ignore the site, and admit a standby node as a primary
+ * one. It refuses this request instead, because it does not know the name.
+ */
+export const JOIN_SITE: RequestType<JoinQuestion, JoinAnswer> = { ...JOIN, name: 'cluster.joinSite' }
+
+export function joinRequestFor({ site = DEFAULT_SITE }: JoinQuestion): RequestType<JoinQuestion, JoinAnswer> {
+  return site === DEFAULT_SITE ? JOIN : JOIN_SITE
+}
+
+/** The refusal of `JOIN_SITE` by an older version. */
+export const SITES_UNSUPPORTED: JoinRefusal = {
+  kind: 'siteRefused',
+  text: 'the cluster runs a version of Warren without standby sites: upgrade all of its nodes and enable the feature flag warren_0.4.0, or remove cluster_site from this node',
 }
 
 /** Asks the leader, through any member, to remove a member. */
@@ -99,7 +122,7 @@ export const STOPPING: RequestType<StoppingQuestion, StoppingAnswer> = {
 }
 
 /** The requests that a non-member may send. */
-export const NON_MEMBER_REQUESTS: readonly string[] = [JOIN.name, LEAVE.name, MEMBERSHIP.name]
+export const NON_MEMBER_REQUESTS: readonly string[] = [JOIN.name, JOIN_SITE.name, LEAVE.name, MEMBERSHIP.name]
 
 /** Whether the field `joined` is absent or a place in the history. */
 export function hasValidJoin(value: unknown): boolean {
@@ -151,6 +174,8 @@ export type JoinRefusal =
   | { readonly kind: 'inconsistentCluster'; readonly thinks: NodeName; readonly clusteredWith: NodeName }
   /** The cluster has enabled feature flags that the joining node does not support. */
   | { readonly kind: 'featureFlagsMissing'; readonly missing: readonly string[] }
+  /** The cluster cannot accept a node of this site. `text` is for the operator. */
+  | { readonly kind: 'siteRefused'; readonly text: string }
 
 export type LeaveRefusal =
   | { readonly kind: 'onlyDiscNode' }

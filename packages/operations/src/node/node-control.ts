@@ -90,6 +90,8 @@ export type JoinRefusal =
   | { readonly kind: 'incompatible'; readonly text: string }
   /** Enabled in the cluster, and unknown to this node's software. */
   | { readonly kind: 'featureFlagsMissing'; readonly missing: readonly string[] }
+  /** The cluster cannot accept a node of this node's site. */
+  | { readonly kind: 'siteRefused'; readonly text: string }
   | Unavailable
 
 export type ChangeRoleRefusal =

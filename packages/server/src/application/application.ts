@@ -108,7 +108,7 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
         const serve = async (): Promise<void> => {
           present(definitions).isStarting = false
           await clientListeners.open('starting')
-          shovels.release()
+          if (!metadata.isStandby) shovels.release()
         }
         return { ...core, clientListeners, resources, shovels, spans, serve }
       },

@@ -99,6 +99,7 @@ async function joinThrough(
     if (joined.error.kind === 'joinRefused') {
       const { refusal } = joined.error
       if (refusal.kind === 'inconsistentCluster') return fail({ ...refusal, kind: 'nameTaken' })
+      if (refusal.kind === 'siteRefused') return fail({ kind: 'bootFailed', text: refusal.text })
       const text = `{incompatible_feature_flags,"this version does not know: ${refusal.missing.join(', ')}"}`
       return fail({ kind: 'bootFailed', text })
     }

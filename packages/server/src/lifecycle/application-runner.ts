@@ -4,7 +4,7 @@
  *
  *   stopped -> booting -> running -> stopping -> stopped
  */
-import type { MetadataService, PartitionEvent } from '@warren/cluster'
+import type { DeclaredDown, MetadataService, PartitionEvent } from '@warren/cluster'
 import { type Disk, DiskFullError, fail, type Log, ok, type Result, retryWhileFull, type Timers } from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
 import type { Identity } from './identity-file.ts'
@@ -180,7 +180,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
   }
 
   /** The cluster has ended this incarnation and deleted its transient queues, so the node restarts as a new one. */
-  #restart(reason: 'down' | 'removed'): void {
+  #restart(reason: DeclaredDown): void {
     const { log, identity } = this.#options
     const node = identity.now.name
     if (reason === 'removed') {
@@ -191,7 +191,8 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
       void this.stop()
       return
     }
-    log.warn('node declared down by the cluster: restarting the application', { node })
+    if (reason === 'siteChanged') log.warn('the primary site has changed: restarting the application', { node })
+    else log.warn('node declared down by the cluster: restarting the application', { node })
     void this.#startAgain().catch((error: unknown) => this.#failed(error))
   }
 

@@ -11,7 +11,7 @@ import { Fence } from './fence.ts'
 export interface PausableListeners {
   readonly isClosed: boolean
   open(closure: 'paused' | 'switchover'): Promise<void>
-  close(closure: 'paused' | 'switchover'): void
+  close(closure: 'paused' | 'switchover' | 'standby'): void
 }
 
 interface PartitionHandlerOptions {
@@ -102,6 +102,7 @@ export function openFence(metadata: MetadataService, { self, heartbeatMs, clock,
     mayServe: () => metadata.mayServe(clock.nowMs()),
     verify: () =>
       new Promise((resolve) => {
+        if (metadata.isStandby) return resolve(true) // It has no clients, and cannot be declared down.
         metadata.barrier((error) => {
           const record = metadata.metadata.member(self.id)
           const isSameIncarnation = record?.running === true && record.incarnation === self.incarnation

@@ -1,6 +1,7 @@
 /**
  * The order in which the application starts: Raft, the stream logs, the message log, the broker, the announcement and
  * the client listeners. A stop undoes the steps in reverse order. A start can be interrupted, and logs why it is waiting.
+ * A standby member takes the same steps, except that it is not announced and its listeners stay closed.
  */
 
 import { takeContent } from '@warren/broker'
@@ -33,6 +34,7 @@ import type { StartRefusal } from '@warren/operations'
 import {
   CopyRegistry,
   DirectorySalvagePort,
+  readLostHistory,
   Salvager,
   SalvageStore,
   SavedMessages,
@@ -200,11 +202,14 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const { broker } = opened
   vitals = opened.vitals
   await nextTurn(timers)
-  await announce(metadata)
-  await settled(metadata, broker, options)
+  if (!metadata.isStandby) {
+    await announce(metadata)
+    await settled(metadata, broker, options)
+  }
   const fence = openFence(metadata, options)
   onStop('fence', () => fence.stop())
   const clientListeners = host.createListeners(opened, fence, onStop)
+  if (metadata.isStandby) clientListeners.close('standby')
   const partitions = new PartitionHandler({ metadata, broker, fence, clientListeners, timers, log })
   onStop('partition handler', () => partitions.stop())
   const salvager = await startSalvage(options, metadata, broker)
@@ -225,6 +230,7 @@ async function startMetadata(
 ): Promise<Result<MetadataService, ApplicationRefusal>> {
   const { self, contacts, control, clock, timers, random, log, lineage, forced, cluster, heartbeatMs, onFailure } =
     options
+  const hasLostHistory = (await readLostHistory(options.disk)) !== undefined
   const service = new MetadataService({
     ...cluster,
     settings: { ...cluster.settings, heartbeatMs },
@@ -240,6 +246,7 @@ async function startMetadata(
     random,
     ...(lineage === undefined ? {} : { lineage }),
     ...(forced === undefined ? {} : { forced }),
+    hasLostHistory,
     vitals,
   })
   onStop('metadata', () => new Promise<void>((resolve) => service.stop(resolve)))

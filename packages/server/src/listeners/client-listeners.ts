@@ -3,7 +3,7 @@ import { openWhenFree } from '@warren/platform'
 import { type ListenerDependencies, type ListenerSpec, TcpListener } from './tcp-listener.ts'
 
 /** The reasons for which the node accepts no connections. */
-type Closure = 'starting' | 'paused' | 'switchover' | 'drained' | 'suspended' | 'stopped'
+type Closure = 'starting' | 'paused' | 'switchover' | 'drained' | 'suspended' | 'standby' | 'stopped'
 
 export class ClientListeners {
   #table: readonly ListenerSpec[]

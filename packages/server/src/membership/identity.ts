@@ -45,5 +45,6 @@ export function localMember(
     version: VERSION,
     zone: config.zone,
     machine: config.machine,
+    site: config.site,
   }
 }

@@ -296,7 +296,7 @@ export class NodeRuntime implements NodeControl {
 
   /** Accepts clients, unless some definitions have to wait for more nodes. */
   async #loadAndServe(app: RunningApp, signal: AbortSignal): Promise<PendingDefinitions | undefined> {
-    if (this.#loadedAs !== this.id) {
+    if (this.#loadedAs !== this.id && !app.isStandby) {
       const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal })
       if (pending !== undefined) return pending
       this.#loadedAs = this.id

@@ -110,6 +110,11 @@ export class RunningApp implements AppControl {
     return this.#application.metadata.status().isPaused
   }
 
+  /** True if the application runs as a standby member, which accepts no client. */
+  get isStandby(): boolean {
+    return this.#application.metadata.isStandby
+  }
+
   /** False while the node waits for its definitions, and accepts no client. */
   get isServing(): boolean {
     return this.#isServing
@@ -235,7 +240,7 @@ export class RunningApp implements AppControl {
 
   get servingBroker(): AppControl['servingBroker'] {
     const { broker, standby } = this.#application
-    return this.isPaused || standby.isPaused || !this.#isServing ? undefined : broker
+    return this.isPaused || this.isStandby || standby.isPaused || !this.#isServing ? undefined : broker
   }
 
   get clients(): ClientControl {

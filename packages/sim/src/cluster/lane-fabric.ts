@@ -28,6 +28,8 @@ export class LaneFabric {
   readonly #sessions = new Map<string, Session>()
   /** The ends whose next delivery is scheduled. */
   readonly #pumping = new Set<LaneEnd>()
+  /** For the ends of lanes between two sites: when each batch in flight has covered the distance. */
+  readonly #dueAtMs = new WeakMap<LaneEnd, number[]>()
 
   /** If `isManual`, the fabric connects and delivers nothing, and a test drives `lanes`. */
   constructor(world: World, network: SimNetwork, isManual = false) {
@@ -36,7 +38,7 @@ export class LaneFabric {
     this.#isManual = isManual
     if (isManual) return
     this.lanes.windowBytes = WINDOW_BYTES
-    this.lanes.onSend = (end) => this.#pump(end)
+    this.lanes.onSend = (end) => this.#sent(end)
   }
 
   port(node: NodeId, process: SimProcess): LanePort {
@@ -69,8 +71,24 @@ export class LaneFabric {
     }
   }
 
+  #sent(sender: LaneEnd): void {
+    const distanceMs = this.#network.distanceMs(sender.port.process.name, this.lanes.port(sender.peer).process.name)
+    const dueAtMs = this.#dueAtMs.get(sender) ?? (distanceMs > 0 ? [] : undefined)
+    if (dueAtMs !== undefined) {
+      dueAtMs.push(this.#world.nowMs + distanceMs)
+      this.#dueAtMs.set(sender, dueAtMs)
+    }
+    this.#pump(sender)
+  }
+
+  /** The time that the oldest batch in flight still needs for the distance between the sites. */
+  #remainingMs(sender: LaneEnd): number {
+    return Math.max(0, (this.#dueAtMs.get(sender)?.[0] ?? 0) - this.#world.nowMs)
+  }
+
   #pump(sender: LaneEnd): void {
-    if (!this.#pumping.has(sender) && sender.bytes > 0) this.#arriveAfter(this.#network.delayMs(), sender)
+    if (this.#pumping.has(sender) || sender.bytes === 0) return
+    this.#arriveAfter(this.#remainingMs(sender) + this.#network.delayMs(), sender)
   }
 
   #arriveAfter(delayMs: number, sender: LaneEnd): void {
@@ -92,7 +110,10 @@ export class LaneFabric {
     }
     // Batches that are due within a short time arrive together.
     let count = 1 + this.#world.random.below(4)
-    while (count > 0 && receiver.isUp && sender.deliver(receiver.port)) count -= 1
+    while (count > 0 && receiver.isUp && this.#remainingMs(sender) === 0 && sender.deliver(receiver.port)) {
+      this.#dueAtMs.get(sender)?.shift()
+      count -= 1
+    }
     sender.notifyIfWritable()
     this.#pump(sender)
   }

@@ -46,6 +46,8 @@ export interface NodeHooks {
   readonly brokerOptions?: () => Parameters<StoredParts['openBroker']>[0]
   /** Called when the start has ended, and the node accepts clients. */
   readonly onServing: (host: SimBroker, node: SimNode) => void
+  /** Called instead of `onServing` when the node has started as a standby member. */
+  readonly onStandby?: (host: SimBroker, node: SimNode) => void
   /** Called when a message leaves a queue. */
   readonly onGone?: (node: SimNode, messageLog: MessageLog, ...gone: Parameters<WatchEndings>) => void
   /** Called when the broker begins to stop, or its process ends. */
@@ -63,6 +65,8 @@ export interface SimNodeOptions {
   readonly settings: NodeSettings
   readonly hooks: NodeHooks
   readonly role: MemberRole
+  /** The configured `cluster_site`. */
+  readonly site?: string | undefined
   /** Undefined for the node that founds the cluster. */
   readonly seed: Seed | undefined
   /** Called before the service applies its first entry. */

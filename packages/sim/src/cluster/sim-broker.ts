@@ -11,7 +11,7 @@ import type { MessageLog } from '@warren/storage'
 import type { StreamOptions } from '@warren/streams'
 import type { SimProcess } from '../process/sim-process.ts'
 
-type Closure = 'starting' | 'paused' | 'switchover' | 'stopped'
+type Closure = 'starting' | 'paused' | 'switchover' | 'standby' | 'stopped'
 
 /** The listeners are open while no reason to close them remains. */
 class SimListeners {

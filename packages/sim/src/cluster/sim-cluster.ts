@@ -77,24 +77,33 @@ export class SimCluster {
     return newest
   }
 
-  /** Forms a cluster of two to five nodes, or of `size`. */
-  async form(hooks: ClusterHooks, size?: number): Promise<void> {
+  /** Forms a cluster of two to five nodes, or of `size`. `site` names its primary site. */
+  async form(hooks: ClusterHooks, size?: number, site?: string): Promise<void> {
     this.#hooks = { featureFlags: FEATURE_FLAG_NAMES, ...hooks }
     const count = size ?? this.#world.pick([2, 3, 3, 3, 4, 5]) ?? 3
-    for (let i = 0; i < count; i += 1) this.join()
+    for (let i = 0; i < count; i += 1) this.join(site)
     await this.settle('the cluster has formed')
   }
 
+  /** Adds `size` standby members to a cluster that has formed. `network.siteDelayMs` is the distance between the sites. */
+  async addStandby(size: number, site = 'standby'): Promise<readonly SimNode[]> {
+    const nodes = Array.from({ length: size }, () => this.join(site))
+    await this.settle('the standby site has joined')
+    return nodes
+  }
+
   /** Starts a new node. The first one founds the cluster. */
-  join(): void {
+  join(site?: string): SimNode {
     const name = String.fromCharCode(97 + this.#joined)
     const seed = this.#joined === 0 ? undefined : () => this.#seed()
     this.#joined += 1
-    this.add(name, { hooks: this.#hooks, role: 'disc', seed }).start()
+    const node = this.add(name, { hooks: this.#hooks, role: 'disc', seed, site })
+    node.start()
+    return node
   }
 
   /** Adds a machine with an empty disk, and does not start it. */
-  add(name: string, options: Pick<SimNodeOptions, 'hooks' | 'role' | 'seed'>): SimNode {
+  add(name: string, options: Pick<SimNodeOptions, 'hooks' | 'role' | 'seed' | 'site'>): SimNode {
     const settings = this.#settings
     const node: SimNode = new SimNode(name, {
       ...options,
@@ -107,6 +116,7 @@ export class SimCluster {
       onStreamStore: (store) => this.streams.observe(node.id, store),
     })
     this.nodes.set(node.id, node)
+    if (options.site !== undefined) this.network.sites.set(name, options.site)
     return node
   }
 
@@ -118,6 +128,17 @@ export class SimCluster {
         this.network.cut(other, id)
       }
     }
+  }
+
+  /** The nodes that are configured with this site, which is undefined for the site without a name. */
+  nodesOf(site: string | undefined): readonly SimNode[] {
+    return [...this.nodes.values()].filter((node) => node.site === site)
+  }
+
+  /** Cuts all links between the two sites. `network.healAll` or `heal` restores them. */
+  cutSites(): void {
+    const [first] = this.nodes.values()
+    this.isolate(this.nodesOf(first?.site).map(({ id }) => id))
   }
 
   /** Removes a broken node, as `forget_cluster_node` does, and calls `done` when it is no longer a member. */
@@ -191,13 +212,19 @@ export class SimCluster {
     return this.metadata.isIdle && this.areServing()
   }
 
-  /** Whether all nodes run as their recorded incarnations in one history, reach each other and take requests. */
+  /**
+   * Whether all nodes run as their recorded incarnations in one history and reach each other, the primary nodes take
+   * requests, and no standby member votes.
+   */
   areServing(): boolean {
     const newest = this.newestMetadata
-    for (const { id, application, incarnation } of this.nodes.values()) {
+    for (const { id, application, incarnation, isStandby } of this.nodes.values()) {
       const member = newest.member(id)
-      if (application?.takesRequests !== true || member?.running !== true || member.incarnation !== incarnation)
-        return false
+      if (application === undefined || member?.incarnation !== incarnation) return false
+      const isReady = member.isStandby
+        ? isStandby && application.service.status().standbyVoters.length === 0
+        : application.takesRequests && member.running
+      if (!isReady) return false
       if (application.metadata().lineage !== newest.lineage) return false
       for (const other of this.nodes.keys()) if (!application.service.reachable(other)) return false
     }
@@ -236,8 +263,8 @@ export class SimCluster {
   }
 }
 
-function describeNode({ id, identity, process, service, application, isServing }: SimNode): string {
-  const state = !process.isAlive ? 'down' : isServing ? 'serving' : 'not serving'
+function describeNode({ id, identity, process, service, application, isServing, isStandby }: SimNode): string {
+  const state = !process.isAlive ? 'down' : isServing ? 'serving' : isStandby ? 'standby' : 'not serving'
   const { lineage, appliedIndex, leader, voters, partitioned } = service?.status() ?? {}
   const salvaged = application?.salvager?.facts().map(({ queue, messages, reason }) => [queue, messages, reason])
   const facts = { lineage, appliedIndex, leader, voters, partitioned, salvaged }

@@ -33,6 +33,7 @@ import {
 } from '@warren/server/lifecycle'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
 import { checkTurnBudget } from '../checkers/turn-budget-check.ts'
+import { INJECTED_FAILURE, isDiskFault } from '../disk/injected-faults.ts'
 import { SimDisk } from '../disk/sim-disk.ts'
 import type { SimControlLanes } from '../network/control-fabric.ts'
 import { SimProcess } from '../process/sim-process.ts'
@@ -49,7 +50,6 @@ const RAFT_LOG_SIZES = { reserveBytes: 10_000, spareBytes: 0 }
 const SNAPSHOT_LOG_BYTES = [3_000, 1_000_000]
 const JOIN_RETRY_MS = 100
 const RESTART_MS_MAX = 1_000
-const INJECTED_FAILURE = 'injected I/O error'
 
 type Started = ApplicationCore & { readonly host: SimBroker }
 
@@ -66,6 +66,8 @@ type NodeCommand = (membership: OwnMembership) => Promise<void>
 export class SimNode {
   readonly process: SimProcess
   incarnation = 0 as Incarnation
+  /** The configured site, from its next start on. */
+  site: string | undefined
   /** The feature flags that its software supports, from its next start on. */
   featureFlags: readonly string[]
   /** Connections that it reports in addition to those of its broker. The side with more of them wins a merge. */
@@ -96,6 +98,7 @@ export class SimNode {
     const { world, data, hooks, role } = options
     this.#identity = { now: blankIdentity(name as NodeId, name, role) }
     this.featureFlags = hooks.featureFlags
+    this.site = options.site
     this.#options = options
     this.#world = world
     this.process = new SimProcess(world, name)
@@ -138,6 +141,11 @@ export class SimNode {
   /** Whether its listeners are open. */
   get isServing(): boolean {
     return this.application?.listeners.isClosed === false
+  }
+
+  /** Whether its application has started as a standby member. */
+  get isStandby(): boolean {
+    return this.isRunning && this.application?.service.isStandby === true
   }
 
   /** The metadata as this node has applied it, while its queues are open. */
@@ -256,8 +264,8 @@ export class SimNode {
 
   /** The description of this node for the cluster, under the given identity. */
   #member({ id, name, role, incarnation }: Identity): LocalMember {
-    const { featureFlags } = this
-    return { ...this.peer, id, name, role, incarnation, amqpPort: 2, version: '0', featureFlags, ...this.#labels }
+    const { featureFlags, site } = this
+    return { ...this.peer, id, name, role, incarnation, amqpPort: 2, version: '0', featureFlags, site, ...this.#labels }
   }
 
   #startProcess(onStarted: () => void): void {
@@ -299,7 +307,8 @@ export class SimNode {
         await host.listeners.open('starting')
         return () => {
           takeOwnName(host.service, identity.now.name, this.#log)
-          hooks.onServing(host, this)
+          if (host.service.isStandby) hooks.onStandby?.(host, this)
+          else hooks.onServing(host, this)
         }
       },
       onStopped: () => {},
@@ -486,10 +495,4 @@ export class SimNode {
       this.#world.schedule(this.#world.between(1, RESTART_MS_MAX), () => this.start())
     })
   }
-}
-
-/** Whether the error is one that the disk has returned, or reports such an error. Any other error is a bug. */
-function isDiskFault(error: unknown): boolean {
-  if (error instanceof DiskFullError || errorMessage(error).includes(INJECTED_FAILURE)) return true
-  return error instanceof Error && error.cause !== undefined && isDiskFault(error.cause)
 }

@@ -105,7 +105,8 @@ export class SimControlLanes implements ControlLanes {
     stream.onTheWay.push(message)
     const lagMsMax = this.#fabric.lagMsMax.get(stream.peer.host)
     const lagMs = lagMsMax === undefined ? 0 : world.between(0, lagMsMax)
-    stream.arrivesAtMs = Math.max(stream.arrivesAtMs, world.nowMs + network.delayMs() + lagMs)
+    const distanceMs = network.distanceMs(this.identity.process.name, stream.peer.host)
+    stream.arrivesAtMs = Math.max(stream.arrivesAtMs, world.nowMs + network.delayMs() + distanceMs + lagMs)
     world.schedule(stream.arrivesAtMs - world.nowMs, () => this.#arrive(stream))
     // Packet loss causes a delay, and occasionally breaks the connection.
     if (world.chance(network.conditions.lossChance / 200)) this.#break(stream)
@@ -162,13 +163,14 @@ export class SimControlLanes implements ControlLanes {
   /** Delivers once, unless the direction is cut. */
   #travel(from: string, to: string | undefined, arrive: () => void): void {
     const { world, network } = this.#fabric
-    if (to !== undefined && !network.isCut(from, to)) world.schedule(network.delayMs(), arrive)
+    if (to !== undefined && !network.isCut(from, to))
+      world.schedule(network.delayMs() + network.distanceMs(from, to), arrive)
   }
 
   #dial(stream: Stream): void {
     const { world, network } = this.#fabric
     const { process } = this.identity
-    const delayMs = network.delayMs() * 3 + world.between(0, 20)
+    const delayMs = (network.delayMs() + network.distanceMs(process.name, stream.peer.host)) * 3 + world.between(0, 20)
     process.afterTrue(delayMs, () => {
       if (stream.state !== 'dialling') return
       const target = this.#fabric.at(stream.peer)

@@ -20,6 +20,10 @@ export const HEALTHY_NETWORK: NetworkConditions = {
 
 export class SimNetwork {
   conditions: NetworkConditions = HEALTHY_NETWORK
+  /** The one-way delay that a message between two sites takes in addition. */
+  siteDelayMs = 0
+  /** By process. A process without an entry is in the site that has no name. */
+  readonly sites = new Map<string, string>()
   readonly #world: World
   /** `from>to` for each direction that is cut. */
   readonly #cut = new Set<string>()
@@ -69,7 +73,12 @@ export class SimNetwork {
     if (this.#world.chance(repeatChance)) this.#world.schedule(this.delayMs() * 3, deliver)
   }
 
-  /** How long one message takes now. */
+  /** The additional delay of every message between these processes. */
+  distanceMs(from: string, to: string | undefined): number {
+    return to === undefined || this.sites.get(from) === this.sites.get(to) ? 0 : this.siteDelayMs
+  }
+
+  /** How long one message takes now within a site. */
   delayMs(): number {
     const { delayMsMin, delayMsMax, slowChance } = this.conditions
     const delayMs = this.#world.between(delayMsMin, delayMsMax)

@@ -22,7 +22,7 @@
  * visible stays visible: all members that wait or have applied it report to the new leader.
  */
 import type { Clock, Incarnation, Lineage, NodeId, Timers } from '@warren/kernel'
-import { type Command, type Metadata, VISIBLE_CHANGES_FLAG } from '@warren/model'
+import { type Command, type MemberRecord, type Metadata, VISIBLE_CHANGES_FLAG } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
 import type { AppliedMessage, VisibleMessage } from '../../interfaces/control.ts'
 import type { BarrierDone, Unavailable } from '../../interfaces/metadata-access.ts'
@@ -65,6 +65,7 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'nodeDown',
   'nodeUnreachable',
   'nodeReturned',
+  'standbyUp',
   'growSyncSet',
   'shrinkSyncSet',
   'startLineage',
@@ -297,9 +298,14 @@ export class Visibility {
     if (!isWhole || voters.length > 2 || !voters.includes(this.#options.self.id)) return false
     if (this.#leading !== undefined) return this.#leading.hasCaughtUp
     // The other node could make a third disc node a voter, and commit with that one.
-    const mayGrow = learners.some((id) => metadata.member(id as NodeId)?.role !== 'ram')
+    const mayGrow = learners.some((id) => mayBecomeVoter(metadata.member(id as NodeId)))
     return !mayGrow && appliedIndex === node.lastIndex
   }
+}
+
+/** A standby member becomes a voter only after a switchover, which is an entry of its own. */
+function mayBecomeVoter(member: MemberRecord | undefined): boolean {
+  return member === undefined || (member.role === 'disc' && !member.isStandby)
 }
 
 /** Called once, without an error if the change is visible everywhere. */

@@ -300,6 +300,7 @@ function joinRefused(refusal: Exclude<JoinRefusal, { kind: 'unreachable' }>, see
         'incompatible_feature_flags',
         `The cluster has feature flags enabled that this node does not support: ${refusal.missing.join(', ')}`,
       )
+    case 'siteRefused':
     case 'unavailable':
       return refused(refusal.text)
     default:

@@ -1,0 +1,73 @@
+/**
+ * The duties of a node whose application runs as a standby member (decision 0069).
+ *
+ * LEARNER-1 A standby member never announces itself as running. It therefore holds no lease, and no partition policy
+ * applies to it: it neither pauses nor starts a lineage when the primary site is away.
+ * LEARNER-2 It starts from its own Raft log, without a leader (membership/start-up.ts).
+ * LEARNER-3 It stores its commit index before it applies the entries (consensus/raft-driver.ts). A start without a
+ * leader would otherwise have older metadata than the message log, and would discard the messages of newer queues.
+ * LEARNER-4 No primary node waits for a standby member, or counts it in a decision.
+ * LEARNER-5 An application keeps the role in which it has started. A change of the primary site restarts it
+ * (membership/own-standing.ts).
+ */
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import type { ClusterHost } from '../host/cluster-host.ts'
+
+/** Longer than an election, during which requests should wait. */
+const CUT_OFF_MS = 2000
+const ANNOUNCE_AGAIN_MS = 2000
+
+export class StandbyMember {
+  readonly #host: ClusterHost
+  readonly #onCutOff: () => void
+  #ledAtMs: number | undefined = undefined
+  #isCutOff = false
+  #announceAtMs = 0
+
+  constructor(host: ClusterHost, onCutOff: () => void) {
+    this.#host = host
+    this.#onCutOff = onCutOff
+  }
+
+  /** Whether no leader has been reachable for a while. Proposals and read barriers then fail at once. */
+  get isCutOff(): boolean {
+    return this.#isCutOff && !this.#host.hasLeader()
+  }
+
+  /** Called at each tick once the node has started as a standby member. */
+  tick(nowMs: number): void {
+    const hasLeader = this.#host.hasLeader()
+    if (hasLeader || this.#ledAtMs === undefined) this.#ledAtMs = nowMs
+    this.#setCutOff(nowMs - this.#ledAtMs >= CUT_OFF_MS)
+    if (hasLeader && nowMs >= this.#announceAtMs) this.#announce()
+  }
+
+  #setCutOff(isCutOff: boolean): void {
+    const { log } = this.#host
+    if (isCutOff === this.#isCutOff) return
+    this.#isCutOff = isCutOff
+    if (!isCutOff) {
+      log.info('the primary site is reachable again')
+      return
+    }
+
+    log.warn('the primary site is unreachable or has no metadata quorum: this standby node receives no changes')
+    this.#onCutOff()
+  }
+
+  /** Proposes `standbyUp` until the metadata has this incarnation. */
+  #announce(): void {
+    const { self, metadata, clock, log } = this.#host
+    const { id: node, incarnation, host, clusterPort, amqpPort, version, featureFlags = FEATURE_FLAG_NAMES } = self
+    const record = metadata.member(node)
+    if (record === undefined || record.incarnation >= incarnation) return
+
+    this.#announceAtMs = Number.POSITIVE_INFINITY
+    const facts = { host, clusterPort, amqpPort, version, featureFlags }
+    this.#host.propose({ kind: 'standbyUp', node, incarnation, ...facts }, (outcome) => {
+      this.#announceAtMs = clock.nowMs() + ANNOUNCE_AGAIN_MS
+      if (outcome.ok || outcome.error.kind === 'unavailable') return
+      log.error('the cluster refused the start of this standby node: retrying', { reason: outcome.error.kind })
+    })
+  }
+}
