@@ -223,6 +223,12 @@ const PROTOCOL_SETTINGS = {
     default: 60_000,
     text: 'Time within which an idle queue becomes dormant and gives its memory back.',
   }),
+  standbySyncBytesPerSecond: single({
+    key: 'standby_sync_rate',
+    type: strict(byteCount(65_536, 1e12, '50MB')),
+    default: 50_000_000,
+    text: 'Maximum bytes per second at which a node sends a standby node the queue messages that it lacks. New messages are not limited.',
+  }),
   defaultQueueType: single<QueueType>({
     key: 'default_queue_type',
     type: oneOf(

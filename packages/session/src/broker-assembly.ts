@@ -198,11 +198,13 @@ function createQueues(
     log,
     unsyncedBytesMax: options.config.unsyncedBytesMax,
     dormantAfterMs: options.config.dormantAfterMs,
+    standbySyncBytesPerSecond: options.config.standbySyncBytesPerSecond,
     ...(options.watchEndings && { watchEndings: options.watchEndings }),
     transactions: { transactionAdmissionOf: (uid) => transactions.of(uid), tick: () => transactions.tick() },
     commits: {
       answer: (queue, request, done) => commits.answer(queue, request, done),
       opened: (queue) => commits.opened(queue),
+      parts: () => commits.parts(),
       tick: () => commits.tick(),
     },
     createStreams: streams && ((host) => new StreamDirectory(host, streams)),

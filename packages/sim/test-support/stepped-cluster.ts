@@ -43,6 +43,8 @@ export interface SteppedOptions {
   readonly messageLog?: CoreOptions['messageLog']
   /** If false, there is no `shared.committed` and no check of STREAM-2, which need a second copy of the metadata. */
   readonly isObserved?: boolean
+  /** The configured site of a node. */
+  readonly siteOf?: (name: string) => string | undefined
 }
 
 /** One start of a node. */
@@ -257,6 +259,7 @@ export class SteppedCluster {
     this.#machines.set(id, machine)
     const node: SimNode = this.#cluster.add(name, {
       role: 'disc',
+      site: this.#options.siteOf?.(name),
       seed: founder && (() => founder.peer),
       hooks: {
         featureFlags: FEATURE_FLAGS,

@@ -18,6 +18,7 @@ import { LIMIT_FAULTS } from './queues/limits.ts'
 import { MEMORY_FAULTS } from './queues/memory.ts'
 import { RATE_FAULTS } from './queues/rate.ts'
 import { SELECTOR_FAULTS } from './queues/selectors.ts'
+import { STANDBY_REPLICA_FAULTS } from './queues/standby-replicas.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { WORKLOAD_FAULTS } from './simulator/workloads.ts'
 import { STANDBY_STREAM_FAULTS } from './standby/streams.ts'
@@ -32,6 +33,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...MERGE_FAULTS,
   ...MIRROR_FAULTS,
   ...DORMANT_REPLICA_FAULTS,
+  ...STANDBY_REPLICA_FAULTS,
   ...STORAGE_FAULTS,
   ...STREAM_FAULTS,
   ...STREAM_GROUP_FAULTS,

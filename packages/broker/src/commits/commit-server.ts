@@ -69,11 +69,14 @@ export class CommitServer implements CommitService, CoordinatorHost {
     return this.#coordinators.size + this.#parts.size
   }
 
+  parts(): readonly PreparedPart[] {
+    return [...this.#parts.values(), ...Array.from(this.#coordinators.values(), ({ part }) => part)]
+  }
+
   /** The parts of these queues that are neither applied nor aborted, unless their coordinator's queue is down. */
   pendingParts(uids: ReadonlySet<QueueUid>): readonly Pick<PreparedPart, 'queue' | 'isPending'>[] {
-    const parts = [...this.#parts.values(), ...Array.from(this.#coordinators.values(), ({ part }) => part)]
     const { metadata } = this.#dependencies.metadata
-    return parts.filter(
+    return this.parts().filter(
       ({ queue, isPending, head }) =>
         isPending && !queue.isClosed && uids.has(queue.uid) && metadata.queueByUid(head.coordinator)?.state !== 'down',
     )

@@ -35,6 +35,8 @@ export interface DamageHandlerOptions {
   readonly dormantQueue: (uid: QueueUid) => LocalHandle | undefined
   readonly localQueues: () => Iterable<LocalQueue>
   readonly replica: (uid: QueueUid) => Replica | undefined
+  /** Has a standby replica ask for a new session. */
+  readonly standbyDamaged?: (uid: QueueUid) => void
 }
 
 interface Found {
@@ -73,6 +75,7 @@ export class DamageHandler {
     if (occasion === 'wanted') this.#search(unknown, queues)
     for (const [queue, found] of queues) this.#lose(queue, found)
     for (const mirror of replicas) mirror.reportDamaged()
+    for (const { uid } of replicas) this.#options.standbyDamaged?.(uid)
   }
 
   /**

@@ -57,6 +57,7 @@ import type { Replica } from './mirror/replica.ts'
 import type { ReplicaTable } from './mirror/replica-table.ts'
 import { MirrorRegistry } from './mirror-registry.ts'
 import type { Note } from './notes/note-kinds.ts'
+import { receivedAtSiteChange } from './notes/standby-notes.ts'
 import { OwnLeadership } from './own-leadership.ts'
 import { PeerConnections } from './peers/peer-connections.ts'
 import type { CommitService, ServedQueues } from './peers/server/peer-server.ts'
@@ -64,6 +65,7 @@ import type { LedQueues } from './peers/server/produced-queues.ts'
 import { QueueRoles } from './queue-roles.ts'
 import { RemoteQueues } from './remote-queue.ts'
 import { ResendBuffers } from './resend/resend-buffers.ts'
+import { QueueStandby } from './standby/queue-standby.ts'
 import { NO_STREAMS, type StreamPlugin, type StreamPluginHost } from './stream-plugin.ts'
 import { SummaryLog } from './summary-log.ts'
 import { UnclaimedMessages } from './unclaimed-messages.ts'
@@ -94,6 +96,8 @@ interface QueueDirectoryOptions {
   readonly unsyncedBytesMax: number
   /** An idle queue falls asleep within this time. With Infinity, no queue is ever dormant. */
   readonly dormantAfterMs: number
+  /** The limit for the missing messages that this node sends to each standby member. If absent, there is none. */
+  readonly standbySyncBytesPerSecond?: number
   readonly watchEndings?: WatchEndings
   /** If absent, no queue is traced. */
   readonly tracer?: Tracer | undefined
@@ -122,6 +126,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   /** How much each vhost and user stores on this node. */
   readonly stored: StoredTotals
   readonly lengthLimits: StorageQuotas
+  /** `standby.feeds` is the `StandbySource` of this node's queues. */
+  readonly standby: QueueStandby
   readonly #leadership: OwnLeadership
   readonly #metadata: MetadataAccess
   readonly #links: PeerConnections
@@ -174,8 +180,10 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.claims = new DeliveryClaims(shared)
     this.groupHolders = new GroupHolders(this.claims.holders, shared)
     this.publishing = publishingThrough(this.dispatcher, { ...shared, isStopped: () => this.#isStopped })
+    this.standby = new QueueStandby(shared)
     this.#local = new LocalQueues({
       ...shared,
+      standby: this.standby.feeds,
       publishing: this.publishing,
       mirroredIdBytes: () => this.#mirrors.idBytes,
       collectClaims: (queue) => this.claims.collect(queue),
@@ -192,7 +200,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     const { buffers } = options.messageLog
     this.#resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
     const lineage = () => metadata.metadata.lineage
-    const replication = { ...shared, mirrors: this.#mirrors, resendBuffers: this.#resendBuffers }
+    const replication = { ...shared, mirrors: this.#mirrors, standby: this.standby, resendBuffers: this.#resendBuffers }
     this.#streams = options.createStreams?.({ ...shared, incarnation, dispatcher: this.dispatcher }) ?? NO_STREAMS
     this.#links = new PeerConnections({ ...replication, buffers, served: this, lineage, streams: this.#streams })
     this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
@@ -225,6 +233,10 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       localQueues: () => this.#local.all(),
       localHandle: (uid: QueueUid) => this.localHandle(uid),
       replica: (uid: QueueUid) => this.#mirrors.replicas.awake(uid),
+      registry: () => this.#mirrors,
+      standbyDamaged: (uid: QueueUid) => this.standby.replicas.damaged(uid),
+      isIdle: (record: QueueRecord) => this.isIdle(record),
+      storedBytes: (uid: QueueUid) => (this.#local.find(uid) ?? this.#dormant.find(uid))?.storedBytes ?? 0,
       changed: () => this.changed(),
     }
   }
@@ -255,6 +267,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.messageLog.onDurable = (upTo) => {
       this.#publisher.durable(upTo)
       this.#mirrors.durable(upTo)
+      this.standby.replicas.answerMarks()
       this.turn.hurry()
     }
     this.messageLog.reportUsageTo(this.stored)
@@ -263,17 +276,20 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.turn.setLogStart(() => this.messageLog.flush())
     this.#maintainLater()
     this.messageLog.damage.reportAll('found')
+    this.standby.reconcile()
     this.#roles.reconcile()
     this.messageLog.damage.reportAll()
     this.#streams.reconcile()
     this.#unsubscribe.push(
       this.#metadata.onEvents((events) => {
+        this.standby.onEvents(events)
         this.#roles.onEvents(events)
         this.#streams.onEvents(events)
         this.stored.onEvents(events)
         this.#links.metadataAdvanced()
       }),
       this.#metadata.onRestored(() => {
+        this.standby.reconcile()
         this.#streams.reconcile()
         this.#roles.reconcile()
         this.stored.reconcile()
@@ -439,6 +455,16 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return queue === undefined ? this.#unclaimed.find(uid)?.indexes.includes(index) === true : queue.holds(index)
   }
 
+  /**
+   * The index up to which this site had every persistent message of a queue when it became the primary site (RECEIVED-2).
+   * Undefined unless this node leads the queue. A dormant queue is not woken.
+   */
+  receivedAtSiteChange(uid: QueueUid): number | undefined {
+    const handle = this.localHandle(uid)
+    const notes = handle?.queue?.notes ?? handle?.dormant?.notes()
+    return notes && receivedAtSiteChange(notes, this.#metadata.metadata.sites.lastChange?.begunAt ?? 0)
+  }
+
   isKnown(uid: QueueUid): boolean {
     return this.#metadata.metadata.queueByUid(uid) !== undefined
   }
@@ -472,6 +498,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#isStopped = true
     this.#roles.stop()
     this.#mirrors.stop()
+    this.standby.stop()
     this.claims.stop()
     this.lengthLimits.stop()
     this.#local.stop()
@@ -508,6 +535,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       this.turn.scheduler.usage.sample(exists)
       this.account.node.forgetDeletedVhosts(exists)
       this.#mirrors.tick()
+      this.standby.tick()
       this.#dormant.visits.tick()
       this.#local.idBudget.update()
       this.#streams.tick()

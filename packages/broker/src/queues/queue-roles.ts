@@ -19,6 +19,7 @@ import type { LocalQueues } from './local/local-queues.ts'
 import { TransientBacklogs } from './mirror/transient-backlogs.ts'
 import type { MirrorRegistry } from './mirror-registry.ts'
 import { RECALL_COST } from './notes/return-notes.ts'
+import { takeOverStandby } from './notes/standby-notes.ts'
 import type { OwnLeadership } from './own-leadership.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'
 import type { RemoteQueues } from './remote-queue.ts'
@@ -222,8 +223,9 @@ export class QueueRoles {
   }
 
   #beginLeading(record: QueueRecord): LocalHandle {
-    const { mirrors, local, dormant, unclaimed } = this.#parts
-    const recovered = unclaimed.claim(record.uid)
+    const { metadata, messageLog, mirrors, local, dormant, unclaimed } = this.#parts
+    const claimed = unclaimed.claim(record.uid)
+    const recovered = claimed && takeOverStandby(record, claimed, metadata.metadata.sites.lastChange, messageLog)
     const replica = mirrors.release(record.uid)
     const handle = replica === undefined ? dormant.begin(record, recovered) : undefined
     return handle ?? local.open(record, recovered, replica).handle
@@ -232,8 +234,7 @@ export class QueueRoles {
   /** VISIT-6. Does nothing unless the queue is dormant here, has another leader, and keeps a replica on this node. */
   #demoteIfDormant(record: QueueRecord): void {
     const { nodeId, mirrors, dormant } = this.#parts
-    const keepsReplica = record.mirrors.includes(nodeId) || record.parted.includes(nodeId)
-    const replica = record.leader !== nodeId && keepsReplica ? dormant.demote(record) : undefined
+    const replica = record.leader !== nodeId && keepsReplica(record, nodeId) ? dormant.demote(record) : undefined
     if (replica === undefined) return
 
     mirrors.replicas.addDormant(replica)
@@ -272,10 +273,10 @@ export class QueueRoles {
       this.#lostLog.add({ vhost: record.vhost, queue: record.name, to: record.leader })
       this.#parts.local.release(local)
       if (!isRestored) handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
-      if (record.mirrors.includes(nodeId) || record.parted.includes(nodeId)) this.#demote(local, record)
+      if (keepsReplica(record, nodeId)) this.#demote(local, record)
       else this.#closeLocal(local, 'leaderDown')
     } else if (!isLedHere) {
-      if (record.mirrors.includes(nodeId)) mirrors.replicas.follow(record)
+      if (record.mirrors.includes(nodeId) || record.standby === nodeId) mirrors.replicas.follow(record)
       else mirrors.leave(record)
     } else {
       remote.promoted(record.uid)
@@ -345,6 +346,11 @@ export class QueueRoles {
   #isKnown(uid: QueueUid): boolean {
     return this.#parts.metadata.metadata.queueByUid(uid) !== undefined
   }
+}
+
+/** Whether the node keeps its messages of a queue that it no longer leads. */
+function keepsReplica({ mirrors, parted, standby }: QueueRecord, node: NodeId): boolean {
+  return mirrors.includes(node) || parted.includes(node) || standby === node
 }
 
 /**

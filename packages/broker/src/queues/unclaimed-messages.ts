@@ -1,7 +1,7 @@
 /**
  * The messages that the log recovered at startup, by queue, until a local queue or a replica claims them.
  *
- * They are released if another node leads the queue, and this node is neither a mirror nor a parted replica
+ * They are released if another node leads the queue, and this node is not its standby, a mirror or a parted replica
  * (parted-replicas.ts). That is decided only after this incarnation is announced, because the metadata may not yet say
  * that this node is in sync. The leader must also be connected: during a partition, a restarted node on either side can
  * be told that a node on the other side leads.
@@ -76,7 +76,8 @@ export class UnclaimedMessages {
    * Releases the messages if this node has no role for the queue. They are settled in the log, because the queue may
    * return.
    */
-  releaseIfStray({ uid, leader, mirrors, parted }: QueueRecord, nodeId: NodeId): void {
+  releaseIfStray({ uid, leader, mirrors, parted, standby }: QueueRecord, nodeId: NodeId): void {
+    if (standby === nodeId) return
     const recovered = this.#queues.get(uid)
     if (recovered === undefined || leader === nodeId || mirrors.includes(nodeId) || parted.includes(nodeId)) return
     if (!this.#isConnected(leader)) return

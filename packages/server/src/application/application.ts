@@ -46,7 +46,13 @@ import { quorumGroupSizeFilter } from '../settings/quorum-group-size.ts'
 import { vhostDefaultsFilter } from '../settings/vhost-defaults.ts'
 import { foundConfiguredCluster } from './first-boot.ts'
 import { type ClientCertificates, ListenerTable } from './listener-table.ts'
-import { otherNodes, type ResourceLimits, ResourceMonitor, type Stores } from './resource-monitor.ts'
+import {
+  diskFreeLimitBytes,
+  otherNodes,
+  type ResourceLimits,
+  ResourceMonitor,
+  type Stores,
+} from './resource-monitor.ts'
 
 /** For the metadata changes while the disk is full. Each snapshot writes these bytes too. */
 const RAFT_SPARE_BYTES = 3 * 1024 * 1024
@@ -178,6 +184,11 @@ function openServices(
   onStop('resource monitor', () => resources.stop())
   metadata.onEvents(() => resources.checkMetadataSpace())
   broker.hasOwnMemoryAlarm = () => resources.alarms.includes('memory')
+  broker.directory.standby.replicas.capacity.resources = () => ({
+    hasMemoryAlarm: resources.alarms.includes('memory'),
+    hasDiskAlarm: resources.alarms.includes('disk'),
+    spareDiskBytes: (resources.diskFreeBytes ?? Number.POSITIVE_INFINITY) - diskFreeLimitBytes(limits),
+  })
   return {
     broker,
     resources,

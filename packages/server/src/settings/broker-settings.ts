@@ -19,6 +19,7 @@ export function brokerConfig(config: Config): BrokerConfig {
     defaultQueueType: config.defaultQueueType,
     consumerTimeoutMs: config.consumerTimeoutMs,
     dormantAfterMs: config.dormantAfterMs ?? Number.POSITIVE_INFINITY,
+    standbySyncBytesPerSecond: config.standbySyncBytesPerSecond,
     ...reportedAs(config.reportedVersion),
     ownVersion: VERSION,
     platform: `Node.js ${process.version}`,

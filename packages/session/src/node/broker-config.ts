@@ -64,6 +64,8 @@ export interface BrokerConfig {
   readonly unsyncedBytesMax: number
   /** An idle queue becomes dormant within this time. With Infinity, no queue does. */
   readonly dormantAfterMs: number
+  /** The limit for the missing messages that this node sends to each standby member. */
+  readonly standbySyncBytesPerSecond: number
   /** Absent unless one of them is on. */
   readonly incomingInterceptors?: IncomingInterceptors | undefined
   /** Deliveries get the annotation `x-opt-rabbitmq-sent-time`. */
@@ -103,4 +105,5 @@ export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({
   channelBacklogBytesMax: 1_048_576,
   unsyncedBytesMax: 67_108_864,
   dormantAfterMs: 60_000,
+  standbySyncBytesPerSecond: 50_000_000,
 })

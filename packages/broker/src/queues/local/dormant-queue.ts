@@ -13,12 +13,13 @@ import {
   type QueueUid,
 } from '@warren/kernel'
 import { isBelowMinimum, QUEUE_TYPES, type QueueRecord } from '@warren/model'
-import { MESSAGE_LOGGED, MESSAGE_TIMED, messageMeta, metaBytes, type QueueCounts } from '@warren/queue'
+import { IndexRuns, MESSAGE_LOGGED, MESSAGE_TIMED, messageMeta, metaBytes, type QueueCounts } from '@warren/queue'
 import type { MessageLog, Notes } from '@warren/storage'
 import type { QueueStatistics } from '../../queue-operations.ts'
 import type { NodeCounts } from '../../statistics/node-counts.ts'
 import type { Turn } from '../../turn.ts'
 import type { FormerMembers } from '../mirror/former-members.ts'
+import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
 import { NOTES } from '../notes/note-kinds.ts'
 import type { AdmissionDependencies } from './admission.ts'
 import { erasOf, hasLedSince } from './inheritance.ts'
@@ -74,6 +75,7 @@ export interface DormantDependencies
   readonly times: QueueTimes
   readonly counts: NodeCounts
   readonly dormantTotals: DormantTotals
+  readonly standby: StandbyWriter
 }
 
 /** The state of a dormant queue that has or had mirrors. */
@@ -140,6 +142,9 @@ export class DormantQueue {
   get isReplicated(): boolean {
     return this.replication !== undefined || this.record.mirrors.length > 0
   }
+  get standby(): StandbyWriter {
+    return this.#dependencies.standby
+  }
   get size(): number {
     return (this.#messages?.length ?? 0) / FIELDS
   }
@@ -196,8 +201,25 @@ export class DormantQueue {
     return this.#messages?.[place * FIELDS + 1] as Position | undefined
   }
 
-  /** O(log n). */
+  storedRuns(): IndexRuns {
+    return IndexRuns.gather((take) => this.forEachMessage((index) => take(index, 1)))
+  }
+
   positionOf(index: LogIndex): Position | undefined {
+    const place = this.#placeOf(index)
+    return place === undefined ? undefined : this.positionAt(place)
+  }
+
+  /** As `positionOf`, but also undefined if the message was logged when it arrived. */
+  transientPositionOf(index: LogIndex): Position | undefined {
+    const place = this.#placeOf(index)
+    if (place === undefined) return undefined
+    const meta = this.#messages?.[place * FIELDS + 2] as number // The place is that of a message.
+    return (meta & MESSAGE_LOGGED) === 0 ? this.positionAt(place) : undefined
+  }
+
+  /** O(log n). */
+  #placeOf(index: LogIndex): number | undefined {
     const messages = this.#messages ?? []
     let [start, end] = [0, this.size]
     while (start < end) {
@@ -206,7 +228,7 @@ export class DormantQueue {
         start = middle + 1 // middle < size.
       else end = middle
     }
-    return messages[start * FIELDS] === index ? this.positionAt(start) : undefined
+    return messages[start * FIELDS] === index ? start : undefined
   }
 
   holds(index: LogIndex): boolean {
@@ -277,6 +299,7 @@ export class DormantQueue {
   prepareAppend(isPersistent: boolean): void {
     if (this.#messages === undefined) this.beginEra()
     if (isPersistent && this.isDurable && !this.hasWatermark) this.writeWatermark()
+    if (this.record.standby !== undefined && this.standby.copiesAll && !this.hasWatermark) this.writeWatermark() // QUEUEFEED-6
   }
 
   /** As `LocalQueue.enqueue`, for a message that `admit` has taken. */
@@ -328,6 +351,7 @@ export class DormantQueue {
     const { messageLog, turn } = this.#dependencies
     messageLog.appendNote(this.uid, 0 as Epoch, 0 as LogIndex, key, text)
     turn.logLater()
+    if (this.record.standby !== undefined) this.standby.note(this.record, [key, text])
   }
 
   estimateNextBytes(): number {

@@ -44,6 +44,7 @@ function open() {
     }
     const fake = {
       uid,
+      record: {},
       isDurable,
       isClosed: false,
       lastIndex: 4,

@@ -219,12 +219,14 @@ export class LocalPublisher {
     }
     const logSequence = messageLog.endMessage()
     if (references > 1) messageLog.retain(position, references - 1)
-    if (dormant.length > 0) enqueueInDormant(dormant, position, message)
+    if (dormant.length > 0) enqueueInDormant(dormant, position, message, recordBuffer, recordOffset)
     parts.joinedFrom = Number.POSITIVE_INFINITY
     this.#fullMirror = undefined
     for (let i = 0; i < count; i += 1) {
       const { queue, isOverflow } = admitted[i] as AdmittedMessage // i < count.
       queue.enqueue(position, message, (persistent && queue.isDurable ? MESSAGE_LOGGED : 0) | flags, isOverflow)
+      if (queue.record.standby !== undefined)
+        this.#sendToStandby(queue, persistent, recordBuffer, recordOffset, recordBytes)
       const { mirrors } = queue
       if (mirrors === undefined) continue
       parts.mirrored[parts.mirroredCount++] = queue
@@ -240,6 +242,12 @@ export class LocalPublisher {
     this.#turn.logDirty()
     if (messageLog.unsyncedBytes > this.#unsyncedBytesMax) this.#logGate.shut()
     return parts
+  }
+
+  /** Hot. */
+  #sendToStandby(queue: LocalQueue, isPersistent: boolean, source: Buffer, start: number, bytes: number): void {
+    if (!queue.isClosed)
+      queue.standby.message(queue.record, queue.lastIndex, isPersistent, source, start, start + bytes)
   }
 
   /** Returns the number of the queues for which the message is logged. */
@@ -373,7 +381,17 @@ export class LocalPublisher {
   }
 }
 
-function enqueueInDormant(queues: readonly DormantQueue[], position: Position, message: MessageRef): void {
-  for (const queue of queues)
+/** The log's record of the message begins at `start` in `source`. */
+function enqueueInDormant(
+  queues: readonly DormantQueue[],
+  position: Position,
+  message: MessageRef,
+  source: Buffer,
+  start: number,
+): void {
+  const { isPersistent, recordBytes } = message
+  for (const queue of queues) {
     queue.enqueue(position, message, message.isPersistent && queue.isDurable ? MESSAGE_LOGGED : 0)
+    queue.standby.message(queue.record, queue.lastIndex, isPersistent, source, start, start + recordBytes)
+  }
 }

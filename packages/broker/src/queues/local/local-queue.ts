@@ -53,6 +53,7 @@ import type {
 import type { FormerMembers } from '../mirror/former-members.ts'
 import { isSyncedAutomatically } from '../mirror/mirror-fill.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
+import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
 import type { Replica } from '../mirror/replica.ts'
 import { AnnotationNotes } from '../notes/annotation-notes.ts'
 import { QueueNotes } from '../notes/queue-notes.ts'
@@ -85,6 +86,7 @@ export interface LocalQueueDependencies
     HostDependencies,
     PumpDependencies {
   readonly publisher: LocalPublisher
+  readonly standby: StandbyWriter
   /** Starts replicating a queue that has mirrors. */
   lead(queue: LocalQueue, formerMembers: FormerMembers | undefined): MirrorLeader
 }
@@ -195,6 +197,9 @@ export class LocalQueue {
   /** Transient messages are logged too. */
   get isAlwaysDurable(): boolean {
     return QUEUE_TYPES[this.#record.settings.type].isAlwaysDurable
+  }
+  get standby(): StandbyWriter {
+    return this.#dependencies.standby
   }
   get nextIndex(): LogIndex {
     return this.machine.nextIndex
@@ -325,6 +330,7 @@ export class LocalQueue {
   note(key: string, text: string, index?: LogIndex): void {
     this.notes.set(key, text)
     this.mirrors?.noted([key, text], index)
+    if (this.#record.standby !== undefined && !this.isClosed) this.standby.note(this.#record, [key, text])
   }
 
   /** Hot. Takes over one reference to the message at `position`, under the index that `nextIndex` had. `flags` of message-meta.ts. */

@@ -17,6 +17,7 @@ import type { Turn, TurnTime } from '../../turn.ts'
 import { DeduplicatingExchanges } from '../deduplication/deduplicating-exchanges.ts'
 import type { ExtensionHook } from '../deduplication/extension-hook.ts'
 import { IdBudget, type IdBytes } from '../deduplication/remembered-ids.ts'
+import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
 import type { Replica } from '../mirror/replica.ts'
 import type { LengthLimiter, TransactionAdmission } from './admission.ts'
 import type { CommitQueue } from './commit-queue.ts'
@@ -51,6 +52,7 @@ interface LocalQueuesOptions {
   /** The memory of the deduplication ids of the queues that this node mirrors. */
   readonly mirroredIdBytes: () => number
   readonly extensionHook: ExtensionHook
+  readonly standby: StandbyWriter
   readonly stored: StoredTotals
   readonly lengthLimits: LengthLimiter
   readonly metadata: MetadataAccess
@@ -86,6 +88,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   readonly lead: LocalQueueDependencies['lead']
   readonly publishing: PublishingDependencies
   readonly publisher: LocalPublisher
+  readonly standby: StandbyWriter
   readonly times: QueueTimes
   readonly time: TurnTime
   readonly watchEndings: WatchEndings | undefined
@@ -118,6 +121,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.watchEndings = options.watchEndings
     this.tracer = options.tracer
     this.publisher = options.publisher
+    this.standby = options.standby
     this.time = options.publisher.time
     this.#options = options
     this.times = new QueueTimes(options.clock, options.timers, options.turn.scheduler, this)
@@ -228,7 +232,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   /** A handle for a deleted queue. It answers `notFound`, discards publishes, and sends nothing to former mirrors. */
   gone(record: QueueRecord): LocalHandle {
-    return new LocalHandle({ ...record, mirrors: [] }, this)
+    return new LocalHandle({ ...record, mirrors: [], standby: undefined }, this)
   }
 
   /** This node stops leading the queue, which the caller closes. */

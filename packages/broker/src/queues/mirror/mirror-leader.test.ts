@@ -32,7 +32,7 @@ function open(record: object = {}, count = 0) {
     epoch: 2,
     lastIndex: count,
     record: { mirrors: [b], syncSet: [a], parted: [], mirrorsChangedAt: 5, epochs: [], ...AUTOMATIC, ...record },
-    notes: { returnsCount: 0, producers: new ProducerTable(1), all: () => [] },
+    notes: { returnsCount: 0, producers: new ProducerTable(1), all: () => [], get: () => undefined },
     storedRuns: () => IndexRuns.of([...stored]),
     holds: (index: number) => stored.has(index),
     positionOf: (index: number) => (stored.has(index) ? index : undefined),

@@ -27,6 +27,7 @@ import { type IndexRuns, MirrorProgress, type Producer } from '@warren/queue'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SafeIndex } from '../../pending-parts.ts'
 import type { Note } from '../notes/note-kinds.ts'
+import { isRebuiltAfterSiteChange } from '../notes/standby-notes.ts'
 import { type FormerMember, FormerMembers } from './former-members.ts'
 import { isSyncedAutomatically } from './mirror-fill.ts'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
@@ -267,10 +268,11 @@ export class MirrorLeader {
     if (progress.isInSync) progress.opened(this.#queue.lastIndex)
 
     // An awaited mirror is always synchronised. For the others an operator's command decides. Without one, a returning
-    // mirror is synchronised, and a new mirror only if the policy says so.
+    // mirror is synchronised, and a new mirror only if the policy says so, or after a change of the primary site.
     const isReturning = have.total > 0
-    const isWanted = progress.isWanted ?? (isReturning || isSyncedAutomatically(this.#queue.record))
     const missing = this.#queue.storedRuns().without(have)
+    const isRebuilt = isRebuiltAfterSiteChange(this.#queue.record, this.#queue.notes, missing.firsts[0] ?? 0)
+    const isWanted = progress.isWanted ?? (isReturning || isRebuilt || isSyncedAutomatically(this.#queue.record))
     progress.compared(missing, this.#changes.isAwaited(node) || isWanted)
     this.#host.mark()
   }

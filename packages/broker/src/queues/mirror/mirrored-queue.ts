@@ -3,6 +3,7 @@ import type { Clock, Epoch, LogIndex, NodeId, Position, QueueUid, Timers } from 
 import type { Command, QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
+import type { Note } from '../notes/note-kinds.ts'
 import type { QueueNotes } from '../notes/queue-notes.ts'
 import type { BatchWriter } from '../wire/batch-writer.ts'
 
@@ -14,6 +15,17 @@ export interface MirrorLane {
   mark(): void
   /** Sends the written records with the next batch, or after a few milliseconds. */
   markLater(): void
+}
+
+/** Sends the changes of a queue whose record has a `standby` to that member. Nothing waits for them. */
+export interface StandbyWriter {
+  /** True during a switchover, which also copies the transient messages. */
+  readonly copiesAll: boolean
+  /** Hot. A message has been enqueued. Its record is the range `start` to `end` of `source`. */
+  message(record: QueueRecord, index: LogIndex, isLogged: boolean, source: Buffer, start: number, end: number): void
+  note(record: QueueRecord, note: Note): void
+  /** Hot. The message has left the queue. */
+  settled(record: QueueRecord, index: LogIndex): void
 }
 
 export interface MirroredQueue {

@@ -126,6 +126,9 @@ export class Replica implements TurnMember {
   get size(): number {
     return this.#messages.size
   }
+  get lastIndex(): number {
+    return this.#lastIndex
+  }
   get isAwaitingSync(): boolean {
     return !this.#isClosed && this.#acknowledgements.isAwaitingSync
   }
@@ -152,6 +155,11 @@ export class Replica implements TurnMember {
   /** The indexes of all messages of the replica. */
   storedRuns(): IndexRuns {
     return this.#messages.runs()
+  }
+
+  /** As `storedRuns`, without the messages that are damaged on this node's disk. */
+  undamagedRuns(): IndexRuns {
+    return this.#messages.undamagedRuns()
   }
 
   /** The replica may have been out of sync, for example during metadata changes that a snapshot skipped. */
@@ -384,6 +392,13 @@ export class Replica implements TurnMember {
     if (!isLogged) return
     this.#acknowledgements.require(messageLog.appendedSequence)
     turn.logDirty()
+  }
+
+  /** Hot. As `message`, for a standby replica, which logs every message and acknowledges none (STANDBYCOPY-1). */
+  storeForStandby(index: LogIndex, aheadMs: number, source: Buffer, start: number, end: number): void {
+    this.isAlwaysDurable = true
+    this.#aheadMs = aheadMs
+    this.message(index, true, source, start, end)
   }
 
   /** Drops the messages in `runs`. Indexes that the replica does not have are ignored. */

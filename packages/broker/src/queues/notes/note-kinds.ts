@@ -65,6 +65,10 @@ const UNSYNCED_NOTES = {
   priorities: 'priorities',
   /** Followed by the id of a restore and the first index of a run: the index after that run (retained-merge.ts). */
   restoredRun: 'restored ',
+  /** Only on a standby replica: the index up to which it has had every message (standby-notes.ts). */
+  standbyReceived: 'standby',
+  /** The last site change, that index at the time, and the epoch in which the new site began to lead (standby-notes.ts). */
+  siteChange: 'site-change',
 } as const
 
 export const NOTES = { ...SYNCED_NOTES, ...UNSYNCED_NOTES } as const

@@ -10,6 +10,7 @@ import { isForLeader, KIND_STREAM } from '../wire/peer-codec.ts'
 import { PeerLane, type PeerLaneListener } from '../wire/peer-lane.ts'
 import { isWellFormed } from '../wire/record-layout.ts'
 import { KIND_PRODUCE, KIND_PRODUCED } from '../wire/resend-codec.ts'
+import { KIND_STANDBY_MARK, KIND_STANDBY_MARKED } from '../wire/standby-codec.ts'
 import { PeerClient } from './client/peer-client.ts'
 import type { LocatesReplicated } from './client/remote-consumer.ts'
 import { PeerServer, type ServedQueues } from './server/peer-server.ts'
@@ -31,6 +32,7 @@ export interface PeerConnectionOptions {
   /** Called when the session opens or closes, because the handles of the peer's queues may then be outdated. */
   readonly changed: () => void
   readonly mirrors: MirrorRecords
+  readonly standby: StandbyRecords
   readonly resendBuffers: ResendRecords
   readonly streams: StreamRecords
 }
@@ -61,6 +63,12 @@ export interface MirrorRecords extends LocatesReplicated {
   writable(peer: NodeId): void
   /** Returns false if the record must wait for the metadata. */
   record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean
+}
+
+/** Handles the records between a primary node and a standby member. */
+export interface StandbyRecords extends Omit<MirrorRecords, keyof LocatesReplicated> {
+  /** True if the peer's replication sessions concern standby replicas, and not mirrors. */
+  handlesSessionsOf(peer: NodeId): boolean
 }
 
 export class PeerConnection implements PeerLaneListener, TurnMember {
@@ -96,6 +104,9 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   get isCongested(): boolean {
     return this.lane.isCongested
   }
+  get waitingBytes(): number {
+    return this.lane.waitingBytes
+  }
   mark(): void {
     this.#mark()
   }
@@ -115,6 +126,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     log.info('peer session for queues opened', { peer: this.lane.peer })
     changed()
     this.#options.mirrors.opened(this.lane.peer)
+    this.#options.standby.opened(this.lane.peer)
     this.#options.resendBuffers.laneChanged(this.lane.peer)
     this.#options.streams.laneChanged(this.lane.peer)
   }
@@ -129,6 +141,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.client.closed(this.#options.changed)
     server?.close()
     this.#options.mirrors.closed(this.lane.peer)
+    this.#options.standby.closed(this.lane.peer)
     this.#options.resendBuffers.laneChanged(this.lane.peer)
     this.#options.streams.laneChanged(this.lane.peer)
   }
@@ -138,7 +151,12 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       this.lane.reset(`received a malformed record of kind ${kind}`)
       return true
     }
-    if (isMirrorKind(kind)) return this.#options.mirrors.record(this.lane.peer, kind, buffer, start, end)
+    const { mirrors, standby } = this.#options
+    const { peer } = this.lane
+    if (isMirrorKind(kind))
+      return (standby.handlesSessionsOf(peer) ? standby : mirrors).record(peer, kind, buffer, start, end)
+    if (kind === KIND_STANDBY_MARK || kind === KIND_STANDBY_MARKED)
+      return standby.record(peer, kind, buffer, start, end)
     if (kind === KIND_PRODUCE) return this.#takeProduced(buffer, start, end)
     if (kind === KIND_PRODUCED) {
       this.#options.resendBuffers.produced(buffer, start)
@@ -152,6 +170,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
 
   writable(): void {
     this.#options.mirrors.writable(this.lane.peer)
+    this.#options.standby.writable(this.lane.peer)
     this.client.writable()
     this.#server?.writable()
     this.#options.resendBuffers.writable()

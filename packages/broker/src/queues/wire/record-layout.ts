@@ -18,6 +18,7 @@ import { contentStartOf, headBodyBytes, isRecord } from '@warren/kernel'
 import * as mirror from './mirror-codec.ts'
 import * as peer from './peer-codec.ts'
 import * as resend from './resend-codec.ts'
+import * as standby from './standby-codec.ts'
 
 /** A request starts with its id (u32) and the queue's uid (u64). */
 const REQUEST_HEADER_BYTES = 12
@@ -77,6 +78,10 @@ function fixedBytes(kind: number): number {
       return 5
     case peer.KIND_CREDIT:
       return 12
+    case standby.KIND_STANDBY_MARK:
+      return standby.MARK_BYTES
+    case standby.KIND_STANDBY_MARKED:
+      return standby.MARKED_BYTES
     case mirror.KIND_MIRROR_SLICE_END:
       return mirror.MIRROR_HEADER_BYTES + 1
     case mirror.KIND_MIRROR_REQUEUES:

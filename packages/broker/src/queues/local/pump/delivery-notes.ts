@@ -145,6 +145,7 @@ export class DeliveryNotes implements ConfirmParts {
 
   /** False for a transient queue, whose deliveries would otherwise wait behind all traffic to the mirrors. */
   get #isForMirrors(): boolean {
+    if (this.#queue.record.standby !== undefined && this.#queue.standby.copiesAll) return true // QUEUEFEED-6
     return this.#queue.mirrors !== undefined && this.#queue.record.durable
   }
 

@@ -180,6 +180,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
     }
     if (this.end === undefined) {
       this.#queue.mirrors?.settled(index)
+      if (this.record.standby !== undefined) this.#queue.standby.settled(this.record, index)
       if (logged || messageLog.mayHaveAdded(this.#queue.uid, index)) this.settled.add(index)
       this.#annotations.forget(index)
     }

@@ -78,6 +78,8 @@ export interface CommitService {
   answer(queue: CommitQueue, request: string, done: (answer: string) => void): void
   /** The queue has opened with the notes of an earlier leader or run, and has delivered nothing yet. */
   opened(queue: CommitQueue): void
+  /** The prepared parts of this node's queues. */
+  parts?(): readonly { readonly isPending: boolean; readonly queue: CommitQueue }[]
   /** Called every second. */
   tick(): void
 }

@@ -1,0 +1,181 @@
+/**
+ * Brings one queue's standby replica up to date with the start of a replication session: open -> have, then the missing
+ * messages. It reads a dormant queue as it is, and ends with the last missing message, so it keeps no queue open.
+ */
+import { type Clock, type LogIndex, type Position, type Scheduler, WORK } from '@warren/kernel'
+import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { IndexRuns, MirrorProgress, readProducerNote } from '@warren/queue'
+import type { MessageLog } from '@warren/storage'
+import { sureNote } from '../deduplication/remembered-ids.ts'
+import type { LocalHandle } from '../local/local-handle.ts'
+import type { LocalQueue } from '../local/local-queue.ts'
+import { flushSoon } from '../local/views/cluster-views.ts'
+import { fillSlice } from '../mirror/mirror-fill.ts'
+import type { MirrorLane } from '../mirror/mirrored-queue.ts'
+import { NOTES, type Note } from '../notes/note-kinds.ts'
+import { RequeueNoteTransfer } from '../notes/requeue-note-transfer.ts'
+import { type SessionNumbers, writeMirrorOpen, writeMirrorRequeues } from '../wire/mirror-codec.ts'
+
+/** The size of a record that opens a session, and of each run in it. */
+const OPEN_BYTES = 64
+const RUN_BYTES = 12
+const NO_RUNS = IndexRuns.of([])
+
+/** A queue that this node leads. An idle queue has no handle, and no messages. */
+export interface CopiedQueue {
+  readonly record: QueueRecord
+  readonly handle: LocalHandle | undefined
+}
+
+export interface CatchUpHost {
+  readonly messageLog: MessageLog
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  /** True during a switchover, which also copies the transient messages and the delivery watermarks. */
+  readonly copiesAll: boolean
+  appliedIndex(): number
+  /** The most requeue notes for one record. */
+  requeueNotesMax(): number
+}
+
+export class CatchUp {
+  readonly record: QueueRecord
+  readonly session: number
+  /** An estimate of the bytes that have yet to be sent. */
+  pendingBytes: number
+  readonly #handle: LocalHandle | undefined
+  readonly #host: CatchUpHost
+  readonly #progress = new MirrorProgress()
+  /** The requeue notes that precede the session, and the open queue that they belong to. */
+  #requeues: { readonly transfer: RequeueNoteTransfer; readonly queue: LocalQueue } | undefined = undefined
+
+  constructor({ record, handle }: CopiedQueue, session: number, pendingBytes: number, host: CatchUpHost) {
+    this.record = record
+    this.session = session
+    this.pendingBytes = pendingBytes
+    this.#handle = handle
+    this.#host = host
+  }
+
+  /** `opening`: the session has not opened yet. `sent`: every missing message is on the lane. */
+  get phase(): 'opening' | 'comparing' | 'filling' | 'sent' {
+    const { phase } = this.#progress
+    if (phase === 'closed') return 'opening'
+    return phase === 'comparing' || phase === 'filling' ? phase : 'sent'
+  }
+
+  /** REQUEUES-2 */
+  noteChanged(note: Note): void {
+    if (note[0].startsWith(NOTES.returns)) this.#requeues?.transfer.noteChanged(note)
+  }
+
+  /**
+   * Opens the session, or sends the next slice of the requeue notes that precede it. Returns the bytes written, or
+   * `outdated` if the queue has fallen asleep since the first slice.
+   */
+  open(lane: MirrorLane): number | 'outdated' {
+    const queue = this.#handle?.queue
+    const notesMax = this.#host.requeueNotesMax()
+    if (this.#requeues === undefined && queue !== undefined && queue.notes.returnsCount > notesMax) {
+      this.#requeues = { transfer: new RequeueNoteTransfer(this.record.epoch, queue.notes), queue }
+    }
+    if (this.#requeues === undefined) return this.#writeOpen(lane, false)
+    if (this.#requeues.queue !== queue) return 'outdated'
+
+    const { transfer } = this.#requeues
+    const slice = transfer.takeSlice(notesMax)
+    writeMirrorRequeues(lane.writer, this.record, this.#numbers(), slice)
+    this.#host.scheduler.charge(slice.length * WORK.note)
+    if (!transfer.isComplete) return bytesOf(slice)
+
+    this.#requeues = undefined
+    return bytesOf(slice) + this.#writeOpen(lane, true) // REQUEUES-1
+  }
+
+  /** The standby has reported which of the queue's messages it has. */
+  compared(have: IndexRuns): void {
+    const source = this.#source()
+    const stored = source?.storedRuns() ?? NO_RUNS
+    const missing = stored.without(have)
+    this.#progress.compared(missing)
+    this.pendingBytes = Math.round(((source?.storedBytes ?? 0) * missing.total) / Math.max(1, stored.total))
+  }
+
+  /** False if no message is left to send, although the standby has not been told so yet. */
+  get needsMessages(): boolean {
+    return this.pendingBytes > 0
+  }
+
+  /** Sends one slice of the missing messages. `isBlocked`: the lane is congested, or `arrived` will be called. */
+  fill(lane: MirrorLane, arrived: () => void): { readonly bytes: number; readonly isBlocked: boolean } {
+    const { messageLog, clock, scheduler } = this.#host
+    let bytes = 0
+    const positionOf = (index: LogIndex): Position | undefined => {
+      const position = this.#positionToSend(index)
+      const isSent = position !== undefined && messageLog.isInMemory(position)
+      if (isSent) bytes += messageLog.recordBytesOf(position)
+      scheduler.charge(isSent ? WORK.replication : 1)
+      return position
+    }
+
+    const { uid, epoch } = this.record
+    const hasNext = fillSlice(
+      { uid, epoch, positionOf },
+      this.#progress,
+      lane,
+      messageLog,
+      true,
+      clock.nowMs(),
+      arrived,
+    )
+    this.pendingBytes = Math.max(1, this.pendingBytes - bytes)
+    return { bytes, isBlocked: !hasNext && this.phase === 'filling' }
+  }
+
+  /** QUEUEFEED-2. Undefined if the message has left the queue, is damaged, or is transient and not copied. */
+  #positionToSend(index: LogIndex): Position | undefined {
+    const source = this.#source()
+    const position = source?.positionOf(index)
+    if (position === undefined || this.#host.messageLog.damage.has(position)) return undefined
+
+    const isAlwaysSent = this.#host.copiesAll || QUEUE_TYPES[this.record.settings.type].isAlwaysDurable
+    return isAlwaysSent || source?.transientPositionOf(index) === undefined ? position : undefined
+  }
+
+  #writeOpen(lane: MirrorLane, skipsReturns: boolean): number {
+    const { queue, dormant } = this.#handle ?? {}
+    const { copiesAll, scheduler } = this.#host
+
+    // QUEUEFEED-6: a queue of transient messages has had no reason to keep a watermark.
+    if (copiesAll && dormant !== undefined && dormant.size > 0 && !dormant.hasWatermark) dormant.writeWatermark()
+    if (copiesAll && queue !== undefined) flushSoon(queue)
+
+    const source = this.#source()
+    const alive = source?.storedRuns() ?? NO_RUNS
+    const all = queue?.notes.all({ skipsReturns }) ?? [...(dormant?.notes() ?? [])]
+    const notes = all.filter((note) => isCopied(note, copiesAll)).map(sureNote)
+    this.#progress.opened(source?.lastIndex ?? 0)
+    writeMirrorOpen(lane.writer, this.record, this.#numbers(), alive, 0, notes)
+
+    scheduler.charge(WORK.dormantQueue + alive.size + notes.length * WORK.note)
+    return OPEN_BYTES + alive.size * RUN_BYTES + bytesOf(notes)
+  }
+
+  #source(): LocalQueue | LocalHandle['dormant'] {
+    return this.#handle?.queue ?? this.#handle?.dormant
+  }
+
+  /** The standby waits for the sender's metadata, so that both judge the session by the same record or a later one. */
+  #numbers(): SessionNumbers {
+    return { mirrorsChangedAt: this.#host.appliedIndex(), session: this.session, wallMs: this.#host.clock.wallMs() }
+  }
+}
+
+/** Producers are not copied, because every node restarts before a standby replica leads. */
+export function isCopied([key, text]: Note, copiesAll: boolean): boolean {
+  return key === NOTES.delivered ? copiesAll : readProducerNote(key, text) === undefined
+}
+
+function bytesOf(notes: readonly Note[]): number {
+  return notes.reduce((sum, [key, text]) => sum + 8 + key.length + text.length, 0)
+}

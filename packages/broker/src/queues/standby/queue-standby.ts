@@ -1,0 +1,83 @@
+/**
+ * This node's part in the standby replicas of queues (decision 0069): `StandbyFeeds` on a primary node, and
+ * `StandbyReplicas` on a standby member. It passes them the events of the lanes and of the metadata.
+ */
+import { readU64 } from '@warren/codec'
+import type { NodeId, QueueUid } from '@warren/kernel'
+import type { MetadataEvent } from '@warren/model'
+import type { StandbyRecords } from '../peers/peer-connection.ts'
+import { KIND_MIRROR_HAVE, KIND_MIRROR_WAKE, MIRROR_HEADER_BYTES, readMirrorRuns } from '../wire/mirror-codec.ts'
+import { KIND_STANDBY_MARK, KIND_STANDBY_MARKED, readMark, readMarkAnswer } from '../wire/standby-codec.ts'
+import { StandbyFeeds, type StandbyFeedsOptions } from './standby-feeds.ts'
+import { StandbyReplicas, type StandbyReplicasOptions } from './standby-replicas.ts'
+
+export class QueueStandby implements StandbyRecords {
+  /** The queues' `StandbySource`. */
+  readonly feeds: StandbyFeeds
+  readonly replicas: StandbyReplicas
+  readonly #openLane: StandbyFeedsOptions['openLane']
+
+  constructor(options: StandbyFeedsOptions & StandbyReplicasOptions) {
+    this.feeds = new StandbyFeeds(options)
+    this.replicas = new StandbyReplicas(options)
+    this.#openLane = options.openLane
+  }
+
+  /** Hot. */
+  handlesSessionsOf(peer: NodeId): boolean {
+    return this.replicas.isStandby || this.feeds.feedOf(peer) !== undefined
+  }
+
+  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number): boolean {
+    const feed = this.feeds.feedOf(peer)
+    const body = start + MIRROR_HEADER_BYTES
+    const uid = readU64(buffer, start) as QueueUid // Unless it is a mark or its answer.
+
+    if (kind === KIND_STANDBY_MARK) this.replicas.marked(peer, readMark(buffer, start))
+    else if (kind === KIND_STANDBY_MARKED) feed?.answered(readMarkAnswer(buffer, start))
+    else if (kind === KIND_MIRROR_HAVE) feed?.compared(uid, readU64(buffer, body), readMirrorRuns(buffer, body + 8))
+    else if (kind === KIND_MIRROR_WAKE) feed?.sessionWanted(uid)
+    else return this.replicas.record(peer, kind, buffer, start, end)
+    return true
+  }
+
+  opened(peer: NodeId): void {
+    const lane = this.#openLane(peer)
+    if (lane !== undefined) this.feeds.feedOf(peer)?.opened(lane)
+  }
+
+  closed(peer: NodeId): void {
+    this.feeds.feedOf(peer)?.closed()
+    this.replicas.closed(peer)
+  }
+
+  writable(peer: NodeId): void {
+    this.feeds.feedOf(peer)?.writable()
+  }
+
+  /** Call before `QueueRoles` applies the events. */
+  onEvents(events: readonly MetadataEvent[]): void {
+    this.feeds.onEvents(events)
+    this.replicas.onEvents(events)
+    this.replicas.answerMarks()
+  }
+
+  /** As `onEvents`, for a start or a metadata snapshot. */
+  reconcile(): void {
+    this.feeds.reconcile()
+    this.replicas.reconcile()
+    this.replicas.answerMarks()
+  }
+
+  /** Called every second. */
+  tick(): void {
+    this.feeds.tick()
+    this.replicas.tick()
+  }
+
+  /** The application stops. */
+  stop(): void {
+    this.feeds.stop()
+    this.replicas.stop()
+  }
+}

@@ -1,0 +1,134 @@
+/** Changes of the primary site, and the speed of a first copy, on whole nodes with 80 ms of round trip. */
+import { plainToTable } from '@warren/codec'
+import { DEFAULT_BROKER_CONFIG } from '@warren/session'
+import { describe, expect, test } from 'vitest'
+import { DEFAULT_SETTINGS, SimCluster } from '../../../../sim/src/cluster/sim-cluster.ts'
+import { World } from '../../../../sim/src/world/world.ts'
+import { get, QueueCluster, VHOST } from '../../../test-support/queue-cluster.ts'
+
+const WAIT_MS = 60_000
+const MANUAL = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'manual' })
+
+class Sites {
+  #round = 0
+
+  static async form(primaries, hooks = {}) {
+    const sites = new Sites()
+    sites.world = new World(1)
+    sites.cluster = new SimCluster(sites.world, { ...DEFAULT_SETTINGS, hasOneHistory: false })
+    sites.cluster.network.siteDelayMs = 40
+    await sites.cluster.form({ onServing: () => {}, ...hooks }, primaries, 'east')
+    sites.east = sites.cluster.nodesOf('east')
+    return sites
+  }
+
+  async addStandby(size) {
+    this.west = await this.cluster.addStandby(size, 'west')
+  }
+
+  async propose(node, command) {
+    const outcomes = []
+    node.service.propose(command, (outcome) => outcomes.push(outcome))
+    await this.cluster.until(`${command.kind} is answered`, WAIT_MS, () => outcomes.length > 0)
+  }
+
+  async declare(name, more = {}) {
+    const [node] = this.east
+    const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+    const place = { vhost: VHOST, name, leader: node.id, mirrors: [] }
+    await this.propose(node, { kind: 'declareQueue', ...place, ...flags, arguments: plainToTable(more) })
+    return node.metadata.queue(VHOST, name).uid
+  }
+
+  /** The directory of the queue's leader, which `node` knows. */
+  leaderOf(uid, node) {
+    return this.cluster.nodes.get(node.metadata.queueByUid(uid).leader).application.directory
+  }
+
+  publish(uid, text, options) {
+    const directory = this.leaderOf(uid, this.east[0])
+    QueueCluster.prototype.publish.call(
+      { node: () => ({ directory }) },
+      '',
+      [directory.localHandle(uid)],
+      text,
+      options,
+    )
+  }
+
+  async take(uid, node, noAck) {
+    const got = get(this.leaderOf(uid, node).localHandle(uid), noAck)
+    await this.cluster.until('the get is answered', WAIT_MS, () => got.text !== undefined)
+    return got
+  }
+
+  async drain(uid, node) {
+    const texts = []
+    while (texts.at(-1) !== '') texts.push((await this.take(uid, node, true)).text)
+    return texts.slice(0, -1)
+  }
+
+  /** Until the product's rounds have released everything. */
+  async release() {
+    const feeds = this.east.map(({ application }) => application.directory.standby.feeds)
+    await this.cluster.until('no queue is behind', WAIT_MS, () =>
+      feeds.every((one) => one.reportNow().behindCount === 0),
+    )
+    for (let rounds = 0; rounds < 3; rounds += 1) {
+      this.#round += 1
+      for (const one of feeds)
+        one.mark({ round: this.#round, mayRelease: true, releasedRound: Math.max(0, this.#round - 2) }, () => {})
+      await this.cluster.pass(1_000)
+    }
+  }
+
+  async switchOver() {
+    const [node] = this.east
+    await this.propose(node, { kind: 'beginSwitchover' })
+    const { begunAt } = node.metadata.sites.switchover
+    await this.release()
+    await this.propose(node, { kind: 'advanceSwitchover', begunAt, step: 'pause' })
+    this.cluster.metadata.propose({ kind: 'advanceSwitchover', begunAt, step: 'finish' })
+    await this.cluster.until('the west serves', WAIT_MS, () => this.west.every(({ isServing }) => isServing))
+    await this.cluster.settle('the sites have changed their roles')
+  }
+}
+
+describe('a planned switchover', () => {
+  test('marks only delivered messages, also transient ones (STANDBYCOPY-3, QUEUEFEED-6)', async () => {
+    const config = { ...DEFAULT_BROKER_CONFIG }
+    const sites = await Sites.form(1, { brokerOptions: () => ({ extensions: [], config }) })
+    await sites.addStandby(1)
+    const [durable, transient] = [await sites.declare('durable'), await sites.declare('transient')]
+    for (const text of ['acknowledged', 'held', 'fresh']) sites.publish(durable, text)
+    sites.publish(transient, 'fresh', { persistent: false })
+    await sites.take(durable, sites.east[0], true)
+    await sites.take(durable, sites.east[0], false)
+
+    await sites.switchOver()
+    expect(await sites.drain(durable, sites.west[0])).toEqual(['held*', 'fresh'])
+    expect(await sites.drain(transient, sites.west[0])).toEqual(['fresh'])
+  })
+
+  test("keeps the old leader's log, synchronises manual mirrors, and notes the received index (RECEIVED-2)", async () => {
+    const sites = await Sites.form(2)
+    await sites.addStandby(2)
+    const policy = { vhost: VHOST, name: 'ha', pattern: '', applyTo: 'queues', priority: 0, definition: MANUAL }
+    await sites.propose(sites.east[0], { kind: 'setPolicy', ...policy })
+    const uid = await sites.declare('q')
+    for (const text of ['one', 'two']) sites.publish(uid, text)
+    const { lastIndex } = sites.leaderOf(uid, sites.east[0]).localQueue(uid)
+
+    await sites.switchOver()
+    await sites.cluster.pass(5_000)
+    const record = sites.west[0].metadata.queueByUid(uid)
+    const stored = sites.east.map(({ id, application }) => [id === record.standby, application.messageLog.liveMessages])
+    expect(stored.toSorted()).toEqual([
+      [false, 0],
+      [true, 2],
+    ])
+    expect(record.syncSet).toHaveLength(2)
+    expect(sites.leaderOf(uid, sites.west[0]).receivedAtSiteChange(uid)).toBe(lastIndex)
+    for (const { application } of sites.west) expect(application.messageLog.notesOf(uid).has('site-change')).toBe(true)
+  })
+})

@@ -1,0 +1,270 @@
+/**
+ * The primary's side of the standby replicas of queues (decision 0069): one `MemberFeed` for each standby member, kept
+ * in line with the metadata, and the marks of the rounds.
+ *
+ * QUEUEMARK-1 A report is clean only if no queue was behind when the marks were written, every standby member has answered
+ * that it lacks nothing, and no gap has occurred since the node was asked.
+ * QUEUEMARK-2 The marks are written only once the commit parts that were prepared when the node was asked have ended. Until
+ * then their messages are notes, which the standby defers.
+ * QUEUEMARK-3 Beginning or ceasing to lead a covered queue is a gap, unless the queue is declared or deleted.
+ */
+import type { MetadataAccess } from '@warren/cluster'
+import type { Clock, LogIndex, NodeId, QueueUid, Scheduler, Timer, Timers } from '@warren/kernel'
+import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
+import type { MessageLog } from '@warren/storage'
+import type { Mark, MarkReport, StandbySource } from '../../standby/standby-source.ts'
+import type { Turn } from '../../turn.ts'
+import type { LocalHandle } from '../local/local-handle.ts'
+import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
+import type { Note } from '../notes/note-kinds.ts'
+import { requeueNotesPerSlice } from '../notes/return-notes.ts'
+import { isCopied } from './catch-up.ts'
+import { type FedQueues, type FeedHost, MemberFeed, type StandbyLane } from './member-feed.ts'
+
+/** Twice a lane's window, so that a burst or one large message does not put the queues behind. */
+const WAITING_BYTES_MAX = 16_777_216
+/** A commit part usually ends within a few syncs. */
+const PARTS_POLL_MS = 5
+
+/** A queue's part of a two-phase commit. */
+export interface CommitPart {
+  readonly isPending: boolean
+  readonly queue: { readonly isClosed: boolean; readonly record: QueueRecord }
+}
+
+export interface StandbyFeedsOptions {
+  readonly nodeId: NodeId
+  readonly metadata: MetadataAccess
+  readonly leadership: { readonly isAnnounced: boolean; covers(record: QueueRecord): boolean }
+  readonly messageLog: MessageLog
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly timers: Timers
+  /** The limit for the missing messages that this node sends to each standby member. */
+  readonly standbySyncBytesPerSecond?: number | undefined
+  readonly commits?: { parts?(): readonly CommitPart[] } | undefined
+  readonly openLane: (node: NodeId) => StandbyLane | undefined
+  /** As `QueueRoles.isIdle`. */
+  readonly isIdle: (record: QueueRecord) => boolean
+  readonly localHandle: (uid: QueueUid) => LocalHandle | undefined
+  /** The body bytes of an open or dormant queue. */
+  readonly storedBytes: (uid: QueueUid) => number
+}
+
+export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
+  readonly messageLog: MessageLog
+  readonly turn: Turn
+  readonly scheduler: Scheduler
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly syncBytesPerSecond: number
+  /** Tests and the simulator lower it. */
+  waitingBytesMax = WAITING_BYTES_MAX
+  copiesAll = false
+  readonly #options: StandbyFeedsOptions
+  readonly #feeds = new Map<NodeId, MemberFeed>()
+  #gaps = 0
+  /** Identifies the switchover for which the queues have been compared. */
+  #switchoverAt: number | undefined = undefined
+  /** Numbers the calls of `mark`. Only the latest is answered. */
+  #lastCall = 0
+  /** The mark that waits for commit parts (QUEUEMARK-2). */
+  #delayed: { readonly mark: Mark; readonly timer: Timer } | undefined = undefined
+
+  constructor(options: StandbyFeedsOptions) {
+    this.#options = options
+    this.messageLog = options.messageLog
+    this.turn = options.turn
+    this.scheduler = options.turn.scheduler
+    this.clock = options.clock
+    this.timers = options.timers
+    this.syncBytesPerSecond = options.standbySyncBytesPerSecond ?? Number.POSITIVE_INFINITY
+  }
+
+  /** Hot. Undefined unless the node is a standby member and this one is not. */
+  feedOf(node: NodeId | undefined): MemberFeed | undefined {
+    return node === undefined || this.#feeds.size === 0 ? undefined : this.#feeds.get(node)
+  }
+
+  message(record: QueueRecord, index: LogIndex, isLogged: boolean, source: Buffer, start: number, end: number): void {
+    if (isLogged || this.copiesAll) this.feedOf(record.standby)?.message(record, index, source, start, end) // QUEUEFEED-2
+  }
+
+  note(record: QueueRecord, note: Note): void {
+    if (isCopied(note, this.copiesAll)) this.feedOf(record.standby)?.note(record, note)
+  }
+
+  settled(record: QueueRecord, index: LogIndex): void {
+    this.feedOf(record.standby)?.settled(record, index)
+  }
+
+  mark(mark: Mark, done: (report: MarkReport) => void): void {
+    // The previous round has failed. Its mark still lets the standby apply released changes, and limit the others.
+    const previous = this.#delayed
+    previous?.timer.cancel()
+    if (previous !== undefined) this.#writeMarks({ ...previous.mark, mayRelease: false }, () => {})
+
+    this.#lastCall += 1
+    const [call, gapsBefore] = [this.#lastCall, this.#gaps]
+    const answered = (isComplete: boolean): void => {
+      const isClean = isComplete && this.#gaps === gapsBefore && this.#options.leadership.isAnnounced // QUEUEMARK-1
+      if (call === this.#lastCall) done({ ...this.reportNow(), isClean })
+    }
+
+    const parts = this.#options.commits?.parts?.() ?? []
+    this.#markAfter(parts, mark, answered)
+  }
+
+  reportNow(): MarkReport {
+    let [behindCount, pendingBytes] = [0, 0]
+    for (const feed of this.#feeds.values()) {
+      behindCount += feed.behindCount
+      pendingBytes += feed.pendingBytes
+    }
+    return { isClean: false, gaps: this.#gaps, behindCount, pendingBytes }
+  }
+
+  /** Call before the queues learn of the events, so that no record of a new epoch precedes its session. */
+  onEvents(events: readonly MetadataEvent[]): void {
+    this.#followSites()
+    if (this.#feeds.size === 0) return
+
+    for (const event of events) {
+      if (event.kind === 'queueChanged') this.#changed(event.before, event.queue)
+      else if (event.kind === 'queueDeleted') this.feedOf(event.queue.standby)?.forget(event.queue.uid)
+      else if (event.kind === 'queueDeclared' && this.#leads(event.queue)) {
+        this.feedOf(event.queue.standby)?.declared(event.queue)
+      }
+    }
+  }
+
+  /** After a start or a metadata snapshot, nothing is known about any standby replica. */
+  reconcile(): void {
+    for (const feed of this.#feeds.values()) feed.fallBehindWithAll()
+    this.#followSites()
+    this.countGap() // QUEUEMARK-3
+  }
+
+  tick(): void {
+    for (const feed of this.#feeds.values()) feed.tick()
+  }
+
+  /** The application stops. */
+  stop(): void {
+    this.#delayed?.timer.cancel()
+    this.#delayed = undefined
+    for (const feed of this.#feeds.values()) feed.stop()
+    this.#feeds.clear()
+  }
+
+  countGap(): void {
+    this.#gaps += 1
+  }
+
+  appliedIndex(): number {
+    return this.#options.metadata.metadata.appliedIndex
+  }
+
+  requeueNotesMax(): number {
+    return requeueNotesPerSlice(this.turn)
+  }
+
+  /** QUEUEMARK-2 */
+  #markAfter(parts: readonly CommitPart[], mark: Mark, answered: (isComplete: boolean) => void): void {
+    const pending = parts.filter(
+      ({ isPending, queue }) => isPending && !queue.isClosed && queue.record.standby !== undefined,
+    )
+    if (pending.length === 0) {
+      this.#writeMarks(mark, answered)
+      return
+    }
+    this.#delayed = { mark, timer: this.timers.after(PARTS_POLL_MS, () => this.#markAfter(pending, mark, answered)) }
+  }
+
+  /** Calls `answered` once: with false as soon as one standby member is not complete, and with true once all are. */
+  #writeMarks(mark: Mark, answered: (isComplete: boolean) => void): void {
+    this.#delayed = undefined
+    const feeds = [...this.#feeds.values()]
+    if (feeds.length === 0) answered(false)
+
+    let awaitedCount = feeds.length
+    for (const feed of feeds) {
+      feed.mark(mark, (isComplete) => {
+        if (awaitedCount === 0) return
+        awaitedCount = isComplete ? awaitedCount - 1 : 0
+        if (awaitedCount === 0) answered(isComplete)
+      })
+    }
+  }
+
+  /** Adds and removes feeds, and has all queues compared again when a switchover begins. O(members) otherwise. */
+  #followSites(): void {
+    const { nodeId, openLane } = this.#options
+    const { metadata } = this.#options.metadata
+    const isPrimary = metadata.member(nodeId)?.isStandby !== true
+
+    for (const [node, feed] of this.#feeds) {
+      if (isPrimary && metadata.member(node)?.isStandby === true) continue
+      feed.stop()
+      this.#feeds.delete(node)
+      this.countGap()
+    }
+
+    const switchoverAt = metadata.sites.switchover?.begunAt
+    const hasBegun = switchoverAt !== undefined && switchoverAt !== this.#switchoverAt
+    this.#switchoverAt = switchoverAt
+    this.copiesAll = switchoverAt !== undefined
+    if (hasBegun) for (const feed of this.#feeds.values()) feed.fallBehindWithAll()
+
+    for (const { id } of isPrimary ? metadata.standbyMembers() : []) {
+      if (this.#feeds.has(id)) continue
+      const feed = new MemberFeed(this, this.#queuesOf(id))
+      this.#feeds.set(id, feed)
+      feed.fallBehindWithAll()
+
+      const lane = openLane(id)
+      if (lane !== undefined) feed.opened(lane)
+    }
+  }
+
+  /** QUEUEMARK-3. A conversion to a quorum queue makes the transient messages durable. */
+  #changed(before: QueueRecord, queue: QueueRecord): void {
+    const { nodeId, storedBytes } = this.#options
+    const isLedAlike =
+      before.leader === queue.leader &&
+      before.epoch === queue.epoch &&
+      (before.state === 'down') === (queue.state === 'down')
+    const isCopiedAlike = before.standby === queue.standby && before.settings.type === queue.settings.type
+    if ((isLedAlike && isCopiedAlike) || isStream(queue)) return
+
+    if (before.leader === nodeId && before.standby !== undefined) {
+      this.feedOf(before.standby)?.forget(queue.uid)
+      this.countGap()
+    }
+
+    const lackedBytes = before.standby === queue.standby ? 0 : storedBytes(queue.uid)
+    if (this.#leads(queue)) this.feedOf(queue.standby)?.fallBehind(queue.uid, lackedBytes)
+  }
+
+  #leads(record: QueueRecord): boolean {
+    return !isStream(record) && this.#options.leadership.covers(record)
+  }
+
+  #queuesOf(node: NodeId): FedQueues {
+    const { metadata, isIdle, localHandle } = this.#options
+    const isFed = (record: QueueRecord): boolean => record.standby === node && this.#leads(record)
+    const recordOf = (uid: QueueUid): QueueRecord | undefined => {
+      const record = metadata.metadata.queueByUid(uid)
+      return record !== undefined && isFed(record) ? record : undefined
+    }
+
+    return {
+      uids: () => metadata.metadata.queuesNotAlone().flatMap((record) => (isFed(record) ? record.uid : [])),
+      has: (uid) => recordOf(uid) !== undefined,
+      find: (uid) => {
+        const record = recordOf(uid)
+        return record && { record, handle: isIdle(record) ? undefined : localHandle(uid) }
+      },
+    }
+  }
+}
