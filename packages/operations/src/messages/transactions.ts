@@ -175,6 +175,7 @@ export const decideTransaction = defineQueueAction({
   name: 'decideTransaction',
   summary: 'Commit or roll back a pending transaction',
   input: DECIDE_INPUT,
+  changesMessages: true,
   permission: { tag: 'management', exchange: 'write' },
   queueOf: transactionQueue,
   async run(context, input, queue): Promise<Outcome<null>> {

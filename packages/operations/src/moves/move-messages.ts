@@ -42,6 +42,7 @@ export const moveMessages = defineQueueAction({
   name: 'moveMessages',
   summary: 'Start a job that moves, copies or deletes messages',
   input: MOVE_INPUT,
+  changesMessages: true,
   permission: {
     tag: 'management',
     queue: 'read',
@@ -108,6 +109,7 @@ export const startMove = defineQueueAction({
   name: 'move',
   summary: "Start a job on the queue's leader",
   input: MOVE_ORDER,
+  changesMessages: true,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run: async (place, order, uid) => ok(await startJob(place, order, uid)),

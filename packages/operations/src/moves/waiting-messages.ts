@@ -71,6 +71,7 @@ export const restoreDropped = defineQueueAction({
   name: 'restoreDropped',
   summary: 'Restore retained dropped messages to their queue',
   input: JOB_INPUT,
+  changesMessages: true,
   permission: {
     tag: 'management',
     queue: 'read',
@@ -101,6 +102,7 @@ export const restoreDropped = defineQueueAction({
 export const endRetryDelays = defineQueueAction({
   name: 'endPauses', // The name is sent to other nodes, so it must not change.
   summary: 'End the retry delay of all delayed messages in a queue',
+  changesMessages: true,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run: ({ app }, _input, uid) => ok(app.leaderQueue(uid)?.endRetryDelays() ?? 0),
@@ -195,6 +197,7 @@ export const cancelScheduled = defineQueueAction({
   name: 'cancelScheduled',
   summary: 'Cancel scheduled messages',
   input: JOB_INPUT,
+  changesMessages: true,
   permission: { tag: 'management', exchange: 'read' },
   queueOf: scheduleQueue,
   run: (context, input, queue) =>

@@ -124,6 +124,7 @@ export const deleteMqttRetained = defineAction({
   name: 'deleteMqttRetained',
   summary: 'Delete the retained MQTT messages that match a topic filter',
   input: z.object({ vhost: VHOST, filter: FILTER }),
+  changesMessages: true,
   permission: { tag: 'administrator' },
   async run({ app }, { vhost, filter }) {
     const deleted = await askRetained(app, vhost, filter, true)

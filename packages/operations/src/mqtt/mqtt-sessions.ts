@@ -112,6 +112,7 @@ export const deleteMqttSession = defineAction({
   name: 'deleteMqttSession',
   summary: 'Disconnect an MQTT client and delete its session',
   input: z.object({ vhost: VHOST, clientId: z.string() }),
+  changesMessages: true,
   permission: { tag: 'administrator' },
   run: ({ app }, { vhost, clientId }) =>
     askMqtt<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done)),

@@ -44,6 +44,7 @@ export const deleteQueue = defineQueueAction({
 export const purgeQueue = defineQueueAction({
   name: 'purgeQueue',
   summary: 'Purge a queue',
+  changesMessages: true,
   permission: { tag: 'management', queue: 'read' },
   async run({ app }, _input, queue) {
     if (!roleOf(queue.name).isReadable) return refusal('rejected', 'Commit or roll back the transactions instead')

@@ -33,7 +33,8 @@ export async function runAction<Schema extends z.ZodObject, Output>(
   input: z.input<Schema>,
 ): Promise<Outcome<Output>> {
   const parsed = parseActionInput(action.input, input)
-  return parsed.ok ? action.run(place, parsed.value) : parsed
+  if (!parsed.ok) return parsed
+  return refusalInPause(place, action) ?? action.run(place, parsed.value)
 }
 
 export async function runOnQueue<Schema extends z.ZodObject, Output>(
@@ -44,6 +45,9 @@ export async function runOnQueue<Schema extends z.ZodObject, Output>(
 ): Promise<Outcome<Output>> {
   const parsed = parseActionInput<Schema>(action.input, input)
   if (!parsed.ok) return parsed
+  const refused = refusalInPause(place, action)
+  if (refused !== undefined) return refused
+
   if (action.runsOn === 'thisNode') return action.run(place, parsed.value, queue)
   if (queue.leader === place.node.id) return action.run(place, parsed.value, queue.uid)
   return forward(place, queue.leader, { kind: action.name, uid: queue.uid, ...parsed.value })
@@ -82,6 +86,12 @@ export async function runOnAllNodes<Schema extends z.ZodObject, Output>(
     answers: outcomes.flatMap(({ member, outcome }) => (outcome.ok ? [{ member, value: outcome.value }] : [])),
     warnings: outcomes.flatMap(({ outcome }) => (outcome.ok ? [] : [actionErrorText(outcome.error)])),
   }
+}
+
+/** The standby site may already have its final copy, so the change would be undone by the switchover. */
+function refusalInPause({ app }: Place, { changesMessages }: { readonly changesMessages?: true }): Outcome<never> | undefined {
+  const isRefused = changesMessages === true && app.metadata.sites.switchover?.phase === 'paused'
+  return isRefused ? unavailable('the cluster is switching over to its other site: try again when it has finished') : undefined
 }
 
 async function forward<Output>(

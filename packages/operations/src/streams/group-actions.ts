@@ -186,6 +186,7 @@ export const rewindStreamGroup = defineAction({
       error: 'must be first, next, an offset, or a time such as 2026-01-31T12:00:00Z',
     }),
   }),
+  changesMessages: true,
   permission: TO_CHANGE_GROUP,
   async run(context, { to, ...named }) {
     const streams = await streamsOfGroup(context, named)
@@ -242,6 +243,7 @@ export const deleteStreamGroup = defineAction({
   name: 'deleteStreamGroup',
   summary: 'Delete the stored offsets of a consumer group that has no members',
   input: z.object(GROUP_OF_STREAM),
+  changesMessages: true,
   permission: TO_CHANGE_GROUP,
   async run(context, named) {
     const streams = await streamsOfGroup(context, named)

@@ -95,6 +95,7 @@ export const resetStreamPublisher = defineQueueAction({
   name: 'resetStreamPublisher',
   summary: "Delete a named publisher's stored sequence, so that the stream accepts lower publishing ids again",
   input: z.object({ publisher: z.string().min(1).max(NAME_BYTES_MAX) }),
+  changesMessages: true,
   permission: { tag: 'management', queue: 'configure' },
   async run(place, { publisher }, queue) {
     // The broker's own sequences keep committed transactions and salvaged messages from being stored twice.
@@ -129,6 +130,7 @@ export const truncateStream = defineQueueAction({
     offset: OFFSET.optional().describe('The first offset to keep'),
     time: z.string().optional().describe('Instead of offset: the ISO 8601 time of the first message to keep'),
   }),
+  changesMessages: true,
   permission: { tag: 'management', queue: 'configure' },
   async run(place, { offset, time }, queue) {
     const timeMs = Date.parse(time ?? '')
@@ -163,6 +165,7 @@ export const truncateStream = defineQueueAction({
 export const compactStream = defineQueueAction({
   name: 'compactStream',
   summary: "Compact a stream on its leader's node now",
+  changesMessages: true,
   permission: { tag: 'management', queue: 'configure' },
   run: (place, _input, queue) => askStream<void>(place, queue, (stream, done) => stream.compact(done)),
   route: { at: 'POST /queues/:vhost/:name/compact', section: 'Streams' },
