@@ -10,6 +10,7 @@ import { BACKUP_FAULTS } from './operations/backup.ts'
 import { LINK_FAULTS } from './operations/links.ts'
 import { MAINTENANCE_FAULTS } from './operations/maintenance.ts'
 import { MERGE_FAULTS } from './operations/merge.ts'
+import { SWITCHOVER_FAULTS } from './operations/switchover.ts'
 import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { DORMANT_FAULTS } from './queues/dormant.ts'
@@ -43,6 +44,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...AMQP10_FAULTS,
   ...BACKUP_FAULTS,
   ...MAINTENANCE_FAULTS,
+  ...SWITCHOVER_FAULTS,
   ...RATE_FAULTS,
   ...LINK_FAULTS,
   ...COMBINED_FAULTS,

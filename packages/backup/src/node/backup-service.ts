@@ -32,6 +32,9 @@ const NO_SNAPSHOT = {
   text: 'its node has restarted or was unreachable, and has lost the snapshot',
 } as const
 const UNRELEASED = { kind: 'unavailable', text: 'a queue or stream has yet to accept its messages' } as const
+/** The standby site may already have its final copy, and would lack messages that are restored now. */
+const SWITCHING_OVER = { kind: 'unavailable', text: 'the cluster is switching over to its other site' } as const
+const RESTORING: readonly QuestionKind[] = ['claim', 'write', 'writeStream', 'finishStream']
 const MALFORMED = { kind: 'refused', text: 'the backup has a malformed message' } as const
 
 interface BackupDependencies {
@@ -87,6 +90,9 @@ export class BackupService {
     if (this.dependencies.broker.isStopped) throw new Error('the node is stopping')
     const { head, data } = decodeRecord(bytes)
     const question = head as { readonly kind: QuestionKind } // Only authenticated members of the cluster ask.
+    const isPaused = this.dependencies.metadata.metadata.sites.switchover?.phase === 'paused'
+    if (isPaused && RESTORING.includes(question.kind)) return encodeRecord(SWITCHING_OVER, undefined)
+
     const answer = await this.#handlers[question.kind](question as never, data)
     return encodeRecord({ ...answer, data: undefined }, 'data' in answer ? answer.data : undefined)
   }

@@ -89,9 +89,14 @@ export async function runOnAllNodes<Schema extends z.ZodObject, Output>(
 }
 
 /** The standby site may already have its final copy, so the change would be undone by the switchover. */
-function refusalInPause({ app }: Place, { changesMessages }: { readonly changesMessages?: true }): Outcome<never> | undefined {
+function refusalInPause(
+  { app }: Place,
+  { changesMessages }: { readonly changesMessages?: true },
+): Outcome<never> | undefined {
   const isRefused = changesMessages === true && app.metadata.sites.switchover?.phase === 'paused'
-  return isRefused ? unavailable('the cluster is switching over to its other site: try again when it has finished') : undefined
+  return isRefused
+    ? unavailable('the cluster is switching over to its other site: try again when it has finished')
+    : undefined
 }
 
 async function forward<Output>(

@@ -57,6 +57,7 @@ test('it finishes four rounds after the last connection has ended (SWITCH-2, QUI
 
   sites.b.clients.connectionCount = 0
   await sites.rounds(3)
+  await sites.run(100)
   expect(outcome().kind).toBe('inProgress')
   await sites.rounds(1)
   await sites.run(100)

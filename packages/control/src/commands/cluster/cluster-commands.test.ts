@@ -120,6 +120,16 @@ test('purge_queue', async () => {
   expect(node.running.purged).toEqual(['q1'])
 })
 
+test('purge_queue is refused in the pause of a switchover, which would undo it', async () => {
+  declareQueue(node, 'q1')
+  const { metadata } = node.running
+  const switchover = { begunAt: 1, phase: 'paused', isForced: false }
+  Object.defineProperty(metadata, 'sites', { value: { ...metadata.sites, switchover } })
+
+  expect(JSON.stringify((await run(node, 'purge_queue', ['q1'])).reply)).toContain('switching over to its other site')
+  expect(node.running.purged).toEqual([])
+})
+
 test('a queue that is not there, also because of its vhost', async () => {
   declareQueue(node, 'q1')
   for (const [name, vhost] of [
