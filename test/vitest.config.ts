@@ -51,7 +51,7 @@ const LONG = [
   'packages/rpc/src/{client/control-client,lanes/grpc-data-lanes,peer-endpoint,tls/tls-endpoint}.test.ts',
   'packages/server/src/{embedded/start-broker,node/node-runtime,settings/configured-limits}.test.ts',
   'packages/server/src/links/shovel-{progress,stream}.test.ts',
-  'packages/sim/src/{disk/failed-write,salvage/replica-move,sites/standby-member}.test.ts',
+  'packages/sim/src/{disk/failed-write,salvage/replica-move,sites/standby-member,sites/switchover}.test.ts',
   'packages/stomp/src/commands/activemq.test.ts',
   'packages/storage/src/messages/damage/{damaged-messages,lost-header}.test.ts',
   'scripts/{mutations/mutation,with-node-24}.test.ts',
