@@ -52,6 +52,7 @@ const LONG = [
   'packages/server/src/{embedded/start-broker,node/node-runtime,settings/configured-limits}.test.ts',
   'packages/server/src/links/shovel-{progress,stream}.test.ts',
   'packages/sim/src/{disk/failed-write,salvage/replica-move,sites/standby-member,sites/switchover}.test.ts',
+  'packages/sim/src/sites/promotion.test.ts',
   'packages/stomp/src/commands/activemq.test.ts',
   'packages/storage/src/messages/damage/{damaged-messages,lost-header}.test.ts',
   'scripts/{mutations/mutation,with-node-24}.test.ts',

@@ -11,7 +11,7 @@ export function clusterStatus(host: ClusterHost, replica: MetadataReplica, parti
   const statusOf = (record: MemberRecord) => ({ record, reachable: record.id === self.id || host.canReach(record.id) })
   const standbyVoters = host.standbyVoters()
   // The advice is about voters. It would suggest a forced start to a standby node, which needs a promotion instead.
-  const hasAdvice = !host.isStandby(self.id)
+  const hasAdvice = !host.isStandby(self.id) && !host.promotions.isOutranked
 
   return {
     self: self.id,
@@ -27,6 +27,7 @@ export function clusterStatus(host: ClusterHost, replica: MetadataReplica, parti
     clusterName: metadata.clusterName,
     lineage: replica.appliedLineage,
     isPaused: partition.isPaused,
+    promotions: host.promotions.own,
     servesAlone: partition.servesAlone,
     partitioned: partition.membersOfOtherLineages().map(({ id }) => id),
     quorumAdvice: hasAdvice ? partition.quorumAdvice : undefined,

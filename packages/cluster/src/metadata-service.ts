@@ -19,7 +19,7 @@
  * - A partition: proposals and barriers on the minority side fail at their deadline.
  */
 
-import { fail, type Lineage, type NodeId, type QueueUid, type Result } from '@warren/kernel'
+import { fail, type Lineage, type Log, type NodeId, type QueueUid, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { clusterStatus } from './cluster-status.ts'
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
@@ -53,6 +53,8 @@ import { IsolationDetector } from './partition/isolation-detector.ts'
 import { PartitionMonitor } from './partition/partition-monitor.ts'
 import { type PartitionEvent, PartitionNotifier } from './partition/partition-notifier.ts'
 import { PeerWatch } from './peers/peer-watch.ts'
+import { PromotionCount } from './peers/promotion-count.ts'
+import type { PromotionRequest, PromotionResult } from './protocol/promotion-messages.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
 import { StandbyMember } from './sites/standby-member.ts'
 import { Ticker } from './ticker.ts'
@@ -65,6 +67,7 @@ const TICKS_OWED_MAX = 20 // The longest election timeout. A leader that was sus
 export class MetadataService implements MetadataAccess {
   readonly #options: MetadataServiceOptions
   readonly #settings: ClusterSettings
+  readonly #promotions: PromotionCount
   readonly #watch: PeerWatch
   readonly #replica: MetadataReplica
   readonly #host: ClusterHost
@@ -85,35 +88,29 @@ export class MetadataService implements MetadataAccess {
   #state: 'new' | 'started' | 'stopping' | 'stopped' = 'new'
 
   constructor(options: MetadataServiceOptions) {
-    const { self, contacts, lanes, clock, timers } = options
+    const { self, clock, timers } = options
     const log = options.log.scope('cluster')
     this.#options = options
     this.#settings = { ...DEFAULT_CLUSTER_SETTINGS, ...options.settings }
     this.#standing = new OwnStanding({ self, metadata: () => this.#replica.metadata, log })
-    this.#watch = new PeerWatch({
-      self,
-      contacts,
-      metadata: () => this.#replica.metadata,
-      lanes,
-      clock,
-      timers,
-      log,
-      heartbeatMs: this.#settings.heartbeatMs,
-      onRaftMessage: (message) => this.#replica.step(message),
-      onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
-      onLoss: () => this.#duties.checkMembers(),
+    this.#promotions = new PromotionCount({
+      stored: options.promotions ?? {},
       lineage: () => this.#replica.lineage,
-      ownVitals: () => this.#ownVitals(),
+      metadata: () => this.#replica.metadata,
+      onOutranked: () => this.#outranked(),
     })
+    this.#watch = this.#createWatch(log)
     this.#replica = this.#createReplica()
     this.#host = makeClusterHost({
       ...options,
       log,
       replica: this.#replica,
       watch: this.#watch,
+      promotions: this.#promotions,
       ownVitals: () => this.#ownVitals(),
       isDiskFull: (node) => this.#isDiskFull(node),
       startOwnLineage: (lineage, apart) => this.#startOwnLineage(lineage, { forgotten: [], apart }),
+      promoteSite: (lineage) => this.#startOwnLineage(lineage, { forgotten: [], promotesSite: true }),
       isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
       isYielding: () => this.#partition.isYielding,
       isSeparate: (lineage) => this.#partition.isSeparate(lineage),
@@ -146,6 +143,26 @@ export class MetadataService implements MetadataAccess {
       options.partitionHandling ?? { kind: 'auto' },
       this.#partitionNotifier,
     )
+  }
+
+  #createWatch(log: Log): PeerWatch {
+    const { self, contacts, lanes, clock, timers } = this.#options
+    return new PeerWatch({
+      self,
+      contacts,
+      metadata: () => this.#replica.metadata,
+      lanes,
+      clock,
+      timers,
+      log,
+      heartbeatMs: this.#settings.heartbeatMs,
+      onRaftMessage: (message) => this.#replica.step(message),
+      onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
+      onVitals: (vitals) => this.#promotions.learn(vitals),
+      onLoss: () => this.#duties.checkMembers(),
+      lineage: () => this.#replica.lineage,
+      ownVitals: () => this.#ownVitals(),
+    })
   }
 
   #createReplica(): MetadataReplica {
@@ -381,6 +398,12 @@ export class MetadataService implements MetadataAccess {
     forgetMember(this.#host, node, done)
   }
 
+  /** One attempt at a forced promotion of this node's site. It also works while the start waits for other nodes. */
+  promoteSite(request: PromotionRequest, done: (result: PromotionResult) => void): void {
+    if (this.#state === 'started') this.#partition.promotion.request(request, done)
+    else this.#options.timers.soon(() => done(fail({ kind: 'unavailable', text: 'the application is not running' })))
+  }
+
   status(): ClusterStatus {
     return clusterStatus(this.#host, this.#replica, this.#partition)
   }
@@ -391,12 +414,24 @@ export class MetadataService implements MetadataAccess {
 
   #membersChanged(): void {
     this.#watch.membersChanged()
+    if (this.#promotions.own > 0) this.#watch.beat() // The peers learn of a promotion before this node restarts for it.
     this.#standing.membersChanged()
+  }
+
+  /** PROMOTE-1, PROMOTE-2 */
+  #outranked(): void {
+    const { log, clock } = this.#host
+    const { own, known } = this.#promotions
+    log.warn('a site was promoted without this node: serving no clients until it has followed', { own, known })
+    this.#partitionNotifier.outranked(known)
+    if (this.#standing.isAnnounced) this.#partition.applyPolicy(clock.nowMs())
+    this.#watch.beat()
   }
 
   #force(lineage: Lineage, forgotten: readonly NodeId[]): void {
     const log = this.#options.log.scope('cluster')
-    const obstacle = whyNotForced(this.#replica.node.lastIndex > 0 && this.#replica.isWhole, this.#options.recovery)
+    const { self, recovery } = this.#options
+    const obstacle = whyNotForced(self.id, this.#replica.node.lastIndex > 0 && this.#replica.isWhole, recovery)
     if (obstacle === undefined) {
       log.warn('forced start: continuing without the other nodes', {
         from: this.#replica.lineage,
@@ -418,6 +453,7 @@ export class MetadataService implements MetadataAccess {
     return {
       lineage,
       generation: metadata.lineages.length,
+      ...this.#promotions.reported,
       isRunning: this.#standing.isAnnounced,
       reachableNodes,
       ...this.#ownLoad(),

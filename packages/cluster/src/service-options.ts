@@ -7,6 +7,8 @@ import type { ClusterSettings, LocalMember, ProposeDone } from './interfaces/met
 import type { RaftRecovery, RaftStore } from './interfaces/raft-store.ts'
 import type { RebuildSettings } from './membership/replica-rebuilder.ts'
 import type { PartitionHandling } from './partition/partition-handling.ts'
+import type { PromotionCounts } from './peers/promotion-count.ts'
+import type { ReadLag } from './protocol/promotion-messages.ts'
 
 /**
  * Intercepts a command before it is proposed. A filter calls `next.propose`, or calls `done` asynchronously. `countMax`
@@ -33,6 +35,10 @@ export interface MetadataServiceOptions {
   readonly settings?: Partial<ClusterSettings>
   /** The lineage that a blank log follows: from the join, or the last known one. Default: the founding lineage. */
   readonly lineage?: Lineage
+  /** The forced promotions of that lineage, and the most that the node has known of. Default: none. */
+  readonly promotions?: PromotionCounts | undefined
+  /** Reads the lag that this node has stored as a standby member, for the report of a promotion. */
+  readonly readLag?: ReadLag
   /** Default: auto. */
   readonly partitionHandling?: PartitionHandling
   /** Default: replicas are never rebuilt. */

@@ -477,6 +477,12 @@ export class Metadata {
     return joined?.command.kind === 'addMember' ? placeOf(lineages, joined.changedAt) : undefined
   }
 
+  /** Like `recentJoinOf`, but permanent for a member that joined a cluster with a standby site. */
+  joinOf(id: NodeId): PlaceInHistory | undefined {
+    const joinedAt = this.member(id)?.joinedAt
+    return joinedAt === undefined ? this.recentJoinOf(id) : placeOf(this.#state.lineages, joinedAt)
+  }
+
   /** True if the entry at this place is part of this history. */
   includes(place: PlaceInHistory): boolean {
     return includes(this.#state.lineages, place)

@@ -79,7 +79,7 @@ interface MetadataReplicaOptions {
  * Why a node starts a lineage alone: an operator forced it and removes the `forgotten` members, or a partition
  * separated it from the `apart` members, which may continue in another lineage.
  */
-export type LineageStart = Pick<StartLineage, 'forgotten' | 'takesOver' | 'apart'>
+export type LineageStart = Pick<StartLineage, 'forgotten' | 'takesOver' | 'promotesSite' | 'apart'>
 
 const STOPPING_TEXT = 'this node is stopping'
 const RETRY_MS = 100
@@ -248,7 +248,8 @@ export class MetadataReplica {
     const { self, clock, settings } = this.#options
     this.#copy.begins(lineage)
     const { forgotten } = how
-    const lastKept = how.takesOver === true || this.#isInEveryMajority() ? this.node.lastIndex : this.node.commitIndex
+    const isForced = how.takesOver === true || how.promotesSite === true // PROMOTE-4
+    const lastKept = isForced || this.#isInEveryMajority() ? this.node.lastIndex : this.node.commitIndex
     const { voters, learners } = this.node.configurationAt(lastKept)
     const others = [...voters, ...learners].filter((id) => id !== self.id && !forgotten.includes(id as NodeId))
     const command: Command = { kind: 'startLineage', lineage, node: self.id, ...how }

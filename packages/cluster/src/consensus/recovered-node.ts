@@ -47,12 +47,15 @@ export function newContactsOf({ snapshot, entries }: RaftRecovery, contacts: rea
 }
 
 /** Why a start cannot be forced (force_boot, forget_cluster_node --offline), or undefined if it can. */
-export function whyNotForced(hasMetadata: boolean, recovery: RaftRecovery): string | undefined {
+export function whyNotForced(self: NodeId, hasMetadata: boolean, recovery: RaftRecovery): string | undefined {
   if (!hasMetadata) return 'this node has no metadata to start from'
   const { snapshot } = recovery
   // A forced start commits the whole log.
   const restored = snapshot === undefined ? new Metadata() : Metadata.restore(snapshot.state)
-  const isKnown = endOfHistory(restored, snapshot?.index ?? 0, recovery).featureFlags.has(FORCED_LINEAGE_FLAG)
+  const metadata = endOfHistory(restored, snapshot?.index ?? 0, recovery)
+  if (metadata.member(self)?.isStandby === true) return 'this node is a standby member: promote its site instead'
+
+  const isKnown = metadata.featureFlags.has(FORCED_LINEAGE_FLAG)
   return isKnown ? undefined : `the feature flag ${FORCED_LINEAGE_FLAG} is not enabled`
 }
 

@@ -1,12 +1,17 @@
 /** The view of the node that membership and partition handling share: the replica, the peers and the node's ports. */
 
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
-import type { NodeIncarnation } from '@warren/model'
+import { DEFAULT_SITE, type MemberRecord, type NodeIncarnation } from '@warren/model'
 import type { MetadataReplica } from '../consensus/metadata-replica.ts'
 import type { ControlLanes, PeerVitals } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import type { PeerWatch } from '../peers/peer-watch.ts'
+import type { PromotionCount } from '../peers/promotion-count.ts'
+import type { ReadLag } from '../protocol/promotion-messages.ts'
 import { askPeer, type RequestType } from '../protocol/request-type.ts'
+
+/** How long after its start a node waits for a member's first heartbeat. Dialling a distant site takes much less. */
+const FIRST_HEARTBEAT_MS = 2000
 
 interface HostParts {
   readonly self: LocalMember
@@ -17,11 +22,15 @@ interface HostParts {
   readonly log: Log
   readonly replica: MetadataReplica
   readonly watch: PeerWatch
+  readonly promotions: PromotionCount
+  readonly readLag?: ReadLag
   ownVitals(): PeerVitals
   /** Whether the node is reachable, and its Raft log has used up its spare space. */
   isDiskFull(node: NodeId): boolean
   /** Makes this node the only voter of a new lineage. Unsafe unless the partition policy has decided it. */
   startOwnLineage(lineage: Lineage, apart: readonly NodeIncarnation[]): void
+  /** Like `startOwnLineage`, and makes this node's site the primary site. Unsafe unless `SitePromotion` has decided it. */
+  promoteSite(lineage: Lineage): void
   /** Whether this incarnation of the node has announced a planned stop. */
   isStopping(node: NodeId, incarnation: number): boolean
   /** Whether this lineage is about to be abandoned, so that no node may join it. */
@@ -70,7 +79,7 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     isLeased: (node: NodeId): boolean => replica.visibility.isLeased(node),
     /** On the leader: the last index that the node has reported as applied, or 0. */
     appliedBy: (node: NodeId): number => replica.visibility.appliedBy(node),
-    ...standbyView(replica),
+    ...standbyView({ replica, watch, ...parts }),
     /** Whether the node is running, as far as this node can tell. */
     runs,
     /**
@@ -129,11 +138,19 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
 }
 
 /** The facts that standby members add to the view. */
-function standbyView(replica: MetadataReplica) {
+function standbyView({ replica, watch: { detector }, self, clock }: HostParts) {
+  const startedAtMs = clock.nowMs()
   const isStandby = (node: NodeId): boolean => replica.metadata.member(node)?.isStandby === true
   return {
     /** Whether the applied metadata lists the node as a standby member. */
     isStandby,
+    /** The configured site counts only until the node has the metadata. */
+    ownSite: (): string => replica.metadata.member(self.id)?.site ?? self.site ?? DEFAULT_SITE,
+    /** Whether this node has only just started, and one of the members may be up although it has sent no heartbeat. */
+    awaitsHeartbeats(members: Iterable<MemberRecord>): boolean {
+      if (clock.nowMs() - startedAtMs >= FIRST_HEARTBEAT_MS) return false
+      return [...members].some(({ id }) => id !== self.id && !detector.isUp(id) && !detector.isRefusing(id))
+    },
     /** Empty, except between a switchover and the move of the votes (sites/vote-handover.ts). */
     standbyVoters: (): readonly NodeId[] => (replica.node.configuration.voters as readonly NodeId[]).filter(isStandby),
     /** Whether the log reaches the entry that started this lineage. */

@@ -45,6 +45,9 @@ export interface PeerVitals {
   readonly lineage: Lineage
   /** The number of lineages that precede this one. A descendant has a higher generation than its ancestor. */
   readonly generation: number
+  /** The forced promotions of the lineage, and the most that the node knows of. Both are absent if it knows of none. */
+  readonly promotions?: number | undefined
+  readonly knownPromotions?: number | undefined
   /** Whether the node has announced itself and has not been declared down since. */
   readonly isRunning: boolean
   /** The members of the same lineage that the node can reach. */

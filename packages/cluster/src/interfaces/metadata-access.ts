@@ -63,6 +63,8 @@ export interface ClusterStatus {
   readonly lineage: Lineage
   /** Whether clients are refused until the cluster is reachable again. */
   readonly isPaused: boolean
+  /** The forced promotions of the lineage. */
+  readonly promotions: number
   /** Whether the node serves clients although neither a majority nor another lineage is reachable (`ignore`). */
   readonly servesAlone: boolean
   /** Reachable members that follow another lineage, because a partition has not healed yet. */

@@ -199,7 +199,8 @@ export class MembershipCoordinator {
       const kind = this.#kindOf(id)
       if (kind === 'unknown') return unavailable(answer, PARTITIONED_TEXT)
       const lineages = metadata.lineages.map(({ lineage, since }) => ({ lineage, since }))
-      if (kind === 'stranger') return this.#reply<RejoinAnswer>(answer, { kind, lineages })
+      const history = { lineages, promotions: this.#host.promotions.reported.promotions }
+      if (kind === 'stranger') return this.#reply<RejoinAnswer>(answer, { kind, ...history })
       const record = recording === 'notBegun' ? this.#missingSplitRecord(question) : undefined
       if (record !== undefined) {
         recording = 'pending'
@@ -212,7 +213,7 @@ export class MembershipCoordinator {
       const keepsLog = position !== undefined && mayFollow(metadata, id, lineage, position)
       if (!keepsLog && this.#endAbsences(question)) return 'again'
       if (!node.configuration.voters.includes(id)) {
-        return this.#reply<RejoinAnswer>(answer, { kind: 'come', ...this.#whereTo(), lineages, keepsLog })
+        return this.#reply<RejoinAnswer>(answer, { kind: 'come', ...this.#whereTo(), ...history, keepsLog })
       }
       if (this.#host.changeVoters({ kind: 'demoteVoter', peer: id })) log.info('rejoining voter demoted', { id })
       return 'again'
@@ -238,6 +239,7 @@ export class MembershipCoordinator {
     const { metadata } = this.#host
     const member = metadata.member(id)
     const isEarlier = lineage === FOUNDING_LINEAGE || metadata.lineages.some((one) => one.lineage === lineage)
+    if (member?.isStandby === true) return undefined // A standby member leads no queue, and serves no client.
     if (member === undefined || (isEarlier && isRunning !== true) || !this.#startsLineages()) return undefined
     const record = possibleSplitRecord(member)
     return metadata.parameter(record)?.value === record.value ? undefined : record
@@ -246,7 +248,8 @@ export class MembershipCoordinator {
   #membership(id: NodeId, answer: (reply: Result<MembershipAnswer, string>) => void): void {
     this.#host.barrier((error) => {
       const kind = error === undefined ? this.#kindOf(id) : 'unknown'
-      answer(ok({ kind, members: this.#members() }))
+      const { lineage, promotions } = this.#host
+      answer(ok({ kind, members: this.#members(), ...(promotions.own > 0 && { lineage, promotions: promotions.own }) }))
     })
   }
 

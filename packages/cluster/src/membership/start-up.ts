@@ -4,6 +4,8 @@
  *
  * A standby member needs only the entries that its own log records as committed (LEARNER-2). A primary node does not
  * wait for the answer of a standby member (LEARNER-4).
+ *
+ * PROMOTE-7 A primary node waits briefly for the standby members' heartbeats, because their site may have been promoted.
  */
 
 import { fail, type NodeId, type NodeName, ok, type Result, type Timer } from '@warren/kernel'
@@ -112,6 +114,12 @@ export class StartUp {
   #handleAnswer(peer: Peer, { from, payload }: Answer): void {
     const answer = MEMBERSHIP.answer.decode(payload)
     if (!answer.ok) return
+    if (from.id === peer.id) {
+      // Between lineages with different promotions, `PartitionMerge` decides (PROMOTE-6).
+      this.#host.promotions.learn(answer.value)
+      if (this.#host.promotions.leadOf(answer.value) !== 0) return
+    }
+
     if (answer.value.kind === 'member') {
       this.#unanswered.clear()
       this.#host.learned(answer.value.members)
@@ -134,7 +142,13 @@ export class StartUp {
 
     const startsAlone = isStandby(self.id) && !this.#options.needsLeader && isWhole() && !isReplaying()
     const isAnswered = [...this.#unanswered].every(isStandby)
-    if ((this.#isCaughtUp || startsAlone) && isAnswered) this.#finish(ok(undefined))
+    if ((this.#isCaughtUp || startsAlone) && isAnswered && !this.#mayBeOutranked()) this.#finish(ok(undefined))
+  }
+
+  /** PROMOTE-1, PROMOTE-7. A standby member serves no client, so it need not wait. */
+  #mayBeOutranked(): boolean {
+    const { self, metadata, promotions, isStandby, awaitsHeartbeats } = this.#host
+    return !isStandby(self.id) && (promotions.isOutranked || awaitsHeartbeats(metadata.standbyMembers()))
   }
 
   /**

@@ -14,10 +14,13 @@
  *
  * A node never joins a lineage that lacks changes which the node has forgotten, because they could not be merged
  * (MERGE-1 in the model's prepare-merge.ts). Every way into another lineage passes that check in `#askToJoin`.
+ *
+ * PROMOTE-6 Those rules apply only between lineages with equal promotions (decision 0069). A node joins a lineage with
+ * more promotions at once, whatever its own side has, has removed or has forgotten. It never joins one with fewer.
  */
 
 import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, forkIndex } from '@warren/model'
+import { FEATURE_FLAG_NAMES, FOUNDING_LINEAGE } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { ownLogPosition } from '../membership/follow-lineage.ts'
@@ -40,6 +43,18 @@ import {
   type YieldQuestion,
 } from '../protocol/partition-messages.ts'
 import { answerPeers, askPeer } from '../protocol/request-type.ts'
+import {
+  figuresOf,
+  isAhead,
+  isMember,
+  isOnThisSide,
+  isRemovedSide,
+  logForgottenChanges,
+  peersInOtherLineages,
+  promotedPeers,
+  reachesMajority,
+  wouldLoseChanges,
+} from './side-rules.ts'
 
 export interface PartitionMergeEvents {
   /** Called once when the node must stop, discard its Raft state and start in another lineage. */
@@ -49,6 +64,8 @@ export interface PartitionMergeEvents {
 }
 
 const ROUND_MS = 500
+/** The clients of a promoted site wait until its nodes have followed the starter, which restarts meanwhile. */
+const PROMOTED_ROUND_MS = 100
 /** How long a losing side tries to join the winner. */
 const YIELD_MS = 10_000
 /** A losing side gives up sooner if no node of the winning lineage is reachable: that side may have yielded too. */
@@ -81,14 +98,16 @@ export class PartitionMerge {
     this.#host = host
     this.#events = events
     answerPeers(host.requests, SIDE, (_question, answer) => this.#tellSide(answer))
-    answerPeers(host.requests, YIELD, ({ to }, answer, from) => {
+    answerPeers(host.requests, YIELD, ({ to, promotions }, answer, from) => {
       const respond = (isRefused: boolean | undefined) => {
         if (isRefused === undefined) return answer({ ok: false, error: 'the winning side did not respond' })
         if (!isRefused) this.#mustYield(to)
         answer(ok({ isRefused }))
       }
       // A node of this side forwards the request only after its own check.
-      if (this.#apartFrom.has(to)) respond(true)
+      if (host.promotions.leadOf({ promotions }) < 0)
+        answer(fail('this side has more promotions')) // PROMOTE-6
+      else if (this.#apartFrom.has(to)) respond(true)
       else if (host.canReach(from)) respond(false)
       else if (host.isApplyingMembers()) answer({ ok: false, error: 'a membership change is being applied' })
       else this.#checkRemoved(from, respond)
@@ -131,7 +150,7 @@ export class PartitionMerge {
 
   /** Whether this side has lost, so that no node may join it. */
   get isYielding(): boolean {
-    return this.#yield !== undefined
+    return this.#yield !== undefined || this.#host.promotions.isOutranked
   }
 
   /** Whether the lineage has removed this side, or cannot be merged with it. */
@@ -151,6 +170,12 @@ export class PartitionMerge {
     this.#minoritySinceMs = reachesMajority(host) ? undefined : (this.#minoritySinceMs ?? nowMs)
     if (this.#yield !== undefined && nowMs >= this.#yield.untilMs) this.#yield = undefined
     if (this.#isOver || this.#isAsking || nowMs < this.#roundAtMs || host.isApplyingMembers()) return
+    if (host.promotions.isOutranked) {
+      this.#roundAtMs = nowMs + PROMOTED_ROUND_MS
+      this.#askToJoin(promotedPeers(host)) // PROMOTE-6
+      return
+    }
+
     this.#roundAtMs = nowMs + ROUND_MS
     if (this.#yield !== undefined) {
       const { to, untilMs } = this.#yield
@@ -249,7 +274,7 @@ export class PartitionMerge {
       if (!isSeparate) this.#mustYield(theirs.lineage)
       return
     }
-    const question: YieldQuestion = { to: ours.lineage }
+    const question: YieldQuestion = { to: ours.lineage, promotions: ours.promotions }
     // The asked node forwards the decision, because its leader may have joined after the partition and be unknown here.
     for (const id of new Set([asked, theirs.leader])) {
       host.query(id, YIELD, question, (answer) => {
@@ -273,7 +298,7 @@ export class PartitionMerge {
     if (this.#isOver || this.#yield !== undefined || to === host.lineage || this.#apartFrom.has(to)) return
     this.#yield = { to, untilMs: host.clock.nowMs() + YIELD_MS }
     this.#roundAtMs = Number.NEGATIVE_INFINITY
-    const question: YieldQuestion = { to }
+    const question: YieldQuestion = { to, promotions: host.promotions.reported.promotions }
     if (host.node.role === 'leader') {
       for (const { id } of host.peers()) if (host.canReach(id)) this.#tellToYield(id, question)
     } else if (host.hasLeader()) {
@@ -311,6 +336,10 @@ export class PartitionMerge {
       this.#isAsking = false
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind === 'come' && answer.lineage === host.lineage) return
+      const lead = host.promotions.leadOf(answer)
+      if (lead < 0) return // PROMOTE-6
+      if (lead > 0) return this.#joinPromoted(other.id, answer)
+
       // A node that does not belong to this cluster would also answer 'stranger'.
       if (answer.kind === 'stranger' && this.#yield === undefined && !isMember(host, other.id)) return
       // A node that the other side has removed does not join it, but stops.
@@ -318,8 +347,14 @@ export class PartitionMerge {
       if (!isRemoved && wouldLoseChanges(host, answer)) this.#stayApart(answer)
       else if (answer.kind === 'stranger') this.#handleNotListed(other.id, answer)
       else if (answer.keepsLog === true) this.#followInPlace(question, answer.lineage)
-      else this.#follow(answer)
+      else this.#follow(answer, answer)
     })
+  }
+
+  /** PROMOTE-6 */
+  #joinPromoted(asked: NodeId, answer: Exclude<RejoinAnswer, { kind: 'unavailable' }>): void {
+    if (answer.kind === 'come') this.#follow(answer, answer)
+    else this.#handleNotListed(asked, answer)
   }
 
   /** The answer holds only for the position in the question. If this node has moved on, the next round asks again. */
@@ -347,11 +382,15 @@ export class PartitionMerge {
     )
   }
 
-  #follow({ lineage, members }: Superseded): void {
+  #follow({ lineage, members }: Superseded, answer: RejoinAnswer): void {
     const host = this.#host
+    const { promotions } = answer
     this.#isOver = true
-    host.log.warn('partition healed: rejoining the winning side', { from: host.lineage, to: lineage })
-    this.#events.superseded({ lineage, members: members.filter(({ id }) => id !== host.self.id) })
+    const isPromoted = host.promotions.leadOf({ promotions }) > 0
+    if (isPromoted) host.log.warn('a site was promoted: following it', { from: host.lineage, to: lineage })
+    else host.log.warn('partition healed: rejoining the winning side', { from: host.lineage, to: lineage })
+    if (isPromoted && wouldLoseChanges(host, answer)) logForgottenChanges(host, answer)
+    this.#events.superseded({ lineage, promotions, members: members.filter(({ id }) => id !== host.self.id) })
   }
 
   /**
@@ -360,7 +399,8 @@ export class PartitionMerge {
    */
   #handleNotListed(asked: NodeId, rejoinAnswer: RejoinAnswer): void {
     const host = this.#host
-    const joined = host.metadata.recentJoinOf(host.self.id)
+    const isPromoted = host.promotions.leadOf(rejoinAnswer) > 0 // PROMOTE-6
+    const joined = isPromoted ? host.metadata.joinOf(host.self.id) : host.metadata.recentJoinOf(host.self.id)
     if (joined === undefined) {
       this.#isOver = true
       host.log.warn('the other side of a partition has removed this node: stopping', { from: host.lineage })
@@ -376,8 +416,8 @@ export class PartitionMerge {
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind !== 'refused') {
         // This side may have forgotten a change while the request was pending.
-        if (wouldLoseChanges(host, rejoinAnswer)) this.#stayApart(rejoinAnswer)
-        else this.#follow(answer)
+        if (!isPromoted && wouldLoseChanges(host, rejoinAnswer)) this.#stayApart(rejoinAnswer)
+        else this.#follow(answer, rejoinAnswer)
         return
       }
       this.#isOver = true
@@ -407,70 +447,7 @@ export class PartitionMerge {
       running,
       joined: host.metadata.recentJoinOf(id),
     }))
-    return { lineage, leader, connections, nodes, firstName, members, apartFrom: [...this.#apartFrom] }
+    const { promotions } = host.promotions.reported
+    return { lineage, promotions, leader, connections, nodes, firstName, members, apartFrom: [...this.#apartFrom] }
   }
-}
-
-function figuresOf({ members: _members, apartFrom: _apartFrom, ...figures }: SideAnswer): SideAnswer {
-  return figures
-}
-
-/**
- * Whether the other side runs a node that this side has removed, or lists one and no member that this side is missing.
- * A removed node is a non-member whose join this side has applied; a join that is no longer recorded had reached all
- * members. An older version sends no list, so the safe answer is true.
- */
-function isRemovedSide(host: ClusterHost, { members }: SideAnswer): boolean {
-  if (members === undefined) return true
-  const { metadata } = host
-  const removed = members.filter(({ id, joined }) => {
-    if (metadata.member(id) !== undefined) return false
-    return joined === undefined || (joined.index <= metadata.appliedIndex && metadata.includes(joined))
-  })
-  const listsMissingMember = members.some(({ id }) => metadata.member(id) !== undefined && !isOnThisSide(host, id))
-  return listsMissingMember ? removed.some(({ running }) => running !== false) : removed.length > 0
-}
-
-/**
- * Whether this node has forgotten changes that the responder's history lacks. An older version does not describe its
- * history. A side forgets such changes once it misses no disc node of the other side, so that is checked instead.
- */
-function wouldLoseChanges(host: ClusterHost, answer: RejoinAnswer): boolean {
-  const { metadata } = host
-  if (answer.lineages !== undefined) return metadata.forgottenUpTo >= forkIndex(metadata.lineages, answer.lineages)
-  if (answer.kind !== 'come' || metadata.forgottenUpTo < (metadata.lineages.at(-1)?.since ?? 1)) return false
-  return !answer.members.some(({ id }) => metadata.member(id)?.role === 'disc' && !isOnThisSide(host, id))
-}
-
-function isOnThisSide(host: ClusterHost, id: NodeId): boolean {
-  return id === host.self.id || host.canReach(id)
-}
-
-/** Whether this lineage can elect a leader from the reachable voters. */
-function reachesMajority(host: ClusterHost): boolean {
-  const { voters } = host.node.configuration
-  const reachable = voters.filter((id) => id === host.self.id || host.canReach(id as NodeId))
-  return reachable.length * 2 > voters.length
-}
-
-/** Whether the peer is running in a lineage of a later generation. */
-function isAhead(host: ClusterHost, id: NodeId): boolean {
-  const vitals = host.vitals(id)
-  return vitals?.isRunning === true && vitals.generation > host.ownVitals().generation
-}
-
-/**
- * The reachable peers of other lineages, including non-members. A standby member only follows a side, so it counts only
- * once it runs as a primary node there (LEARNER-4).
- */
-function peersInOtherLineages(host: ClusterHost): readonly Peer[] {
-  return host.peers().filter(({ id }) => {
-    const vitals = host.vitals(id)
-    return vitals !== undefined && vitals.lineage !== host.lineage && (vitals.isRunning || !host.isStandby(id))
-  })
-}
-
-function isMember(host: ClusterHost, id: NodeId): boolean {
-  // A node that starts with a blank log knows no members yet, so all of its contacts count.
-  return host.metadata.member(host.self.id) === undefined || host.metadata.member(id) !== undefined
 }

@@ -12,6 +12,7 @@ import { PartitionMerge, type PartitionMergeEvents } from './partition-merge.ts'
 import { PartitionPolicy, type PartitionView } from './partition-policy.ts'
 import { QuorumLossAdvice } from './quorum-loss-advice.ts'
 import { SideElection } from './side-election.ts'
+import { SitePromotion } from './site-promotion.ts'
 
 export interface PartitionEvents extends PartitionMergeEvents {
   /** The application must close its client listeners and connections, but keeps running. */
@@ -28,6 +29,7 @@ export interface PartitionEvents extends PartitionMergeEvents {
 const REFUSE_MS = 2000
 
 export class PartitionMonitor {
+  readonly promotion: SitePromotion
   readonly #host: ClusterHost
   readonly #handling: PartitionHandling
   readonly #events: PartitionEvents
@@ -51,10 +53,11 @@ export class PartitionMonitor {
     this.#quorumAdvice = new QuorumLossAdvice(host)
     const isCutOff = () => this.#policy.isCutOff
     this.#election = new SideElection(host, isCutOff, () => this.#startOwnLineage())
+    this.promotion = new SitePromotion(host, () => this.#election.position())
   }
 
   get isPaused(): boolean {
-    return this.#policy.isPaused
+    return this.#policy.isPaused || this.#host.promotions.isOutranked
   }
 
   get isCutOff(): boolean {
@@ -110,7 +113,12 @@ export class PartitionMonitor {
   tick(nowMs: number, isRunning: boolean): void {
     this.#partitionMerge.tick(nowMs, isRunning)
     this.#quorumAdvice.tick(nowMs, () => this.#election.position())
-    if (!isRunning) return
+    this.promotion.tick(nowMs)
+    if (isRunning) this.applyPolicy(nowMs)
+  }
+
+  /** Also called between ticks, as soon as a running node is outranked (PROMOTE-1). */
+  applyPolicy(nowMs: number): void {
     const action = this.#policy.step(this.#view(), nowMs)
     this.#noteCutOff(nowMs)
     if (action === 'pause') this.#events.paused()
@@ -168,6 +176,7 @@ export class PartitionMonitor {
     const { voters } = node.configuration
     const votersReachable = voters.filter((id) => id === self.id || this.#host.canReach(id as NodeId)).length
     return {
+      isOutranked: this.#host.promotions.isOutranked,
       isDisc: self.role === 'disc',
       discNodes,
       voters: voters.length,

@@ -56,6 +56,10 @@ export class PartitionNotifier implements PartitionEvents {
     else this.#tell({ kind: 'superseded', ...by })
   }
 
+  outranked(knownPromotions: number): void {
+    this.#tell({ kind: 'outranked', knownPromotions })
+  }
+
   expelled(): void {
     const { self, standing, startUp } = this.#options
     const starting = startUp()
@@ -72,10 +76,12 @@ export class PartitionNotifier implements PartitionEvents {
  * - `paused`: refuse clients, but keep everything else running.
  * - `resumed`: serve clients again.
  * - `refusing`: nothing can be committed.
+ * - `outranked`: store the count, because the node must never serve in this lineage again (PROMOTE-2).
  * - `superseded`: stop, discard the Raft state and start as a member of the given lineage.
  */
 export type PartitionEvent =
   | { readonly kind: 'paused' }
   | { readonly kind: 'resumed' }
   | { readonly kind: 'refusing'; readonly isRefusing: boolean }
+  | { readonly kind: 'outranked'; readonly knownPromotions: number }
   | ({ readonly kind: 'superseded' } & Superseded)

@@ -6,6 +6,8 @@ import type { NodeName } from '@warren/kernel'
 import { effectiveHandling, type PartitionHandling, startsLineages } from './partition-handling.ts'
 
 export interface PartitionView {
+  /** Whether the node knows of a lineage with more promotions. */
+  readonly isOutranked: boolean
   readonly isDisc: boolean
   readonly discNodes: number
   readonly voters: number
@@ -57,7 +59,7 @@ export class PartitionPolicy {
       handling.kind === 'pauseIfAllDown'
         ? isOver(this.#unlistedSinceMs, SETTLE_MS, nowMs)
         : handling.kind === 'pauseMinority' && this.#isCutOff
-    if (mustPause) return this.#turnTo(true)
+    if (mustPause || view.isOutranked) return this.#turnTo(true) // PROMOTE-1
     if (this.#isPaused) {
       // Resuming needs a leader, because the other nodes may have continued without this one.
       const mayResume = handling.kind === 'pauseIfAllDown' ? this.#unlistedSinceMs === undefined : view.hasLeader

@@ -69,6 +69,11 @@ export class SideElection {
 /** Whether `other` is cut off too and `own` is the better candidate. */
 function isBehind(other: Candidate, own: Candidate, lineage: Lineage): boolean {
   if (!other.isCutOff || other.lineage !== lineage) return false
+  return hasShorterLog(other, own)
+}
+
+/** Compares the logs as a Raft election does. Of two equal logs, the one of the lower name counts as longer. */
+export function hasShorterLog(other: Candidate, own: Candidate): boolean {
   if (other.term !== own.term) return other.term < own.term
   if (other.index !== own.index) return other.index < own.index
   return other.name > own.name

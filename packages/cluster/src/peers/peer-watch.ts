@@ -45,6 +45,8 @@ interface PeerWatchOptions {
   readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** Called when this node suspects a peer that has exited, or when a peer reports fewer reachable members. */
   readonly onLoss: () => void
+  /** Called with each heartbeat, before the listeners learn that its sender is reachable. */
+  readonly onVitals: (vitals: PeerVitals) => void
   readonly lineage: () => Lineage
   readonly ownVitals: () => PeerVitals
 }
@@ -204,21 +206,11 @@ export class PeerWatch {
   }
 
   #handleHeartbeat(id: NodeId, heartbeat: Heartbeat): void {
-    const {
-      incarnation,
-      name,
-      host,
-      clusterPort,
-      lineage,
-      generation,
-      isRunning,
-      reachableNodes,
-      connections,
-      alarms,
-      vhostAlarms,
-    } = heartbeat
+    const { kind: _kind, sequence: _sequence, incarnation, name, host, clusterPort, ...vitals } = heartbeat
+    const { lineage, reachableNodes } = vitals
     const before = this.#vitals.get(id)
-    this.#vitals.set(id, { lineage, generation, isRunning, reachableNodes, connections, alarms, vhostAlarms })
+    this.#vitals.set(id, vitals)
+    this.#options.onVitals(vitals)
     if (before !== undefined && before.lineage !== lineage) this.#sideChanged(id)
     const isAddress = host !== '' && clusterPort > 0
     if (isAddress && this.#book.recordHeartbeat({ id, name, host, clusterPort }, this.#options.clock.nowMs()))

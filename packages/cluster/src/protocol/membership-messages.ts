@@ -48,6 +48,9 @@ export interface MembershipQuestion {
 export interface MembershipAnswer {
   readonly kind: 'member' | 'stranger' | 'unknown'
   readonly members: readonly Peer[]
+  /** The responder's lineage and its forced promotions. Both are absent if there are none. */
+  readonly lineage?: Lineage
+  readonly promotions?: number
 }
 
 /** Announces a planned stop and asks the leader to ensure a quorum without this node. */
@@ -108,6 +111,7 @@ export const MEMBERSHIP: RequestType<MembershipQuestion, MembershipAnswer> = {
   name: 'cluster.membership',
   question: jsonObject(({ id }) => isText(id)),
   answer: jsonObject((answer) => {
+    if (!Number.isInteger(answer.promotions ?? 0)) return false
     return isOneOf(answer, ['member', 'stranger', 'unknown']) && arePeers(answer.members)
   }),
   timeoutMs: 5000,

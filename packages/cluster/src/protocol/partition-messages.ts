@@ -22,6 +22,8 @@ export interface PositionAnswer {
 /** The figures by which two sides are compared. `leader` is null if the side has none or is yielding. */
 export interface SideAnswer {
   readonly lineage: Lineage
+  /** The forced promotions of the lineage. Absent if there are none, here and in the messages below. */
+  readonly promotions?: number | undefined
   readonly leader: NodeId | null
   readonly connections: number
   readonly nodes: number
@@ -38,6 +40,7 @@ export interface SideAnswer {
 
 export interface YieldQuestion {
   readonly to: Lineage
+  readonly promotions?: number | undefined
 }
 export interface YieldAnswer {
   /** True if the responder's side has removed the winning side, and therefore does not join it. */
@@ -71,6 +74,7 @@ export type RejoinAnswer = (
 ) & {
   /** The lineages of the responder's history after the founding one. Older versions omit them. */
   readonly lineages?: readonly LineageStart[]
+  readonly promotions?: number | undefined
 }
 
 /** Asks a disc node of the same lineage for its log position. */
@@ -87,11 +91,11 @@ export const POSITION: RequestType<undefined, PositionAnswer> = {
 export const SIDE: RequestType<undefined, SideAnswer> = {
   name: 'cluster.side',
   question: NO_PAYLOAD,
-  answer: jsonObject(({ lineage, connections, nodes, firstName, members = [], apartFrom = [] }) => {
+  answer: jsonObject(({ lineage, connections, nodes, firstName, members = [], apartFrom = [], promotions = 0 }) => {
     if (!Array.isArray(apartFrom)) return false
     if (!Array.isArray(members) || !members.every((one) => typeof one?.id === 'string' && hasValidJoin(one)))
       return false
-    return [lineage, connections, nodes].every(Number.isInteger) && typeof firstName === 'string'
+    return [lineage, connections, nodes, promotions].every(Number.isInteger) && typeof firstName === 'string'
   }),
   timeoutMs: 3000,
 }
@@ -99,7 +103,7 @@ export const SIDE: RequestType<undefined, SideAnswer> = {
 /** Tells the losing side to join the other lineage. Its leader forwards the request to its members. */
 export const YIELD: RequestType<YieldQuestion, YieldAnswer> = {
   name: 'cluster.yield',
-  question: jsonObject(({ to }) => Number.isInteger(to)),
+  question: jsonObject(({ to, promotions = 0 }) => Number.isInteger(to) && Number.isInteger(promotions)),
   answer: jsonObject(({ isRefused = false }) => typeof isRefused === 'boolean'),
   timeoutMs: 3000,
 }
@@ -109,6 +113,7 @@ export const REJOIN: RequestType<RejoinQuestion, RejoinAnswer> = {
   name: 'cluster.rejoin',
   question: jsonObject(({ id, position }) => typeof id === 'string' && id !== '' && isAbsentOrPosition(position)),
   answer: jsonObject((answer) => {
+    if (!Number.isInteger(answer.promotions ?? 0)) return false
     if (answer.lineages !== undefined && !areLineages(answer.lineages)) return false
     return answer.kind === 'come' ? hasMembersAndLineage(answer) : answer.kind === 'stranger' || isUnavailable(answer)
   }),
@@ -125,8 +130,13 @@ export function areLineages(value: unknown): value is readonly LineageStart[] {
   return Array.isArray(value) && value.every((one) => Number.isInteger(one?.lineage) && Number.isInteger(one?.since))
 }
 
-/** Whether `a` wins, by RabbitMQ's autoheal rule: most client connections, then most nodes, then a fixed order. */
+/**
+ * Whether `a` wins: by more promotions (PROMOTE-6), and then by RabbitMQ's autoheal rule of most client connections, most
+ * nodes and a fixed order.
+ */
 export function winsOver(a: SideAnswer, b: SideAnswer): boolean {
+  const lead = (a.promotions ?? 0) - (b.promotions ?? 0)
+  if (lead !== 0) return lead > 0
   if (a.connections !== b.connections) return a.connections > b.connections
   if (a.nodes !== b.nodes) return a.nodes > b.nodes
   return a.firstName < b.firstName
@@ -134,6 +144,8 @@ export function winsOver(a: SideAnswer, b: SideAnswer): boolean {
 
 export interface Superseded {
   readonly lineage: Lineage
+  /** The forced promotions of that lineage. With more than the node's own, the node's primary site was lost. */
+  readonly promotions?: number | undefined
   /** The members to dial in the new lineage. */
   readonly members: readonly Peer[]
 }

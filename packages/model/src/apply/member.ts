@@ -49,6 +49,7 @@ export function decideAddMember(state: MetadataState, command: AddMember): Decis
       machine: undefined,
       site,
       isStandby,
+      ...(state.standbySite !== undefined && { joinedAt: target.index }),
     })
     if (!isFirstStandby) return
 

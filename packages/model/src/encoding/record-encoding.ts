@@ -81,6 +81,7 @@ export function readMember(message: Read<'Member'>): MemberRecord {
     machine: message.machine ?? undefined,
     site: message.site ?? DEFAULT_SITE,
     isStandby: message.isStandby,
+    ...(wireInteger(message.joinedAt) > 0 && { joinedAt: wireInteger(message.joinedAt) }),
   }
 }
 

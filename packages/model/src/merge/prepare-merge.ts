@@ -2,8 +2,8 @@
  * Selects the definitions that a node from the losing side of a partition proposes on the winning side.
  *
  * MERGE-1 Definitions are merged only if both sides remember all their changes since the fork. A losing side that does
- * not stays a separate cluster (`PartitionMerge`). If the winning side does not, an outdated definition cannot be told
- * from a new one, so only revocations of access are proposed.
+ * not stays a separate cluster (`PartitionMerge`), unless the other side was promoted: it then proposes the rest. If
+ * the winning side does not, an outdated definition cannot be told from a new one, so only revocations of access are proposed.
  * MERGE-2 No merge leaves a user that either side deleted, or a password that either side replaced. If both sides
  * changed a user or its permissions, it keeps only the tags and permissions that both allow (revoked-access.ts).
  */
@@ -13,6 +13,7 @@ import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recrea
 import type { MergeDefinition } from '../schema/command.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import type { MetadataState } from '../state/state.ts'
+import { mayHarmQueues } from './promoted-site.ts'
 import { withNamesFreedFirst, withOwnUids } from './queue-copies.ts'
 import { asRevocation, grantsToReplacement, liftsRestriction } from './revoked-access.ts'
 import { withPositionsFirst } from './shovel-positions.ts'
@@ -21,6 +22,8 @@ import { withPositionsFirst } from './shovel-positions.ts'
 export interface MergeOrigin {
   readonly lineages: readonly LineageStart[]
   readonly appliedIndex: number
+  /** As in `SitesRecord`. Older versions omit it. */
+  readonly promotions?: number
   /** For each recently changed user, the password hashes that were replaced. */
   readonly formerPasswords: readonly (readonly [user: string, hashes: readonly string[]])[]
 }
@@ -29,15 +32,16 @@ export interface PreparedMerge {
   readonly proposed: readonly MergeDefinition[]
   /** The part of `proposed` that overrides the winning side (MERGE-2). */
   readonly revocations: readonly MergeDefinition[]
-  /** The definitions that may be new to the winning side, but cannot be merged safely (MERGE-1). */
+  /** The definitions that may be new to the winning side, but cannot be merged safely (MERGE-1, MERGE-3). */
   readonly skipped: readonly MergeDefinition[]
 }
 
-export function mergeOriginOf({ lineages, recent }: MetadataState, appliedIndex: number): MergeOrigin {
+export function mergeOriginOf({ lineages, recent, sites }: MetadataState, appliedIndex: number): MergeOrigin {
   const formerPasswords = [...recent.values()].flatMap(({ command, formerPasswords: hashes }) =>
     hashes !== undefined && 'name' in command ? [[command.name, hashes] as const] : [],
   )
-  return { lineages: lineages.map(({ lineage, since }) => ({ lineage, since })), appliedIndex, formerPasswords }
+  const starts = lineages.map(({ lineage, since }) => ({ lineage, since }))
+  return { lineages: starts, appliedIndex, promotions: sites.promotions, formerPasswords }
 }
 
 /** `origin` is undefined if an older version saved the definitions. */
@@ -52,6 +56,7 @@ export function prepareMerge(
   const isBehind = origin !== undefined && origin.appliedIndex < fork
   if (isBehind && recent.sharedUpTo > origin.appliedIndex) return { proposed: [], revocations: [], skipped: [] }
   const isOutdated = recent.sharedUpTo >= fork
+  const isSiteLoss = (origin?.promotions ?? 0) < state.sites.promotions
   const formerPasswords = new Map(origin?.formerPasswords)
   const known = definitions.filter((definition) => recent.hasLastChangeOf(definition))
   const knownChanges = new Set(
@@ -71,7 +76,7 @@ export function prepareMerge(
     const revocation = isConflict || isOutdated ? asRevocation(state, merged, user) : undefined
     const widensAccess =
       liftsRestriction(state, command, fork) || grantsToReplacement(state, command, fork, knownChanges)
-    const isSafe = !isOutdated && !widensAccess
+    const isSafe = !isOutdated && !widensAccess && !(isSiteLoss && mayHarmQueues(state, merged))
     if (revocation !== undefined) revocations.push(revocation)
     if (revocation !== undefined || isSafe) proposed.push(revocation ?? merged)
     else if (!recent.hasLastChangeOf(merged)) skipped.push(merged)

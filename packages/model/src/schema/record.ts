@@ -396,6 +396,11 @@ export interface MemberRecord {
   readonly isDraining: boolean
   /** The flags that the node's latest incarnation supports. */
   readonly featureFlags: readonly string[]
+  /**
+   * The Raft index of the join, if the member joined a cluster that had a standby site. It tells a node that joined a lost
+   * site from one that the promoted site has removed, however long the sites were apart.
+   */
+  readonly joinedAt?: number
   /** The node's failure domains, from its configuration. See state/spread.ts. */
   readonly zone: string | undefined
   readonly machine: string | undefined

@@ -14,7 +14,7 @@ import type {
   QueueError,
   StreamDamageFacts,
 } from '@warren/broker'
-import type { ForgetError, PartitionHandling, Unavailable } from '@warren/cluster'
+import type { ForgetError, PartitionHandling, PromotionRequest, PromotionResult, Unavailable } from '@warren/cluster'
 import type { Incarnation, NodeId, NodeName, QueueUid, Result, Scheduler, Timers } from '@warren/kernel'
 import type {
   Command,
@@ -113,6 +113,8 @@ export type ForceRefusal =
   /** The node to forget is not a known member. */
   | { readonly kind: 'notMember' }
   | { readonly kind: 'ramNodeOrOthersRun' }
+  /** A standby member, or a node of a former primary site that knows of a promotion. */
+  | { readonly kind: 'needsPromotion' }
 
 /** The clients of this node. */
 export type ClientControl = Pick<
@@ -280,6 +282,11 @@ export interface NodeControl {
    * with it.
    */
   forceBoot(forget?: NodeName): Promise<Result<void, ForceRefusal>>
+  /**
+   * Promotes this node's standby site by force, or reports what that would do. It also works while the application
+   * starts. The application restarts during the call, which takes at most about 50 s.
+   */
+  promoteSite(request: PromotionRequest): Promise<PromotionResult>
   /** Ends the process once open control calls have been answered. The application must be stopped. */
   stop(): void
   /** Resolves to the state as soon as it is `running`, or after `timeoutMs`. */

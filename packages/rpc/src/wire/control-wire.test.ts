@@ -64,6 +64,8 @@ const messages: readonly ControlMessage[] = [
     clusterPort: 25672,
     lineage: 7 as Lineage,
     generation: 2,
+    promotions: 1,
+    knownPromotions: 2,
     isRunning: true,
     reachableNodes: ['b' as NodeId],
     connections: 3,

@@ -39,10 +39,12 @@ function toWire(message: ControlMessage | AskMessage): warren.peer.Envelope.$Pro
     case 'raft':
       return { raft: { ...raftToWire(message.message), lineage: message.lineage } }
     case 'heartbeat': {
-      const { alarms, reachableNodes, vhostAlarms = [] } = message
+      const { alarms, reachableNodes, vhostAlarms = [], promotions = 0, knownPromotions = 0 } = message
       return {
         heartbeat: {
           ...message,
+          promotions,
+          knownPromotions,
           alarms: [...alarms],
           reachableNodes: [...reachableNodes],
           vhostAlarms: [...vhostAlarms],
@@ -76,9 +78,11 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
     }
     case 'heartbeat': {
       const { name, lineage, reachableNodes, alarms, vhostAlarms } = envelope.heartbeat
+      const counts = withDefaults(envelope.heartbeat, { promotions: 0, knownPromotions: 0 })
       return {
         kind: 'heartbeat',
         ...withDefaults(envelope.heartbeat, HEARTBEAT_DEFAULTS),
+        ...(counts.knownPromotions > 0 && counts),
         name: (name ?? '') as NodeName,
         lineage: lineageFromWire(lineage),
         reachableNodes: (reachableNodes ?? []) as NodeId[],

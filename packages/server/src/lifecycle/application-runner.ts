@@ -4,11 +4,22 @@
  *
  *   stopped -> booting -> running -> stopping -> stopped
  */
-import type { DeclaredDown, MetadataService, PartitionEvent } from '@warren/cluster'
-import { type Disk, DiskFullError, fail, type Log, ok, type Result, retryWhileFull, type Timers } from '@warren/kernel'
+import type { DeclaredDown, MetadataService, PartitionEvent, PromotionRequest, PromotionResult } from '@warren/cluster'
+import {
+  type Clock,
+  type Disk,
+  DiskFullError,
+  fail,
+  type Log,
+  ok,
+  type Result,
+  retryWhileFull,
+  type Timers,
+} from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
 import type { Identity } from './identity-file.ts'
 import type { IdentityStore, LeftHistory } from './identity-store.ts'
+import { promoteSite } from './standby/promote-site.ts'
 import type { ApplicationCore, ApplicationRefusal, CoreOptions } from './start-order.ts'
 import { sleep } from './waits.ts'
 
@@ -36,11 +47,15 @@ type AppLife<App, Control> =
   | Booting
   | Running<App, Control>
 
-export type StartOptions = Pick<CoreOptions, 'contacts' | 'lineage' | 'forced' | 'onMetadata' | 'onFailure'>
+export type StartOptions = Pick<
+  CoreOptions,
+  'contacts' | 'lineage' | 'promotions' | 'forced' | 'onMetadata' | 'onFailure'
+>
 
 interface RunnerOptions<App, Control> extends Pick<CoreOptions, 'describeError'> {
   readonly identity: IdentityStore
   readonly disk: Disk
+  readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
   /** Runs before the start is counted: forms or joins a cluster, and returns the forced start that is due, if any. */
@@ -70,6 +85,17 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
 
   get state(): AppLife<App, Control> {
     return this.#state
+  }
+
+  get isRunning(): boolean {
+    return this.#state.kind === 'running'
+  }
+
+  /** The metadata service of the application, while it starts or runs. */
+  get service(): MetadataService | undefined {
+    const state = this.#state
+    if (state.kind === 'running') return state.application.metadata
+    return state.kind === 'booting' ? state.service : undefined
   }
 
   start(): Promise<Result<void, StartRefusal>> {
@@ -111,6 +137,12 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     })
   }
 
+  /** Promotes this node's site by force. The application may be running, or waiting for other nodes in its start. */
+  async promoteSite(request: PromotionRequest): Promise<PromotionResult> {
+    if (this.#state.kind === 'stopped') return fail({ kind: 'unavailable', text: 'the application is stopped' })
+    return promoteSite(this, request, this.#options)
+  }
+
   /** Runs `change` after the state changes that are already queued. */
   inTurn<T>(change: () => Promise<T>): Promise<T> {
     const turn = this.#last.then(change)
@@ -134,6 +166,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     const started = await options.start(identity, {
       contacts: identity.contacts,
       lineage: identity.lineage,
+      promotions: { promotions: identity.promotions, knownPromotions: identity.knownPromotions },
       forced: prepared.value,
       onFailure: (error) => this.#failed(error),
       onMetadata: (service) => this.#watch(service, state),

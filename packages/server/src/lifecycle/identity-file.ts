@@ -20,6 +20,12 @@ export interface Identity {
    * The last known lineage of the cluster; an empty Raft log accepts only this one. Absent for the founding lineage.
    */
   readonly lineage?: Lineage
+  /** The forced promotions of that lineage. Absent if there are none. */
+  readonly promotions?: number | undefined
+  /** The most promotions that the node has known of. While its lineage has fewer, the node must not serve. */
+  readonly knownPromotions?: number | undefined
+  /** The node was a standby member when it last ran. */
+  readonly isStandby?: boolean | undefined
   /** The node has joined or rejoined a cluster, but has not received its metadata yet. */
   readonly lacksMetadata?: boolean
   /** The Raft state belongs to a lineage that the node has left, and must be removed before the next start. */

@@ -69,27 +69,37 @@ export class IdentityStore {
   }
 
   /** Leaves the current lineage, with its Raft state, for the one that won. */
-  async follow({ lineage, members }: Superseded, left: LeftHistory): Promise<void> {
+  async follow({ lineage, promotions, members }: Superseded, left: LeftHistory): Promise<void> {
     const { id: self, lineage: lost, incarnation } = this.#now
     await rememberHistory(this.#files.disk, { ...left, self, incarnation, lineage: lost ?? FOUNDING_LINEAGE })
     await rememberDefinitions(this.#files.disk, left.metadata)
     const contacts = members.filter(({ id }) => id !== this.#now.id)
     const blank = { isOnlyDisc: false, lacksMetadata: true, mustForgetRaft: true }
-    await this.keep({ ...this.#now, contacts, lineage, ...blank })
+    await this.keep({ ...this.#now, contacts, lineage, promotions, ...blank })
     await this.#forgetRaft()
   }
 
   /** Stores what the next start, or a reset while the other nodes are down, must know without the metadata. */
   watch(service: MetadataService, onFailure: (error: unknown) => void): void {
+    const store = (): void => void retryWhileFull(this.#files.disk, () => this.keep(this.#now)).catch(onFailure)
     service.onMembers((members) => {
       const contacts = members.filter(({ id }) => id !== this.#now.id)
       const isOnlyDisc = isOnlyDiscNode(service.metadata, this.#now.id)
-      const { lineage } = service.status()
+      const { lineage, promotions: count } = service.status()
+      // A cluster without a standby site stores neither field.
+      const promotions = count > 0 ? count : undefined
+      const isStandby = service.metadata.member(this.#now.id)?.isStandby || undefined
+      const isSameSite = promotions === this.#now.promotions && isStandby === this.#now.isStandby
       const { contacts: known, isOnlyDisc: wasOnlyDisc, lineage: followed, lacksMetadata } = this.#now
       const isSame = isOnlyDisc === wasOnlyDisc && lineage === followed && sameContacts(contacts, known)
-      if (isSame && lacksMetadata !== true) return
-      this.#now = { ...this.#now, contacts, isOnlyDisc, lineage, lacksMetadata: false }
-      void retryWhileFull(this.#files.disk, () => this.keep(this.#now)).catch(onFailure)
+      if (isSame && isSameSite && lacksMetadata !== true) return
+      this.#now = { ...this.#now, contacts, isOnlyDisc, lineage, promotions, isStandby, lacksMetadata: false }
+      store()
+    })
+    service.onPartition((event) => {
+      if (event.kind !== 'outranked') return
+      this.#now = { ...this.#now, knownPromotions: event.knownPromotions } // PROMOTE-2
+      store()
     })
   }
 

@@ -10,6 +10,7 @@ export { type IdentityFiles, IdentityStore } from './identity-store.ts'
 export { OwnMembership } from './own-membership.ts'
 export { takeOwnName } from './own-name.ts'
 export type { RaftSource } from './raft-source.ts'
+export { PROMOTION_TIMEOUT_MS, promoteSite } from './standby/promote-site.ts'
 export {
   type ApplicationCore,
   type ApplicationRefusal,

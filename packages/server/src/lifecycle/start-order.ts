@@ -13,6 +13,7 @@ import {
   MetadataService,
   type OwnVitals,
   type Peer,
+  type PromotionCounts,
   type ProposeOutcome,
   type Superseded,
 } from '@warren/cluster'
@@ -42,7 +43,7 @@ import {
   sumSharedLimits,
 } from '@warren/salvage'
 import { Broker, type BrokerOptions } from '@warren/session'
-import type { Standby } from '@warren/standby'
+import { readStoredLag, type Standby } from '@warren/standby'
 import { MessageLog } from '@warren/storage'
 import { openStreamStorage, type StreamOptions } from '@warren/streams'
 import type { Fence } from './fence.ts'
@@ -66,6 +67,7 @@ type StoreOptions = Parameters<typeof openStreamStorage>[0]
 
 export interface CoreOptions extends RaftSourceOptions {
   readonly lineage: Lineage | undefined
+  readonly promotions?: PromotionCounts
   /** Set for a forced start, which continues without the other members and removes those in `forget`. */
   readonly forced: { readonly forget: readonly NodeId[] } | undefined
   readonly control: ControlLanes
@@ -247,6 +249,8 @@ async function startMetadata(
     ...(lineage === undefined ? {} : { lineage }),
     ...(forced === undefined ? {} : { forced }),
     hasLostHistory,
+    promotions: options.promotions,
+    readLag: (done) => void readStoredLag(options.disk, log).then(done, onFailure),
     vitals,
   })
   onStop('metadata', () => new Promise<void>((resolve) => service.stop(resolve)))

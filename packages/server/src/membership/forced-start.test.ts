@@ -61,6 +61,20 @@ test('a node that was never in sync with its cluster has nothing to go on with',
   expect(await readBootIntent(files.directory)).toEqual(NO_INTENT)
 })
 
+test.each([{ isStandby: true }, { promotions: 1, knownPromotions: 2 }])(
+  'a node with %j needs a promotion',
+  async (site) => {
+    for (const forget of [undefined, B]) {
+      expect(await askForcedStart({ ...disc, ...site }, forget, files)).toMatchObject({
+        error: { kind: 'needsPromotion' },
+      })
+    }
+
+    await askForcedStart(disc, undefined, files)
+    expect(await takeForcedStart({ ...disc, ...site }, files), 'an earlier request').toBeUndefined()
+  },
+)
+
 test('forgetting asks for a disc node, a member, and that all others are down', async () => {
   expect(await askForcedStart(disc, 'rabbit@z' as NodeName, files)).toMatchObject({ error: { kind: 'notMember' } })
   expect(await askForcedStart(ram, B, files)).toMatchObject({ error: { kind: 'ramNodeOrOthersRun' } })

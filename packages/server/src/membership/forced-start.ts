@@ -24,6 +24,7 @@ export async function askForcedStart(
   { directory, probe, log }: ForcedStartFiles,
 ): Promise<Result<void, ForceRefusal>> {
   const { role, contacts, lacksMetadata } = identity
+  if (needsPromotion(identity)) return fail({ kind: 'needsPromotion' })
   if (lacksMetadata === true || (forget === undefined && role === 'ram')) return fail({ kind: 'noMetadata' })
   if (forget !== undefined) {
     if (!contacts.some(({ name }) => name === forget)) return fail({ kind: 'notMember' })
@@ -47,6 +48,10 @@ export async function takeForcedStart(
   if (!intent.isForced) return undefined
   await writeBootIntent(directory, { ...intent, isForced: false, forget: [] })
   if (identity.role === 'ram' || identity.contacts.length === 0) return undefined
+  if (needsPromotion(identity)) {
+    log.warn('forced start cancelled: this node is not in the primary site', { help: 'promote its site instead' })
+    return undefined
+  }
   const running = await runningContacts(identity, probe)
   if (running.length > 0) {
     log.warn('forced start cancelled: other members are running', { running })
@@ -54,6 +59,11 @@ export async function takeForcedStart(
   }
   log.warn('forced start: the cluster continues from the metadata of this node', { forget: intent.forget })
   return { forget: identity.contacts.filter(({ name }) => intent.forget.includes(name)).map(({ id }) => id) }
+}
+
+/** A forced start would neither change the primary site, nor let a node serve after another site was promoted. */
+function needsPromotion({ isStandby, promotions = 0, knownPromotions = 0 }: Identity): boolean {
+  return isStandby === true || knownPromotions > promotions
 }
 
 async function runningContacts({ contacts }: Identity, probe: Probe): Promise<readonly NodeName[]> {

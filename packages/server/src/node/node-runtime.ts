@@ -7,7 +7,7 @@
  */
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Peer } from '@warren/cluster'
+import type { Peer, PromotionRequest, PromotionResult } from '@warren/cluster'
 import type { Config } from '@warren/config'
 import { CommandRefusal, wrongState } from '@warren/control'
 import { type Log, type NodeId, type NodeName, ok, type Result, Scheduler } from '@warren/kernel'
@@ -182,6 +182,10 @@ export class NodeRuntime implements NodeControl {
     return asked
   }
 
+  promoteSite(request: PromotionRequest): Promise<PromotionResult> {
+    return this.#runner.promoteSite(request)
+  }
+
   stop(): void {
     setTimeout(() => this.#options.onEnd(0), END_DELAY_MS)
   }
@@ -221,6 +225,7 @@ export class NodeRuntime implements NodeControl {
     return new ApplicationRunner({
       identity: this.#identity,
       disk,
+      clock: NODE_CLOCK,
       timers: NODE_TIMERS,
       log,
       describeError: errorWithAdvice,

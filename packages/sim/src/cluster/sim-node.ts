@@ -289,6 +289,7 @@ export class SimNode {
     const runner = new ApplicationRunner<Started, Started>({
       identity,
       disk,
+      clock: process,
       timers: process,
       log: this.#log,
       describeError: (error) => this.#describe(error),

@@ -149,7 +149,7 @@ describe('a standby member', () => {
 })
 
 describe('LEARNER-4: the primary site', () => {
-  test('starts, declares and stops as quickly while the standby is frozen', async () => {
+  test('declares and stops as quickly while the standby is frozen, and starts without it', async () => {
     const sites = await Sites.form(1, 1)
     const { cluster } = sites
     const [primary] = sites.east
@@ -162,7 +162,8 @@ describe('LEARNER-4: the primary site', () => {
     })
     expect(stopMs).toBeLessThan(200)
     primary.startApp()
-    expect(await sites.timeOf(() => cluster.until('it serves', WAIT_MS, () => primary.isServing))).toBeLessThan(1_000)
+    const startMs = await sites.timeOf(() => cluster.until('it serves', WAIT_MS, () => primary.isServing))
+    expect(startMs, 'only the wait for a heartbeat (PROMOTE-7)').toBeLessThan(2_500)
   })
 
   test('pauses a minority that reaches the whole standby site', async () => {

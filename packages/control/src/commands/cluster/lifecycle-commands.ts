@@ -380,6 +380,10 @@ function forceRefused(refusal: ForceRefusal): Failure {
       )
     case 'notMember':
       return notClusterNode()
+    case 'needsPromotion':
+      return refused(
+        'this node is not in the primary site, so its start cannot be forced; if the primary site is lost, start the node and run promote_standby --force',
+      )
     case 'ramNodeOrOthersRun':
       return refusedTerm(
         'removing_node_from_offline_node',

@@ -1,0 +1,97 @@
+/** The facts about the two sides of a partition on which `PartitionMerge` decides. */
+
+import type { NodeId } from '@warren/kernel'
+import { forkIndex, placeOfQueue } from '@warren/model'
+import type { ClusterHost } from '../host/cluster-host.ts'
+import type { Peer } from '../interfaces/control.ts'
+import type { RejoinAnswer, SideAnswer } from '../protocol/partition-messages.ts'
+
+/** The most queues that one log line names. */
+const LOGGED_MAX = 100
+
+export function figuresOf({ members: _members, apartFrom: _apartFrom, ...figures }: SideAnswer): SideAnswer {
+  return figures
+}
+
+/**
+ * Whether the other side runs a node that this side has removed, or lists one and no member that this side is missing.
+ * A removed node is a non-member whose join this side has applied; a join that is no longer recorded had reached all
+ * members. An older version sends no list, so the safe answer is true.
+ */
+export function isRemovedSide(host: ClusterHost, { members }: SideAnswer): boolean {
+  if (members === undefined) return true
+  const { metadata } = host
+  const removed = members.filter(({ id, joined }) => {
+    if (metadata.member(id) !== undefined) return false
+    return joined === undefined || (joined.index <= metadata.appliedIndex && metadata.includes(joined))
+  })
+  const listsMissingMember = members.some(({ id }) => metadata.member(id) !== undefined && !isOnThisSide(host, id))
+  return listsMissingMember ? removed.some(({ running }) => running !== false) : removed.length > 0
+}
+
+/**
+ * Whether this node has forgotten changes that the responder's history lacks. An older version does not describe its
+ * history. A side forgets such changes once it misses no disc node of the other side, so that is checked instead.
+ */
+export function wouldLoseChanges(host: ClusterHost, answer: RejoinAnswer): boolean {
+  const { metadata } = host
+  if (answer.lineages !== undefined) return metadata.forgottenUpTo >= forkIndex(metadata.lineages, answer.lineages)
+  if (answer.kind !== 'come' || metadata.forgottenUpTo < (metadata.lineages.at(-1)?.since ?? 1)) return false
+  return !answer.members.some(({ id }) => metadata.member(id)?.role === 'disc' && !isOnThisSide(host, id))
+}
+
+/** For a node that joins a promoted site although it has forgotten changes. Only new queues can still be identified. */
+export function logForgottenChanges({ metadata, log }: ClusterHost, { lineages = [] }: RejoinAnswer): void {
+  const fork = forkIndex(metadata.lineages, lineages)
+  const queues = [...metadata.queues()].filter(({ uid, durable }) => {
+    const { index } = placeOfQueue(uid)
+    return durable && index >= fork && index <= metadata.forgottenUpTo
+  })
+  log.error('changes of the former primary site not merged: it has no record of them', {
+    newQueueCount: queues.length,
+    newQueues: queues.slice(0, LOGGED_MAX).map(({ vhost, name }) => ({ vhost, name })),
+    help: 'repeat the changes to definitions that were made there after the sites lost contact',
+  })
+}
+
+export function isOnThisSide(host: ClusterHost, id: NodeId): boolean {
+  return id === host.self.id || host.canReach(id)
+}
+
+/** Whether this lineage can elect a leader from the reachable voters. */
+export function reachesMajority(host: ClusterHost): boolean {
+  const { voters } = host.node.configuration
+  const reachable = voters.filter((id) => id === host.self.id || host.canReach(id as NodeId))
+  return reachable.length * 2 > voters.length
+}
+
+/** Whether the peer is running in a lineage of a later generation. */
+export function isAhead(host: ClusterHost, id: NodeId): boolean {
+  const vitals = host.vitals(id)
+  return vitals?.isRunning === true && vitals.generation > host.ownVitals().generation
+}
+
+/**
+ * The reachable peers of other lineages with as many promotions, including non-members. A standby member only follows a
+ * side, so it counts only once it runs as a primary node there (LEARNER-4).
+ */
+export function peersInOtherLineages(host: ClusterHost): readonly Peer[] {
+  return host.peers().filter(({ id }) => {
+    const vitals = host.vitals(id)
+    if (vitals === undefined || vitals.lineage === host.lineage) return false
+    if (host.promotions.leadOf(vitals) !== 0) return false // PROMOTE-6
+    return vitals.isRunning || !host.isStandby(id)
+  })
+}
+
+/** The reachable peers of the lineages with the most promotions, if those are more than this lineage has. */
+export function promotedPeers(host: ClusterHost): readonly Peer[] {
+  const leadOf = ({ id }: Peer): number => host.promotions.leadOf(host.vitals(id))
+  const lead = Math.max(1, ...host.peers().map(leadOf))
+  return host.peers().filter((peer) => leadOf(peer) === lead)
+}
+
+export function isMember(host: ClusterHost, id: NodeId): boolean {
+  // A node that starts with a blank log knows no members yet, so all of its contacts count.
+  return host.metadata.member(host.self.id) === undefined || host.metadata.member(id) !== undefined
+}

@@ -1,0 +1,456 @@
+/** The forced promotion of a standby site and the return of the old site, as whole nodes. */
+import { promoteSite } from '@warren/server/lifecycle'
+import { describe, expect, test } from 'vitest'
+import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { World } from '../world/world.ts'
+
+const WAIT_MS = 60_000
+const FORCED = { isForced: true, isDryRun: false }
+const DRY_RUN = { isForced: false, isDryRun: true }
+const HOOKS = { onServing: () => {}, onRefused: () => {} }
+const MODES = ['auto', 'pauseMinority', 'autoheal', 'ignore']
+
+class Sites {
+  static async form(primaries, standbys, { seed = 1, mode = 'auto' } = {}) {
+    const sites = new Sites()
+    sites.world = new World(seed)
+    const settings = { ...DEFAULT_SETTINGS, partitionHandling: { kind: mode }, hasOneHistory: false }
+    sites.cluster = new SimCluster(sites.world, settings)
+    sites.cluster.network.siteDelayMs = 40
+    await sites.cluster.form(HOOKS, primaries, 'east')
+    sites.east = sites.cluster.nodesOf('east')
+    sites.west = await sites.cluster.addStandby(standbys, 'west')
+    return sites
+  }
+
+  async await(promise) {
+    const results = []
+    void promise.then((result) => results.push(result))
+    await this.cluster.until('the request is answered', WAIT_MS, () => results.length > 0)
+    return results[0]
+  }
+
+  ask(node, request = FORCED) {
+    return promoteSite(node, request, { clock: node.process, timers: node.process })
+  }
+
+  promote(node, request = FORCED) {
+    return this.await(this.ask(node, request))
+  }
+
+  async propose(node, command) {
+    const outcome = await this.await(new Promise((resolve) => node.service.propose(command, resolve)))
+    expect(outcome, command.kind).toMatchObject({ ok: true })
+  }
+
+  declare(node, name, vhost = '/') {
+    const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+    return this.propose(node, {
+      kind: 'declareQueue',
+      vhost,
+      name,
+      ...flags,
+      arguments: [],
+      leader: node.id,
+      mirrors: [],
+    })
+  }
+
+  addVhost(node, name) {
+    return this.propose(node, { kind: 'addVhost', name, description: '', tags: [] })
+  }
+
+  /** Cuts the sites apart, and promotes the west while the east keeps running. */
+  async splitAndPromote() {
+    await this.cluster.pass(500)
+    this.cluster.cutSites()
+    expect(await this.promote(this.west[0])).toMatchObject({ value: { kind: 'promoted' } })
+    await this.serving(this.west)
+  }
+
+  serving(nodes) {
+    return this.cluster.until('the nodes serve', WAIT_MS, () => nodes.every(({ isServing }) => isServing))
+  }
+
+  /** Waits until the nodes are standby members in the lineage of `primary`. */
+  following(nodes, primary) {
+    const follows = ({ isStandby, metadata }) => isStandby && metadata.lineage === primary.metadata?.lineage
+    return this.cluster.until('the nodes follow as standby members', WAIT_MS, () => nodes.every(follows))
+  }
+
+  /** Fails the test if one of the nodes accepts clients from now on. */
+  forbidServing(nodes) {
+    this.cluster.check = () => {
+      for (const { id, isServing } of nodes) if (isServing) this.world.fail(`${id} serves in the old lineage`)
+    }
+  }
+
+  link(nodes, others, isUp) {
+    for (const { id } of nodes) {
+      for (const other of others) {
+        this.cluster.network[isUp ? 'heal' : 'cut'](id, other.id)
+        this.cluster.network[isUp ? 'heal' : 'cut'](other.id, id)
+      }
+    }
+  }
+}
+
+const crash = (nodes) => nodes.map((node) => node.crash())
+const start = (nodes) => nodes.map((node) => node.start())
+const promotionsOf = (nodes) => nodes.map(({ metadata }) => metadata.sites.promotions)
+
+describe('a promotion', () => {
+  test('PROMOTE-3: is refused while a primary node answers any standby node', async () => {
+    const sites = await Sites.form(1, 2)
+    const { east, west } = sites
+    sites.link(east, [west[0]], false)
+    await sites.cluster.pass(3_000)
+
+    const refusal = { kind: 'primaryAnswers', nodes: [east[0].identity.name] }
+    for (const node of west) expect(await sites.promote(node)).toEqual({ ok: false, error: refusal })
+    expect(await sites.promote(east[0])).toEqual({ ok: false, error: { kind: 'notStandby' } })
+  })
+
+  test('PROMOTE-3: is refused on a standby node that has only just started', async () => {
+    const sites = await Sites.form(1, 1)
+    const [node] = sites.west
+    node.crash()
+    node.start()
+    await sites.cluster.until('it has read its log', WAIT_MS, () => node.service !== undefined)
+    expect(await sites.promote(node)).toMatchObject({ error: { kind: 'primaryAnswers' } })
+  })
+
+  test('needs force, and its dry run reports what is missing', async () => {
+    const sites = await Sites.form(1, 2)
+    const { cluster, east, west } = sites
+    await sites.addVhost(east[0], 'local')
+    await sites.propose(east[0], { kind: 'setStandbyVhosts', vhosts: ['/'] })
+    await sites.declare(east[0], 'uncovered', 'local')
+    for (let i = 0; i < 8; i += 1) await sites.declare(east[0], `q${i}`)
+    await cluster.pass(5_000)
+    const downQueueCount = [...east[0].metadata.queues()].filter(({ standby }) => standby === west[1].id).length
+    crash([...east, west[1]])
+    await cluster.pass(2_000)
+
+    const { report } = (await sites.promote(west[0], DRY_RUN)).value
+    expect(downQueueCount).toBeGreaterThan(0)
+    expect(report).toMatchObject({ site: 'west', unreachableNodes: [west[1].identity.name], downQueueCount })
+    expect(report.emptyQueues).toEqual([{ vhost: 'local', name: 'uncovered' }])
+    expect(east[0].process.wallMs() - report.confirmedBeforeMs).toBeLessThan(6_000)
+
+    const unforced = await sites.promote(west[0], { isForced: false, isDryRun: false })
+    expect(unforced).toEqual({ ok: false, error: { kind: 'notForced', report } })
+    expect(west[0].isStandby).toBe(true)
+  })
+
+  test('reports no lag if the first copy was incomplete', async () => {
+    const sites = await Sites.form(1, 2)
+    const { cluster, east, west } = sites
+    await sites.propose(east[0], { kind: 'setStandbyVhosts', vhosts: [] })
+    await sites.declare(east[0], 'q')
+    await cluster.pass(3_000)
+    west[1].crash()
+    await sites.propose(east[0], { kind: 'setStandbyVhosts', vhosts: undefined })
+    await cluster.pass(3_000)
+    crash(east)
+
+    expect((await sites.promote(west[0], DRY_RUN)).value.report.confirmedBeforeMs).toBeUndefined()
+  })
+
+  test.each([1, 2, 3])(
+    'serves on all nodes without waiting for the old site, and grows the votes (%i)',
+    async (seed) => {
+      const sites = await Sites.form(3, 3, { seed })
+      const { cluster, world, west } = sites
+      await sites.declare(sites.east[0], 'q')
+      await cluster.pass(500)
+      const askedAtMs = world.nowMs
+      cluster.cutSites()
+      await sites.promote(west[2])
+      await sites.serving(west)
+
+      expect(world.nowMs - askedAtMs, 'virtual time').toBeLessThan(8_000)
+      expect(west[0].metadata.queue('/', 'q').state).toBe('running')
+      await cluster.until('all vote', WAIT_MS, () => west[0].service.status().voters.length === 3)
+    },
+  )
+
+  test('PROMOTE-4: starts from the longest log, whichever node is asked', async () => {
+    const sites = await Sites.form(1, 2)
+    const { cluster, east, west } = sites
+    sites.link(east, [west[0]], false)
+    await sites.addVhost(east[0], 'late')
+    await cluster.pass(500)
+    crash(east)
+
+    expect((await sites.promote(west[0])).value.report.starter).toBe(west[1].identity.name)
+    expect(west[0].metadata.vhost('late')).toBeDefined()
+  })
+
+  test('PROMOTE-4: keeps the entries whose commit the standby has not learned', async () => {
+    const sites = await Sites.form(3, 1)
+    const { cluster, east, west } = sites
+    await cluster.pass(500)
+    const { lastIndex } = west[0].service.status()
+    east[0].service.propose({ kind: 'addVhost', name: 'late', description: '', tags: [] }, () => {})
+    await cluster.until('the entry has arrived', WAIT_MS, () => west[0].service.status().lastIndex > lastIndex)
+    cluster.cutSites()
+    crash(east)
+
+    await sites.promote(west[0])
+    expect(west[0].metadata.vhost('late')).toBeDefined()
+  })
+
+  test.each([0, 30, 1_100])('PROMOTE-5: requests that are %i ms apart give one promotion', async (gapMs) => {
+    const sites = await Sites.form(1, 3)
+    const { cluster, west } = sites
+    cluster.cutSites()
+    const requests = []
+    for (const node of [...west, ...west]) {
+      requests.push(sites.ask(node))
+      await cluster.pass(gapMs)
+    }
+
+    const kinds = (await sites.await(Promise.all(requests))).map(({ value }) => value?.kind)
+    expect(kinds.filter((kind) => kind !== 'alreadyPromoted')).toEqual(['promoted'])
+    expect(promotionsOf(west)).toEqual([1, 1, 1])
+  })
+
+  test.each([0, 1, 2, 4, 8, 16, 40, 100, 300])('works again after a crash of the site at %i ms', async (afterMs) => {
+    const sites = await Sites.form(1, 2, { seed: afterMs + 1 })
+    const { cluster, east, west } = sites
+    await sites.declare(east[0], 'q')
+    await cluster.pass(500)
+    crash(east)
+    await cluster.pass(2_000)
+    void sites.ask(west[1])
+    await cluster.pass(afterMs)
+    crash(west)
+    start(west)
+    await cluster.pass(200)
+
+    expect((await sites.promote(west[1])).error).toBeUndefined()
+    await sites.serving(west)
+    expect(promotionsOf(west)).toEqual([1, 1])
+    expect(west[0].metadata.queue('/', 'q').state).toBe('running')
+  })
+
+  test('is followed by a node that was down with a longer log, and by a ram node', async () => {
+    const sites = await Sites.form(1, 2)
+    const { cluster, east, west } = sites
+    const ram = cluster.add('r', { hooks: { ...HOOKS }, role: 'ram', seed: () => east[0].peer, site: 'west' })
+    ram.start()
+    await cluster.settle('the ram node has joined')
+    sites.link(east, [west[0]], false)
+    await sites.addVhost(east[0], 'late')
+    await cluster.pass(500)
+    crash([...east, west[1], ram])
+    ram.start()
+    await cluster.pass(2_000)
+
+    expect((await sites.promote(ram)).value.report.starter).toBe(west[0].identity.name)
+    west[1].start()
+    await sites.serving([...west, ram])
+    expect(promotionsOf([...west, ram])).toEqual([1, 1, 1])
+  })
+
+  test('takes the votes from a site that is lost just after a switchover', async () => {
+    const sites = await Sites.form(3, 2)
+    const { cluster, east, west } = sites
+    await sites.propose(east[0], { kind: 'beginSwitchover' })
+    const { begunAt } = east[0].metadata.sites.switchover
+    await sites.propose(east[0], { kind: 'advanceSwitchover', begunAt, step: 'pause' })
+    east[0].service.propose({ kind: 'advanceSwitchover', begunAt, step: 'finish' }, () => {})
+    await cluster.until('the west is primary', WAIT_MS, () => west[0].metadata?.sites.primary === 'west')
+    crash(east)
+    await cluster.pass(5_000)
+    expect(west.some(({ isServing }) => isServing)).toBe(false)
+
+    expect((await sites.promote(west[1])).value).toMatchObject({ kind: 'promoted', report: { isSwitchedOver: true } })
+    await sites.serving(west)
+    start(east)
+    await sites.following(east, west[0])
+  })
+})
+
+describe('the old site', () => {
+  const cases = [1, 2, 3].flatMap((size) => MODES.map((mode) => [size, mode]))
+
+  test.each(cases)('PROMOTE-6: of %i nodes in mode %s loses despite its clients and changes', async (size, mode) => {
+    const sites = await Sites.form(size, 1, { mode })
+    const { cluster, east, west } = sites
+    await sites.splitAndPromote()
+    for (const node of east) node.idleConnections = 100
+    await sites.addVhost(east[0], 'old')
+    await cluster.pass(30_000) // The old site forgets the change.
+    const { incarnation } = west[0]
+
+    cluster.network.healAll()
+    await sites.following(east, west[0])
+    expect(west[0].incarnation, 'the new site has not restarted').toBe(incarnation)
+    expect(west[0].service.status().voters).toEqual([west[0].id])
+  })
+
+  test.each(MODES)('PROMOTE-1, PROMOTE-2: never serves again after one heartbeat, in mode %s', async (mode) => {
+    const sites = await Sites.form(3, 1, { mode })
+    const { cluster, east, west } = sites
+    await sites.splitAndPromote()
+    east[2].crash()
+    await cluster.pass(3_000)
+
+    sites.link([east[0]], west, true)
+    await cluster.until('it has a heartbeat', WAIT_MS, () => east[0].service.vitals(west[0].id) !== undefined)
+    expect(east[0].isServing).toBe(false)
+    cluster.cutSites()
+    await cluster.pass(100)
+    sites.forbidServing(east)
+
+    crash(east)
+    start(east)
+    await cluster.pass(30_000)
+    cluster.network.healAll()
+    await sites.following(east, west[0])
+  })
+
+  test.each([1, 2, 3])('PROMOTE-7: of %i nodes serves nobody when it restarts, one node at a time', async (size) => {
+    const sites = await Sites.form(size, 2)
+    const { cluster, east, west } = sites
+    crash(east)
+    await sites.promote(west[0])
+    sites.forbidServing(east)
+
+    for (const node of east) {
+      await cluster.pass(20_000)
+      node.start()
+      await sites.following([node], west[0])
+    }
+  })
+
+  test('PROMOTE-7: starts without a standby site that does not answer', async () => {
+    const sites = await Sites.form(1, 1)
+    const { cluster, east } = sites
+    cluster.cutSites()
+    crash(east)
+    start(east)
+    await cluster.until('it serves', 3_000, () => east[0].isServing)
+  })
+
+  test('MERGE-3: adds its new definitions, but deletes and limits no queue', async () => {
+    const sites = await Sites.form(2, 2)
+    const { cluster, east, west } = sites
+    await sites.addVhost(east[0], 'shop')
+    for (const name of ['deleted', 'limited']) await sites.declare(east[0], name)
+    await cluster.pass(500)
+    west[1].crash() // The new site remembers its changes while one of its members is down.
+    cluster.cutSites()
+    await sites.promote(west[0])
+    await sites.declare(east[0], 'new')
+    await sites.propose(east[0], { kind: 'deleteVhost', name: 'shop' })
+    await sites.propose(east[0], { kind: 'deleteQueue', vhost: '/', name: 'deleted', force: true })
+    const definition = JSON.stringify({ 'max-length': 1 })
+    const policy = { vhost: '/', name: 'p', pattern: '^limited$', applyTo: 'queues', priority: 0, definition }
+    await sites.propose(east[0], { kind: 'setPolicy', ...policy })
+
+    cluster.network.healAll()
+    await sites.following(east, west[0])
+    const { metadata } = west[0]
+    expect([...metadata.queues()].map(({ name }) => name)).toEqual(['deleted', 'limited', 'new'])
+    expect(metadata.queue('/', 'new').leader).toBe(west[0].id)
+    expect(metadata.queue('/', 'limited').policy).toBeUndefined()
+    expect(metadata.vhost('shop')).toBeDefined()
+  })
+
+  test.each(['running', 'restarted'])('brings a %s node that joined it after the fork', async (state) => {
+    const sites = await Sites.form(1, 1)
+    const { cluster, east, west } = sites
+    await sites.splitAndPromote()
+    const late = cluster.add('z', { hooks: { ...HOOKS }, role: 'disc', seed: () => east[0].peer, site: 'east' })
+    cluster.cutSites()
+    late.start()
+    await sites.serving([late])
+    await cluster.pass(30_000)
+
+    if (state === 'restarted') late.crash()
+    cluster.network.healAll()
+    await sites.following(east, west[0])
+    late.start()
+    await sites.following([late], west[0])
+  })
+
+  test('stops a node that the new site has forgotten, for good', async () => {
+    const sites = await Sites.form(1, 1)
+    const { cluster, east, west } = sites
+    await sites.splitAndPromote()
+    expect((await sites.await(new Promise((resolve) => west[0].service.forget(east[0].id, resolve)))).ok).toBe(true)
+
+    cluster.network.healAll()
+    await cluster.until('it has stopped', WAIT_MS, () => !east[0].isRunning)
+    sites.forbidServing(east)
+    cluster.cutSites()
+    crash(east)
+    start(east)
+    await cluster.pass(20_000)
+    expect(west[0].isServing).toBe(true)
+    expect(west[0].metadata.member(east[0].id)).toBeUndefined()
+  })
+
+  test('PROMOTE-6: cannot expel the new site, which it has forgotten', async () => {
+    const sites = await Sites.form(1, 1)
+    const { cluster, east, west } = sites
+    await sites.splitAndPromote()
+    expect((await sites.await(new Promise((resolve) => east[0].service.forget(west[0].id, resolve)))).ok).toBe(true)
+
+    crash(west)
+    cluster.network.healAll()
+    start(west)
+    await sites.serving(west)
+    await sites.following(east, west[0])
+  })
+
+  test('is promoted in its turn, while one of its nodes has missed both promotions', async () => {
+    const sites = await Sites.form(3, 2)
+    const { east, west } = sites
+    crash(east)
+    await sites.promote(west[0])
+    start(east.slice(0, 2))
+    await sites.following(east.slice(0, 2), west[0])
+    await sites.cluster.pass(1_000)
+    crash(west)
+
+    await sites.promote(east[1])
+    start([east[2], ...west])
+    await sites.serving(east)
+    await sites.following(west, east[0])
+    expect(promotionsOf([...east, ...west])).toEqual([2, 2, 2, 2, 2])
+  })
+
+  test('can be promoted if the new site is lost before the old one has followed', async () => {
+    const sites = await Sites.form(1, 1)
+    const { cluster, east, west } = sites
+    await sites.splitAndPromote()
+    cluster.network.healAll()
+    await cluster.until('it has stopped serving', WAIT_MS, () => !east[0].isServing)
+    crash(west)
+
+    expect(await sites.promote(east[0])).toMatchObject({ value: { kind: 'promoted' } })
+    await sites.serving(east)
+  })
+
+  test('follows a standby site that was split and promoted twice', async () => {
+    const sites = await Sites.form(2, 2)
+    const { cluster, east, west } = sites
+    crash(east)
+    cluster.isolate([west[0].id])
+    await cluster.pass(3_000)
+    for (const node of west) {
+      await sites.promote(node)
+      await sites.addVhost(node, `of-${node.id}`)
+    }
+
+    cluster.network.healAll()
+    start(east)
+    await cluster.settle('the sites have merged')
+    await sites.following(east, west[0])
+    for (const { id } of west) expect(west[0].metadata.vhost(`of-${id}`)).toBeDefined()
+  })
+})
