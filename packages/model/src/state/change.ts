@@ -150,6 +150,8 @@ export class Change {
     const before = node.record
     assert(before.exclusiveOwner === queue.exclusiveOwner, 'a queue keeps its owner')
     this.#topology(queue.vhost).replaceQueue(node, queue)
+    // A policy that reorders the queue changes `former`, which is the only part of its size that can change here.
+    if (before.former !== queue.former) this.state.totals.add(queue.vhost, replacementBytes(queueBytes, before, queue))
     this.state.queueReplaced(before, node)
     this.#routed({ kind: 'queueChanged', queue, before })
   }
