@@ -153,7 +153,8 @@ function recordsOf(metadata: Metadata): string {
     [...metadata.policies()],
     [...metadata.vhosts()].map(({ name }) => [...metadata.operatorPolicies(name)]),
     [...metadata.parameters()],
-    [...metadata.members()],
+    [...metadata.allMembers()],
+    metadata.sites,
   ])
 }
 

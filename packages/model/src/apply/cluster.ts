@@ -49,18 +49,22 @@ export function decideEnableFeatureFlag(state: MetadataState, command: EnableFea
   })
 }
 
-/** Repeating the command has no effect. The node that starts the lineage is never among the forgotten ones. */
+/**
+ * Repeating the command has no effect. The node that starts the lineage is never among the forgotten ones.
+ *
+ * A standby member is not refused, because Raft has already changed its voters. A primary node becomes one if the entries
+ * that it commits with its lineage finish a switchover. The new primary site then stays the primary one.
+ */
 export function decideStartLineage(state: MetadataState, command: StartLineage): Decision {
   const { lineage, node, forgotten, takesOver, promotesSite, apart } = command
   if (state.lineage === lineage) return keep()
   const starter = state.members.get(node)
   if (starter === undefined) return refuse({ kind: 'noSuchMember', node })
-  if (starter.isStandby && promotesSite !== true) return refuse({ kind: 'standbyMember', node: starter.name })
 
   return change((target) => {
     target.startLineage({ lineage, since: target.index, node, ...(apart === undefined ? {} : { apart }) })
     if (promotesSite === true) target.replaceSites({ ...state.sites, promotions: state.sites.promotions + 1 })
-    if (starter.isStandby) changePrimarySite(target, starter.site, 'forced')
+    if (starter.isStandby && promotesSite === true) changePrimarySite(target, starter.site, 'forced')
     else cancelSwitchover(target) // SITE-6
 
     const isOrdered = state.featureFlags.has(REPLICA_SUCCESSION.name)

@@ -94,9 +94,14 @@ export function decideMergeQueue(state: MetadataState, command: DeclareQueue): D
   if (topology.queue(name) !== undefined) return keep()
   const source = retainedFrom(name)
   if (source !== undefined && !topology.queues.has(source)) return keep()
-  const home = state.isPrimary(leader) ? leader : [...state.members.values()].find(({ running }) => running)?.id
+  const running = [...state.members.values()].find((member) => member.running)?.id
+  const home = state.isPrimary(leader) ? leader : (running ?? state.memberIds('primary')[0])
   return change((target) => {
-    const queue = newQueue(state, { ...command, leader: home ?? leader }, target.index)
+    const queue = newQueue(
+      state,
+      { ...command, leader: home ?? leader, mirrors: command.mirrors.filter((node) => node !== home) },
+      target.index,
+    )
     const waiting = placeGroup(state, { ...queue, state: 'down' }, target.index)
     target.addQueue(withQuorum(state.isRunning(queue.leader) ? placeNew(state, queue) : waiting))
   })
@@ -202,7 +207,10 @@ function findRefusal(state: MetadataState, existing: QueueRecord, command: Decla
 
 export function newQueue(state: MetadataState, command: DeclareQueue, index: number): QueueRecord {
   const owner = ownerOf(command)
-  const mirrors = owner === undefined ? command.mirrors : []
+  // SITE-1. The mirrors may have been chosen before the primary site changed, or on the losing side of a promotion.
+  const isStandby = (node: NodeId): boolean => state.members.get(node)?.isStandby === true
+  const chosen = command.mirrors.some(isStandby) ? command.mirrors.filter((node) => !isStandby(node)) : command.mirrors
+  const mirrors = owner === undefined ? chosen : []
   const { name, vhost } = command
   const type = queueTypeOf(command.arguments)
   const policy = state.policies.get(vhost)?.match(type, name)?.record.name

@@ -153,9 +153,13 @@ test('a promotion is counted, and a queue without a standby replica continues in
   expect(replica.queue('classic')).toMatchObject({ leader: wren, standby: undefined, state: 'running' })
 })
 
-test('a standby member starts no lineage without a promotion', () => {
-  const outcome = withStandby().metadata.evaluate({ kind: 'startLineage', lineage: 7, node: wren, forgotten: [] })
-  expect(outcome).toMatchObject({ error: { kind: 'standbyMember' } })
+test('the lineage of a standby member changes no site unless it is a promotion', () => {
+  const replica = withStandby()
+  replica.do({ kind: 'startLineage', lineage: 7, node: wren, forgotten: [] })
+
+  expect(replica.metadata.lineage).toBe(7)
+  expect(replica.metadata.member(wren).isStandby).toBe(true)
+  expect(replica.metadata.sites).toMatchObject({ promotions: 0, lastChange: undefined })
 })
 
 test('a snapshot keeps the sites', () => {

@@ -17,6 +17,7 @@ import { addMember, hare, mole, nodeDown, nodeUp, setDraining, table, vole } fro
 import { policyCommand } from '../policies/policy.arbitrary.ts'
 import type { Command } from './command.ts'
 import type { BindingDestination } from './record.ts'
+import { SWITCHOVER_STEPS } from './sites/site.ts'
 
 const vhosts = fc.constantFrom('/', 'v1') as fc.Arbitrary<VhostName>
 const exchanges = fc.constantFrom('', 'x1', 'x2', 'x3', 'x4', 'amq.topic', 'amq.new') as fc.Arbitrary<ExchangeName>
@@ -250,6 +251,36 @@ const nodeCommands: fc.Arbitrary<Command>[] = [
     }),
 ]
 
+const siteCommands: fc.Arbitrary<Command>[] = [
+  fc.tuple(nodes, fc.constantFrom('east', 'west')).map(([id, site]) => ({ ...addMember(id), site })),
+  fc.tuple(nodes, incarnations).map(([node, incarnation]): Command => {
+    const facts = { host: 'host', clusterPort: 1, amqpPort: 2, version: '1', featureFlags: ['one', 'two'] }
+    return { kind: 'standbyUp', node, incarnation, ...facts }
+  }),
+  fc.record({
+    kind: fc.constant('setStandbyVhosts' as const),
+    vhosts: fc.option(fc.array(vhosts, { maxLength: 2 }), { nil: undefined }),
+  }),
+  fc.constantFrom<Command>({ kind: 'rebalanceStandby' }, { kind: 'beginSwitchover' }),
+  fc.record({
+    kind: fc.constant('advanceSwitchover' as const),
+    begunAt: uids,
+    step: fc.constantFrom(...SWITCHOVER_STEPS),
+  }),
+  fc.tuple(fc.integer({ min: 1, max: 9 }), nodes).map(
+    ([lineage, node]): Command => ({
+      kind: 'startLineage',
+      lineage: lineage as Lineage,
+      node,
+      forgotten: [],
+      promotesSite: true,
+    }),
+  ),
+]
+
+/** The commands that concern the standby site. */
+export const siteCommand: fc.Arbitrary<Command> = fc.oneof(...siteCommands)
+
 const sides = nodes.map((node) => [{ node, incarnation: 2 as Incarnation }])
 const mergeCommand: fc.Arbitrary<Command> = fc
   .tuple(fc.oneof(...topologyCommands, ...operatorCommands, policyCommand), fc.nat(3), fc.boolean(), sides)
@@ -269,4 +300,5 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   policyCommand,
   mergeCommand,
   ...nodeCommands,
+  siteCommand,
 )
