@@ -84,9 +84,10 @@ function describeFailureDomains(config: Config): Record<string, Json> {
 
 function describeFormation({ formation }: Config): Record<string, Json> {
   if (formation === undefined) return {}
-  const { backend, nodes, hostname, nodeType, retryLimit, retryIntervalMs } = formation
+  const { backend, nodes, hostname, nodeType, retryLimit, retryIntervalMs, primarySite } = formation
   return {
     'cluster_formation.peer_discovery_backend': backend,
+    ...(primarySite === undefined ? {} : { 'cluster_formation.primary_site': primarySite }),
     ...(backend === 'dns' ? { 'cluster_formation.dns.hostname': hostname } : {}),
     ...(backend === 'dns' ? {} : { 'cluster_formation.classic_config.nodes': nodes }),
     'cluster_formation.node_type': nodeType,

@@ -10,6 +10,7 @@ import { BACKUP_FAULTS } from './operations/backup.ts'
 import { LINK_FAULTS } from './operations/links.ts'
 import { MAINTENANCE_FAULTS } from './operations/maintenance.ts'
 import { MERGE_FAULTS } from './operations/merge.ts'
+import { STANDBY_MEMBER_FAULTS } from './operations/standby-members.ts'
 import { SWITCHOVER_FAULTS } from './operations/switchover.ts'
 import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
@@ -32,6 +33,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...RAFT_FAULTS,
   ...CLUSTER_FAULTS,
   ...MERGE_FAULTS,
+  ...STANDBY_MEMBER_FAULTS,
   ...MIRROR_FAULTS,
   ...DORMANT_REPLICA_FAULTS,
   ...STANDBY_REPLICA_FAULTS,

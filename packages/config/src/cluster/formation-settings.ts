@@ -3,6 +3,7 @@ import { fail, type NodeName, ok, parseNodeName } from '@warren/kernel'
 import { HOST } from '../values/address.ts'
 import { type Findings, family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { oneOf, type SettingType, wholeNumber } from '../values/setting-type.ts'
+import { SITE } from './site-settings.ts'
 
 const BACKENDS = {
   classic_config: 'classic_config',
@@ -77,6 +78,12 @@ export const FORMATION_SETTINGS = {
     default: 'disc' as const,
     text: 'The type with which a new node joins. The node that forms the cluster is always a disc node.',
   }),
+  formationSite: optional({
+    key: 'cluster_formation.primary_site',
+    type: SITE,
+    defaultText: 'none; the site `default` if the peers have one, or else their only site',
+    text: 'The site in which a new cluster is formed, if the peers belong to two sites. The nodes of the other site wait for it, and join as standby nodes. Without this key, a node with a `cluster_site` forms a cluster only when all of its peers respond and have the same site.',
+  }),
   targetSizeHint: optional({
     key: 'cluster_formation.target_cluster_size_hint',
     type: wholeNumber(1, 1_000_000, 3),
@@ -104,6 +111,8 @@ export interface FormationConfig {
   readonly nodes: readonly NodeName[]
   /** The node that forms the cluster. Absent: the name that sorts first. */
   readonly founder?: NodeName
+  /** The only site whose nodes may form the cluster. */
+  readonly primarySite?: string
   /** Nodes that may not exist. The founder asks them for a cluster, but does not wait for them. */
   readonly possibleNodes?: readonly NodeName[]
   /** For the `dns` backend. */
@@ -136,6 +145,7 @@ export function formationOf(
   const { formationNodeType: nodeType, discoveryRetryLimit: retryLimit, discoveryRetryIntervalMs } = values
   return Object.freeze({
     ...pods,
+    ...(values.formationSite === undefined ? {} : { primarySite: values.formationSite }),
     backend,
     hostname,
     nodeType,

@@ -124,8 +124,13 @@ export const NODE_SPECS = inSection('Nodes', [
         : undefined,
     result: {
       kind: 'done',
-      text: (value) =>
-        isFacts(value) && value['outcome'] === 'alreadyMember' ? 'The node is already a member of this cluster' : '',
+      text: (value) => {
+        if (!isFacts(value)) return ''
+        if (value['outcome'] === 'alreadyMember') return 'The node is already a member of this cluster'
+        return value['standby'] === true
+          ? 'The node has joined as a standby node, because its cluster_site is not the primary site: it copies the durable data and serves no clients'
+          : ''
+      },
     },
   },
   {

@@ -190,7 +190,7 @@ export function requireConsoleHeader({ method = '', headers }: IncomingMessage):
 
 /** Cookies are not separated by port, so the name identifies the cluster by its oldest member. */
 export function cookieName(app: AppControl): string {
-  const oldest = [...app.metadata.members()][0]?.id ?? ''
+  const oldest = [...app.metadata.allMembers()][0]?.id ?? ''
   return `warren-${createHash('sha256').update(oldest).digest('hex').slice(0, 12)}`
 }
 

@@ -44,7 +44,7 @@ export class SetupLink {
 
 /** Whether this node founded the cluster, and guest is still the only administrator. */
 export function needsAdministrator({ metadata }: AppControl, founder: NodeId): boolean {
-  const [oldest] = [...metadata.members()]
+  const [oldest] = [...metadata.allMembers()]
   const administrators = [...metadata.users()].filter(({ tags }) => tags.includes('administrator'))
   return oldest?.id === founder && administrators.every(({ name }) => name === GUEST)
 }

@@ -363,7 +363,7 @@ export function* identityLines(
     rabbitmq_cluster: app.metadata.clusterName,
     rabbitmq_endpoint: endpoint,
     // The oldest member identifies the cluster.
-    rabbitmq_cluster_permanent_id: `rabbitmq-cluster-id-${[...app.metadata.members()][0]?.id ?? ''}`,
+    rabbitmq_cluster_permanent_id: `rabbitmq-cluster-id-${[...app.metadata.allMembers()][0]?.id ?? ''}`,
   }
   yield* lines(prefix, ['identity_info', 'untyped', 'Identity of node and cluster'], [sample(identity, 1)])
 }

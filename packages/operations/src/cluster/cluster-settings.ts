@@ -114,6 +114,6 @@ export function featureFlagFacts(metadata: Metadata): readonly FeatureFlagFacts[
 
 function stateOf(name: string, metadata: Metadata): FeatureFlagFacts['state'] {
   if (metadata.featureFlags.has(name)) return 'enabled'
-  for (const member of metadata.members()) if (!member.featureFlags.includes(name)) return 'unavailable'
+  for (const member of metadata.allMembers()) if (!member.featureFlags.includes(name)) return 'unavailable'
   return 'disabled'
 }

@@ -74,6 +74,8 @@ export type ResetRefusal =
   | { readonly kind: 'noRunningClusterNodes' }
   | Unavailable
 
+export type JoinOutcome = 'joined' | 'joinedAsStandby' | 'alreadyMember'
+
 export type JoinRefusal =
   | { readonly kind: 'onlyDiscNode' }
   /** The seed's inter-node port does not answer, or refuses the cookie. */
@@ -274,7 +276,7 @@ export interface NodeControl {
   /** Application stopped. Leaves the cluster, wipes the data and joins again. */
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>>
   /** Application stopped. Wipes this node, then makes it a member. `seed` may end in `:port` (its inter-node port). */
-  joinCluster(seed: NodeName, role: MemberRole): Promise<Result<'joined' | 'alreadyMember', JoinRefusal>>
+  joinCluster(seed: NodeName, role: MemberRole): Promise<Result<JoinOutcome, JoinRefusal>>
   /** Application stopped. Adopts the member list of `seed`, which may end in `:port`. */
   updateContacts(seed: NodeName): Promise<Result<void, UpdateContactsRefusal>>
   /**

@@ -1,13 +1,14 @@
 /** The first start of a blank node: probes the configured peers until it can form a cluster or join one. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { JoinError, Joined, Peer, PeerAddress } from '@warren/cluster'
+import type { JoinError, Joined, PeerAddress } from '@warren/cluster'
 import type { FormationConfig } from '@warren/config'
-import { fail, type Lineage, type Log, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
+import { fail, type Log, type NodeName, ok, type Result, withoutPort } from '@warren/kernel'
 import type { StartRefusal } from '@warren/operations'
 import { nextStep, type PeerState } from './formation-rules.ts'
 
 export interface FormationHost {
   readonly self: NodeName
+  readonly site?: string | undefined
   readonly config: FormationConfig
   readonly log: Log
   /** Called with the reason after each attempt that ends in waiting. */
@@ -20,9 +21,7 @@ export interface FormationHost {
 }
 
 /** `members` includes this node. */
-type Formed =
-  | { readonly kind: 'founder' }
-  | { readonly kind: 'joined'; readonly members: readonly Peer[]; readonly lineage: Lineage }
+type Formed = { readonly kind: 'founder' } | (Joined & { readonly kind: 'joined' })
 
 /** An unchanged reason for waiting is logged again after this time. */
 const WAITING_LOG_MS = 15_000
@@ -56,6 +55,8 @@ async function attemptOnce(
     peers,
     attempt,
     founder: config.founder,
+    site: host.site,
+    primarySite: config.primarySite,
     retryLimit: config.retryLimit,
     isListed: others.length < list.value.length,
     mayGrow: config.backend === 'dns',
@@ -95,7 +96,7 @@ async function joinThrough(
   let reason = ''
   for (const member of through) {
     const joined = await host.join(member)
-    if (joined.ok) return ok({ kind: 'joined', members: joined.value.members, lineage: joined.value.lineage })
+    if (joined.ok) return ok({ ...joined.value, kind: 'joined' })
     if (joined.error.kind === 'joinRefused') {
       const { refusal } = joined.error
       if (refusal.kind === 'inconsistentCluster') return fail({ ...refusal, kind: 'nameTaken' })

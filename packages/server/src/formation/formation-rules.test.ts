@@ -76,3 +76,26 @@ test('names that come into DNS one by one: the first gives them time', () => {
   expect(step(A, {}, { mayGrow: true })).toEqual({ kind: 'wait', text: 'peer discovery to return more nodes' })
   expect(step(A, {}, { mayGrow: true, attempt: 10 })).toEqual({ kind: 'found', without: [] })
 })
+
+const SILENT = { kind: 'silent', reason: 'noAnswer', responds: false }
+
+test.each([
+  ['two named sites', { site: 'west' }, { kind: 'blank', site: 'east' }, 'wait'],
+  ['a peer without a site', { site: 'west' }, { kind: 'blank' }, 'wait'],
+  ['an unreachable peer', { site: 'west' }, SILENT, 'wait'],
+  ['another primary site', { site: 'west', primarySite: 'east' }, { kind: 'blank', site: 'west' }, 'wait'],
+  ['one named site', { site: 'west' }, { kind: 'blank', site: 'west' }, 'found'],
+  ['its own site as the primary one', { site: 'east', primarySite: 'east' }, SILENT, 'found'],
+])('FORMATION-5: the first name, with %s, after all attempts', (_, own, peer, expected) => {
+  const facts = { self: 'r@a', isListed: true, mayGrow: false, attempt: 10, retryLimit: 10 }
+  expect(nextStep({ ...facts, ...own, peers: new Map([['r@b', peer]]) }).kind).toBe(expected)
+})
+
+test.each([{}, { site: 'east', primarySite: 'east' }])(
+  'FORMATION-5: a standby name that sorts first is skipped (%j)',
+  (own) => {
+    const peers = new Map([['r@a', { kind: 'blank', site: 'west' }]])
+    const facts = { self: 'r@b', isListed: true, mayGrow: false, attempt: 1, retryLimit: 10 }
+    expect(nextStep({ ...facts, ...own, peers }).kind).toBe('found')
+  },
+)

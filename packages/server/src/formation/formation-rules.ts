@@ -7,14 +7,24 @@
  * (another cookie or protocol).
  * FORMATION-3 Unreachable peers delay it for the configured number of attempts, which may be unlimited.
  * FORMATION-4 Any node that finds a cluster joins it, including the first node.
+ * FORMATION-5 The site that forms the cluster becomes the primary site, so a node of the other site never forms it. That
+ * site is the configured one, or else the one without a name. If neither says which it is, a node with a named site forms
+ * a cluster only when all peers are known to be in its site.
  */
 import type { PeerAddress } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
+import { DEFAULT_SITE } from '@warren/model'
 
 export type PeerState =
   /** The peer belongs to a cluster, possibly as its only member. */
-  | { readonly kind: 'member'; readonly address: PeerAddress; readonly isRunning: boolean }
-  | { readonly kind: 'blank' }
+  | {
+      readonly kind: 'member'
+      readonly address: PeerAddress
+      readonly isRunning: boolean
+      readonly isStandby?: boolean
+    }
+  /** An older version reports no site. */
+  | { readonly kind: 'blank'; readonly site?: string }
   /** `responds`: the peer responds, but its state cannot be read. */
   | { readonly kind: 'silent'; readonly reason: string; readonly responds: boolean }
 
@@ -24,6 +34,9 @@ export interface FormationFacts {
   readonly peers: ReadonlyMap<NodeName, PeerState>
   /** The first pod of a StatefulSet. Sorting would put `mq-10` before `mq-9`. */
   readonly founder?: NodeName | undefined
+  /** Default: `DEFAULT_SITE`. */
+  readonly site?: string | undefined
+  readonly primarySite?: string | undefined
   /** Whether this node is in the list of peers. */
   readonly isListed: boolean
   /** Whether the list may still grow, as DNS records are added one by one. */
@@ -45,16 +58,46 @@ export function nextStep(facts: FormationFacts): FormationStep {
   const running = members.filter((member) => member.isRunning)
   if (running.length > 0) return { kind: 'join', through: running.map(({ address }) => address) }
   if (members.length > 0) return wait(`a cluster member to start: ${namesOf(members)}`)
-  const first = facts.founder ?? [...peers.keys(), ...(isListed ? [self] : [])].sort()[0]
+
+  const otherSite = [...peers].flatMap(([name, peer]) => (isOfOtherSite(peer, facts) ? [{ name }] : []))
+  const siteWait = waitForOtherSite(facts, otherSite)
+  if (siteWait !== undefined) return siteWait
+
+  const candidates = [...peers.keys()].filter((name) => !otherSite.some((other) => other.name === name))
+  const first = facts.founder ?? [...candidates, ...(isListed ? [self] : [])].sort()[0]
   if (first === undefined) return wait('peer discovery to return a node')
   if (first !== self) return wait(`${first}, the first configured peer, to form the cluster`)
   const unreachable = [...peers].flatMap(([name, peer]) => (peer.kind === 'silent' ? [{ name, ...peer }] : []))
   const unreadable = unreachable.filter((peer) => peer.responds)
   if (unreadable.length > 0) return wait(`peers with an incompatible cookie or protocol: ${namesOf(unreadable)}`)
   const isSettled = unreachable.length === 0 && !(mayGrow && peers.size === 0)
-  if (isSettled || attempt >= retryLimit) return { kind: 'found', without: unreachable.map(({ name }) => name) }
+  const mayBeStandby = facts.primarySite === undefined && (facts.site ?? DEFAULT_SITE) !== DEFAULT_SITE // FORMATION-5
+  if (isSettled || (attempt >= retryLimit && !(mayBeStandby && unreachable.length > 0)))
+    return { kind: 'found', without: unreachable.map(({ name }) => name) }
   if (unreachable.length === 0) return wait('peer discovery to return more nodes')
   return wait(`unreachable peers, which may already have a cluster: ${namesOf(unreachable)}`)
+}
+
+function isOfOtherSite(peer: PeerState, { site = DEFAULT_SITE }: FormationFacts): boolean {
+  return peer.kind === 'blank' && (peer.site ?? DEFAULT_SITE) !== site
+}
+
+/** FORMATION-5. Undefined if this node's site may form the cluster. */
+function waitForOtherSite(
+  { site = DEFAULT_SITE, primarySite, peers }: FormationFacts,
+  otherSite: readonly { readonly name: NodeName }[],
+): FormationStep | undefined {
+  if (primarySite === undefined && otherSite.length === 0) return undefined
+  const hasUnnamedSite = [...peers.values()].some(
+    (peer) => peer.kind === 'blank' && (peer.site ?? DEFAULT_SITE) === DEFAULT_SITE,
+  )
+  const primary = primarySite ?? (site === DEFAULT_SITE || hasUnnamedSite ? DEFAULT_SITE : undefined)
+
+  if (primary === site) return undefined
+  if (primary !== undefined) return wait(`a node of the primary site '${primary}' to form the cluster`)
+  return wait(
+    `cluster_formation.primary_site to be set, because these peers are in another site: ${namesOf(otherSite)}`,
+  )
 }
 
 function wait(text: string): FormationStep {

@@ -70,8 +70,11 @@ export async function probePeer({ cookie, tls, self }: ProbeOptions, peer: NodeN
   if (facts['name'] !== name) {
     return { kind: 'silent', reason: `the port belongs to ${String(facts['name'])}`, responds: false }
   }
-  if (facts['state'] === 'blank') return { kind: 'blank' }
-  return { kind: 'member', address: { host, clusterPort: port }, isRunning: facts['running'] === true }
+  const { site } = facts
+  if (facts['state'] === 'blank') return { kind: 'blank', ...(typeof site === 'string' && { site }) }
+
+  const role = facts['standby'] === true ? { isStandby: true } : {}
+  return { kind: 'member', address: { host, clusterPort: port }, isRunning: facts['running'] === true, ...role }
 }
 
 function unreachable(failure: ControlFailure): PeerState {

@@ -20,6 +20,7 @@ import { fail, type Log, type NodeId, type NodeName, ok, type Result, withoutPor
 import type { MemberRole } from '@warren/model'
 import type {
   ChangeRoleRefusal,
+  JoinOutcome,
   JoinRefusal,
   ResetRefusal,
   StartRefusal,
@@ -50,6 +51,9 @@ type Formation = (
   join: (member: PeerAddress) => Promise<Result<Joined, JoinError>>,
 ) => Promise<Result<Joined | { readonly kind: 'founder' }, StartRefusal>>
 
+/** The identity to adopt after a join, or undefined if the node was already a member. */
+type JoinAttempt = Result<{ readonly identity: Identity; readonly isStandby: boolean } | undefined, JoinRefusal>
+
 export class OwnMembership {
   readonly #ports: MembershipPorts
   readonly #identity: IdentityStore
@@ -69,10 +73,10 @@ export class OwnMembership {
     const formed = await formation((member) => this.#askToJoin(identity, now.id, member))
     if (!formed.ok) return formed
     if (formed.value.kind === 'founder') return ok(undefined)
-    const { members, lineage } = formed.value
+    const { members, lineage, isStandby = false } = formed.value
     const contacts = members.filter(({ id }) => id !== now.id)
     await this.#identity.keep({ ...identity, contacts, isOnlyDisc: false, lineage, lacksMetadata: true })
-    this.#ports.log.info('node joined a cluster', { node: this.#name, id: now.id, role: identity.role })
+    this.#ports.log.info(joinedText(isStandby), { node: this.#name, id: now.id, role: identity.role })
     return ok(undefined)
   }
 
@@ -102,7 +106,7 @@ export class OwnMembership {
     if (!left.ok) return left
     const next = this.#ports.newIdentity(role)
     const joined = await this.#joinAny(next, contacts)
-    await this.#become(joined.ok ? (joined.value ?? next) : this.#ports.newIdentity())
+    await this.#become(joined.ok ? (joined.value?.identity ?? next) : this.#ports.newIdentity())
     if (!joined.ok) {
       this.#joining = { seeds: contacts.map(({ name }) => name), identity: next }
       return fail({ kind: 'notTakenBack', reason: joined.error.kind })
@@ -111,7 +115,7 @@ export class OwnMembership {
     return ok('changed')
   }
 
-  async join(seed: NodeName, requested: MemberRole): Promise<Result<'joined' | 'alreadyMember', JoinRefusal>> {
+  async join(seed: NodeName, requested: MemberRole): Promise<Result<JoinOutcome, JoinRefusal>> {
     const role = this.#permittedRole(requested)
     const location = await this.#ports.locate(seed)
     if (!location.ok) return fail({ kind: 'incompatible', text: location.error.text })
@@ -130,9 +134,10 @@ export class OwnMembership {
       return joined
     }
     if (joined.value === undefined) return ok('alreadyMember')
-    await this.#become(joined.value)
-    this.#ports.log.info('node joined a cluster', { node: this.#name, id: this.#id, seed, role })
-    return ok('joined')
+    const { identity, isStandby } = joined.value
+    await this.#become(identity)
+    this.#ports.log.info(joinedText(isStandby), { node: this.#name, id: this.#id, seed, role })
+    return ok(isStandby ? 'joinedAsStandby' : 'joined')
   }
 
   /** Replaces the stored contacts with the members that `seed` lists. */
@@ -185,21 +190,21 @@ export class OwnMembership {
     return new Promise((resolve) => joinCluster({ lanes: this.#ports.lanes, self, formerId, seed }, resolve))
   }
 
-  /** Returns the identity to adopt after joining as `next`, or undefined if the node was already a member. */
-  async #joinThrough(next: Identity, seed: PeerAddress): Promise<Result<Identity | undefined, JoinRefusal>> {
+  async #joinThrough(next: Identity, seed: PeerAddress): Promise<JoinAttempt> {
     const joined = await this.#askToJoin(next, this.#id, seed)
     if (!joined.ok) return fail(joinRefusal(joined.error, seed))
     // If `next` is already a member, an earlier request succeeded and its response was lost.
     const isSelf = joined.value.members.some(({ id }) => id === next.id)
     if (joined.value.kind === 'alreadyMember' && !isSelf) return ok(undefined)
     const contacts = joined.value.members.filter(({ id }) => id !== next.id)
-    const { lineage } = joined.value
-    return ok({ ...this.#ports.newIdentity(next.role, contacts), id: next.id, lineage, lacksMetadata: true })
+    const { lineage, isStandby = false } = joined.value
+    const identity = { ...this.#ports.newIdentity(next.role, contacts), id: next.id, lineage, lacksMetadata: true }
+    return ok({ identity, isStandby })
   }
 
   /** Joins through the first contact that accepts the node. */
-  async #joinAny(next: Identity, contacts: readonly Peer[]): Promise<Result<Identity | undefined, JoinRefusal>> {
-    let last: Result<Identity | undefined, JoinRefusal> = fail({
+  async #joinAny(next: Identity, contacts: readonly Peer[]): Promise<JoinAttempt> {
+    let last: JoinAttempt = fail({
       kind: 'unavailable',
       text: 'no other member is known',
     })
@@ -216,6 +221,10 @@ export class OwnMembership {
     const { id, name, incarnation } = identity
     this.#ports.identify({ id, name, incarnation })
   }
+}
+
+function joinedText(isStandby: boolean): string {
+  return isStandby ? 'node joined a cluster as a standby node: it will serve no clients' : 'node joined a cluster'
 }
 
 function joinRefusal(error: JoinError, address: PeerAddress): JoinRefusal {

@@ -73,6 +73,7 @@ async function runningContacts({ contacts }: Identity, probe: Probe): Promise<re
   )
   return contacts.flatMap(({ name }, at) => {
     const state = states[at]
-    return state?.kind === 'member' && state.isRunning ? [name] : []
+    // A standby member runs without the primary site, and follows the forced start.
+    return state?.kind === 'member' && state.isRunning && state.isStandby !== true ? [name] : []
   })
 }

@@ -37,13 +37,16 @@ export function membershipPorts({ config, interNode, log }: MembershipDependenci
 /** Forms or joins a cluster if the node is blank and peer discovery is configured. */
 export async function formByDiscovery(
   membership: OwnMembership,
-  { config: { formation, nodeName: self }, probePeer: probe, log }: MembershipDependencies,
+  { config: { formation, nodeName: self, site }, probePeer: probe, log }: MembershipDependencies,
   onWait: (waitsFor: string) => void,
   stopAsked: AbortSignal,
 ): Promise<Result<void, StartRefusal>> {
   if (formation === undefined) return ok(undefined)
   const discover = () => discoverPeers(formation, self)
   return membership.form(formation.nodeType, (join) =>
-    formCluster({ self, config: formation, log: log.scope('formation'), onWait, discover, probe, join }, stopAsked),
+    formCluster(
+      { self, site, config: formation, log: log.scope('formation'), onWait, discover, probe, join },
+      stopAsked,
+    ),
   )
 }

@@ -18,6 +18,7 @@ import type {
   ChangeRoleRefusal,
   CookieControl,
   ForceRefusal,
+  JoinOutcome,
   JoinRefusal,
   ListenerSnapshot,
   NodeControl,
@@ -166,7 +167,7 @@ export class NodeRuntime implements NodeControl {
     return this.#whileStopped(() => this.#membership.changeRole(role))
   }
 
-  joinCluster(seed: NodeName, role: MemberRole): Promise<Result<'joined' | 'alreadyMember', JoinRefusal>> {
+  joinCluster(seed: NodeName, role: MemberRole): Promise<Result<JoinOutcome, JoinRefusal>> {
     return this.#whileStopped(() => this.#membership.join(seed, role))
   }
 

@@ -24,7 +24,7 @@ export async function storedQueuesOnlyOn(
     const disk = await NodeDisk.open(copy)
     const identity = await readAnyIdentity(disk)
     const metadata = identity && (await readStoredMetadata(disk, identity.id, SILENT_LOG))
-    const member = [...(metadata?.members() ?? [])].find((one) => one.name === name)
+    const member = [...(metadata?.allMembers() ?? [])].find((one) => one.name === name)
     return metadata && member && queuesOnlyOn(metadata, member.id)
   } catch {
     return undefined // The caller reports that only the next start can name the queues.

@@ -166,7 +166,7 @@ export class RunningApp implements AppControl {
       return sinceMs === undefined ? [] : [[record.name, sinceMs] as const]
     })
     return {
-      leader: members.find(({ record }) => record.id === leader)?.record.name ?? null,
+      leader: (leader && this.metadata.member(leader)?.name) ?? null,
       reaches: members.filter(({ reachable }) => reachable).map(({ record }) => record.name),
       misses_since: Object.fromEntries(missed),
       partition: isPaused ? 'paused' : servesAlone ? 'alone' : null,

@@ -1,4 +1,6 @@
 /** Standby members as whole nodes: joining, starting alone, following a fork, and the move of the votes. */
+import { joinCluster } from '@warren/cluster'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
@@ -35,6 +37,17 @@ class Sites {
     const { begunAt } = node.metadata.sites.switchover
     await this.propose(node, { kind: 'advanceSwitchover', begunAt, step: 'pause' })
     this.cluster.metadata.propose({ kind: 'advanceSwitchover', begunAt, step: 'finish' })
+  }
+
+  /** Asks the first node to admit a node that does not exist, and returns the answer. */
+  async askToJoin(facts) {
+    const [seed] = this.cluster.nodes.values()
+    const self = { id: 'x', name: 'rabbit@x', role: 'disc', incarnation: 0, host: 'x', clusterPort: 1, ...facts }
+    const lanes = this.cluster.control.open({ ...self, address: self, process: seed.process })
+    const answers = []
+    joinCluster({ lanes, self, formerId: 'w', seed: seed.peer }, (answer) => answers.push(answer))
+    await this.cluster.until('the join is answered', WAIT_MS, () => answers.length > 0)
+    return answers[0]
   }
 
   /** The virtual time that `work` takes. */
@@ -148,6 +161,47 @@ describe('a standby member', () => {
   })
 })
 
+describe('a join', () => {
+  test.each([
+    ['west', true],
+    ['east', false],
+  ])('of the site %s reports whether the node is a standby', async (site, isStandby) => {
+    const sites = await Sites.form(1, 0)
+    expect((await sites.askToJoin({ site })).value).toMatchObject({ kind: 'joined', isStandby })
+  })
+
+  const WITHOUT_FLAG = { featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== 'warren_0.4.0') }
+
+  test.each([
+    ['a third site', 1, {}, { site: 'north' }, "already has the sites 'east' and 'west'"],
+    ['no site', 0, {}, {}, 'names no site'],
+    ['a ram node as the first standby', 0, {}, { site: 'west', role: 'ram' }, 'must be a disc node'],
+    ['a disabled feature flag', 0, WITHOUT_FLAG, { site: 'west' }, "feature flag 'warren_0.4.0'"],
+  ])('with %s is refused, and leaves no learner', async (_, standbys, hooks, facts, text) => {
+    const sites = await Sites.form(1, standbys, { hooks })
+    const { lastIndex } = sites.east[0].service.status()
+
+    expect((await sites.askToJoin(facts)).error.refusal).toEqual({
+      kind: 'siteRefused',
+      text: expect.stringContaining(text),
+    })
+    expect(sites.east[0].service.status().lastIndex).toBe(lastIndex)
+  })
+
+  test('is refused by an older version, which would ignore the site', async () => {
+    const sites = await Sites.form(1, 0)
+    const { listener } = sites.cluster.control.at(sites.east[0].peer)
+    const { onAsk } = listener
+    listener.onAsk = (from, name, payload, answer) => {
+      if (name === 'cluster.join') onAsk(from, name, payload, answer)
+      else answer({ ok: false, error: `${name} is accepted only from cluster members` }) // As 0.3.0 does.
+    }
+
+    expect((await sites.askToJoin({ site: 'west' })).error.refusal.text).toContain('without standby sites')
+    expect(sites.east[0].metadata.member('x')).toBeUndefined()
+  })
+})
+
 describe('LEARNER-4: the primary site', () => {
   test('declares and stops as quickly while the standby is frozen, and starts without it', async () => {
     const sites = await Sites.form(1, 1)
@@ -219,6 +273,40 @@ describe('after a switchover', () => {
       expect([...next[0].service.status().voters].sort()).toEqual(idsOf(next))
       expect(next[0].metadata.lineages).toEqual([])
     }
+  })
+
+  test('VOTES-2: the new site reports the old voters, and does not fork while they are away', async () => {
+    const sites = await Sites.form(3, 2, { settings: AUTO })
+    const { cluster, east, west } = sites
+    await sites.switchOver(east[0])
+    await cluster.until('the new site serves', WAIT_MS, () =>
+      west.some(({ metadata, id }) => metadata?.member(id).running),
+    )
+    cluster.cutSites()
+    await cluster.pass(10_000)
+
+    for (const { service } of west) {
+      expect([...service.status().standbyVoters].sort()).toEqual(idsOf(east))
+      expect(service.metadata.lineages).toEqual([])
+    }
+    cluster.network.healAll()
+    await cluster.settle('the votes have moved')
+  })
+
+  test('a pair continues when the survivor commits the switchover with its own lineage', async () => {
+    const sites = await Sites.form(2, 1, { settings: AUTO })
+    const { cluster, east, west } = sites
+    const [leader, survivor] = east[0].service.isLeader ? east : east.toReversed()
+    await sites.switchOver(leader)
+    await cluster.pass(0)
+    const { lastIndex } = leader.service.status()
+    leader.slowDisk(5_000)
+    await cluster.until('the survivor has the entry', WAIT_MS, () => survivor.service.status().lastIndex >= lastIndex)
+    leader.crash()
+
+    await cluster.until('the new site serves', WAIT_MS, () => west[0].isServing)
+    await cluster.poll('it votes alone', WAIT_MS, () => west[0].service.status().standbyVoters.length === 0)
+    expect(west[0].metadata.lineages).toHaveLength(1)
   })
 
   test.each([1, 2, 3, 4, 5, 6, 7, 8])('VOTES-1: the votes move although nodes crash meanwhile (%i)', async (seed) => {

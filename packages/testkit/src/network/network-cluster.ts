@@ -20,6 +20,8 @@ interface NetworkClusterOptions {
   readonly flags?: readonly string[]
   /** Enables these protocols on all nodes. */
   readonly ports?: LocalNodeOptions['ports']
+  /** The site of each node. A node with another site than the first node's becomes a standby member. */
+  readonly siteOf?: (number: number) => string | undefined
   /** Further flags for one node. */
   readonly flagsOf?: (number: number) => readonly string[]
 }
@@ -37,10 +39,11 @@ export class NetworkCluster {
     settings = [],
     flags = [],
     flagsOf,
+    siteOf,
     ports,
   }: NetworkClusterOptions): Promise<NetworkCluster> {
     const networked = await NetworkedNodes.make(count, (number, place) =>
-      localNode(number, place, [...flags, ...(flagsOf?.(number) ?? [])], ports),
+      localNode(number, place, [...flags, ...(flagsOf?.(number) ?? [])], ports, siteOf?.(number)),
     )
     const { folder, nodes } = networked
     const cluster = new NetworkCluster(networked)
@@ -64,7 +67,7 @@ export class NetworkCluster {
     return this.#networked.node(number)
   }
 
-  /** Resolves once every node reports all nodes as running. */
+  /** Resolves once every node reports all nodes of the primary site as running. */
   allRunning(timeoutMs = ALL_RUNNING_MS): Promise<void> {
     return until('all nodes run', () => this.#areAllRunning(), timeoutMs)
   }
@@ -111,8 +114,10 @@ export class NetworkCluster {
   async #areAllRunning(): Promise<boolean> {
     const answers = await Promise.all(this.nodes.map((node) => node.control('cluster_status', [])))
     return answers.every((answer) => {
-      const { running_nodes: running } = (answer?.value ?? {}) as { running_nodes?: readonly string[] }
-      return running?.length === this.nodes.length
+      const { running_nodes: running = [] } = (answer?.value ?? {}) as { running_nodes?: readonly string[] }
+      const primary = this.nodes.find(({ name }) => name === running[0])
+      const primaries = this.nodes.filter(({ options }) => options.site === primary?.options.site)
+      return primary !== undefined && running.length === primaries.length
     })
   }
 }
@@ -122,6 +127,7 @@ function localNode(
   { namespaces, folder }: NodePlace,
   flags: readonly string[],
   ports: LocalNodeOptions['ports'] = {},
+  site?: string,
 ): LocalNode {
   const name = `rabbit@${namespaces.hostName(number)}`
   return new LocalNode({
@@ -131,6 +137,7 @@ function localNode(
     amqpPort: AMQP_PORT,
     clusterPort: CLUSTER_PORT,
     ports,
+    site,
     flags: ['--config', join(folder, 'warren.conf'), ...flags],
     address: namespaces.clientAddress(number),
     launcher: namespaces.launcher(number),

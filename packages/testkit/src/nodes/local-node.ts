@@ -34,6 +34,8 @@ export interface LocalNodeOptions {
   readonly clusterPort: number
   /** Enables these protocols. */
   readonly ports?: { readonly [protocol in ProtocolName]?: number }
+  /** Its `cluster_site`. */
+  readonly site?: string | undefined
   /** Further flags of `warren`. */
   readonly flags?: readonly string[]
   /** The address of its ports. The default is the loopback address. */
@@ -117,6 +119,7 @@ export class LocalNode {
       ...['--amqp-port', String(amqpPort), '--cluster-port', String(clusterPort)],
       ...Object.entries(this.options.ports ?? {}).flatMap(([protocol, port]) => [`--${protocol}-port`, String(port)]),
       ...['--http-port', '--metrics-port'].flatMap((flag) => (flags?.includes(flag) === true ? [] : [flag, 'none'])),
+      ...(this.options.site === undefined ? [] : ['--site', this.options.site]),
       ...[...this.#tlsFlags('--cluster-tls'), ...(flags ?? [])],
     ])
     const child = spawn(program, args, { stdio: ['ignore', output, output], env: this.#environment })
@@ -308,6 +311,7 @@ export async function localNodes(
   flags: readonly string[] = [],
   protocols: readonly ProtocolName[] = [],
   heapMib = HEAP_MIB,
+  siteOf?: (number: number) => string | undefined,
 ): Promise<LocalNode[]> {
   const nodes: LocalNode[] = []
   for (let number = 1; number <= count; number += 1) {
@@ -323,6 +327,7 @@ export async function localNodes(
         ports,
         flags,
         heapMib,
+        site: siteOf?.(number),
       }),
     )
   }

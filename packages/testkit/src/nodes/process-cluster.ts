@@ -11,14 +11,20 @@ export interface ProcessCluster {
   close(): Promise<void>
 }
 
+interface ProcessClusterOptions {
+  readonly joined: boolean
+  readonly flags?: readonly string[]
+  readonly protocols?: readonly ProtocolName[]
+  readonly heapMib?: number
+  /** The site of each node. A node that joins with another site than the first node's becomes a standby member. */
+  readonly siteOf?: (number: number) => string | undefined
+}
+
 /** `count` standalone nodes, started and serving; `joined` makes them one cluster. */
-export async function startCluster(
-  count: number,
-  options: { joined: boolean; flags?: readonly string[]; protocols?: readonly ProtocolName[]; heapMib?: number },
-): Promise<ProcessCluster> {
+export async function startCluster(count: number, options: ProcessClusterOptions): Promise<ProcessCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'warren-test-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-  const nodes = await localNodes(count, folder, options.flags, options.protocols, options.heapMib)
+  const nodes = await localNodes(count, folder, options.flags, options.protocols, options.heapMib, options.siteOf)
   const close = async (): Promise<void> => {
     await Promise.all(nodes.map((node) => node.kill()))
     rmSync(folder, { recursive: true, force: true })

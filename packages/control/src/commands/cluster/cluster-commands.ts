@@ -12,7 +12,6 @@ import {
   failureDomains,
   importDocument,
   listFeatureFlags,
-  memberNamed,
   type NodeSnapshot,
   nextSlice,
   parseDefinitions,
@@ -105,7 +104,7 @@ async function forget(context: CommandContext, text: string): Promise<ControlRep
   if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked up.
   if (flagOption(request, 'offline')) return onlineWithOfflineFlag()
   await app.barrier() // The member may have joined through another node a moment ago.
-  const member = memberNamed({ node, app }, name)
+  const member = [...app.metadata.allMembers()].find((one) => one.name === name)
   if (member === undefined) return forgetRefused({ kind: 'notMember' })
   const lossesSince = watchRemoval(app.metadata, member.id)
   const outcome = await app.forgetMember(member.id)
@@ -186,8 +185,9 @@ function versionFacts(node: NodeSnapshot): Json {
  * authenticate each other wherever the rotation is interrupted.
  */
 async function rotateCookie({ node, app, log }: AppContext): Promise<ControlReply> {
-  const members = [...app.metadata.members()]
-  const stopped = members.filter(({ running }) => !running).map(({ name }) => name)
+  const members = [...app.metadata.allMembers()]
+  // A standby member is never recorded as running. If it does not respond, the first step fails and changes nothing.
+  const stopped = members.filter(({ running, isStandby }) => !running && !isStandby).map(({ name }) => name)
   if (stopped.length > 0) {
     return refused(
       `${stopped.join(', ')} would not receive the new cookie. Start it, or remove it with forget_cluster_node`,

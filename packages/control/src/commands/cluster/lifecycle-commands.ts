@@ -131,7 +131,10 @@ async function startApp({ node, log, emitRow }: CommandContext): Promise<Control
 
 /** The value says whether this node belongs to a cluster, even a standalone one, and whether it can be joined now. */
 async function formationState({ node }: CommandContext): Promise<ControlReply> {
-  return done({ name: node.name, state: node.isBlank ? 'blank' : 'member', running: node.appState === 'running' })
+  const { cluster_site: site } = node.environment()
+  const isStandby = node.app()?.metadata.member(node.id)?.isStandby === true
+  const facts = { name: node.name, state: node.isBlank ? 'blank' : 'member', running: node.appState === 'running' }
+  return done({ ...facts, ...(site !== undefined && { site }), ...(isStandby && { standby: true }) })
 }
 
 /** For the commands that may wipe the node's data, which gives the node a new id. */
@@ -188,7 +191,7 @@ async function joinWhileRunning(
   seed: NodeName,
   role: MemberRole,
 ): Promise<ControlReply> {
-  const others = [...metadata.members()].map(({ name }) => name).filter((name) => name !== node.name)
+  const others = [...metadata.allMembers()].map(({ name }) => name).filter((name) => name !== node.name)
   if (others.some((name) => name === withoutPort(seed))) return done({ outcome: 'alreadyMember' })
   if (others.length > 0) {
     return refused(
@@ -212,6 +215,7 @@ async function joinWhileRunning(
 /** An unreachable seed is reported in the value, from which ctl builds its diagnostics. */
 async function join(node: NodeControl, seed: NodeName, role: MemberRole): Promise<ControlReply> {
   const outcome = await node.joinCluster(seed, role)
+  if (outcome.ok && outcome.value === 'joinedAsStandby') return done({ outcome: 'joined', standby: true })
   if (outcome.ok) return done({ outcome: outcome.value })
   if (outcome.error.kind !== 'unreachable') return joinRefused(outcome.error, withoutPort(seed))
   const { host, port, reason } = outcome.error
@@ -354,7 +358,7 @@ export async function forgetFromOffline(context: CommandContext, name: NodeName)
   }
   log.warn('forget_cluster_node --offline requested by ctl', { forget: name })
   const metadata = await node.lastMetadata()
-  const member = [...(metadata?.members() ?? [])].find((one) => one.name === name)
+  const member = [...(metadata?.allMembers() ?? [])].find((one) => one.name === name)
   const queues = metadata === undefined || member === undefined ? [] : queuesOnlyOn(metadata, member.id)
   const outcome = await node.forceBoot(name)
   if (!outcome.ok) return forceRefused(outcome.error)
