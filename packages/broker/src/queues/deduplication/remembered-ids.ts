@@ -246,6 +246,14 @@ export function sureNote(note: Note): Note {
   return !key.startsWith(NOTES.id) || text.startsWith(SURE) ? note : [key, SURE + text]
 }
 
+/** The note for a replica that logs transient messages too, so that a restart must not invalidate their ids. */
+export function durableNote(note: Note): Note {
+  const [key, text] = note
+  if (!key.startsWith(NOTES.id)) return note
+  const at = text.startsWith(SURE) ? SURE.length : 0
+  return text.startsWith(TRANSIENT, at) ? [key, text.slice(0, at) + text.slice(at + TRANSIENT.length)] : note
+}
+
 /** Undefined for a note that is not an id. */
 export function idOfNote([key, text]: Note): RememberedId | undefined {
   return key.startsWith(NOTES.id) && text !== '' ? parseIdNote(text) : undefined

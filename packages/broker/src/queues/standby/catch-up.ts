@@ -6,7 +6,7 @@ import { type Clock, type LogIndex, type Position, type Scheduler, WORK } from '
 import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { IndexRuns, MirrorProgress, readProducerNote } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import { sureNote } from '../deduplication/remembered-ids.ts'
+import { durableNote, sureNote } from '../deduplication/remembered-ids.ts'
 import type { LocalHandle } from '../local/local-handle.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import { flushSoon } from '../local/views/cluster-views.ts'
@@ -153,7 +153,10 @@ export class CatchUp {
     const source = this.#source()
     const alive = source?.storedRuns() ?? NO_RUNS
     const all = queue?.notes.all({ skipsReturns }) ?? [...(dormant?.notes() ?? [])]
-    const notes = all.filter((note) => isCopied(note, copiesAll)).map(sureNote)
+    const notes = all.flatMap((note) => {
+      const copied = copiedNote(note, copiesAll)
+      return copied === undefined ? [] : [sureNote(copied)]
+    })
     this.#progress.opened(source?.lastIndex ?? 0)
     writeMirrorOpen(lane.writer, this.record, this.#numbers(), alive, 0, notes)
 
@@ -171,9 +174,11 @@ export class CatchUp {
   }
 }
 
-/** Producers are not copied, because every node restarts before a standby replica leads. */
-export function isCopied([key, text]: Note, copiesAll: boolean): boolean {
-  return key === NOTES.delivered ? copiesAll : readProducerNote(key, text) === undefined
+/** The note as the standby gets it, or undefined. It needs no producers, because every node restarts before it leads. */
+export function copiedNote(note: Note, copiesAll: boolean): Note | undefined {
+  if (readProducerNote(...note) !== undefined) return undefined
+  if (copiesAll) return durableNote(note)
+  return note[0] === NOTES.delivered ? undefined : note
 }
 
 function bytesOf(notes: readonly Note[]): number {

@@ -12,7 +12,7 @@
  * QUEUEFEED-5 The memory for a standby that is frozen or away is one entry for each queue, and `waitingBytesMax`.
  * QUEUEFEED-6 During a switchover the standby also receives the delivery watermarks, which then cover transient messages.
  */
-import { copyUnits, type LogIndex, type QueueUid, type Timers, WORK } from '@warren/kernel'
+import { copyUnits, type LogIndex, present, type QueueUid, type Timers, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { type IndexRuns, SettleRanges } from '@warren/queue'
 import type { Mark } from '../../standby/standby-source.ts'
@@ -270,10 +270,11 @@ export class MemberFeed implements TurnMember {
     const { scheduler } = this.#host
     const untilUnits = scheduler.units + scheduler.sliceUnits
     const bytesBefore = this.#bulkBytes
+    const waiting = this.#waiting.keys() // One for the slice, because each new iterator skips all deleted entries.
     let hasMore = true
     while (hasMore && scheduler.units < untilUnits) {
       scheduler.charge(1)
-      hasMore = this.#mayCatchUp(lane) && (this.#openNext(lane) || this.#fillNext(lane))
+      hasMore = this.#mayCatchUp(lane) && (this.#openNext(lane, waiting) || this.#fillNext(lane))
     }
 
     if (this.#bulkBytes > bytesBefore) this.#writeMark(lane, NO_ROUND, undefined)
@@ -348,8 +349,8 @@ export class MemberFeed implements TurnMember {
   }
 
   /** Works on the opening of one session. Returns false if none can be opened. */
-  #openNext(lane: StandbyLane): boolean {
-    if (this.#opening.size === 0 && !this.#beginCatchUp()) return false
+  #openNext(lane: StandbyLane, waiting: Iterator<QueueUid, undefined>): boolean {
+    if (this.#opening.size === 0 && !this.#beginCatchUp(waiting)) return false
     const [catchUp] = this.#opening
     if (catchUp === undefined) return true // The queue that had waited longest is gone.
 
@@ -365,9 +366,9 @@ export class MemberFeed implements TurnMember {
   }
 
   /** Takes the queue that has waited longest. Returns false if none waits, or too many have a catch-up. */
-  #beginCatchUp(): boolean {
-    const [uid] = this.#waiting.keys()
-    if (uid === undefined || this.#catchUps.size >= CATCH_UPS_MAX) return false
+  #beginCatchUp(waiting: Iterator<QueueUid, undefined>): boolean {
+    if (this.#waiting.size === 0 || this.#catchUps.size >= CATCH_UPS_MAX) return false
+    const uid = present(waiting.next().value, 'the iterator has passed only deleted entries')
 
     const queue = this.#queues.find(uid) // The notes that this may write are not sent, because the queue still waits.
     const pendingBytes = this.forget(uid)

@@ -18,7 +18,7 @@ import type { LocalHandle } from '../local/local-handle.ts'
 import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
 import type { Note } from '../notes/note-kinds.ts'
 import { requeueNotesPerSlice } from '../notes/return-notes.ts'
-import { isCopied } from './catch-up.ts'
+import { copiedNote } from './catch-up.ts'
 import { type FedQueues, type FeedHost, MemberFeed, type StandbyLane } from './member-feed.ts'
 
 /** Twice a lane's window, so that a burst or one large message does not put the queues behind. */
@@ -91,7 +91,8 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
   }
 
   note(record: QueueRecord, note: Note): void {
-    if (isCopied(note, this.copiesAll)) this.feedOf(record.standby)?.note(record, note)
+    const copied = copiedNote(note, this.copiesAll)
+    if (copied !== undefined) this.feedOf(record.standby)?.note(record, copied)
   }
 
   settled(record: QueueRecord, index: LogIndex): void {
