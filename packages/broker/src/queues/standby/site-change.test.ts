@@ -1,5 +1,6 @@
-/** Changes of the primary site, and the speed of a first copy, on whole nodes with 80 ms of round trip. */
+/** Changes of the primary site, on whole nodes with 80 ms of round trip. */
 import { plainToTable } from '@warren/codec'
+import { promoteSite } from '@warren/server/lifecycle'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
 import { describe, expect, test } from 'vitest'
 import { DEFAULT_SETTINGS, SimCluster } from '../../../../sim/src/cluster/sim-cluster.ts'
@@ -45,8 +46,8 @@ class Sites {
     return this.cluster.nodes.get(node.metadata.queueByUid(uid).leader).application.directory
   }
 
-  publish(uid, text, options) {
-    const directory = this.leaderOf(uid, this.east[0])
+  publish(uid, text, options, node = this.east[0]) {
+    const directory = this.leaderOf(uid, node)
     QueueCluster.prototype.publish.call(
       { node: () => ({ directory }) },
       '',
@@ -82,6 +83,14 @@ class Sites {
     }
   }
 
+  async promote() {
+    const [node] = this.west
+    for (const lost of this.east) lost.crash()
+    await this.cluster.pass(10_000)
+    void promoteSite(node, { isForced: true, isDryRun: false }, { clock: node.process, timers: node.process })
+    await this.cluster.until('the west serves', WAIT_MS, () => node.isServing)
+  }
+
   async switchOver() {
     const [node] = this.east
     await this.propose(node, { kind: 'beginSwitchover' })
@@ -94,7 +103,48 @@ class Sites {
   }
 }
 
+const DEDUPLICATING = { 'x-message-deduplication': true, 'x-cache-ttl': 600_000 }
+const WITH_ID = { properties: { headers: plainToTable({ 'x-deduplication-header': 'id' }) } }
+
+describe('a forced promotion', () => {
+  test('marks every message, and keeps delivery counts and deduplication ids (STANDBYCOPY-3)', async () => {
+    const sites = await Sites.form(1)
+    await sites.addStandby(1)
+    const [[east], [west]] = [sites.east, sites.west]
+    const limited = await sites.declare('limited', { 'x-queue-type': 'quorum', 'x-delivery-limit': 1 })
+    const unique = await sites.declare('unique', DEDUPLICATING)
+    const requeueFirst = async (node) => {
+      const { index, text } = await sites.take(limited, node, false)
+      sites.leaderOf(limited, node).localHandle(limited).settle(index, 'requeue')
+      return text
+    }
+
+    for (const text of ['failed once', 'fresh']) sites.publish(limited, text)
+    await requeueFirst(east)
+    sites.publish(unique, 'first', WITH_ID)
+    await sites.take(unique, east, true)
+    await sites.release()
+    await sites.promote()
+
+    expect([await requeueFirst(west), await requeueFirst(west)]).toEqual(['failed once*', 'fresh*'])
+    expect(await sites.drain(limited, west), 'only one message has reached the limit').toEqual(['fresh*'])
+    sites.publish(unique, 'again', WITH_ID, west)
+    expect(await sites.drain(unique, west)).toEqual([])
+  })
+})
+
 describe('a planned switchover', () => {
+  test('keeps the deduplication id of a transient message', async () => {
+    const sites = await Sites.form(1)
+    await sites.addStandby(1)
+    const uid = await sites.declare('unique', DEDUPLICATING)
+    sites.publish(uid, 'first', { ...WITH_ID, persistent: false })
+
+    await sites.switchOver()
+    sites.publish(uid, 'again', WITH_ID, sites.west[0])
+    expect(await sites.drain(uid, sites.west[0])).toEqual(['first'])
+  })
+
   test('marks only delivered messages, also transient ones (STANDBYCOPY-3, QUEUEFEED-6)', async () => {
     const config = { ...DEFAULT_BROKER_CONFIG }
     const sites = await Sites.form(1, { brokerOptions: () => ({ extensions: [], config }) })
