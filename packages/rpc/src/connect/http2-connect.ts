@@ -8,6 +8,11 @@ import type { TlsIdentity } from '../tls/tls-identity.ts'
 
 /** Measured: 1.6 to 2 times the throughput of the default 64 KiB. */
 export const WINDOW_BYTES = 4 * 1024 * 1024
+/**
+ * Batches flow towards the dialer. HTTP/2 renews a window only when half of it is used, so this is twice a lane's own
+ * window, which then is the only limit between two distant sites.
+ */
+const DIALER_WINDOW_BYTES = 16 * 1024 * 1024
 /** Node's limit also counts unsent data, which the lanes limit themselves. */
 export const SESSION_MEGABYTES_MAX = 2048
 
@@ -29,11 +34,11 @@ export function connectSession({ address, tls, tlsHost, keepaliveMs }: ConnectOp
   // Some hosts are invalid in a URL (`node.1`, `fe80::1%eth0`), so only the socket and the requests name the host.
   const session = connectHttp2(`${tls === undefined ? 'http' : 'https'}://warren`, {
     createConnection: () => socket,
-    settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
+    settings: { enablePush: false, initialWindowSize: DIALER_WINDOW_BYTES },
     maxSessionMemory: SESSION_MEGABYTES_MAX,
   })
   session.once('connect', () => {
-    if (!session.destroyed) session.setLocalWindowSize(WINDOW_BYTES)
+    if (!session.destroyed) session.setLocalWindowSize(DIALER_WINDOW_BYTES)
   })
   keepSessionAlive(session, keepaliveMs)
   return session
