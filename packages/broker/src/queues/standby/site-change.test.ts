@@ -11,8 +11,6 @@ const WAIT_MS = 60_000
 const MANUAL = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'manual' })
 
 class Sites {
-  #round = 0
-
   static async form(primaries, hooks = {}) {
     const sites = new Sites()
     sites.world = new World(1)
@@ -69,18 +67,9 @@ class Sites {
     return texts.slice(0, -1)
   }
 
-  /** Until the product's rounds have released everything. */
-  async release() {
-    const feeds = this.east.map(({ application }) => application.directory.standby.feeds)
-    await this.cluster.until('no queue is behind', WAIT_MS, () =>
-      feeds.every((one) => one.reportNow().behindCount === 0),
-    )
-    for (let rounds = 0; rounds < 3; rounds += 1) {
-      this.#round += 1
-      for (const one of feeds)
-        one.mark({ round: this.#round, mayRelease: true, releasedRound: Math.max(0, this.#round - 2) }, () => {})
-      await this.cluster.pass(1_000)
-    }
+  /** Long enough for the rounds to release everything. */
+  release() {
+    return this.cluster.pass(5_000)
   }
 
   async promote() {
@@ -94,10 +83,6 @@ class Sites {
   async switchOver() {
     const [node] = this.east
     await this.propose(node, { kind: 'beginSwitchover' })
-    const { begunAt } = node.metadata.sites.switchover
-    await this.release()
-    await this.propose(node, { kind: 'advanceSwitchover', begunAt, step: 'pause' })
-    this.cluster.metadata.propose({ kind: 'advanceSwitchover', begunAt, step: 'finish' })
     await this.cluster.until('the west serves', WAIT_MS, () => this.west.every(({ isServing }) => isServing))
     await this.cluster.settle('the sites have changed their roles')
   }
@@ -151,13 +136,17 @@ describe('a planned switchover', () => {
     await sites.addStandby(1)
     const [durable, transient] = [await sites.declare('durable'), await sites.declare('transient')]
     for (const text of ['acknowledged', 'held', 'fresh']) sites.publish(durable, text)
-    sites.publish(transient, 'fresh', { persistent: false })
+    const dormant = await sites.declare('dormant')
+    for (const text of ['consumed', 'fresh']) sites.publish(transient, text, { persistent: false })
+    sites.publish(dormant, 'fresh', { persistent: false })
+    await sites.take(transient, sites.east[0], true)
     await sites.take(durable, sites.east[0], true)
     await sites.take(durable, sites.east[0], false)
 
     await sites.switchOver()
     expect(await sites.drain(durable, sites.west[0])).toEqual(['held*', 'fresh'])
     expect(await sites.drain(transient, sites.west[0])).toEqual(['fresh'])
+    expect(await sites.drain(dormant, sites.west[0])).toEqual(['fresh'])
   })
 
   test("keeps the old leader's log, synchronises manual mirrors, and notes the received index (RECEIVED-2)", async () => {

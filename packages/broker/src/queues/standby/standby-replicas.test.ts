@@ -186,8 +186,15 @@ describe('a replica', () => {
     await cluster.pass(3_000)
     expect(messageLog.liveMessages).toBe(2)
 
-    const { appendedSequence } = messageLog
+    const feed = cluster.feeds().feedOf(STANDBY)
+    feed.flush = () => {}
     await cluster.reconnect()
+    await cluster.pass(3_000)
+    expect(messageLog.liveMessages, 'while the leader is connected, and has opened no session').toBe(2)
+
+    const { appendedSequence } = messageLog
+    delete feed.flush
+    await cluster.pass(2_000)
     expect([cluster.copied(uid), messageLog.appendedSequence], 'nothing is copied again').toEqual([2, appendedSequence])
 
     await cluster.commit({ kind: 'setStandbyVhosts', vhosts: [] })
