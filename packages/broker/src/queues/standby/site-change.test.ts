@@ -1,4 +1,4 @@
-/** Changes of the primary site, on whole nodes with 80 ms of round trip. */
+/** Changes of the primary site, and the speed of a copy, on whole nodes with 80 ms of round trip. */
 import { plainToTable } from '@warren/codec'
 import { promoteSite } from '@warren/server/lifecycle'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
@@ -90,6 +90,23 @@ class Sites {
 
 const DEDUPLICATING = { 'x-message-deduplication': true, 'x-cache-ttl': 600_000 }
 const WITH_ID = { properties: { headers: plainToTable({ 'x-deduplication-header': 'id' }) } }
+
+test('missing messages are copied at 20 MB/s or more, in virtual time (QUEUEFEED-4)', async () => {
+  const messageLog = { segmentBytes: 16_777_216, pageBytes: 1_048_576 }
+  const brokerOptions = () => ({ extensions: [], config: DEFAULT_BROKER_CONFIG })
+  const sites = await Sites.form(1, { brokerOptions, configure: (core) => ({ ...core, messageLog }) })
+  sites.cluster.fabric.lanes.windowBytes = 8_388_608
+  await sites.addStandby(1)
+  const uid = await sites.declare('q')
+  const [east, west] = [sites.east[0], sites.west[0]].map(({ application }) => application.directory)
+  await sites.release()
+
+  east.standby.feeds.feedOf(sites.west[0].id).fallBehind(uid)
+  for (let i = 0; i < 400; i += 1) sites.publish(uid, 'm', { bytes: 50_000 })
+  const startMs = sites.world.nowMs
+  await sites.cluster.until('the standby has the messages', WAIT_MS, () => west.replicaSize(uid) === 400)
+  expect(sites.world.nowMs - startMs).toBeLessThan(1_000)
+})
 
 describe('a forced promotion', () => {
   test('marks every message, and keeps delivery counts and deduplication ids (STANDBYCOPY-3)', async () => {
