@@ -36,6 +36,7 @@ const LONG = [
   'packages/amqp10/src/{deliveries/{delivery-count,modified-outcome},nodes/{jms,selectors}}.test.ts',
   'packages/auth-backends/src/{ldap/ldap,oauth2/oauth2}-backend.test.ts',
   'packages/backup/src/backup.test.ts',
+  'packages/broker/src/queues/standby/site-change.test.ts',
   'packages/broker/src/queues/{local/pump/{delivery-notes,sliced-work},notes/dead-letter-notes}.test.ts',
   'packages/broker/src/queues/mirror/dormant-replica.test.ts',
   'packages/broker/src/dead-letters/dead-letter-contents.test.ts',
