@@ -88,6 +88,7 @@ export {
   proposeWith,
   SyncSetChanges,
 } from './queues/mirror/sync-set-changes.ts'
+export { preparedRecords } from './queues/notes/commit-notes.ts'
 export { type LostMessages, lostMessages } from './queues/notes/damage-notes.ts'
 export { NOTES } from './queues/notes/note-kinds.ts'
 export { parseProgress, progressText } from './queues/notes/restore-notes.ts'

@@ -1,5 +1,6 @@
 export { CopyRegistry, type CopySource } from './copies/copy-registry.ts'
-export type { LocalCopy, SavedState } from './copies/saved-copy.ts'
+export { type Runs, toIndexRuns, unionOf } from './copies/runs.ts'
+export { type Contents, isContents, type LocalCopy, type SavedState } from './copies/saved-copy.ts'
 export {
   type SavedEntry,
   type SavedList,
@@ -9,9 +10,12 @@ export {
   type SavedSelection,
 } from './copies/saved-messages.ts'
 export { type DropLimits, stricterLimit } from './drop-limits.ts'
+export { type Declaration, declareAgain } from './lost-declaration.ts'
 export {
   isSameQueue,
+  type LostSites,
   type PartedMirror,
+  promotionRole,
   type QueueIdentity,
   readLostHistory,
   rememberHistory,
@@ -20,6 +24,7 @@ export {
 } from './lost-history.ts'
 export { parseObject, parseSalvageFileFacts } from './salvage-file-facts.ts'
 export { DirectorySalvagePort } from './salvage-port.ts'
+export { salvagePeers } from './salvage-question.ts'
 export { SalvageStore } from './salvage-store.ts'
 export { type SalvageFacts, Salvager } from './salvager.ts'
 export { saveForSalvage } from './save-for-salvage.ts'

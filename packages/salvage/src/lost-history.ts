@@ -1,17 +1,25 @@
 /**
  * The facts that a node on the losing side of a partition must remember about its metadata history: the queues that it
- * led, mirrored or once had in sync. The file is written before the Raft state is discarded, and removed once
+ * led, mirrored, copied as a standby member or once had in sync. The file is written before the Raft state is discarded, and removed once
  * `saveForSalvage` has saved the messages.
  */
 import { type Disk, grouped, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
 import { type Metadata, type QueueRecord, REPLICA_SUCCESSION } from '@warren/model'
 import { type DropLimits, dropLimitsOf, withSummedLengths } from './drop-limits.ts'
+import { type Declaration, declarationOf } from './lost-declaration.ts'
 import { parseObject } from './salvage-file-facts.ts'
 
 const FILE = 'lost-history.json'
 const FORMAT_VERSION = 1
 
-export interface LostHistory {
+/** The sites in a lost history. Older versions omit both fields. */
+export interface LostSites {
+  readonly promotions?: number | undefined
+  /** The node was a standby member. */
+  readonly wasStandby?: boolean | undefined
+}
+
+export interface LostHistory extends LostSites {
   readonly lineage: Lineage
   /** The node's last incarnation in that history. With the lineage, it names the saved files. */
   readonly incarnation: number
@@ -53,6 +61,8 @@ export interface LostQueue extends QueueIdentity, Pick<QueueRecord, 'leader' | '
   readonly mayHaveMore?: readonly NodeId[]
   /** Older versions omit them. */
   readonly limits?: DropLimits
+  /** Only for a durable queue. Older versions omit it. */
+  readonly declaration?: Declaration | undefined
 }
 
 export interface PartedMirror {
@@ -88,16 +98,41 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     const identity = { uid, vhost, name, isUnchanged: record.former === undefined }
     const limits = dropLimitsOf(record.settings)
     if (record.durable) allQueues.push({ ...identity, limits })
-    if (![leader, ...record.mirrors, ...record.parted].includes(self)) continue
+    if (![leader, ...record.mirrors, ...record.parted, record.standby].includes(self)) continue
     const parted = leaving.partedOf(uid).filter((mirror) => metadata && stillHasMessages(metadata, record, mirror))
     const mayHaveMore = record.parted.filter((node) => node !== self && !parted.some((mirror) => mirror.node === node))
-    queues.push({ ...identity, leader, epoch, epochs, syncSet, parted, mayHaveMore, limits })
+    const declaration = metadata && record.durable ? declarationOf(metadata, record) : undefined
+    queues.push({ ...identity, leader, epoch, epochs, syncSet, parted, mayHaveMore, limits, declaration })
   }
   // A ram node that was not running has no metadata left.
   const isComplete = metadata?.member(self) !== undefined
   const running = [...(metadata?.members() ?? [])].filter((member) => member.running).map(({ id }) => id)
   const appliedIndex = metadata?.appliedIndex ?? 0
-  await writeHistory(disk, { lineage, incarnation, appliedIndex, isComplete, running, queues, allQueues, part: 0 })
+  const sites = { promotions: metadata?.sites.promotions, wasStandby: metadata?.member(self)?.isStandby }
+  await writeHistory(disk, {
+    lineage,
+    incarnation,
+    appliedIndex,
+    isComplete,
+    running,
+    queues,
+    allQueues,
+    part: 0,
+    ...sites,
+  })
+}
+
+/**
+ * The node's part in the forced promotions that only the winning history has. The saved messages of the `oldSite` may be
+ * days old, and wait for an operator. A node of the `newSite` had a longer or other log than the promoted node, and
+ * republishes its messages at once, because the promotion promises them.
+ */
+export type PromotionRole = 'oldSite' | 'newSite'
+
+export function promotionRole(lost: LostSites, winner: Pick<Metadata, 'sites'>): PromotionRole | undefined {
+  const missed = winner.sites.promotions - (lost.promotions ?? 0)
+  if (missed <= 0) return undefined
+  return missed === 1 && lost.wasStandby === true ? 'newSite' : 'oldSite'
 }
 
 export interface QueueIdentity extends Pick<QueueRecord, 'uid' | 'vhost' | 'name'> {

@@ -4,6 +4,9 @@ import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { parseJson } from '@warren/model'
 import { isCount, isRuns, type Runs } from './copies/runs.ts'
 import type { DropLimits } from './drop-limits.ts'
+import type { Declaration } from './lost-declaration.ts'
+import type { PromotionRole } from './lost-history.ts'
+import type { LostEnd } from './promotion-plan.ts'
 import type { SalvageFileFormat } from './salvage-file.ts'
 
 export interface SalvageFileFacts {
@@ -27,12 +30,27 @@ export interface SalvageFileFacts {
   readonly compared: Runs
   /** The lineage for which `compared` holds. In another one, the same indexes may name other messages. */
   readonly comparedIn: number
-  /** The messages of `compared` that the queue had when it was asked. Undefined until it has been asked. */
+  /**
+   * The messages that are skipped: those of `compared` that the queue had when it was asked, and those that another node
+   * has dealt with. Undefined until the queue has been asked.
+   */
   readonly held: Runs | undefined
   /** All messages before this offset in the file have been republished. */
   readonly offset: number
   /** The messages wait while their queue has stricter limits than these. */
   readonly limits?: DropLimits | undefined
+  /** The indexes of all messages in the file. Older versions omit this field and the following ones. */
+  readonly runs?: Runs | undefined
+  /** The size of the message file. */
+  readonly bytes?: number | undefined
+  readonly lost?: LostEnd | undefined
+  readonly declaration?: Declaration | undefined
+  /** Set if the history was lost to a forced promotion. */
+  readonly promotion?: PromotionRole | undefined
+  /** The promotions of the lost history. */
+  readonly promotions?: number | undefined
+  /** The id of the commit that had prepared these messages. Their indexes are then their places in its part. */
+  readonly commit?: string | undefined
 }
 
 export function salvageFileFactsText(facts: SalvageFileFacts): string {
@@ -55,7 +73,13 @@ export function parseSalvageFileFacts(bytes: Uint8Array): SalvageFileFacts | und
   // A limit can exceed the safe integers: clients send the largest 64-bit value for an unlimited queue.
   const areLimits = typeof limits === 'object' && limits !== null && Object.values(limits).every(Number.isFinite)
   // Every field has been checked. The names were parsed when they were declared.
-  return areTexts && areNumbers && areRuns && areLimits ? (json as unknown as SalvageFileFacts) : undefined
+  const isValid = areTexts && areNumbers && areRuns && areLimits && areAdditionsValid(json)
+  return isValid ? (json as unknown as SalvageFileFacts) : undefined
+}
+
+function areAdditionsValid({ runs = [], bytes = 0, declaration = [], lost }: Partial<SalvageFileFacts>): boolean {
+  const isLost = lost === undefined || [lost?.epochs, lost?.syncSet, lost?.parted].every(Array.isArray)
+  return isRuns(runs) && isCount(bytes) && Array.isArray(declaration) && isLost
 }
 
 /** Undefined unless the bytes are a JSON object or array. */

@@ -51,7 +51,7 @@ export function planSalvage(
   // The queue stays on this node. No other node has its messages, unless one led it meanwhile.
   const { leader, epochs } = found
   const eligible = completeReplicas(found)
-  const staysHere = leader === self && hasNoSuccessor(found, eligible)
+  const staysHere = isOnlyHere(found, self)
   const { epoch: sharedEpoch, successor } = commonEpoch(lost ?? found, found)
   const wasOnlyLedHere = epochs.every((begun) => begun.epoch <= sharedEpoch || begun.leader === self)
   if (staysHere && wasOnlyLedHere && (lost === undefined || lost.leader === self)) return NO_SALVAGE
@@ -81,14 +81,15 @@ function promotesAnyMirror({ settings }: QueueRecord): boolean {
   return promoteOnFailure === 'always' || promoteOnShutdown === 'always'
 }
 
-/** No other node can become the queue's leader. */
-function hasNoSuccessor(queue: QueueRecord, eligible: readonly NodeId[]): boolean {
+/** This node is the queue's leader, and no other node can replace it. */
+export function isOnlyHere(queue: QueueRecord, self: NodeId): boolean {
+  if (queue.leader !== self) return false
   if (promotesAnyMirror(queue)) return queue.mirrors.length === 0
-  return eligible.every((node) => node === queue.leader)
+  return completeReplicas(queue).every((node) => node === self)
 }
 
 /** The first index of a confirmed message that the node may lack. */
-function firstLackedBy(node: NodeId, { syncSet, parted }: LostQueue): number {
+export function firstLackedBy(node: NodeId, { syncSet, parted }: Pick<LostQueue, 'syncSet' | 'parted'>): number {
   if (syncSet.includes(node)) return NOTHING
   const had = parted.find((mirror) => mirror.node === node)
   return had === undefined ? 0 : had.index + 1

@@ -22,6 +22,8 @@ export interface SalvagePort {
   whenSafe(uid: QueueUid, done: (isSafe: boolean) => void): void
   /** Undefined if this node does not lead the queue. */
   holds(uid: QueueUid, index: LogIndex): boolean | undefined
+  /** As in promotion-plan.ts, or 0 if the queue has none. Undefined if this node does not lead the queue. */
+  promotedIndex(uid: QueueUid): number | undefined
 }
 
 export class DirectorySalvagePort implements SalvagePort {
@@ -60,5 +62,9 @@ export class DirectorySalvagePort implements SalvagePort {
 
   holds(uid: QueueUid, index: LogIndex): boolean | undefined {
     return this.#directory.localQueue(uid)?.holds(index)
+  }
+
+  promotedIndex(uid: QueueUid): number | undefined {
+    return this.#directory.localQueue(uid) && 0
   }
 }

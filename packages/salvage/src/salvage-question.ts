@@ -2,8 +2,9 @@
  * The questions that nodes ask each other during salvage, as JSON over the control lanes. A malformed question is
  * refused, and a malformed answer counts as no answer.
  */
-import { jsonObject, type RequestType } from '@warren/cluster'
+import { askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import type { SitesRecord } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
 import { countOf, isCount, isRuns, type Runs, toIndexRuns, toRuns } from './copies/runs.ts'
 import type { SalvagePort } from './salvage-port.ts'
@@ -11,10 +12,13 @@ import type { SalvagePort } from './salvage-port.ts'
 /** The most indexes in one question. Looking them up takes a few milliseconds. */
 const INDEXES_MAX = 16_384
 const RUNS_MAX = 1_000
+/** The most queues in one question. Each may have to be opened for the answer. */
+const QUEUES_MAX = 100
 
 /**
  * `held` asks a queue's leader which of these messages the queue has. `published` asks a node whether it has
- * republished a queue that it led in the lost history `of`.
+ * republished a queue that it led in the lost history `of`. `promoted` asks a leader for the promoted indexes of its queues
+ * (promotion-plan.ts) for a history with that many `promotions`. It is sent only after a promotion, so with `WARREN_0_4`.
  *
  * Only a node with the given `lineage` may answer. In another history the indexes may name other messages, and a node
  * that has not left the lost history yet does not know what it will save.
@@ -22,6 +26,12 @@ const RUNS_MAX = 1_000
 export type SalvageQuestion =
   | { readonly kind: 'held'; readonly lineage: number; readonly uid: QueueUid; readonly runs: Runs }
   | { readonly kind: 'published'; readonly lineage: number; readonly of: number; readonly uid: QueueUid }
+  | {
+      readonly kind: 'promoted'
+      readonly lineage: number
+      readonly promotions: number
+      readonly uids: readonly QueueUid[]
+    }
 
 interface StoredAnswer {
   /** Null if the node does not lead the queue, or stopped leading before the messages were safe. */
@@ -39,17 +49,26 @@ export interface PublishedAnswer {
 type Published = 'yes' | 'no' | 'unknown'
 
 /** The asking node checks an answer's fields against its question. */
-export type SalvageAnswer = { readonly held?: unknown; readonly published?: unknown }
+export type SalvageAnswer = { readonly held?: unknown; readonly published?: unknown; readonly promoted?: unknown }
 
 export const SALVAGE_REQUEST: RequestType<SalvageQuestion, SalvageAnswer> = {
   name: 'salvage',
-  question: jsonObject<SalvageQuestion & { readonly runs?: Runs; readonly of?: number }>(
-    ({ kind, lineage, uid, runs, of }) => {
-      if (!isCount(lineage) || !isCount(uid)) return false
-      if (kind === 'published') return isCount(of)
-      return kind === 'held' && isRuns(runs) && runs.length <= RUNS_MAX && countOf(runs) <= INDEXES_MAX
-    },
-  ),
+  question: jsonObject<
+    SalvageQuestion & {
+      readonly runs?: Runs
+      readonly of?: number
+      uid?: QueueUid
+      uids?: unknown
+      promotions?: number
+    }
+  >(({ kind, lineage, uid, uids, promotions, runs, of }) => {
+    if (kind === 'promoted') {
+      return isCount(promotions) && Array.isArray(uids) && uids.length <= QUEUES_MAX && uids.every(isCount)
+    }
+    if (!isCount(lineage) || !isCount(uid)) return false
+    if (kind === 'published') return isCount(of)
+    return kind === 'held' && isRuns(runs) && runs.length <= RUNS_MAX && countOf(runs) <= INDEXES_MAX
+  }),
   answer: jsonObject(() => true),
   timeoutMs: 5_000,
 }
@@ -57,6 +76,49 @@ export const SALVAGE_REQUEST: RequestType<SalvageQuestion, SalvageAnswer> = {
 export interface SalvagePeers {
   /** Resolves to undefined if the node does not answer. */
   ask(node: NodeId, question: SalvageQuestion): Promise<SalvageAnswer | undefined>
+}
+
+export function salvagePeers(metadata: Pick<MetadataAccess, 'request' | 'reachable'>): SalvagePeers {
+  return {
+    ask(node, question) {
+      if (!metadata.reachable(node)) return Promise.resolve(undefined)
+      return new Promise((resolve) => {
+        askPeer(metadata, node, SALVAGE_REQUEST, question, (answer) => resolve(answer.ok ? answer.value : undefined))
+      })
+    },
+  }
+}
+
+/** PLAN-6. The answer has null for a queue that this node does not lead, and 0 for one without a promoted index. */
+export function answerPromoted(
+  { uids, promotions }: SalvageQuestion & { readonly kind: 'promoted' },
+  port: SalvagePort,
+  sites: SitesRecord,
+): SalvageAnswer {
+  const isOwnPromotion = sites.promotions === promotions + 1 && sites.lastChange?.isPlanned === false
+  return { promoted: uids.map((uid) => (isOwnPromotion ? (port.promotedIndex(uid) ?? null) : 0)) }
+}
+
+/**
+ * The promoted index of each queue that `leader` has reported, or undefined for a queue that has none. The questions end
+ * with the first one that gets no answer.
+ */
+export async function askPromotedIndexes(
+  peers: SalvagePeers,
+  leader: NodeId,
+  { uids: all, ...asked }: Omit<SalvageQuestion & { readonly kind: 'promoted' }, 'kind'>,
+): Promise<ReadonlyMap<QueueUid, number | undefined>> {
+  const indexes = new Map<QueueUid, number | undefined>()
+  for (let at = 0; at < all.length; at += QUEUES_MAX) {
+    const uids = all.slice(at, at + QUEUES_MAX)
+    const { promoted } = (await peers.ask(leader, { kind: 'promoted', ...asked, uids })) ?? {}
+    if (!Array.isArray(promoted)) break
+    for (const [place, uid] of uids.entries()) {
+      const index: unknown = promoted[place]
+      if (isCount(index)) indexes.set(uid, index === 0 ? undefined : index)
+    }
+  }
+  return indexes
 }
 
 /**

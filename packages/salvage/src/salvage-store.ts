@@ -60,6 +60,15 @@ export class SalvageStore {
     return { entries, unreadable }
   }
 
+  /** Adds the size that older versions do not record. Republishing reports a message file that cannot be opened. */
+  async withSize(entry: SalvageEntry): Promise<SalvageEntry> {
+    if (entry.facts.bytes !== undefined) return entry
+    const file = await this.open(entry.title).catch(() => undefined)
+    if (file === undefined) return entry
+    const bytes = await file.size().finally(() => file.close())
+    return { ...entry, facts: { ...entry.facts, bytes } }
+  }
+
   messagesFile(title: string): string {
     return `${FOLDER}/${title}${MESSAGES}`
   }

@@ -9,53 +9,38 @@
  * read its file, or has left the cluster. Several mirrors then each do so: a duplicate is better than a loss.
  * SALVAGE-4 A file that cannot be republished stays. It is retried with a backoff of up to five minutes, and when its
  * queue is declared or changed.
+ * SALVAGE-5 A *kept* file is republished or discarded only by an operator's decision. The files of a site that has lost to
+ * a promotion are kept, and in the mode `keep` all files are. They are compared with their queues at once, so that the
+ * operator sees only what those never had.
+ * SALVAGE-6 A kept or decided file waits for no former leader. It shares its messages with the copies on the nodes that
+ * answer (copies/saved-copy.ts).
  */
-import { answerPeers, askPeer, type MetadataAccess } from '@warren/cluster'
+import { answerPeers } from '@warren/cluster'
+import { errorMessage, fail, type NodeId, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
+import type { MetadataEvent } from '@warren/model'
+import type { CopySource } from './copies/copy-registry.ts'
+import type { LocalCopy } from './copies/saved-copy.ts'
 import {
-  assert,
-  type Clock,
-  errorMessage,
-  fail,
-  type Log,
-  type NodeId,
-  ok,
-  type Result,
-  type Timer,
-  type Timers,
-} from '@warren/kernel'
-import type { MetadataEvent, QueueRecord } from '@warren/model'
-import type { Crc32 } from '@warren/storage'
-import { stricterLimit } from './drop-limits.ts'
-import { salvageTarget } from './lost-history.ts'
-import { type PublishOutcome, republishFile } from './republish-file.ts'
+  FileAttempts,
+  type Outcome,
+  type SalvagerOptions,
+  shown,
+  type TrackedFile,
+  WAIT_MS_MIN,
+} from './file-attempts.ts'
+import { copyOf } from './file-copy.ts'
 import { DamagedSalvageFileError } from './salvage-file.ts'
 import type { SalvageFileFacts } from './salvage-file-facts.ts'
-import type { SalvagePort } from './salvage-port.ts'
 import {
+  answerPromoted,
   answerStored,
-  askPublished,
-  askStored,
   type PublishedAnswer,
   SALVAGE_REQUEST,
   type SalvageAnswer,
-  type SalvagePeers,
   type SalvageQuestion,
 } from './salvage-question.ts'
 import type { SalvageEntry, SalvageStore } from './salvage-store.ts'
 import { SalvageWindow } from './salvage-window.ts'
-
-export interface SalvagerOptions {
-  readonly store: SalvageStore
-  readonly crc32: Crc32
-  readonly self: NodeId
-  /** With `keep`, the files are only listed and never republished. */
-  readonly mode: 'republish' | 'keep'
-  readonly metadata: Pick<MetadataAccess, 'metadata' | 'request' | 'handle' | 'onEvents' | 'reachable'>
-  readonly port: SalvagePort
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly log: Log
-}
 
 /** The state of one file, as operators see it. */
 export interface SalvageFacts extends Pick<SalvageFileFacts, 'vhost' | 'queue' | 'messages' | 'file'> {
@@ -66,42 +51,35 @@ export interface SalvageFacts extends Pick<SalvageFileFacts, 'vhost' | 'queue' |
   readonly published: number
 }
 
-interface TrackedFile {
-  entry: SalvageEntry
-  window: SalvageWindow
-  state: SalvageFacts['state']
-  reason: string
-  published: number
-  dueAtMs: number
-  waitMs: number
-  /** The message file failed its checks. */
-  isDamaged: boolean
-}
-
 /** The contents of `kept-aside/` at startup. */
 type Found = Awaited<ReturnType<SalvageStore['entries']>> & { readonly led: Awaited<ReturnType<SalvageStore['led']>> }
 
 const TICK_MS = 500
-const WAIT_MS_MIN = 1_000
 const WAIT_MS_MAX = 300_000
+/** The most files that are compared or deleted at once. Each takes a few round trips, perhaps between two sites. */
+const CHECKS_MAX = 32
 
-export class Salvager implements SalvagePeers {
+export class Salvager implements CopySource {
   readonly #options: SalvagerOptions
   readonly #tracked = new Set<TrackedFile>()
   /** The files by vhost and queue name. */
   readonly #byQueue = new Map<string, TrackedFile[]>()
   /** The queues that this node led, by the lineage of the lost history. */
   readonly #led: ReadonlyMap<number, Found['led'][number]>
-  readonly #hasUnreadable: boolean
+  readonly hasUnreadable: boolean
+  readonly #files: FileAttempts
   readonly #unsubscribe: () => void
   #timer: Timer | undefined = undefined
-  #attempt: Promise<void> | undefined = undefined
+  readonly #attempts = new Map<TrackedFile, Promise<void>>()
+  /** The one file whose attempt may publish. */
+  #publishing: TrackedFile | undefined = undefined
   #isStopped = false
 
   private constructor(options: SalvagerOptions, found: Found) {
     this.#options = options
     this.#led = new Map(found.led.map((history) => [history.lineage, history]))
-    this.#hasUnreadable = found.unreadable.length > 0
+    this.#files = new FileAttempts(options, { isStopped: () => this.#isStopped, copyOf: (file) => this.#copyOf(file) })
+    this.hasUnreadable = found.unreadable.length > 0
     for (const entry of found.entries) this.#add(entry)
     const { metadata } = options
     answerPeers(metadata, SALVAGE_REQUEST, (question, answer, from) => this.#answer(from, question, answer))
@@ -112,22 +90,27 @@ export class Salvager implements SalvagePeers {
 
   /** Starts on the existing files at once. No file is added while the application runs. */
   static async start(options: SalvagerOptions): Promise<Salvager> {
-    const { store, log } = options
+    const { store, registry, mode, log } = options
     await store.sweep()
     const found = { ...(await store.entries()), led: await store.led() }
     for (const file of found.unreadable)
       log.error('salvage: unreadable file: its messages will not be republished', { file })
-    const salvager = new Salvager(options, found)
+    const entries = await Promise.all(found.entries.map((entry) => store.withSize(entry)))
+    const salvager = new Salvager(options, { ...found, entries })
+    registry.add(salvager)
+
+    const promised = entries.filter(({ facts }) => facts.promotion === 'newSite' && mode === 'republish')
+    await registry.republishWithoutOperator(promised.map(({ title }) => title))
     salvager.#tick()
     return salvager
   }
 
-  /** Resolves once the current attempt has ended. */
+  /** Resolves once the current attempts have ended. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#timer?.cancel()
     this.#unsubscribe()
-    await this.#attempt
+    await Promise.all(this.#attempts.values())
   }
 
   get isStopped(): boolean {
@@ -135,72 +118,99 @@ export class Salvager implements SalvagePeers {
   }
 
   facts(): readonly SalvageFacts[] {
-    return Array.from(this.#tracked, ({ entry: { facts }, state, reason, published }) => ({
-      vhost: facts.vhost,
-      queue: facts.queue,
-      messages: facts.messages,
-      file: facts.file,
-      state,
-      reason,
-      published,
-    }))
+    return Array.from(this.#tracked, (tracked) => {
+      const { vhost, queue, messages, file } = tracked.entry.facts
+      const { state, reason, published } = tracked
+      const status = this.#files.isKept(tracked)
+        ? { state: 'kept' as const, reason: this.#files.keptReason(tracked) }
+        : { state, reason }
+      return { vhost, queue, messages, file, ...status, published }
+    })
   }
 
-  ask(node: NodeId, question: SalvageQuestion): Promise<SalvageAnswer | undefined> {
-    const { metadata } = this.#options
-    if (!metadata.reachable(node)) return Promise.resolve(undefined)
-    return new Promise((resolve) => {
-      askPeer(metadata, node, SALVAGE_REQUEST, question, (answer) => resolve(answer.ok ? answer.value : undefined))
-    })
+  *copies(uid: QueueUid | undefined): Iterable<LocalCopy> {
+    for (const tracked of this.#tracked)
+      if (uid === undefined || tracked.entry.facts.uid === uid) yield this.#copyOf(tracked)
+  }
+
+  wake(): void {
+    for (const tracked of this.#tracked) {
+      if (this.#files.decisionOn(tracked) === undefined) continue
+      tracked.dueAtMs = Math.min(tracked.dueAtMs, this.#nowMs())
+      tracked.waitMs = WAIT_MS_MIN
+    }
+    this.#tick()
+  }
+
+  #copyOf(tracked: TrackedFile): LocalCopy {
+    const { entry, isDamaged, confirmed: published } = tracked
+    const { lineage, uid, leader } = entry.facts
+    const led = leader === this.#options.self && !this.hasUnreadable ? this.#led.get(lineage) : undefined
+    const isLed = led !== undefined && entry.facts.lost !== undefined
+    const copy = {
+      ...copyOf(entry),
+      mayHaveMore: isLed ? (led.mayHaveMore?.[uid] ?? []) : undefined,
+      isDamaged,
+      published,
+    }
+    if (tracked.state === 'publishing') return { ...copy, isStarted: true, state: 'publishing', reason: '' }
+    if (!this.#files.isKept(tracked)) return { ...copy, state: 'waiting', reason: tracked.reason }
+
+    if (this.#files.queueToCompare(tracked) === undefined)
+      return { ...copy, state: 'kept', reason: this.#files.keptReason(tracked) }
+    return { ...copy, state: 'comparing', reason: 'the queue leader has not yet reported which messages it has' }
   }
 
   #onEvent(event: MetadataEvent): void {
     if (event.kind === 'queueDeclared' || event.kind === 'queueChanged') {
       const { vhost, name } = event.queue
       this.#tryEarlier(this.#byQueue.get(keyOf(vhost, name)) ?? [])
-    } else if (event.kind === 'nodeUp') this.#tryEarlier(this.#tracked)
+    } else if (event.kind === 'nodeUp' || event.kind === 'memberChanged') this.#tryEarlier(this.#tracked)
   }
 
   /** Retries these files soon, because their queue may accept messages now. */
   #tryEarlier(those: Iterable<TrackedFile>): void {
     for (const tracked of those) {
-      if (tracked.state === 'waiting') tracked.dueAtMs = Math.min(tracked.dueAtMs, this.#nowMs() + WAIT_MS_MIN)
+      if (tracked.state === 'publishing') continue
+      tracked.dueAtMs = Math.min(tracked.dueAtMs, this.#nowMs() + WAIT_MS_MIN)
+      if (this.#files.isShared(tracked)) tracked.waitMs = WAIT_MS_MIN // A node answers only some time after its event.
     }
   }
 
   #answer(from: NodeId, question: SalvageQuestion, answer: (result: Result<SalvageAnswer, string>) => void): void {
+    const { port, metadata } = this.#options
     const reply = (given: SalvageAnswer): void => answer(ok(given))
-    if (question.lineage !== this.#lineage) answer(fail('this node follows another history'))
-    else if (question.kind === 'held') answerStored(question, this.#options.port, reply)
+    if (question.lineage !== metadata.metadata.lineage) answer(fail('this node follows another history'))
+    else if (question.kind === 'held') answerStored(question, port, reply)
+    else if (question.kind === 'promoted') reply(answerPromoted(question, port, metadata.metadata.sites))
     else reply({ published: this.#published(question.of, question.uid, from) } satisfies PublishedAnswer)
   }
 
   /** SALVAGE-3. After `yes`, the asking mirror deletes its copy. After `unknown`, it republishes that copy. */
   #published(of: number, uid: number, to: NodeId): PublishedAnswer['published'] {
-    for (const { entry, isDamaged } of this.#tracked) {
-      const { facts } = entry
-      const isAskedFile = facts.uid === uid && facts.lineage === of && facts.leader === this.#options.self
-      if (isAskedFile) return isDamaged ? 'unknown' : 'no'
-    }
+    const asked = [...this.#tracked].filter(
+      ({ entry: { facts } }) => facts.uid === uid && facts.lineage === of && facts.leader === this.#options.self,
+    )
+    if (asked.length > 0) return asked.some(({ isDamaged }) => isDamaged) ? 'unknown' : 'no'
 
     // No file is left, which proves something only if this node led the queue and had all that the mirror has.
     const { uids, mayHaveMore } = this.#led.get(of) ?? {}
     const wasLedHere = uids?.includes(uid) === true
     const mirrorMayHaveMore = mayHaveMore?.[uid]?.includes(to) === true
-    return wasLedHere && !mirrorMayHaveMore && !this.#hasUnreadable ? 'yes' : 'unknown'
+    return wasLedHere && !mirrorMayHaveMore && !this.hasUnreadable ? 'yes' : 'unknown'
   }
 
   #add(entry: SalvageEntry): void {
-    const isKeepMode = this.#options.mode === 'keep'
     const tracked: TrackedFile = {
       entry,
       window: new SalvageWindow(entry.facts.offset),
       published: 0,
+      confirmed: 0,
       waitMs: WAIT_MS_MIN,
       isDamaged: false,
-      state: isKeepMode ? 'kept' : 'waiting',
-      reason: isKeepMode ? 'as configured' : '',
-      dueAtMs: isKeepMode ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY,
+      state: 'waiting',
+      reason: '',
+      dueAtMs: Number.NEGATIVE_INFINITY,
     }
     this.#tracked.add(tracked)
     const key = keyOf(entry.facts.vhost, entry.facts.queue)
@@ -216,33 +226,45 @@ export class Salvager implements SalvagePeers {
   }
 
   #tick(): void {
+    this.#timer?.cancel()
     if (this.#isStopped) return
-    const due = this.#due()
-    if (due === undefined || this.#attempt !== undefined) {
-      if (this.#tracked.size > 0) this.#timer = this.#options.timers.after(TICK_MS, () => this.#tick())
-      return
-    }
-    this.#attempt = this.#try(due).then(() => {
-      this.#attempt = undefined
-      this.#tick()
-    })
+    for (let due = this.#due(); due !== undefined; due = this.#due()) this.#begin(due)
+    if (this.#tracked.size > 0) this.#timer = this.#options.timers.after(TICK_MS, () => this.#tick())
   }
 
   /** The file that has been due for longest, so that none starves. */
   #due(): TrackedFile | undefined {
+    if (this.#attempts.size > CHECKS_MAX) return undefined
     const nowMs = this.#nowMs()
     let first: TrackedFile | undefined
     for (const tracked of this.#tracked) {
-      if (tracked.dueAtMs <= nowMs && (first === undefined || tracked.dueAtMs < first.dueAtMs)) first = tracked
+      if (tracked.dueAtMs > nowMs || (first !== undefined && tracked.dueAtMs >= first.dueAtMs)) continue
+      const isBusy = this.#attempts.has(tracked) || (this.#publishing !== undefined && this.#mayPublish(tracked))
+      if (!isBusy) first = tracked
     }
     return first
   }
 
+  #mayPublish(tracked: TrackedFile): boolean {
+    return !this.#files.isKept(tracked) && this.#files.decisionOn(tracked) !== 'discard'
+  }
+
+  #begin(tracked: TrackedFile): void {
+    if (this.#mayPublish(tracked)) this.#publishing = tracked
+    const attempt = this.#try(tracked).then(() => {
+      if (this.#publishing === tracked) this.#publishing = undefined
+      this.#attempts.delete(tracked)
+      this.#tick()
+    })
+    this.#attempts.set(tracked, attempt)
+  }
+
   /** Never rejects. */
   async #try(tracked: TrackedFile): Promise<void> {
-    let outcome: PublishOutcome
+    const decision = this.#files.decisionOn(tracked)
+    let outcome: Outcome
     try {
-      outcome = await this.#publish(tracked)
+      outcome = await this.#files.attempt(tracked)
     } catch (error) {
       this.#options.log.error('salvage: republishing failed: retrying later', {
         ...shown(tracked),
@@ -254,135 +276,30 @@ export class Salvager implements SalvagePeers {
     }
 
     if (this.#isStopped) return
-    if (outcome.kind === 'done') {
-      this.#remove(tracked)
-      return
-    }
-
-    // SALVAGE-4. The file stays, and each further failure doubles the wait.
     tracked.state = 'waiting'
-    const isNewReason = tracked.reason !== outcome.reason && !tracked.isDamaged
-    if (isNewReason) {
+    if (outcome.kind === 'done') this.#remove(tracked)
+    else if (this.#files.decisionOn(tracked) !== decision) tracked.dueAtMs = this.#nowMs() + WAIT_MS_MIN
+    else if (outcome.kind === 'kept') tracked.dueAtMs = Number.POSITIVE_INFINITY
+    else this.#retryLater(tracked, outcome.reason)
+  }
+
+  /** SALVAGE-4. The file stays, and each further failure doubles the wait. */
+  #retryLater(tracked: TrackedFile, reason: string): void {
+    const isKept = this.#files.isKept(tracked)
+    if (tracked.reason !== reason && !tracked.isDamaged && !isKept) {
       this.#options.log.warn('salvage: messages cannot be republished yet: retrying later', {
         ...shown(tracked),
-        reason: outcome.reason,
+        reason,
       })
     }
-    tracked.reason = outcome.reason
+    if (!isKept) tracked.reason = reason
     tracked.dueAtMs = this.#nowMs() + tracked.waitMs
     tracked.waitMs = Math.min(WAIT_MS_MAX, tracked.waitMs * 2)
-  }
-
-  async #publish(tracked: TrackedFile): Promise<PublishOutcome> {
-    const { store, log } = this.#options
-    assert(this.#options.mode === 'republish', 'in the mode `keep`, no file is ever due')
-
-    // SALVAGE-3
-    const duty = await this.#dutyFor(tracked.entry.facts)
-    if (duty === 'published') {
-      await store.remove(tracked.entry.title)
-      log.info('salvage: the former queue leader has republished the messages: deleted this copy', shown(tracked))
-      return { kind: 'done' }
-    }
-    if (duty !== 'mine') return { kind: 'waiting', reason: duty.reason }
-
-    const queue = this.#target(tracked.entry.facts)
-    if (typeof queue === 'string') return { kind: 'waiting', reason: queue }
-    const isCompared = await this.#compare(tracked, queue)
-    if (!isCompared) return { kind: 'waiting', reason: 'the queue leader did not report which messages it has' }
-
-    return this.#republish(tracked)
-  }
-
-  /** SALVAGE-1 and SALVAGE-2 are applied by `republishFile`. */
-  async #republish(tracked: TrackedFile): Promise<PublishOutcome> {
-    const { log } = this.#options
-    tracked.state = 'publishing'
-    tracked.reason = ''
-    log.info('salvage: republishing started', shown(tracked))
-    tracked.isDamaged = false
-
-    const before = tracked.published
-    const publishing = republishFile({
-      ...this.#options,
-      entry: tracked.entry,
-      window: tracked.window,
-      target: () => this.#target(tracked.entry.facts),
-      isStopped: () => this.#isStopped,
-      advanced: (entry, published) => {
-        if (published > 0) tracked.waitMs = WAIT_MS_MIN
-        tracked.entry = entry
-        tracked.published += published
-      },
-    })
-    const outcome = await publishing.finally(() => {
-      tracked.window = tracked.window.beginAgain()
-    })
-
-    if (outcome.kind === 'done') {
-      log.info('salvage: republishing finished', { ...shown(tracked), published: tracked.published - before })
-    }
-    return outcome
-  }
-
-  /** Decides whether this node must republish the file (SALVAGE-3). */
-  async #dutyFor({
-    leader,
-    lineage,
-    uid,
-  }: SalvageFileFacts): Promise<'mine' | 'published' | { readonly reason: string }> {
-    const { self, metadata } = this.#options
-    const member = metadata.metadata.member(leader)
-    if (leader === self || member === undefined) return 'mine'
-
-    const answer = await askPublished(this, leader, { lineage: this.#lineage, of: lineage, uid })
-    if (answer === undefined) return { reason: `${member.name}, which led the queue, does not answer` }
-    if (answer === 'no') return { reason: `${member.name}, which led the queue, publishes it` }
-    return answer === 'yes' ? 'published' : 'mine'
-  }
-
-  /** The target queue, or the reason why there is none. */
-  #target({ vhost, queue: name, uid, isUnchanged, limits }: SalvageFileFacts): QueueRecord | string {
-    if (vhost === '' || name === '') return 'the name of the queue is unknown'
-    const { metadata } = this.#options.metadata
-    const queue = salvageTarget(metadata, { uid, vhost, name, isUnchanged })
-    if (queue === undefined) return 'there is no such queue'
-    if (!queue.durable || queue.exclusiveOwner !== undefined) return 'the queue is not durable'
-    return queue.state === 'down' ? 'the queue is down' : (stricterLimit(limits, queue.settings) ?? queue)
-  }
-
-  /**
-   * Asks the queue once which messages it has. Those are skipped; any that it has already delivered and removed are
-   * duplicated.
-   */
-  async #compare(tracked: TrackedFile, queue: QueueRecord): Promise<boolean> {
-    const { entry } = tracked
-    const { compared, comparedIn, uid, held } = entry.facts
-
-    // An index names the same message only in the same queue, and in the history for which the runs were chosen.
-    const isComparable = compared.length > 0 && queue.uid === uid && comparedIn === this.#lineage
-    if (held !== undefined || !isComparable) return true
-
-    const found = await askStored(this, queue.leader, { lineage: this.#lineage, uid, runs: compared })
-    if (found === undefined || this.#isStopped) return false
-
-    tracked.entry = { ...entry, facts: { ...entry.facts, held: found } }
-    await this.#options.store.write(tracked.entry)
-    return true
-  }
-
-  /** The lineage of this node's current metadata. */
-  get #lineage(): number {
-    return this.#options.metadata.metadata.lineage
   }
 
   #nowMs(): number {
     return this.#options.clock.nowMs()
   }
-}
-
-function shown({ entry: { facts } }: TrackedFile): Record<string, unknown> {
-  return { vhost: facts.vhost, queue: facts.queue, messages: facts.messages, file: facts.file }
 }
 
 function keyOf(vhost: string, queue: string): string {

@@ -26,6 +26,7 @@ function lost(isComplete: boolean): Metadata {
   const member = { id: SELF, running: true, incarnation: 1 }
   return {
     queues: () => [{ uid: MADE, vhost: '/', name: 'made', settings: { overflow: 'drop-head' }, ...replicas }],
+    sites: { promotions: 0 },
     members: () => [member],
     member: () => (isComplete ? member : undefined),
   } as unknown as Metadata // As far as it is looked at.
@@ -46,6 +47,7 @@ test.each([
   const { log, recovered } = await openLog(disk)
   const metadata = {
     lineage: 5,
+    sites: { promotions: 0 },
     queueByUid: () => undefined,
     mayBeDeclaredLater: () => true,
     includes: () => false,
@@ -77,7 +79,7 @@ async function saveOneMessage(changes: object, isPrefix = false) {
   await rememberHistory(disk, { self: SELF, lineage: 4, incarnation: 1, partedOf: () => [], metadata: history })
   const { log, recovered } = await openLog(disk)
   const found = { ...history.queues()[0], quorum: [], ...changes }
-  const metadata = { lineage: 5, queueByUid: () => found, includes: () => isPrefix }
+  const metadata = { lineage: 5, sites: { promotions: 0 }, queueByUid: () => found, includes: () => isPrefix }
   const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
   const { indexes, notes } = (await saveForSalvage({ ...options, log: SILENT_LOG })).get(MADE)
   const { entries } = await (await SalvageStore.open(disk)).entries()
@@ -108,7 +110,13 @@ test('messages and notes stay in a queue that the winning side has renamed', asy
 
 test('the files of an incomplete attempt are deleted, and those of an earlier partition stay (SAVE-3)', async () => {
   const disk = new MemoryDisk()
-  const metadata = { lineage: 5, queueByUid: () => undefined, mayBeDeclaredLater: () => true, includes: () => false }
+  const metadata = {
+    lineage: 5,
+    sites: { promotions: 0 },
+    queueByUid: () => undefined,
+    mayBeDeclaredLater: () => true,
+    includes: () => false,
+  }
   async function start(changes = {}) {
     const { log, recovered } = await openLog(disk)
     const options = { disk, crc32, self: SELF, messageLog: log, recovered, isThere: () => true, log: SILENT_LOG }
@@ -175,7 +183,13 @@ class LosingNode {
     const { log, recovered } = await openLog(disk)
     this.opened(log)
     const found = this.found && { ...REPLICAS, vhost: '/', name: 'found', settings: {}, ...this.found }
-    const metadata = { lineage: 5, queueByUid: () => found, mayBeDeclaredLater: () => true, includes: () => false }
+    const metadata = {
+      lineage: 5,
+      sites: { promotions: 0 },
+      queueByUid: () => found,
+      mayBeDeclaredLater: () => true,
+      includes: () => false,
+    }
     const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
     try {
       const queue = (await saveForSalvage({ ...options, log: SILENT_LOG })).get(MADE)
@@ -330,7 +344,14 @@ test('after a crash, complete files stay as they are, and their messages still l
 test('a node that loses another partition before it has finished adds files for what its log has left (SAVE-3)', async () => {
   const node = await LosingNode.with(INDEXES)
   await crashBeforeDropping(node)
-  await rememberHistory(node.disk, { self: SELF, lineage: 5, incarnation: 2, partedOf: () => [], metadata: undefined })
+  await rememberHistory(node.disk, {
+    self: SELF,
+    lineage: 5,
+    sites: { promotions: 0 },
+    incarnation: 2,
+    partedOf: () => [],
+    metadata: undefined,
+  })
   node.found = {
     ...PROMOTED,
     leader: 'third',

@@ -9,20 +9,21 @@
  * SAVE-3 The files of an incomplete attempt are deleted before the next attempt, because the cluster may have changed
  * and need fewer messages. Complete files always stay. If the node then loses another partition, it adds more files.
  */
+import { NOTES } from '@warren/broker'
 import {
   assert,
   type Disk,
   type Epoch,
+  grouped,
   type Log,
   type LogIndex,
   type NodeId,
   type Position,
   type QueueUid,
 } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
-import { IndexRuns, readProducerNote, SettleRanges } from '@warren/queue'
+import type { Metadata, QueueRecord } from '@warren/model'
+import { readProducerNote, SettleRanges } from '@warren/queue'
 import type { Crc32, MessageLog, Notes, RecoveredQueue, RecoveredQueues } from '@warren/storage'
-import type { Runs } from './copies/runs.ts'
 import { stricterLimit } from './drop-limits.ts'
 import {
   type DroppedMessages,
@@ -30,14 +31,16 @@ import {
   isSameQueue,
   type LostHistory,
   type LostQueue,
+  promotionRole,
   protectingLimits,
   readLostHistory,
   writeHistory,
 } from './lost-history.ts'
-import { SalvageFileWriter } from './salvage-file.ts'
-import { SALVAGE_FORMAT, type SalvageFileFacts } from './salvage-file-facts.ts'
+import { isSavedWhole, type LostEnd, planAfterPromotion } from './promotion-plan.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './salvage-plan.ts'
+import { askPromotedIndexes, type SalvagePeers } from './salvage-question.ts'
 import { SalvageStore } from './salvage-store.ts'
+import { type QueueFacts, saveMessages, savePreparedParts } from './write-salvage-files.ts'
 
 interface SaveForSalvageOptions {
   /** The data directory. */
@@ -48,13 +51,12 @@ interface SaveForSalvageOptions {
   readonly messageLog: MessageLog
   readonly recovered: RecoveredQueues
   readonly isThere: Sides['isThere']
+  readonly peers: SalvagePeers
   readonly log: Log
 }
 
 /** A settle record counts its ranges in 16 bits. */
 const RANGES_MAX = 4096
-/** With more runs than this the messages are not compared with the queue, and some may be duplicated. */
-const COMPARED_RUNS_MAX = 10_000
 
 /** Returns `recovered` without the messages that left the log. Does nothing unless a history was lost. */
 export async function saveForSalvage(options: SaveForSalvageOptions): Promise<RecoveredQueues> {
@@ -84,12 +86,19 @@ async function saveQueues(
   options: SaveForSalvageOptions,
   history: LostHistory,
 ): Promise<NonNullable<LostHistory['dropped']>> {
-  const { disk, metadata, self, recovered, isThere } = options
+  const { disk, metadata, self, recovered } = options
   const store = await SalvageStore.open(disk)
   assert(history.dropped === undefined, 'SAVE-3: complete files are never deleted')
   await store.clear(prefixOf(history))
 
   const known = new Map(history.queues.map((queue) => [queue.uid, queue]))
+  const role = promotionRole(history, metadata)
+  const promotedIndexes = role === undefined ? new Map<QueueUid, number>() : await promotedIndexesOf(options, history)
+
+  // DECIDE-3. The leader of a commit's coordinator has the decision until every part is applied.
+  const isUndecided = (id: string, coordinator: QueueUid): boolean =>
+    known.get(coordinator)?.leader === self && recovered.get(coordinator)?.notes.has(NOTES.commitHead + id) !== true
+
   const dropped: DroppedMessages[] = []
   for (const [uid, queue] of recovered) {
     // The two sides can have given one uid to different queues.
@@ -106,14 +115,14 @@ async function saveQueues(
     }
     if (isUnknown && !metadata.mayBeDeclaredLater(uid)) continue
 
-    // A stricter limit may drop the messages that stay in the log as soon as the queue opens, so they are saved too.
-    let plan = planSalvage({ ...history, isThere }, lost, found, self)
-    const hasStricterLimit =
-      found !== undefined && stricterLimit(protectingLimits(history, lost, metadata), found.settings) !== undefined
-    if (hasStricterLimit) plan = { keepFrom: 0, dropFrom: plan.dropFrom, comparedBelow: plan.dropFrom }
-
-    const first = offsetOf(plan.keepFrom, queue.indexes)
-    if (first < queue.indexes.length) await saveQueue(options, store, { history, uid, lost, found, queue, plan, first })
+    const plan = planOf(options, history, { uid, lost, found, queue }, promotedIndexes.get(uid))
+    const toSave = {
+      title: `${prefixOf(history)}${uid}`,
+      facts: factsOf(options, history, { uid, lost, found, queue }),
+      queue,
+    }
+    await saveMessages({ ...options, store }, toSave, offsetOf(plan.keepFrom, queue.indexes), plan.comparedBelow)
+    if (role === 'oldSite' && lost !== undefined) await savePreparedParts({ ...options, store }, toSave, isUndecided)
     if (Number.isFinite(plan.dropFrom)) dropped.push({ uid, from: plan.dropFrom, isOtherQueue })
   }
 
@@ -124,81 +133,79 @@ async function saveQueues(
   return dropped
 }
 
-interface SalvagedQueue {
-  readonly history: LostHistory
-  readonly uid: QueueUid
-  readonly lost: LostQueue | undefined
-  readonly found: Pick<LostQueue, 'vhost' | 'name'> | undefined
-  readonly queue: RecoveredQueue
-  readonly plan: SalvagePlan
-  /** The offset in `queue` of the first message to save. */
-  readonly first: number
+/** PLAN-4. Asks the new site's leaders before anything is copied. A leader that does not answer is asked again later. */
+async function promotedIndexesOf(
+  { metadata, recovered, peers, self }: SaveForSalvageOptions,
+  { promotions = 0 }: LostHistory,
+): Promise<ReadonlyMap<QueueUid, number | undefined>> {
+  const queues = [...recovered].flatMap(([uid, { indexes }]) => (indexes.length > 0 && metadata.queueByUid(uid)) || [])
+  const byLeader = grouped(queues, ({ leader }) => leader)
+  byLeader.delete(self)
+
+  const answers = Array.from(byLeader, ([leader, led]) => {
+    const uids = led.map(({ uid }) => uid)
+    return askPromotedIndexes(peers, leader, { lineage: metadata.lineage, promotions, uids })
+  })
+  return new Map((await Promise.all(answers)).flatMap((indexes) => [...indexes]))
 }
 
-async function saveQueue(
-  { crc32, messageLog, metadata, self, log }: SaveForSalvageOptions,
-  store: SalvageStore,
-  { history, uid, lost, found, queue, plan, first }: SalvagedQueue,
-): Promise<void> {
-  const title = `${prefixOf(history)}${uid}`
-  const file = await store.create(title)
-  let messages = 0
-  try {
-    const writer = new SalvageFileWriter(file, crc32)
-    for (let i = first; i < queue.positions.length; i += 1) {
-      const position = queue.positions[i] as Position // i < length, as below.
-      const isPagedOut = !messageLog.isInMemory(position) && !messageLog.damage.has(position)
-      if (isPagedOut) await new Promise<void>((resolve) => messageLog.fetch(position, resolve))
-      if (messageLog.damage.has(position)) {
-        const index = queue.indexes[i] as number
-        log.error('salvage: a message from the losing side of a partition is damaged on disk and lost', {
-          uid,
-          queue: found?.name ?? '',
-          index,
-        })
-        continue
-      }
+/** A queue that has messages or notes in the log, as the two histories know it. */
+interface KnownQueue {
+  readonly uid: QueueUid
+  readonly lost: LostQueue | undefined
+  readonly found: QueueRecord | undefined
+  readonly queue: RecoveredQueue
+}
 
-      messageLog.locate(position)
-      const { buffer, recordStart, contentEnd } = messageLog.located
-      await writer.add(queue.indexes[i] as number, buffer, recordStart, contentEnd)
-      messages += 1
-    }
-    await writer.end()
-  } finally {
-    await file.close()
-  }
+function planOf(
+  { metadata, self, isThere }: SaveForSalvageOptions,
+  history: LostHistory,
+  { lost, found, queue }: KnownQueue,
+  promotedIndex: number | undefined,
+): SalvagePlan {
+  const isDeleted = lost === undefined && history.isComplete
+  const isPromoted = found !== undefined && !isDeleted && promotionRole(history, metadata) !== undefined
+  let plan = isPromoted
+    ? planAfterPromotion(endOf(history, lost), found, promotedIndex, self)
+    : planSalvage({ ...history, isThere }, lost, found, self)
+  if (found === undefined) return plan
 
-  // SAVE-1. The facts are written last, because they mark the message file as whole.
-  const facts: SalvageFileFacts = {
-    formatVersion: SALVAGE_FORMAT,
+  const savesAny = offsetOf(plan.keepFrom, queue.indexes) < queue.indexes.length
+  if (isPromoted && savesAny && isSavedWhole(found)) return { ...plan, keepFrom: 0, comparedBelow: 0 }
+
+  // A stricter limit may drop the messages that stay in the log as soon as the queue opens, so they are saved too. That is
+  // not needed for the messages that a promoted site has had under its own limits.
+  const isExposed = !isPromoted || found.leader === self
+  const hasStricterLimit = stricterLimit(protectingLimits(history, lost, metadata), found.settings) !== undefined
+  if (isExposed && hasStricterLimit) plan = { keepFrom: 0, dropFrom: plan.dropFrom, comparedBelow: plan.dropFrom }
+  return plan
+}
+
+function factsOf(
+  { metadata, self }: SaveForSalvageOptions,
+  history: LostHistory,
+  { uid, lost, found }: KnownQueue,
+): QueueFacts {
+  return {
     vhost: (lost ?? found)?.vhost ?? '',
     queue: (lost ?? found)?.name ?? '',
     isUnchanged: lost?.isUnchanged,
-    messages,
-    file: store.messagesFile(title),
     lineage: history.lineage,
     uid,
     leader: lost?.leader ?? self,
-    compared: runsOf(queue.indexes.subarray(first).filter((index) => index < plan.comparedBelow)),
     comparedIn: metadata.lineage,
-    held: undefined,
-    offset: 0,
     limits: protectingLimits(history, lost, metadata),
+    lost: endOf(history, lost),
+    declaration: lost?.declaration,
+    promotion: promotionRole(history, metadata),
+    promotions: history.promotions,
   }
-  await store.write({ title, facts })
-  log.warn('salvage: saved messages from the losing side of a partition for republishing', {
-    vhost: facts.vhost,
-    queue: facts.queue,
-    messages: facts.messages,
-    file: facts.file,
-  })
 }
 
-function runsOf(indexes: Float64Array): Runs {
-  const { firsts, counts, size } = IndexRuns.of(indexes)
-  if (size > COMPARED_RUNS_MAX) return []
-  return Array.from(firsts, (first, i) => [first, counts[i] as number]) // i < size.
+function endOf({ lineage, appliedIndex = 0 }: LostHistory, lost: LostQueue | undefined): LostEnd | undefined {
+  if (lost === undefined) return undefined
+  const { leader, epoch, epochs, syncSet, parted } = lost
+  return { leader, epoch, epochs, syncSet, parted, lineage, appliedIndex }
 }
 
 /** The common prefix of the files that are saved from this history. */

@@ -16,10 +16,12 @@ import {
 import type { MetadataEvent, QueueRecord } from '@warren/model'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { headAndContent } from '../../broker/test-support/wire-records.ts'
+import { CopyRegistry } from '../src/copies/copy-registry.ts'
+import type { SalvagerOptions } from '../src/file-attempts.ts'
 import { SalvageFileWriter } from '../src/salvage-file.ts'
 import type { SalvageFileFacts } from '../src/salvage-file-facts.ts'
 import { SalvageStore } from '../src/salvage-store.ts'
-import { Salvager, type SalvagerOptions } from '../src/salvager.ts'
+import { Salvager } from '../src/salvager.ts'
 
 export const ONE = 'one' as NodeId
 export const TWO = 'two' as NodeId
@@ -100,7 +102,7 @@ export class SalvageNode {
   }
 
   async start(mode: SalvagerOptions['mode'] = 'republish'): Promise<Salvager> {
-    const salvager = await Salvager.start({
+    const options = {
       store: await SalvageStore.open(this.disk),
       crc32,
       self: ONE,
@@ -111,6 +113,7 @@ export class SalvageNode {
       metadata: {
         metadata: {
           lineage: LINEAGE,
+          featureFlags: new Set(),
           member: (id: NodeId) => (this.members.has(id) ? { id, name: id } : undefined),
           queue: (_vhost: VhostName, name: QueueName) => this.queues.get(name),
           queueByUid: (uid: QueueUid) => [...this.queues.values()].find((queue) => queue.uid === uid),
@@ -122,6 +125,7 @@ export class SalvageNode {
           this.listeners.add(listener)
           return () => this.listeners.delete(listener)
         },
+        propose: () => {},
         reachable: () => this.isReachable,
         request: (_node, _name, payload, done) => {
           this.asked.push(JSON.parse(Buffer.from(payload).toString()) as object)
@@ -133,13 +137,15 @@ export class SalvageNode {
         isBlocked: () => false,
         whenSafe: (_uid, done) => done(true),
         holds: () => true,
+        promotedIndex: () => 0,
         publish: (queue, message, tracker, seqNo) => {
           this.takers.add(queue.name)
           return this.#publish(message, tracker, seqNo)
         },
       },
-    })
-    return salvager
+    } satisfies Omit<SalvagerOptions, 'registry'>
+    const registry = await CopyRegistry.open({ ...options, disk: this.disk })
+    return Salvager.start({ ...options, registry })
   }
 
   /** Lets time pass, and the promises settle after each timer. */

@@ -5,6 +5,7 @@ export { GROUP_STATE_PREFIX } from './groups/group-store.ts'
 export { StreamGroups } from './groups/stream-groups.ts'
 export type { LeaderService } from './leader/leader-service.ts'
 export { publisherIdsOf } from './salvage/publisher-ids.ts'
+export { SavedStreams } from './salvage/saved-streams.ts'
 export { StreamDirectory, type StreamOptions } from './stream-directory.ts'
 export { openStreamStorage } from './stream-storage.ts'
 export {

@@ -22,7 +22,7 @@ import {
 } from './protocol/stream-messages.ts'
 import { type Reply, StreamNetwork } from './protocol/stream-network.ts'
 import type { StreamNode, StreamStorage } from './replica/stream-node.ts'
-import { StreamRepublisher } from './salvage/stream-republisher.ts'
+import { type RepublishGate, StreamRepublisher } from './salvage/stream-republisher.ts'
 import { StandbyMarks } from './standby/standby-marks.ts'
 import { type HandleOptions, StreamHandle } from './stream-handle.ts'
 import { storedUids } from './stream-storage.ts'
@@ -33,8 +33,8 @@ const RELEASE_RETRY_MS = 30_000
 export interface StreamOptions extends StreamStorage {
   readonly coordinator?: CreateCoordinator | undefined
   readonly settle?: HandleOptions['settle']
-  /** `keep` leaves the messages from the losing side of a partition in their files. */
-  readonly salvage?: 'republish' | 'keep' | undefined
+  /** Decides which messages from the losing side of a partition are republished. Default: all. */
+  readonly salvage?: RepublishGate | undefined
 }
 
 export class StreamDirectory implements StreamPlugin {
@@ -43,7 +43,7 @@ export class StreamDirectory implements StreamPlugin {
   readonly #node: StreamNode
   readonly #hosting: HostingOptions
   readonly #handleOptions: HandleOptions
-  readonly #republisher: StreamRepublisher | undefined
+  readonly #republisher: StreamRepublisher
   readonly #hosted = new Map<QueueUid, HostedStream>()
   readonly #handles = new Map<QueueUid, StreamHandle>()
   /** The logs that are being compared with their leader's or removed. */
@@ -79,7 +79,7 @@ export class StreamDirectory implements StreamPlugin {
       timers: host.timers,
       metadata: () => host.metadata.metadata,
     }
-    this.#republisher = salvage === 'keep' ? undefined : new StreamRepublisher(republishing)
+    this.#republisher = new StreamRepublisher({ ...republishing, gate: salvage })
   }
 
   get(record: QueueRecord): StreamHandle {
@@ -172,7 +172,7 @@ export class StreamDirectory implements StreamPlugin {
       this.#releaseIfUnneeded(hosted)
     }
     for (const handle of this.#handles.values()) handle.tick(nowMs)
-    if (leadership.isAnnounced) this.#republisher?.tick()
+    if (leadership.isAnnounced) this.#republisher.tick()
   }
 
   close(): void {

@@ -16,7 +16,7 @@ export async function openStreamStorage(options: StreamStoreOptions): Promise<St
   return {
     store,
     released,
-    diverged: await DivergedStreams.open(options.disk, storedUids(store)),
+    diverged: await DivergedStreams.open(options.disk, storedUids(store), options.crc32),
     crc32: options.crc32,
   }
 }

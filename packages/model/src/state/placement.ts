@@ -29,7 +29,7 @@
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
-import type { MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
+import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { isReplacing } from '../schema/replica-count.ts'
 import { bestMove, freeNodes, gain, pickSpread } from './spread.ts'
 import type { MetadataState } from './state.ts'
@@ -38,6 +38,8 @@ type QueueGroup = Extract<MirrorPlaces, { mode: 'group' }>
 
 /** The epochs remembered for a mirrored queue: enough for those that one side passes through during a partition. */
 const EPOCHS_MAX = 8
+/** The last leader before a promotion may have given the standby replica nothing, so its predecessor stays too. */
+const EPOCHS_BEFORE_PROMOTION = 2
 
 /**
  * Returns `queue` with its required mirrors, or the same object if nothing changes. `index` is the Raft index of the
@@ -208,7 +210,19 @@ export function nextEpoch(
   const epoch = (queue.epoch + 1) as Epoch
   const newest = { epoch, begunAt: begunAt(state.lineage, index), leader }
   const hasOneReplica = queue.mirrors.length === 0 && queue.standby === undefined
-  return { epoch, epochs: hasOneReplica ? [newest] : [...queue.epochs.slice(1 - EPOCHS_MAX), newest] }
+  return { epoch, epochs: hasOneReplica ? [newest] : [...epochsToKeep(state, queue), newest] }
+}
+
+/**
+ * The site that has lost to a promotion may return after many more epochs, and needs the last ones that it shares with
+ * the queue. Those stay, in place of the oldest that followed them.
+ */
+function epochsToKeep({ sites }: MetadataState, { epochs }: QueueRecord): readonly EpochRecord[] {
+  if (epochs.length < EPOCHS_MAX) return epochs
+  const { lastChange } = sites
+  const changedAt = lastChange?.isPlanned === false ? epochs.findIndex((e) => e.begunAt === lastChange.begunAt) : -1
+  const isOldestNeeded = changedAt >= 0 && changedAt <= EPOCHS_BEFORE_PROMOTION
+  return epochs.toSpliced(isOldestNeeded ? changedAt + 1 : 0, 1)
 }
 
 export function without(nodes: readonly NodeId[], node: NodeId): readonly NodeId[] {

@@ -5,10 +5,12 @@
  * DECISION-1 A decision is on disk before the node acts on it or confirms it.
  * DECISION-2 The record of a resolved copy stays until every member has answered, and none has an unresolved copy of the
  * same queue.
+ * DECISION-3 A node deletes a copy only if it was discarded, or if resolved copies have all its messages.
  */
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import {
   assertNever,
+  type Clock,
   type Disk,
   errorMessage,
   fail,
@@ -23,18 +25,39 @@ import {
 import { WARREN_0_4 } from '@warren/model'
 import { DecisionFile } from './decision-file.ts'
 import { isCount } from './runs.ts'
-import { type Decision, isSavedCopy, type LocalCopy, type SavedCopy } from './saved-copy.ts'
+import {
+  type Contents,
+  type Decision,
+  isSavedCopy,
+  type LocalCopy,
+  type SavedCopy,
+  shareOf,
+  sizeOf,
+} from './saved-copy.ts'
 
 /** A page ends after this many bytes, so that it does not delay the heartbeats on its lane. */
 const PAGE_BYTES = 131_072
 const PRUNE_INTERVAL_MS = 60_000
+/** How long a copy waits for a node that has the same decision. A node that only restarts is back by then. */
+const TAKEOVER_WAIT_MS = 60_000
 
 export interface CopySource {
   /** With a uid, only the copies of that queue. */
   copies(uid: QueueUid | undefined): Iterable<LocalCopy>
   /** Called when the source should act on the decisions. */
   wake(): void
+  /** Some files cannot be attributed to a copy, so the absence of a copy does not prove that it was republished. */
+  readonly hasUnreadable: boolean
 }
+
+/**
+ * `resolved`: the copy can be deleted. `waiting`: another node has some of its messages first. `own`: this node answers for
+ * `contents`, and `isCertain` says that every member has answered.
+ */
+export type Duty =
+  | { readonly kind: 'resolved' }
+  | { readonly kind: 'waiting'; readonly reason: string }
+  | { readonly kind: 'own'; readonly contents: Contents; readonly isCertain: boolean }
 
 /** An absent field selects all. */
 export interface CopyFilter {
@@ -79,6 +102,7 @@ export interface CopyRegistryOptions {
   readonly disk: Disk
   readonly self: NodeId
   readonly metadata: Pick<MetadataAccess, 'metadata' | 'request' | 'handle' | 'reachable'>
+  readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
 }
@@ -87,6 +111,8 @@ export class CopyRegistry {
   readonly #options: CopyRegistryOptions
   readonly #decisions: DecisionFile
   readonly #sources: CopySource[] = []
+  /** Since when the members that a copy waits for have not answered. */
+  readonly #unansweredSinceMs = new Map<NodeId, number>()
   #pruneTimer: Timer | undefined = undefined
   #isStopped = false
 
@@ -134,8 +160,38 @@ export class CopyRegistry {
   async gather(filter: CopyFilter): Promise<GatheredCopies> {
     const nodes = Array.from(this.#options.metadata.metadata.allMembers(), ({ id }) => id)
     const answers = await Promise.all(nodes.map((node) => this.#copiesOn(node, filter)))
+    for (const [at, node] of nodes.entries()) if (answers[at] !== undefined) this.#unansweredSinceMs.delete(node)
+
     const copies = answers.flatMap((answer) => answer ?? [])
     return { copies, unanswered: nodes.filter((_, at) => answers[at] === undefined) }
+  }
+
+  async dutyFor(local: LocalCopy): Promise<Duty> {
+    const { copies, unanswered } = await this.gather({ uid: local.uid })
+    const own = this.describe(local)
+
+    // DECISION-3. A former leader's resolved copy may be one of several, so SAVED-4 does not apply to it alone.
+    const resolved = copies.filter(({ isResolved }) => isResolved).map((copy) => ({ ...copy, mayHaveMore: undefined }))
+    const open = shareOf(own, resolved)
+    if (own.isResolved || open.messages === 0) return { kind: 'resolved' }
+
+    const share = shareOf(own, copies)
+    const isShared = share.messages === 0 || sizeOf(share.contents) < sizeOf(open.contents)
+    if (isShared) return { kind: 'waiting', reason: 'another node has a copy, and republishes it first' }
+
+    const isFirst = own.isStarted || own.lost?.leader === own.node
+    const awaited = isFirst
+      ? []
+      : unanswered.filter((node) => own.decision?.nodes.includes(node) && this.#isAwaited(node))
+    if (awaited.length > 0) return { kind: 'waiting', reason: 'a node that may be republishing them does not answer' }
+    return { kind: 'own', contents: open.contents, isCertain: unanswered.length === 0 }
+  }
+
+  #isAwaited(node: NodeId): boolean {
+    const nowMs = this.#options.clock.nowMs()
+    const sinceMs = this.#unansweredSinceMs.get(node) ?? nowMs
+    this.#unansweredSinceMs.set(node, sinceMs)
+    return nowMs - sinceMs < TAKEOVER_WAIT_MS
   }
 
   /** Resolves to true once the node has stored the decision on these copies. */
@@ -147,14 +203,21 @@ export class CopyRegistry {
     await this.#ask(node, { kind: 'start' })
   }
 
+  /** Decides for copies that need no operator. The record keeps other nodes from listing the same messages. */
+  async republishWithoutOperator(ids: readonly string[]): Promise<void> {
+    const undecided = ids.filter((id) => this.decisionOn(id) === undefined)
+    const atMs = Math.floor(this.#options.clock.wallMs())
+    if (undecided.length > 0) await this.#decide(undecided, { action: 'republish', atMs, nodes: [] })
+  }
+
   /** DECISION-1. Discarding replaces an earlier decision to republish, but not the reverse. */
-  decide(ids: readonly string[], decision: Decision): Promise<void> {
+  #decide(ids: readonly string[], decision: Decision): Promise<void> {
     const wanted = new Set(ids)
     return this.#decisions.change((records) => {
       for (const copy of this.#local(undefined)) {
         const earlier = records.get(copy.id)?.decision?.action
         if (!wanted.has(copy.id) || earlier === 'discard' || earlier === decision.action) continue
-        records.set(copy.id, { ...this.describe(copy), decision })
+        records.set(copy.id, { ...this.describe(copy), decision, isResolved: decision.action === 'discard' })
       }
     })
   }
@@ -169,7 +232,7 @@ export class CopyRegistry {
         respond(ok(pageOf(this.#own(question), question.after)))
         break
       case 'decide':
-        this.decide(question.ids, question.decision).then(
+        this.#decide(question.ids, question.decision).then(
           () => respond(ok(NO_COPIES)),
           (error: unknown) => respond(fail(errorMessage(error))),
         )
@@ -190,9 +253,10 @@ export class CopyRegistry {
   /** The copies of the sources, and the records of those that are gone. */
   #own({ vhost, queue, uid }: CopyFilter): readonly SavedCopy[] {
     const copies = new Map(this.#local(uid).map((copy) => [copy.id, this.describe(copy)]))
+    const isAbsenceProof = !this.#sources.some(({ hasUnreadable }) => hasUnreadable)
     for (const record of this.#decisions.records.values()) {
       const isGone = (uid === undefined || record.uid === uid) && !copies.has(record.id)
-      if (isGone) copies.set(record.id, { ...record, isResolved: true })
+      if (isGone && (isAbsenceProof || record.isResolved)) copies.set(record.id, { ...record, isResolved: true })
     }
     return [...copies.values()].filter(
       (copy) => (vhost === undefined || copy.vhost === vhost) && (queue === undefined || copy.queue === queue),
@@ -262,6 +326,6 @@ function pageOf(all: readonly SavedCopy[], after: string): Answer {
 }
 
 function isDecision(value: unknown): value is Decision {
-  const { action, atMs } = (value ?? {}) as Partial<Decision>
-  return (action === 'republish' || action === 'discard') && isCount(atMs)
+  const { action, atMs, nodes } = (value ?? {}) as Partial<Decision>
+  return (action === 'republish' || action === 'discard') && isCount(atMs) && Array.isArray(nodes)
 }

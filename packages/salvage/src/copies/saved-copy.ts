@@ -23,6 +23,8 @@ export interface Decision {
   readonly action: 'republish' | 'discard'
   /** The wall time on the node that took the operator's command. It only orders the copies. */
   readonly atMs: number
+  /** The nodes that the decision was sent to. */
+  readonly nodes: readonly NodeId[]
 }
 
 /**
@@ -46,6 +48,8 @@ export interface LocalCopy {
   readonly mayHaveMore: readonly NodeId[] | undefined
   /** Includes the messages that are already republished. Empty for the files of older versions. */
   readonly contents: Contents
+  /** The part of `contents` that needs no republishing, because the queue has had it. */
+  readonly stored?: Contents
   /** The messages that have yet to be republished, and their size on disk. */
   readonly messages: number
   readonly bytes: number
@@ -69,19 +73,24 @@ export interface SavedCopy extends LocalCopy {
 /** The messages of `copy` that belong to none of `others`, which are copies of the same uid. */
 export function shareOf(copy: SavedCopy, others: readonly SavedCopy[]): { contents: Contents; messages: number } {
   const ahead = others.filter((other) => isAhead(other, copy))
-  if (ahead.some((other) => answersFor(other, copy))) return { contents: {}, messages: 0 }
+  const isLeaderIntact = !others.some(({ node, isDamaged }) => isDamaged && node === copy.lost?.leader)
+  if (isLeaderIntact && ahead.some((other) => answersFor(other, copy))) return { contents: {}, messages: 0 }
 
   const contents: Record<string, Runs> = {}
   let taken = 0
-  for (const [origin, all] of Object.entries(copy.contents)) {
+  for (const [origin, saved] of Object.entries(copy.contents)) {
+    const all = runsWithout(saved, copy.stored?.[origin] ?? [])
     const sharing = ahead.filter((other) => isSameOrigin(copy, other, origin))
     const left = sharing.reduce((runs, other) => runsWithout(runs, other.contents[origin] ?? []), all)
     taken += countOf(all) - countOf(left)
     contents[origin] = left
   }
 
-  const left = countOf(Object.values(contents).flat())
-  return { contents, messages: taken === 0 ? copy.messages : Math.min(copy.messages, left) }
+  return { contents, messages: taken === 0 ? copy.messages : Math.min(copy.messages, sizeOf(contents)) }
+}
+
+export function sizeOf(contents: Contents): number {
+  return countOf(Object.values(contents).flat())
 }
 
 /** SAVED-1 and SAVED-2 */
@@ -108,7 +117,7 @@ function rankOf({ isResolved, isDamaged, isStarted, decision, lost, node }: Save
 /** SAVED-4 */
 function answersFor(leader: SavedCopy, mirror: SavedCopy): boolean {
   const isOwnLeader = leader.node !== mirror.node && mirror.lost?.leader === leader.node
-  if (!isOwnLeader || leader.lineage !== mirror.lineage || leader.isDamaged) return false
+  if (!isOwnLeader || leader.lineage !== mirror.lineage) return false
   return leader.mayHaveMore !== undefined && !leader.mayHaveMore.includes(mirror.node)
 }
 
@@ -117,16 +126,21 @@ function isSameOrigin(one: SavedCopy, other: SavedCopy, origin: string): boolean
   if (one.vhost !== other.vhost || one.kind !== other.kind) return false
   if (one.lineage === other.lineage) return true
 
-  // A forced start can give one uid to two queues. A stream's leaders on two sides can append in the same epoch.
-  if (one.kind === 'stream' || one.queue !== other.queue) return false
+  if (one.queue !== other.queue) return false // A forced start can give one uid to two queues.
+  if (one.kind === 'stream') return true // The id of a stream's epoch contains its lineage.
   return one.lost !== undefined && other.lost !== undefined && Number(origin) <= commonEpoch(one.lost, other.lost).epoch
+}
+
+export function isContents(value: unknown): value is Contents {
+  return typeof value === 'object' && value !== null && Object.values(value).every(isRuns)
 }
 
 /** Checks the fields that the shares are computed from. */
 export function isSavedCopy(value: unknown): value is SavedCopy {
-  const { id, node, vhost, queue, uid, lineage, messages, bytes, contents, lost } = (value ?? {}) as Partial<SavedCopy>
+  const { id, node, vhost, queue, uid, lineage, messages, bytes, contents, stored, lost } = (value ??
+    {}) as Partial<SavedCopy>
   const areTexts = [id, node, vhost, queue].every((text) => typeof text === 'string')
-  const areContents = typeof contents === 'object' && contents !== null && Object.values(contents).every(isRuns)
+  const areContents = isContents(contents) && isContents(stored ?? {})
   const isLost = lost === undefined || Array.isArray(lost?.epochs)
   return areTexts && areContents && isLost && [uid, lineage, messages, bytes].every(isCount)
 }

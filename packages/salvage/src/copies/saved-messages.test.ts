@@ -32,6 +32,7 @@ async function clusterOf(copies: Record<string, object[]>, featureFlags = new Se
       disk: disks[self],
       self,
       metadata: access,
+      clock: time,
       timers: time,
       log: SILENT_LOG,
     })

@@ -93,9 +93,9 @@ export class SavedMessages {
     const decidable = copies.filter(({ isResolved, messages }) => isResolved || messages > 0)
     if (isDryRun) return ok(this.#listOf({ copies: decidable, unanswered }))
 
-    const decision = { action, atMs: Math.floor(clock.wallMs()) }
     const open = decidable.filter(({ isResolved }) => !isResolved)
     const byNode = [...grouped(open, ({ node }) => node)]
+    const decision = { action, atMs: Math.floor(clock.wallMs()), nodes: byNode.map(([node]) => node) }
     const areStored = await Promise.all(byNode.map(([node, own]) => this.#decideOn(node, own, decision)))
     const failed = byNode.filter((_, at) => areStored[at] !== true).map(([node]) => node)
 

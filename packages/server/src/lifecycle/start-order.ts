@@ -39,13 +39,14 @@ import {
   Salvager,
   SalvageStore,
   SavedMessages,
+  salvagePeers,
   saveForSalvage,
   sumSharedLimits,
 } from '@warren/salvage'
 import { Broker, type BrokerOptions } from '@warren/session'
 import { readStoredLag, type Standby } from '@warren/standby'
 import { MessageLog } from '@warren/storage'
-import { openStreamStorage, type StreamOptions } from '@warren/streams'
+import { openStreamStorage, SavedStreams, type StreamOptions } from '@warren/streams'
 import type { Fence } from './fence.ts'
 import { restoreLostDefinitions } from './lost-definitions.ts'
 import { openFence, PartitionHandler, type PausableListeners } from './partition-handler.ts'
@@ -79,7 +80,7 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly cluster: Pick<ServiceOptions, 'settings' | 'partitionHandling' | 'rebuild' | 'proposalFilters'>
   readonly messageLog: Pick<LogOptions, Extract<keyof LogOptions, `${string}Bytes`>>
   readonly streams: Pick<StoreOptions, 'threads' | Extract<keyof StoreOptions, `${string}Bytes`>>
-  readonly salvage: NonNullable<StreamOptions['salvage']>
+  readonly salvage: 'republish' | 'keep'
   /** For tests that stop the time of the broker and its logs while Raft goes on. Default: `clock` and `timers`. */
   readonly brokerTime?: { readonly clock: Clock; readonly timers: Timers }
   /** For the simulator's checks: called before the Raft log is used. */
@@ -189,11 +190,28 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   raft.releaseRecovery()
   await restoreLostDefinitions(disk, metadata, timers, log.scope('cluster'))
   await sumSharedLimits(disk, metadata.metadata)
-  const registry = await CopyRegistry.open({ disk, self: options.self.id, metadata, timers, log: log.scope('queue') })
+  const registry = await CopyRegistry.open({
+    disk,
+    self: options.self.id,
+    metadata,
+    clock: options.clock,
+    timers,
+    log: log.scope('queue'),
+  })
   onStop('saved copies', () => registry.stop())
   let queueWrites = (): number => 0
   const brokerOptions = { ...options, ...options.brokerTime }
-  const streams = await openStreams(brokerOptions, onStop, () => queueWrites())
+  const storage = await openStreams(brokerOptions, onStop, () => queueWrites())
+  const savedStreams = new SavedStreams({
+    diverged: storage.diverged,
+    registry,
+    mode: options.salvage,
+    metadata,
+    isBlocked: (vhost) => broker.isBlocked(vhost), // Only the broker's streams ask.
+    timers,
+    log: log.scope('queue'),
+  })
+  const streams = { ...storage, salvage: savedStreams }
   const { messageLog, recovered } = await openMessageLog(brokerOptions, metadata, onStop)
   queueWrites = () => messageLog.durableSequence
   const stored = { metadata, messageLog, streams }
@@ -214,8 +232,10 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   if (metadata.isStandby) clientListeners.close('standby')
   const partitions = new PartitionHandler({ metadata, broker, fence, clientListeners, timers, log })
   onStop('partition handler', () => partitions.stop())
-  const salvager = await startSalvage(options, metadata, broker)
+  const salvager = await startSalvage(options, { metadata, broker, registry })
   onStop('salvage', () => salvager.stop())
+  savedStreams.start()
+  onStop('saved streams', () => savedStreams.stop())
   registry.serve()
   const savedMessages = new SavedMessages({ registry, metadata, clock: options.clock })
   const standby = await startStandby({ ...options, metadata, broker, fence, clientListeners, salvager })
@@ -297,14 +317,14 @@ function memberStates(service: MetadataService, contacts: readonly Peer[]): read
 }
 
 async function openStreams(options: CoreOptions, onStop: OnStop, queueWrites: () => number): Promise<StreamOptions> {
-  const { disk, crc32, clock, timers, log, onFailure, salvage } = options
+  const { disk, crc32, clock, timers, log, onFailure } = options
   const ports = { disk, crc32, clock, log: log.scope('storage'), onFailure }
   const storage = await openStreamStorage({ ...options.streams, ...ports, sharing: { timers, queueWrites } })
   onStop('stream logs', async () => {
     await storage.released.close()
     await storage.store.close()
   })
-  return { ...storage, salvage }
+  return storage
 }
 
 /** Also sets aside the messages of queues that were on the losing side of a partition. */
@@ -336,6 +356,7 @@ async function openMessageLog(
     messageLog: opened.log,
     recovered: opened.recovered,
     log,
+    peers: salvagePeers(service),
     isThere: (node) => isThere(service, node),
   })
   return { messageLog: opened.log, recovered }
@@ -359,13 +380,17 @@ function openBroker(
 }
 
 /** Republishes the messages saved from the losing side of a partition, while clients are being served. */
-async function startSalvage(options: CoreOptions, metadata: MetadataService, broker: Broker): Promise<Salvager> {
+async function startSalvage(
+  options: CoreOptions,
+  { metadata, broker, registry }: { metadata: MetadataService; broker: Broker; registry: CopyRegistry },
+): Promise<Salvager> {
   const { disk, crc32, self, salvage, clock, timers, log } = options
   return Salvager.start({
     store: await SalvageStore.open(disk),
     crc32,
     self: self.id,
     mode: salvage,
+    registry,
     metadata,
     port: new DirectorySalvagePort(broker.directory, (vhost) => broker.isBlocked(vhost)),
     log: log.scope('queue'),

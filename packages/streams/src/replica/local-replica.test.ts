@@ -41,6 +41,8 @@ function setUp(facts = {}) {
   const diverged = {
     marked: false,
     isMarked: () => diverged.marked,
+    compared: () => {},
+    whileSaving: (_uid, save) => save(),
     nameOf: () => undefined,
     unmark: recorded('unmark'),
     save: async (_stream, fork, chunks) => saved.push(`${fork.offset}:${textsOf(chunks)}`),

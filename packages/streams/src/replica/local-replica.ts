@@ -9,7 +9,8 @@ import type { QueueRecord } from '@warren/model'
 import { isSameQueue } from '@warren/salvage'
 import { type ChunkBatch, CorruptLogError, type StreamDamage, type StreamLog, type StreamReader } from '@warren/storage'
 import type { LogSummary, Open } from '../protocol/stream-messages.ts'
-import { forkOf, type SavedStream, type StreamName } from '../salvage/diverged-streams.ts'
+import { forkOf, type StreamName } from '../salvage/diverged-streams.ts'
+import type { SavedStream } from '../salvage/saved-sets.ts'
 import { DamageRepair, type IntactChunks } from './damage-repair.ts'
 import { logSettings } from './log-settings.ts'
 import { readRange } from './read-range.ts'
@@ -182,10 +183,12 @@ export class LocalReplica {
   async #saveFrom(log: StreamLog, stream: StreamName, index: number): Promise<void> {
     if (index >= log.endIndex) return
     let fork: SavedStream['fork']
-    const isIntact = await readRange(log, index, log.endIndex, (chunks) => {
-      fork ??= forkOf(chunks, this.#node.crc32)
-      return this.#node.diverged.save(stream, fork, chunks)
-    })
+    const { diverged, crc32 } = this.#node
+    const saveBatch = (chunks: Buffer): Promise<void> => {
+      fork ??= forkOf(chunks, crc32)
+      return diverged.save(stream, fork, chunks)
+    }
+    const isIntact = await diverged.whileSaving(this.uid, () => readRange(log, index, log.endIndex, saveBatch))
     const fields = { vhost: stream.vhost, stream: stream.name, isIntact }
     this.#node.log.warn('salvage: saved stream messages that the surviving history lacks, for republishing', fields)
   }
@@ -218,7 +221,9 @@ export class LocalReplica {
     this.#completeAtIndex = completeAtIndex
     if (this.#isVerificationDue(log)) this.#verify(log)
     log.flush() // The previous epoch may have ended between an append and its flush.
-    if (this.#node.diverged.isMarked(this.uid)) this.#markedEnd = log.endIndex
+    if (!this.#node.diverged.isMarked(this.uid)) return
+    this.#markedEnd = log.endIndex
+    this.#node.diverged.compared(this.uid)
   }
 
   commit(point: CommitPoint): void {

@@ -10,39 +10,45 @@
  * marked as the other stream is saved, emptied and unmarked before any use.
  */
 
-import { type ChunkCrc32, chunkEpoch, chunkFirstIndex, chunkFirstOffset, envelopeChecksum } from '@warren/codec'
+import {
+  type ChunkCrc32,
+  checkChunk,
+  chunkBytes,
+  chunkEpoch,
+  chunkFirstIndex,
+  chunkFirstOffset,
+  envelopeChecksum,
+} from '@warren/codec'
 import type { Disk, QueueUid } from '@warren/kernel'
-import type { PlaceInHistory } from '@warren/model'
-import type { DropLimits, QueueIdentity } from '@warren/salvage'
-import { parseObject, readLostHistory } from '@warren/salvage'
+import type { QueueIdentity } from '@warren/salvage'
+import { isContents, parseObject, readLostHistory } from '@warren/salvage'
+import { SavedSets, type SavedStream, summaryOf } from './saved-sets.ts'
 
 const DIRECTORY = 'kept-aside-streams'
 const MARKS_FILE = 'marks.json'
 const FORMAT_VERSION = 1
 const SUFFIX = '.chunks'
 const LINE_FEED = 0x0a
+/** A start reads only this much of a file, unless its header is longer or has no summary. */
+const HEADER_BYTES = 8_192
 
 export type StreamName = QueueIdentity
 
-/** The header of a saved file. Older versions write only the name. */
-export interface SavedStream extends StreamName {
-  /** The first chunk that the surviving log lacks. It is the same for all replicas of the lost history. */
-  readonly fork?: { readonly offset: number; readonly checksum: number }
-  /** The last entry of the lost history's metadata, and the stream's retention there. */
-  readonly lost?: { readonly end: PlaceInHistory; readonly limits: DropLimits | undefined } | undefined
-}
-
-/** Only the uid is present if the lost history did not have the stream. */
-type Mark = Pick<StreamName, 'uid'> & Partial<Omit<SavedStream, 'fork'>>
+/** The name is absent if the lost history did not have the stream. */
+type Mark = Pick<StreamName, 'uid'> & Partial<Omit<SavedStream, 'fork' | 'summary'>>
 
 export function forkOf(chunks: Buffer, crc32: ChunkCrc32): NonNullable<SavedStream['fork']> {
   return { offset: chunkFirstOffset(chunks), checksum: envelopeChecksum(chunks, 0, crc32) }
 }
 
 export class DivergedStreams {
+  readonly sets = new SavedSets()
   readonly #disk: Disk
   readonly #marks = new Map<QueueUid, Mark>()
   readonly #files = new Set<string>()
+  /** The marked logs that have been compared with a leader's since the start. */
+  readonly #compared = new Set<QueueUid>()
+  readonly #saving = new Set<QueueUid>()
   #lastWrite: Promise<unknown> = Promise.resolve()
 
   private constructor(disk: Disk) {
@@ -50,19 +56,25 @@ export class DivergedStreams {
   }
 
   /** Call it before `saveForSalvage`, which forgets the lost history. `uids` are the streams that have logs here. */
-  static async open(data: Disk, uids: readonly QueueUid[]): Promise<DivergedStreams> {
+  static async open(data: Disk, uids: readonly QueueUid[], crc32: ChunkCrc32): Promise<DivergedStreams> {
     const diverged = new DivergedStreams(await data.subdirectory(DIRECTORY))
-    await diverged.#load()
+    await diverged.#load(crc32)
     const history = await readLostHistory(data)
     if (history === undefined || uids.length === 0) return diverged
     const end = { lineage: history.lineage, index: history.appliedIndex ?? 0 }
     const lost = new Map(
-      history.queues.map(({ uid, vhost, name, isUnchanged, limits }) => [
+      history.queues.map(({ uid, vhost, name, isUnchanged, limits, declaration }) => [
         uid,
-        { uid, vhost, name, isUnchanged, lost: { end, limits } },
+        { uid, vhost, name, isUnchanged, lost: { end, limits }, declaration },
       ]),
     )
-    for (const uid of uids) diverged.#marks.set(uid, lost.get(uid) ?? diverged.#marks.get(uid) ?? { uid })
+    const { promotions, wasStandby } = history
+    for (const uid of uids) {
+      // A log that is still marked has the chunks of the earlier history, which may need an operator (DIVERGED-5).
+      const earlier = diverged.#marks.get(uid)
+      const sites = earlier?.sites ?? { promotions, wasStandby }
+      diverged.#marks.set(uid, { ...(lost.get(uid) ?? earlier ?? { uid }), sites })
+    }
     await diverged.#writeMarks() // DIVERGED-1
     return diverged
   }
@@ -75,6 +87,29 @@ export class DivergedStreams {
   nameOf(uid: QueueUid): StreamName | undefined {
     const { vhost, name, isUnchanged } = this.#marks.get(uid) ?? {}
     return vhost === undefined || name === undefined ? undefined : { uid, vhost, name, isUnchanged }
+  }
+
+  /** The marked logs of known streams whose lost chunks may not have been saved yet. */
+  uncompared(): readonly SavedStream[] {
+    return [...this.#marks.values()].flatMap(({ uid, lost }) => {
+      const name = this.#compared.has(uid) ? undefined : this.nameOf(uid)
+      return name === undefined ? [] : { ...name, lost }
+    })
+  }
+
+  /** Called when a marked log has become a prefix of its leader's. */
+  compared(uid: QueueUid): void {
+    this.#compared.add(uid)
+  }
+
+  isSaving(uid: QueueUid): boolean {
+    return this.#saving.has(uid)
+  }
+
+  /** No file of the stream is discarded while `save` runs, because its files are only complete together. */
+  async whileSaving<Value>(uid: QueueUid, save: () => Promise<Value>): Promise<Value> {
+    this.#saving.add(uid)
+    return save().finally(() => this.#saving.delete(uid))
   }
 
   /** The mark stays if the write fails. Otherwise the log could get new chunks that DIVERGED-4 removes after a restart. */
@@ -97,11 +132,23 @@ export class DivergedStreams {
   async save({ uid, vhost, name, isUnchanged }: StreamName, fork: SavedStream['fork'], chunks: Buffer): Promise<void> {
     const index = String(chunkFirstIndex(chunks)).padStart(16, '0')
     const file = `${uid}-${index}-${chunkEpoch(chunks)}${SUFFIX}`
-    const lost = this.#marks.get(uid)?.lost
-    const saved: SavedStream = { uid, vhost, name, isUnchanged, ...(fork && { fork }), lost }
+    const { lost, sites, declaration } = this.#marks.get(uid) ?? {}
+    const summary = summaryOf(chunks)
+    const saved: SavedStream = {
+      uid,
+      vhost,
+      name,
+      isUnchanged,
+      ...(fork && { fork }),
+      lost,
+      sites,
+      declaration,
+      summary,
+    }
     const header = Buffer.from(`${JSON.stringify({ formatVersion: FORMAT_VERSION, ...saved })}\n`)
     await this.#disk.replaceFile(file, header, chunks)
     this.#files.add(file)
+    this.sets.add(file, saved, summary)
   }
 
   async read(file: string): Promise<{ readonly stream: SavedStream; readonly chunks: Buffer }> {
@@ -113,16 +160,43 @@ export class DivergedStreams {
   }
 
   async remove(file: string): Promise<void> {
+    if (!this.#files.has(file)) return // An operator has discarded it while it was being republished.
     await this.#disk.remove(file)
     await this.#disk.syncDirectory()
     this.#files.delete(file)
+    this.sets.remove(file)
   }
 
-  async #load(): Promise<void> {
+  async #load(crc32: ChunkCrc32): Promise<void> {
     for (const file of await this.#disk.list()) if (file.endsWith(SUFFIX)) this.#files.add(file)
+    for (const file of this.files()) {
+      // The attempt to republish an unreadable file logs the cause.
+      const isIndexed = await this.#index(file, crc32).catch(() => false)
+      this.sets.hasUnreadable ||= !isIndexed
+    }
+
     const bytes = await this.#disk.readFile(MARKS_FILE)
     const marks = bytes === undefined ? [] : (versioned(MARKS_FILE, bytes)['marks'] as readonly Mark[])
     for (const mark of marks) this.#marks.set(mark.uid, mark)
+  }
+
+  async #index(file: string, crc32: ChunkCrc32): Promise<boolean> {
+    const opened = await this.#disk.open(file, 'existing')
+    const start = new Uint8Array(HEADER_BYTES)
+    await opened.read(start, 0).finally(() => opened.close())
+    const lineEnd = start.indexOf(LINE_FEED)
+    const header = lineEnd < 0 ? undefined : (versioned(file, start.subarray(0, lineEnd)) as unknown as SavedStream)
+    if (header?.summary !== undefined && isContents(header.summary.contents)) {
+      this.sets.add(file, header, header.summary)
+      return true
+    }
+
+    const { stream, chunks } = await this.read(file)
+    for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
+      if (checkChunk(chunks, at, chunks.length, crc32) !== 'valid') return false
+    }
+    this.sets.add(file, stream, summaryOf(chunks))
+    return true
   }
 
   /** Writes run one at a time, because they share a temporary file. */

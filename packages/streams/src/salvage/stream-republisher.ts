@@ -14,12 +14,25 @@ import type { Stream } from '@warren/broker'
 import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, EntryCursor } from '@warren/codec'
 import { errorMessage, type Log, type Timers } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS, type Metadata, SALVAGE_DEDUPLICATION } from '@warren/model'
-import { stricterLimit } from '@warren/salvage'
-import type { DivergedStreams, SavedStream, StreamName } from './diverged-streams.ts'
+import { type Contents, stricterLimit, toIndexRuns } from '@warren/salvage'
+import type { DivergedStreams, StreamName } from './diverged-streams.ts'
 import { entryChecksum, ID_BYTES, publisherIdsOf } from './publisher-ids.ts'
+import type { SavedStream } from './saved-sets.ts'
 import { type NamedEntry, StoredCopies } from './stored-copies.ts'
 
+/** The offsets of a file that this node republishes, by epoch. */
+export type Permit = 'all' | Contents
+
+export interface RepublishGate {
+  /** Undefined while the file must not be republished. */
+  permitFor(file: string): Permit | undefined
+  /** Reports why the file waits, or an empty reason and the number of messages that have been republished. */
+  report(file: string, reason: string, outcome?: number | 'damaged'): void
+}
+
 interface RepublisherOptions {
+  /** Without a gate, every file is republished. */
+  readonly gate?: RepublishGate | undefined
   readonly diverged: DivergedStreams
   readonly crc32: ChunkCrc32
   readonly timers: Timers
@@ -59,17 +72,21 @@ export class StreamRepublisher {
   }
 
   async #republishAll(): Promise<void> {
-    const { diverged, log } = this.#options
+    const { diverged, gate, log } = this.#options
     const skipped = new Set<string>() // A later file must not overtake an earlier one, whose ids are lower.
     for (const file of diverged.files()) {
       const uid = file.slice(0, file.indexOf('-'))
       const waiting = this.#waiting.get(uid)
       if (skipped.has(uid) || this.#unreadable.has(file)) continue
+      const permit = gate === undefined ? 'all' : gate.permitFor(file)
+      if (permit === undefined) continue
       try {
         const isUnchanged = waiting !== undefined && this.#target(waiting.saved) === waiting.reason
-        if (isUnchanged || !(await this.#republish(file, uid))) skipped.add(uid)
+        if (isUnchanged || !(await this.#republish(file, uid, permit))) skipped.add(uid)
       } catch (error) {
+        if (!diverged.files().includes(file)) continue // An operator has discarded it meanwhile.
         this.#unreadable.add(file)
+        gate?.report(file, errorMessage(error), 'damaged')
         log.error('salvage: cannot republish saved stream messages', { file, reason: errorMessage(error) })
       }
     }
@@ -84,28 +101,31 @@ export class StreamRepublisher {
     return stricterLimit(hasDiverged ? lost.limits : undefined, stream.record.settings) ?? stream
   }
 
-  async #republish(file: string, uid: string): Promise<boolean> {
-    const { diverged, log } = this.#options
+  async #republish(file: string, uid: string, permit: Permit): Promise<boolean> {
+    const { diverged, gate, log } = this.#options
     const { stream: saved, chunks } = await diverged.read(file)
     const fields = { vhost: saved.vhost, stream: saved.name, file }
     const stream = this.#target(saved)
     if (typeof stream === 'string') {
       log.warn('salvage: saved messages wait for their stream to be available', { ...fields, reason: stream })
       this.#waiting.set(uid, { saved, reason: stream })
+      gate?.report(file, stream)
       return false
     }
     this.#waiting.delete(uid)
-    const entries = this.#entriesOf(saved, chunks)
+    const entries = this.#entriesOf(saved, chunks, permit)
     const source = Buffer.concat([chunks, Buffer.alloc(ID_BYTES)]) // `append` reads the id from the buffer of the entry.
     const copies = this.#copiesIn(stream, saved)
     const undecided = await send(stream, source, entries, copies, true)
     const isDone = undecided !== undefined && (await send(stream, source, undecided, copies, false)) !== undefined
     if (!isDone || stream.isDeleted) {
       this.#search = undefined
+      gate?.report(file, 'the stream refuses them')
       return false
     }
-    await diverged.remove(file)
     const messages = entries.reduce((sum, { records }) => sum + records, 0)
+    gate?.report(file, '', messages)
+    await diverged.remove(file)
     log.warn('salvage: republished stream messages from the losing side of a partition', { ...fields, messages })
     return true
   }
@@ -118,7 +138,7 @@ export class StreamRepublisher {
   }
 
   /** Until all members have the feature flag, every entry is sent as the older versions send it. */
-  #entriesOf({ fork }: SavedStream, chunks: Buffer): readonly SavedEntry[] {
+  #entriesOf({ fork }: SavedStream, chunks: Buffer, permit: Permit): readonly SavedEntry[] {
     const { crc32, metadata } = this.#options
     const deduplicates = fork !== undefined && metadata().featureFlags.has(SALVAGE_DEDUPLICATION.name)
     const entries: SavedEntry[] = []
@@ -128,8 +148,10 @@ export class StreamRepublisher {
       // Two lost histories can have the same epoch.
       const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${fork.checksum}` : ''}`
       const ids = deduplicates ? publisherIdsOf(chunks, at) : undefined
+      const permitted = permit === 'all' ? undefined : toIndexRuns(permit[chunkEpoch(chunks, at)] ?? [])
       for (entry.open(chunks, at); entry.next(); ) {
         const { entryStart, end, filterStart, filterEnd, offset, records } = entry
+        if (permitted?.has(offset) === false) continue
         const id = ids?.get(offset)
         const named = id && { ...id, checksum: entryChecksum(entry, crc32), isStored: false }
         const salvageName = id === undefined ? history : `${history}.${id.publisher}`

@@ -3,7 +3,7 @@
  * chunks. The chunks are written before the head and deleted after it.
  */
 
-import type { LogIndex, QueueUid } from '@warren/kernel'
+import { isRecord, type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
 import { NOTES, type Note } from './note-kinds.ts'
 import type { QueueNotes } from './queue-notes.ts'
 
@@ -36,6 +36,32 @@ export function commitHeads(
 /** The messages that the next leader writes again from the notes, if it lacks them. */
 export function unsafelyCommitted(notes: Pick<QueueNotes, 'startingWith'>): ReadonlySet<LogIndex> {
   return new Set(commitHeads(notes).flatMap(([, head]) => head.indexes ?? []))
+}
+
+export interface PreparedRecords {
+  readonly id: string
+  readonly head: CommitHead
+  /** The persistent messages with their heads, by their places in the part. */
+  readonly records: ReadonlyMap<number, Buffer>
+}
+
+/** The complete parts in the recovered notes of a queue that is not open. */
+export function preparedRecords(notes: ReadonlyMap<string, string>): readonly PreparedRecords[] {
+  const heads = commitHeads({ startingWith: (prefix) => [...notes].filter(([key]) => key.startsWith(prefix)) })
+  const message = new MessageRef()
+  const isPersistent = (record: Buffer): boolean => {
+    if (!isRecord(record, 0, record.length)) return false
+    message.read(record, 0, record.length)
+    return message.isPersistent
+  }
+
+  return heads.flatMap(([id, head]) => {
+    const chunks = Array.from({ length: head.chunks }, (_, at) => notes.get(`${NOTES.commitChunk}${id} ${at}`))
+    if (chunks.length === 0 || chunks.includes(undefined)) return [] // The part has ended.
+    const part = JSON.parse(chunks.join('')) as { readonly records: readonly string[] } // As `TwoPhaseCommit` wrote it.
+    const all = part.records.map((record, place) => [place, Buffer.from(record, 'base64')] as const)
+    return { id, head, records: new Map(all.filter(([, record]) => isPersistent(record))) }
+  })
 }
 
 /** The notes of the parts whose messages have been written, and may not be safe. */

@@ -1,0 +1,42 @@
+/** Finds the messages of a salvaged file that its queue has, or has had since a promotion. Republishing skips them. */
+import { EPOCH_INDEXES } from '@warren/kernel'
+import { commonEpoch, type QueueRecord } from '@warren/model'
+import { type Runs, runsBelow, runsWithout, unionOf } from './copies/runs.ts'
+import { firstUnknownToNewSite } from './promotion-plan.ts'
+import type { SalvageFileFacts } from './salvage-file-facts.ts'
+import { askPromotedIndexes, askStored, type SalvagePeers } from './salvage-question.ts'
+
+/** The messages that have yet to be compared with `queue`, which is a record of the history `lineage`. */
+export function uncomparedRuns(facts: SalvageFileFacts, queue: QueueRecord, lineage: number): Runs {
+  const { compared, comparedIn, uid, held, lost } = facts
+  if (held !== undefined || queue.uid !== uid) return []
+  if (comparedIn === lineage) return compared
+
+  // The runs were chosen for an earlier history. An index names the same message only up to the common epoch.
+  return lost === undefined ? [] : runsBelow(compared, (commonEpoch(lost, queue).epoch + 1) * EPOCH_INDEXES)
+}
+
+/**
+ * Undefined if the queue's leader does not answer. Messages that the queue has already delivered and removed are missed,
+ * and so duplicated, unless the promoted index covers them.
+ */
+export async function findStored(
+  peers: SalvagePeers,
+  facts: SalvageFileFacts,
+  queue: QueueRecord,
+  lineage: number,
+): Promise<Runs | undefined> {
+  const { uid, lost, promotion, promotions = 0 } = facts
+  const runs = uncomparedRuns(facts, queue, lineage)
+
+  // PLAN-4. The leader may have been unavailable when the file was saved.
+  let had: Runs = []
+  if (promotion !== undefined) {
+    const indexes = await askPromotedIndexes(peers, queue.leader, { lineage, promotions, uids: [uid] })
+    if (!indexes.has(uid)) return undefined
+    had = runsBelow(runs, firstUnknownToNewSite(lost, queue, indexes.get(uid)))
+  }
+
+  const held = await askStored(peers, queue.leader, { lineage, uid, runs: runsWithout(runs, had) })
+  return held && unionOf(had, held)
+}

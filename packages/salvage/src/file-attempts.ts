@@ -1,0 +1,232 @@
+/**
+ * One attempt to compare, republish or delete a file of salvaged messages, under the rules of salvager.ts, which decides when
+ * each file is due.
+ */
+import type { MetadataAccess } from '@warren/cluster'
+import { assert, type Clock, type Log, type NodeId, type Timers } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { Crc32 } from '@warren/storage'
+import { findStored, uncomparedRuns } from './compare-file.ts'
+import type { CopyRegistry } from './copies/copy-registry.ts'
+import type { LocalCopy } from './copies/saved-copy.ts'
+import { stricterLimit } from './drop-limits.ts'
+import { limitedTo, unpublishedCount } from './file-copy.ts'
+import { declareAgain } from './lost-declaration.ts'
+import { salvageTarget } from './lost-history.ts'
+import { type PublishOutcome, republishFile } from './republish-file.ts'
+import type { SalvageFileFacts } from './salvage-file-facts.ts'
+import type { SalvagePort } from './salvage-port.ts'
+import { askPublished, type SalvagePeers, salvagePeers } from './salvage-question.ts'
+import type { SalvageEntry, SalvageStore } from './salvage-store.ts'
+import type { SalvageWindow } from './salvage-window.ts'
+
+export interface SalvagerOptions {
+  readonly store: SalvageStore
+  readonly crc32: Crc32
+  readonly self: NodeId
+  /** SALVAGE-5 */
+  readonly mode: 'republish' | 'keep'
+  readonly registry: CopyRegistry
+  readonly metadata: Pick<MetadataAccess, 'metadata' | 'propose' | 'request' | 'handle' | 'onEvents' | 'reachable'>
+  readonly port: SalvagePort
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly log: Log
+}
+
+export interface TrackedFile {
+  entry: SalvageEntry
+  window: SalvageWindow
+  state: 'publishing' | 'waiting'
+  reason: string
+  /** The confirmed and the skipped messages. */
+  published: number
+  confirmed: number
+  dueAtMs: number
+  waitMs: number
+  /** The message file failed its checks. */
+  isDamaged: boolean
+}
+
+/** `kept`: nothing is left to do until a decision is taken, or the cluster changes. */
+export type Outcome = PublishOutcome | { readonly kind: 'kept' }
+
+const NOT_COMPARED: Outcome = { kind: 'waiting', reason: 'the queue leader did not report which messages it has' }
+const NO_QUEUE = 'there is no such queue'
+export const WAIT_MS_MIN = 1_000
+
+interface AttemptHost {
+  isStopped(): boolean
+  copyOf(tracked: TrackedFile): LocalCopy
+}
+
+export class FileAttempts {
+  readonly #options: SalvagerOptions
+  readonly #host: AttemptHost
+  readonly #peers: SalvagePeers
+
+  constructor(options: SalvagerOptions, host: AttemptHost) {
+    this.#options = options
+    this.#host = host
+    this.#peers = salvagePeers(options.metadata)
+  }
+
+  keptReason({ entry: { facts } }: TrackedFile): string {
+    const isMissing = facts.declaration !== undefined && this.#target(facts) === NO_QUEUE
+    if (isMissing) return `${NO_QUEUE}: republishing declares it again`
+    return facts.promotion === 'oldSite' ? 'saved after a promotion' : 'as configured'
+  }
+
+  decisionOn({ entry }: TrackedFile): 'republish' | 'discard' | undefined {
+    return this.#options.registry.decisionOn(entry.title)?.action
+  }
+
+  /** SALVAGE-5 */
+  isKept(tracked: TrackedFile): boolean {
+    const needsOperator = this.#options.mode === 'keep' || tracked.entry.facts.promotion === 'oldSite'
+    return needsOperator && this.decisionOn(tracked) === undefined
+  }
+
+  /** SALVAGE-6 */
+  isShared(tracked: TrackedFile): boolean {
+    return this.isKept(tracked) || this.decisionOn(tracked) !== undefined
+  }
+
+  async attempt(tracked: TrackedFile): Promise<Outcome> {
+    const isKept = this.isKept(tracked)
+    if (this.decisionOn(tracked) === 'discard') return this.#delete(tracked, 'salvage: discarded saved messages')
+    if (isKept && !this.#options.registry.isEnabled) return { kind: 'waiting', reason: '' }
+
+    // SALVAGE-3
+    const duty = await this.#dutyFor(tracked.entry.facts)
+    if (duty === 'published') {
+      return this.#delete(tracked, 'salvage: the former queue leader has republished the messages: deleted this copy')
+    }
+    if (this.isShared(tracked)) return this.#attemptShared(tracked, isKept)
+    if (duty !== 'mine') return { kind: 'waiting', reason: duty.reason }
+
+    const queue = this.#target(tracked.entry.facts)
+    if (typeof queue === 'string') return { kind: 'waiting', reason: queue }
+    return (await this.#compare(tracked)) ? this.#republish(tracked) : NOT_COMPARED
+  }
+
+  /** SALVAGE-6. `isKept` is the state at the start of the attempt, which alone decides whether it may publish. */
+  async #attemptShared(tracked: TrackedFile, isKept: boolean): Promise<Outcome> {
+    const { registry, metadata, store } = this.#options
+    const isCompared = await this.#compare(tracked)
+    const duty = await registry.dutyFor(this.#host.copyOf(tracked))
+    if (duty.kind === 'resolved')
+      return this.#delete(tracked, 'salvage: no saved message needs republishing: deleted this copy')
+    if (!isCompared) return NOT_COMPARED
+    if (duty.kind === 'waiting') return duty
+    if (isKept) return duty.isCertain ? { kind: 'kept' } : { kind: 'waiting', reason: '' } // SALVAGE-5
+
+    const { facts } = tracked.entry
+    const isMissing = this.#target(facts) === NO_QUEUE
+    const refusal = isMissing ? await declareAgain(metadata, facts.declaration ?? []) : undefined
+    const queue = refusal ?? this.#target(facts)
+    if (typeof queue === 'string') return { kind: 'waiting', reason: queue }
+
+    tracked.entry = { ...tracked.entry, facts: limitedTo(facts, duty.contents) }
+    await store.write(tracked.entry)
+    return this.#republish(tracked)
+  }
+
+  async #delete(tracked: TrackedFile, event: string): Promise<Outcome> {
+    await this.#options.store.remove(tracked.entry.title)
+    this.#options.log.info(event, shown(tracked))
+    return { kind: 'done' }
+  }
+
+  /** SALVAGE-1 and SALVAGE-2 are applied by `republishFile`. */
+  async #republish(tracked: TrackedFile): Promise<Outcome> {
+    const { log } = this.#options
+    assert(!this.isKept(tracked), 'SALVAGE-5: a kept file is not republished')
+    tracked.state = 'publishing'
+    tracked.reason = ''
+    log.info('salvage: republishing started', shown(tracked))
+    tracked.isDamaged = false
+
+    const before = tracked.published
+    const isDiscarded = (): boolean => this.decisionOn(tracked) === 'discard'
+    const publishing = republishFile({
+      ...this.#options,
+      entry: tracked.entry,
+      window: tracked.window,
+      target: () => this.#target(tracked.entry.facts),
+      isStopped: () => this.#host.isStopped() || isDiscarded(),
+      advanced: (entry, published) => {
+        if (published > 0) tracked.waitMs = WAIT_MS_MIN
+        tracked.confirmed += unpublishedCount(tracked.entry.facts) - unpublishedCount(entry.facts)
+        tracked.entry = entry
+        tracked.published += published
+      },
+    })
+    const outcome = await publishing.finally(() => {
+      tracked.window = tracked.window.beginAgain()
+    })
+
+    if (isDiscarded()) return this.#delete(tracked, 'salvage: discarded saved messages')
+    if (outcome.kind === 'done') {
+      log.info('salvage: republishing finished', { ...shown(tracked), published: tracked.published - before })
+    }
+    return outcome
+  }
+
+  /** Decides whether this node must republish the file (SALVAGE-3). */
+  async #dutyFor({
+    leader,
+    lineage,
+    uid,
+  }: SalvageFileFacts): Promise<'mine' | 'published' | { readonly reason: string }> {
+    const { self, metadata } = this.#options
+    const member = metadata.metadata.member(leader)
+    if (leader === self || member === undefined) return 'mine'
+
+    const answer = await askPublished(this.#peers, leader, { lineage: this.#lineage, of: lineage, uid })
+    if (answer === undefined) return { reason: `${member.name}, which led the queue, does not answer` }
+    if (answer === 'no') return { reason: `${member.name}, which led the queue, publishes it` }
+    return answer === 'yes' ? 'published' : 'mine'
+  }
+
+  /** The target queue, or the reason why there is none. */
+  #target({ vhost, queue: name, uid, isUnchanged, limits }: SalvageFileFacts): QueueRecord | string {
+    if (vhost === '' || name === '') return 'the name of the queue is unknown'
+    const { metadata } = this.#options.metadata
+    const queue = salvageTarget(metadata, { uid, vhost, name, isUnchanged })
+    if (queue === undefined) return NO_QUEUE
+    if (!queue.durable || queue.exclusiveOwner !== undefined) return 'the queue is not durable'
+    return queue.state === 'down' ? 'the queue is down' : (stricterLimit(limits, queue.settings) ?? queue)
+  }
+
+  /** The file's queue, if it has yet to be asked which messages it has. */
+  queueToCompare({ entry: { facts } }: TrackedFile): QueueRecord | undefined {
+    const { vhost, queue: name, uid, isUnchanged } = facts
+    if (vhost === '' || name === '') return undefined
+    const queue = salvageTarget(this.#options.metadata.metadata, { uid, vhost, name, isUnchanged })
+    return queue !== undefined && uncomparedRuns(facts, queue, this.#lineage).length > 0 ? queue : undefined
+  }
+
+  /** Asks the queue once. Returns false if it has to be asked again. */
+  async #compare(tracked: TrackedFile): Promise<boolean> {
+    const { entry } = tracked
+    const queue = this.queueToCompare(tracked)
+    if (queue === undefined) return true
+
+    const held = await findStored(this.#peers, entry.facts, queue, this.#lineage)
+    if (held === undefined || this.#host.isStopped()) return false
+
+    tracked.entry = { ...entry, facts: { ...entry.facts, held } }
+    await this.#options.store.write(tracked.entry)
+    return true
+  }
+
+  /** The lineage of this node's current metadata. */
+  get #lineage(): number {
+    return this.#options.metadata.metadata.lineage
+  }
+}
+
+export function shown({ entry: { facts } }: TrackedFile): Record<string, unknown> {
+  return { vhost: facts.vhost, queue: facts.queue, messages: facts.messages, file: facts.file }
+}

@@ -1,0 +1,72 @@
+/**
+ * The plan of salvage-plan.ts for a history that has lost to a forced promotion (decision 0069). The promoted replica was in
+ * no sync set, so its *promoted index* says what it had: every message of its history up to that index.
+ *
+ * PLAN-4 Messages up to the promoted index are not saved, whatever the new site has done with them since. Without that
+ * index, the new site may lack any message.
+ * PLAN-5 A promoted index of an epoch that the lost history lacks describes a later leader's messages. It covers only what
+ * the leaders up to that epoch had (PLAN-1).
+ * PLAN-6 A promoted index holds only for the promotion that ended the lost history. After a later change of the primary
+ * site it describes the messages of another site.
+ */
+import { EPOCH_INDEXES, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
+import { COMMIT_QUEUE, commonEpoch, placeOfQueue, type QueueRecord } from '@warren/model'
+import type { LostQueue } from './lost-history.ts'
+import { firstLackedBy, isOnlyHere, type SalvagePlan } from './salvage-plan.ts'
+
+/** The state of a queue at the end of a lost history. */
+export interface LostEnd extends Pick<LostQueue, 'leader' | 'epoch' | 'epochs' | 'syncSet' | 'parted'> {
+  readonly lineage: Lineage
+  readonly appliedIndex: number
+}
+
+export function planAfterPromotion(
+  lost: LostEnd | undefined,
+  found: QueueRecord,
+  promotedIndex: number | undefined,
+  self: NodeId,
+): SalvagePlan {
+  const sharedEnd = (sharedEpochOf(lost, found, promotedIndex) + 1) * EPOCH_INDEXES
+  const keepFrom = isOnlyHere(found, self) ? sharedEnd : firstUnknownToNewSite(lost, found, promotedIndex)
+  return { keepFrom, dropFrom: sharedEnd, comparedBelow: sharedEnd }
+}
+
+/** The first index of a message that the new site may never have had. */
+export function firstUnknownToNewSite(
+  lost: LostEnd | undefined,
+  found: QueueRecord,
+  promotedIndex: number | undefined,
+): number {
+  if (promotedIndex === undefined) return 0 // PLAN-4
+  const sharedEpoch = sharedEpochOf(lost, found, promotedIndex)
+  const promotedEpoch = Math.floor(promotedIndex / EPOCH_INDEXES)
+  if (promotedEpoch <= sharedEpoch) return promotedIndex + 1
+
+  // PLAN-5
+  const later = found.epochs.filter(({ epoch }) => epoch > sharedEpoch && epoch <= promotedEpoch)
+  if (lost === undefined || later.length < promotedEpoch - sharedEpoch) return 0
+  return Math.min((sharedEpoch + 1) * EPOCH_INDEXES, ...later.map(({ leader }) => firstLackedBy(leader, lost)))
+}
+
+/**
+ * The new site rolls back the staged messages of a commit whose decision it lacks. So a saved decision needs all staged
+ * messages with it, including those that the new site has had.
+ */
+export function isSavedWhole({ name }: Pick<QueueRecord, 'name'>): boolean {
+  return name === COMMIT_QUEUE
+}
+
+/**
+ * The lost history may have forgotten the common epoch. It still shares the epoch of the promoted index if it has applied
+ * the entry that began it: the standby had messages of that epoch, so the entry was committed.
+ */
+function sharedEpochOf(lost: LostEnd | undefined, found: QueueRecord, promotedIndex = 0): number {
+  if (lost === undefined) return 1
+  const known = commonEpoch(lost, found).epoch
+  const promoted = found.epochs.find(({ epoch }) => epoch === Math.floor(promotedIndex / EPOCH_INDEXES))
+  if (promoted === undefined) return known
+
+  const { lineage, index } = placeOfQueue(promoted.begunAt as QueueUid) // Both have the same encoding.
+  const wasApplied = lineage === lost.lineage && index <= lost.appliedIndex
+  return wasApplied ? Math.max(known, promoted.epoch) : known
+}

@@ -1,0 +1,120 @@
+/** An index of the files in `kept-aside-streams/`, grouped by the log and the history that lost their chunks. */
+import { chunkBytes, chunkEndOffset, chunkEpoch, chunkFirstOffset, chunkRecords } from '@warren/codec'
+import type { PlaceInHistory } from '@warren/model'
+import {
+  type Contents,
+  type Declaration,
+  type DropLimits,
+  type LostSites,
+  type QueueIdentity,
+  unionOf,
+} from '@warren/salvage'
+
+/** The header of a saved file. Older versions write only the name. */
+export interface SavedStream extends QueueIdentity {
+  /** The first chunk that the surviving log lacks. It is the same for all replicas of the lost history. */
+  readonly fork?: { readonly offset: number; readonly checksum: number }
+  /** The last entry of the lost history's metadata, and the stream's retention there. */
+  readonly lost?: { readonly end: PlaceInHistory; readonly limits: DropLimits | undefined } | undefined
+  readonly sites?: LostSites | undefined
+  readonly declaration?: Declaration | undefined
+  readonly summary?: FileSummary | undefined
+}
+
+export interface FileSummary {
+  /** The offsets by the id of their epoch (STREAM-6). */
+  readonly contents: Contents
+  readonly messages: number
+  readonly bytes: number
+}
+
+export function summaryOf(chunks: Buffer): FileSummary {
+  const contents: Record<string, Contents[string]> = {}
+  let messages = 0
+  for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
+    const first = chunkFirstOffset(chunks, at)
+    const count = chunkEndOffset(chunks, at) - first
+    const epoch = chunkEpoch(chunks, at)
+    if (count > 0) contents[epoch] = unionOf(contents[epoch] ?? [], [[first, count]])
+    messages += chunkRecords(chunks, at)
+  }
+  return { contents, messages, bytes: chunks.length }
+}
+
+export class SavedSet {
+  readonly id: string
+  readonly stream: SavedStream
+  /** Includes the files that have been removed since the node started. */
+  readonly contents: Record<string, Contents[string]> = {}
+  messages = 0
+  bytes = 0
+  isStarted = false
+  isDamaged = false
+  readonly #files = new Map<string, FileSummary>()
+
+  constructor(id: string, stream: SavedStream) {
+    this.id = id
+    this.stream = stream
+  }
+
+  files(): readonly string[] {
+    return [...this.#files.keys()]
+  }
+
+  get isEmpty(): boolean {
+    return this.#files.size === 0
+  }
+
+  add(file: string, summary: FileSummary): void {
+    this.#subtract(file) // A save that a crash has interrupted writes its files again.
+    this.#files.set(file, summary)
+    this.messages += summary.messages
+    this.bytes += summary.bytes
+    for (const [epoch, runs] of Object.entries(summary.contents)) {
+      this.contents[epoch] = unionOf(this.contents[epoch] ?? [], runs)
+    }
+  }
+
+  remove(file: string): void {
+    this.#subtract(file)
+    this.#files.delete(file)
+    this.isStarted = true
+  }
+
+  #subtract(file: string): void {
+    this.messages -= this.#files.get(file)?.messages ?? 0
+    this.bytes -= this.#files.get(file)?.bytes ?? 0
+  }
+}
+
+export class SavedSets {
+  /** A file's header could not be read when the node started. */
+  hasUnreadable = false
+  readonly #byId = new Map<string, SavedSet>()
+  readonly #byFile = new Map<string, SavedSet>()
+
+  all(): readonly SavedSet[] {
+    return [...this.#byId.values()]
+  }
+
+  setOf(file: string): SavedSet | undefined {
+    return this.#byFile.get(file)
+  }
+
+  add(file: string, stream: SavedStream, summary: FileSummary): void {
+    const { uid, lost, fork } = stream
+    const id = `stream-${uid}-${lost?.end.lineage ?? 0}-${lost?.end.index ?? 0}-${fork?.checksum ?? 0}`
+    const set = this.#byId.get(id) ?? new SavedSet(id, stream)
+    if (this.#byFile.get(file) !== set) this.remove(file)
+    set.add(file, summary)
+    this.#byId.set(id, set)
+    this.#byFile.set(file, set)
+  }
+
+  remove(file: string): void {
+    const set = this.#byFile.get(file)
+    this.#byFile.delete(file)
+    set?.remove(file)
+    if (set?.isEmpty === true) this.#byId.delete(set.id)
+  }
+}

@@ -1,0 +1,224 @@
+/**
+ * The saved chunks of this node as copies, on which an operator can decide (`CopyRegistry` in `@warren/salvage`). The files
+ * that one log has lost at once are one copy. `StreamRepublisher` sends only what this class permits.
+ *
+ * DIVERGED-5 The chunks of a site that has lost to a promotion, and in the mode `keep` all chunks, are republished or
+ * discarded only by an operator's decision.
+ */
+import type { MetadataAccess } from '@warren/cluster'
+import { errorMessage, type Log, type QueueUid, type Timer, type Timers } from '@warren/kernel'
+import {
+  type Contents,
+  type CopyRegistry,
+  type CopySource,
+  declareAgain,
+  type LocalCopy,
+  promotionRole,
+  salvageTarget,
+} from '@warren/salvage'
+import type { DivergedStreams } from './diverged-streams.ts'
+import type { SavedSet } from './saved-sets.ts'
+import type { Permit, RepublishGate } from './stream-republisher.ts'
+
+const TICK_MS = 1_000
+/** The most ticks between two attempts to settle a copy with the other nodes. */
+const WAIT_TICKS_MAX = 60
+/** The most copies that are settled at once. Each takes a round trip, perhaps between two sites. */
+const CHECKS_MAX = 32
+const NO_STREAM = 'there is no such stream: republishing declares it again'
+
+export interface SavedStreamsOptions {
+  readonly diverged: DivergedStreams
+  readonly registry: CopyRegistry
+  readonly mode: 'republish' | 'keep'
+  readonly metadata: Pick<MetadataAccess, 'metadata' | 'propose'>
+  /** Whether a resource alarm blocks publishers. */
+  readonly isBlocked: (vhost: string) => boolean
+  readonly timers: Timers
+  readonly log: Log
+}
+
+interface Progress {
+  /** The messages that this node republishes. Undefined until a decision has been settled with the other nodes. */
+  share: Contents | undefined
+  /** Why the copy waits. Empty while it is being republished, and undefined before the first attempt. */
+  reason: string | undefined
+  published: number
+  ticksLeft: number
+  waitTicks: number
+}
+
+export class SavedStreams implements CopySource, RepublishGate {
+  readonly #options: SavedStreamsOptions
+  readonly #progress = new WeakMap<SavedSet, Progress>()
+  #timer: Timer | undefined = undefined
+  #settling: Promise<unknown> | undefined = undefined
+  #isStopped = false
+
+  constructor(options: SavedStreamsOptions) {
+    this.#options = options
+    options.registry.add(this)
+  }
+
+  start(): void {
+    this.#timer = this.#options.timers.after(TICK_MS, () => {
+      this.#settleDue()
+      this.start()
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#timer?.cancel()
+    await this.#settling
+  }
+
+  get hasUnreadable(): boolean {
+    return this.#options.diverged.sets.hasUnreadable
+  }
+
+  *copies(uid: QueueUid | undefined): Iterable<LocalCopy> {
+    const { diverged } = this.#options
+    for (const set of diverged.sets.all()) if (uid === undefined || set.stream.uid === uid) yield this.#copyOf(set)
+
+    // A log that has not been compared with its leader's may still lose chunks.
+    for (const stream of diverged.uncompared()) {
+      if (uid !== undefined && stream.uid !== uid) continue
+      const empty = { id: `stream-${stream.uid}`, stream, contents: {}, messages: 0, bytes: 0, isStarted: false }
+      yield { ...describe(empty), state: 'comparing', reason: "the log has not been compared with the leader's yet" }
+    }
+  }
+
+  wake(): void {
+    for (const set of this.#options.diverged.sets.all())
+      Object.assign(this.#progressOf(set), { ticksLeft: 0, waitTicks: 1 })
+    this.#settleDue()
+  }
+
+  /** DIVERGED-5 */
+  permitFor(file: string): Permit | undefined {
+    const set = this.#options.diverged.sets.setOf(file)
+    if (set === undefined) return this.#options.mode === 'keep' ? undefined : 'all' // The attempt reports the damage.
+    const decision = this.#decisionOn(set)
+    if (decision === 'discard' || this.#isKept(set)) return undefined
+
+    const progress = this.#progressOf(set)
+    const permit = decision === undefined ? 'all' : progress.share
+    if (permit === undefined || !this.#options.isBlocked(set.stream.vhost)) return permit
+    progress.reason = 'a resource alarm blocks publishers'
+    return undefined
+  }
+
+  report(file: string, reason: string, outcome: number | 'damaged' = 0): void {
+    const set = this.#options.diverged.sets.setOf(file)
+    if (set === undefined) return
+    const progress = this.#progressOf(set)
+    progress.reason = reason
+    if (outcome === 'damaged') set.isDamaged = true
+    else progress.published += outcome
+  }
+
+  #decisionOn({ id }: SavedSet): 'republish' | 'discard' | undefined {
+    return this.#options.registry.decisionOn(id)?.action
+  }
+
+  #isKept(set: SavedSet): boolean {
+    const needsOperator = this.#options.mode === 'keep' || this.#isOfOldSite(set)
+    return needsOperator && this.#decisionOn(set) === undefined
+  }
+
+  #isOfOldSite({ stream: { sites } }: SavedSet): boolean {
+    return sites !== undefined && promotionRole(sites, this.#options.metadata.metadata) === 'oldSite'
+  }
+
+  #isMissing({ stream }: SavedSet): boolean {
+    return stream.declaration !== undefined && salvageTarget(this.#options.metadata.metadata, stream) === undefined
+  }
+
+  #copyOf(set: SavedSet): LocalCopy {
+    const { reason, published } = this.#progressOf(set)
+    const copy = { ...describe(set), published, isDamaged: set.isDamaged }
+    if (!this.#isKept(set)) return { ...copy, state: reason === '' ? 'publishing' : 'waiting', reason: reason ?? '' }
+
+    const cause = this.#isOfOldSite(set) ? 'saved after a promotion' : 'as configured'
+    return { ...copy, state: 'kept', reason: this.#isMissing(set) ? NO_STREAM : cause }
+  }
+
+  #progressOf(set: SavedSet): Progress {
+    const known = this.#progress.get(set)
+    if (known !== undefined) return known
+    const progress = { share: undefined, reason: undefined, published: 0, ticksLeft: 0, waitTicks: 1 }
+    this.#progress.set(set, progress)
+    return progress
+  }
+
+  #settleDue(): void {
+    const { diverged, registry } = this.#options
+    if (this.#settling !== undefined || this.#isStopped) return
+
+    const due: SavedSet[] = []
+    for (const set of diverged.sets.all()) {
+      const isShared = registry.isEnabled && (this.#isKept(set) || this.#decisionOn(set) !== undefined)
+      if (!isShared || diverged.isSaving(set.stream.uid)) continue
+      const progress = this.#progressOf(set)
+      progress.ticksLeft -= 1
+      if (progress.ticksLeft <= 0 && due.length < CHECKS_MAX) due.push(set)
+    }
+    if (due.length === 0) return
+
+    this.#settling = Promise.all(due.map((set) => this.#settleOrLog(set))).then(() => {
+      this.#settling = undefined
+    })
+  }
+
+  /** Never rejects. */
+  async #settleOrLog(set: SavedSet): Promise<void> {
+    const progress = this.#progressOf(set)
+    progress.ticksLeft = progress.waitTicks
+    progress.waitTicks = Math.min(WAIT_TICKS_MAX, progress.waitTicks * 2)
+    try {
+      await this.#settle(set, progress)
+    } catch (error) {
+      const { vhost, name: stream } = set.stream
+      this.#options.log.error('salvage: cannot act on saved stream messages', {
+        vhost,
+        stream,
+        reason: errorMessage(error),
+      })
+    }
+  }
+
+  /** Deletes a copy that is discarded or resolved, and finds the share of one that is to be republished. */
+  async #settle(set: SavedSet, progress: Progress): Promise<void> {
+    const { diverged, registry, metadata, log } = this.#options
+    const decision = this.#decisionOn(set)
+
+    // The share stays as it is, because the stream stores the entries of one history only in order (REPUBLISH-3).
+    if (decision === 'republish' && progress.share !== undefined) return
+
+    const duty = decision === 'discard' ? undefined : await registry.dutyFor(this.#copyOf(set))
+    if (this.#isStopped || diverged.isSaving(set.stream.uid)) return
+    if (duty === undefined || duty.kind === 'resolved') {
+      const fields = { vhost: set.stream.vhost, stream: set.stream.name, messages: set.messages }
+      for (const file of set.files()) await diverged.remove(file)
+      log.info('salvage: deleted saved stream messages that were discarded, or republished by another node', fields)
+      return
+    }
+    if (decision === undefined) return
+
+    const isDeclarable = duty.kind === 'own' && this.#isMissing(set)
+    const refusal = isDeclarable ? await declareAgain(metadata, set.stream.declaration ?? []) : undefined
+    if (duty.kind === 'own' && refusal === undefined) progress.share = duty.contents
+    else progress.reason = duty.kind === 'waiting' ? duty.reason : refusal
+  }
+}
+
+function describe(
+  set: Pick<SavedSet, 'id' | 'stream' | 'contents' | 'messages' | 'bytes' | 'isStarted'>,
+): Omit<LocalCopy, 'state' | 'reason'> {
+  const { id, contents, messages, bytes, isStarted } = set
+  const { uid, vhost, name: queue, lost } = set.stream
+  const history = { lineage: lost?.end.lineage ?? 0, lost: undefined, mayHaveMore: undefined }
+  const amounts = { contents, messages, bytes, published: 0 }
+  return { id, kind: 'stream', vhost, queue, uid, ...history, ...amounts, isStarted, isDamaged: false }
+}
