@@ -2,8 +2,8 @@
 import { EPOCH_INDEXES } from '@warren/kernel'
 import { commonEpoch, type QueueRecord } from '@warren/model'
 import { type Runs, runsBelow, runsWithout, unionOf } from './copies/runs.ts'
-import { firstUnknownToNewSite } from './promotion-plan.ts'
-import type { SalvageFileFacts } from './salvage-file-facts.ts'
+import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
+import { firstUnknownToNewSite } from './history/promotion-plan.ts'
 import { askPromotedIndexes, askStored, type SalvagePeers } from './salvage-question.ts'
 
 /** The messages that have yet to be compared with `queue`, which is a record of the history `lineage`. */

@@ -9,8 +9,10 @@ export {
   type SavedRefusal,
   type SavedSelection,
 } from './copies/saved-messages.ts'
-export { type DropLimits, stricterLimit } from './drop-limits.ts'
-export { type Declaration, declareAgain } from './lost-declaration.ts'
+export { parseSalvageFileFacts } from './files/salvage-file-facts.ts'
+export { SalvageStore } from './files/salvage-store.ts'
+export { type DropLimits, stricterLimit } from './history/drop-limits.ts'
+export { type Declaration, declareAgain } from './history/lost-declaration.ts'
 export {
   isSameQueue,
   type LostSites,
@@ -21,10 +23,9 @@ export {
   rememberHistory,
   salvageTarget,
   sumSharedLimits,
-} from './lost-history.ts'
-export { parseObject, parseSalvageFileFacts } from './salvage-file-facts.ts'
+} from './history/lost-history.ts'
+export { parseObject } from './history/parse-object.ts'
 export { DirectorySalvagePort } from './salvage-port.ts'
 export { salvagePeers } from './salvage-question.ts'
-export { SalvageStore } from './salvage-store.ts'
 export { type SalvageFacts, Salvager } from './salvager.ts'
 export { saveForSalvage } from './save-for-salvage.ts'

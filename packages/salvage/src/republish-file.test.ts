@@ -3,9 +3,9 @@ import type { ConfirmParts } from '@warren/broker'
 import type { QueueRecord } from '@warren/model'
 import { expect, test } from 'vitest'
 import { SalvageNode } from '../test-support/salvage-node.ts'
+import { SalvageStore } from './files/salvage-store.ts'
 import { type PublishOutcome, republishFile } from './republish-file.ts'
 import type { SalvagePort } from './salvage-port.ts'
-import { SalvageStore } from './salvage-store.ts'
 import { SalvageWindow } from './salvage-window.ts'
 
 const WINDOW_MAX = 16_384

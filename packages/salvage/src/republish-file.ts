@@ -8,9 +8,9 @@ import type { Clock, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { toIndexRuns } from './copies/runs.ts'
-import { type SalvagedMessage, SalvageFileReader } from './salvage-file.ts'
+import { type SalvagedMessage, SalvageFileReader } from './files/salvage-file.ts'
+import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
 import type { SalvagePort } from './salvage-port.ts'
-import type { SalvageEntry, SalvageStore } from './salvage-store.ts'
 import type { SalvageWindow } from './salvage-window.ts'
 
 interface RepublishOptions {

@@ -1,7 +1,7 @@
 import type { QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { LINEAGE, LOST, ONE, SalvageNode, THREE, TWO } from '../test-support/salvage-node.ts'
-import { SalvageStore } from './salvage-store.ts'
+import { SalvageStore } from './files/salvage-store.ts'
 
 test('saved messages are republished in order, one file after the other, and their files are deleted', async () => {
   const node = new SalvageNode()

@@ -28,9 +28,10 @@ import {
   type TrackedFile,
   WAIT_MS_MIN,
 } from './file-attempts.ts'
-import { copyOf } from './file-copy.ts'
-import { DamagedSalvageFileError } from './salvage-file.ts'
-import type { SalvageFileFacts } from './salvage-file-facts.ts'
+import { copyOf } from './files/file-copy.ts'
+import { DamagedSalvageFileError } from './files/salvage-file.ts'
+import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
+import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
 import {
   answerPromoted,
   answerStored,
@@ -39,7 +40,6 @@ import {
   type SalvageAnswer,
   type SalvageQuestion,
 } from './salvage-question.ts'
-import type { SalvageEntry, SalvageStore } from './salvage-store.ts'
 import { SalvageWindow } from './salvage-window.ts'
 
 /** The state of one file, as operators see it. */

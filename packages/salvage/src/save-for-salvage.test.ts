@@ -4,9 +4,9 @@ import type { Metadata } from '@warren/model'
 import { MessageLog, type RecoveredQueue } from '@warren/storage'
 import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
-import { readLostHistory, rememberHistory, writeHistory } from './lost-history.ts'
-import { SalvageFileReader } from './salvage-file.ts'
-import { SalvageStore } from './salvage-store.ts'
+import { SalvageFileReader } from './files/salvage-file.ts'
+import { SalvageStore } from './files/salvage-store.ts'
+import { readLostHistory, rememberHistory, writeHistory } from './history/lost-history.ts'
 import { saveForSalvage } from './save-for-salvage.ts'
 
 const SELF = 'self' as NodeId

@@ -24,7 +24,9 @@ import {
 import type { Metadata, QueueRecord } from '@warren/model'
 import { readProducerNote, SettleRanges } from '@warren/queue'
 import type { Crc32, MessageLog, Notes, RecoveredQueue, RecoveredQueues } from '@warren/storage'
-import { stricterLimit } from './drop-limits.ts'
+import { SalvageStore } from './files/salvage-store.ts'
+import { type QueueFacts, saveMessages, savePreparedParts } from './files/write-salvage-files.ts'
+import { stricterLimit } from './history/drop-limits.ts'
 import {
   type DroppedMessages,
   forgetHistory,
@@ -35,12 +37,10 @@ import {
   protectingLimits,
   readLostHistory,
   writeHistory,
-} from './lost-history.ts'
-import { isSavedWhole, type LostEnd, planAfterPromotion } from './promotion-plan.ts'
-import { planSalvage, type SalvagePlan, type Sides } from './salvage-plan.ts'
+} from './history/lost-history.ts'
+import { isSavedWhole, type LostEnd, planAfterPromotion } from './history/promotion-plan.ts'
+import { planSalvage, type SalvagePlan, type Sides } from './history/salvage-plan.ts'
 import { askPromotedIndexes, type SalvagePeers } from './salvage-question.ts'
-import { SalvageStore } from './salvage-store.ts'
-import { type QueueFacts, saveMessages, savePreparedParts } from './write-salvage-files.ts'
 
 interface SaveForSalvageOptions {
   /** The data directory. */

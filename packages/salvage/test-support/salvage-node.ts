@@ -18,9 +18,9 @@ import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { headAndContent } from '../../broker/test-support/wire-records.ts'
 import { CopyRegistry } from '../src/copies/copy-registry.ts'
 import type { SalvagerOptions } from '../src/file-attempts.ts'
-import { SalvageFileWriter } from '../src/salvage-file.ts'
-import type { SalvageFileFacts } from '../src/salvage-file-facts.ts'
-import { SalvageStore } from '../src/salvage-store.ts'
+import { SalvageFileWriter } from '../src/files/salvage-file.ts'
+import type { SalvageFileFacts } from '../src/files/salvage-file-facts.ts'
+import { SalvageStore } from '../src/files/salvage-store.ts'
 import { Salvager } from '../src/salvager.ts'
 
 export const ONE = 'one' as NodeId

@@ -2,7 +2,7 @@
 
 import { readLostHistory, rememberHistory } from '@warren/salvage'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { forgetHistory, writeHistory } from '../../salvage/src/lost-history.ts'
+import { forgetHistory, writeHistory } from '../../salvage/src/history/lost-history.ts'
 import { StreamCluster } from '../test-support/stream-cluster.ts'
 import { ReplicaFeed } from './leader/replica-feed.ts'
 import { StreamLeader } from './leader/stream-leader.ts'

@@ -1,7 +1,7 @@
 import { rememberHistory } from '@warren/salvage'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
-import { forgetHistory } from '../../../salvage/src/lost-history.ts'
+import { forgetHistory } from '../../../salvage/src/history/lost-history.ts'
 import { chunkOf, promisesSettled, streamRecord } from '../../test-support/stream-fakes.ts'
 import { DivergedStreams } from './diverged-streams.ts'
 

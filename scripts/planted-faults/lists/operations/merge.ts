@@ -37,7 +37,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('merge', 'packages/salvage/src/save-for-salvage.ts', 'packages/salvage/src/save-for-salvage.test.ts', {
     'queue-opens-under-a-stricter-limit': ['plan = { keepFrom: 0,', 'plan = { keepFrom: plan.keepFrom,'],
   }),
-  ...faultsIn('merge', 'packages/salvage/src/lost-history.ts', 'test/sim/shared-limit.test.ts', {
+  ...faultsIn('merge', 'packages/salvage/src/history/lost-history.ts', 'test/sim/shared-limit.test.ts', {
     'two-queues-share-one-length-limit': ['sharing.length < 2', 'true'],
   }),
   ...faultsIn('merge', REPUBLISHER, 'test/sim/salvage.test.ts', {

@@ -1,7 +1,7 @@
 /** Describes a file of salvaged messages as a copy (copies/saved-copy.ts). Pure. */
 import { EPOCH_INDEXES } from '@warren/kernel'
-import { countOf, type Runs, runsWithout, unionOf } from './copies/runs.ts'
-import type { Contents, LocalCopy } from './copies/saved-copy.ts'
+import { countOf, type Runs, runsWithout, unionOf } from '../copies/runs.ts'
+import type { Contents, LocalCopy } from '../copies/saved-copy.ts'
 import type { SalvageFileFacts } from './salvage-file-facts.ts'
 import type { SalvageEntry } from './salvage-store.ts'
 

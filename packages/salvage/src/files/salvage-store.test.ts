@@ -1,7 +1,7 @@
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { isRuns } from './copies/runs.ts'
+import { isRuns } from '../copies/runs.ts'
 import { parseSalvageFileFacts, type SalvageFileFacts } from './salvage-file-facts.ts'
 import { SalvageStore } from './salvage-store.ts'
 

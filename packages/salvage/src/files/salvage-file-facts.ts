@@ -1,12 +1,12 @@
 /** The JSON file that describes a file of salvaged messages. */
 
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
-import { parseJson } from '@warren/model'
-import { isCount, isRuns, type Runs } from './copies/runs.ts'
-import type { DropLimits } from './drop-limits.ts'
-import type { Declaration } from './lost-declaration.ts'
-import type { PromotionRole } from './lost-history.ts'
-import type { LostEnd } from './promotion-plan.ts'
+import { isCount, isRuns, type Runs } from '../copies/runs.ts'
+import type { DropLimits } from '../history/drop-limits.ts'
+import type { Declaration } from '../history/lost-declaration.ts'
+import type { PromotionRole } from '../history/lost-history.ts'
+import { parseObject } from '../history/parse-object.ts'
+import type { LostEnd } from '../history/promotion-plan.ts'
 import type { SalvageFileFormat } from './salvage-file.ts'
 
 export interface SalvageFileFacts {
@@ -80,10 +80,4 @@ export function parseSalvageFileFacts(bytes: Uint8Array): SalvageFileFacts | und
 function areAdditionsValid({ runs = [], bytes = 0, declaration = [], lost }: Partial<SalvageFileFacts>): boolean {
   const isLost = lost === undefined || [lost?.epochs, lost?.syncSet, lost?.parted].every(Array.isArray)
   return isRuns(runs) && isCount(bytes) && Array.isArray(declaration) && isLost
-}
-
-/** Undefined unless the bytes are a JSON object or array. */
-export function parseObject(bytes: Uint8Array): { readonly [key: string]: unknown } | undefined {
-  const json = parseJson(Buffer.from(bytes).toString())
-  return typeof json === 'object' && json !== null ? (json as { readonly [key: string]: unknown }) : undefined
 }

@@ -7,7 +7,7 @@ import { type Disk, grouped, type Lineage, type NodeId, type QueueUid } from '@w
 import { type Metadata, type QueueRecord, REPLICA_SUCCESSION } from '@warren/model'
 import { type DropLimits, dropLimitsOf, withSummedLengths } from './drop-limits.ts'
 import { type Declaration, declarationOf } from './lost-declaration.ts'
-import { parseObject } from './salvage-file-facts.ts'
+import { parseObject } from './parse-object.ts'
 
 const FILE = 'lost-history.json'
 const FORMAT_VERSION = 1

@@ -6,13 +6,9 @@
  * dealt with. Former mirrors ask for that before they delete their own copies, unless they may have had more messages.
  */
 import type { Disk, NodeId } from '@warren/kernel'
-import { isCount } from './copies/runs.ts'
-import {
-  parseObject,
-  parseSalvageFileFacts,
-  type SalvageFileFacts,
-  salvageFileFactsText,
-} from './salvage-file-facts.ts'
+import { isCount } from '../copies/runs.ts'
+import { parseObject } from '../history/parse-object.ts'
+import { parseSalvageFileFacts, type SalvageFileFacts, salvageFileFactsText } from './salvage-file-facts.ts'
 
 const FACTS = '.json'
 const MESSAGES = '.messages'
