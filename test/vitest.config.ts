@@ -30,6 +30,7 @@ const EXHAUSTIVE = [
 ]
 /** The longest of the other unit test files. With them, `npm test` takes more than three minutes on two cores. */
 const LONG = [
+  'packages/sim/src/sites/saved-messages.test.ts',
   'packages/{amqp,amqp10,mqtt,stomp}/src/scenarios.test.ts',
   'packages/amqp/src/{channel/delivering/{holders,stream-groups,strict-priorities},connection/{hostile-input,open-queue-memory,rates}}.test.ts',
   'packages/amqp/src/channel/publishing/{{atomic,group,large,staged}-commit,transactional}.test.ts',

@@ -69,6 +69,9 @@ export class FakeNode implements NodeControl {
   async forceReset(): Promise<void> {
     this.calls.push('forceReset')
   }
+  async savedOnDisk() {
+    return []
+  }
   async lastMetadata() {
     return this.running.metadata
   }

@@ -65,6 +65,6 @@ export class DirectorySalvagePort implements SalvagePort {
   }
 
   promotedIndex(uid: QueueUid): number | undefined {
-    return this.#directory.localQueue(uid) && 0
+    return this.#directory.receivedAtSiteChange(uid)
   }
 }

@@ -12,7 +12,7 @@ import type { SalvagePort } from './salvage-port.ts'
 /** The most indexes in one question. Looking them up takes a few milliseconds. */
 const INDEXES_MAX = 16_384
 const RUNS_MAX = 1_000
-/** The most queues in one question. Each may have to be opened for the answer. */
+/** The most queues in one question. A leader that has just started may have to open them. */
 const QUEUES_MAX = 100
 
 /**

@@ -1,9 +1,10 @@
 import { crc32 } from 'node:zlib'
-import { type Lineage, type NodeId, type QueueUid, SILENT_LOG } from '@warren/kernel'
+import { type Lineage, MessageRef, NO_TTL, type NodeId, type QueueUid, SILENT_LOG } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { MessageLog, type RecoveredQueue } from '@warren/storage'
 import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
+import { headAndContent } from '../../broker/test-support/wire-records.ts'
 import { SalvageFileReader } from './files/salvage-file.ts'
 import { SalvageStore } from './files/salvage-store.ts'
 import { readLostHistory, rememberHistory, writeHistory } from './history/lost-history.ts'
@@ -162,15 +163,19 @@ class LosingNode {
   readonly disk = new MemoryDisk()
   /** The fields of the queue on the winning side, or undefined if it does not exist there. */
   found: object | undefined = PROMOTED
+  promotions = 0
+  /** The new leader's answer, if there was a promotion. */
+  promotedIndex: number | undefined = undefined
   /** Prepares the log of the next start. */
   opened: (log: MessageLog) => void = () => {}
 
-  static async with(indexes: readonly number[], history = {}): Promise<LosingNode> {
+  static async with(indexes: readonly number[], history = {}, notes = {}): Promise<LosingNode> {
     const node = new LosingNode()
     const { log } = await openLog(node.disk)
     for (const [place, index] of indexes.entries())
       writeMessage(log, Buffer.alloc(40, place), [[MADE, index, Math.floor(index / SHARED)]])
     for (const key of ['producer 1 other', 'watermark']) log.appendNote(MADE, 0, 0, key, '1 1')
+    for (const [key, text] of Object.entries(notes)) log.appendNote(MADE, 0, 0, key, text)
     await log.close()
     const lostHistory = { lineage: 4, incarnation: 1, isComplete: true, running: [SELF], queues: [LOST_QUEUE], part: 0 }
     await writeHistory(node.disk, { ...lostHistory, ...history })
@@ -182,17 +187,19 @@ class LosingNode {
     const { disk } = this
     const { log, recovered } = await openLog(disk)
     this.opened(log)
-    const found = this.found && { ...REPLICAS, vhost: '/', name: 'found', settings: {}, ...this.found }
+    const found = this.found && { ...REPLICAS, uid: MADE, vhost: '/', name: 'found', settings: {}, ...this.found }
     const metadata = {
       lineage: 5,
-      sites: { promotions: 0 },
+      sites: { promotions: this.promotions },
       queueByUid: () => found,
       mayBeDeclaredLater: () => true,
       includes: () => false,
     }
     const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
+    const peers = { ask: async () => ({ promoted: [this.promotedIndex] }) }
     try {
-      const queue = (await saveForSalvage({ ...options, log: SILENT_LOG })).get(MADE)
+      const queue = (await saveForSalvage({ ...options, peers, log: SILENT_LOG })).get(MADE)
+      this.notes = queue?.notes
       const isSynced = log.durableSequence === log.appendedSequence
       return { ...contentsOf(queue), lastIndex: queue?.lastIndex, live: log.liveMessages, isSynced }
     } finally {
@@ -293,15 +300,12 @@ test('a paged-out message is read back, and a damaged one is neither saved nor c
   expect([fetched, contents.map(([, place]) => place), messages]).toEqual([[1], [1, 2], 2])
 })
 
-test.each([
-  [10_000, 10_000],
-  [10_001, 0],
-])('of %i separate runs of messages, %i are compared with the queue', async (count, compared) => {
-  const indexes = Array.from({ length: count }, (_, place) => SHARED + 2 + 2 * place)
+test('many separate runs of messages are spread over several files, and all are compared with the queue', async () => {
+  const indexes = Array.from({ length: 10_001 }, (_, place) => SHARED + 2 + 2 * place)
   const node = await LosingNode.with(indexes, { isComplete: false, queues: [] })
   await node.start()
   const { entries } = await (await SalvageStore.open(node.disk)).entries()
-  expect(entries[0].facts.compared).toHaveLength(compared)
+  expect(entries.map(({ facts }) => facts.compared.length)).toEqual([5_000, 5_000, 1])
 })
 
 test('scattered messages leave the log in settle records of at most 4,096 ranges', async () => {
@@ -386,4 +390,63 @@ test('the history is forgotten only when the last settlement is synced, not an e
     }
   }
   expect(await node.start()).toMatchObject({ isSynced: true })
+})
+
+test.each([
+  ['a queue are saved above the promoted index', 'found', SHARED + 2, [[SHARED + 3, 1]], [[SHARED + 3, 1]]],
+  [
+    'the commit queue are all saved for a later decision',
+    'amq.transactions.amq.commits',
+    SHARED + 2,
+    [[SHARED + 1, 3]],
+    [],
+  ],
+])('after a promotion, the messages of %s (PLAN-4)', async (_, name, promotedIndex, runs, compared) => {
+  const queues = [{ ...LOST_QUEUE, limits: {} }]
+  const node = await LosingNode.with([SHARED + 1, SHARED + 2, SHARED + 3], { queues })
+  Object.assign(node, { promotions: 1, promotedIndex, found: { ...PROMOTED, name, settings: { messageTtlMs: 1 } } })
+  expect((await node.start()).live, 'the log keeps the shared messages').toBe(3)
+  expect(await node.saved()).toMatchObject([{ runs, compared, promotion: 'oldSite' }])
+})
+
+test.each([
+  [
+    'may be decided by another node',
+    { coordinator: 99 },
+    [
+      {
+        commit: 'id',
+        runs: [
+          [0, 1],
+          [2, 1],
+        ],
+      },
+    ],
+  ],
+  ['is decided here', { coordinator: MADE, others: [99] }, [{ messages: 2 }]],
+  ['has begun to enqueue them', { coordinator: 99, indexes: [SHARED + 1, 0, SHARED + 2] }, [{ runs: [[2, 1]] }]],
+  ['has no decision on its coordinator', { coordinator: DELETED }, []],
+])('after a promotion, the persistent messages of a prepared commit that %s', async (_, head, files) => {
+  const records = [true, false, true].map((isPersistent) => {
+    const message = new MessageRef()
+    message.begin(Buffer.from('body'), 0, 4, isPersistent, 4, 0, NO_TTL)
+    return headAndContent(message).toString('base64')
+  })
+  const notes = {
+    'transaction commit id': JSON.stringify({ attempt: 1, chunks: 1, ...head }),
+    'transaction chunk id 0': JSON.stringify({ records }),
+  }
+  const node = await LosingNode.with([SHARED + 1], { queues: [LOST_QUEUE, { ...LOST_QUEUE, uid: DELETED }] }, notes)
+  Object.assign(node, { promotions: 1, promotedIndex: SHARED + 1 })
+  await node.start()
+  expect(await node.saved()).toMatchObject(files)
+})
+
+test.each([
+  ['forgets its received index if that is of a lost epoch (RECEIVED-1)', [SHARED + 1, LATER + 1], '0'],
+  ['keeps a received index of a shared epoch', [SHARED + 1], '0 0'],
+])('a standby replica %s', async (_, indexes, text) => {
+  const node = await LosingNode.with(indexes, { wasStandby: true }, { standby: '0 0' })
+  await node.start()
+  expect(node.notes.get('standby')).toBe(text)
 })

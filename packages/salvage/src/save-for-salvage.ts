@@ -9,7 +9,7 @@
  * SAVE-3 The files of an incomplete attempt are deleted before the next attempt, because the cluster may have changed
  * and need fewer messages. Complete files always stay. If the node then loses another partition, it adds more files.
  */
-import { NOTES } from '@warren/broker'
+import { NOTES, withoutReceivedFrom } from '@warren/broker'
 import {
   assert,
   type Disk,
@@ -224,7 +224,7 @@ async function dropFromLog(
 
     // The notes of another queue with this uid would mislead the winning side's queue.
     const notes = isOtherQueue === true ? forgetNotes(messageLog, uid, queue.notes, () => true) : queue.notes
-    const remaining = drop(messageLog, uid, { ...queue, notes }, from)
+    const remaining = drop(messageLog, uid, withoutReceivedFrom(uid, { ...queue, notes }, from, messageLog), from)
     if (metadata.queueByUid(uid) !== undefined) recovered.set(uid, remaining)
     else {
       messageLog.releaseQueue(uid)

@@ -23,6 +23,7 @@ import { SELECTOR_FAULTS } from './queues/selectors.ts'
 import { STANDBY_REPLICA_FAULTS } from './queues/standby-replicas.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { WORKLOAD_FAULTS } from './simulator/workloads.ts'
+import { SAVED_MESSAGE_FAULTS } from './standby/saved-messages.ts'
 import { STANDBY_STREAM_FAULTS } from './standby/streams.ts'
 import { STORAGE_FAULTS } from './storage.ts'
 import { STREAM_GROUP_FAULTS } from './stream-groups.ts'
@@ -34,6 +35,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...CLUSTER_FAULTS,
   ...MERGE_FAULTS,
   ...STANDBY_MEMBER_FAULTS,
+  ...SAVED_MESSAGE_FAULTS,
   ...MIRROR_FAULTS,
   ...DORMANT_REPLICA_FAULTS,
   ...STANDBY_REPLICA_FAULTS,

@@ -68,6 +68,13 @@ export type StartRefusal =
   /** A stop was requested during the start. */
   | { readonly kind: 'stopped' }
 
+export interface SavedOnDisk {
+  readonly vhost: string
+  /** A queue or a stream. */
+  readonly queue: string
+  readonly messages: number
+}
+
 export type ResetRefusal =
   | { readonly kind: 'onlyDiscNode' }
   /** The node is clustered, but no other member responds. */
@@ -273,6 +280,8 @@ export interface NodeControl {
    * node has none, or cannot read it.
    */
   lastMetadata(): Promise<Metadata | undefined>
+  /** The messages that wait in this node's files for republishing. Empty unless the application is stopped. */
+  savedOnDisk(): Promise<readonly SavedOnDisk[]>
   /** Application stopped. Leaves the cluster, wipes the data and joins again. */
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>>
   /** Application stopped. Wipes this node, then makes it a member. `seed` may end in `:port` (its inter-node port). */

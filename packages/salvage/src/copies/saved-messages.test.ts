@@ -48,7 +48,16 @@ async function clusterOf(copies: Record<string, object[]>, featureFlags = new Se
     time.advance(60_000)
     await new Promise((resolve) => setImmediate(resolve))
   }
-  return { api, listed, start, down, disks, passMinute, decisionOn: (node) => registries.get(node).decisionOn('file') }
+  return {
+    api,
+    listed,
+    registries,
+    start,
+    down,
+    disks,
+    passMinute,
+    decisionOn: (node) => registries.get(node).decisionOn('file'),
+  }
 }
 
 test('each message is listed once, under the first node that answers (SAVED-1)', async () => {
@@ -107,6 +116,23 @@ test('a record stays until every member has answered and has no copy (DECISION-2
   copies.b = []
   await passMinute()
   expect(decisionOn('a')).toBeUndefined()
+})
+
+test("a mirror's copy is needed until the copy ahead of it is resolved, and takes over from a lost node (DECISION-3)", async () => {
+  const copies = { a: [copyOf(1, 3)], b: [copyOf(1, 3)], x: [] }
+  const { api, registries, down, passMinute } = await clusterOf(copies)
+  const duty = async () => (await registries.get('b').dutyFor(copies.b[0])).kind
+  await api.republish({})
+  expect(await duty()).toBe('waiting')
+
+  down.add('a')
+  expect(await duty(), 'the node may only be restarting').toBe('waiting')
+  await passMinute()
+  expect(await duty()).toBe('own')
+
+  down.clear()
+  copies.a = []
+  expect(await duty()).toBe('resolved')
 })
 
 test('a selection limits the command, and a dry run changes nothing', async () => {

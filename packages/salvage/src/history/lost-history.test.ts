@@ -38,6 +38,7 @@ test('of the queues of a lost history those count that the node led, mirrored, o
     featureFlags,
     queues: () => queues,
     members: () => [member],
+    sites: { promotions: 0 },
     member: () => member,
   } as unknown as Metadata
   const disk = new MemoryDisk()
@@ -55,6 +56,7 @@ test('a former mirror that the queue no longer lists is not counted on, because 
     featureFlags: new Set([REPLICA_SUCCESSION.name]),
     queues: () => [queue],
     members: () => [],
+    sites: { promotions: 0 },
     member: () => ({ running: false, incarnation: 1 }),
   }
   const [listed, moved] = ['b', 'c'].map((node) => ({ node, index: 7, incarnation: 1 }))
@@ -105,6 +107,7 @@ test.each([
     featureFlags: new Set(flags),
     queues: () => [queue],
     members: () => [],
+    sites: { promotions: 0 },
     member: () => ({ running: false, incarnation: 1, ...member }),
   }
   const mirror = { node: 'b', index: 7, incarnation: 1 }

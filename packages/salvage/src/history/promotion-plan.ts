@@ -67,6 +67,6 @@ function sharedEpochOf(lost: LostEnd | undefined, found: QueueRecord, promotedIn
   if (promoted === undefined) return known
 
   const { lineage, index } = placeOfQueue(promoted.begunAt as QueueUid) // Both have the same encoding.
-  const wasApplied = lineage === lost.lineage && index <= lost.appliedIndex
+  const wasApplied = lineage === lost.lineage && index <= lost.appliedIndex && promoted.epoch <= lost.epoch
   return wasApplied ? Math.max(known, promoted.epoch) : known
 }

@@ -24,6 +24,7 @@ import type {
   NodeControl,
   NodeSnapshot,
   ResetRefusal,
+  SavedOnDisk,
   StartRefusal,
   UpdateContactsRefusal,
 } from '@warren/operations'
@@ -51,6 +52,7 @@ import { formByDiscovery, membershipPorts } from '../membership/membership-ports
 import { awaitedBy, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
+import { savedOnDisk } from '../partitions/saved-on-disk.ts'
 import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
 import { EXIT_UNAVAILABLE } from './start-error.ts'
 import { logStartupComplete } from './startup-log.ts'
@@ -160,6 +162,17 @@ export class NodeRuntime implements NodeControl {
       if (this.#runner.state.kind !== 'stopped') return this.app()?.metadata
       if (this.#identity.now.role === 'ram') return this.#ramMetadata
       return this.isBlank ? undefined : readStoredMetadata(disk, this.id, log)
+    })
+  }
+
+  savedOnDisk(): Promise<readonly SavedOnDisk[]> {
+    const { disk, log } = this.#options
+    const read = async (): Promise<readonly SavedOnDisk[]> =>
+      this.#runner.state.kind === 'stopped' ? savedOnDisk(disk) : []
+    return this.#runner.inTurn(read).catch((error: unknown) => {
+      // A damaged file must not prevent the reset that removes it.
+      log.warn('salvage: cannot list the saved messages', { reason: errorWithAdvice(error) })
+      return []
     })
   }
 

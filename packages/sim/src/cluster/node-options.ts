@@ -20,6 +20,8 @@ export interface NodeSettings {
   /** The data lanes connect and deliver only when a test asks for it. */
   readonly hasManualLanes?: boolean
   readonly cluster?: CoreOptions['cluster']['settings']
+  /** Default: `republish`. */
+  readonly salvage?: CoreOptions['salvage']
 }
 
 /** Twice the failure detection time, so that ordinary faults end before, between and after the two timeouts. */

@@ -390,7 +390,7 @@ export class SimNode {
       raftLog: RAFT_LOG_SIZES,
       messageLog: messageLogSizes(random.below(2 ** 16)),
       streams: STREAM_SIZES,
-      salvage: 'republish',
+      salvage: settings.salvage ?? 'republish',
       onRaftSource: (source) => hooks.onRaftSource?.(source),
       onMetadata: (service) => {
         this.service = service

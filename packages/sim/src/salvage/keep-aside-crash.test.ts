@@ -32,6 +32,7 @@ function metadataWith(found: readonly Found[]): Metadata {
   const of = {
     lineage: 5,
     mayBeDeclaredLater: () => false,
+    sites: { promotions: 0 },
     queueByUid: (uid: QueueUid) => queues.find((q) => q.uid === uid),
   }
   return { ...of, includes: () => false } as unknown as Metadata
@@ -51,6 +52,7 @@ const LOST = {
       parted: [],
       ...(uid === PART ? { epoch: 2, epochs: [{ epoch: 2, begunAt: 50, leader: SELF }] } : { epoch: 1, epochs: [] }),
     })),
+  sites: { promotions: 0 },
   members: () => [{ id: SELF, running: true, incarnation: 1 }],
   member: () => ({ id: SELF, running: true, incarnation: 1 }),
 } as unknown as Metadata

@@ -8,7 +8,14 @@ import { DivergedStreams } from './diverged-streams.ts'
 const NAME = { uid: 7, vhost: '/', name: 's', isUnchanged: true }
 
 function loseHistory(data: MemoryDisk, ...queues: object[]): Promise<void> {
-  const metadata = { appliedIndex: 40, queues: () => queues, members: () => [], member: () => ({}) }
+  const metadata = {
+    appliedIndex: 40,
+    sites: { promotions: 0 },
+    vhost: () => undefined,
+    queues: () => queues,
+    members: () => [],
+    member: () => ({}),
+  }
   return rememberHistory(data, { self: 'a', lineage: 3, incarnation: 1, metadata, partedOf: () => [] })
 }
 
@@ -65,7 +72,8 @@ test('saved files survive a restart in the order of the log, until their removal
   for (const offset of [10, 9]) await diverged.save(NAME, fork, chunkOf(offset, ['x\n']))
   const restarted = await DivergedStreams.open(data, [])
   const [first, ...rest] = restarted.files()
-  expect(await restarted.read(first)).toEqual({
+  expect(restarted.sets.all()).toMatchObject([{ messages: 2, contents: { 1: [[9, 2]] } }])
+  expect(await restarted.read(first)).toMatchObject({
     stream: { formatVersion: 1, ...NAME, fork, lost: { end: { lineage: 3, index: 40 }, limits: {} } },
     chunks: chunkOf(9, ['x\n']),
   })

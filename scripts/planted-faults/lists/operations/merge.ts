@@ -31,7 +31,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'conflict-restores-a-permission': ['restrictedPermissions(state, command)', 'undefined'],
     'merge-lifts-a-topic-restriction': ['changedAt >= since', 'false'],
   }),
-  ...faultsIn('merge', 'packages/salvage/src/salvager.ts', 'packages/salvage/src/salvager.test.ts', {
+  ...faultsIn('merge', 'packages/salvage/src/file-attempts.ts', 'packages/salvage/src/salvager.test.ts', {
     'republishes-under-a-stricter-limit': ['stricterLimit(limits, queue.settings) ?? queue', 'queue'],
   }),
   ...faultsIn('merge', 'packages/salvage/src/save-for-salvage.ts', 'packages/salvage/src/save-for-salvage.test.ts', {

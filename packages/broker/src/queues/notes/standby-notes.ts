@@ -6,7 +6,7 @@
  * note that lowers or limits the index precedes the first message beyond a hole in the log.
  * RECEIVED-2 The leader that a site change has made keeps that index in an ordinary note, which its mirrors replicate.
  */
-import { EPOCH_INDEXES, type Epoch, type LogIndex } from '@warren/kernel'
+import { EPOCH_INDEXES, type Epoch, type LogIndex, type QueueUid } from '@warren/kernel'
 import type { QueueRecord, SiteChange } from '@warren/model'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import { NOTES } from './note-kinds.ts'
@@ -29,6 +29,24 @@ export function readReceived(notes: NoteReader, lastIndex: number): { index: num
   const [index = 0, notedLastIndex] = notes.get(NOTES.standbyReceived)?.split(' ').map(Number) ?? []
   if (notedLastIndex === undefined) return { index, hasHole: true }
   return { index: lastIndex > notedLastIndex ? lastIndex : index, hasHole: false }
+}
+
+/**
+ * RECEIVED-1, for a replica that gives up the indexes from `from` on, because it has followed a lost history. What it had
+ * of that history's leader says nothing about the surviving leader's messages.
+ */
+export function withoutReceivedFrom(
+  uid: QueueUid,
+  recovered: RecoveredQueue,
+  from: number,
+  messageLog: Pick<MessageLog, 'appendNote'>,
+): RecoveredQueue {
+  if (!recovered.notes.has(NOTES.standbyReceived)) return recovered
+  const { index } = readReceived(recovered.notes, Math.max(recovered.lastIndex, recovered.indexes.at(-1) ?? 0))
+  if (index < from) return recovered
+
+  messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.standbyReceived, receivedText(0))
+  return { ...recovered, notes: new Map(recovered.notes).set(NOTES.standbyReceived, receivedText(0)) }
 }
 
 /** RECEIVED-2. Returns the recovered queue as its leader takes it over. Only a former standby replica changes. */

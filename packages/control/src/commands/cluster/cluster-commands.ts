@@ -118,6 +118,14 @@ async function forget(context: CommandContext, text: string): Promise<ControlRep
     log.warn(`queue ${consequence}`, { vhost, queue, removed: name })
     emitRow({ warning: `queue '${queue}' in vhost '${vhost}' ${consequence}` })
   }
+
+  // A stopped node cannot report whether it has such messages.
+  if (member.isStandby && app.metadata.sites.promotions > 0) {
+    log.warn('removed a standby member after a promotion: messages that only it had cannot be republished', {
+      removed: name,
+    })
+    emitRow({ warning: `messages that only node ${name} had at the promotion can no longer be listed or republished` })
+  }
   return DONE
 }
 

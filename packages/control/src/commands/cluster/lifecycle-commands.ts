@@ -143,11 +143,19 @@ function namingDeletedQueues(run: (context: CommandContext) => Promise<ControlRe
     const { node, log, emitRow } = context
     const { id } = node
     const metadata = await node.lastMetadata()
+    const saved = await node.savedOnDisk()
     const reply = await run(context)
     const deleted = metadata === undefined || node.id === id ? [] : queuesOnlyOn(metadata, id)
     logDeletedQueues(log, 'the data of this node was wiped', deleted)
     for (const queue of deleted)
       emitRow({ warning: `${deletedQueueText(queue)}: it existed only on node ${node.name}` })
+
+    for (const { vhost, queue, messages } of node.id === id ? [] : saved) {
+      log.warn('salvage: saved messages deleted: the data of this node was wiped', { vhost, queue, messages })
+      emitRow({
+        warning: `deleted ${messages} saved messages of '${queue}' in vhost '${vhost}' that were not republished`,
+      })
+    }
     return reply
   }
 }

@@ -236,3 +236,15 @@ test('topic permissions of nobody, of no vhost, or with a broken pattern', async
     text: expect.stringContaining(':invalid_regexp'),
   })
 })
+
+test('a reset names the saved messages that it deletes, and a refused one does not', async () => {
+  node.appState = 'stopped'
+  node.savedOnDisk = async () => [{ vhost: '/', queue: 'q', messages: 3 }]
+  node.resetRefusal = { kind: 'onlyDiscNode' }
+  expect((await run(node, 'reset', [])).rows).toEqual([])
+
+  node.forceReset = async () => void Object.assign(node, { id: 'new' })
+  expect((await run(node, 'force_reset', [])).rows).toEqual([
+    { warning: "deleted 3 saved messages of 'q' in vhost '/' that were not republished" },
+  ])
+})

@@ -1,0 +1,118 @@
+// The plan for the records that the model produces. The old site is hare, mole and vole, and wren is promoted.
+import { MemoryDisk } from '@warren/testkit/fakes'
+import { expect, test } from 'vitest'
+import {
+  addMember,
+  currentCluster,
+  currentNodeUp,
+  declareQueue,
+  hare,
+  mole,
+  nodeDown,
+  table,
+  vole,
+} from '../../../model/src/metadata.arbitrary.ts'
+import { FEATURE_FLAG_NAMES } from '../../../model/src/schema/feature-flags.ts'
+import { answerPromoted } from '../salvage-question.ts'
+import { promotionRole, readLostHistory, rememberHistory } from './lost-history.ts'
+import { planAfterPromotion } from './promotion-plan.ts'
+
+const EPOCH = 2 ** 32
+const wren = 'wren-id'
+const QUORUM = { arguments: table({ 'x-queue-type': { type: 'longstr', value: 'quorum' } }) }
+
+/** Two calls give two histories with the same beginning. */
+function history(facts = {}, restarts = 0) {
+  const replica = currentCluster([hare, mole, vole])
+  replica.do({ ...addMember(wren), site: 'west', featureFlags: FEATURE_FLAG_NAMES })
+  replica.do(declareQueue('q', facts))
+  restart(replica, hare, restarts)
+  return replica
+}
+
+function restart(replica, node, times) {
+  for (let left = times; left > 0; left -= 1) {
+    const { incarnation, running } = replica.metadata.member(node)
+    if (running) replica.do(nodeDown(node, incarnation))
+    replica.do(currentNodeUp(node, incarnation + 1))
+  }
+}
+
+function promote(replica, node = wren, lineage = 7) {
+  replica.do({ kind: 'startLineage', lineage, node, forgotten: [], promotesSite: true })
+  restart(replica, node, 1)
+  return replica
+}
+
+async function remembered({ metadata }, self) {
+  const disk = new MemoryDisk()
+  await rememberHistory(disk, { self, lineage: metadata.lineage, incarnation: 1, metadata, partedOf: () => [] })
+  return readLostHistory(disk)
+}
+
+async function plan(lost, winner, promotedIndex, self = hare) {
+  const { queues, lineage, appliedIndex } = await remembered(lost, self)
+  return planAfterPromotion({ ...queues[0], lineage, appliedIndex }, winner.queue('q'), promotedIndex, self)
+}
+
+test.each([
+  ['the leader of a classic queue', {}, hare],
+  ['the leader of a quorum queue', QUORUM, hare],
+  ['a mirror', QUORUM, mole],
+])('%s saves the messages above the promoted index, and drops later epochs (PLAN-4)', async (_, facts, self) => {
+  const [lost, winner] = [history(facts), promote(history(facts))]
+  const shared = { dropFrom: 2 * EPOCH, comparedBelow: 2 * EPOCH }
+  expect(await plan(lost, winner, EPOCH + 10, self)).toEqual({ ...shared, keepFrom: EPOCH + 11 })
+  expect(await plan(lost, winner, undefined, self), 'without an answer').toEqual({ ...shared, keepFrom: 0 })
+})
+
+test.each([
+  ['before the promotion', 12, 0, 0],
+  ['in the old site', 3, 12, 0],
+  ['in the new site', 3, 0, 12],
+  ['in both sites', 12, 12, 12],
+])('the plan is as precise after more than 8 epochs %s', async (_, before, inOldSite, inNewSite) => {
+  const [lost, winner] = [history({}, before), history({}, before)]
+  const { epoch } = winner.queue('q')
+  restart(lost, hare, inOldSite)
+  restart(promote(winner), wren, inNewSite)
+
+  const { keepFrom, dropFrom } = await plan(lost, winner, epoch * EPOCH + 10)
+  expect(keepFrom).toBe(epoch * EPOCH + 11)
+  expect(dropFrom).toBe((epoch + 1) * EPOCH)
+  expect(winner.queue('q').epochs.length).toBeLessThanOrEqual(8)
+})
+
+test("a later leader's promoted index covers only what that leader had (PLAN-5)", async () => {
+  const winner = history(QUORUM)
+  winner.do(nodeDown(hare, 1))
+  const successor = winner.queue('q').leader
+  promote(winner)
+  expect((await plan(history(QUORUM), winner, 2 * EPOCH + 5)).keepFrom, 'it was in sync').toBe(2 * EPOCH)
+
+  const forked = history(QUORUM)
+  forked.do(nodeDown(successor, 1))
+  expect((await plan(forked, winner, 2 * EPOCH + 5)).keepFrom, 'it had left the sync set').toBe(0)
+})
+
+test('a standby node with a longer log keeps the shared messages, and saves and drops those of colliding epochs', async () => {
+  const longer = history({}, 1)
+  const winner = history()
+  winner.do({ kind: 'startLineage', lineage: 7, node: wren, forgotten: [], promotesSite: true })
+  expect(await plan(longer, winner, undefined, wren)).toMatchObject({ keepFrom: 2 * EPOCH, dropFrom: 2 * EPOCH })
+  expect(promotionRole(await remembered(longer, wren), winner.metadata)).toBe('newSite')
+  expect(promotionRole(await remembered(longer, hare), winner.metadata)).toBe('oldSite')
+})
+
+test('after two promotions, the second promoted index says nothing about the first lost history (PLAN-6)', async () => {
+  const ask = ({ metadata }, promotions) =>
+    answerPromoted({ uids: [1], promotions }, { promotedIndex: () => EPOCH + 10 }, metadata.sites).promoted
+  const winner = promote(history(QUORUM))
+  expect(ask(winner, 0)).toEqual([EPOCH + 10])
+
+  promote(winner, hare, 8)
+  expect(ask(winner, 0)).toEqual([0])
+  expect(ask(winner, 1)).toEqual([EPOCH + 10])
+  expect(await plan(history(QUORUM), winner, undefined, mole)).toMatchObject({ keepFrom: 0, dropFrom: 2 * EPOCH })
+  expect(promotionRole(await remembered(history(), wren), winner.metadata)).toBe('oldSite')
+})

@@ -1,0 +1,255 @@
+/** The messages that only a lost site or side had, as an operator lists, republishes and discards them on whole nodes. */
+import { plainToTable } from '@warren/codec'
+import { promoteSite } from '@warren/server/lifecycle'
+import { expect, test } from 'vitest'
+import { AUTOHEAL_SETTINGS, DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { AmqpClient } from '../combined/amqp-client.ts'
+import { consumeMethod } from '../transactional/service-client.ts'
+import { World } from '../world/world.ts'
+
+const WAIT_MS = 120_000
+const TYPES = { classic: {}, quorum: { 'x-queue-type': 'quorum' }, stream: { 'x-queue-type': 'stream' } }
+const QUEUES = Object.keys(TYPES)
+const bodies = (prefix, count) => Array.from({ length: count }, (_, at) => `${prefix}${at}`)
+
+class Scenario {
+  constructor(settings) {
+    this.cluster = new SimCluster(new World(1), settings)
+  }
+
+  /** Both sites have the three queues, each with the messages `shared`. */
+  static async withSites(primaries = 3, standbys = 1) {
+    const scenario = new Scenario({ ...DEFAULT_SETTINGS, hasOneHistory: false })
+    const { cluster } = scenario
+    await cluster.form({ onServing: () => {}, onRefused: () => {} }, primaries, 'east')
+    scenario.east = cluster.nodesOf('east')
+    scenario.west = await cluster.addStandby(standbys, 'west')
+    for (const queue of QUEUES) await scenario.declare(scenario.east[0], queue, TYPES[queue])
+    await cluster.settle('the queues run')
+    await scenario.publishToAll(scenario.east[0], bodies('shared', 20))
+    await cluster.pass(3_000)
+    return scenario
+  }
+
+  async await(promise) {
+    const results = []
+    void promise.then((result) => results.push(result))
+    await this.cluster.until('the request is answered', WAIT_MS, () => results.length > 0)
+    return results[0]
+  }
+
+  /** Opens a channel, and returns the methods that arrive until `isDone`. */
+  async session(node, send, isDone) {
+    const received = []
+    const client = new AmqpClient(node.application, {
+      opened: () => {
+        client.send(1, { kind: 'channel.open' })
+        send(client)
+      },
+      received: (_channel, method, content) => received.push({ ...method, body: String(content?.body) }),
+      closed: (reason) => received.push({ kind: 'closed', reason }),
+    })
+    await this.cluster.poll('the client is served', WAIT_MS, () => isDone(received))
+    client.send(0, { kind: 'connection.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 })
+    await this.cluster.pass(100)
+    return received
+  }
+
+  declare(node, queue, table = {}) {
+    const flags = { passive: false, durable: true, exclusive: false, autoDelete: false, noWait: false }
+    const send = (client) => client.send(1, { kind: 'queue.declare', queue, ...flags, arguments: plainToTable(table) })
+    return this.session(node, send, (received) => received.some(({ kind }) => kind === 'queue.declare-ok'))
+  }
+
+  publish(node, routingKey, texts) {
+    const send = (client) => {
+      client.send(1, { kind: 'confirm.select', noWait: false })
+      for (const text of texts) {
+        const content = { properties: { deliveryMode: 2 }, body: Buffer.from(text) }
+        client.send(1, { kind: 'basic.publish', exchange: '', routingKey, mandatory: false, immediate: false }, content)
+      }
+    }
+    const isLast = ({ kind, deliveryTag }) => kind === 'basic.ack' && Number(deliveryTag) === texts.length
+    return this.session(node, send, (received) => received.some(isLast))
+  }
+
+  async publishToAll(node, texts) {
+    for (const queue of QUEUES) await this.publish(node, queue, texts)
+  }
+
+  /** Empties a queue, or reads a whole stream. */
+  async consume(node, queue) {
+    const isStream = node.metadata.queue('/', queue).settings.stream !== undefined
+    const send = (client) => {
+      client.send(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 1_000, global: false })
+      client.send(1, { ...consumeMethod(queue, isStream ? { 'x-stream-offset': 'first' } : {}), noAck: !isStream })
+    }
+    let polls = 0
+    const received = await this.session(node, send, () => polls++ > 25)
+    return received.filter(({ kind }) => kind === 'basic.deliver').map(({ body }) => body)
+  }
+
+  async promote(nodes) {
+    const [node] = nodes
+    const time = { clock: node.process, timers: node.process }
+    await this.await(promoteSite(node, { isForced: true, isDryRun: false }, time))
+    await this.cluster.until('the nodes serve', WAIT_MS, () => nodes.every(({ isServing }) => isServing))
+  }
+
+  /** The east confirms the messages `lost`, which do not reach the west. The west is then promoted. */
+  async loseEast(beforeTheLoss = async () => {}) {
+    this.cluster.cutSites()
+    await this.publishToAll(this.east[0], bodies('lost', 5))
+    await beforeTheLoss()
+    for (const node of this.east) node.crash()
+    await this.promote(this.west)
+    this.cluster.network.healAll()
+  }
+
+  async bringBack(nodes) {
+    for (const node of nodes) node.start()
+    const isBack = ({ application, metadata }) => application?.savedMessages && metadata.sites.promotions > 0
+    await this.cluster.poll('the nodes are back', WAIT_MS, () => nodes.every(isBack))
+    await this.cluster.pass(8_000)
+  }
+
+  async command(node, name, ...input) {
+    return (await this.await(node.application.savedMessages[name](...input))).value
+  }
+
+  async listed(node) {
+    const { entries } = await this.command(node, 'list')
+    return entries.map(({ queue, messages, state }) => `${queue} ${messages} ${state}`)
+  }
+
+  async republish(node, selection = {}) {
+    await this.command(node, 'republish', selection)
+    for (let left = 200; (await this.command(node, 'list')).isRepublishing; left -= 1) {
+      if (left === 0) throw new Error(JSON.stringify(await this.command(node, 'list')))
+      await this.cluster.pass(500)
+    }
+  }
+
+  /** The number of saved messages in all files, including those of the mirrors. */
+  savedCount() {
+    const copies = this.cluster.hosts.flatMap(({ salvager, streams }) => [
+      ...salvager.facts(),
+      ...streams.diverged.sets.all(),
+    ])
+    return copies.reduce((sum, { messages }) => sum + messages, 0)
+  }
+}
+
+const ALL_KEPT = ['classic 5 kept', 'quorum 5 kept', 'stream 5 kept']
+
+test('only the lost messages are kept, also across restarts, and are republished once (SALVAGE-5, DIVERGED-5)', async () => {
+  const scenario = await Scenario.withSites()
+  const { east, west, cluster } = scenario
+  await scenario.loseEast()
+  for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual(bodies('shared', 20))
+
+  await scenario.bringBack(east)
+  expect(await scenario.listed(west[0])).toEqual(ALL_KEPT)
+  expect(scenario.savedCount(), 'the backlog is not copied').toBe(5 + 3 * 5 + 3 * 5)
+
+  await scenario.command(east[1], 'republish', {}, { isDryRun: true })
+  for (const node of east) node.crash()
+  await scenario.bringBack(east)
+  expect(await scenario.listed(east[2])).toEqual(ALL_KEPT)
+
+  await scenario.republish(west[0])
+  for (const queue of ['classic', 'quorum']) expect(await scenario.consume(west[0], queue)).toEqual(bodies('lost', 5))
+  expect(await scenario.consume(west[0], 'stream')).toEqual([...bodies('shared', 20), ...bodies('lost', 5)])
+  await cluster.poll("the mirrors' copies are deleted", WAIT_MS, () => scenario.savedCount() === 0)
+})
+
+test.each(['republish', 'discard'])(
+  'without the former leader, a mirror stands in, and the decision to %s holds when the leader returns (SALVAGE-6, DECISION-3)',
+  async (action) => {
+    const scenario = await Scenario.withSites()
+    const { east, west, cluster } = scenario
+    const [leader, ...mirrors] = east
+    await scenario.loseEast()
+    await scenario.bringBack(mirrors)
+    expect(await scenario.listed(west[0])).toEqual(['quorum 5 kept', 'stream 5 kept'])
+    expect((await scenario.command(west[0], 'list')).unanswered).toEqual([leader.identity.name])
+
+    await (action === 'discard' ? scenario.command(west[0], 'discard', {}) : scenario.republish(west[0]))
+    await scenario.bringBack([leader])
+    expect(await scenario.listed(west[0])).toEqual(['classic 5 kept'])
+    await cluster.poll('the other copies are deleted', WAIT_MS, () => scenario.savedCount() === 5)
+
+    const expected = [...bodies('shared', 20), ...bodies('lost', action === 'discard' ? 0 : 5)]
+    for (const queue of ['quorum', 'stream']) expect(await scenario.consume(west[0], queue), queue).toEqual(expected)
+  },
+)
+
+test('a queue and a stream that only the old site had are declared again, and a decision survives a crash', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west, cluster } = scenario
+  await scenario.loseEast(async () => {
+    for (const type of ['quorum', 'stream']) {
+      await scenario.declare(east[0], `new ${type}`, TYPES[type])
+      await scenario.publish(east[0], `new ${type}`, bodies('new', 3))
+    }
+  })
+  await scenario.bringBack(east)
+  const flags = { vhost: '/', force: true }
+  for (const name of ['new quorum', 'new stream', 'classic'])
+    await scenario.await(
+      new Promise((resolve) => west[0].service.propose({ kind: 'deleteQueue', name, ...flags }, resolve)),
+    )
+
+  await scenario.command(west[0], 'republish', {})
+  east[0].crash()
+  await scenario.bringBack(east)
+  await cluster.poll('all messages are republished', WAIT_MS, () => scenario.savedCount() === 0)
+
+  expect(west[0].metadata.queue('/', 'new quorum').settings.type).toBe('quorum')
+  expect(new Set(await scenario.consume(west[0], 'classic'))).toEqual(new Set(bodies('lost', 5)))
+  for (const queue of ['new quorum', 'new stream'])
+    expect(new Set(await scenario.consume(west[0], queue)), queue).toEqual(new Set(bodies('new', 3)))
+})
+
+test('the messages of an uncovered vhost are all kept, also through a second promotion', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west, cluster } = scenario
+  await scenario.await(
+    new Promise((resolve) => east[0].service.propose({ kind: 'setStandbyVhosts', vhosts: [] }, resolve)),
+  )
+  await cluster.pass(15_000)
+  await scenario.loseEast()
+  await scenario.bringBack(east)
+  west[0].crash()
+  await scenario.promote(east)
+  await cluster.pass(3_000)
+  expect(await scenario.listed(east[0])).toEqual(['classic 25 kept', 'quorum 25 kept', 'stream 25 kept'])
+
+  await scenario.republish(east[0])
+  const expected = [...bodies('shared', 20), ...bodies('lost', 5)]
+  for (const queue of QUEUES) expect(await scenario.consume(east[0], queue), queue).toEqual(expected)
+})
+
+test('the same commands serve the mode keep after a partition', async () => {
+  const scenario = new Scenario({ ...AUTOHEAL_SETTINGS, salvage: 'keep' })
+  const { cluster } = scenario
+  await cluster.form({ onServing: () => {} }, 2)
+  const [winner, loser] = cluster.nodes.values()
+  winner.idleConnections = 10
+  cluster.isolate([loser.id])
+  await cluster.pass(10_000)
+  for (const queue of ['one', 'two']) {
+    await scenario.declare(loser, queue)
+    await scenario.publish(loser, queue, bodies(queue, 3))
+  }
+  cluster.network.healAll()
+  await cluster.settle('the sides have merged')
+  await cluster.pass(3_000)
+  expect(await scenario.listed(winner)).toEqual(['one 3 kept', 'two 3 kept'])
+
+  await scenario.command(winner, 'discard', { vhost: '/', queue: 'one' })
+  await scenario.republish(winner, { vhost: '/' })
+  expect(await scenario.consume(winner, 'one')).toEqual([])
+  expect(await scenario.consume(winner, 'two')).toEqual(bodies('two', 3))
+  expect(scenario.savedCount()).toBe(0)
+})

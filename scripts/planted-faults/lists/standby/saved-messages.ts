@@ -1,0 +1,60 @@
+/** Faults in the messages that only a lost site had: which are saved, and how an operator's decision is carried out. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const SALVAGE = 'packages/salvage/src'
+const PLAN_TEST = `${SALVAGE}/history/promotion-plan.test.ts`
+const SAVE_TEST = `${SALVAGE}/save-for-salvage.test.ts`
+const COPIES_TEST = `${SALVAGE}/copies/saved-messages.test.ts`
+const NODES_TEST = 'packages/sim/src/sites/saved-messages.test.ts'
+
+export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('saved', `${SALVAGE}/history/promotion-plan.ts`, PLAN_TEST, {
+    'skips-the-first-lost-message': ['return promotedIndex + 1', 'return promotedIndex + 2', 'PLAN-4'],
+    'trusts-the-index-of-a-later-leader': ['promotedEpoch <= sharedEpoch', 'true', 'PLAN-5'],
+  }),
+  ...faultsIn('saved', `${SALVAGE}/salvage-question.ts`, PLAN_TEST, {
+    'trusts-the-index-of-another-promotion': ['sites.promotions === promotions + 1', 'true', 'PLAN-6'],
+  }),
+  ...faultsIn('saved', 'packages/model/src/state/placement.ts', PLAN_TEST, {
+    'forgets-the-epoch-of-the-promotion': ['isOldestNeeded ? changedAt + 1 : 0', '0'],
+  }),
+  ...faultsIn('saved', `${SALVAGE}/save-for-salvage.ts`, SAVE_TEST, {
+    'loses-a-prepared-commit': ["role === 'oldSite' && lost !== undefined", 'false'],
+    'saves-a-decision-without-its-messages': ['savesAny && isSavedWhole(found)', 'false'],
+  }),
+  ...faultsIn('saved', 'packages/broker/src/queues/notes/standby-notes.ts', SAVE_TEST, {
+    'standby-keeps-the-index-of-a-fork': ['if (index < from) return', 'if (true) return', 'RECEIVED-1'],
+  }),
+  ...faultsIn('saved', `${SALVAGE}/copies/saved-copy.ts`, COPIES_TEST, {
+    'every-copy-is-listed': ['others.filter((other) => isAhead(other, copy))', 'others.slice(0, 0)', 'SAVED-1'],
+    'decision-covers-other-messages': [
+      'other.contents[origin] ?? []',
+      'other.isResolved ? runs : (other.contents[origin] ?? [])',
+      'SAVED-2',
+    ],
+    'two-histories-share-every-index': ['if (one.lineage === other.lineage) return true', 'return true', 'SAVED-3'],
+    'leader-answers-for-a-parted-replica': [' && !leader.mayHaveMore.includes(mirror.node)', '', 'SAVED-4'],
+  }),
+  ...faultsIn('saved', `${SALVAGE}/copies/decision-file.ts`, COPIES_TEST, {
+    'decision-is-not-stored': ['if (records.size > 0) {', 'if (false) {', 'DECISION-1'],
+  }),
+  ...faultsIn('saved', `${SALVAGE}/copies/copy-registry.ts`, COPIES_TEST, {
+    'decision-is-forgotten-early': ['!needed.has(uid)', 'true', 'DECISION-2'],
+    'copy-is-deleted-before-another-is-republished': [
+      'copies.filter(({ isResolved }) => isResolved)',
+      'copies',
+      'DECISION-3',
+    ],
+  }),
+  ...faultsIn('saved', `${SALVAGE}/file-attempts.ts`, NODES_TEST, {
+    'old-site-republishes-by-itself': [" || tracked.entry.facts.promotion === 'oldSite'", '', 'SALVAGE-5'],
+    'mirror-waits-for-a-lost-leader': [
+      'if (this.isShared(tracked)) return',
+      "if (duty === 'mine' && this.isShared(tracked)) return",
+      'SALVAGE-6',
+    ],
+  }),
+  ...faultsIn('saved', 'packages/streams/src/salvage/saved-streams.ts', NODES_TEST, {
+    'old-site-republishes-streams-by-itself': [' || this.#isOfOldSite(set)\n', '\n', 'DIVERGED-5'],
+  }),
+]
