@@ -221,6 +221,7 @@ export class HostedStream {
   /** An unlisted node was removed, because `StreamDirectory` passes on no batch of a node that may have just joined. */
   #isDown(node: NodeId, { incarnation, returns = 0 }: Batch): boolean {
     const member = this.#node.metadata.metadata.member(node)
+    if (member?.isStandby === true) return member.incarnation > incarnation // It never runs, but republishes saved messages.
     return member === undefined || hasEnded(member, incarnation, returns)
   }
 

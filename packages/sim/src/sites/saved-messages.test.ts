@@ -185,7 +185,7 @@ test.each(['republish', 'discard'])(
 )
 
 test('a queue and a stream that only the old site had are declared again, and a decision survives a crash', async () => {
-  const scenario = await Scenario.withSites(1)
+  const scenario = await Scenario.withSites(1, 3)
   const { east, west, cluster } = scenario
   await scenario.loseEast(async () => {
     for (const type of ['quorum', 'stream']) {
