@@ -35,10 +35,25 @@ export function startStandby(options: NodeStandbyOptions): Promise<Standby> {
     log: log.scope('cluster'),
     sources: [broker.directory.standby.feeds, broker.directory.streams.standby],
     clients: new NodeClients(options),
-    isSalvaging: () => salvager.facts().some(({ state }) => state === 'publishing'),
+    isSalvaging: watchSalvage(salvager),
     messageCount: (uid) => messageCount(broker, metadata, uid),
     nextSlice: () => scheduler.nextSlice(scheduler.broker),
   })
+}
+
+/**
+ * Files are added only at a start. Once all that remain are kept for an operator, they are no longer listed, because a
+ * site that has lost to a promotion may keep one for each queue for days.
+ */
+function watchSalvage(salvager: Salvager): () => boolean {
+  let mayRepublish = true
+  return () => {
+    if (!mayRepublish) return false
+
+    const states = salvager.facts().map(({ state }) => state)
+    mayRepublish = states.some((state) => state !== 'kept')
+    return states.includes('publishing')
+  }
 }
 
 function messageCount({ directory }: Broker, { metadata }: MetadataService, uid: QueueUid): number {
