@@ -1,6 +1,6 @@
 // A standby node as a real process: the join, its closed client port, ctl, and a start without the primary site.
 import { connect } from 'node:net'
-import { startCluster, until } from '@warren/testkit/nodes'
+import { freePort, LocalNode, startCluster, until } from '@warren/testkit/nodes'
 import { expect, onTestFinished, test } from 'vitest'
 
 function accepts(port) {
@@ -13,22 +13,32 @@ function accepts(port) {
   })
 }
 
-test('a standby node joins, and answers ctl after a restart without the primary site', async () => {
+test('a standby node joins, and answers ctl and HTTP after a restart without the primary site', async () => {
   const cluster = await startCluster(2, { joined: false, siteOf: (number) => (number === 1 ? 'east' : 'West') })
   onTestFinished(() => cluster.close())
-  const [primary, standby] = cluster.nodes
+  const [primary, joining] = cluster.nodes
 
-  const joined = await standby.mustCtl('join_cluster', `${primary.name}:${primary.options.clusterPort}`)
+  const joined = await joining.mustCtl('join_cluster', `${primary.name}:${primary.options.clusterPort}`)
   expect(joined).toContain('joined as a standby node')
-  expect(await accepts(standby.options.amqpPort), 'the AMQP port').toBe(false)
-  expect(await standby.control('add_vhost', ['orders']), 'a change through the standby').toBeDefined()
+  expect(await accepts(joining.options.amqpPort), 'the AMQP port').toBe(false)
+  expect(await joining.control('add_vhost', ['orders']), 'a change through the standby').toBeDefined()
 
-  await Promise.all([primary.kill(), standby.kill()])
+  await primary.mustCtl('rotate_cookie')
+  expect(await joining.control('status', []), 'ctl with the new cookie').toBeDefined()
+
+  await Promise.all([primary.kill(), joining.kill()])
+  const httpPort = await freePort()
+  const standby = new LocalNode({ ...joining.options, flags: ['--http-port', String(httpPort)] })
+  onTestFinished(() => standby.kill())
   standby.start()
   await standby.ready()
   expect((await standby.list('list_vhosts', ['name'])).rows).toContainEqual({ name: 'orders' })
   expect(await standby.control('cluster_status', []), 'cluster_status').toBeDefined()
   expect(await standby.control('status', []), 'status').toBeDefined()
+  const headers = { authorization: `Basic ${btoa('guest:guest')}` }
+  for (const path of ['api/overview', 'api/vhosts/orders', 'api/queues', 'api/nodes']) {
+    expect((await fetch(`http://127.0.0.1:${httpPort}/${path}`, { headers })).status, path).toBe(200)
+  }
 
   primary.start()
   await primary.ready()
