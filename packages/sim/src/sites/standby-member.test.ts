@@ -279,8 +279,8 @@ describe('after a switchover', () => {
     const sites = await Sites.form(3, 2, { settings: AUTO })
     const { cluster, east, west } = sites
     await sites.switchOver(east[0])
-    await cluster.until('the new site serves', WAIT_MS, () =>
-      west.some(({ metadata, id }) => metadata?.member(id).running),
+    await cluster.until('the new site is announced', WAIT_MS, () =>
+      west.every(({ metadata, id }) => metadata?.member(id).running),
     )
     cluster.cutSites()
     await cluster.pass(10_000)

@@ -21,11 +21,11 @@ export const STANDBY_MEMBER_FAULTS: readonly PlantedFault[] = [
     test: NODES,
   },
   {
-    name: 'standby-member/start-waits-for-the-standby',
+    name: 'standby-member/lagging-standby-counts-as-a-partition',
     rules: ['LEARNER-4'],
-    file: 'packages/cluster/src/membership/start-up.ts',
-    original: '[...this.#unanswered].every(isStandby)',
-    faulty: 'this.#unanswered.size === 0',
+    file: 'packages/cluster/src/partition/side-rules.ts',
+    original: 'vitals.isRunning || !host.isStandby(id)',
+    faulty: 'true',
     test: NODES,
   },
   {
