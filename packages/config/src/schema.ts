@@ -227,7 +227,7 @@ const PROTOCOL_SETTINGS = {
     key: 'standby_sync_rate',
     type: strict(byteCount(65_536, 1e12, '50MB')),
     default: 50_000_000,
-    text: 'Maximum bytes per second at which a node sends a standby node the queue messages that it lacks. New messages are not limited.',
+    text: 'Maximum bytes per second at which a node sends a standby node the messages of queues and streams that it lacks. New messages are not limited.',
   }),
   defaultQueueType: single<QueueType>({
     key: 'default_queue_type',

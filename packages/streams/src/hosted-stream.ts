@@ -108,6 +108,7 @@ export class HostedStream {
   tick(nowMs: number): void {
     const term = this.#term
     term?.service?.tick(nowMs)
+    this.#follower?.tick()
     this.replica.repair?.tick()
     if (term?.check !== undefined) this.#checkAgain(term, term.check, nowMs)
     if (term?.reopenAtMs === undefined) return

@@ -75,6 +75,37 @@ describe('a standby replica', () => {
     expect(store.memoryBytes, 'the read buffers are freed').toBe(0)
   })
 
+  test('receives its backlog at the sync rate, while other streams are not delayed (STANDBY-STREAM-8)', async () => {
+    const sites = await StreamSites.open('a')
+    const uids = [11, 12, 13, 14, 15]
+    await sites.place({}, uids)
+    for (const uid of uids) await sites.publish(large(40, 10_000), uid)
+    await sites.stop('a')
+    sites.syncBytesPerSecond = 200_000
+    await sites.start('a')
+    await sites.start('s')
+    const { store } = sites.nodes.get('s').storage
+
+    await sites.seconds(3)
+    expect(store.diskBytes).toBeLessThan(1_200_000)
+    await sites.publish(['new'])
+    expect(await sites.texts('s')).toBe('new')
+    await sites.seconds(40)
+    expect(store.diskBytes).toBeGreaterThan(2_000_000)
+  })
+
+  test('receives at most one window during a disk alarm, and the rest afterwards', async () => {
+    const sites = await StreamSites.open()
+    sites.hasDiskAlarm = true
+    await sites.publish(large(16))
+    await sites.seconds(2)
+    expect((await sites.log('s')).endIndex).toBe(12)
+
+    sites.hasDiskAlarm = false
+    await sites.seconds(1)
+    expect((await sites.log('s')).endIndex).toBe(16)
+  })
+
   test("applies retention, and starts over behind the leader's", async () => {
     const settings = { type: 'stream', stream: { segmentBytes: 1_000, bytesMax: 3_000 } }
     const sites = await StreamSites.open('as', { settings })

@@ -1,6 +1,6 @@
 /** Real stream directories on memory disks, with scripted metadata and lanes. The tests ask for the marks themselves. */
 import { crc32 } from 'node:zlib'
-import { type MarkReport, NodeMemory, Turn } from '@warren/broker'
+import { type MarkReport, NodeMemory, StandbySyncRate, Turn } from '@warren/broker'
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
 import { SILENT_LOG } from '@warren/kernel'
 import { INITIAL_SITES } from '@warren/model'
@@ -24,6 +24,9 @@ export class StreamSites {
   /** The delay of a record in one direction. */
   delayMs = 0
   sentRecords = 0
+  /** For the nodes that start from now on. */
+  syncBytesPerSecond = 50_000_000
+  hasDiskAlarm = false
   /** The commits that their coordinators report as aborted. */
   readonly aborted = new Set<string>()
   readonly #disks = new Map<string, MemoryDisk>()
@@ -94,6 +97,8 @@ export class StreamSites {
       random: { below: () => 1 },
       dispatcher: {},
       lengthLimits: {},
+      standbySyncRate: new StandbySyncRate(time, this.syncBytesPerSecond),
+      hasStandbyDiskAlarm: () => this.hasDiskAlarm,
       openLane: (peer) => (this.nodes.has(peer) && this.nodes.has(name) ? this.#lane(name, peer) : undefined),
     }
     const coordinator = (coordinated) => groups.coordinate(coordinated)

@@ -201,15 +201,11 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.#resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
     const lineage = () => metadata.metadata.lineage
     const replication = { ...shared, mirrors: this.#mirrors, standby: this.standby, resendBuffers: this.#resendBuffers }
-    this.#streams = options.createStreams?.({ ...shared, incarnation, dispatcher: this.dispatcher }) ?? NO_STREAMS
+    const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
+    this.#streams = options.createStreams?.(streamHost) ?? NO_STREAMS
     this.#links = new PeerConnections({ ...replication, buffers, served: this, lineage, streams: this.#streams })
     this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
-    const queues = {
-      local: this.#local,
-      dormant: this.#dormant,
-      remote: this.#remote,
-      unclaimed: this.#unclaimed,
-    }
+    const queues = { local: this.#local, dormant: this.#dormant, remote: this.#remote, unclaimed: this.#unclaimed }
     this.#roles = new QueueRoles({ ...replication, ...queues, links: this.#links })
     new DamageHandler(shared)
   }

@@ -3,6 +3,7 @@ import type { MetadataAccess } from '@warren/cluster'
 import { assert, type Clock, type Log, type NodeId, type Random, type Timers } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
 import type { Account } from '../memory/account.ts'
+import type { StandbySyncRate } from '../standby/sync-rate.ts'
 import type { Streams } from '../stream-operations.ts'
 import type { Turn } from '../turn.ts'
 import type { LengthLimiter } from './local/admission.ts'
@@ -24,6 +25,9 @@ export interface StreamPluginHost {
   readonly timers: Timers
   readonly random: Random
   readonly log: Log
+  readonly standbySyncRate: StandbySyncRate
+  /** Whether this node, as a standby member, has a disk alarm. */
+  hasStandbyDiskAlarm(): boolean
   /** Undefined while the lane is closed. */
   openLane(node: NodeId): MirrorLane | undefined
 }

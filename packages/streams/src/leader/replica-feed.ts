@@ -9,12 +9,11 @@ import type { QueueRecord } from '@warren/model'
 import type { StreamLog, StreamReader } from '@warren/storage'
 import { type Have, type StreamAddress, shapeOf, type ToFollower } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
+import { ReadTurns } from '../replica/read-turns.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
 
 /** The bytes that a replica may have received without having synced them. It covers a slow sync at full speed. */
 const WINDOW_BYTES = 16_777_216
-/** Each replica that catches up needs read buffers and disk time, so a node serves only this many at once. */
-const CATCH_UPS_MAX = 4
 
 export interface FeedSource extends StreamAddress {
   readonly record: QueueRecord
@@ -38,28 +37,18 @@ export interface FeedFlow {
 
 /** The turns of the mirrors that catch up from this node. A turn lasts until the window is full. */
 export class CatchUpTurns implements FeedFlow {
-  readonly #active = new Set<ReplicaFeed>()
-  readonly #waiting = new Set<ReplicaFeed>()
+  readonly #turns = new ReadTurns()
 
   limitIndex(log: StreamLog): number {
     return log.endIndex
   }
 
   take(feed: ReplicaFeed, isCatchingUp: boolean): boolean {
-    if (!isCatchingUp) return true
-    if (this.#active.size < CATCH_UPS_MAX) this.#active.add(feed)
-    if (!this.#active.has(feed)) this.#waiting.add(feed)
-    return this.#active.has(feed)
+    return !isCatchingUp || this.#turns.take(feed)
   }
 
   release(feed: ReplicaFeed): void {
-    this.#waiting.delete(feed)
-    if (!this.#active.delete(feed)) return
-    const [next] = this.#waiting
-    if (next === undefined) return
-    this.#waiting.delete(next)
-    this.#active.add(next)
-    next.pumpLater()
+    this.#turns.release(feed)
   }
 }
 

@@ -10,10 +10,11 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import type { StreamLog } from '@warren/storage'
 import type { ToLeader } from '../protocol/stream-messages.ts'
+import type { TurnTaker } from '../replica/read-turns.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
 import type { PreparedParts } from '../standby/prepared-parts.ts'
 import type { MarkedStream, StandbyMarks } from '../standby/standby-marks.ts'
-import type { StandbyWindow, WindowUser } from '../standby/standby-window.ts'
+import type { StandbyWindow, Traffic } from '../standby/standby-window.ts'
 import { type FeedFlow, type FeedSource, ReplicaFeed } from './replica-feed.ts'
 
 /** An unanswered `open` takes this much of the window, so that about 200 sessions start at once. */
@@ -28,7 +29,7 @@ export interface StandbyFeedSource extends FeedSource {
   nextSession(): number
 }
 
-export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
+export class StandbyFeed implements FeedFlow, TurnTaker, MarkedStream {
   readonly uid: QueueUid
   readonly to: NodeId
   readonly #node: StreamNode
@@ -41,6 +42,10 @@ export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
   #releasedIndex = 0
   /** The index of the last commit point that was sent in this session. */
   #sentCommitIndex = 0
+  /** The commit point at the start of the session (STANDBY-STREAM-8). */
+  #backlogEndIndex = 0
+  /** The kind of turn that the feed has or waits for. */
+  #traffic: Traffic = 'new'
   #turnBytes = 0
   #isOpening = false
   #isConnected = false
@@ -52,7 +57,7 @@ export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
     this.#node = node
     this.#source = source
     this.#marks = marks
-    this.#window = marks.windowOf(to)
+    this.#window = marks.windowOf(node, to)
     this.#feed = new ReplicaFeed(node, source, to, this)
     marks.changed(this)
     this.pumpLater()
@@ -112,6 +117,7 @@ export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
       feed.close() // The next tick starts another session.
     } else if (message.kind === 'have') {
       this.#sentCommitIndex = this.#source.replica.committed.index
+      this.#backlogEndIndex = this.confirmedIndex
       feed.positionReported(message)
       this.#isConnected = feed.isReading
       if (this.#isConnected) this.#marks.connected(this)
@@ -147,17 +153,21 @@ export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
   }
 
   take(): boolean {
+    this.#useTurnsOf(this.#feed.sentIndex < this.#backlogEndIndex ? 'backlog' : 'new')
     if (this.#turnBytes >= TURN_BYTES) {
       this.#turnBytes = 0
-      if (this.#window.hasWaiting) this.release()
+      if (this.#window.hasWaiting(this.#traffic)) this.release()
       else this.#sendCommit()
     }
-    return this.#window.take(this)
+
+    const maySend = this.#window.take(this, this.#traffic)
+    if (!maySend && !this.#window.hasTurn(this, this.#traffic)) this.#feed.dropBuffers() // STANDBY-STREAM-3
+    return maySend
   }
 
   sent(bytes: number): void {
     this.#turnBytes += bytes
-    this.#window.sent(bytes)
+    this.#window.sent(bytes, this.#traffic)
   }
 
   settled(bytes: number): void {
@@ -166,7 +176,7 @@ export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
 
   release(): void {
     this.#turnBytes = 0
-    this.#window.release(this)
+    this.#window.release(this, this.#traffic)
     if (!this.#feed.isReading) {
       if (this.#isConnected) this.#marks.disconnected(this) // The session has ended, or the replica starts over.
       this.#isConnected = false
@@ -181,20 +191,27 @@ export class StandbyFeed implements FeedFlow, WindowUser, MarkedStream {
     if (this.#isClosed) return
     if (this.#feed.isReading) this.#feed.pump()
     else if (this.#feed.session === 0) this.#open()
-    else this.#window.release(this)
+    else this.#window.release(this, this.#traffic)
   }
 
   #open(): void {
     const { network } = this.#node
     if (!network.isOpen(this.to)) {
-      this.#window.release(this)
+      this.#window.release(this, this.#traffic)
       return
     }
-    if (!this.#window.take(this) || network.mustWait(this.to, this.#pump)) return
+    this.#useTurnsOf('new')
+    if (!this.#window.take(this, 'new') || network.mustWait(this.to, this.#pump)) return
 
     this.#isOpening = true
-    this.#window.sent(OPEN_BYTES)
+    this.#window.sent(OPEN_BYTES, 'new')
     this.#feed.open(this.#source.nextSession())
+  }
+
+  #useTurnsOf(traffic: Traffic): void {
+    if (traffic === this.#traffic) return
+    this.#window.release(this, this.#traffic)
+    this.#traffic = traffic
   }
 
   #endOpening(): void {

@@ -15,6 +15,7 @@ export class StreamFollower {
   #log: StreamLog | undefined = undefined
   #confirmableIndex = Number.POSITIVE_INFINITY
   #isFlushDue = false
+  #isAckWithheld = false
   #isClosed = false
 
   constructor(node: StreamNode, replica: LocalReplica, leader: NodeId, address: StreamAddress, session: number) {
@@ -47,10 +48,24 @@ export class StreamFollower {
     }
   }
 
+  tick(): void {
+    if (this.#isAckWithheld && this.#log !== undefined) this.#acknowledge(this.#log)
+  }
+
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
     this.#pause()
+  }
+
+  /**
+   * The alarm of a standby member blocks no publisher. The leader's window stops the chunks instead, before they fill the
+   * disk.
+   */
+  #acknowledge({ syncedIndex }: StreamLog): void {
+    const isStandby = this.#replica.record?.standby === this.#node.nodeId
+    this.#isAckWithheld = isStandby && this.#node.hasStandbyDiskAlarm()
+    if (!this.#isAckWithheld) this.#send({ kind: 'ack', session: this.#session, syncedIndex })
   }
 
   #release(log: StreamLog, index: number): void {
@@ -83,7 +98,7 @@ export class StreamFollower {
       this.#log = log
       this.#keepReleasedTracking(log)
       replica.becomeCurrent(log, this.#confirmableIndex)
-      replica.onSynced = () => this.#send({ kind: 'ack', session: this.#session, syncedIndex: log.syncedIndex })
+      replica.onSynced = () => this.#acknowledge(log)
       const { endIndex, syncedIndex, isUnverified, isOnlyCut } = log
       this.#send({ kind: 'have', session: this.#session, endIndex, syncedIndex, isPartial: isUnverified, isOnlyCut })
     }

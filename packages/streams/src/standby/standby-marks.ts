@@ -12,6 +12,7 @@
  */
 import type { Mark, MarkReport, StandbySource } from '@warren/broker'
 import type { NodeId, QueueUid } from '@warren/kernel'
+import type { StreamNode } from '../replica/stream-node.ts'
 import type { PreparedParts } from './prepared-parts.ts'
 import { StandbyWindow } from './standby-window.ts'
 
@@ -72,9 +73,9 @@ export class StandbyMarks implements StandbySource {
     return () => this.#releasedRound > roundBefore
   }
 
-  windowOf(node: NodeId): StandbyWindow {
-    const window = this.#windows.get(node) ?? new StandbyWindow()
-    this.#windows.set(node, window)
+  windowOf(node: StreamNode, member: NodeId): StandbyWindow {
+    const window = this.#windows.get(member) ?? new StandbyWindow(node, member)
+    this.#windows.set(member, window)
     return window
   }
 

@@ -27,8 +27,15 @@ export const STANDBY_STREAM_FAULTS: readonly PlantedFault[] = [
     name: 'standby-stream/ignores-the-window',
     rules: ['STANDBY-STREAM-3'],
     file: `${STREAMS}/standby/standby-window.ts`,
-    original: 'return this.#unacknowledgedBytes < WINDOW_BYTES',
-    faulty: 'return true',
+    original: 'return this.#unacknowledgedBytes >= WINDOW_BYTES',
+    faulty: 'return false',
+  },
+  {
+    ...FEED,
+    name: 'standby-stream/backlog-ignores-the-rate',
+    rules: ['STANDBY-STREAM-8'],
+    original: 'this.#backlogEndIndex = this.confirmedIndex',
+    faulty: '',
   },
   {
     ...MARKS,

@@ -12,10 +12,11 @@
  * QUEUEFEED-5 The memory for a standby that is frozen or away is one entry for each queue, and `waitingBytesMax`.
  * QUEUEFEED-6 During a switchover the standby also receives the delivery watermarks, which then cover transient messages.
  */
-import { copyUnits, type LogIndex, present, type QueueUid, type Timers, WORK } from '@warren/kernel'
+import { copyUnits, type LogIndex, type NodeId, present, type QueueUid, type Timers, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { type IndexRuns, SettleRanges } from '@warren/queue'
 import type { Mark } from '../../standby/standby-source.ts'
+import type { StandbySyncRate } from '../../standby/sync-rate.ts'
 import type { Turn, TurnMember } from '../../turn.ts'
 import type { MirrorLane } from '../mirror/mirrored-queue.ts'
 import type { Note } from '../notes/note-kinds.ts'
@@ -31,8 +32,6 @@ const CATCH_UPS_MAX = 2048
 const SETTLED_MAX = 4096
 /** A standby that owes this many answers is frozen, or so far behind that another mark would say nothing new. */
 const UNANSWERED_ROUNDS_MAX = 16
-/** A late timer does not lower the rate of the missing messages, unless it is later than this. */
-const RATE_SLACK_MS = 20
 /** The session of a newly declared queue, which expects no answer. */
 const NO_SESSION = 0
 
@@ -43,7 +42,7 @@ export interface StandbyLane extends MirrorLane {
 export interface FeedHost extends CatchUpHost {
   readonly turn: Turn
   readonly timers: Timers
-  readonly syncBytesPerSecond: number
+  readonly syncRate: StandbySyncRate
   /** While more bytes wait for a congested lane, queues fall behind. */
   readonly waitingBytesMax: number
   countGap(): void
@@ -68,6 +67,7 @@ interface UnansweredMark {
 export class MemberFeed implements TurnMember {
   marked = false
   readonly #host: FeedHost
+  readonly #member: NodeId
   readonly #queues: FedQueues
   /** Undefined while the lane is closed. */
   #lane: StandbyLane | undefined = undefined
@@ -87,13 +87,12 @@ export class MemberFeed implements TurnMember {
   #bulkBytes = 0
   #synced = { liveBytes: 0, bulkBytes: 0 }
   #lastAnswer: Omit<MarkAnswer, 'id'> = { lackingCount: 0, acceptsMessages: true }
-  /** The rate allows no catch-up to write before this time. */
-  #resumeAtMs = Number.NEGATIVE_INFINITY
   #isResumeScheduled = false
   #isFetching = false
 
-  constructor(host: FeedHost, queues: FedQueues) {
+  constructor(host: FeedHost, member: NodeId, queues: FedQueues) {
     this.#host = host
+    this.#member = member
     this.#queues = queues
   }
 
@@ -329,7 +328,7 @@ export class MemberFeed implements TurnMember {
   #mayCatchUp(lane: StandbyLane): boolean {
     if (lane.isCongested || this.#bulkBytes - this.#synced.bulkBytes >= WINDOW_BYTES) return false
 
-    const delayMs = this.#resumeAtMs - this.#host.clock.nowMs()
+    const delayMs = this.#host.syncRate.delayMs(this.#member)
     if (delayMs <= 0) return true
     if (this.#isResumeScheduled) return false
 
@@ -342,9 +341,9 @@ export class MemberFeed implements TurnMember {
   }
 
   #countBulk(bytes: number): void {
-    const { clock, scheduler, syncBytesPerSecond } = this.#host
+    const { scheduler, syncRate } = this.#host
     this.#bulkBytes += bytes
-    this.#resumeAtMs = Math.max(this.#resumeAtMs, clock.nowMs() - RATE_SLACK_MS) + (1000 * bytes) / syncBytesPerSecond
+    syncRate.sent(this.#member, bytes)
     scheduler.charge(copyUnits(bytes))
   }
 

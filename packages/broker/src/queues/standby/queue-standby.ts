@@ -5,6 +5,7 @@
 import { readU64 } from '@warren/codec'
 import type { NodeId, QueueUid } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
+import type { StandbySyncRate } from '../../standby/sync-rate.ts'
 import type { StandbyRecords } from '../peers/peer-connection.ts'
 import { KIND_MIRROR_HAVE, KIND_MIRROR_WAKE, MIRROR_HEADER_BYTES, readMirrorRuns } from '../wire/mirror-codec.ts'
 import { KIND_STANDBY_MARK, KIND_STANDBY_MARKED, readMark, readMarkAnswer } from '../wire/standby-codec.ts'
@@ -21,6 +22,10 @@ export class QueueStandby implements StandbyRecords {
     this.feeds = new StandbyFeeds(options)
     this.replicas = new StandbyReplicas(options)
     this.#openLane = options.openLane
+  }
+
+  get forStreams(): { readonly standbySyncRate: StandbySyncRate; hasStandbyDiskAlarm(): boolean } {
+    return { standbySyncRate: this.feeds.syncRate, hasStandbyDiskAlarm: () => this.replicas.capacity.hasDiskAlarm }
   }
 
   /** Hot. */

@@ -45,6 +45,10 @@ export class StandbyCapacity {
     return liveBytes < this.#alarmBytes + Math.min(RESERVE_BYTES, this.#withheldBytes) // CAPACITY-2
   }
 
+  get hasDiskAlarm(): boolean {
+    return this.#sampled.hasDiskAlarm
+  }
+
   /** The limit of DEFER-4. */
   get withheldBytesMax(): number {
     const { hasDiskAlarm, spareDiskBytes } = this.#sampled

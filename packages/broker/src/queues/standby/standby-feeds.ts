@@ -13,6 +13,7 @@ import type { Clock, LogIndex, NodeId, QueueUid, Scheduler, Timer, Timers } from
 import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Mark, MarkReport, StandbySource } from '../../standby/standby-source.ts'
+import { StandbySyncRate } from '../../standby/sync-rate.ts'
 import type { Turn } from '../../turn.ts'
 import type { LocalHandle } from '../local/local-handle.ts'
 import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
@@ -57,7 +58,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
   readonly scheduler: Scheduler
   readonly clock: Clock
   readonly timers: Timers
-  readonly syncBytesPerSecond: number
+  readonly syncRate: StandbySyncRate
   /** Tests and the simulator lower it. */
   waitingBytesMax = WAITING_BYTES_MAX
   copiesAll = false
@@ -78,7 +79,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
     this.scheduler = options.turn.scheduler
     this.clock = options.clock
     this.timers = options.timers
-    this.syncBytesPerSecond = options.standbySyncBytesPerSecond ?? Number.POSITIVE_INFINITY
+    this.syncRate = new StandbySyncRate(options.clock, options.standbySyncBytesPerSecond)
   }
 
   /** Hot. Undefined unless the node is a standby member and this one is not. */
@@ -219,7 +220,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
 
     for (const { id } of isPrimary ? metadata.standbyMembers() : []) {
       if (this.#feeds.has(id)) continue
-      const feed = new MemberFeed(this, this.#queuesOf(id))
+      const feed = new MemberFeed(this, id, this.#queuesOf(id))
       this.#feeds.set(id, feed)
       feed.fallBehindWithAll()
 
