@@ -1,0 +1,130 @@
+/** The streams of whole nodes through a forced promotion, the return of the old site, and a switchover back. */
+import { promoteSite } from '@warren/server/lifecycle'
+import { expect, test } from 'vitest'
+import { readRange } from '../../../streams/src/replica/read-range.ts'
+import { simpleEntry, textsOf } from '../../../streams/test-support/stream-fakes.ts'
+import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { World } from '../world/world.ts'
+
+const WAIT_MS = 60_000
+const SETTINGS = { ...DEFAULT_SETTINGS, partitionHandling: { kind: 'auto' }, hasOneHistory: false }
+const FLAGS = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+const AS_STREAM = [{ name: 'x-queue-type', value: { type: 'longstr', value: 'stream' } }]
+
+const recordOf = (node, vhost = '/') => node.metadata.queue(vhost, 's')
+const streamOf = (node, vhost = '/') => node.application.directory.streams.get(recordOf(node, vhost))
+const logsOf = (node) => node.application.streams.store.names.length
+
+async function setUp() {
+  const cluster = new SimCluster(new World(1), SETTINGS)
+  cluster.network.siteDelayMs = 40
+  await cluster.form({ onServing: () => {}, onRefused: () => {} }, 3, 'east')
+  const east = cluster.nodesOf('east')
+  const west = await cluster.addStandby(3, 'west')
+
+  const answer = async (ask) => {
+    const answers = []
+    ask((result) => answers.push(result))
+    await cluster.until('the request is answered', WAIT_MS, () => answers.length > 0)
+    expect(answers[0]).toMatchObject({ ok: true })
+    return answers[0].value
+  }
+  const propose = (node, command) => answer((done) => node.service.propose(command, done))
+  const publish = (node, text, vhost = '/') => {
+    const [stream, entry] = [streamOf(node, vhost), simpleEntry(text)]
+    stream.append('', entry, 0, entry.length, -1, -1, -1)
+    return answer((done) => stream.flush(done))
+  }
+  const storedTexts = async (node, vhost = '/') => {
+    const { uid, settings } = recordOf(node, vhost)
+    const texts = []
+    const read = async () => {
+      const log = await node.application.streams.store.openLog(String(uid), settings.stream)
+      return { ok: await readRange(log, 0, log.endIndex, (chunks) => void texts.push(...textsOf(chunks))) }
+    }
+    await answer((done) => read().then(done))
+    return texts.join(' ')
+  }
+  const savedTexts = async (nodes) => {
+    const texts = new Set()
+    for (const { diverged } of nodes.map(({ application }) => application.streams)) {
+      for (const file of diverged.files()) {
+        const { chunks } = await answer((done) => diverged.read(file).then((value) => done({ ok: true, value })))
+        for (const text of textsOf(chunks)) texts.add(text)
+      }
+    }
+    return [...texts].sort().join(' ')
+  }
+
+  await propose(east[0], { kind: 'addVhost', name: 'local', description: '', tags: [] })
+  await propose(east[0], { kind: 'setStandbyVhosts', vhosts: ['/'] })
+  for (const vhost of ['/', 'local']) {
+    const place = { vhost, name: 's', leader: east[0].id, mirrors: [] }
+    await propose(east[0], { kind: 'declareQueue', ...place, ...FLAGS, arguments: AS_STREAM })
+  }
+  return { cluster, east, west, answer, propose, publish, storedTexts, savedTexts }
+}
+
+test('a stream keeps its offsets through a promotion and back, and the old site saves what only it had', async () => {
+  const { cluster, east, west, answer, propose, publish, storedTexts, savedTexts } = await setUp()
+  const storeOffset = (node, value) =>
+    answer((done) => streamOf(node).track([{ kind: 'offset', name: 'c', value }], done))
+  const storedOffset = (node) => answer((done) => streamOf(node).tracked('offset', 'c', done))
+  const serving = (nodes) => cluster.until('the nodes serve', WAIT_MS, () => nodes.every(({ isServing }) => isServing))
+  const grown = (node) => cluster.until('the replicas have grown', WAIT_MS, () => recordOf(node).syncSet.length === 3)
+
+  await publish(east[1], 'one')
+  await publish(east[1], 'uncovered', 'local')
+  await storeOffset(east[1], 0n)
+  await cluster.pass(3_000)
+
+  // Rounds fail while one standby member is away, so the next offset is copied but not released.
+  const away = west.find(({ id }) => id !== recordOf(east[0]).standby)
+  away.crash()
+  await publish(east[1], 'two')
+  await storeOffset(east[1], 1n)
+  await cluster.pass(1_000)
+
+  // The leader that the standby site knows never receives the last message.
+  cluster.cutSites()
+  await publish(east[1], 'on-all')
+  east[0].crash()
+  await publish(east[1], 'on-mirrors')
+  for (const node of east.slice(1)) node.crash()
+
+  away.start()
+  await cluster.pass(6_000)
+  const ports = { clock: west[0].process, timers: west[0].process }
+  await answer((done) => promoteSite(west[0], { isForced: true, isDryRun: false }, ports).then(done))
+  await serving(west)
+  expect(await storedOffset(west[1]), 'PROMOTED-1').toBe(0n)
+  await publish(west[1], 'three')
+  await publish(west[1], 'fresh', 'local')
+  await storeOffset(west[1], 2n)
+  await grown(west[0])
+
+  for (const { id } of east) {
+    for (const other of west) {
+      cluster.network.heal(id, other.id)
+      cluster.network.heal(other.id, id)
+    }
+  }
+  for (const node of east) node.start()
+  const isCleared = () => east.every((node) => node.isStandby && logsOf(node) === Number(node === east[0]))
+  await cluster.until('only the standby replica is left in the old site', WAIT_MS, isCleared)
+  await cluster.pass(3_000)
+  expect(await storedTexts(east[0])).toBe('one two three')
+  expect(await savedTexts(east)).toBe('on-all on-mirrors uncovered')
+
+  await propose(west[0], { kind: 'beginSwitchover' })
+  await serving(east)
+  await grown(east[0])
+  expect(await storedOffset(east[1])).toBe(2n)
+  expect(await storedTexts(east[2])).toBe('one two three')
+  expect(
+    await storedTexts(
+      east.find(({ id }) => id === recordOf(east[0], 'local').leader),
+      'local',
+    ),
+  ).toBe('fresh')
+})
