@@ -443,7 +443,7 @@ test.each([
 })
 
 test.each([
-  ['forgets its received index if that is of a lost epoch (RECEIVED-1)', [SHARED + 1, LATER + 1], '0'],
+  ['lowers a received index of a lost epoch (RECEIVED-1)', [SHARED + 1, LATER + 1], `${SHARED + 1}`],
   ['keeps a received index of a shared epoch', [SHARED + 1], '0 0'],
 ])('a standby replica %s', async (_, indexes, text) => {
   const node = await LosingNode.with(indexes, { wasStandby: true }, { standby: '0 0' })

@@ -61,12 +61,12 @@ class Scenario {
     return this.session(node, send, (received) => received.some(({ kind }) => kind === 'queue.declare-ok'))
   }
 
-  publish(node, routingKey, texts) {
+  publish(node, routingKey, texts, exchange = '', headers = undefined) {
     const send = (client) => {
       client.send(1, { kind: 'confirm.select', noWait: false })
       for (const text of texts) {
-        const content = { properties: { deliveryMode: 2 }, body: Buffer.from(text) }
-        client.send(1, { kind: 'basic.publish', exchange: '', routingKey, mandatory: false, immediate: false }, content)
+        const content = { properties: { deliveryMode: 2, headers }, body: Buffer.from(text) }
+        client.send(1, { kind: 'basic.publish', exchange, routingKey, mandatory: false, immediate: false }, content)
       }
     }
     const isLast = ({ kind, deliveryTag }) => kind === 'basic.ack' && Number(deliveryTag) === texts.length
@@ -108,6 +108,10 @@ class Scenario {
 
   async bringBack(nodes) {
     for (const node of nodes) node.start()
+    await this.awaitReturn(nodes)
+  }
+
+  async awaitReturn(nodes) {
     const isBack = ({ application, metadata }) => application?.savedMessages && metadata.sites.promotions > 0
     await this.cluster.poll('the nodes are back', WAIT_MS, () => nodes.every(isBack))
     await this.cluster.pass(8_000)
@@ -252,4 +256,59 @@ test('the same commands serve the mode keep after a partition', async () => {
   expect(await scenario.consume(winner, 'one')).toEqual([])
   expect(await scenario.consume(winner, 'two')).toEqual(bodies('two', 3))
   expect(scenario.savedCount()).toBe(0)
+})
+
+test('the messages that the old site confirms after the promotion are kept, also those of an internal queue', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west, cluster } = scenario
+  const flags = { durable: true, autoDelete: false, internal: false }
+  const table = plainToTable({ 'x-delayed-type': 'fanout' })
+  const exchange = {
+    kind: 'declareExchange',
+    vhost: '/',
+    name: 'later',
+    type: 'x-delayed-message',
+    ...flags,
+    arguments: table,
+  }
+  const propose = (node, command) => scenario.await(new Promise((resolve) => node.service.propose(command, resolve)))
+  await propose(east[0], exchange)
+  await cluster.pass(2_000)
+  cluster.cutSites()
+  await scenario.promote(west)
+  await scenario.publishToAll(east[0], bodies('lost', 5))
+  await scenario.publish(east[0], '', bodies('delayed', 2), 'later', plainToTable({ 'x-delay': 3_600_000 }))
+  await propose(west[0], { kind: 'deleteExchange', vhost: '/', name: 'later', ifUnused: false })
+
+  cluster.network.healAll()
+  await scenario.awaitReturn(east)
+  expect(await scenario.listed(west[0])).toEqual(['amq.delayed.later 2 kept', ...ALL_KEPT])
+
+  await scenario.republish(east[0])
+  const { uid } = west[0].metadata.queue('/', 'amq.delayed.later')
+  expect(west[0].application.directory.localQueue(uid).storedRuns().total).toBe(2)
+})
+
+test('a standby node with a longer log than the promoted node republishes its surplus by itself, and only once', async () => {
+  const scenario = await Scenario.withSites(1, 2)
+  const { east, west, cluster } = scenario
+  const longer = west.find(({ id }) => id === east[0].metadata.queue('/', 'classic').standby)
+  const promoted = west.find((node) => node !== longer)
+  cluster.isolate([promoted.id])
+  east[0].crash()
+  east[0].start()
+  await cluster.until('the queue has a new epoch', WAIT_MS, () => east[0].isServing)
+  await scenario.publish(east[0], 'classic', bodies('later', 5))
+  await cluster.pass(3_000)
+  for (const node of [east[0], longer]) node.crash()
+  await scenario.promote([promoted])
+
+  cluster.network.healAll()
+  await scenario.bringBack([longer])
+  await scenario.publish(longer, 'classic', bodies('new', 5))
+  const expected = [...bodies('shared', 20), ...bodies('later', 5), ...bodies('new', 5)]
+  expect(await scenario.consume(longer, 'classic')).toEqual(expected)
+
+  await scenario.bringBack(east)
+  expect(await scenario.listed(promoted)).toEqual([])
 })

@@ -32,8 +32,8 @@ export function readReceived(notes: NoteReader, lastIndex: number): { index: num
 }
 
 /**
- * RECEIVED-1, for a replica that gives up the indexes from `from` on, because it has followed a lost history. What it had
- * of that history's leader says nothing about the surviving leader's messages.
+ * RECEIVED-1, for a replica that gives up the indexes from `from` on, because it has followed a lost history. Its received
+ * index falls to its last remaining message, because the leader of that epoch may have continued in another history.
  */
 export function withoutReceivedFrom(
   uid: QueueUid,
@@ -45,8 +45,9 @@ export function withoutReceivedFrom(
   const { index } = readReceived(recovered.notes, Math.max(recovered.lastIndex, recovered.indexes.at(-1) ?? 0))
   if (index < from) return recovered
 
-  messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.standbyReceived, receivedText(0))
-  return { ...recovered, notes: new Map(recovered.notes).set(NOTES.standbyReceived, receivedText(0)) }
+  const text = receivedText(recovered.indexes.findLast((stored) => stored < from) ?? 0)
+  messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.standbyReceived, text)
+  return { ...recovered, notes: new Map(recovered.notes).set(NOTES.standbyReceived, text) }
 }
 
 /** RECEIVED-2. Returns the recovered queue as its leader takes it over. Only a former standby replica changes. */
