@@ -24,6 +24,7 @@ import { STANDBY_REPLICA_FAULTS } from './queues/standby-replicas.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { WORKLOAD_FAULTS } from './simulator/workloads.ts'
 import { SAVED_MESSAGE_FAULTS } from './standby/saved-messages.ts'
+import { PROMOTION_FAULTS } from './standby/promotion.ts'
 import { STANDBY_STREAM_FAULTS } from './standby/streams.ts'
 import { STORAGE_FAULTS } from './storage.ts'
 import { STREAM_GROUP_FAULTS } from './stream-groups.ts'
@@ -43,6 +44,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...STREAM_FAULTS,
   ...STREAM_GROUP_FAULTS,
   ...STANDBY_STREAM_FAULTS,
+  ...PROMOTION_FAULTS,
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
   ...AMQP10_FAULTS,

@@ -2,6 +2,7 @@
 import { promoteSite } from '@warren/server/lifecycle'
 import { describe, expect, test } from 'vitest'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { AmqpClient } from '../combined/amqp-client.ts'
 import { World } from '../world/world.ts'
 
 const WAIT_MS = 60_000
@@ -43,17 +44,61 @@ class Sites {
     expect(outcome, command.kind).toMatchObject({ ok: true })
   }
 
-  declare(node, name, vhost = '/') {
+  declare(node, name, vhost = '/', type = 'classic') {
     const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
     return this.propose(node, {
       kind: 'declareQueue',
       vhost,
       name,
       ...flags,
-      arguments: [],
+      arguments: [{ name: 'x-queue-type', value: { type: 'longstr', value: type } }],
       leader: node.id,
       mirrors: [],
     })
+  }
+
+  /** Publishes the body to each queue, and waits for the confirms. */
+  async publish(node, queues, body) {
+    let confirmed = 0
+    const content = { properties: { deliveryMode: 2 }, body: Buffer.from(body) }
+    const publish = { kind: 'basic.publish', exchange: '', mandatory: false, immediate: false }
+    const client = new AmqpClient(node.application, {
+      opened: () => {
+        client.send(1, { kind: 'channel.open' })
+        client.send(1, { kind: 'confirm.select', noWait: true })
+        for (const routingKey of queues) client.send(1, { ...publish, routingKey }, content)
+      },
+      received: (_channel, { kind, multiple, deliveryTag }) => {
+        if (kind === 'basic.ack') confirmed = multiple ? deliveryTag : confirmed + 1
+      },
+      closed: () => {},
+    })
+    await this.cluster.until('the messages are confirmed', WAIT_MS, () => confirmed >= queues.length)
+  }
+
+  /** The bodies that a consumer of each queue receives. */
+  async consume(node, queues) {
+    const bodies = queues.map(() => [])
+    const consume = { kind: 'basic.consume', noLocal: false, noAck: true, exclusive: false, noWait: true, arguments: [] }
+    const client = new AmqpClient(node.application, {
+      opened: () => {
+        client.send(1, { kind: 'channel.open' })
+        for (const queue of queues) client.send(1, { ...consume, queue, consumerTag: queue })
+      },
+      received: (_channel, { kind, consumerTag }, content) => {
+        if (kind === 'basic.deliver') bodies[queues.indexOf(consumerTag)].push(content.body.toString())
+      },
+      closed: () => {},
+    })
+    await this.cluster.pass(5_000)
+    return bodies
+  }
+
+  async addRam() {
+    const ram = this.cluster.add('r', { hooks: HOOKS, role: 'ram', seed: () => this.east[0].peer, site: 'west' })
+    ram.start()
+    await this.cluster.settle('the ram node has joined')
+    return ram
   }
 
   addVhost(node, name) {
@@ -238,9 +283,7 @@ describe('a promotion', () => {
   test('is followed by a node that was down with a longer log, and by a ram node', async () => {
     const sites = await Sites.form(1, 2)
     const { cluster, east, west } = sites
-    const ram = cluster.add('r', { hooks: { ...HOOKS }, role: 'ram', seed: () => east[0].peer, site: 'west' })
-    ram.start()
-    await cluster.settle('the ram node has joined')
+    const ram = await sites.addRam()
     sites.link(east, [west[0]], false)
     await sites.addVhost(east[0], 'late')
     await cluster.pass(500)
@@ -270,6 +313,69 @@ describe('a promotion', () => {
     await sites.serving(west)
     start(east)
     await sites.following(east, west[0])
+  })
+})
+
+describe.each(['classic', 'quorum'])('the replicas of %s queues', (type) => {
+  const QUEUES = Array.from({ length: 9 }, (_, i) => `q${i}`)
+
+  async function filled(primaries, options) {
+    const sites = await Sites.form(primaries, 2, options)
+    sites.west = [...sites.west, await sites.addRam()]
+    for (const name of QUEUES) await sites.declare(sites.east[0], name, '/', type)
+    await sites.publish(sites.east[0], QUEUES, 'first')
+    await sites.cluster.pass(3_000)
+    expect(new Set([...sites.east[0].metadata.queues()].map(({ standby }) => standby)).size).toBe(3)
+    return sites
+  }
+
+  test.each(['running', 'restarted'])('PROMOTE-4: of %s nodes with later epochs share no index', async (state) => {
+    const sites = await filled(1)
+    const { cluster, east, west } = sites
+    const [starter, ...ahead] = west
+    sites.link(east, [starter], false)
+    for (let epoch = 0; epoch < 3; epoch += 1) {
+      crash(east)
+      start(east)
+      await sites.serving(east)
+    }
+    await sites.publish(east[0], QUEUES, 'second')
+    await cluster.pass(3_000)
+    crash(east)
+    if (state === 'restarted') crash(ahead)
+    cluster.isolate([starter.id])
+    await cluster.pass(2_000)
+
+    await sites.promote(starter)
+    cluster.network.healAll()
+    start(ahead)
+    await sites.serving(west)
+    await cluster.pass(10_000)
+    await sites.publish(starter, QUEUES, 'third')
+    await cluster.pass(1_000)
+    crash(ahead) // A recovery drops or reorders the messages whose indexes do not ascend.
+    start(ahead)
+    await cluster.pass(10_000)
+
+    const received = await sites.consume(starter, QUEUES)
+    expect(received.map((bodies) => bodies.filter((body) => body !== 'second'))).toEqual(QUEUES.map(() => ['first', 'third']))
+  })
+
+  test.each(['running', 'restarted'])('stay on %s standby nodes that follow a fork', async (state) => {
+    const sites = await filled(3, { mode: 'autoheal' })
+    const { cluster, east, west } = sites
+    crash(east.slice(1))
+    if (state === 'restarted') crash(west)
+    await cluster.until('the primary site has forked', WAIT_MS, () => east[0].metadata?.lineages.length > 0)
+    east[0].application.broker.directory.standby.feeds.stop() // Nothing is copied again.
+    start(west)
+    await sites.following(west, east[0])
+    crash(east)
+
+    await sites.promote(west[0])
+    await sites.serving(west)
+    await cluster.pass(10_000)
+    expect(await sites.consume(west[0], QUEUES)).toEqual(QUEUES.map(() => ['first']))
   })
 })
 
