@@ -10,8 +10,6 @@ export function clusterStatus(host: ClusterHost, replica: MetadataReplica, parti
   const { self, node, metadata } = host
   const statusOf = (record: MemberRecord) => ({ record, reachable: record.id === self.id || host.canReach(record.id) })
   const standbyVoters = host.standbyVoters()
-  // The advice is about voters. It would suggest a forced start to a standby node, which needs a promotion instead.
-  const hasAdvice = !host.isStandby(self.id) && !host.promotions.isOutranked
 
   return {
     self: self.id,
@@ -30,7 +28,7 @@ export function clusterStatus(host: ClusterHost, replica: MetadataReplica, parti
     promotions: host.promotions.own,
     servesAlone: partition.servesAlone,
     partitioned: partition.membersOfOtherLineages().map(({ id }) => id),
-    quorumAdvice: hasAdvice ? partition.quorumAdvice : undefined,
+    quorumAdvice: partition.quorumAdvice,
     members: Array.from(metadata.members(), statusOf),
     standbyMembers: Array.from(metadata.standbyMembers(), statusOf),
     standbyVoters,

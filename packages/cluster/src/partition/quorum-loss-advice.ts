@@ -31,7 +31,9 @@ export class QuorumLossAdvice {
 
   /** `own` returns the position of the local log. */
   tick(nowMs: number, own: () => PositionAnswer): void {
-    if (this.#host.hasLeader()) {
+    // A forced start is no remedy for a standby member, or once another site was promoted.
+    const { self, promotions, isStandby } = this.#host
+    if (this.#host.hasLeader() || isStandby(self.id) || promotions.isOutranked) {
       this.#leaderlessSinceMs = undefined
       this.#text = undefined
       return
