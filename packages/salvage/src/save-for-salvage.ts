@@ -40,6 +40,7 @@ import {
 } from './history/lost-history.ts'
 import { isSavedWhole, type LostEnd, planAfterPromotion } from './history/promotion-plan.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './history/salvage-plan.ts'
+import { lostQueuesOf } from './history/standby-history.ts'
 import { askPromotedIndexes, type SalvagePeers } from './salvage-question.ts'
 
 interface SaveForSalvageOptions {
@@ -91,7 +92,7 @@ async function saveQueues(
   assert(history.dropped === undefined, 'SAVE-3: complete files are never deleted')
   await store.clear(prefixOf(history))
 
-  const known = new Map(history.queues.map((queue) => [queue.uid, queue]))
+  const known = new Map(lostQueuesOf(history, metadata, self).map((queue) => [queue.uid, queue]))
   const role = promotionRole(history, metadata)
   const promotedIndexes = role === undefined ? new Map<QueueUid, number>() : await promotedIndexesOf(options, history)
 

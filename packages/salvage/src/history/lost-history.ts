@@ -80,6 +80,8 @@ interface HistoryToLeave {
   readonly metadata: Metadata | undefined
   /** The parted mirrors of a queue that the node led until now. */
   readonly partedOf: (uid: QueueUid) => readonly PartedMirror[]
+  /** As the node last knew them, for a node that has no metadata left. */
+  readonly sites?: LostSites
 }
 
 export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Promise<void> {
@@ -108,7 +110,8 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
   const isComplete = metadata?.member(self) !== undefined
   const running = [...(metadata?.members() ?? [])].filter((member) => member.running).map(({ id }) => id)
   const appliedIndex = metadata?.appliedIndex ?? 0
-  const sites = { promotions: metadata?.sites.promotions, wasStandby: metadata?.member(self)?.isStandby }
+  const recorded = { promotions: metadata?.sites.promotions, wasStandby: metadata?.member(self)?.isStandby }
+  const sites = isComplete ? recorded : leaving.sites
   await writeHistory(disk, {
     lineage,
     incarnation,

@@ -71,7 +71,8 @@ export class IdentityStore {
   /** Leaves the current lineage, with its Raft state, for the one that won. */
   async follow({ lineage, promotions, members }: Superseded, left: LeftHistory): Promise<void> {
     const { id: self, lineage: lost, incarnation } = this.#now
-    await rememberHistory(this.#files.disk, { ...left, self, incarnation, lineage: lost ?? FOUNDING_LINEAGE })
+    const sites = { promotions: this.#now.promotions, wasStandby: this.#now.isStandby }
+    await rememberHistory(this.#files.disk, { ...left, self, incarnation, sites, lineage: lost ?? FOUNDING_LINEAGE })
     await rememberDefinitions(this.#files.disk, left.metadata)
     const contacts = members.filter(({ id }) => id !== this.#now.id)
     const blank = { isOnlyDisc: false, lacksMetadata: true, mustForgetRaft: true }

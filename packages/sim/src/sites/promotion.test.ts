@@ -59,7 +59,7 @@ class Sites {
 
   /** Publishes the body to each queue, and waits for the confirms. */
   async publish(node, queues, body) {
-    let confirmed = 0
+    const unconfirmed = new Set(queues.map((_, i) => i + 1))
     const content = { properties: { deliveryMode: 2 }, body: Buffer.from(body) }
     const publish = { kind: 'basic.publish', exchange: '', mandatory: false, immediate: false }
     const client = new AmqpClient(node.application, {
@@ -69,17 +69,27 @@ class Sites {
         for (const routingKey of queues) client.send(1, { ...publish, routingKey }, content)
       },
       received: (_channel, { kind, multiple, deliveryTag }) => {
-        if (kind === 'basic.ack') confirmed = multiple ? deliveryTag : confirmed + 1
+        if (kind === 'basic.nack') this.world.fail(`${body} was refused`)
+        if (kind !== 'basic.ack') return
+        for (const tag of unconfirmed)
+          if (tag === deliveryTag || (multiple && tag < deliveryTag)) unconfirmed.delete(tag)
       },
       closed: () => {},
     })
-    await this.cluster.until('the messages are confirmed', WAIT_MS, () => confirmed >= queues.length)
+    await this.cluster.until('the messages are confirmed', WAIT_MS, () => unconfirmed.size === 0)
   }
 
   /** The bodies that a consumer of each queue receives. */
   async consume(node, queues) {
     const bodies = queues.map(() => [])
-    const consume = { kind: 'basic.consume', noLocal: false, noAck: true, exclusive: false, noWait: true, arguments: [] }
+    const consume = {
+      kind: 'basic.consume',
+      noLocal: false,
+      noAck: true,
+      exclusive: false,
+      noWait: true,
+      arguments: [],
+    }
     const client = new AmqpClient(node.application, {
       opened: () => {
         client.send(1, { kind: 'channel.open' })
@@ -358,7 +368,9 @@ describe.each(['classic', 'quorum'])('the replicas of %s queues', (type) => {
     await cluster.pass(10_000)
 
     const received = await sites.consume(starter, QUEUES)
-    expect(received.map((bodies) => bodies.filter((body) => body !== 'second'))).toEqual(QUEUES.map(() => ['first', 'third']))
+    expect(received.map((bodies) => bodies.filter((body) => body !== 'second'))).toEqual(
+      QUEUES.map(() => ['first', 'third']),
+    )
   })
 
   test.each(['running', 'restarted'])('stay on %s standby nodes that follow a fork', async (state) => {
