@@ -25,6 +25,8 @@ export const WORK = {
   note: 4,
   /** A declaration, subscription or other request of a channel. */
   request: 32,
+  /** Encoding the headers of an event. */
+  event: 32,
   /** Removing a consumer of a closing channel from its queue. */
   consumerRemoval: 8,
   /** A system call that reads a socket. */

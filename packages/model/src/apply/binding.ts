@@ -1,6 +1,6 @@
 /** Queue and exchange bindings, and the auto-delete cascade that removing one can start. */
 import { routingType } from '../arguments/exchange-arguments.ts'
-import type { BindingNode, ExchangeNode, QueueNode } from '../routing/graph/node.ts'
+import type { BindingNode, ExchangeNode, QueueNode, RouteTarget } from '../routing/graph/node.ts'
 import { invalidWeight } from '../routing/matchers/consistent-hash-matcher.ts'
 import { invalidXMatch } from '../routing/matchers/headers-matcher.ts'
 import type { Bind, ChangeBindings, Unbind } from '../schema/command.ts'
@@ -90,20 +90,26 @@ export function removeBinding(target: Change, binding: BindingNode): void {
  */
 export function removeExchange(target: Change, exchange: ExchangeNode): void {
   const leaving = [exchange]
-  const unbind = (binding: BindingNode): void => {
-    target.removeBinding(binding)
-    // A source is added only once, because it has no further binding to lose.
-    if (isAutoDeletable(binding.source)) leaving.push(binding.source)
-  }
   for (const node of leaving) {
     target.removeOutbound(node)
-    for (const binding of node.inbound.values()) unbind(binding)
+    for (const source of unbindFromSources(target, node)) leaving.push(source)
     target.removeExchange(node)
+
     const queue = internalQueue(target.state, node.record)
     if (queue === undefined) continue
-    for (const binding of queue.inbound.values()) unbind(binding)
+    for (const source of unbindFromSources(target, queue)) leaving.push(source)
     target.removeQueue(queue.record, 'deleted')
   }
+}
+
+/**
+ * Removes the bindings to `destination`, and returns the auto-delete exchanges that have lost their last binding. No
+ * exchange is returned by two calls, because it has no further binding to lose.
+ */
+function unbindFromSources(target: Change, destination: RouteTarget): ReadonlySet<ExchangeNode> {
+  const unused = new Set<ExchangeNode>()
+  for (const { source } of target.removeInbound(destination)) if (isAutoDeletable(source)) unused.add(source)
+  return unused
 }
 
 function internalQueue(state: MetadataState, exchange: ExchangeRecord): QueueNode | undefined {
@@ -113,7 +119,7 @@ function internalQueue(state: MetadataState, exchange: ExchangeRecord): QueueNod
 
 /** Removes the bindings to a queue that is about to be deleted. */
 export function removeInbound(target: Change, queue: QueueNode): void {
-  if (queue.isBound) for (const binding of queue.inbound.values()) removeBinding(target, binding)
+  if (queue.isBound) for (const source of unbindFromSources(target, queue)) removeExchange(target, source)
 }
 
 /** The broker interprets the entries of these queues, so no exchange may add any. */
@@ -128,7 +134,7 @@ function concernsDefaultExchange(command: Bind | Unbind): boolean {
 
 /** Checked only after a binding was removed, so an auto-delete exchange that never had one stays. */
 function isAutoDeletable(exchange: ExchangeNode): boolean {
-  return exchange.record.autoDelete && exchange.outbound === 0
+  return exchange.record.autoDelete && exchange.outbound.size === 0
 }
 
 /** RabbitMQ's rule: only classic queues can be bound, and only with an empty key. */

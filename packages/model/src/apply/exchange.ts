@@ -85,7 +85,7 @@ export function decideDeleteExchange(state: MetadataState, command: DeleteExchan
   if (topology === undefined) return refuse({ kind: 'noSuchVhost', vhost })
   const exchange = topology.exchanges.get(name)
   if (exchange === undefined) return keep()
-  if (command.ifUnused && exchange.outbound > 0) return refuse({ kind: 'inUse', entity: 'exchange', name, vhost })
+  if (command.ifUnused && exchange.outbound.size > 0) return refuse({ kind: 'inUse', entity: 'exchange', name, vhost })
   return change((target) => removeExchange(target, exchange))
 }
 

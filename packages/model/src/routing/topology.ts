@@ -123,6 +123,8 @@ export class VhostTopology {
       const renamed = new BindingNode({ ...binding.record, destination: node.destination }, source, node)
       source.matcher.remove(binding)
       source.matcher.add(renamed)
+      source.outbound.delete(binding)
+      source.outbound.add(renamed)
       node.inbound.set(renamed)
     }
   }
@@ -151,7 +153,7 @@ export class VhostTopology {
     }
     const node = new BindingNode(record, source, target)
     target.inbound.set(node)
-    source.outbound += 1
+    source.outbound.add(node)
     if (source.matcher instanceof SubscriptionMatcher && source.record.type === 'direct' && hasPartitionOrder(node))
       source.matcher = new SuperStreamMatcher(false, source.matcher, this.#featureFlags)
     source.matcher.add(node)
@@ -162,7 +164,7 @@ export class VhostTopology {
 
   removeBinding(node: BindingNode): void {
     node.target.inbound.delete(node)
-    node.source.outbound -= 1
+    node.source.outbound.delete(node)
     node.source.matcher.remove(node)
     if (node.target.kind === 'exchange') node.source.exchangeTargets -= 1
     this.#version = this.#nextNumber()
@@ -170,18 +172,36 @@ export class VhostTopology {
 
   /** Removes and returns all bindings from the exchange. Replacing the matcher is faster than emptying it. */
   removeOutbound(source: ExchangeNode): readonly BindingNode[] {
-    const bindings = source.matcher.bindings()
-    const mayCountSubscriptions = this.subscriptions.size > 0
+    const bindings = source.outbound.takeAll()
+    for (const binding of bindings) binding.target.inbound.delete(binding)
+    this.#replaceMatcher(source)
+    return bindings
+  }
+
+  /** Removes and returns all bindings to the queue or exchange, in order of creation. */
+  removeInbound(target: RouteTarget): readonly BindingNode[] {
+    const bindings = target.inbound.takeAll()
     for (const binding of bindings) {
-      binding.target.inbound.delete(binding)
-      if (mayCountSubscriptions) source.matcher.remove(binding)
+      binding.source.outbound.delete(binding)
+      if (target.kind === 'exchange') binding.source.exchangeTargets -= 1
     }
 
-    source.matcher = this.#createMatcher(source.record)
-    source.outbound = 0
-    source.exchangeTargets = 0
+    const emptied = new Set<ExchangeNode>()
+    for (const binding of bindings) {
+      if (binding.source.outbound.size === 0) emptied.add(binding.source)
+      else binding.source.matcher.remove(binding)
+    }
+    for (const source of emptied) this.#replaceMatcher(source)
+
     this.#version = this.#nextNumber()
     return bindings
+  }
+
+  #replaceMatcher(source: ExchangeNode): void {
+    source.matcher.discard?.()
+    source.matcher = this.#createMatcher(source.record)
+    source.exchangeTargets = 0
+    this.#version = this.#nextNumber()
   }
 
   #nextNumber(): number {

@@ -33,7 +33,8 @@ export type MetadataEvent =
   | { readonly kind: 'exchangeChanged'; readonly exchange: ExchangeRecord; readonly before: ExchangeRecord }
   | { readonly kind: 'exchangeDeleted'; readonly exchange: ExchangeRecord }
   | { readonly kind: 'bound'; readonly binding: BindingRecord }
-  | { readonly kind: 'unbound'; readonly binding: BindingRecord }
+  /** One binding, or all bindings from or to an exchange or queue that is being deleted. */
+  | { readonly kind: 'unbound'; readonly bindings: readonly BindingRecord[] }
   | { readonly kind: 'vhostAdded'; readonly vhost: VhostRecord }
   /** The vhost's exchanges, queues and bindings are deleted too, without events of their own. */
   | { readonly kind: 'vhostDeleted'; readonly vhost: VhostRecord; readonly queues: readonly QueueName[] }

@@ -15,7 +15,7 @@ import {
 } from '../memory/definition-bytes.ts'
 import { CLUSTER_WIDE, replacementBytes } from '../memory/definition-totals.ts'
 import { type Policy, PolicyTable } from '../policies/policy-table.ts'
-import type { BindingNode, ExchangeNode } from '../routing/graph/node.ts'
+import type { BindingNode, ExchangeNode, RouteTarget } from '../routing/graph/node.ts'
 import { VhostTopology } from '../routing/topology.ts'
 import type { MetadataEvent, QueueDeletedReason } from '../schema/metadata-event.ts'
 import { withQuorum } from '../schema/quorum.ts'
@@ -126,7 +126,7 @@ export class Change {
 
   /** The exchange's bindings must have been removed. */
   removeExchange(node: ExchangeNode): void {
-    assert(node.inbound.size === 0 && node.outbound === 0, 'a deleted exchange has no bindings')
+    assert(node.inbound.size === 0 && node.outbound.size === 0, 'a deleted exchange has no bindings')
     this.#topology(node.record.vhost).removeExchange(node)
     this.state.totals.add(node.record.vhost, -exchangeBytes(node.record))
     this.#routed({ kind: 'exchangeDeleted', exchange: node.record })
@@ -188,11 +188,18 @@ export class Change {
 
   removeBinding(node: BindingNode): void {
     this.#topology(node.record.vhost).removeBinding(node)
-    this.#unbound(node.record)
+    this.#unbound([node])
   }
 
   removeOutbound(exchange: ExchangeNode): void {
-    for (const { record } of this.#topology(exchange.record.vhost).removeOutbound(exchange)) this.#unbound(record)
+    this.#unbound(this.#topology(exchange.record.vhost).removeOutbound(exchange))
+  }
+
+  /** Returns the removed bindings, in order of creation. */
+  removeInbound(target: RouteTarget): readonly BindingNode[] {
+    const removed = this.#topology(target.record.vhost).removeInbound(target)
+    this.#unbound(removed)
+    return removed
   }
 
   /** The caller must update the affected queues and exchanges. */
@@ -295,9 +302,15 @@ export class Change {
     return present(this.state.vhosts.get(vhost), 'the vhost exists')
   }
 
-  #unbound(binding: BindingRecord): void {
-    this.state.totals.add(binding.vhost, -bindingBytes(binding))
-    this.#routed({ kind: 'unbound', binding })
+  /** The bindings belong to one vhost. They share one event, because every listener examines each event. */
+  #unbound(removed: readonly BindingNode[]): void {
+    const [first] = removed
+    if (first === undefined) return
+
+    let bytes = 0
+    for (const { record } of removed) bytes += bindingBytes(record)
+    this.state.totals.add(first.record.vhost, -bytes)
+    this.#routed({ kind: 'unbound', bindings: removed.map(({ record }) => record) })
   }
 
   #routed(event: MetadataEvent): void {

@@ -32,12 +32,21 @@ interface Notification {
   readonly content: Buffer
 }
 
+/** Notifications that are encoded one by one, when the previous one has been published. */
+interface NotificationSeries {
+  readonly vhost: VhostName
+  readonly count: number
+  /** The memory that the series holds until its end. */
+  readonly bytes: number
+  encode(number: number): Omit<Notification, 'vhost'>
+}
+
 export class DeferredPublisher {
   readonly #options: DeferredPublisherOptions
   readonly #exchange: ExchangeName
   readonly #publisher: InternalPublisher
   readonly #queue: PublishQueue
-  #waiting: Notification[] = []
+  #waiting: (() => void)[] = []
   #waitingBytes = 0
   /** No entry for a vhost that has no notification waiting. */
   readonly #waitingBytesByVhost = new Map<string, number>()
@@ -52,18 +61,32 @@ export class DeferredPublisher {
 
   /** False, and counted as dropped, if a notification of this size would exceed the limit that `vhostCount` vhosts share. */
   admit(vhost: string, bytes: number, vhostCount: number): boolean {
-    if (this.#waitingBytes + bytes <= WAITING_BYTES_MAX) return true
-    const vhostBytes = this.#waitingBytesByVhost.get(vhost) ?? 0
-    if (vhostBytes + bytes <= WAITING_BYTES_MAX / vhostCount) return true
+    return this.admitSome(vhost, 1, bytes, vhostCount) === 1
+  }
 
-    this.#dropped += 1
-    return false
+  /** As `admit`, for `count` notifications of this size each. Returns the number of those that fit. */
+  admitSome(vhost: string, count: number, bytes: number, vhostCount: number): number {
+    const freeBytes = WAITING_BYTES_MAX - this.#waitingBytes
+    const freeShareBytes = WAITING_BYTES_MAX / vhostCount - (this.#waitingBytesByVhost.get(vhost) ?? 0)
+    const admitted = Math.min(count, Math.floor(Math.max(freeBytes, freeShareBytes, 0) / bytes))
+
+    this.#dropped += count - admitted
+    return admitted
   }
 
   publish(notification: Notification): void {
+    this.#wait(notification.vhost, notification.content.length, () => this.#send(notification))
+  }
+
+  /** The series must not be empty. The vhost's later notifications follow its last one. */
+  publishSeries(series: NotificationSeries): void {
+    this.#wait(series.vhost, series.bytes, () => this.#sendSeries(series))
+  }
+
+  #wait(vhost: VhostName, bytes: number, send: () => void): void {
     if (this.#waiting.length === 0) this.#options.timers.soon(() => this.#flush())
-    this.#waiting.push(notification)
-    this.#countWaiting(notification.vhost, notification.content.length)
+    this.#waiting.push(send)
+    this.#countWaiting(vhost, bytes)
   }
 
   #countWaiting(vhost: VhostName, change: number): void {
@@ -78,7 +101,7 @@ export class DeferredPublisher {
     this.#waiting = []
     const { log } = this.#options
     const exchange = this.#exchange
-    for (const notification of waiting) this.#send(notification)
+    for (const send of waiting) send()
     if (this.#dropped > 0) log.warn('notifications dropped: buffer limit reached', { exchange, count: this.#dropped })
     this.#dropped = 0
   }
@@ -91,5 +114,27 @@ export class DeferredPublisher {
       return false
     }
     this.#queue.add(vhost, step, IMMEDIATE_UNITS + copyUnits(content.length))
+  }
+
+  #sendSeries({ vhost, count, bytes, encode }: NotificationSeries): void {
+    const { scheduler } = this.#options.directory.publishing
+    let sentCount = 0
+    let publishPiece: (() => boolean) | undefined
+
+    const step = (): boolean => {
+      if (publishPiece === undefined) {
+        const { routingKey, content } = encode(sentCount)
+        scheduler.charge(WORK.event)
+        publishPiece = this.#publisher.unconfirmedStep({ vhost, exchange: this.#exchange, routingKey }, content)
+      }
+      if (publishPiece()) return true
+
+      publishPiece = undefined
+      sentCount += 1
+      if (sentCount < count) return true
+      this.#countWaiting(vhost, -bytes)
+      return false
+    }
+    this.#queue.add(vhost, step, IMMEDIATE_UNITS + WORK.event)
   }
 }

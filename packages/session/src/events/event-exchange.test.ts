@@ -75,3 +75,25 @@ test('a client on another node is reported from its login to its end', async () 
   ])
   expect(keys.slice(4).sort()).toEqual(['channel.closed', 'connection.closed', 'consumer.deleted'])
 })
+
+test('the events of the bindings of a deleted exchange are published in slices, before the later events', async () => {
+  const { cluster, events } = await watch('*.deleted')
+  const exchange = { vhost: '/', name: 'x', type: 'topic', durable: true, autoDelete: false, internal: false }
+  await cluster.commit({ kind: 'declareExchange', ...exchange, arguments: [] } as never)
+  const keys = Array.from({ length: 400 }, (_, number) => `key.${number}`)
+  const binding = { vhost: '/', source: 'x', destination: { kind: 'queue', name: 'events' }, arguments: [] }
+  for (const routingKey of keys) await cluster.commit({ kind: 'bind', ...binding, routingKey } as never)
+  await events()
+
+  const { scheduler } = cluster.node('a').broker.turn
+  let mostUnits = 0
+  scheduler.onTurnEnd = (units) => {
+    mostUnits = Math.max(mostUnits, units)
+  }
+  await cluster.commit({ kind: 'deleteExchange', vhost: '/', name: 'x', ifUnused: false } as never)
+  const reported = await events()
+
+  expect(reported.map(({ key, headers }) => headers['routing_key'] ?? key)).toEqual([...keys, 'exchange.deleted'])
+  expect(mostUnits).toBeGreaterThan(0)
+  expect(mostUnits).toBeLessThan(3 * scheduler.sliceUnits)
+})

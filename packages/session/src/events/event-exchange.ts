@@ -8,9 +8,9 @@ import type { LoginFact } from '@warren/auth'
 import type { ConnectionFacts, ConsumeOptions } from '@warren/broker'
 import { ByteWriter, encodeContent, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
 import type { Clock, NodeId, VhostName } from '@warren/kernel'
-import { EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER, type MetadataEvent } from '@warren/model'
+import { type BindingRecord, EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER, type MetadataEvent } from '@warren/model'
 import { DeferredPublisher, type DeferredPublisherOptions } from './deferred-publisher.ts'
-import { eventsOf } from './metadata-events.ts'
+import { bindingDeleted, eventsOf } from './metadata-events.ts'
 
 interface EventExchangeOptions extends DeferredPublisherOptions {
   readonly nodeId: NodeId
@@ -34,6 +34,8 @@ interface EventConsumer extends Pick<ConsumeOptions, 'noAck' | 'exclusive' | 'pr
 /** The smallest frame size that a client may negotiate. Headers cannot span frames. */
 const EVENT_BYTES_MAX = 4_096
 const NAME_BYTES_MAX = 255
+/** The record of a deleted binding, which stays in memory until its event is published. */
+const BINDING_RECORD_BYTES = 200
 const PERSISTENT = 2
 const NO_BODY = Buffer.alloc(0)
 
@@ -59,7 +61,8 @@ export class EventExchange {
     if ('exchange' in event && event.exchange.name === EVENT_EXCHANGE) this.readVhosts()
     if (event.kind === 'vhostDeleted') this.readVhosts()
     if (this.#vhosts.length === 0 || !this.#isReporter()) return
-    for (const [routingKey, headers] of eventsOf(event)) this.#publish(routingKey, headers)
+    if (event.kind === 'unbound') this.#publishUnbound(event.bindings)
+    else for (const [routingKey, headers] of eventsOf(event)) this.#publish(routingKey, headers)
   }
 
   connection(action: 'created' | 'closed', connection: { facts(): ConnectionFacts }): void {
@@ -140,12 +143,29 @@ export class EventExchange {
 
   #publish(routingKey: string, headers: PlainTable): void {
     for (const vhost of this.#vhosts) {
-      let content = this.#encode(routingKey, headers)
-      // A client must not be able to disconnect the consumers of events with oversized arguments or properties.
-      if (content.length > EVENT_BYTES_MAX) content = this.#encode(routingKey, withoutLargeValues(headers))
+      const content = this.#encodeWithinLimit(routingKey, headers)
       const isAdmitted = this.#publisher.admit(vhost, content.length, this.#vhosts.length)
       if (isAdmitted) this.#publisher.publish({ vhost, routingKey, content })
     }
+  }
+
+  /** A deleted exchange or queue may have had any number of bindings, so each event is encoded only in its turn. */
+  #publishUnbound(bindings: readonly BindingRecord[]): void {
+    const encode = (number: number) => {
+      const [routingKey, headers] = bindingDeleted(bindings[number] as BindingRecord) // number < count.
+      return { routingKey, content: this.#encodeWithinLimit(routingKey, headers) }
+    }
+
+    for (const vhost of this.#vhosts) {
+      const count = this.#publisher.admitSome(vhost, bindings.length, BINDING_RECORD_BYTES, this.#vhosts.length)
+      if (count > 0) this.#publisher.publishSeries({ vhost, count, bytes: count * BINDING_RECORD_BYTES, encode })
+    }
+  }
+
+  /** A client must not be able to disconnect the consumers of events with oversized arguments or properties. */
+  #encodeWithinLimit(routingKey: string, headers: PlainTable): Buffer {
+    const content = this.#encode(routingKey, headers)
+    return content.length > EVENT_BYTES_MAX ? this.#encode(routingKey, withoutLargeValues(headers)) : content
   }
 
   #encode(routingKey: string, headers: PlainTable): Buffer {

@@ -14,6 +14,7 @@ import {
 
 type BrokerEvent = readonly [routingKey: string, headers: PlainTable]
 
+/** Not for the event `unbound`, which stands for any number of events: see `bindingDeleted`. */
 export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
   switch (event.kind) {
     case 'queueDeclared':
@@ -38,8 +39,6 @@ export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
     }
     case 'bound':
       return [['binding.created', bindingHeaders(event.binding)]]
-    case 'unbound':
-      return [['binding.deleted', bindingHeaders(event.binding)]]
     case 'vhostAdded':
       return [['vhost.created', { ...event.vhost }]]
     case 'vhostDeleted':
@@ -68,6 +67,10 @@ export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
     default:
       return []
   }
+}
+
+export function bindingDeleted(binding: BindingRecord): BrokerEvent {
+  return ['binding.deleted', bindingHeaders(binding)]
 }
 
 const PERMISSION_KEYS = {

@@ -48,6 +48,14 @@ export class InboundBindings<Binding extends Inbound> {
     }
   }
 
+  /** Removes and returns all bindings. */
+  takeAll(): readonly Binding[] {
+    const all = [...this.values()]
+    this.#only = undefined
+    this.#byIdentity = undefined
+    return all
+  }
+
   delete(binding: Binding): void {
     if (this.#only === binding) this.#only = undefined
     else this.#byIdentity?.delete(binding.identity)

@@ -8,6 +8,7 @@ import type { NodeLife } from '../../history/node-life.ts'
 import type { BindingDestination, BindingRecord, ExchangeRecord, QueueRecord } from '../../schema/record.ts'
 import { bindingIdentity } from './binding-identity.ts'
 import { InboundBindings } from './inbound-bindings.ts'
+import { OutboundBindings } from './outbound-bindings.ts'
 import type { SlotList } from './slot-list.ts'
 
 /**
@@ -84,9 +85,8 @@ export class ExchangeNode {
   readonly inbound = new InboundBindings<BindingNode>()
   /** Contains the bindings whose source is this exchange. */
   matcher: Matcher
-  /** The number of bindings in `matcher`. */
-  outbound = 0
-  /** The number of those bindings that lead to exchanges. */
+  readonly outbound = new OutboundBindings<BindingNode>()
+  /** The number of outbound bindings that lead to exchanges. */
   exchangeTargets = 0
   /** Not replicated; see `Router.setLocalSubscriptions`. */
   localSubscriptions: { readonly filters: LocalFilters; readonly target: QueueNode } | undefined = undefined
@@ -110,6 +110,10 @@ export class BindingNode {
   readonly target: RouteTarget
   /** The binding's position in the matcher's SlotList. */
   slot = 0
+  /** Its position in `source.outbound`. */
+  outboundSlot = 0
+  /** Belongs to the matcher, which uses it to remove the binding without parsing its key again. */
+  place: unknown = undefined
   #identity: string | undefined = undefined
   constructor(record: BindingRecord, source: ExchangeNode, target: RouteTarget) {
     this.record = record
@@ -128,6 +132,8 @@ export class BindingNode {
 export interface Matcher {
   add(binding: BindingNode): void
   remove(binding: BindingNode): void
+  /** Called instead of `remove` for each binding when the matcher is replaced, if it keeps totals outside itself. */
+  discard?(): void
   /** Returns all bindings, in no particular order. */
   bindings(): readonly BindingNode[]
   /** Passes the target of each matching binding to the visitor, possibly more than once. */

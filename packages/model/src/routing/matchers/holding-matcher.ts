@@ -43,6 +43,10 @@ export class HoldingMatcher implements Matcher {
     this.#bindings.remove(binding)
   }
 
+  discard(): void {
+    this.#bindings.discard?.()
+  }
+
   bindings(): readonly BindingNode[] {
     return this.#bindings.bindings()
   }

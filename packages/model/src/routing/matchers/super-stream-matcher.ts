@@ -80,6 +80,10 @@ export class SuperStreamMatcher implements Matcher {
     this.#ordered = this.#distinct = undefined
   }
 
+  discard(): void {
+    this.#direct.discard?.()
+  }
+
   bindings(): readonly BindingNode[] {
     return this.#direct.bindings()
   }

@@ -91,13 +91,11 @@ export class TopicMatcher implements Matcher {
 
     if (node.bindings === undefined) node.bindings = new SlotList(binding)
     else node.bindings.add(binding)
+    binding.place = node
   }
 
   remove(binding: BindingNode): void {
-    const words = topicWords(binding.record.routingKey)
-    let node = this.#root
-    for (let at = 0; at < words.length; at += wordCount(node.label)) node = present(node.child(present(words[at])))
-
+    let node = binding.place as TrieNode // `add` has set it. Splits and merges keep the nodes that have bindings.
     const bindings = present(node.bindings)
     bindings.remove(binding)
     if (bindings.items.length > 0) return

@@ -1,4 +1,5 @@
 /** Matches an exchange's MQTT subscriptions by MQTT's rules, and leaves its other bindings to the exchange's type. */
+import { present } from '@warren/kernel'
 import type { BindingNode, Matcher, RouteVisitor } from '../graph/node.ts'
 import { SlotList } from '../graph/slot-list.ts'
 import { FilterIndex } from './filter-index.ts'
@@ -6,6 +7,8 @@ import { isExactSubscription, subscribedLevels } from './subscription-bindings.t
 
 /** A session's binding for such a filter only records that it is a member of the group, whose queue gets the messages. */
 const SHARE = '$share/'
+/** The `place` of the bindings that are not left to the exchange's type. */
+const AMONG_SUBSCRIPTIONS = Symbol('subscription')
 
 /** The heap memory of a subscription's binding, with its arguments, its identity and its place in the index. */
 export function subscriptionBindingBytes(filter: string): number {
@@ -14,12 +17,10 @@ export function subscriptionBindingBytes(filter: string): number {
 
 /** The MQTT subscriptions of one vhost. */
 export class SubscriptionTotals {
-  size = 0
   /** The number of persistent sessions by shared subscription, whose text is in the form of `mqttLevels`. */
   readonly members = new Map<string, number>()
 
-  count(filter: string, change: 1 | -1): void {
-    this.size += change
+  count(filter: string, change: number): void {
     if (!filter.startsWith(SHARE)) return
     const members = (this.members.get(filter) ?? 0) + change
     if (members === 0) this.members.delete(filter)
@@ -56,21 +57,26 @@ export class SubscriptionMatcher implements Matcher {
     const bindings = index.get(filter)
     if (bindings === undefined) index.set(filter, new SlotList(binding))
     else bindings.add(binding)
+    binding.place = AMONG_SUBSCRIPTIONS
     this.#totals.count(filter, 1)
   }
 
-  /** Looks the binding up, because its queue may have changed since `add`. */
   remove(binding: BindingNode): void {
-    const filter = this.#filters === undefined ? '' : subscribedLevels(binding.record)
-    const index = filter.startsWith(SHARE) ? this.#members : this.#filters
-    const bindings = index?.get(filter)
-    if (bindings?.items[binding.slot] !== binding) {
+    if (binding.place !== AMONG_SUBSCRIPTIONS) {
       this.#others.remove(binding)
       return
     }
+    const filter = subscribedLevels(binding.record)
+    const index = present(filter.startsWith(SHARE) ? this.#members : this.#filters)
+    const bindings = present(index.get(filter))
     bindings.remove(binding)
-    if (bindings.items.length === 0) index?.delete(filter)
+    if (bindings.items.length === 0) index.delete(filter)
     this.#totals.count(filter, -1)
+  }
+
+  discard(): void {
+    for (const { items } of this.#members?.values() ?? [])
+      this.#totals.count(subscribedLevels(present(items[0]).record), -items.length)
   }
 
   bindings(): readonly BindingNode[] {
