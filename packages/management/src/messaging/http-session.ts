@@ -26,6 +26,8 @@ import { badRequest, type HttpError, missing, notAuthorised, unavailable } from 
 
 const HTTP = { name: 'http', metricsLabel: 'http' }
 const SHORT_BYTES_MAX = 255
+/** A smaller message is copied, so that the pool can reuse its memory. */
+const PINNED_BYTES_MIN = 1_048_576
 /** The broker has its own deadlines for other nodes, but an alarm can block a publish indefinitely. */
 const RESPONSE_MS = 30_000
 const NO_TRAFFIC = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0, sendPending: 0 }
@@ -58,6 +60,7 @@ export class HttpSession {
   /** The sequence numbers of the publishes that were returned as unroutable. */
   readonly returned = new Set<number>()
   readonly #timers: Timers
+  readonly #broker: ServingBroker
   readonly #scheduler: Scheduler
   readonly #log: Log
   readonly #connection: ClientConnection
@@ -75,6 +78,7 @@ export class HttpSession {
     this.#log = log
     this.#timers = timers
     this.#scheduler = broker.turn.scheduler
+    this.#broker = broker
     this.#frameMax = Math.min(config.frameMax || FRAME_BYTES_DEFAULT, FRAME_BYTES_DEFAULT)
     const pause = (isPaused: boolean): void => {
       this.#isPaused = isPaused
@@ -139,6 +143,15 @@ export class HttpSession {
     if (table.length > this.#frameMax)
       throw new BrokerRefusal(400, `arguments exceed the limit of ${this.#frameMax} bytes`)
     return this.#call((done) => run(present(this.#channel, 'an open session has a channel'), done))
+  }
+
+  /**
+   * Returns the delivered content, which stays unchanged. A large one is pinned instead of copied. The pin is never
+   * removed, so the garbage collector frees the memory once the response has been sent (POOL-1).
+   */
+  keep(source: Buffer, start: number, end: number): Buffer {
+    if (end - start < PINNED_BYTES_MIN) return Buffer.from(source.subarray(start, end))
+    return this.#broker.directory.messageLog.buffers.hold(source, start, end)
   }
 
   /** Why the broker would refuse the content of this message; undefined if it would accept it. */

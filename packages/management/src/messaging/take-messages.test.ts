@@ -37,7 +37,9 @@ test('getting many messages from a local queue does not block the event loop', a
     await cluster.quiet()
     await nextTurn()
   }
-  expect((await taken).map(({ body }) => Number(body.toString()))).toEqual(Array.from({ length: COUNT }, (_, i) => i))
+  expect((await taken).map(({ bodyParts }) => Number(bodyParts.join('')))).toEqual(
+    Array.from({ length: COUNT }, (_, i) => i),
+  )
 })
 
 test('a batch that holds a message group cannot be settled once its node has lost the leader for too long', async () => {

@@ -3,10 +3,13 @@ import type { BrowsedPage } from '@warren/broker'
 import {
   type BasicProperties,
   contentExchange,
+  contentFramesEnd,
+  contentFrontEnd,
   contentRoutingKey,
-  contentWithFront,
-  copyBody,
+  FRAME_HEAD_BYTES,
+  FRAME_OVERHEAD_BYTES,
   readContentProperties,
+  readU32,
 } from '@warren/codec'
 import type { TakenAnswer, TakenBatch, TakenTags } from '@warren/operations'
 import type { HttpSession } from './http-session.ts'
@@ -25,7 +28,9 @@ export interface Received {
   readonly exchange: string
   readonly routingKey: string
   readonly properties: BasicProperties
-  readonly body: Buffer
+  /** The payloads of the body frames. */
+  readonly bodyParts: readonly Buffer[]
+  readonly bodyBytes: number
   /** The estimated memory of the message, with its properties. */
   readonly bytes: number
   /** The ready messages left in the queue; unknown for a message that was delivered to a consumer. */
@@ -53,8 +58,7 @@ export function getMessage(session: HttpSession, queue: string, noAck: boolean):
         return
       }
       const { front, source, contentStart: start, contentEnd: end, redelivered, remaining } = got
-      const content = front === undefined ? source.subarray(start, end) : contentWithFront(front, source, start, end)
-      done({ ...read(tag, redelivered, content, 0, content.length), remaining })
+      done({ ...read(tag, redelivered, session.keep(source, start, end), front), remaining })
     }),
   )
 }
@@ -75,7 +79,7 @@ export async function peekMessages(
       channel.browse(queue, from, max, done),
     )
     for (const { redelivered, content } of page.messages) {
-      const received = read(0, redelivered, content, 0, content.length)
+      const received = read(0, redelivered, content)
       messages.push(received)
       bytes += received.bytes
       if (!hold(received.bytes)) return messages
@@ -100,7 +104,7 @@ async function awaitMessages(session: HttpSession, options: TakeOptions): Promis
   let isCancelled = false
   const sink = {
     deliver(tag: number, redelivered: boolean, source: Buffer, start: number, end: number): void {
-      delivered.push(read(tag, redelivered, source, start, end))
+      delivered.push(read(tag, redelivered, session.keep(source, start, end)))
       session.notify()
     },
     cancelled(): void {
@@ -146,17 +150,32 @@ async function getMessages(
   return messages
 }
 
-function read(tag: number, redelivered: boolean, source: Buffer, start: number, end: number): Received {
-  const properties = readContentProperties(source, start)
+/** `content` must not change afterwards. `newFront` replaces its address and properties. */
+function read(tag: number, redelivered: boolean, content: Buffer, newFront?: Buffer): Received {
+  const front = newFront === undefined ? content : Buffer.from(newFront) // Decoded headers may be views of it.
+  const properties = readContentProperties(front, 0)
+  const bodyParts = bodyPartsOf(content)
   return {
     tag,
     redelivered,
-    exchange: contentExchange(source, start),
-    routingKey: contentRoutingKey(source, start),
+    exchange: contentExchange(front, 0),
+    routingKey: contentRoutingKey(front, 0),
     properties: properties.ok ? properties.value : {},
-    body: copyBody(source, start, end),
-    bytes: MESSAGE_BYTES + end - start,
+    bodyParts,
+    bodyBytes: bodyParts.reduce((bytes, { length }) => bytes + length, 0),
+    bytes: MESSAGE_BYTES + content.length,
   }
+}
+
+function bodyPartsOf(content: Buffer): readonly Buffer[] {
+  const parts: Buffer[] = []
+  const end = contentFramesEnd(content, content.length)
+  for (let frame = contentFrontEnd(content, 0); frame < end; ) {
+    const bytes = readU32(content, frame + FRAME_HEAD_BYTES - 4)
+    parts.push(content.subarray(frame + FRAME_HEAD_BYTES, frame + FRAME_HEAD_BYTES + bytes))
+    frame += bytes + FRAME_OVERHEAD_BYTES
+  }
+  return parts
 }
 
 export class UnackedBatch implements TakenBatch {

@@ -199,7 +199,9 @@ export interface AppControl {
   /** The vhosts that cause a shortage on this node. */
   vhostAlarms(): readonly RaisedVhostAlarm[]
   /** For opening sessions. Undefined while the node is paused. */
-  readonly servingBroker: Pick<Broker, 'connect' | 'services' | 'extension' | 'transactions' | 'turn'> | undefined
+  readonly servingBroker:
+    | Pick<Broker, 'connect' | 'services' | 'extension' | 'transactions' | 'turn' | 'directory'>
+    | undefined
   /**
    * For maintenance: closes client connections with 320 and refuses new ones until `openToClients`. Returns the number
    * closed.

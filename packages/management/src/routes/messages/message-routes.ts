@@ -13,14 +13,14 @@ import {
   routingProperties,
   stripLineBreaks,
 } from '@warren/model'
-import { exchangeName, propertiesJson, stringsIn, TAKEN_MAX } from '@warren/operations'
+import { exchangeName, nextSlice, stringsIn, TAKEN_MAX } from '@warren/operations'
 import { z } from 'zod'
 import { PROPERTIES, readProperties, shortString } from '../../endpoint/body-fields.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, parseInput, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
 import { requireResources } from '../../endpoint/permissions.ts'
 import { badRequest, HttpError, missing, unavailable } from '../../http/http-error.ts'
-import { json, list, type Reply } from '../../http/reply.ts'
+import { json, type Reply } from '../../http/reply.ts'
 import { isObject, type JsonObject, textOf } from '../../http/request-body.ts'
 import {
   asUser,
@@ -29,6 +29,7 @@ import {
   type HttpSession,
   openSession,
 } from '../../messaging/http-session.ts'
+import { messageList } from '../../messaging/message-json.ts'
 import { publishBatch } from '../../messaging/publish-batch.ts'
 import { getMessage, peekMessages, type Received, takeMessages, UnackedBatch } from '../../messaging/take-messages.ts'
 
@@ -106,24 +107,33 @@ export const MESSAGE_ROUTES: Resources = {
 
 /** The limit of the messages in one response. Further messages stay in the queue. */
 const RESPONSE_BYTES_MAX = 64 * 1024 ** 2
+/** All steps of a smaller publish together take a few milliseconds. */
+const LARGE_REQUEST_BYTES = 262_144
 const ALIVENESS_QUEUE = 'aliveness-test'
 const NOT_FOUND = 404
 const QUOTED_LENGTH_MAX = 100
 
 /** Publishes as mandatory and waits for the confirm, so that the response tells whether a queue has the message. */
 async function publish(call: Call, body: JsonObject): Promise<Reply> {
+  await pauseIfLarge(call)
   const message: ContentParts = {
     exchange: exchangeName(parameter(call, 'name')),
     routingKey: textOf(body['routing_key'], 'routing_key'),
     properties: readProperties(body['properties']),
     body: payload(body),
   }
+  await pauseIfLarge(call)
   const isRouted = await asUser(
     call,
     (session) => confirmed(session, message),
     ({ code, message: text }) => badRequest(`${code} ${text}`),
   )
   return json({ routed: isRouted })
+}
+
+/** Parsing a request, decoding its payloads and publishing them each take a step of their own. */
+async function pauseIfLarge({ raw }: Call): Promise<void> {
+  if (raw.length > LARGE_REQUEST_BYTES) await nextSlice()
 }
 
 function payload(body: JsonObject): Buffer {
@@ -173,7 +183,7 @@ async function getMessages(call: Call, body: JsonObject): Promise<Reply> {
         : take(session, call, wanted, String(mode)),
     ({ code, message: text }) => (code === NOT_FOUND ? missing(text) : badRequest(text)),
   )
-  return list(messages.map((message) => messageJson(message, encoding, truncate)))
+  return messageList(messages, { encoding, shownBytesMax: truncate })
 }
 
 /** Messages are requeued only after the last get, or each get would return the same message. */
@@ -197,22 +207,6 @@ async function take(session: HttpSession, call: Call, count: number, mode: strin
   return messages
 }
 
-function messageJson(message: Received, encoding: string, truncate: number): JsonObject {
-  const { properties, body, remaining } = message
-  const shown = body.subarray(0, truncate)
-  const isText = encoding === 'auto' && Buffer.from(shown.toString()).equals(shown)
-  return {
-    payload_bytes: body.length,
-    redelivered: message.redelivered,
-    exchange: message.exchange,
-    routing_key: message.routingKey,
-    ...(remaining === undefined ? {} : { message_count: remaining }),
-    properties: propertiesJson(properties),
-    payload: isText ? shown.toString() : shown.toString('base64'),
-    payload_encoding: isText ? 'string' : 'base64',
-  }
-}
-
 /** Sends one message through a dedicated queue, which is not deleted afterwards (RabbitMQ). */
 async function testAliveness(call: Call): Promise<Reply> {
   const message = { exchange: '', routingKey: ALIVENESS_QUEUE, properties: {}, body: Buffer.from('test_message') }
@@ -229,7 +223,9 @@ async function testAliveness(call: Call): Promise<Reply> {
 /** Every message is checked before the first is published. From then on the response has a result for each. */
 async function publishMessages(call: Call, { messages }: z.infer<typeof BATCH_BODY>): Promise<Reply> {
   const exchange = exchangeName(parameter(call, 'name'))
+  await pauseIfLarge(call)
   const outgoing = messages.map((message, at) => outgoingOf(exchange, message, at))
+  await pauseIfLarge(call)
   const routingKeys = outgoing.flatMap(routingKeysOf)
   await requireResources(call, () => [{ kind: 'publish', name: exchange, routingKeys }])
   const { fates, failure, limit } = await asUser(call, (session) => {
@@ -311,11 +307,13 @@ async function takeBatch(call: Call, body: z.infer<typeof TAKE_BODY>): Promise<R
       return json({ token: null, messages: [] })
     }
     const token = app.taken.add(node.name, new UnackedBatch(caller.user.name, session, messages), returnMs)
-    const shown = messages.map((message) => ({
-      tag: message.tag,
-      ...messageJson(message, 'auto', Number.POSITIVE_INFINITY),
-    }))
-    return json({ token, messages: shown })
+    return await messageList(messages, {
+      encoding: 'auto',
+      shownBytesMax: Number.POSITIVE_INFINITY,
+      showsTags: true,
+      before: `{"token":${JSON.stringify(token)},"messages":`,
+      after: '}',
+    })
   } catch (error) {
     session?.close()
     throw error instanceof BrokerRefusal ? definitionRefused(error) : error

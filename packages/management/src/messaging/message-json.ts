@@ -1,0 +1,97 @@
+/** Messages as JSON. A body may have hundreds of megabytes, so it is examined and encoded a part at a time. */
+import { StringDecoder } from 'node:string_decoder'
+import { stringifyJson } from '@warren/kernel'
+import { nextSlice, propertiesJson } from '@warren/operations'
+import type { Reply } from '../http/reply.ts'
+import type { Received } from './take-messages.ts'
+
+/** Validating this much UTF-8 takes about one slice. */
+const SLICE_BYTES = 262_144
+
+interface MessageListOptions {
+  /** `auto` shows a body as text if it is valid UTF-8. */
+  readonly encoding: 'auto' | 'base64'
+  /** The most bytes that are shown of each body. */
+  readonly shownBytesMax: number
+  readonly showsTags?: boolean
+  /** The JSON around the list. */
+  readonly before?: string
+  readonly after?: string
+}
+
+interface ShownMessage {
+  readonly message: Received
+  readonly parts: readonly Buffer[]
+  readonly isText: boolean
+}
+
+export async function messageList(messages: readonly Received[], options: MessageListOptions): Promise<Reply> {
+  const shown: ShownMessage[] = []
+  const validator = new TextValidator()
+  for (const message of messages) {
+    const parts = truncated(message.bodyParts, options.shownBytesMax)
+    shown.push({ message, parts, isText: options.encoding === 'auto' && (await validator.isText(parts)) })
+  }
+  return { kind: 'text', type: 'application/json', parts: listParts(shown, options) }
+}
+
+class TextValidator {
+  #sliceBytes = 0
+
+  async isText(parts: readonly Buffer[]): Promise<boolean> {
+    const decoder = new TextDecoder('utf-8', { fatal: true })
+    for (const [at, part] of parts.entries()) {
+      if (this.#sliceBytes >= SLICE_BYTES) {
+        this.#sliceBytes = 0
+        await nextSlice()
+      }
+      this.#sliceBytes += part.length
+
+      try {
+        decoder.decode(part, { stream: at < parts.length - 1 })
+      } catch {
+        return false // The decoder reports invalid input only by throwing.
+      }
+    }
+    return true
+  }
+}
+
+function truncated(parts: readonly Buffer[], bytesMax: number): readonly Buffer[] {
+  const shown: Buffer[] = []
+  let leftBytes = bytesMax
+  for (const part of parts) {
+    if (leftBytes > 0) shown.push(part.subarray(0, leftBytes))
+    leftBytes -= part.length
+  }
+  return shown
+}
+
+function* listParts(shown: readonly ShownMessage[], options: MessageListOptions): Generator<string> {
+  const { before = '', after = '', showsTags = false } = options
+  yield `${before}[`
+  for (const [at, each] of shown.entries()) {
+    if (at > 0) yield ','
+    yield* messageParts(each, showsTags)
+  }
+  yield `]${after}`
+}
+
+function* messageParts({ message, parts, isText }: ShownMessage, showsTag: boolean): Generator<string> {
+  const { tag, bodyBytes, redelivered, exchange, routingKey, remaining, properties } = message
+  const fields = stringifyJson({
+    ...(showsTag ? { tag } : {}),
+    payload_bytes: bodyBytes,
+    redelivered,
+    exchange,
+    routing_key: routingKey,
+    ...(remaining === undefined ? {} : { message_count: remaining }),
+    properties: propertiesJson(properties),
+  })
+  yield `${fields.slice(0, -'}'.length)},"payload":"`
+
+  // The decoder holds back the bytes of a character, or of a base64 group, that continues in the next part.
+  const decoder = new StringDecoder(isText ? 'utf8' : 'base64')
+  for (const part of parts) yield isText ? JSON.stringify(decoder.write(part)).slice(1, -1) : decoder.write(part)
+  yield `${decoder.end()}","payload_encoding":"${isText ? 'string' : 'base64'}"}`
+}
