@@ -17,6 +17,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   sizing: ['./sizing.ts', 'CPU time per message on each node, with local and forwarded clients, replicas and TLS'],
   backlog: ['./backlog.ts', 'memory, disk and start time with a large backlog'],
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
+  steps: ['./steps.ts', 'event loop delay while a large message is copied or encoded'],
   devices: ['./protocols/devices/main.ts', 'the cost of MQTT sessions beside Mosquitto; mass reconnects and failover'],
   transactional: ['./features/transactional.ts', 'transactions per second, and the memory of pending ones'],
   backup: ['./features/backup.ts', 'time, confirm latency and memory of a backup under load, and its restore'],

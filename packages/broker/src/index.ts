@@ -39,6 +39,7 @@ export { type MemoryUseFacts, NodeMemory, type Share } from './memory/node-memor
 export { VhostLeases } from './memory/vhost-leases.ts'
 export { type VhostUse, vhostUse } from './memory/vhost-use.ts'
 export { PendingParts } from './pending-parts.ts'
+export { BodyCopy } from './publishing/body-copy.ts'
 export { forwardedFrom } from './publishing/forwarded-message.ts'
 export type { OutgoingMessage, PublishingDependencies } from './publishing/internal-publisher.ts'
 export { BYTES_PER_TARGET_MAX, InternalPublisher, type Publication } from './publishing/internal-publisher.ts'

@@ -14,7 +14,7 @@ import type { Lease } from '../memory/lease.ts'
 /** A smaller message shares a page of the log, so the log cannot adopt its memory. */
 const LARGE_BYTES_MIN = 65_536
 /** Copying this much into new memory takes a few milliseconds. */
-const STEP_BYTES = 4_194_304
+export const COPY_STEP_BYTES = 4_194_304
 /** By how much the address and the headers may grow. A death adds a few hundred bytes. */
 const FRONT_GROWTH_BYTES = 4096
 
@@ -38,7 +38,7 @@ export class BodyCopy {
 
   /** Whether one copy of the body would take longer than a step. */
   static takesSteps({ contentStart, contentEnd }: Content): boolean {
-    return contentEnd - contentStart > STEP_BYTES
+    return contentEnd - contentStart > COPY_STEP_BYTES
   }
 
   /** `account` is that of the message's vhost. */
@@ -53,7 +53,7 @@ export class BodyCopy {
   /** Copies the next part, and returns whether the copy is complete. The message may move between two calls. */
   advance({ buffer, contentStart, contentEnd }: Content): boolean {
     const from = contentFrontEnd(buffer, contentStart) + this.#copiedBytes
-    const to = Math.min(from + STEP_BYTES, contentEnd)
+    const to = Math.min(from + COPY_STEP_BYTES, contentEnd)
     this.#copiedBytes += buffer.copy(this.#buffer, this.#bodyStart + this.#copiedBytes, from, to)
     return to === contentEnd
   }

@@ -8,7 +8,7 @@
  */
 
 import type { MetadataAccess } from '@warren/cluster'
-import { type FieldTable, mqttTopicOf } from '@warren/codec'
+import { contentFrontEnd, type FieldTable, mqttTopicOf } from '@warren/codec'
 import {
   type Clock,
   type ExchangeName,
@@ -25,6 +25,7 @@ import { INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord, WARREN_0_4 } from 
 import type { MessageLog } from '@warren/storage'
 import type { Account } from '../memory/account.ts'
 import { acceptedHeaders, routingSource, takeContent } from '../take-content.ts'
+import { COPY_STEP_BYTES } from './body-copy.ts'
 import type { Forwarded } from './forwarded-message.ts'
 import { type Dispatch, PublishWindow } from './publish-window.ts'
 import { RewriteBuffer } from './rewrite-buffer.ts'
@@ -198,8 +199,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
   #publishTo(targets: readonly QueueRecord[], message: Message, source: Buffer, start: number, end: number): void {
     const queues = wantedOf(targets, message)
     const publish = { message, left: queues.length, hasFailed: false }
-    const count =
-      queues.length > 1 ? Math.min(queues.length, partsPerSlice(this.#options.scheduler, end - start)) : queues.length
+    const count = this.#countSentAtOnce(queues, message, end - start)
     if (count < queues.length) this.#sendLater(publish, queues.slice(count), source, start, end)
 
     for (let i = 0; i < count; i += 1) {
@@ -207,6 +207,16 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
       this.#send(publish, record, this.#awaitAnswer(record), source, start, end)
     }
     if (queues.length === 0) message.ended(true)
+  }
+
+  /** The number of the queues that are sent the message in this call. */
+  #countSentAtOnce(queues: readonly QueueRecord[], { number }: Publication, bytes: number): number {
+    const { scheduler, keepsCopy } = this.#options
+    const [first] = queues
+    // A numbered message gets a new header, so not even its first queue can adopt its memory.
+    const isLargeCopy = number !== undefined && bytes > COPY_STEP_BYTES && first !== undefined && keepsCopy(first)
+    if (isLargeCopy) return 0
+    return queues.length > 1 ? Math.min(queues.length, partsPerSlice(scheduler, bytes)) : queues.length
   }
 
   /**
@@ -276,6 +286,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     const { messageLog, scheduler, keepsCopy } = this.#options
     const { buffers } = messageLog
     const { vhost } = queues[0] as QueueRecord // The caller passes at least one queue.
+    const { number } = publish.message
     const release = this.#window.reserve(PENDING_BYTES_MAX)
     const parts = new UnsentParts({
       parts: queues.map((record): UnsentPart => ({ record, isPipelined: this.#awaitAnswer(record) })),
@@ -284,7 +295,9 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
       scheduler,
       account: this.#options.account.ofVhost(present(queues[0], 'INTERNAL-1: a queue is left').vhost),
       keepsCopy,
-      send: ({ record, isPipelined }, content) => this.#send(publish, record, isPipelined, content, 0, content.length),
+      copyFront: number && this.#numberedFront(source, start, number),
+      send: ({ record, isPipelined }, content, isCopy) =>
+        this.#send(publish, record, isPipelined, content, 0, content.length, isCopy),
       sent: () => {
         this.#unsent.delete(vhost)
         release()
@@ -294,6 +307,14 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     this.#unsent.set(vhost, { publish, parts })
   }
 
+  /** A copy of the front of the content at `start`, with the sequence header. */
+  #numberedFront(source: Buffer, start: number, number: MessageNumber): Buffer {
+    this.#numbered ??= new RewriteBuffer(this.#options.timers)
+    const writer = this.#numbered.begin()
+    writeNumbered(source, start, contentFrontEnd(source, start), number, writer)
+    return writer.toBuffer()
+  }
+
   /** Counts a publish to the queue. Returns true if an earlier one has had no answer yet. */
   #awaitAnswer({ uid }: QueueRecord): boolean {
     const unconfirmed = this.#partCounts.get(uid) ?? 0
@@ -301,6 +322,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     return unconfirmed > 0
   }
 
+  /** `hasNumber`: the content of a numbered message already has its sequence header. */
   #send(
     publish: Publish<Message>,
     record: QueueRecord,
@@ -308,13 +330,14 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     source: Buffer,
     start: number,
     end: number,
+    hasNumber = false,
   ): void {
     const { publisherTo, streamPublisherTo } = this.#options
     const { number } = publish.message
     const toStream =
       number && streamPublisherTo(record, INTERNAL_PUBLISHERS.transactions + number.sender, number.sequence)
     const dispatch = toStream ?? publisherTo([record])
-    if (toStream === undefined) this.#prepareFor(record, publish.message, source, start, end)
+    if (toStream === undefined) this.#prepareFor(record, publish.message, source, start, end, hasNumber)
     else {
       takeContent(this.#message, source, start, end)
       this.#message.markAsCommitted() // QUOTA-2
@@ -326,17 +349,24 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
   }
 
   /** Points `#message` at the content, with the head that it needs in this queue. */
-  #prepareFor(queue: QueueRecord, publication: Publication, source: Buffer, start: number, end: number): void {
+  #prepareFor(
+    queue: QueueRecord,
+    publication: Publication,
+    source: Buffer,
+    start: number,
+    end: number,
+    hasNumber: boolean,
+  ): void {
     const { number, headers, ttlMs, ttlLeftMs, isDeadLetter, recentDeaths, hiddenKeys } = publication
     const message = this.#message
-    if (number === undefined) takeContent(message, source, start, end)
+    if (number === undefined || hasNumber) takeContent(message, source, start, end)
     else {
       this.#numbered ??= new RewriteBuffer(this.#options.timers)
       const writer = this.#numbered.begin()
       writeNumbered(source, start, end, number, writer)
       takeContent(message, writer.buffer, 0, writer.length)
-      message.markAsCommitted()
     }
+    if (number !== undefined) message.markAsCommitted()
     if (publication.isPersistent === true) message.persist() // PRESERVE-1
     if (ttlLeftMs !== undefined && ttlLeftMs < message.ttlMs) message.limitTo(ttlLeftMs)
     if (isDelayQueue(queue.name)) message.limitTo(this.#options.delayFor(headers ?? acceptedHeaders(source, start)))

@@ -26,7 +26,10 @@ interface UnsentPartsOptions {
   readonly account: Account
   readonly scheduler: Scheduler
   readonly keepsCopy: (queue: QueueRecord) => boolean
-  readonly send: (part: UnsentPart, content: Buffer) => void
+  /** Replaces the content's own front in a copy that is made in steps. */
+  readonly copyFront?: Buffer | undefined
+  /** `isCopy`: the content is such a copy. */
+  readonly send: (part: UnsentPart, content: Buffer, isCopy: boolean) => void
   /** Called once all parts are sent, unless they are abandoned. */
   readonly sent: () => void
 }
@@ -76,7 +79,7 @@ export class UnsentParts {
   }
 
   #sendSlice(): void {
-    const { parts, content, buffers, account, scheduler, keepsCopy } = this.#options
+    const { parts, content, buffers, account, scheduler, keepsCopy, copyFront } = this.#options
     const part = parts[this.#next]
     if (part === undefined || this.#isOver) return
     const whole = { buffer: content, contentStart: 0, contentEnd: content.length }
@@ -90,12 +93,12 @@ export class UnsentParts {
     scheduler.charge(scheduler.sliceUnits)
     if (!copy.advance(whole)) return
     this.#copy = undefined
-    this.#send(1, copy.withFront(content.subarray(0, contentFrontEnd(content, 0))))
+    this.#send(1, copy.withFront(copyFront ?? content.subarray(0, contentFrontEnd(content, 0))), true)
     copy.release()
   }
 
   /** A callback of the message may abandon the parts, or send the remaining ones, during this call. */
-  #send(count: number, content: Buffer): void {
+  #send(count: number, content: Buffer, isCopy = false): void {
     const { parts, buffers, send, sent } = this.#options
     if (this.#isOver) return
 
@@ -104,7 +107,7 @@ export class UnsentParts {
       const part = parts[this.#next]
       if (part === undefined) break
       this.#next += 1
-      send(part, content)
+      send(part, content, isCopy)
     }
     buffers.unpin(content)
 

@@ -4,6 +4,8 @@
  *
  * TARGET-1 One batch is in flight, and it begins with the oldest unconfirmed message, whose sequence is the floor.
  * TARGET-2 A batch ends at its first failure. A stream remembers only its highest sequence, so it must see no gap.
+ * TARGET-3 The body of a large message is copied in steps. No batch of the exchange begins meanwhile, because it would
+ * complete that copy at once (INTERNAL-1).
  */
 import type { FieldTable } from '@warren/codec'
 import { HEAD_REPLACES, headFlags, NO_TTL, type QueueUid } from '@warren/kernel'
@@ -31,6 +33,10 @@ export class ReleaseWriter {
     const { publishing } = stored.dependencies.directory
     this.#publisher = new InternalPublisher(publishing)
     this.#deadLetter = new RewriteBuffer(publishing.timers)
+  }
+
+  get isCopying(): boolean {
+    return this.#publisher.isSending(this.#stored.queue.record.vhost)
   }
 
   send(
@@ -118,11 +124,24 @@ export class TargetFeed {
 
   send(): void {
     if (this.#state !== 'idle' || this.isEmpty) return
+    if (this.#writer.isCopying) {
+      this.#sendLater() // TARGET-3
+      return
+    }
+
     const { metadata } = this.#stored.dependencies.metadata
     const record = metadata.queueByUid(this.#uid)
     if (record !== undefined) this.#sendBatch(record)
     else if (!metadata.mayBeDeclaredLater(this.#uid))
       for (const message of this.#waiting.splice(0)) this.#delivered(message)
+  }
+
+  #sendLater(): void {
+    this.#state = 'sending'
+    this.#stored.later(() => {
+      this.#state = 'idle'
+      this.send()
+    })
   }
 
   #sendBatch(record: QueueRecord): void {

@@ -3,7 +3,7 @@
  * a queue may be in the middle of a delivery. Those for many queues go out in slices. A queue that is unavailable misses
  * them.
  */
-import { InternalPublisher, PublishQueue, type QueueDirectory } from '@warren/broker'
+import { BodyCopy, InternalPublisher, PublishQueue, type QueueDirectory } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { copyUnits, type ExchangeName, type Log, type Timers, type VhostName, WORK } from '@warren/kernel'
 
@@ -78,6 +78,16 @@ export class DeferredPublisher {
     this.#wait(notification.vhost, notification.content.length, () => this.#send(notification))
   }
 
+  /**
+   * As `publish`, for a notification whose content ends before its body frames. These are copied from `original` in
+   * steps, which is needed only during the call.
+   */
+  publishLarge(front: Notification, { buffer, contentStart, contentEnd }: Parameters<BodyCopy['advance']>[0]): void {
+    const { buffers } = this.#options.directory.publishing.messageLog
+    const original = buffers.hold(buffer, contentStart, contentEnd)
+    this.#wait(front.vhost, original.length, () => this.#sendLarge(front, original))
+  }
+
   /** The series must not be empty. The vhost's later notifications follow its last one. */
   publishSeries(series: NotificationSeries): void {
     this.#wait(series.vhost, series.bytes, () => this.#sendSeries(series))
@@ -114,6 +124,29 @@ export class DeferredPublisher {
       return false
     }
     this.#queue.add(vhost, step, IMMEDIATE_UNITS + copyUnits(content.length))
+  }
+
+  #sendLarge({ vhost, routingKey, content: front }: Notification, original: Buffer): void {
+    const { scheduler, messageLog, account } = this.#options.directory.publishing
+    const whole = { buffer: original, contentStart: 0, contentEnd: original.length }
+    let copy: BodyCopy | undefined
+    let publishPiece: (() => boolean) | undefined
+
+    this.#queue.add(vhost, () => {
+      copy ??= new BodyCopy(messageLog.buffers, account.ofVhost(vhost), whole)
+      if (publishPiece === undefined) {
+        scheduler.charge(scheduler.sliceUnits)
+        if (!copy.advance(whole)) return true
+        const address = { vhost, exchange: this.#exchange, routingKey }
+        publishPiece = this.#publisher.unconfirmedStep(address, copy.withFront(front))
+      }
+      if (publishPiece()) return true
+
+      copy.release()
+      messageLog.buffers.unpin(original)
+      this.#countWaiting(vhost, -original.length)
+      return false
+    })
   }
 
   #sendSeries({ vhost, count, bytes, encode }: NotificationSeries): void {

@@ -1,6 +1,6 @@
 import { tableLookup } from '@warren/codec'
 import { TRACING } from '@warren/model'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf, type Received } from '../../../amqp/test-support/test-client.ts'
 
@@ -26,7 +26,7 @@ async function traced() {
   await client.declareQueue(1, 'q')
   await cluster.commit({ kind: 'setParameter', ...TRACE, value: 'true' })
   const traces = async () => (await watcher.all()).map(keyAndQueues)
-  return { cluster, client, traces }
+  return { cluster, client, watcher, traces }
 }
 
 test('on every node what is published and delivered in a traced vhost is copied, but for traces', async () => {
@@ -43,6 +43,20 @@ test('nothing is copied once tracing is off', async () => {
   await cluster.commit({ kind: 'clearParameter', ...TRACE })
   client.publish(1, 'q', 'one')
   expect(await traces()).toEqual([])
+})
+
+test('the trace of a large message has its body, and precedes the later traces', async () => {
+  const { cluster, client, watcher } = await traced()
+  const body = Buffer.alloc(5_000_000, 'eleven byte')
+  const takeAdoptable = vi.spyOn(cluster.node('b').messageLog.buffers, 'takeAdoptable')
+  client.publish(1, 'q', body)
+  client.publish(1, 'q', 'small')
+
+  const [large, small] = await watcher.all()
+  expect(large.body.equals(body)).toBe(true)
+  expect(small.body.toString()).toBe('small')
+  expect(takeAdoptable, 'for the message, and for the copy in steps').toHaveBeenCalledTimes(2)
+  expect(cluster.node('b').broker.memory.shares.copies.bytes).toBe(0)
 })
 
 function keyAndQueues({ method, properties }: Received): string {

@@ -2,16 +2,19 @@
  * Copies the publishes and deliveries of traced vhosts (RabbitMQ: Firehose Tracer). When it is off, it costs one field
  * read per message. Copies are published later in the turn, because a queue may be in the middle of a delivery.
  */
-import type { QueueHandle } from '@warren/broker'
-import { ByteWriter, contentExchange } from '@warren/codec'
+import { BodyCopy, type QueueHandle } from '@warren/broker'
+import { ByteWriter, contentExchange, contentFramesEnd, contentFrontEnd } from '@warren/codec'
 import type { VhostName } from '@warren/kernel'
 import { type MetadataEvent, TRACE_EXCHANGE, TRACING } from '@warren/model'
 import { DeferredPublisher, type DeferredPublisherOptions } from './deferred-publisher.ts'
-import { type Traced, type TracedStep, writeTrace } from './trace.ts'
+import { type Traced, type TracedStep, writeTraceFront } from './trace.ts'
 
 interface FirehoseOptions extends DeferredPublisherOptions {
   readonly nodeName: string
 }
+
+/** The usual size of the headers that a trace adds. */
+const TRACE_HEADERS_BYTES = 1_024
 
 export class Firehose {
   /** True if any vhost is traced. */
@@ -57,10 +60,18 @@ export class Firehose {
 
   #copy(by: Omit<Traced, 'node'>, step: TracedStep, source: Buffer, start: number, end: number): void {
     if (!this.#publisher.admit(by.vhost, end - start, this.#vhosts.size)) return
-    const writer = new ByteWriter(end - start + 1_024)
-    const routingKey = writeTrace(source, [start, end], { ...by, node: this.#options.nodeName }, step, writer)
-    const content = writer.buffer.subarray(0, writer.length)
-    this.#publisher.publish({ vhost: by.vhost as VhostName, routingKey, content }) // The vhost exists.
+    const vhost = by.vhost as VhostName // The vhost exists.
+    const original = { buffer: source, contentStart: start, contentEnd: contentFramesEnd(source, end) }
+    const isLarge = BodyCopy.takesSteps(original)
+    const writer = new ByteWriter(TRACE_HEADERS_BYTES + (isLarge ? 0 : end - start))
+    const routingKey = writeTraceFront(source, start, { ...by, node: this.#options.nodeName }, step, writer)
+    if (isLarge) {
+      this.#publisher.publishLarge({ vhost, routingKey, content: writer.view() }, original)
+      return
+    }
+
+    writer.range(source, contentFrontEnd(source, start), original.contentEnd)
+    this.#publisher.publish({ vhost, routingKey, content: writer.view() })
   }
 
   #read(): void {

@@ -3,15 +3,18 @@
 import {
   type BasicProperties,
   type ByteWriter,
+  contentBodyBytes,
   contentExchange,
+  contentHeaderOffset,
   contentRoutingKey,
-  copyBody,
   encodeContent,
   type FieldTable,
   type FieldValue,
+  FRAME_HEAD_BYTES,
   longstr,
   readContentProperties,
   tableLookup,
+  writeU64,
 } from '@warren/codec'
 import { TRACE_EXCHANGE } from '@warren/model'
 
@@ -29,10 +32,17 @@ export type TracedStep =
   | { readonly kind: 'publish'; readonly queues: readonly string[] }
   | { readonly kind: 'deliver'; readonly queue: string; readonly redelivered: boolean }
 
-/** Appends the trace of the content from `start` to `end` to `into`, and returns its routing key. */
-export function writeTrace(
+/** In a content header, the body size follows the class and the weight. */
+const BODY_SIZE_OFFSET = FRAME_HEAD_BYTES + 4
+const NO_BODY = Buffer.alloc(0)
+
+/**
+ * Writes the trace of the content at `start` to the empty `into`, up to its body frames, which are those of the content.
+ * Returns its routing key.
+ */
+export function writeTraceFront(
   source: Buffer,
-  [start, end]: readonly [number, number],
+  start: number,
   traced: Traced,
   step: TracedStep,
   into: ByteWriter,
@@ -53,10 +63,10 @@ export function writeTrace(
     { name: 'user', value: longstr(traced.user) },
     ...(step.kind === 'publish' ? [{ name: 'routed_queues', value: texts(step.queues) }] : []),
   ]
-  const routingKey = step.kind === 'publish' ? `publish.${exchange}` : `deliver.${step.queue}`
-  const body = copyBody(source, start, end)
-  encodeContent({ exchange: TRACE_EXCHANGE, routingKey: short(routingKey), properties: { headers }, body }, into)
-  return short(routingKey)
+  const routingKey = short(step.kind === 'publish' ? `publish.${exchange}` : `deliver.${step.queue}`)
+  encodeContent({ exchange: TRACE_EXCHANGE, routingKey, properties: { headers }, body: NO_BODY }, into)
+  writeU64(into.buffer, contentHeaderOffset(into.buffer, 0) + BODY_SIZE_OFFSET, contentBodyBytes(source, start))
+  return routingKey
 }
 
 /** The properties under their protocol names, in reverse order as in RabbitMQ. */

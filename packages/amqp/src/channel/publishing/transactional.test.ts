@@ -66,6 +66,25 @@ test('retain-dropped keeps an unroutable committed message for its time', async 
   }
 })
 
+test('a large message is copied in steps for each target, and stays in order (TARGET-3)', async () => {
+  const { cluster, client, prepare, decide, drain } = await open()
+  await client.call(1, bindOf('dead', 'tx', 'orders.*'))
+  const bodies = ['before', 'eleven byte'.repeat(400_000), 'after']
+  for (const body of bodies) await prepare('t', body)
+  const take = vi.spyOn(cluster.node().messageLog.buffers, 'take')
+  await decide('t', 'commit')
+
+  expect(
+    take.mock.calls.filter(([bytes]) => bytes > 4_000_000),
+    'copies in one step',
+  ).toEqual([])
+  for (const queue of ['q', 'dead']) {
+    const released = await drain(queue)
+    expect(released.map(({ body }) => bodies.indexOf(body))).toEqual([0, 1, 2])
+    expect(released[1].headers['x-transaction-sequence']).toMatch(/^\S+ \d+ \d+$/)
+  }
+})
+
 test('a commit routes the messages of its id in order, and a rollback discards them', async () => {
   const { prepare, decide, bodies } = await open()
   for (const body of ['a1', 'b1', 'a2']) expect(await prepare(body[0], body)).toBe('ack')
