@@ -1,5 +1,5 @@
 /**
- * Joins the frames of one message. If its body is a large binary or string, that goes into a `LargeBody` as it arrives,
+ * Joins the frames of one message. If its body is one large section, that goes into a `LargeBody` as it arrives,
  * and the message remains with an empty value in its place. Any other message is joined as it is.
  */
 import { Descriptor, FormatCode, Reader } from '@warren/amqp10-codec'
@@ -12,10 +12,18 @@ const LARGE_BYTES_MIN = 262_144
 const TRUSTED_SHARE = 1 / 16
 /** A format code and a size of 32 bits. */
 const VALUE_HEAD_BYTES = 5
-const VALUE_CODES: readonly number[] = [FormatCode.BINARY32, FormatCode.STRING32, FormatCode.SYMBOL32]
+/** The broker does not read the elements of a body, so a compound value with a size of 0 is an empty value too. */
+const VALUE_CODES: readonly number[] = [
+  FormatCode.BINARY32,
+  FormatCode.STRING32,
+  FormatCode.SYMBOL32,
+  FormatCode.LIST32,
+  FormatCode.MAP32,
+  FormatCode.ARRAY32,
+]
 
 interface BodyPlace {
-  /** Where the stored body begins: at the payload of a data section, and at the descriptor of a value section. */
+  /** Where the stored body begins: at the payload of a data section, and at the descriptor of any other section. */
   readonly start: number
   readonly payloadStart: number
   readonly bytes: number
@@ -89,7 +97,7 @@ export class IncomingMessage {
   }
 }
 
-/** Undefined unless the sections so far are in order, and the body begins with a binary or a string of 32-bit size. */
+/** Undefined unless the sections so far are in order, and the body begins with a value that has a 32-bit size. */
 function findBody(message: Buffer): BodyPlace | undefined {
   const reader = new Reader().reset(message)
   for (let previous = Descriptor.HEADER - 1; ; ) {
@@ -109,7 +117,8 @@ function placeOf(message: Buffer, code: number, section: number, value: number):
   const payloadBytes = readU32(message, value + 1)
   if (code === Descriptor.DATA && format === FormatCode.BINARY32)
     return { start: payloadStart, payloadStart, bytes: payloadBytes }
-  if (code === Descriptor.AMQP_VALUE && VALUE_CODES.includes(format))
+  const isStoredEncoded = code === Descriptor.AMQP_VALUE || code === Descriptor.AMQP_SEQUENCE
+  if (isStoredEncoded && VALUE_CODES.includes(format))
     return { start: section, payloadStart, bytes: payloadStart - section + payloadBytes }
   return undefined
 }
