@@ -81,6 +81,12 @@ export class DeliveryReach {
     return index <= (this.#reached[Math.min(priority, this.#reached.length - 1)] as number)
   }
 
+  /** Returns `covers` for the present watermarks, which a later change of the priorities does not affect. */
+  presentCover(): (index: number, priority: number) => boolean {
+    const reached = this.#reached.slice()
+    return (index, priority) => index <= (reached[Math.min(priority, reached.length - 1)] as number)
+  }
+
   /** Returns the number of indexes between the watermark and the limit. */
   left(priority: number): number {
     return (this.#limits[priority] as number) - (this.#reached[priority] as number)

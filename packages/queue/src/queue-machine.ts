@@ -39,7 +39,7 @@ import { ReturnableMessages } from './lifecycle/returnable-messages.ts'
 import { Returns, TOO_OFTEN } from './lifecycle/returns.ts'
 import { StoredMessages } from './lifecycle/stored-messages.ts'
 import { UnloadedMessages } from './lifecycle/unloaded-messages.ts'
-import { MessageFeed } from './messages/message-feed.ts'
+import type { MessageFeed } from './messages/message-feed.ts'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta } from './messages/message-meta.ts'
 import { ALL_HERE, type MessageContents } from './messages/message-table.ts'
 import { ArrivalOrder } from './order/arrival-order.ts'
@@ -47,7 +47,6 @@ import { NO_GROUP } from './order/group-lines.ts'
 import type { GroupOrder } from './order/group-order.ts'
 import { NO_DEADLINE } from './order/message-ring.ts'
 import { adoptFromOrder, chooseOrder, moveAtOnce, type OrderOptions, type PriorityOf } from './order/order-choice.ts'
-import { OrderSource } from './order/order-source.ts'
 import type { ReadyOrder } from './order/ready-order.ts'
 import {
   type MachineOutcome,
@@ -89,6 +88,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   #lastIndex = 0
   #lastLoggedIndex = 0
   #adoptedIndex = 0
+  /** Set by a reorder. It overrides the priorities that `adopt` is given, which are those of an earlier order. */
+  #priorityOf: PriorityOf | undefined = undefined
   /**
    * QUEUE-6: every message up to `#offered` has been offered to all consumers. Those up to `#offeredNext` count as
    *     offered after the next `pump`.
@@ -224,17 +225,18 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   /** Switches to another delivery order. Ready messages beyond `loadedMax` may become unloaded (QUEUE-12). */
   reorder(options: OrderOptions, priorityOf: PriorityOf, loadedMax = Number.POSITIVE_INFINITY): void {
     const { groups, levels, ready } = chooseOrder(options, this.#contents)
-    this.stored.load()
+    this.#priorityOf = priorityOf
     if (!moveAtOnce(this.#ready, ready, options.hasHighPriorities === true)) {
-      const adoptAll = adoptFromOrder(this.#ready, priorityOf, this)
       this.#adoptedIndex = 0
-      this.inherit(new MessageFeed(new OrderSource(this.#ready)), this.lastIndex, adoptAll)
+      this.stored.unload(adoptFromOrder(this.#ready, this))
     }
+    this.stored.unloaded?.reorderPublished(priorityOf, this.#lastIndex)
     this.#succession.isSettling = options.singleActiveConsumer || (this.groups !== undefined && groups === undefined)
     this.#setOrder(ready, groups)
     this.stored.load(loadedMax)
-    this.#unacked.reorder(priorityOf, groups)
-    this.delayed.reorder(groups, priorityOf)
+    this.#unacked.reorder(priorityOf, this.#lastIndex)
+    if (groups !== undefined) this.#unacked.markOutIn(groups)
+    this.delayed.reorder(groups, priorityOf, this.lastIndex)
     this.reach.reshape(levels)
     this.#roster.setSingleActive(options.singleActiveConsumer, options.isQuorum === true)
   }
@@ -257,7 +259,8 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /** Adds an inherited message. Call in index order. `meta` carries the redelivered flag. */
-  adopt(index: LogIndex, position: Position, meta: number, priority = 0, deadlineMs = NO_DEADLINE): void {
+  adopt(index: LogIndex, position: Position, meta: number, givenPriority = 0, deadlineMs = NO_DEADLINE): void {
+    const priority = this.#priorityOf?.(position) ?? givenPriority
     if ((meta & MESSAGE_LOGGED) !== 0 && index > this.#lastLoggedIndex) this.#lastLoggedIndex = index
     if (this.stored.unloaded?.isLoadingAlone === true) {
       this.#ready.giveBack(index, position, meta, priority, deadlineMs)

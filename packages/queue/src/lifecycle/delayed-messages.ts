@@ -89,8 +89,9 @@ export class DelayedMessages {
   }
 
   /** See `ReturnableMessages.reorder`. */
-  reorder(groups: GroupOrder | undefined, priorityOf: PriorityOf): void {
-    this.#tables?.messages.reorder(priorityOf, groups)
+  reorder(groups: GroupOrder | undefined, priorityOf: PriorityOf, lastIndex: LogIndex): void {
+    this.#tables?.messages.reorder(priorityOf, lastIndex)
+    if (groups !== undefined) this.#tables?.messages.markOutIn(groups)
   }
 
   /** The table of the messages has been emptied, so no delay may end. */

@@ -9,6 +9,9 @@ export class ReturnableMessages {
   readonly table = new MessageTable()
   /** Deadline and priority, only for messages that have either. Empty in a plain queue. */
   readonly #facts = new PositionTable()
+  /** The priorities in `#facts` up to this index are those of an earlier order. */
+  #reorderedUpTo = 0
+  #priorityOf: PriorityOf | undefined = undefined
   /** The message that `take` found. */
   takenPriority = 0
   takenDeadlineMs = NO_DEADLINE
@@ -24,19 +27,20 @@ export class ReturnableMessages {
     const hasFacts = this.#facts.size > 0 && this.#facts.take(index)
     this.takenPriority = hasFacts ? this.#facts.takenMeta : 0
     this.takenDeadlineMs = hasFacts ? this.#facts.takenPosition : NO_DEADLINE
+    if (index <= this.#reorderedUpTo) this.takenPriority = this.#priorityOf?.(this.table.takenPosition) ?? 0
     return true
   }
 
-  /**
-   * Recomputes the priorities after the queue's order changed. Each message blocks its group until it is settled or
-   * requeued. O(n log n).
-   */
-  reorder(priorityOf: PriorityOf, groups: GroupOrder | undefined): void {
-    for (const index of this.table.sortedIndexes()) {
-      this.take(index)
-      const { takenPosition: position, takenMeta: meta } = this.table
-      this.add(index, position, meta, priorityOf(position), this.takenDeadlineMs)
-      groups?.markOut(index, position)
-    }
+  /** The queue's order has changed. O(1): `take` reads the priority again for the messages up to `lastIndex`. */
+  reorder(priorityOf: PriorityOf, lastIndex: number): void {
+    this.#priorityOf = priorityOf
+    this.#reorderedUpTo = this.table.size === 0 ? 0 : lastIndex
+  }
+
+  /** The queue has new groups. Each message blocks its group until it is settled or requeued. O(n). */
+  markOutIn(groups: GroupOrder): void {
+    this.table.forEach((index, position) => {
+      groups.markOut(index, position)
+    })
   }
 }

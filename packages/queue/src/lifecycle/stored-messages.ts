@@ -1,5 +1,5 @@
 /** A view of all messages of a queue, in every state, for replication, the log and message browsing. */
-import type { LogIndex, Position } from '@warren/kernel'
+import type { LogIndex, Position, PositionBatch } from '@warren/kernel'
 import { mergeFeeds } from '../messages/merged-feeds.ts'
 import { MessageFeed } from '../messages/message-feed.ts'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
@@ -20,7 +20,7 @@ import type { ReadyOrder } from '../order/ready-order.ts'
 import type { DelayedMessages } from './delayed-messages.ts'
 import type { Endings } from './endings.ts'
 import type { ReturnableMessages } from './returnable-messages.ts'
-import type { UnloadedMessages } from './unloaded-messages.ts'
+import { UnloadedMessages } from './unloaded-messages.ts'
 
 /** `leaving`: ended and being dead-lettered. `delayed`: requeued and waiting for its retry delay. */
 type StoredState = 'ready' | 'unacked' | 'leaving' | 'delayed'
@@ -70,6 +70,13 @@ export class StoredMessages {
     const count = this.unloaded?.load(max, this.ready) ?? 0
     if (this.unloaded?.size === 0) this.unloaded = undefined
     return count
+  }
+
+  /** Makes the messages of `ready` unloaded. The caller must replace `ready` by the order to which `adoptAll` adds. */
+  unload(adoptAll: (batch: PositionBatch) => void): void {
+    const { ready, unloaded } = this
+    if (unloaded !== undefined) unloaded.takeBack(ready, adoptAll)
+    else if (ready.size > 0) this.unloaded = new UnloadedMessages(new MessageFeed(new OrderSource(ready)), adoptAll)
   }
 
   /** Takes a ready message out of the order, loaded or not, and sets the order's `taken` fields. */

@@ -32,7 +32,7 @@ function open() {
 }
 
 const STEP = fc.record({
-  kind: fc.constantFrom('load', 'publish', 'pull', 'ack', 'requeue', 'lose', 'delay'),
+  kind: fc.constantFrom('load', 'publish', 'pull', 'ack', 'requeue', 'lose', 'delay', 'reorder'),
   index: fc.integer({ min: 1, max: COUNT + 3 }),
 })
 
@@ -48,6 +48,8 @@ test('a reorder in slices has the result of one in a single step (UNLOADED-1, UN
           const index = step.index as LogIndex
           if (step.kind === 'load') machine.stored.load(2)
           else if (step.kind === 'publish') publish()
+          else if (step.kind === 'reorder')
+            machine.reorder({ singleActiveConsumer: false, ...ORDERS[index % ORDERS.length] }, priorityOf, loadedMax)
           else if (step.kind === 'pull') machine.pull(index)
           else if (step.kind === 'lose') machine.lose(index)
           else if (step.kind === 'delay') machine.restoreDelay(index, 50, 0)
@@ -67,7 +69,28 @@ test('a reorder in slices has the result of one in a single step (UNLOADED-1, UN
       expect(sliced).toEqual(atOnce)
     },
   )
-  fc.assert(property, { numRuns: 40 })
+  fc.assert(property, { numRuns: 100 })
+})
+
+test('a reorder reads the priority of no unacked message until it is requeued, and loads only one slice', () => {
+  const { machine } = open()
+  const read: number[] = []
+  const countingPriorityOf = (position: number): number => {
+    read.push(position)
+    return priorityOf(position)
+  }
+  machine.reorder({ singleActiveConsumer: false, priorityMax: 9 }, countingPriorityOf, 2)
+  machine.reorder({ singleActiveConsumer: false, priorityMax: 5 }, countingPriorityOf, 2)
+  expect(read).toHaveLength(4)
+})
+
+test('an unacked message is requeued with its priority in the new order', () => {
+  const machine = new QueueMachine({ host: { returned() {} }, singleActiveConsumer: false })
+  for (const position of [3, 1, 4]) machine.enqueue(position as Position, 10, 0)
+  for (let i = 0; i < 3; i += 1) machine.get(0)
+  machine.reorder({ singleActiveConsumer: false, priorityMax: 9 }, (position) => position)
+  for (const index of [1, 2, 3]) machine.settle(index as LogIndex, 'return', 0)
+  expect([1, 2, 3].map(() => machine.get(0) && machine.gotPosition)).toEqual([4, 3, 1])
 })
 
 test('a purge that is under way at a reorder also drops the unloaded messages', () => {

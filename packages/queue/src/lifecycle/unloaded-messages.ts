@@ -8,16 +8,19 @@
  * UNLOADED-3 A message that is about to leave the order is loaded alone. It enters the order as a requeued message does.
  */
 import { NumberRing, type PositionBatch } from '@warren/kernel'
-import { MessageFeed } from '../messages/message-feed.ts'
+import { mergeFeeds } from '../messages/merged-feeds.ts'
+import { MessageFeed, part } from '../messages/message-feed.ts'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
 import { TableSource } from '../messages/table-source.ts'
 import { IndexRuns } from '../mirror/index-runs.ts'
+import type { PriorityOf } from '../order/order-choice.ts'
+import { OrderSource } from '../order/order-source.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
 import { ReturnableMessages } from './returnable-messages.ts'
 
 export class UnloadedMessages {
-  readonly #inherited: MessageFeed
-  readonly #adopt: (batch: PositionBatch) => void
+  #inherited: MessageFeed
+  #adopt: (batch: PositionBatch) => void
   readonly #published = new ReturnableMessages()
   readonly #publishedOrder = new NumberRing()
   /** All messages up to this index have been loaded. */
@@ -91,6 +94,37 @@ export class UnloadedMessages {
       })
       this.isLoadingAlone = false
     }
+  }
+
+  /**
+   * Makes the messages of the order `former` unloaded again, because the queue has a new order. `adoptFormer` adds a
+   * batch of them to that order.
+   */
+  takeBack(former: ReadyOrder, adoptFormer: (batch: PositionBatch) => void): void {
+    // UNLOADED-1. A published message that was loaded alone and requeued still has its place in `#publishedOrder`.
+    const early = this.#publishedOrder.size === 0 ? [] : former.near(this.#publishedOrder.at(0), false, former.size)
+    for (const index of early) {
+      former.pull(index)
+      this.#published.add(index, former.takenPosition, former.takenMeta, 0, former.takenDeadlineMs)
+    }
+
+    const adoptInherited = this.#adopt
+    this.#inherited = mergeFeeds([new MessageFeed(new OrderSource(former)), this.#inherited])
+    this.loadedIndex = 0
+    this.#adopt = (batch) => {
+      const isFormerAt = (place: number): boolean => former.has(batch.indexes[place] as number) // place < length.
+      for (let from = 0, to = 0; from < batch.indexes.length; from = to) {
+        const isFormer = isFormerAt(from)
+        while (to < batch.indexes.length && isFormerAt(to) === isFormer) to += 1
+        const adopt = isFormer ? adoptFormer : adoptInherited
+        adopt(part(batch, from, to))
+      }
+    }
+  }
+
+  /** See `ReturnableMessages.reorder`. */
+  reorderPublished(priorityOf: PriorityOf, lastIndex: number): void {
+    this.#published.reorder(priorityOf, lastIndex)
   }
 
   /** Gives up all messages in O(1). This object must not be used afterwards. */

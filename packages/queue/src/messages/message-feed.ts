@@ -160,7 +160,7 @@ function countBelow(indexes: Float64Array, index: number): number {
   return low
 }
 
-function part({ indexes, positions, metas }: PositionBatch, from: number, to: number): PositionBatch {
+export function part({ indexes, positions, metas }: PositionBatch, from: number, to: number): PositionBatch {
   return {
     indexes: indexes.subarray(from, to),
     positions: positions.subarray(from, to),

@@ -68,10 +68,12 @@ export function moveAtOnce(from: ReadyOrder, to: ReadyOrder, hasHighPriorities: 
   return !needsPriorities && source instanceof ArrivalOrder && to instanceof ArrivalOrder && to.takeOver(source)
 }
 
-/** Returns a function that passes batches of the former order's messages to `adopt`. They keep their deadlines. */
+/**
+ * Returns a function that passes batches of the former order's messages to `adopt`. They keep their deadlines, and
+ * `adopt` reads their priorities.
+ */
 export function adoptFromOrder(
   former: ReadyOrder,
-  priorityOf: PriorityOf,
   queue: { adopt(index: LogIndex, position: Position, meta: number, priority: number, deadlineMs: number): void },
 ): (batch: PositionBatch) => void {
   const hasDeadlines = former.nextDeadlineMs !== NO_DEADLINE
@@ -80,7 +82,7 @@ export function adoptFromOrder(
       const index = indexes[i] as LogIndex // i < length, as below.
       const position = positions[i] as Position
       const deadlineMs = hasDeadlines && former.find(index) ? former.takenDeadlineMs : NO_DEADLINE
-      queue.adopt(index, position, metas[i] as number, priorityOf(position), deadlineMs)
+      queue.adopt(index, position, metas[i] as number, 0, deadlineMs)
     }
   }
 }

@@ -177,8 +177,9 @@ interface AdoptionOptions {
 export function adoptWith(options: AdoptionOptions): (batch: PositionBatch) => void {
   const { machine, eras, hasPriorities, isStrict, expires, messageLog, time, delivered } = options
   const { nowMs, wallMs } = time
+  const covers = machine.reach.presentCover()
   const marked = (index: LogIndex, meta: number, priority: number): number => {
-    const isMarked = delivered === undefined || machine.reach.covers(index, priority) || delivered(index)
+    const isMarked = delivered === undefined || covers(index, priority) || delivered(index)
     return isMarked ? (meta | MESSAGE_REDELIVERED) >>> 0 : meta
   }
   const adoptByHead = (index: LogIndex, position: Position, meta: number): void => {
