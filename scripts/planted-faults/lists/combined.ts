@@ -11,6 +11,14 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
     test: 'packages/amqp/src/channel/delivering/holders.test.ts',
   },
   {
+    name: 'combined/handles-a-settlement-before-the-rest-of-its-claims',
+    rules: ['PEERLANE-6'],
+    file: 'packages/broker/src/queues/wire/peer-lane.ts',
+    original: 'this.#unfinished !== undefined || !this.#scheduler.mayRun(this.#work)',
+    faulty: 'false',
+    test: 'packages/broker/src/queues/wire/peer-lane.test.ts',
+  },
+  {
     name: 'combined/claims-a-message-before-recalling-its-count',
     rules: ['RECALL-2'],
     file: 'packages/queue/src/lifecycle/delayed-messages.ts',

@@ -5,6 +5,7 @@ import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { A, applyTo, B, C, LineLog, metadataWithQueue, recordWith } from '../../test-support/queue-fakes.ts'
 import type { Claim } from '../queue-operations.ts'
+import { Turn } from '../turn.ts'
 import { DeliveryClaims } from './delivery-claims.ts'
 import type { LocalQueue } from './local/local-queue.ts'
 import type { PendingRequest } from './peers/client/queue-requests.ts'
@@ -19,7 +20,7 @@ function claimOf(...indexes: number[]): Claim {
 }
 
 /** `A` leads a queue, which records its calls in `events`. `C` is down, and the lane to `B` is open. */
-function open(singleActiveConsumer = true) {
+function open(singleActiveConsumer = true, sliceMessages = 65_536) {
   const { metadata, record } = metadataWithQueue({ 'x-single-active-consumer': singleActiveConsumer })
   const declareDown = (node: NodeId) => applyTo(metadata, { kind: 'nodeDown', node, incarnation: 1 as Incarnation })
   declareDown(C)
@@ -32,19 +33,28 @@ function open(singleActiveConsumer = true) {
     machine: { awaitHolders: () => events.push('await holders') },
     pump: { sliced: { block: () => events.push('block'), unblock: () => events.push('unblock') }, mark() {} },
     consumerRegistry: {
-      claimed: { claim: () => true, add: ({ indexes }: Claim) => events.push(`claimed ${indexes}`) },
+      claimed: {
+        claim: () => true,
+        add: ({ indexes }: Claim) => events.push(`claimed ${indexes}`),
+        postponeResuming() {
+          events.push('postpone')
+          return () => events.push('release')
+        },
+      },
       resumeHolders: () => events.push('resume'),
     },
     takeBack: (indexes: Float64Array) => events.push(`requeue ${indexes}`),
   }
   const queue = fake as unknown as LocalQueue
   const client = { askClaims: (_uid: number, _epoch: number, request: PendingRequest) => requests.push(request) }
-  const lane = { isOpen: true, client }
+  const slices: (() => boolean)[] = []
+  const lane = { isOpen: true, client, lane: { continueRecord: (slice: () => boolean) => slices.push(slice) } }
   const claims = new DeliveryClaims({
     nodeId: A,
     metadata: { metadata } as MetadataAccess,
     clock: time,
     timers: time,
+    turn: Object.assign(new Turn(time), { sliceMessages }),
     log,
     handleOf: () => queue,
     openLane: () => (lane.isOpen ? (lane as unknown as PeerConnection) : undefined),
@@ -57,7 +67,7 @@ function open(singleActiveConsumer = true) {
     writeClaims(answer, writer)
     present(requests.at(-1)).answered(writer.buffer, 0, writer.length)
   }
-  return { time, log, events, requests, fake, queue, lane, claims, reply, declareDown }
+  return { time, log, events, requests, fake, queue, lane, claims, reply, declareDown, slices }
 }
 
 type Opened = ReturnType<typeof open>
@@ -74,6 +84,17 @@ describe('a new leader (CLAIM-1)', () => {
     expect(events).toEqual(['block', 'await holders', 'claimed 7'])
     reply(claimOf(1, 2))
     expect(events.slice(3)).toEqual(['claimed 1,2', 'resume', 'unblock'])
+  })
+
+  test('takes a long answer in slices, and resumes no holder before its end (CLAIM-7)', () => {
+    const { time, events, queue, claims, reply, slices } = open(true, 32)
+    claims.collect(queue)
+    time.step()
+    reply(claimOf(1, 2, 3, 4, 5))
+    expect(events.splice(0).slice(3)).toEqual(['claimed 1,2', 'postpone'])
+    expect(slices[0]()).toBe(true)
+    expect(slices[0]()).toBe(false)
+    expect(events).toEqual(['claimed 3,4', 'claimed 5', 'release', 'resume', 'unblock'])
   })
 
   test.each(ENDS)('asks no holder once %s', (_name, end) => {

@@ -15,6 +15,8 @@
  * CLAIM-5 A holder that subscribes again continues with its groups, or as the single active consumer, at once.
  * CLAIM-6 A new leader can read the group of every claimed message, because a queue with groups delivers only what its
  * sync set has (DELIVERY-6 in `DeliveryNotes`).
+ * CLAIM-7 The leader takes an answer in slices, while the later records of its lane wait. It asks its own holders in
+ * slices too, each in one step.
  *
  * Claims live in memory only. An older node answers with an error, which counts as no claims.
  */
@@ -23,7 +25,9 @@ import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord, QueueSettings } from '@warren/model'
 import type { Claim } from '../queue-operations.ts'
+import type { Turn } from '../turn.ts'
 import type { LocalQueue } from './local/local-queue.ts'
+import { CLAIM_COST } from './local/takeover/claimed-messages.ts'
 import { ClaimsView } from './local/views/cluster-views.ts'
 import type { QueueHandle } from './message-dispatcher.ts'
 import { AnsweredRequest } from './peers/client/queue-requests.ts'
@@ -57,6 +61,7 @@ interface DeliveryClaimsOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
+  readonly turn: Pick<Turn, 'sliceMessages' | 'inSlices'>
   readonly handleOf: (queue: QueueRecord) => QueueHandle
   readonly openLane: (node: NodeId) => PeerConnection | undefined
 }
@@ -74,7 +79,7 @@ export class DeliveryClaims {
   /** CLAIM-1. The queue was opened here with the messages of an earlier leader. */
   collect(queue: LocalQueue): void {
     if (!needsClaims(queue.record.settings)) return
-    const { timers } = this.#options
+    const { timers, turn } = this.#options
     const view = new ClaimsView(queue)
     const peers = this.#runningPeers()
     let waitingFor = peers.length + 1
@@ -86,15 +91,37 @@ export class DeliveryClaims {
     }
     const hold = view.holdQueue()
     view.awaitHolders()
-    // The caller has yet to finish opening the queue.
-    timers.soon(() => {
-      if (queue.isClosed || this.#isStopped) return
-      for (const claim of this.#claim(queue.handle)) {
-        view.add({ ...claim, indexes: claim.indexes.filter((index) => view.claim(index)) })
-      }
+
+    const holders = this.holders.values()
+    const askOwnHolders = (): boolean => {
+      if (queue.isClosed || this.#isStopped) return false
+      if (this.#claimSlice(queue, holders)) return true
       for (const { id } of peers) this.#ask(queue, id, (index) => view.claim(index), answered)
       answered()
-    })
+      return false
+    }
+    timers.soon(() => turn.inSlices(askOwnHolders)) // The caller has yet to finish opening the queue.
+  }
+
+  /** CLAIM-7. Returns true if the slice was used up, so that further holders may remain. */
+  #claimSlice(queue: LocalQueue, holders: Iterator<DeliveryHolder, undefined>): boolean {
+    const view = new ClaimsView(queue)
+    for (let left = this.#claimsPerSlice; left > 0; ) {
+      const holder = holders.next().value
+      if (holder === undefined) return false
+
+      const claims: Claim[] = []
+      holder.claim(queue.handle, claims)
+      for (const claim of claims) {
+        view.add({ ...claim, indexes: claim.indexes.filter((index) => view.claim(index)) })
+        left -= claim.indexes.length
+      }
+    }
+    return true
+  }
+
+  get #claimsPerSlice(): number {
+    return Math.ceil(this.#options.turn.sliceMessages / CLAIM_COST)
   }
 
   /** Whether `collect` would ask another node about the queue. */
@@ -148,6 +175,43 @@ export class DeliveryClaims {
     return claims
   }
 
+  /** CLAIM-7. An answer that has claims is the record that `connection` is handling. */
+  #takeAnswer(
+    queue: LocalQueue,
+    connection: PeerConnection | undefined,
+    claims: readonly Claim[],
+    accept: (index: LogIndex) => boolean,
+    done: () => void,
+  ): void {
+    const view = new ClaimsView(queue)
+    const server = connection?.server
+    const pieces = piecesOf(claims, this.#claimsPerSlice)
+    const takeSlice = (): boolean => {
+      for (let left = this.#claimsPerSlice; left > 0; ) {
+        const piece = pieces.next().value
+        if (piece === undefined) return false
+        const indexes = piece.indexes.filter((index) => accept(index))
+        for (const index of indexes) server?.hold(queue, index)
+        view.add({ ...piece, indexes })
+        left -= piece.indexes.length
+      }
+      return true
+    }
+
+    if (!takeSlice()) {
+      done()
+      return
+    }
+    const release = view.postponeResuming()
+    connection?.lane.continueRecord(() => {
+      if (queue.isClosed || this.#isStopped) return false
+      if (takeSlice()) return true
+      release()
+      done()
+      return false
+    })
+  }
+
   /**
    * `accept` decides whether the node gets a message that it claims. `done` is called once, unless the queue closes
    * first.
@@ -160,12 +224,7 @@ export class DeliveryClaims {
     const finish = (claims: readonly Claim[]): void => {
       if (isOver()) return
       state = 'done'
-      for (const claim of claims) {
-        const indexes = claim.indexes.filter((index) => accept(index))
-        for (const index of indexes) openLane(node)?.server?.hold(queue, index)
-        new ClaimsView(queue).add({ ...claim, indexes })
-      }
-      done()
+      this.#takeAnswer(queue, openLane(node), claims, accept, done)
     }
     const request = new AnsweredRequest(
       (reader) => finish(readClaims(reader)),
@@ -193,6 +252,13 @@ export class DeliveryClaims {
       timers.after(POLL_MS, poll)
     }
     poll()
+  }
+}
+
+function* piecesOf(claims: readonly Claim[], indexesMax: number): Generator<Claim, undefined> {
+  for (const claim of claims) {
+    for (let from = 0; from < claim.indexes.length; from += indexesMax)
+      yield { ...claim, indexes: claim.indexes.slice(from, from + indexesMax) }
   }
 }
 

@@ -160,20 +160,22 @@ describe.each(['b', 'c'])('a new leader whose client on node %s holds many messa
     { requeuedCount: 1, readyCount: 1 },
     { requeuedCount: 3, readyCount: 2 },
   ])('does not count deferred claims towards max-length when $requeuedCount are requeued', async (expected) => {
-    const { cluster, queue, indexes } = await claiming({ 'x-max-length': 2 })
-    for (const index of indexes.slice(0, expected.requeuedCount)) queue.settle(index, 'requeue')
+    const { cluster, uid, queue, indexes } = await claiming({ 'x-max-length': 2 })
+    for (const index of indexes.slice(0, expected.requeuedCount)) cluster.handle(node, uid).settle(index, 'requeue')
     await cluster.quiet()
     expect(queue.machine.unackedCount).toBe(TEXTS.length - expected.requeuedCount)
     expect(queue.readyCount).toBe(expected.readyCount)
   })
 
-  test('leaves a message with its holder if a commit locks it before its slice and aborts (CLAIMED-2)', async () => {
-    const { cluster, queue, last } = await claiming()
-    queue.commits.lock(last)
-    await cluster.quiet()
-    queue.commits.unlock(last)
-    expect(queue.machine.unackedCount).toBe(12)
-  })
+  // The commit of a client on another node follows its whole answer on the lane (CLAIM-7).
+  if (node === 'b')
+    test('leaves a message with its holder if a commit locks it before its slice and aborts (CLAIMED-2)', async () => {
+      const { cluster, queue, last } = await claiming()
+      queue.commits.lock(last)
+      await cluster.quiet()
+      queue.commits.unlock(last)
+      expect(queue.machine.unackedCount).toBe(12)
+    })
 
   test('leaves all messages with their holder if the leader changes between two slices', async () => {
     const { cluster, queueOn, move } = await claiming()

@@ -20,6 +20,7 @@ import { KIND_PRODUCE } from './resend-codec.ts'
 /** One end of a lane. Its only batches are greetings, each of which has one record. */
 function end(seed: number) {
   const sent: Buffer[] = []
+  const time = new ManualTime()
   const listener = { opened() {}, closed() {}, writable() {}, record: vi.fn(() => true) }
   const lane = new PeerLane({
     buffers: new BufferPool(),
@@ -28,12 +29,12 @@ function end(seed: number) {
     lineage: () => 0,
     random: new SeededRandom(seed),
     timers: new ManualTime(),
-    scheduler: new Scheduler(new ManualTime()),
+    scheduler: new Scheduler(time),
     log: SILENT_LOG,
     listener,
   })
   lane.up()
-  return { lane, sent, record: listener.record }
+  return { lane, sent, time, listener, record: listener.record }
 }
 
 test("a session opens only when the peer has named this node's session (PEERLANE-1)", () => {
@@ -50,6 +51,25 @@ test('a batch for an earlier session of this node is ignored (PEERLANE-2)', () =
   a.lane.reset('a test')
   a.lane.batch(b.sent[1])
   expect([a.lane.isOpen, a.record.mock.calls]).toEqual([false, []])
+})
+
+test.each(['record', 'closed'])('the slices of a record end before the next call of %s (PEERLANE-6)', (next) => {
+  const [a, b] = [end(1), end(2)]
+  const events: string[] = []
+  b.lane.batch(a.sent[0])
+  a.listener.closed = () => events.push('closed')
+  a.record.mockImplementation(() => events.push('record') > 0)
+  a.record.mockImplementationOnce(() => {
+    a.lane.continueRecord(() => events.push('slice') < 3)
+    return true
+  })
+  a.lane.batch(b.sent[1])
+  a.lane.batch(b.sent[1])
+  expect(events).toEqual([])
+
+  if (next === 'closed') a.lane.down()
+  while (a.time.step());
+  expect(events).toEqual(['slice', 'slice', 'slice', next])
 })
 
 test('a parked record does not reach the listener after its session has closed (PEERLANE-4)', () => {

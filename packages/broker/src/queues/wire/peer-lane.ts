@@ -13,6 +13,7 @@
  * PEERLANE-4 After `closed`, no record of that session reaches the listener.
  * PEERLANE-5 No session opens between nodes of different lineages (decision 0010), because their epochs and indexes
  * name different messages. A node whose lineage changes resets all its sessions.
+ * PEERLANE-6 A record whose work continues in slices is complete before the next record, and before `closed`.
  *
  * Congestion: batches wait here while the lane's window is full. `isCongested` stops deliveries and shuts the
  * publishers' gate. That, and the callers' checks of `waitingBytes`, bound the waiting batches.
@@ -110,6 +111,8 @@ export class PeerLane {
   #parkTimer: Timer | undefined = undefined
   /** A deferred task will call `resume`. */
   #awaitsTurn = false
+  /** The remaining slices of the last record. See `continueRecord`. */
+  #unfinished: (() => boolean) | undefined = undefined
 
   constructor(options: PeerLaneOptions) {
     this.peer = options.peer
@@ -212,6 +215,24 @@ export class PeerLane {
     if (!this.#awaitsTurn) this.#readParked(true)
   }
 
+  /** PEERLANE-6. For the listener, while it handles a record: `slice` is called once per turn until it returns false. */
+  continueRecord(slice: () => boolean): void {
+    this.#unfinished = slice
+    this.#awaitTurn()
+  }
+
+  #advanceRecord(): void {
+    const slice = this.#unfinished
+    if (slice === undefined) return
+    this.#unfinished = undefined // The slice may close the session.
+    if (slice()) this.#unfinished = slice
+    this.#scheduler.charge(this.#scheduler.sliceUnits)
+  }
+
+  #finishRecord(): void {
+    while (this.#unfinished !== undefined) this.#advanceRecord()
+  }
+
   #readParked(mayDefer: boolean): void {
     if (this.#parked.length === 0) return
     const parked = this.#parked
@@ -234,7 +255,9 @@ export class PeerLane {
     this.#lanes.holdWindow?.(this.peer, true)
     this.#scheduler.defer(this.#work, () => {
       this.#awaitsTurn = false
-      this.resume()
+      this.#advanceRecord()
+      if (this.#unfinished === undefined) this.resume()
+      else this.#awaitTurn()
       if (!this.#awaitsTurn) this.#lanes.holdWindow?.(this.peer, false)
     })
   }
@@ -278,6 +301,7 @@ export class PeerLane {
   }
 
   #close(next: 'down' | 'greeting' = 'greeting'): void {
+    this.#finishRecord() // PEERLANE-6
     this.#waiting = []
     this.#waitingBytes = 0
     this.#isCongested = false
@@ -337,7 +361,8 @@ export class PeerLane {
     const session = this.#session
     const end = buffer.length
     for (let at = start; at < end; ) {
-      if (mayDefer && !this.#scheduler.mayRun(this.#work)) {
+      if (!mayDefer) this.#finishRecord()
+      else if (this.#unfinished !== undefined || !this.#scheduler.mayRun(this.#work)) {
         this.#awaitTurn()
         return at
       }

@@ -4,7 +4,7 @@
  *
  * CLAIMED-1 The claims beyond the first slice are deferred, and applied in slices while the queue delivers nothing.
  * CLAIMED-2 A deferred claim is applied before its message is settled or locked.
- * CLAIMED-3 A holder resumes only once no claim is deferred.
+ * CLAIMED-3 A holder resumes only once no claim is deferred, and no answer has been taken only in part.
  */
 import { type LogIndex, NumberRing, PositionTable } from '@warren/kernel'
 import type { QueueConsumer, QueueMachine } from '@warren/queue'
@@ -12,7 +12,7 @@ import type { Claim, ConsumerIdentity, LocalRequest } from '../../../queue-opera
 import type { QueuePump } from '../pump/queue-pump.ts'
 
 /** Claiming a message takes about as long as loading this many. */
-const CLAIM_COST = 16
+export const CLAIM_COST = 16
 
 interface Holder {
   readonly number: number
@@ -32,6 +32,7 @@ export class ClaimedMessages {
   readonly #deferredOrder = new NumberRing()
   /** The number of claims that may still be applied at once. */
   #immediateCount: number
+  #partialAnswerCount = 0
 
   constructor(machine: QueueMachine<LocalRequest>, pump: Pick<QueuePump, 'blockForSlices'>, sliceMessages: number) {
     this.#machine = machine
@@ -68,6 +69,14 @@ export class ClaimedMessages {
     }
   }
 
+  /** CLAIMED-3. No holder resumes until the result is called. */
+  postponeResuming(): () => void {
+    this.#partialAnswerCount += 1
+    return () => {
+      this.#partialAnswerCount -= 1
+    }
+  }
+
   /** CLAIMED-2 */
   applyIfDeferred(index: LogIndex): void {
     if (this.#deferred.take(index) && !this.#machine.claim(index)) this.#forget(index)
@@ -87,7 +96,7 @@ export class ClaimedMessages {
 
   /** Gives the consumer its messages back, if it is a holder. */
   resume(consumer: QueueConsumer<LocalRequest>): void {
-    if (this.#holders.size === 0 || this.#deferredOrder.size > 0) return // CLAIMED-3
+    if (this.#holders.size === 0 || this.#deferredOrder.size > 0 || this.#partialAnswerCount > 0) return // CLAIMED-3
     const key = keyOf(consumer.request.options)
     const holder = this.#holders.get(key)
     if (holder === undefined) return

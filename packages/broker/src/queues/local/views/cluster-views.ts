@@ -72,6 +72,11 @@ export class ClaimsView {
     this.#queue.consumerRegistry.claimed.add(claim)
   }
 
+  /** See `ClaimedMessages.postponeResuming`. */
+  postponeResuming(): () => void {
+    return this.#queue.consumerRegistry.claimed.postponeResuming()
+  }
+
   /** Gives the holders that have subscribed again their messages back. */
   resume(): void {
     this.#queue.consumerRegistry.resumeHolders()
