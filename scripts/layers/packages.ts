@@ -82,6 +82,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
       'auth',
       'streams',
       'standby',
+      'salvage',
     ],
   },
   'stream-protocol': { traits: ['pure', 'charged'], imports: ['kernel', 'codec', 'session'] },

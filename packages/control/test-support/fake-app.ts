@@ -154,6 +154,15 @@ export class FakeApp implements AppControl {
     this.isOpenToClients = false
     return this.connections.length
   }
+  isStandby = false
+  hasStandbyVoters = false
+  /** Tests of a standby site use real nodes. */
+  get standby(): never {
+    throw new Error('the fake application has no standby site')
+  }
+  get savedMessages(): never {
+    throw new Error('the fake application has no saved messages')
+  }
   isSuspended = false
   async checkResources(): Promise<void> {}
   suspendListeners(): void {

@@ -24,6 +24,7 @@ import { VHOST_ROUTES } from './routes/vhost-routes.ts'
 export const HAND_WRITTEN_ROUTES: Readonly<Record<string, Resources>> = {
   'Cluster and nodes': NODE_ROUTES,
   'Health checks': HEALTH_ROUTES,
+  'Standby site': {},
   Queues: QUEUE_ROUTES,
   Streams: { ...STREAM_CLIENT_ROUTES, ...STREAM_ROUTES },
   'Exchanges and bindings': EXCHANGE_ROUTES,

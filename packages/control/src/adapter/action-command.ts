@@ -4,6 +4,7 @@ import { assert, type ExchangeName, type QueueName, type VhostName } from '@warr
 import type { ExchangeRecord, QueueRecord } from '@warren/model'
 import {
   type Action,
+  type ActionContext,
   type ActionError,
   type AnyAction,
   actionErrorText,
@@ -30,6 +31,7 @@ import {
   DONE,
   done,
   nameArgument,
+  numberOption,
   vhostOption,
 } from './command.ts'
 import { checkRequest, declaredInput } from './declared-input.ts'
@@ -91,12 +93,20 @@ export function actionCommand<Schema extends z.ZodObject, Output>(
       if ('takesQueue' in action) {
         queue = await (adapter.queue?.(context) ?? subjectOf(context, action))
         outcome = await runOnQueue(context, action, queue, input)
-      } else outcome = await runAction(context, action, input)
+      } else outcome = await runAction({ ...context, waiter: waiterOf(context) }, action, input)
       if (!outcome.ok) return adapter.refused?.(outcome.error, context) ?? declaredFailure(command, outcome.error)
       if (adapter.reply !== undefined) return adapter.reply(outcome.value, context, input, queue)
       return declaredReply(command, outcome.value, input, context, command.catchesUp === 'orWarns' ? stale : [])
     },
   }
+}
+
+/** ctl's own default timeout. */
+const WAIT_SECONDS = 3600
+
+function waiterOf({ request, emitRow }: AppContext): NonNullable<ActionContext['waiter']> {
+  const timeoutMs = (numberOption(request, 'timeout') ?? WAIT_SECONDS) * 1000
+  return { timeoutMs, report: (progress) => emitRow({ progress }) }
 }
 
 async function subjectOf(context: AppContext, { queueOf }: Pick<QueueAction<never, never>, 'queueOf'>) {

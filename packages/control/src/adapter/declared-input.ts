@@ -19,7 +19,7 @@ export function checkRequest(action: AnyAction, command: CommandDeclaration, req
 /** The action validates the result. Throws CommandRefusal. */
 export function declaredInput(action: AnyAction, command: CommandDeclaration, request: ControlRequest): object {
   const { shape } = action.input
-  const vhost = vhostOption(request)
+  const vhost = command.coversAllVhosts === true ? request.vhost : vhostOption(request)
   const input: Record<string, unknown> = { vhost, vhosts: [vhost], ...command.fixed }
   const values = request.arguments.slice(subjectCount(action))
   for (const [at, { name, field = name, parse, isVariadic }] of (command.arguments ?? []).entries()) {

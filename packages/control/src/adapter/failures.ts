@@ -132,6 +132,8 @@ export function changeRefused(error: ActionError): Failure {
     case 'featureFlagDisabled':
     case 'diskFull':
     case 'partitioned':
+    case 'standbyMember':
+    case 'siteConflict':
       return refused(domainErrorText(error).text)
     case 'outcomeUnknown':
       return refused('The change was submitted but not confirmed. Check whether it was applied before retrying.')

@@ -131,6 +131,7 @@ export function clusterStatusText(facts: Facts, style: TextStyle): string {
       ...failureDomainSection(facts),
       ['Listeners', listenerLines(facts)],
       ['Feature flags', featureFlagLines(facts)],
+      ...standbySection(facts),
       ...pairSection(facts),
     ],
     style,
@@ -165,6 +166,12 @@ function salvageSection(facts: Facts): (readonly [string, readonly string[]])[] 
     }),
   )
   return lines.length === 0 ? [] : [['Messages saved for republishing after a partition', lines]]
+}
+
+/** RabbitMQ does not have this section. It is shown only if the cluster has a standby site. */
+function standbySection(facts: Facts): (readonly [string, readonly string[]])[] {
+  const text = factText(factsBelow(facts, 'standby'), 'message')
+  return text === '' ? [] : [['Standby site', text.split('\n')]]
 }
 
 /**

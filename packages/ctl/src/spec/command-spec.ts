@@ -12,6 +12,7 @@ export const HELP_SECTIONS = [
   'Help',
   'Nodes',
   'Cluster',
+  'Standby site',
   'Users',
   'Access Control',
   MONITORING,
@@ -98,6 +99,8 @@ export interface CommandSpec {
    * With `app`, the banner is printed only after the node has confirmed the state of its application, as in RabbitMQ.
    */
   readonly needs: 'app' | 'node' | 'nothing'
+  /** Without `--vhost`, the request names no vhost instead of the default one. */
+  readonly coversAllVhosts?: true
   /** Default: one hour. */
   readonly timeoutSeconds?: number
   /** Whether the command can work on the data directory of a node whose process is down (`stopped-node.ts`). */

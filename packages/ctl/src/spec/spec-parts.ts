@@ -72,7 +72,7 @@ export const ON_QUEUE = {
 export interface ActionCommand
   extends Pick<
     PartialSpec,
-    'name' | 'aliases' | 'section' | 'summary' | 'usage' | 'arguments' | 'options' | 'hasJsonErrors'
+    'name' | 'aliases' | 'section' | 'summary' | 'usage' | 'arguments' | 'options' | 'hasJsonErrors' | 'coversAllVhosts'
   > {
   readonly sentAs?: string
   readonly banner?: string

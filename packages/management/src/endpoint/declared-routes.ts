@@ -3,10 +3,18 @@ import { assert } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { type AnyAction, type EntryAction, fieldType, isEntryAction, type RouteDeclaration } from '@warren/operations'
 import { z } from 'zod'
+import { HttpError } from '../http/http-error.ts'
 import { json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { selected } from '../views/selection.ts'
-import { accepted, PLAIN_NOT_FOUND, perform, strictAdapterEndpoint, withWarnings } from './action-endpoint.ts'
+import {
+  accepted,
+  PLAIN_NOT_FOUND,
+  perform,
+  strictAdapterEndpoint,
+  type Wording,
+  withWarnings,
+} from './action-endpoint.ts'
 import type { Call } from './call.ts'
 import {
   type Endpoint,
@@ -24,6 +32,9 @@ import { vhostsOf } from './lookups.ts'
 /** The order of the methods in the `Allow` header. */
 const METHODS: readonly HttpMethod[] = ['GET', 'PUT', 'POST', 'DELETE']
 const QUERY_INTEGER = z.coerce.number().int()
+
+const FAILED_CHECK: Wording = (error) =>
+  error.kind === 'conflict' ? new HttpError(503, { status: 'failed', reason: error.text }) : undefined
 
 /** Adds the routes that actions declare to the hand-written ones, by section of the API reference. */
 export function withDeclaredRoutes(
@@ -75,7 +86,7 @@ function declaredEndpoint(
     for (const [name, field] of inQuery) input[field] = fieldValue(shape[field], call.query.get(name) ?? undefined)
     return input
   }
-  const wording = route.hasPlainNotFound && PLAIN_NOT_FOUND
+  const wording = route.isHealthCheck === true ? FAILED_CHECK : route.hasPlainNotFound && PLAIN_NOT_FOUND
   const run = async (call: Call, body: unknown): Promise<Reply> =>
     replyOf(route, await perform(call, action, () => inputOf(call, body), wording), call)
   // Only the whole schema has the refinements.

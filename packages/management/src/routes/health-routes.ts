@@ -221,10 +221,16 @@ function probe(summary: string, failureOf: Check): Resource {
   }
 }
 
-/** Stopped, starting, waiting for its definitions, paused by a partition, or in maintenance mode. */
+/** Stopped, starting, waiting for its definitions, paused by a partition or a switchover, in maintenance mode, or a standby. */
 function notInService(node: NodeControl): JsonObject | undefined {
   if (node.appState === 'running' && node.awaited !== undefined) return { reason: `this node is ${node.awaited}` }
-  const isServing = node.appState === 'running' && node.app()?.metadata.member(node.id)?.isDraining !== true
+
+  const app = node.app()
+  if (app?.isStandby === true) return { reason: 'this node belongs to the standby site, which serves no clients' }
+  if (app?.metadata.sites.switchover?.phase === 'paused')
+    return { reason: 'the cluster is switching over to its other site' }
+
+  const isServing = node.appState === 'running' && app?.metadata.member(node.id)?.isDraining !== true
   return isServing ? undefined : { reason: 'this rabbit node is not currently available to serve' }
 }
 

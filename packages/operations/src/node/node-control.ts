@@ -27,8 +27,10 @@ import type {
   QueueType,
   UserRecord,
 } from '@warren/model'
+import type { SavedMessages } from '@warren/salvage'
 import type { Broker, RaisedVhostAlarm } from '@warren/session'
 import type { CarriedReport, Dialer, FederationLinkStatus, ShovelStatus } from '@warren/shovel'
+import type { Standby } from '@warren/standby'
 import type { Jobs } from './jobs.ts'
 import type { LastSizes } from './last-sizes.ts'
 import type {
@@ -177,6 +179,16 @@ export interface AppControl {
   askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>>
   /** Removes a member whose application is stopped; durable queues that only it holds are deleted. */
   forgetMember(id: NodeId): Promise<Result<void, ForgetError>>
+
+  /** True if the application runs as a standby member, which accepts no client. */
+  readonly isStandby: boolean
+  /** True after a switchover, until the Raft votes have moved to the new primary site. */
+  readonly hasStandbyVoters: boolean
+  readonly standby: Pick<
+    Standby,
+    'status' | 'planSwitchover' | 'switchOver' | 'cancelSwitchover' | 'outcome' | 'isPaused'
+  >
+  readonly savedMessages: Pick<SavedMessages, 'list' | 'republish' | 'discard'>
 
   /** Checks the password, and that the user may log in from that address. */
   login(credentials: Credentials, peerHost: string): Promise<Result<Principal, LoginError>>

@@ -57,10 +57,12 @@ export interface ActingUser {
   refusalOf(command: Command): string | undefined
 }
 
-/** `log` and `user` are the caller's, and are not forwarded to another node. ctl has no user. */
+/** `log`, `user` and `waiter` are the caller's, and are not forwarded to another node. ctl has no user. */
 export interface ActionContext extends Place {
   readonly log?: Log
   readonly user?: ActingUser
+  /** Present if the caller can wait for a long outcome and show its progress, as ctl does. */
+  readonly waiter?: { readonly timeoutMs: number; report(progress: string): void }
 }
 
 interface Declaration<Schema extends z.ZodObject, Output, Subject> {

@@ -33,6 +33,8 @@ export interface RouteDeclaration<InputField = string, ResultField = string, Inp
   readonly warns?: true
   /** Reports a missing object with RabbitMQ's plain "Not Found" instead of the action's text. */
   readonly hasPlainNotFound?: true
+  /** Reports a `conflict` as a failed health check, with status 503. */
+  readonly isHealthCheck?: true
   /** True for a result that is sent with status 409. */
   isConflict?(result: Output): boolean
 }
@@ -127,6 +129,8 @@ export interface CommandDeclaration<InputField = string, ResultField = string, I
   /** Without the subject. */
   readonly arguments?: readonly CommandArgument<InputField>[]
   readonly options?: readonly CommandOption<InputField>[]
+  /** Without `--vhost`, the input has no `vhost` instead of the default one. */
+  readonly coversAllVhosts?: true
   /** Input fields that the user does not choose. `vhost: undefined` ignores `--vhost`. */
   readonly fixed?: Readonly<Record<string, unknown>>
   readonly banner?: Template

@@ -7,7 +7,7 @@ import { LineFiles } from './line-files.ts'
 
 /** Matches the names of read-only commands. */
 const READING =
-  /^(?:list_|check_|is_|await_|log_|node_health|status$|cluster_status$|ping$|environment$|report$|listeners$|alarms$|certificates$|memory_breakdown$|server_version$|erlang_|os_env$|command_line|tls_versions$|cipher_suites$|resolve_|hash_password$|export_|compare_|permission_|attention$|diagnosis$|search$|cluster$|eval$)/
+  /^(?:list_|check_|is_|await_|log_|node_health|status$|cluster_status$|standby_status$|ping$|environment$|report$|listeners$|alarms$|certificates$|memory_breakdown$|server_version$|erlang_|os_env$|command_line|tls_versions$|cipher_suites$|resolve_|hash_password$|export_|compare_|permission_|attention$|diagnosis$|search$|cluster$|eval$)/
 /** Commands whose arguments may contain secrets, with the number of leading arguments that are plain names. */
 const PUBLIC_ARGUMENTS = new Map([
   ['add_user', 1],
@@ -18,6 +18,8 @@ const PUBLIC_ARGUMENTS = new Map([
   ['import_definitions', 0],
   ['migrate', 1],
 ])
+/** The options that decide what a command has changed. None of them is a secret. */
+const RECORDED_OPTIONS = ['dry-run', 'force', 'cancel', 'all', 'queue']
 /** When a name is omitted, a URL or a JSON value moves into its position. */
 const NOT_A_NAME = /^\s*[{["]|:/
 
@@ -47,9 +49,11 @@ export class AuditLog {
     const shown =
       count === undefined ? given : given.slice(0, count).map((word) => (NOT_A_NAME.test(word) ? REDACTED : word))
     const place = vhost === undefined ? {} : { vhost }
+    const recorded = Object.entries(request.options).filter(([name]) => RECORDED_OPTIONS.includes(name))
+    const options = recorded.length === 0 ? {} : { options: Object.fromEntries(recorded) }
     // The error of such a command may quote any part of its input.
     const reason = problem !== undefined && count !== undefined ? 'omitted: it may contain a secret' : problem
-    this.#write({ event: 'command', ...outcome(reason), client, command, arguments: shown, ...place })
+    this.#write({ event: 'command', ...outcome(reason), client, command, arguments: shown, ...options, ...place })
   }
 
   /** Resolves when every event so far is in the file. */

@@ -51,6 +51,7 @@ const ANY_JSON = jsonPayload<Json>(() => true)
 /** The request type of ctl queries between members. Each action replaces the timeout with its own. */
 const CTL_REQUEST: RequestType<Json, Json> = { name: 'ctl', question: ANY_JSON, answer: ANY_JSON, timeoutMs: 5_000 }
 const BARRIER_MS = 2_000
+const PRIMARY_UNREACHABLE: Unavailable = { kind: 'unavailable', text: 'the primary site is unreachable' }
 
 interface RunningAppOptions {
   readonly application: Application
@@ -115,6 +116,18 @@ export class RunningApp implements AppControl {
     return this.#application.metadata.isStandby
   }
 
+  get hasStandbyVoters(): boolean {
+    return this.#application.metadata.status().standbyVoters.length > 0
+  }
+
+  get standby(): AppControl['standby'] {
+    return this.#application.standby
+  }
+
+  get savedMessages(): AppControl['savedMessages'] {
+    return this.#application.savedMessages
+  }
+
   /** False while the node waits for its definitions, and accepts no client. */
   get isServing(): boolean {
     return this.#isServing
@@ -136,6 +149,8 @@ export class RunningApp implements AppControl {
   }
 
   barrier(): Promise<Result<void, Unavailable>> {
+    if (this.#isPrimarySiteLost()) return Promise.resolve(fail(PRIMARY_UNREACHABLE))
+
     return new Promise((resolve) => {
       const timer = setTimeout(
         () => resolve(fail({ kind: 'unavailable', text: 'no leader answered in time' })),
@@ -179,6 +194,11 @@ export class RunningApp implements AppControl {
   }
 
   askPeer(id: NodeId, query: { readonly kind: string }, timeoutMs: number): Promise<Result<Json, Unavailable>> {
+    // The metadata of a standby member lists the nodes of a lost site as running until a promotion.
+    if (this.isStandby && !this.#application.metadata.reachable(id)) {
+      return Promise.resolve(fail({ kind: 'unavailable', text: 'it is unreachable' }))
+    }
+
     return new Promise((resolve) => {
       askPeer(this.#application.metadata, id, { ...CTL_REQUEST, timeoutMs }, query, (answer) =>
         resolve(answer.ok ? answer : fail({ kind: 'unavailable', text: answer.error.text })),
@@ -342,6 +362,12 @@ export class RunningApp implements AppControl {
 
   purgeQueue(record: QueueRecord): Promise<Result<number, QueueError>> {
     return new Promise((resolve) => this.#application.broker.directory.get(record).purge(resolve))
+  }
+
+  /** A standby member is used most after a disaster, so its commands must not wait for the primary site. */
+  #isPrimarySiteLost(): boolean {
+    if (!this.isStandby || this.hasStandbyVoters) return false
+    return !this.#application.metadata.status().members.some(({ reachable }) => reachable)
   }
 
   /** Undefined for every queue while the application stops, which ends the running jobs. */

@@ -184,6 +184,19 @@ const BY_TAG: readonly Row[] = [
   ),
   ...rows('monitoring', true, 'GET /cluster\nGET /nodes/:node/unavailable-queues'),
   ...rows('administrator', true, 'POST /queues/:vhost/:name/move'),
+  ...rows('management', true, 'GET /health/checks/standby-lag'),
+  ...rows('monitoring', true, 'GET /standby'),
+  ...rows(
+    'administrator',
+    true,
+    `POST /standby/switchover
+    POST /standby/promotion
+    POST /standby/rebalance
+    PUT /standby/vhosts
+    GET /kept-messages
+    POST /kept-messages/republish
+    POST /kept-messages/discard`,
+  ),
   ...rows(
     'policymaker',
     false,

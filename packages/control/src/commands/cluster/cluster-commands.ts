@@ -16,14 +16,18 @@ import {
   nextSlice,
   parseDefinitions,
   runOnNode,
+  runPromotion,
   snapshotsOf,
+  standbyFacts,
+  standbyLines,
   takeCookieStep,
   watchRemoval,
 } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
-import { actionCommand, catchUp, resultOf, warningsReply } from '../../adapter/action-command.ts'
+import { accepted, actionCommand, catchUp, resultOf, warningsReply } from '../../adapter/action-command.ts'
 import {
   type AppContext,
+  allowOptions,
   argument,
   type CommandContext,
   CommandRefusal,
@@ -43,6 +47,7 @@ import {
   notClusterNode,
   onlyDiscNode,
   refused,
+  wrongState,
 } from '../../adapter/failures.ts'
 import { alarmFact, listenerFact, quorumLossWarnings } from '../node/node-commands.ts'
 import { forgetFromOffline, onlineWithOfflineFlag } from './lifecycle-commands.ts'
@@ -66,6 +71,7 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
   forget_cluster_node: { needs: 'anything', arguments: 1, run: forget },
   await_online_nodes: { needs: 'running', arguments: 1, run: awaitOnlineNodes },
   rotate_cookie: { needs: 'running', arguments: 0, run: rotateCookie },
+  promote_standby: { needs: 'anything', arguments: 0, run: promote },
 }
 
 const AWAIT_NODES_SECONDS = 300
@@ -92,9 +98,18 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
     ram_nodes: namesOf(members.filter((member) => member.role === 'ram')),
     running_nodes: namesOf(running),
     ...pairFacts(context, members),
+    ...siteFacts(context),
     versions: byNode(snapshots, versionFacts),
     ...(warnings.length > 0 ? { warnings } : {}),
   })
+}
+
+/** Unlike an action, this command also runs while the start waits for the lost site. */
+async function promote({ node, request }: CommandContext): Promise<ControlReply> {
+  if (node.appState === 'stopped') return wrongState('running')
+  allowOptions(request, ['dry-run', 'force'])
+  const input = { dry_run: flagOption(request, 'dry-run'), force: flagOption(request, 'force') }
+  return done(accepted(await runPromotion(node, input)))
 }
 
 async function forget(context: CommandContext, text: string): Promise<ControlReply> {
@@ -169,6 +184,13 @@ function pairFacts({ node }: AppContext, members: readonly MemberRecord[]): Reco
   const discNodes = members.filter((member) => member.role === 'disc').length
   const { kind } = effectiveHandling(node.settings.partitionHandling, discNodes)
   return discNodes === 2 && kind === 'autoheal' ? { serves_both_sides_of_partition: true } : {}
+}
+
+/** RabbitMQ does not have this field. It is present only with a standby site, whose nodes the other fields omit. */
+function siteFacts({ app }: AppContext): Record<string, Json> {
+  if (app.metadata.standbySite === undefined) return {}
+  const facts = standbyFacts(app)
+  return { standby: { ...facts, message: standbyLines(facts).join('\n') } }
 }
 
 function namesOf(members: readonly MemberRecord[]): string[] {

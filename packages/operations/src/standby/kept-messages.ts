@@ -1,0 +1,207 @@
+/** The confirmed messages that only the old site had at a promotion: list, republish and discard. */
+
+import { fail, ok } from '@warren/kernel'
+import type { SavedEntry, SavedList, SavedOutcome, SavedSelection } from '@warren/salvage'
+import { z } from 'zod'
+import { type ActionContext, defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
+import { parseName } from '../registry/entry-points.ts'
+import { CHANGE_COMMAND, counted, DRY_RUN, DRY_RUN_OPTION, pollUntilDone, type WaitStep } from './standby-parts.ts'
+import { STANDBY_SECTION } from './standby-status.ts'
+
+/** A report has this many lines about queues, and counts the others. */
+const LINES_MAX = 20
+
+/** The names are not looked up, because the vhost or queue may have been deleted since. */
+const SELECTION = z.object({
+  vhost: z.string().optional().describe('Default: all virtual hosts'),
+  queue: z.string().optional().describe('The name of a queue or stream. Default: all'),
+})
+const DECISION = SELECTION.extend({
+  all: z.boolean().default(false).describe('Select every kept message, instead of a vhost or queue'),
+  dry_run: DRY_RUN,
+})
+
+const QUEUE_OPTION = { flags: '--queue <queue>', text: 'only this queue or stream', parse: parseName('queue name') }
+const ALL_OPTION = { flags: '--all', text: 'the messages of all virtual hosts' }
+
+export type KeptEntry = {
+  readonly vhost: string
+  readonly queue: string
+  readonly kind: 'queue' | 'stream'
+  readonly node: string
+  readonly messages: number
+  readonly bytes: number
+  /** The messages republished since the node started. */
+  readonly published: number
+  /** `comparing`: the number is not final yet. `kept`: an operator must decide. `waiting`: republishing is about to start. */
+  readonly state: 'comparing' | 'kept' | 'waiting' | 'publishing'
+  /** Why the messages are not being republished, or empty. */
+  readonly reason: string
+}
+
+export type KeptDecision = {
+  readonly outcome: 'dry_run' | 'republishing' | 'republished' | 'discarded'
+  /** The selected messages, before the decision. */
+  readonly messages: number
+  readonly entries: readonly KeptEntry[]
+  /** The nodes that did not respond. The decision does not cover the messages that only they have. */
+  readonly unanswered_nodes: readonly string[]
+  readonly message: string
+}
+
+export const listKeptMessages = defineAction({
+  name: 'listKeptMessages',
+  summary: 'List the messages that only the old site had at a promotion, by queue and node',
+  input: SELECTION,
+  permission: { tag: 'administrator' },
+  async run({ app }, selection) {
+    const list = await app.savedMessages.list(selectionOf(selection))
+    if (!list.ok) return fail(list.error)
+    const entries: readonly KeptEntry[] = list.value.entries
+    return ok({ entries, warnings: list.value.unanswered.map(unansweredText) })
+  },
+  route: { at: 'GET /kept-messages', section: STANDBY_SECTION, responds: 'list', field: 'entries', warns: true },
+  commands: [
+    {
+      name: 'list_kept_messages',
+      section: 'Standby site',
+      summary: 'Lists the messages that only the old site had at a promotion, by queue and node',
+      coversAllVhosts: true,
+      options: [QUEUE_OPTION],
+      banner: 'Listing kept messages ...',
+      output: {
+        kind: 'list',
+        field: 'entries',
+        preset: 'vhost queue node messages bytes state reason',
+        columns: 'vhost queue kind node messages bytes published state reason',
+      },
+    },
+  ],
+})
+
+export const republishKeptMessages = defineAction({
+  name: 'republishKeptMessages',
+  summary: 'Republish kept messages to the ends of their queues and streams',
+  input: DECISION.extend({ wait: z.boolean().default(false) }),
+  permission: { tag: 'administrator' },
+  changesMessages: true,
+  async run(context, input): Promise<Outcome<KeptDecision>> {
+    const { savedMessages } = context.app
+    const { dry_run: isDryRun, wait } = input
+    const decided = await decide(input, (selection) => savedMessages.republish(selection, { isDryRun }))
+    if (!decided.ok) return decided
+
+    const list = decided.value
+    if (isDryRun)
+      return ok(
+        decision('dry_run', list, 'would be republished. Nothing would be lost, but consumers may get duplicates'),
+      )
+    if (!list.isRepublishing) return ok(decision('republished', list, 'republished'))
+    if (!wait || context.waiter === undefined)
+      return ok(decision('republishing', list, 'will be republished in the background'))
+
+    const isDone = await pollUntilDone(context, context.waiter, () => observe(context, input, list))
+    if (isDone === undefined)
+      return unavailable('Republishing has not finished yet. Follow it with list_kept_messages.')
+    return ok(decision('republished', list, 'republished'))
+  },
+  route: {
+    at: 'POST /kept-messages/republish',
+    section: STANDBY_SECTION,
+    responds: 'json',
+    body: { schema: DECISION.strict(), toInput: (body) => ok(body as z.input<typeof DECISION>) }, // Parsed by the schema.
+  },
+  commands: [
+    {
+      ...CHANGE_COMMAND,
+      name: 'republish_kept_messages',
+      summary: 'Republishes kept messages to the ends of their queues and streams',
+      usage: '--all | [--vhost <vhost>] [--queue <queue>] [--dry-run] [--wait]',
+      coversAllVhosts: true,
+      options: [
+        ALL_OPTION,
+        QUEUE_OPTION,
+        DRY_RUN_OPTION,
+        { flags: '--wait', text: 'waits until every message is confirmed' },
+      ],
+    },
+  ],
+})
+
+export const discardKeptMessages = defineAction({
+  name: 'discardKeptMessages',
+  summary: 'Delete kept messages permanently',
+  input: DECISION,
+  permission: { tag: 'administrator' },
+  async run({ app }, input): Promise<Outcome<KeptDecision>> {
+    const { dry_run: isDryRun } = input
+    const decided = await decide(input, (selection) => app.savedMessages.discard(selection, { isDryRun }))
+    if (!decided.ok) return decided
+    if (isDryRun) return ok(decision('dry_run', decided.value, 'would be lost permanently'))
+    return ok(decision('discarded', decided.value, 'discarded'))
+  },
+  route: { at: 'POST /kept-messages/discard', section: STANDBY_SECTION, responds: 'json' },
+  commands: [
+    {
+      ...CHANGE_COMMAND,
+      name: 'discard_kept_messages',
+      summary: 'Deletes kept messages permanently',
+      usage: '--all | [--vhost <vhost>] [--queue <queue>] [--dry-run]',
+      coversAllVhosts: true,
+      options: [ALL_OPTION, QUEUE_OPTION, DRY_RUN_OPTION],
+    },
+  ],
+})
+
+/** Neither decision can be undone, so the selection must be explicit. */
+async function decide(
+  input: z.output<typeof DECISION>,
+  apply: (selection: SavedSelection) => SavedOutcome,
+): Promise<Outcome<SavedList>> {
+  const isNarrowed = input.vhost !== undefined || input.queue !== undefined
+  if (input.all === isNarrowed) return refusal('invalid', 'select either all messages, or a vhost or queue')
+  return apply(selectionOf(input))
+}
+
+/** As in other commands, a queue without a vhost is in the default vhost. */
+function selectionOf({ vhost, queue }: SavedSelection): SavedSelection {
+  return { vhost: vhost ?? (queue === undefined ? undefined : '/'), queue }
+}
+
+/** A node that took the decision and no longer responds has not finished either. */
+async function observe({ node }: ActionContext, input: SavedSelection, decided: SavedList): Promise<WaitStep<true>> {
+  const list = await node.app()?.savedMessages.list(selectionOf(input))
+  if (list?.ok !== true) return { progress: `Waiting for the application on node ${node.name} to start ...` }
+
+  const { entries, unanswered, isRepublishing } = list.value
+  const missing = unanswered.filter((name) => decided.entries.some((entry) => entry.node === name))
+  if (missing.length > 0) return { progress: `Waiting for ${missing.join(', ')} to respond ...` }
+  if (!isRepublishing) return { value: true }
+
+  const reason = entries.find((entry) => entry.reason !== '')?.reason
+  return { progress: `Messages left: ${messageCount(entries)}${reason === undefined ? '' : ` (${reason})`} ...` }
+}
+
+function decision(outcome: KeptDecision['outcome'], list: SavedList, consequence: string): KeptDecision {
+  const { entries, unanswered } = list
+  const messages = messageCount(entries)
+  const entryLine = ({ kind, queue, vhost, node, messages: count }: SavedEntry): string =>
+    `  ${kind} '${queue}' in vhost '${vhost}', on node ${node}: ${count}`
+
+  const lines = [
+    entries.length === 0 ? 'No kept messages were found.' : `${counted(messages, 'kept message')} ${consequence}:`,
+    ...entries.slice(0, LINES_MAX).map(entryLine),
+    ...(entries.length > LINES_MAX ? [`  and ${entries.length - LINES_MAX} more`] : []),
+    ...unanswered.map((name) => `Not included: ${unansweredText(name)}.`),
+    ...(outcome === 'dry_run' ? ['This was a dry run: nothing was changed.'] : []),
+  ]
+  return { outcome, messages, entries, unanswered_nodes: unanswered, message: lines.join('\n') }
+}
+
+function messageCount(entries: readonly SavedEntry[]): number {
+  return entries.reduce((sum, { messages }) => sum + messages, 0)
+}
+
+function unansweredText(node: string): string {
+  return `node ${node} did not respond, and may have more kept messages`
+}
