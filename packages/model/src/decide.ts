@@ -50,6 +50,7 @@ import { decideConnectionClosed, decideDeclareQueue, decideDeleteQueue, decideSe
 import {
   decideAdvanceSwitchover,
   decideBeginSwitchover,
+  decideInvalidateStandbyLag,
   decideRebalanceStandby,
   decideSetStandbyVhosts,
   decideStandbyUp,
@@ -121,6 +122,7 @@ const DECIDERS: Deciders = {
   standbyUp: decideStandbyUp,
   setStandbyVhosts: decideSetStandbyVhosts,
   rebalanceStandby: decideRebalanceStandby,
+  invalidateStandbyLag: decideInvalidateStandbyLag,
   beginSwitchover: decideBeginSwitchover,
   advanceSwitchover: decideAdvanceSwitchover,
 }

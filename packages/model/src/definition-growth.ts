@@ -106,6 +106,7 @@ const ESTIMATES: Estimates = {
   setStandbyVhosts: null,
   standbyUp: null,
   rebalanceStandby: null,
+  invalidateStandbyLag: null,
   beginSwitchover: null,
   advanceSwitchover: null,
   setDraining: null,

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { StreamSites, UID } from '../test-support/stream-sites.ts'
 
 const MIB = 1_048_576
+const DAY_MS = 86_400_000
 const WITH_MIRROR = { mirrors: ['b'], syncSet: ['a', 'b'] }
 const large = (count: number, bytes = MIB / 4) => Array.from({ length: count }, (_, n) => String(n).padEnd(bytes))
 const waitingBytes = (sites: StreamSites) => sites.frozen.get('s').reduce((sum, { bytes }) => sum + bytes, 0)
@@ -121,6 +122,40 @@ describe('a standby replica', () => {
     expect(await sites.texts('s')).toBe('4 5')
     expect((await sites.log('s')).endOffset).toBe(16)
     expect((await sites.mark()).report).toMatchObject({ isClean: true, gaps: gaps + 1 })
+  })
+
+  test.each([
+    ['behind the retention', { segmentBytes: 1_000, bytesMax: 3_000 }, '4 5'],
+    ['after deletions may have been compacted', { compactionKey: 'key' }, 'old 0 1 2 3 4 5'],
+  ])('starts over %s only when the lag is invalid (STANDBY-STREAM-9)', async (_, stream, copied) => {
+    const settings = { type: 'stream', stream: { segmentBytes: MIB, ...stream } }
+    const sites = await StreamSites.open('as', { settings })
+    await sites.publish(['old'])
+    await sites.stop('s')
+    sites.time.advance(2 * DAY_MS)
+    await sites.publish(large(6, 1_000))
+    await sites.seconds(2)
+
+    sites.hasQuorum = false
+    await sites.start('s')
+    await sites.seconds(2)
+    expect(await sites.texts('s'), 'while the lag is valid').toBe('old')
+    expect((await sites.mark()).report).toMatchObject({ isClean: false })
+
+    sites.hasQuorum = true
+    await sites.seconds(2)
+    expect(sites.lagInvalidations).toBe(1)
+    expect(await sites.texts('s')).toBe(copied)
+  })
+
+  test('leaves the lag valid when its first copy starts behind the retention', async () => {
+    const settings = { type: 'stream', stream: { segmentBytes: 1_000, bytesMax: 3_000 } }
+    const sites = await StreamSites.open('a', { settings })
+    await sites.publish(large(6, 1_000))
+    await sites.seconds(2)
+    await sites.start('s')
+    expect(await sites.texts('s')).toBe('4 5')
+    expect(sites.lagInvalidations).toBe(0)
   })
 
   test('is removed when its vhost is no longer covered, and serves no reader', async () => {

@@ -27,6 +27,8 @@ export class StreamSites {
   /** For the nodes that start from now on. */
   syncBytesPerSecond = 50_000_000
   hasDiskAlarm = false
+  hasQuorum = true
+  lagInvalidations = 0
   /** The commits that their coordinators report as aborted. */
   readonly aborted = new Set<string>()
   readonly #disks = new Map<string, MemoryDisk>()
@@ -85,7 +87,12 @@ export class StreamSites {
     const log = { ...SILENT_LOG, error: (text, fields) => this.errors.push(`${text} ${fields?.reason}`) }
     const ports = { crc32, clock: time, timers: time, log, nodeId: name, incarnation: 1 }
     const storage = await openStreamStorage({ ...ports, disk: this.disk(name), onFailure: (e) => Promise.reject(e) })
-    const metadata = { metadata: this.#metadata, isStored: () => true, propose() {}, onEvents() {}, onRestored() {} }
+    const propose = ({ kind }, done) => {
+      if (kind !== 'invalidateStandbyLag') return
+      if (this.hasQuorum) this.lagInvalidations += 1
+      time.soon(() => done({ ok: this.hasQuorum }))
+    }
+    const metadata = { metadata: this.#metadata, isStored: () => true, propose, onEvents() {}, onRestored() {} }
     const commits = { inquire: (part, done) => done(this.aborted.has(part.id)), isDeleted: () => false }
     const groups = new StreamGroups({ ...ports, metadata, commits })
     const host = {

@@ -98,6 +98,14 @@ test('standby replicas move only on request, or when their member is removed (SI
   expect(holders()).toEqual(new Set([wren]))
 })
 
+test('the lag can be invalidated, which changes nothing without a standby site', () => {
+  const [replica, plain] = [withStandby(), currentCluster([hare])]
+  for (const each of [replica, plain]) each.do({ kind: 'invalidateStandbyLag' })
+
+  expect(replica.metadata.sites.assignedAt).toBe(replica.metadata.appliedIndex)
+  expect(plain.metadata.sites.assignedAt).toBe(0)
+})
+
 test('a switchover covers the vhosts that are not selected until it is cancelled', () => {
   const replica = withStandby()
   replica.do(selects('other'))

@@ -61,6 +61,11 @@ export function decideRebalanceStandby(state: MetadataState): Decision {
   return change((target) => reassignStandbys(target, 'rebalance'))
 }
 
+export function decideInvalidateStandbyLag(state: MetadataState): Decision {
+  if (state.standbySite === undefined) return keep()
+  return change((target) => target.replaceSites({ ...state.sites, assignedAt: target.index }))
+}
+
 export function decideBeginSwitchover(state: MetadataState, command: BeginSwitchover): Decision {
   if (state.sites.switchover !== undefined) return keep()
   const standbys = [...state.members.values()].filter(({ isStandby }) => isStandby)

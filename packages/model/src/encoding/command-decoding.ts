@@ -236,6 +236,7 @@ const READERS: Readers = {
   setStandbyVhosts(command) {
     return { kind: 'setStandbyVhosts', vhosts: readStandbyVhosts(embedded<'StandbyVhosts'>(command.setStandbyVhosts)) }
   },
+  invalidateStandbyLag: () => ({ kind: 'invalidateStandbyLag' }),
   rebalanceStandby: () => ({ kind: 'rebalanceStandby' }),
   beginSwitchover: (command) => readBeginSwitchover(embedded<'BeginSwitchover'>(command.beginSwitchover)),
   advanceSwitchover: (command) => readAdvanceSwitchover(embedded<'AdvanceSwitchover'>(command.advanceSwitchover)),

@@ -69,6 +69,7 @@ const WRITERS: Writers = {
   settleDefinitions: (command) => ({ settleDefinitions: command }),
   standbyUp: (command) => ({ standbyUp: { ...command, featureFlags: [...command.featureFlags] } }),
   setStandbyVhosts: ({ vhosts }) => ({ setStandbyVhosts: writeStandbyVhosts(vhosts) }),
+  invalidateStandbyLag: () => ({ invalidateStandbyLag: {} }),
   rebalanceStandby: () => ({ rebalanceStandby: {} }),
   beginSwitchover: (command) => ({ beginSwitchover: command }),
   advanceSwitchover: (command) => ({ advanceSwitchover: command }),

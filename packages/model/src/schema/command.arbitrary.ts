@@ -261,7 +261,7 @@ const siteCommands: fc.Arbitrary<Command>[] = [
     kind: fc.constant('setStandbyVhosts' as const),
     vhosts: fc.option(fc.array(vhosts, { maxLength: 2 }), { nil: undefined }),
   }),
-  fc.constantFrom<Command>({ kind: 'rebalanceStandby' }, { kind: 'beginSwitchover' }),
+  fc.constantFrom<Command>({ kind: 'rebalanceStandby' }, { kind: 'invalidateStandbyLag' }, { kind: 'beginSwitchover' }),
   fc.record({
     kind: fc.constant('advanceSwitchover' as const),
     begunAt: uids,

@@ -271,6 +271,7 @@ export const WARREN_0_4 = stableFlag(
     'standbyUp',
     'setStandbyVhosts',
     'rebalanceStandby',
+    'invalidateStandbyLag',
     'beginSwitchover',
     'advanceSwitchover',
   ],

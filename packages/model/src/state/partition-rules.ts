@@ -62,6 +62,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   beginSwitchover: 'refused',
 
   bootstrap: 'transient',
+  invalidateStandbyLag: 'transient',
   startLineage: 'transient',
   nodeUp: 'transient',
   nodeDown: 'transient',

@@ -83,6 +83,7 @@ const LIMITS: Limits = {
   nodeReturned: null,
   standbyUp: null,
   rebalanceStandby: null,
+  invalidateStandbyLag: null,
   beginSwitchover: null,
   advanceSwitchover: null,
   setDraining: null,

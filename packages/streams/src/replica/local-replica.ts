@@ -1,6 +1,9 @@
 /**
  * This node's copy of a stream, whether the node leads or follows. It opens the log on first use, runs the operations
  * that replace parts of it one at a time, and lets readers see only its committed part (STREAM-3).
+ *
+ * STANDBY-STREAM-9 A standby replica discards its log only after it has applied a command that invalidates the lag. The
+ * reported lag would otherwise promise messages that the standby site no longer has.
  */
 
 import type { CommitPoint, ReplicaLogFacts } from '@warren/broker'
@@ -22,6 +25,8 @@ export const NOTHING_COMMITTED: CommitPoint = { index: 0, endOffset: 0, chunkOff
 const REPAIR_BYTES_MAX = 536_870_912
 /** As often as a full disk is checked for space. */
 const STORED_CHECK_MS = 1_000
+/** A cut-off standby member fails its proposals at once, so it pauses between them. */
+const PROPOSE_AGAIN_MS = 1_000
 
 export class LocalReplica {
   readonly uid: QueueUid
@@ -169,10 +174,30 @@ export class LocalReplica {
     if (shouldSalvage && this.record !== undefined) await this.save(this.record, common)
     // Damage may hide an epoch that the leader has too, and then the removed chunks may be confirmed.
     if (log.isStateIncomplete) await log.markUnverified()
-    if (!isWanted()) return
     const isWhole = isOutdated || common < log.commitIndex || common < log.firstIndex
+    if (isWhole) await this.prepareToDiscard(isWanted)
+    if (!isWanted()) return
     if (isWhole) await this.replace(() => log.reset())
     else await this.replace(() => log.truncate(common))
+  }
+
+  /** Only for a task. STANDBY-STREAM-9. Returns false if `isWanted` has turned false before the lag was invalid. */
+  async prepareToDiscard(isWanted: () => boolean): Promise<boolean> {
+    const { metadata, nodeId, timers } = this.#node
+    const isEmpty = this.#log?.endIndex === 0 // As at the start of a first copy.
+    if (isEmpty || this.record?.standby !== nodeId) return true
+
+    while (isWanted()) {
+      const isApplied = await new Promise<boolean>((resolve) =>
+        metadata.propose({ kind: 'invalidateStandbyLag' }, (outcome) => resolve(outcome.ok)),
+      )
+      if (isApplied) {
+        this.#node.log.warn('standby replica is copied again: the lag is unknown until it is complete', this.logFields)
+        return true
+      }
+      await new Promise<void>((resolve) => timers.after(PROPOSE_AGAIN_MS, resolve))
+    }
+    return false
   }
 
   /** Only for a task. Saves the chunks from `index` on for republishing. */

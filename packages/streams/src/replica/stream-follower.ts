@@ -1,6 +1,6 @@
 /** A replica's side of one replication session. The protocol and its invariants are described at `StreamLeader`. */
 import type { NodeId } from '@warren/kernel'
-import type { StreamLog } from '@warren/storage'
+import { CorruptLogError, type StreamLog } from '@warren/storage'
 import type { Open, StreamAddress, ToFollower, ToLeader } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from './local-replica.ts'
 import type { StreamNode } from './stream-node.ts'
@@ -30,8 +30,8 @@ export class StreamFollower {
     const replica = this.#replica
     this.#confirmableIndex = leader.confirmableIndex
     this.#change(async () => {
-      await replica.open().catch((error: unknown) => replica.setAside(error))
-      await replica.match(leader, () => !this.#isClosed)
+      await replica.open().catch((error: unknown) => this.#setAside(error))
+      await replica.match(leader, this.#isWanted)
     })
   }
 
@@ -80,7 +80,18 @@ export class StreamFollower {
     if (record?.standby === nodeId) log.keepTrackingAt(released.indexIn(uid, log))
   }
 
+  readonly #isWanted = (): boolean => !this.#isClosed
+
+  async #setAside(openError: unknown): Promise<void> {
+    const maySetAside = openError instanceof CorruptLogError && (await this.#replica.prepareToDiscard(this.#isWanted))
+    if (!maySetAside) throw openError
+    await this.#replica.setAside(openError)
+  }
+
   async #startOver(log: StreamLog, base: Buffer): Promise<void> {
+    await this.#replica.prepareToDiscard(this.#isWanted)
+    if (this.#isClosed) return
+
     this.#node.log.info("stream replica is behind the leader's retention: starting over", this.#replica.logFields)
     if (!(await this.#replica.replace(() => log.reset(base)))) throw new Error("the leader's base is invalid")
   }

@@ -74,6 +74,14 @@ export const STANDBY_STREAM_FAULTS: readonly PlantedFault[] = [
     faulty: '',
   },
   {
+    ...FEED,
+    name: 'standby-stream/starts-over-with-a-valid-lag',
+    rules: ['STANDBY-STREAM-9'],
+    file: `${STREAMS}/replica/local-replica.ts`,
+    original: 'if (isWhole) await this.prepareToDiscard(isWanted)',
+    faulty: '',
+  },
+  {
     ...RESET,
     name: 'standby-stream/promotion-keeps-the-offsets',
     rules: ['PROMOTED-1'],

@@ -66,6 +66,7 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'nodeUnreachable',
   'nodeReturned',
   'standbyUp',
+  'invalidateStandbyLag',
   'growSyncSet',
   'shrinkSyncSet',
   'startLineage',

@@ -84,6 +84,11 @@ export interface RebalanceStandby {
   readonly kind: 'rebalanceStandby'
 }
 
+/** Proposed by a standby member before it discards a replica, which then needs a first copy again (`assignedAt`). */
+export interface InvalidateStandbyLag {
+  readonly kind: 'invalidateStandbyLag'
+}
+
 /** Starts a planned switchover. Has no effect while one is in progress. */
 export interface BeginSwitchover {
   readonly kind: 'beginSwitchover'
@@ -103,4 +108,10 @@ export interface AdvanceSwitchover {
   readonly reason?: CancelReason
 }
 
-export type SiteCommand = StandbyUp | SetStandbyVhosts | RebalanceStandby | BeginSwitchover | AdvanceSwitchover
+export type SiteCommand =
+  | StandbyUp
+  | SetStandbyVhosts
+  | RebalanceStandby
+  | InvalidateStandbyLag
+  | BeginSwitchover
+  | AdvanceSwitchover
