@@ -55,6 +55,7 @@ const LONG = [
   'packages/server/src/links/shovel-{progress,stream}.test.ts',
   'packages/sim/src/{disk/failed-write,salvage/replica-move,sites/standby-member,sites/switchover}.test.ts',
   'packages/sim/src/sites/promotion.test.ts',
+  'packages/sim/src/sites/absent-standby.test.ts',
   'packages/sim/src/sites/standby-streams.test.ts',
   'packages/stomp/src/commands/activemq.test.ts',
   'packages/storage/src/messages/damage/{damaged-messages,lost-header}.test.ts',

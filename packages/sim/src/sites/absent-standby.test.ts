@@ -1,0 +1,75 @@
+/** A standby member that is away for a long time, while the definitions keep changing (LEARNER-4). */
+import { expect, test } from 'vitest'
+import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { World } from '../world/world.ts'
+
+const WAIT_MS = 60_000
+const SETTINGS = { ...DEFAULT_SETTINGS, cluster: { snapshotLogBytes: 3_000 } }
+const QUEUE = { vhost: '/', durable: true, autoDelete: false, exclusive: false, serverNamed: false, arguments: [] }
+/** More than the 500 entries that a Raft log keeps before its snapshot. */
+const CHANGES_PER_PERIOD = 600
+const BATCH = 50
+
+async function setUp() {
+  const cluster = new SimCluster(new World(1), SETTINGS)
+  cluster.network.siteDelayMs = 40
+  await cluster.form({ onServing: () => {} }, 3, 'east')
+  const east = cluster.nodesOf('east')
+  const [standby] = await cluster.addStandby(1, 'west')
+  const [first] = east
+
+  const proposeAll = async (commands) => {
+    const outcomes = []
+    for (const command of commands) first.service.propose(command, (outcome) => outcomes.push(outcome))
+    await cluster.until('the changes are answered', WAIT_MS, () => outcomes.length === commands.length)
+    expect(outcomes.filter(({ ok }) => !ok)).toEqual([])
+  }
+  const declare = (names) =>
+    proposeAll(names.map((name) => ({ kind: 'declareQueue', ...QUEUE, name, leader: first.id, mirrors: [] })))
+
+  /** Declares and deletes queues, and then leaves the leader time to forget them. */
+  const churn = async (period) => {
+    for (let changes = 0; changes < CHANGES_PER_PERIOD; changes += 2 * BATCH) {
+      const names = Array.from({ length: BATCH }, (_, n) => `q${period}.${changes}.${n}`)
+      await declare(names)
+      await proposeAll(names.map((name) => ({ kind: 'deleteQueue', vhost: '/', name, force: false })))
+    }
+    await cluster.pass(12_000)
+  }
+
+  const sent = { entries: 0, snapshotPieces: 0 }
+  cluster.control.onSend = (_from, to, { kind, message }) => {
+    if (to !== standby.id || kind !== 'raft') return
+    if (message.kind === 'appendEntries') sent.entries += message.entries.length
+    if (message.kind === 'installSnapshot') sent.snapshotPieces += 1
+  }
+  return { cluster, east, standby, declare, churn, sent }
+}
+
+test.each([
+  ['away', (node) => node.crash(), (node) => node.start()],
+  ['frozen', (node) => node.process.stop(), (node) => node.process.resume()],
+])('LEARNER-4: nothing grows on the primary site while a standby is %s, and it catches up', async (_, leave, back) => {
+  const { cluster, east, standby, declare, churn, sent } = await setUp()
+  leave(standby)
+  await churn(0)
+  const sentAtFirst = { ...sent }
+  const stateBytes = east[0].metadata.snapshot().length
+
+  for (const period of [1, 2]) await churn(period)
+  expect(sent, 'no further entry or snapshot is sent').toEqual(sentAtFirst)
+  for (const { service, metadata, application } of east) {
+    const { lastIndex, snapshotIndex } = service.status()
+    expect(lastIndex - snapshotIndex, 'entries in the Raft log').toBeLessThan(2 * CHANGES_PER_PERIOD)
+    expect(metadata.recentChanges.count, 'recent definitions').toBe(0)
+    expect(metadata.snapshot().length, 'the size of the state').toBeLessThan(stateBytes + 100)
+    expect(application.directory.standby.feeds.reportNow().behindCount, 'deleted queues that are still tracked').toBe(0)
+  }
+
+  await declare(['kept'])
+  back(standby)
+  await cluster.settle('the standby has caught up')
+  expect(sent.snapshotPieces).toBeGreaterThan(sentAtFirst.snapshotPieces)
+  expect(standby.metadata.hash()).toBe(east[0].metadata.hash())
+  await cluster.poll('the lag is short', WAIT_MS, () => standby.application.standby.status().lag.ageMs < 3_000)
+})
