@@ -28,6 +28,26 @@ describe('a forced promotion', () => {
     expect(sites.errors).toEqual([])
   })
 
+  test('returns an offset that is newer than the released mark to the start of the log (PROMOTED-5)', async () => {
+    const settings = { type: 'stream', stream: { segmentBytes: 1_000, bytesMax: 4_000 } }
+    const sites = await StreamSites.open('as', { settings })
+    await sites.publish(Array.from({ length: 10 }, () => 'm'.repeat(1_000)))
+    await sites.seconds(2)
+    await sites.releaseAll()
+    await sites.track(offset('new', 9))
+    await sites.changeSite(false)
+
+    const { firstOffset } = sites.service().leader.log
+    expect(firstOffset).toBeGreaterThan(0)
+    expect(offsetsOf(sites)).toEqual({ new: BigInt(firstOffset - 1) })
+  })
+
+  test('names the consumers whose offsets it has to delete (PROMOTED-5)', async () => {
+    const sites = await consumed()
+    await sites.changeSite(false)
+    expect(sites.warnings.map(({ names }) => names)).toEqual([['new']])
+  })
+
   test('keeps the sequences, claims and batches of publishers (PROMOTED-3)', async () => {
     const sites = await consumed()
     const kept = [state('amq.claim.p', 'id'), state('amq.producer.a', '1 5')]
@@ -120,7 +140,9 @@ describe('a group', () => {
     states: new Map(group === undefined ? [] : [['group:g', JSON.stringify(group)]]),
   })
   const reset = (released, current) =>
-    resetEntries(released, current, 50).map(({ kind, value }) => (kind === 'state' ? JSON.parse(value) : value))
+    resetEntries(released, current, { firstOffset: 0, endOffset: 50 }).map(({ kind, value }) =>
+      kind === 'state' ? JSON.parse(value) : value,
+    )
   const holder = { node: 'a', incarnation: 1, id: 1 }
 
   test('returns to its released position and ranges, without a holder, and all messages count as delivered', () => {

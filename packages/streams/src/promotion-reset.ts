@@ -12,6 +12,9 @@
  * name, and a node's last batch applies only to an incarnation that the promotion has ended.
  * PROMOTED-4 A group that is newer than the released index returns to the position at which it started. Without a
  * position, a group that starts at the stream's end would skip the messages in between.
+ * PROMOTED-5 Any other offset that is newer than the released index returns to the start of the log, because the place
+ * at which its consumer started is unknown. While the log starts at offset 0, no stored offset can express that. The
+ * offset is then deleted, with a warning, because a consumer that falls back to `next` skips messages.
  */
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
 import type { QueueUid } from '@warren/kernel'
@@ -24,6 +27,9 @@ import type { StreamNode } from './replica/stream-node.ts'
 
 /** Deleting an absent state changes nothing, but keeps the chunk from being empty (PROMOTED-2). */
 const NO_CHANGE: TrackingEntry = { kind: 'state', name: INTERNAL_STREAM_STATES.promotion, value: undefined }
+
+/** The most consumers that one log line names. */
+const LOGGED_MAX = 100
 
 /** PROMOTED-2 */
 export function isResetDue(metadata: Metadata, log: StreamLog): boolean {
@@ -46,7 +52,8 @@ export async function resetPositions(
   const released = await log.trackingAt(node.released.indexIn(record.uid, log))
   if (!isWanted()) return
 
-  const entries = resetEntries(released, log.tracking, log.endOffset)
+  const entries = resetEntries(released, log.tracking, log)
+  const unplaced = entries.filter((entry) => isUnplacedOffset(entry, log.tracking)).map(({ name }) => name)
   const builder = new ChunkBuilder()
   for (const entry of [NO_CHANGE, ...entries]) builder.track(entry)
   log.append(builder, epochIdOf(record))
@@ -54,10 +61,21 @@ export async function resetPositions(
   const offsets = entries.filter(({ kind }) => kind === 'offset').length
   const fields = { vhost: record.vhost, stream: record.name, offsets }
   if (offsets > 0) node.log.info('standby promoted: stream consumers resume at their released offsets', fields)
+  if (unplaced.length === 0) return
+
+  node.log.warn('standby promoted: new stream consumers have no stored offset: restart them from the first message', {
+    ...fields,
+    offsets: unplaced.length,
+    names: unplaced.slice(0, LOGGED_MAX),
+  })
 }
 
 /** The entries that turn the consumers' part of `current` into that of `released`. */
-export function resetEntries(released: StreamTracking, current: StreamTracking, endOffset: number): TrackingEntry[] {
+export function resetEntries(
+  released: StreamTracking,
+  current: StreamTracking,
+  { firstOffset, endOffset }: Pick<StreamLog, 'firstOffset' | 'endOffset'>,
+): TrackingEntry[] {
   const offsets = new Map(released.offsets)
   const states = new Map([...released.states].filter(([name]) => isConsumerState(name)))
 
@@ -81,6 +99,12 @@ export function resetEntries(released: StreamTracking, current: StreamTracking, 
     states.set(name, JSON.stringify(state))
   }
 
+  // PROMOTED-5
+  for (const name of firstOffset > 0 ? current.offsets.keys() : []) {
+    const hasPosition = offsets.has(name) || groupState({ states }, GROUP_STATE_PREFIX + name)?.isAtStart === true
+    if (!hasPosition) offsets.set(name, BigInt(firstOffset - 1))
+  }
+
   const entries: TrackingEntry[] = []
   for (const name of namesOf(offsets, current.offsets)) {
     const value = offsets.get(name)
@@ -93,13 +117,18 @@ export function resetEntries(released: StreamTracking, current: StreamTracking, 
   return entries
 }
 
+/** PROMOTED-5. A group is left out, because its state records where it starts. */
+function isUnplacedOffset({ kind, name, value }: TrackingEntry, { states }: StreamTracking): boolean {
+  return kind === 'offset' && value === undefined && !states.has(GROUP_STATE_PREFIX + name)
+}
+
 /** PROMOTED-3 */
 function isConsumerState(name: string): boolean {
   const isSettlement = name.startsWith(INTERNAL_STREAM_STATES.preparedCommit)
   return name.startsWith(GROUP_STATE_PREFIX) || isSettlement || name === PARENT_END_STATE
 }
 
-function groupState({ states }: StreamTracking, name: string): GroupState | undefined {
+function groupState({ states }: Pick<StreamTracking, 'states'>, name: string): GroupState | undefined {
   const text = states.get(name)
   return text === undefined ? undefined : (JSON.parse(text) as GroupState) // Only `GroupStore` stores these names.
 }

@@ -21,6 +21,8 @@ export class StreamSites {
   /** The records that wait for each frozen node. */
   readonly frozen = new Map<string, { bytes: number; deliver(): void }[]>()
   readonly errors: string[] = []
+  /** The fields of each warning. */
+  readonly warnings: object[] = []
   /** The delay of a record in one direction. */
   delayMs = 0
   sentRecords = 0
@@ -84,7 +86,11 @@ export class StreamSites {
 
   async start(name: string): Promise<void> {
     const { time } = this
-    const log = { ...SILENT_LOG, error: (text, fields) => this.errors.push(`${text} ${fields?.reason}`) }
+    const log = {
+      ...SILENT_LOG,
+      warn: (_text, fields) => this.warnings.push(fields),
+      error: (text, fields) => this.errors.push(`${text} ${fields?.reason}`),
+    }
     const ports = { crc32, clock: time, timers: time, log, nodeId: name, incarnation: 1 }
     const storage = await openStreamStorage({ ...ports, disk: this.disk(name), onFailure: (e) => Promise.reject(e) })
     const propose = ({ kind }, done) => {

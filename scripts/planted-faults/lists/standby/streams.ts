@@ -111,6 +111,13 @@ export const STANDBY_STREAM_FAULTS: readonly PlantedFault[] = [
   },
   {
     ...RESET,
+    name: 'standby-stream/new-offset-is-deleted',
+    rules: ['PROMOTED-5'],
+    original: 'if (!hasPosition) offsets.set(name, BigInt(firstOffset - 1))',
+    faulty: '',
+  },
+  {
+    ...RESET,
     name: 'standby-stream/released-index-outlives-its-chunks',
     rules: ['RELEASED-2'],
     file: `${STREAMS}/replica/released-indexes.ts`,
