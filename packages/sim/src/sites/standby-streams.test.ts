@@ -128,3 +128,13 @@ test('a stream keeps its offsets through a promotion and back, and the old site 
     ),
   ).toBe('fresh')
 })
+
+test('a lag that a standby member invalidates is unknown in both sites until it is measured again', async () => {
+  const { cluster, east, west, propose } = await setUp()
+  const ages = () => [east[0], west[0]].map(({ application }) => application.standby.status().lag.ageMs)
+  await cluster.poll('the lag is known', WAIT_MS, () => !ages().includes(undefined))
+
+  await propose(west[0], { kind: 'invalidateStandbyLag' })
+  expect(ages(), 'STANDBY-STREAM-9').toEqual([undefined, undefined])
+  await cluster.poll('the lag is known again', WAIT_MS, () => !ages().includes(undefined))
+})
