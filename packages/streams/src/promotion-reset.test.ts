@@ -81,13 +81,23 @@ describe('a forced promotion', () => {
     expect(offsetsOf(sites)).toEqual({ c: 2n, new: 2n })
   })
 
-  test('uses an older index if the standby crashed before it stored the latest (RELEASED-1)', async () => {
+  test('keeps the released offsets although the standby crashes right after the mark (RELEASED-1)', async () => {
     const sites = await consumed()
-    await sites.seconds(1)
     await sites.releaseAll()
     await sites.stop('s', { isCrash: true })
     await sites.changeSite(false)
-    expect(offsetsOf(sites)).toEqual({ c: 0n })
+    expect(offsetsOf(sites)).toEqual({ c: 2n, new: 2n })
+  })
+
+  test('is preceded by no clean mark while the standby has not stored a release (STANDBY-STREAM-4)', async () => {
+    const sites = await consumed()
+    const { round } = await sites.mark()
+    sites.freeze('s')
+
+    const releasing = await sites.mark(round)
+    expect(releasing.report, 'while the standby is frozen').toBeUndefined()
+    await sites.thaw('s')
+    expect(releasing.report).toMatchObject({ isClean: true })
   })
 
   test('resets to the start of the log if the file of the indexes is damaged (RELEASED-1)', async () => {

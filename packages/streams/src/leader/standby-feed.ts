@@ -40,6 +40,9 @@ export class StandbyFeed implements FeedFlow, TurnTaker, MarkedStream {
   /** The marks that have not been released, oldest first. */
   #unreleased: { readonly round: number; readonly index: number }[] = []
   #releasedIndex = 0
+  /** The released index that was last sent in this session, and the one that the replica has stored. */
+  #sentReleasedIndex = 0
+  #storedReleasedIndex = 0
   /** The index of the last commit point that was sent in this session. */
   #sentCommitIndex = 0
   /** The commit point at the start of the session (STANDBY-STREAM-8). */
@@ -84,7 +87,11 @@ export class StandbyFeed implements FeedFlow, TurnTaker, MarkedStream {
 
   get isSettled(): boolean {
     const { confirmedIndex } = this
-    return this.syncedIndex >= confirmedIndex && this.#releasedIndex >= confirmedIndex && this.preparedParts.isEmpty
+    return this.hasStored(confirmedIndex) && this.#releasedIndex >= confirmedIndex && this.preparedParts.isEmpty
+  }
+
+  hasStored(index: number): boolean {
+    return this.syncedIndex >= index && this.#storedReleasedIndex >= this.#releasedIndex
   }
 
   mark(round: number): number {
@@ -118,12 +125,18 @@ export class StandbyFeed implements FeedFlow, TurnTaker, MarkedStream {
     } else if (message.kind === 'have') {
       this.#sentCommitIndex = this.#source.replica.committed.index
       this.#backlogEndIndex = this.confirmedIndex
+      this.#sentReleasedIndex = 0
+      this.#storedReleasedIndex = 0
       feed.positionReported(message)
       this.#isConnected = feed.isReading
       if (this.#isConnected) this.#marks.connected(this)
       this.#sendRelease()
+    } else if (message.kind === 'released') {
+      this.#storedReleasedIndex = message.index
+      this.#marks.advanced(this)
     } else {
       feed.acknowledge(message.syncedIndex)
+      this.#sendRelease()
       this.#marks.advanced(this)
     }
   }
@@ -239,7 +252,11 @@ export class StandbyFeed implements FeedFlow, TurnTaker, MarkedStream {
 
   #sendRelease(): void {
     const { session, isReading } = this.#feed
-    if (!isReading || this.#releasedIndex === 0) return
+    // A replica that has lost chunks can record the index only once it has them again.
+    const isDue = this.#releasedIndex > this.#sentReleasedIndex && this.syncedIndex >= this.#releasedIndex
+    if (!isReading || !isDue) return
+
+    this.#sentReleasedIndex = this.#releasedIndex
     this.#node.network.send(this.to, this.#source, { kind: 'release', session, index: this.#releasedIndex })
   }
 }

@@ -188,7 +188,7 @@ export class StreamLeader {
 
     // STREAM-1. Only the current session has compared the replica's log with this one.
     const feed = this.#feeds.get(from)
-    if (feed?.session !== message.session) return
+    if (feed?.session !== message.session || message.kind === 'released') return
     if (message.kind === 'restart') {
       this.#endSession(from, feed) // The next tick starts another.
       return

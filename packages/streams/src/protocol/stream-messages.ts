@@ -85,6 +85,8 @@ export type ToLeader =
   | { readonly kind: 'relayed'; readonly origin: NodeId; readonly message: unknown }
   | Have
   | { readonly kind: 'ack'; readonly session: number; readonly syncedIndex: number }
+  /** A standby replica has stored the index of a `release`. */
+  | { readonly kind: 'released'; readonly session: number; readonly index: number }
   /** The replica has ended the session, and needs a new one. */
   | { readonly kind: 'restart'; readonly session: number }
 

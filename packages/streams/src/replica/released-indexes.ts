@@ -2,7 +2,8 @@
  * The index at which each standby replica of this node was last released (decision 0069). A forced promotion resets the
  * consumers' positions to their values at that index.
  *
- * RELEASED-1 The file is written lazily. An index that is old or missing only makes consumers repeat more messages.
+ * RELEASED-1 A release is confirmed to the leader only once the file has it, so that a position from before the reported
+ * lag survives a crash of this node. An index that is old or missing only makes consumers repeat more messages.
  * RELEASED-2 An index is stored with the epoch of the chunk before it, and counts only as far as the log still has that
  * epoch. A log that was truncated or replaced therefore never passes other chunks for released ones.
  */
@@ -19,6 +20,8 @@ export class ReleasedIndexes {
   readonly #disk: Disk
   readonly #log: Log
   readonly #entries: Map<QueueUid, Entry>
+  /** By stream: the callback of its latest release that waits for the next write. */
+  readonly #waiting = new Map<QueueUid, () => void>()
   #isDirty = false
   #hasFailed = false
   #writing: Promise<void> | undefined = undefined
@@ -57,7 +60,19 @@ export class ReleasedIndexes {
     this.#isDirty = true
   }
 
+  /** RELEASED-1. Calls `stored` once the stream's recorded index is on disk. It replaces an earlier call that waits. */
+  whenStored(uid: QueueUid, stored: () => void): void {
+    if (!this.#isDirty && this.#writing === undefined) {
+      stored()
+      return
+    }
+
+    this.#waiting.set(uid, stored)
+    if (!this.#hasFailed) this.#writing ??= this.#write()
+  }
+
   forget(uid: QueueUid): void {
+    this.#waiting.delete(uid)
     if (this.#entries.delete(uid)) this.#isDirty = true
   }
 
@@ -68,6 +83,7 @@ export class ReleasedIndexes {
 
   /** Writes the latest indexes, because a promotion restarts the application. */
   async close(): Promise<void> {
+    this.#waiting.clear()
     await this.#writing
     this.tick()
     await this.#writing
@@ -75,6 +91,7 @@ export class ReleasedIndexes {
 
   async #write(): Promise<void> {
     const json = JSON.stringify({ formatVersion: FORMAT_VERSION, logs: [...this.#entries.values()] })
+    const covered = [...this.#waiting]
     this.#isDirty = false
 
     const failure = await this.#disk.replaceFile(FILE, Buffer.from(json)).then(() => undefined, errorMessage)
@@ -84,6 +101,14 @@ export class ReleasedIndexes {
     this.#hasFailed = failure !== undefined
     this.#isDirty ||= this.#hasFailed
     this.#writing = undefined
+    if (this.#hasFailed) return // The next tick tries again.
+
+    for (const [uid, stored] of covered) {
+      if (this.#waiting.get(uid) !== stored) continue
+      this.#waiting.delete(uid)
+      stored()
+    }
+    if (this.#waiting.size > 0) this.#writing ??= this.#write()
   }
 }
 

@@ -69,8 +69,11 @@ export class StreamFollower {
   }
 
   #release(log: StreamLog, index: number): void {
-    this.#node.released.record(this.#replica.uid, log, index)
+    const { released } = this.#node
+    const { uid } = this.#replica
+    released.record(uid, log, index)
     this.#keepReleasedTracking(log)
+    released.whenStored(uid, () => this.#isClosed || this.#send({ kind: 'released', session: this.#session, index }))
   }
 
   /** A promotion needs the consumers' positions at the released index (PROMOTED-1). */

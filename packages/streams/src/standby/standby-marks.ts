@@ -4,7 +4,7 @@
  * last release, so idle streams cost nothing.
  *
  * STANDBY-STREAM-4 A mark is clean only when the standby replica of every covered stream that this node leads has synced
- * all that was confirmed when the mark was asked.
+ * all that was confirmed when the mark was asked, and has stored the released index.
  * STANDBY-STREAM-5 A stream is marked only after the commit parts that were prepared at that moment have ended.
  * STANDBY-STREAM-6 A standby replica is sent its log's index at a mark only when that mark's round has been released.
  * STANDBY-STREAM-7 It is a gap when a session ends, when a replica starts over, and when this node begins or ceases to
@@ -19,11 +19,11 @@ import { StandbyWindow } from './standby-window.ts'
 export interface MarkedStream {
   readonly uid: QueueUid
   readonly preparedParts: PreparedParts
-  /** The standby replica has synced the log below this index. */
-  readonly syncedIndex: number
   readonly pendingBytes: number
   /** Whether everything in the stream is synced on the standby replica, and released. */
   readonly isSettled: boolean
+  /** Whether the standby replica has synced the log below `index`, and has stored the released index. */
+  hasStored(index: number): boolean
   /** Records the round's mark, and returns the index that the standby replica must sync for it. */
   mark(round: number): number
   releaseMarks(releasedRound: number): void
@@ -107,11 +107,11 @@ export class StandbyMarks implements StandbySource {
     this.#countGap()
   }
 
-  /** The standby replica has synced more chunks. */
+  /** The standby replica has synced more chunks, or has stored a released index. */
   advanced(stream: MarkedStream): void {
     const open = this.#open
     const index = open?.awaited.get(stream)
-    if (index === undefined || stream.syncedIndex < index) return
+    if (index === undefined || !stream.hasStored(index)) return
     open?.awaited.delete(stream)
     this.#answerIfDecided()
   }
@@ -131,7 +131,7 @@ export class StandbyMarks implements StandbySource {
   #markStream(stream: MarkedStream, round: number, open: OpenMark): void {
     const markNow = (): void => {
       const index = stream.mark(round)
-      if (stream.syncedIndex < index)
+      if (!stream.hasStored(index))
         open.awaited.set(stream, index) // STANDBY-STREAM-4
       else open.awaited.delete(stream)
       if (open === this.#open) this.#answerIfDecided()
