@@ -166,6 +166,17 @@ describe('a planned switchover', () => {
     expect(await sites.drain(dormant, sites.west[0])).toEqual(['fresh'])
   })
 
+  test('marks no message of a vhost that only the switchover has copied (STANDBYCOPY-3)', async () => {
+    const sites = await Sites.form(1)
+    await sites.addStandby(1)
+    await sites.propose(sites.east[0], { kind: 'setStandbyVhosts', vhosts: ['other'] })
+    const uid = await sites.declare('uncovered')
+    sites.publish(uid, 'fresh')
+
+    await sites.switchOver()
+    expect(await sites.drain(uid, sites.west[0])).toEqual(['fresh'])
+  })
+
   test("keeps the old leader's log, synchronises manual mirrors, and notes the received index (RECEIVED-2)", async () => {
     const sites = await Sites.form(2)
     await sites.addStandby(2)

@@ -313,9 +313,18 @@ export class StandbyReplicas implements DeferredChangesHost {
     // STANDBYCOPY-3. The application restarts next, and recovers the watermark as its own.
     const isSwitchedOver = record?.leader === nodeId && metadata.metadata.sites.lastChange?.isPlanned === true
     if (!isSwitchedOver || copy.watermark === undefined) return
-    this.messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.delivered, copy.watermark)
+    this.messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.delivered, inNextEpoch(copy.watermark, record))
     this.turn.logDirty()
   }
+}
+
+/**
+ * Restates the former leader's watermark for the epoch that the switchover has begun. A queue that has no other replica
+ * from then on records only its latest epoch, so that a watermark of an earlier one would not be trusted.
+ */
+function inNextEpoch(watermark: string, { epoch }: QueueRecord): string {
+  const prefix = `${epoch - 1} `
+  return watermark.startsWith(prefix) ? `${epoch} ${watermark.slice(prefix.length)}` : watermark
 }
 
 /** The notes that would make those of the replica equal to the leader's. O(notes). */
