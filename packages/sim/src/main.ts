@@ -30,6 +30,7 @@ KIND is one of these, or all (the default):
   backup     a backup under traffic, and its restore
   salvage    both sides of a partition continue, and one wins
   stalls     nodes stall for less and for more than the two timeouts
+  standby    a standby site: outages, switchovers, promotions and the old site's return
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata) or those
 faults (mqtt, combined, stream, transactional, commits, backup: none, crashes, all-faults; for commits also pair).

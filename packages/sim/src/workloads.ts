@@ -11,6 +11,7 @@ import { MqttRun } from './mqtt/mqtt-run.ts'
 import { RaftRun } from './raft/raft-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
 import { StallRun } from './stalls/stall-run.ts'
+import { StandbyRun } from './standby/standby-run.ts'
 import { StreamRun } from './streams/stream-run.ts'
 import { TransactionalRun } from './transactional/transactional-run.ts'
 
@@ -83,6 +84,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
     return { mode: run.mode, run: () => run.run() }
   },
   stalls: (seed, traceEvents) => ({ mode: 'stalls', run: () => new StallRun(seed, traceEvents).run() }),
+  standby: (seed, traceEvents) => ({ mode: 'standby', run: () => new StandbyRun(seed, traceEvents).run() }),
   members: (seed, traceEvents) => ({ mode: 'members', run: () => new MembersRun(seed, traceEvents).run() }),
   salvage: (seed, traceEvents) => ({ mode: 'salvage', run: () => new SalvageRun(seed, traceEvents).run() }),
 }

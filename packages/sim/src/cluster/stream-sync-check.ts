@@ -29,7 +29,7 @@ export class StreamSyncCheck {
   /** The nodes whose disks have corrupted or lost data of streams. */
   readonly damaged = new Set<NodeId>()
   /** Called once for each log that a node opens. */
-  onLog: (record: QueueRecord, log: StreamLog) => void = () => {}
+  onLog: (record: QueueRecord, log: StreamLog, node: NodeId) => void = () => {}
   /** The number of commits and joins that were checked in lineages after the founding one. */
   checkedAfterFork = 0
   readonly #world: World
@@ -88,7 +88,7 @@ export class StreamSyncCheck {
       }
       commit(index)
     }
-    this.onLog(record, log)
+    this.onLog(record, log, node)
   }
 
   /**

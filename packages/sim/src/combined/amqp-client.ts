@@ -51,6 +51,7 @@ interface PartialContent {
 export class AmqpClient implements Transport {
   readonly facts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 5672 }
   readonly #host: SimBroker
+  readonly #vhost: string
   readonly #timers: Timers
   readonly #listener: ClientListener
   readonly #connection: ProtocolConnection | undefined
@@ -61,8 +62,9 @@ export class AmqpClient implements Transport {
   #isFlushScheduled = false
   #isDestroyed = false
 
-  constructor(host: SimBroker, listener: ClientListener) {
+  constructor(host: SimBroker, listener: ClientListener, vhost = '/') {
     this.#host = host
+    this.#vhost = vhost
     this.#timers = host.timers
     this.#listener = listener
     if (host.listeners.isClosed) this.#timers.soon(() => this.#close('connection refused'))
@@ -179,7 +181,7 @@ export class AmqpClient implements Transport {
       })
     } else if (method.kind === 'connection.tune') {
       this.send(0, { kind: 'connection.tune-ok', channelMax: 16, frameMax: FRAME_BYTES_MAX, heartbeat: 0 })
-      this.send(0, { kind: 'connection.open', virtualHost: '/' })
+      this.send(0, { kind: 'connection.open', virtualHost: this.#vhost })
     } else if (method.kind === 'connection.open-ok') {
       this.#listener.opened()
     } else if (method.kind === 'connection.close' || method.kind === 'channel.close') {

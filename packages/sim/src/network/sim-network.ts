@@ -29,6 +29,8 @@ export class SimNetwork {
   readonly #cut = new Set<string>()
   /** `from>to` for each direction in which a firewall resets connections and refuses new ones. */
   readonly #refusing = new Set<string>()
+  /** By `from>to`. */
+  readonly #congestionMs = new Map<string, number>()
   /** The processes whose connections a firewall has ever refused. */
   readonly everRefused = new Set<string>()
 
@@ -75,7 +77,13 @@ export class SimNetwork {
 
   /** The additional delay of every message between these processes. */
   distanceMs(from: string, to: string | undefined): number {
-    return to === undefined || this.sites.get(from) === this.sites.get(to) ? 0 : this.siteDelayMs
+    if (to === undefined || this.sites.get(from) === this.sites.get(to)) return 0
+    return this.siteDelayMs + (this.#congestionMs.get(`${from}>${to}`) ?? 0)
+  }
+
+  /** Adds a delay to one direction between two processes of different sites. */
+  setCongestion(from: string, to: string, delayMs: number): void {
+    this.#congestionMs.set(`${from}>${to}`, delayMs)
   }
 
   /** How long one message takes now within a site. */

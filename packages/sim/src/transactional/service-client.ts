@@ -1,5 +1,5 @@
 /** One instance of the application: it runs transactions and answers checks, until it or its node crashes. */
-import { type Method, plainToTable, tableToPlain } from '@warren/codec'
+import { type Method, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AmqpClient, type Content } from '../combined/amqp-client.ts'
 import type { World } from '../world/world.ts'
@@ -9,7 +9,7 @@ export const EXCHANGE = 'transactional'
 export const CHECK_QUEUE = 'checks'
 const RUNNING_MAX = 8
 
-export function consumeMethod(queue: string, consumerArguments: Record<string, string> = {}): Method {
+export function consumeMethod(queue: string, consumerArguments: PlainTable = {}): Method {
   const flags = { noLocal: false, noAck: false, exclusive: false, noWait: false }
   return { kind: 'basic.consume', queue, consumerTag: queue, ...flags, arguments: plainToTable(consumerArguments) }
 }

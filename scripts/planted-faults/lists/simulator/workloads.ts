@@ -5,13 +5,19 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 import { CLUSTER_FAULTS } from '../cluster.ts'
 import { MIRROR_FAULTS } from '../mirror.ts'
+import { SWITCHOVER_FAULTS } from '../operations/switchover.ts'
+import { STANDBY_REPLICA_FAULTS } from '../queues/standby-replicas.ts'
+import { STANDBY_STREAM_FAULTS } from '../standby/streams.ts'
 import { STREAM_FAULTS } from '../streams.ts'
+
+const STANDBY_FAULTS = [...STANDBY_REPLICA_FAULTS, ...STANDBY_STREAM_FAULTS, ...SWITCHOVER_FAULTS]
+const OTHER_FAULTS = [...CLUSTER_FAULTS, ...MIRROR_FAULTS, ...STREAM_FAULTS, ...STANDBY_FAULTS]
 
 const testOf = (workload: string): string => `test/sim/${workload}.test.ts`
 
 /** A fault of another list, which the workload must catch too. */
 function alsoIn(workload: string, name: string): PlantedFault {
-  const fault = [...CLUSTER_FAULTS, ...MIRROR_FAULTS, ...STREAM_FAULTS].find((each) => each.name === name)
+  const fault = OTHER_FAULTS.find((each) => each.name === name)
   if (fault === undefined) throw new Error(`the workload ${workload} names the unknown planted fault ${name}`)
   return { ...fault, name: `workloads/${workload}/${name.split('/').at(-1)}`, test: testOf(workload) }
 }
@@ -62,6 +68,35 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   }),
   ...onlyIn('greedy', 'packages/broker/src/turn.ts', {
     'deferred-deliveries-are-forgotten': ['else this.#deferred.add(member, source, false)', '', 'TURN-1'],
+  }),
+  alsoIn('standby', 'rounds/one-round-releases'),
+  alsoIn('standby', 'standby-stream/delays-the-commit-point'),
+  alsoIn('standby', 'standby-stream/receives-uncommitted-chunks'),
+  alsoIn('standby', 'standby-stream/promotion-keeps-the-offsets'),
+  ...onlyIn('standby', 'packages/broker/src/queues/standby/standby-replicas.ts', {
+    'applies-settlements-at-once': [
+      'this.deferred.settle(peer.node, copy, replica, first, count)',
+      '[replica.settleRun(first, count), replica.flush()]',
+      'STANDBYCOPY-1',
+    ],
+    'applies-notes-at-once': [
+      'this.deferred.note(peer.node, copy, inMirrorTime(note, peer.aheadMs))',
+      'this.replicaOf(copy).notes.set(...inMirrorTime(note, peer.aheadMs))',
+      'STANDBYCOPY-1',
+    ],
+  }),
+  ...onlyIn('standby', 'packages/standby/src/switchover/switchover-driver.ts', {
+    'switchover-finishes-early': ['complete !== undefined : isCompleteWhilePaused', 'true : true', 'SWITCH-2'],
+  }),
+  ...onlyIn('standby', 'packages/cluster/src/peers/promotion-count.ts', {
+    'old-site-wins-the-merge': [
+      '(peer?.promotions ?? 0) - this.own',
+      'this.own - (peer?.promotions ?? 0)',
+      'PROMOTE-6',
+    ],
+  }),
+  ...onlyIn('standby', 'packages/salvage/src/history/promotion-plan.ts', {
+    'salvage-saves-too-little': ['return promotedIndex + 1', 'return promotedIndex + 3', 'PLAN-4'],
   }),
   ...onlyIn('http', 'packages/operations/src/node/taken-messages.ts', {
     'accepts-the-token-of-another-user': ['batch === undefined || batch.user !== user', 'batch === undefined'],

@@ -1,0 +1,80 @@
+/** Shows a node's Raft log and metadata to `ClusterSafety`. Only a promotion may begin a lineage. */
+import type { MetadataService } from '@warren/cluster'
+import type { Lineage } from '@warren/kernel'
+import { FOUNDING_LINEAGE } from '@warren/model'
+import { changedQueues } from '../../checkers/changed-queues.ts'
+import type { ClusterSafety, WatchedNode } from '../../checkers/cluster-safety.ts'
+import { DurableRaftLog } from '../../checkers/durable-raft-log.ts'
+import type { NodeHooks } from '../../cluster/node-options.ts'
+import type { SimNode } from '../../cluster/sim-node.ts'
+
+export class RaftWatch implements WatchedNode {
+  readonly name: string
+  mayWriteBehind = false
+  /** An operator has asked this node for a promotion. */
+  isPromoting = false
+  readonly #safety: ClusterSafety
+  readonly #node: () => SimNode
+  #durable = new DurableRaftLog()
+
+  constructor(name: string, safety: ClusterSafety, node: () => SimNode) {
+    this.name = name
+    this.#safety = safety
+    this.#node = node
+  }
+
+  readonly hooks: Pick<NodeHooks, 'onRaftRemoved' | 'onRaftSource'> = {
+    onRaftRemoved: () => {
+      this.#durable = new DurableRaftLog()
+    },
+    onRaftSource: (source) => {
+      if (this.durable === undefined) return
+      const stored = (): void => {
+        this.mayWriteBehind = this.#node().isDiskFull
+      }
+      stored()
+      this.#durable = DurableRaftLog.observe(source, (...appended) => this.#appended(...appended), stored)
+    },
+  }
+
+  get lineage(): Lineage {
+    return this.#node().service?.status().lineage ?? this.remembered ?? FOUNDING_LINEAGE
+  }
+
+  get remembered(): Lineage | undefined {
+    return this.#node().identity.lineage
+  }
+
+  get commitIndex(): number {
+    return this.#node().service?.status().commitIndex ?? 0
+  }
+
+  get term(): number {
+    return this.#node().service?.status().term ?? 0
+  }
+
+  get durable(): DurableRaftLog | undefined {
+    return this.#node().identity.role === 'disc' ? this.#durable : undefined
+  }
+
+  mayGoAlone(): string | undefined {
+    return this.isPromoting ? 'promotion' : undefined
+  }
+
+  /** Call it before the service starts. */
+  observe(service: MetadataService): void {
+    const safety = this.#safety
+    safety.started(this)
+    service.onEvents((events, index) => {
+      safety.applied(this, index, service.metadata)
+      for (const queue of events.flatMap((event) => changedQueues(event, service.metadata)))
+        safety.metadata.queueLed(safety.lineageOf(this), index, queue)
+    })
+    service.onRestored((metadata) => safety.applied(this, service.status().appliedIndex, metadata))
+  }
+
+  #appended(...[entries, termBefore]: Parameters<Parameters<typeof DurableRaftLog.observe>[1]>): void {
+    this.mayWriteBehind ||= this.#node().isDiskFull
+    this.#safety.appended(this, entries, termBefore)
+  }
+}

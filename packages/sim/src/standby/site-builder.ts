@@ -1,0 +1,80 @@
+/** Adds the nodes of a site to the cluster, with the checks of Raft and of the roles attached to them. */
+import { FEATURE_FLAG_NAMES, type MemberRole } from '@warren/model'
+import { ClusterSafety } from '../checkers/cluster-safety.ts'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
+import type { World } from '../world/world.ts'
+import { RaftWatch } from './checks/raft-watch.ts'
+import type { SiteCheck } from './checks/site-check.ts'
+import type { Sites } from './scenario/sites.ts'
+
+export class SiteBuilder {
+  readonly #world: World
+  readonly #cluster: SimCluster
+  readonly #sites: Sites
+  readonly #siteCheck: SiteCheck
+  readonly #safety: ClusterSafety
+  readonly #onStandby: (host: SimBroker) => void
+  /** By the id of the node. */
+  readonly #watches = new Map<string, RaftWatch>()
+
+  constructor(
+    world: World,
+    cluster: SimCluster,
+    sites: Sites,
+    siteCheck: SiteCheck,
+    onStandby: (host: SimBroker) => void,
+  ) {
+    const safety = new ClusterSafety(world)
+    this.#world = world
+    this.#cluster = cluster
+    this.#sites = sites
+    this.#siteCheck = siteCheck
+    this.#safety = safety
+    this.#onStandby = onStandby
+    cluster.control.onSend = (from, _to, message) => {
+      const sender = this.#watches.get(from)
+      if (sender === undefined) return
+      if (message.kind === 'raft') safety.sent(sender, message.lineage, message.message)
+      else if (message.kind === 'heartbeat') safety.follows(sender, message.lineage)
+    }
+  }
+
+  /** The nodes are named after their site: `e1`, `e2`. Resolves once all of them have started. */
+  async add(site: string, roles: readonly MemberRole[]): Promise<void> {
+    for (const [index, role] of roles.entries()) this.#start(`${site[0]}${index + 1}`, site, role)
+    await this.#cluster.poll(`the site ${site} has joined`, 60_000, () => this.#cluster.areServing())
+  }
+
+  /** Allows these nodes to begin a lineage until `promote` has ended. */
+  async whilePromoting(nodes: readonly SimNode[], promote: () => Promise<void>): Promise<void> {
+    const watches = nodes.flatMap(({ id }) => this.#watches.get(id) ?? [])
+    for (const watch of watches) watch.isPromoting = true
+    await promote()
+    for (const watch of watches) watch.isPromoting = false
+  }
+
+  #start(name: string, site: string, role: MemberRole): void {
+    const watch = new RaftWatch(name, this.#safety, () => node)
+    const seed = () => this.#world.pick(this.#sites.all.filter(({ isServing }) => isServing))?.peer
+    const node: SimNode = this.#cluster.add(name, {
+      role,
+      site,
+      seed: this.#watches.size === 0 ? undefined : seed,
+      hooks: {
+        ...watch.hooks,
+        featureFlags: FEATURE_FLAG_NAMES,
+        onMetadata: (service) => {
+          watch.observe(service)
+          this.#siteCheck.observe(service)
+        },
+        onServing: () => {},
+        onStandby: this.#onStandby,
+      },
+    })
+    this.#watches.set(name, watch)
+    this.#sites.add(node, site)
+    node.start()
+  }
+}

@@ -1,0 +1,331 @@
+/**
+ * One seed of the standby workload: two sites of real nodes, whose clients pass work through chains of queues. A run is
+ * a few episodes: outages of the standby site, switchovers, and disasters with a promotion and the old site's return.
+ * An audit then lets the work finish, and collects the results. The rules are in `checks/` and `site-operator.ts`.
+ *
+ * SIM-STANDBY-17 The old site stops serving once it reaches the promoted one.
+ */
+import { assertNever } from '@warren/kernel'
+import type { SimBroker } from '../cluster/sim-broker.ts'
+import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import { VHOST } from '../combined/queue-plan.ts'
+import { World } from '../world/world.ts'
+import { AnswerCheck } from './checks/answer-check.ts'
+import { DeliveryCheck } from './checks/delivery-check.ts'
+import { OffsetCheck } from './checks/offset-check.ts'
+import { Receipts } from './checks/receipts.ts'
+import { SiteCheck } from './checks/site-check.ts'
+import { WorkLedger } from './checks/work-ledger.ts'
+import { Applications } from './clients/applications.ts'
+import type { ClientContext } from './clients/client-context.ts'
+import { SiteHistory, type Tenure } from './scenario/site-history.ts'
+import { SITE_NAMES, Sites } from './scenario/sites.ts'
+import {
+  type Disaster,
+  drawStandbyPlan,
+  type Episode,
+  type StandbyPlan,
+  type Switchover,
+} from './scenario/standby-plan.ts'
+import { declareQueues, STREAMS } from './scenario/work-plan.ts'
+import { SiteBuilder } from './site-builder.ts'
+import { SiteFaults } from './site-faults.ts'
+import { SiteOperator } from './site-operator.ts'
+
+const TICK_MS_MAX = 80
+const RECOVERY_MS_MAX = 20_000
+/** Includes the longest delay, and the retries of dead-lettering and of the consumer group. */
+const AUDIT_MS_MAX = 20_000
+/** A node dials again within half a second, and then needs a heartbeat and a few round trips. */
+const STEP_DOWN_MS_MAX = 1_500
+/** About the time that a switchover takes without faults. */
+const SWITCHOVER_MS = 2_000
+/** The standby members then drop the settled messages that they withhold, whenever rounds fail. */
+const TIGHT_DISK = { hasMemoryAlarm: false, hasDiskAlarm: false, spareDiskBytes: 0 }
+
+export class StandbyRun {
+  readonly plan: StandbyPlan
+  readonly #world: World
+  readonly #cluster: SimCluster
+  readonly #history: SiteHistory
+  readonly #sites: Sites
+  readonly #faults: SiteFaults
+  readonly #operator: SiteOperator
+  readonly #siteCheck: SiteCheck
+  readonly #builder: SiteBuilder
+  readonly #receipts = new Receipts()
+  readonly #context: ClientContext
+  readonly #applications: Applications
+
+  constructor(seed: number, traceEvents?: number) {
+    const world = new World(seed, traceEvents)
+    const plan = drawStandbyPlan(world)
+    const { partitionHandling } = plan
+    const cluster = new SimCluster(world, { ...DEFAULT_SETTINGS, partitionHandling, hasOneHistory: false })
+    const history = new SiteHistory(world, SITE_NAMES[0])
+    const sites = new Sites(cluster.network, history)
+    this.plan = plan
+    this.#world = world
+    this.#cluster = cluster
+    this.#history = history
+    this.#sites = sites
+    cluster.network.siteDelayMs = plan.latencyMs
+
+    this.#faults = new SiteFaults(world, cluster, sites, history)
+    this.#operator = new SiteOperator(world, cluster, sites, history)
+    this.#siteCheck = new SiteCheck(world, cluster, sites, history)
+    this.#builder = new SiteBuilder(world, cluster, sites, this.#siteCheck, (host) => this.#standbyStarted(host))
+    this.#context = {
+      world,
+      history,
+      ledger: new WorkLedger(world, history),
+      deliveries: new DeliveryCheck(world, history, this.#receipts),
+      answers: new AnswerCheck(world, history),
+      offsets: new Map(STREAMS.map((stream) => [stream, new OffsetCheck(world, history, stream)])),
+      activity: 'none',
+      isWaiting: true,
+    }
+    this.#applications = new Applications(sites, this.#context)
+    history.onTenure = (tenure) => this.#primaryChanged(tenure)
+  }
+
+  async run(): Promise<Readonly<Record<string, number>>> {
+    const [world, cluster, { ledger, deliveries, answers, offsets }] = [this.#world, this.#cluster, this.#context]
+    world.note('plan', this.plan)
+    await this.#setUp()
+    for (const episode of this.plan.episodes) await this.#play(episode)
+
+    const healedMs = world.nowMs
+    await this.#audit()
+    await this.#operator.awaitShortLag()
+    const recoveryMs = world.nowMs - healedMs
+    await cluster.checkStoredTotals()
+
+    return {
+      seed: world.seed,
+      events: world.ran,
+      simulatedMs: world.nowMs,
+      ...world.dormancy,
+      ...this.#operator.counts,
+      ...ledger.counts,
+      ...deliveries.counts,
+      ...answers.counts,
+      ...this.#receipts.counts,
+      inheritedOffsets: [...offsets.values()].reduce((sum, { counts }) => sum + counts.inheritedOffsets, 0),
+      ...this.#faults.counts,
+      recoveryMs,
+    }
+  }
+
+  async #setUp(): Promise<void> {
+    const [world, cluster, { roles, hasBacklog, coversAllVhosts }] = [this.#world, this.#cluster, this.plan]
+    await this.#builder.add(SITE_NAMES[0], roles[0])
+    if (!hasBacklog) await this.#builder.add(SITE_NAMES[1], roles[1])
+    if (!coversAllVhosts) cluster.metadata.propose({ kind: 'setStandbyVhosts', vhosts: [VHOST] })
+    declareQueues(
+      world,
+      cluster.metadata,
+      this.#sites.primary.map(({ id }) => id),
+    )
+    await cluster.settle('all nodes know the queues')
+
+    world.repeat(
+      TICK_MS_MAX,
+      () => false,
+      () => this.#tick(),
+    )
+    if (hasBacklog) {
+      this.#context.activity = 'backlog'
+      await this.#work(world.between(100, 400))
+    }
+    this.#context.activity = 'work'
+    if (hasBacklog) await this.#builder.add(SITE_NAMES[1], roles[1])
+    if (!hasBacklog || world.chance(0.5)) await this.#operator.awaitShortLag()
+  }
+
+  #tick(): void {
+    const { failures, transitions } = this.#history
+    if ((failures.isOpen || transitions.isOpen) && this.#sites.isPrimarySettled()) {
+      transitions.close(this.#world.nowMs)
+      if (!this.#faults.isPrimaryDisturbed) failures.close(this.#world.nowMs)
+    }
+
+    this.#siteCheck.check()
+    this.#context.answers.check()
+    this.#operator.readLag()
+    this.#applications.act()
+  }
+
+  #standbyStarted(host: SimBroker): void {
+    this.#receipts.observe(host)
+    if (!this.plan.isStandbyDiskTight) return
+    host.directory.standby.replicas.capacity.resources = () => TIGHT_DISK
+  }
+
+  #primaryChanged({ promotion }: Tenure): void {
+    const { counts } = this.#operator
+    this.#faults.rolesChanged()
+    if (promotion === undefined) counts.switchovers += 1
+    else {
+      counts.promotions += 1
+      if (promotion.copiedUntilMs < 0) counts.withoutLag += 1
+      this.#context.ledger.promoted(promotion, ({ id }) => this.#receipts.has(id))
+    }
+    this.#receipts.clear()
+  }
+
+  async #play(episode: Episode): Promise<void> {
+    this.#world.note('episode', episode)
+    this.#context.activity = 'work'
+    switch (episode.kind) {
+      case 'outage':
+        await this.#loseStandby()
+        break
+      case 'switchover':
+        await this.#switchOver(episode)
+        break
+      case 'disaster':
+        await this.#survive(episode)
+        break
+      default:
+        assertNever(episode)
+    }
+  }
+
+  async #loseStandby(): Promise<void> {
+    const lengthMs = this.#world.between(300, 2_500)
+    this.#faults.loseStandby(lengthMs)
+    this.#faults.begin('standby')
+    await this.#work(lengthMs)
+    await this.#recover()
+    await this.#operator.awaitShortLag()
+  }
+
+  async #switchOver({ faults, isCancelled }: Switchover): Promise<void> {
+    const [world, cluster, operator] = [this.#world, this.#cluster, this.#operator]
+    const before = this.#history.current
+    const hasEnded = (): boolean => this.#history.current !== before
+    await operator.awaitShortLag()
+    await operator.beginSwitchover()
+
+    // The faults begin in any phase, and one crash meets the change of roles itself.
+    await this.#work(world.between(0, SWITCHOVER_MS), hasEnded)
+    this.#faults.begin(faults)
+    if (world.chance(0.4)) this.#faults.crashAny()
+    if (isCancelled) await operator.cancelSwitchover()
+    await this.#passUnless(world.between(0, SWITCHOVER_MS), hasEnded)
+    await cluster.pass(world.between(0, 100))
+    if (hasEnded() && world.chance(0.4)) this.#faults.crashAny()
+    await cluster.pass(world.between(0, 400))
+
+    this.#faults.heal()
+    await cluster.poll(
+      'the switchover has ended',
+      RECOVERY_MS_MAX,
+      () => hasEnded() || (cluster.isSettled() && operator.phase === undefined),
+    )
+    await this.#recover()
+  }
+
+  async #survive(disaster: Disaster): Promise<void> {
+    const [world, cluster, operator] = [this.#world, this.#cluster, this.#operator]
+    if (world.chance(0.3)) await operator.promoteInVain()
+    const [oldSite, newSite] = [this.#sites.primary, this.#sites.standby]
+    await this.#leadUpTo(disaster)
+
+    world.note('disaster', disaster.primary)
+    const reconnect = this.#sites.cut(this.#sites.link)
+    this.#faults.strikeSite()
+    if (disaster.primary === 'dead') for (const node of oldSite) node.break()
+    this.#faults.heal()
+    await this.#work(world.between(0, 300))
+
+    this.#faults.begin(disaster.laterFaults === 'none' ? 'none' : 'standby')
+    await this.#builder.whilePromoting(newSite, () => operator.promote(newSite))
+    const { promotion } = this.#history.current
+    this.#faults.begin(disaster.laterFaults)
+    await cluster.pass(world.between(100, 900))
+    this.#faults.heal()
+    await this.#audit()
+
+    world.note('the old site returns')
+    this.#context.activity = 'work'
+    reconnect()
+    for (const node of oldSite) node.repair()
+    await cluster.pass(world.between(0, 300))
+    const hasSteppedDown = (): boolean =>
+      oldSite.every(
+        ({ isServing, metadata }) =>
+          !isServing && (metadata === undefined || this.#history.tenureOf(metadata) === this.#history.current),
+      )
+    await cluster.poll('SIM-STANDBY-17: the old site stops serving', STEP_DOWN_MS_MAX, () =>
+      oldSite.every(({ isServing }) => !isServing),
+    )
+    this.#faults.begin(disaster.laterFaults)
+    await this.#passUnless(world.between(0, 1_500), () => disaster.laterFaults === 'none' && hasSteppedDown())
+    await this.#recover()
+
+    await operator.awaitSavedMessages()
+    this.#faults.begin(disaster.laterFaults)
+    if (promotion !== undefined && disaster.savedMessages === 'republish') promotion.republishedAtMs = world.nowMs
+    if (world.chance(0.5)) world.schedule(world.between(0, 300), () => this.#faults.crashAny())
+    world.schedule(world.between(300, 1_000), () => this.#faults.heal())
+    await operator.resolveSavedMessages(disaster.savedMessages)
+    this.#context.ledger.resolveStranded(disaster.savedMessages === 'republish' ? 'republished' : 'discarded')
+    await this.#recover()
+  }
+
+  /** The work and the faults before a disaster. The link often fails for some nodes before it fails for all. */
+  async #leadUpTo({ faults, link }: Disaster): Promise<void> {
+    const world = this.#world
+    const isDuringSwitchover = link === 'carriesSwitchover'
+    await this.#work(world.between(0, 400))
+    if (isDuringSwitchover) await this.#operator.beginSwitchover()
+    this.#faults.begin(faults)
+    const before = this.#history.current
+    await this.#work(
+      world.between(0, isDuringSwitchover ? SWITCHOVER_MS : 1_000),
+      () => this.#history.current !== before,
+    )
+    if (link !== 'failsInParts') return
+
+    this.#faults.cutLinkPartly()
+    await this.#work(world.between(300, 900))
+  }
+
+  /** Lets the workers finish, and collects the final results that the primary site owes. */
+  async #audit(): Promise<void> {
+    const [world, cluster, { ledger }] = [this.#world, this.#cluster, this.#context]
+    await cluster.poll('the primary site is ready', RECOVERY_MS_MAX, () => this.#sites.isPrimarySettled())
+    world.note('audit')
+    this.#context.activity = 'audit'
+
+    const deadlineMs = world.nowMs + AUDIT_MS_MAX
+    do {
+      await cluster.pass(2 * TICK_MS_MAX)
+      if (world.nowMs < deadlineMs) continue
+      const outstanding = ledger.outstanding()
+      world.fail(outstanding.slice(0, 8).join('\n') || 'SIM-STANDBY-10: the retained message is gone')
+    } while (ledger.outstanding().length > 0 || !this.#applications.isAudited)
+  }
+
+  /** Ends the faults, and waits for both sites. */
+  async #recover(): Promise<void> {
+    const { failures, transitions } = this.#history
+    this.#faults.heal()
+    const hasRecovered = (): boolean => !failures.isOpen && !transitions.isOpen && this.#cluster.isSettled()
+    await this.#cluster.poll('both sites have recovered', RECOVERY_MS_MAX, hasRecovered)
+  }
+
+  /** Lets the clients work at their full rate, which costs most of a seed's time. */
+  async #work(ms: number, isDone = () => false): Promise<void> {
+    this.#context.isWaiting = false
+    await this.#passUnless(ms, isDone)
+    this.#context.isWaiting = true
+  }
+
+  async #passUnless(ms: number, isDone: () => boolean): Promise<void> {
+    const untilMs = this.#world.nowMs + ms
+    await this.#world.runSettled(untilMs, isDone)
+  }
+}
