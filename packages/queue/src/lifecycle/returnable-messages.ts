@@ -12,9 +12,16 @@ export class ReturnableMessages {
   /** The priorities in `#facts` up to this index are those of an earlier order. */
   #reorderedUpTo = 0
   #priorityOf: PriorityOf | undefined = undefined
-  /** The message that `take` found. */
-  takenPriority = 0
+  /** The message that `take` found. Its position is set only if its priority is that of an earlier order. */
+  #isTakenOutdated = false
+  #takenPosition = 0
+  #takenPriority = 0
   takenDeadlineMs = NO_DEADLINE
+
+  /** After a reorder this reads the message's head, which an acknowledgement does not need. */
+  get takenPriority(): number {
+    return this.#isTakenOutdated ? (this.#priorityOf?.(this.#takenPosition) ?? 0) : this.#takenPriority
+  }
 
   add(index: number, position: number, meta: number, priority: number, deadlineMs: number): void {
     this.table.set(index, position, meta)
@@ -25,13 +32,14 @@ export class ReturnableMessages {
   take(index: number): boolean {
     if (!this.table.take(index)) return false
     const hasFacts = this.#facts.size > 0 && this.#facts.take(index)
-    this.takenPriority = hasFacts ? this.#facts.takenMeta : 0
+    this.#takenPriority = hasFacts ? this.#facts.takenMeta : 0
     this.takenDeadlineMs = hasFacts ? this.#facts.takenPosition : NO_DEADLINE
-    if (index <= this.#reorderedUpTo) this.takenPriority = this.#priorityOf?.(this.table.takenPosition) ?? 0
+    this.#isTakenOutdated = index <= this.#reorderedUpTo
+    if (this.#isTakenOutdated) this.#takenPosition = this.table.takenPosition
     return true
   }
 
-  /** The queue's order has changed. O(1): `take` reads the priority again for the messages up to `lastIndex`. */
+  /** The queue's order has changed. O(1): `takenPriority` is read again for the messages up to `lastIndex`. */
   reorder(priorityOf: PriorityOf, lastIndex: number): void {
     this.#priorityOf = priorityOf
     this.#reorderedUpTo = this.table.size === 0 ? 0 : lastIndex

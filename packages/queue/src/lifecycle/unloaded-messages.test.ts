@@ -74,6 +74,7 @@ test('a reorder in slices has the result of one in a single step (UNLOADED-1, UN
 
 test('a reorder reads the priority of no unacked message until it is requeued, and loads only one slice', () => {
   const { machine } = open()
+  const [acknowledged, requeued] = [1, 2].map(() => machine.get(0) && machine.gotPosition)
   const read: number[] = []
   const countingPriorityOf = (position: number): number => {
     read.push(position)
@@ -82,6 +83,11 @@ test('a reorder reads the priority of no unacked message until it is requeued, a
   machine.reorder({ singleActiveConsumer: false, priorityMax: 9 }, countingPriorityOf, 2)
   machine.reorder({ singleActiveConsumer: false, priorityMax: 5 }, countingPriorityOf, 2)
   expect(read).toHaveLength(4)
+
+  read.length = 0
+  machine.settle(acknowledged, 'ack', 0)
+  machine.settle(requeued, 'return', 0)
+  expect(read).toEqual([requeued])
 })
 
 test('an unacked message is requeued with its priority in the new order', () => {
