@@ -27,6 +27,22 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/queues/mirror/sliced-recall.test.ts',
   },
   {
+    name: 'combined/locks-a-message-whose-claim-is-deferred',
+    rules: ['CLAIMED-2'],
+    file: 'packages/broker/src/queues/local/consumer-registry.ts',
+    original: 'this.#claimed?.applyIfDeferred(index)',
+    faulty: '',
+    test: 'packages/broker/src/queues/mirror/sliced-recall.test.ts',
+  },
+  {
+    name: 'combined/resumes-a-holder-with-a-part-of-its-claims',
+    rules: ['CLAIMED-3'],
+    file: 'packages/broker/src/queues/local/takeover/claimed-messages.ts',
+    original: ' || this.#partialAnswerCount > 0',
+    faulty: '',
+    test: 'packages/broker/src/queues/mirror/sliced-recall.test.ts',
+  },
+  {
     name: 'combined/ignores-a-settlement-whose-claim-is-deferred',
     rules: ['CLAIMED-2'],
     file: 'packages/broker/src/queues/local/consumer-registry.ts',
