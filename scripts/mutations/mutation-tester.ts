@@ -93,7 +93,7 @@ function isSimulation(file: string): boolean {
 /** The number of leading folders and names that two paths share. `foo.test.ts` shares all with `foo.ts`. */
 function nearness(source: string, testFile: string): number {
   const [sourceParts = [], testParts = []] = [source, testFile].map((path) => path.split(/[/.]/))
-  return sourceParts.findIndex((part, place) => part !== testParts[place])
+  return sourceParts.findIndex((part, index) => part !== testParts[index])
 }
 
 function stagesOf(source: string, files: readonly string[]): readonly (readonly string[])[] {

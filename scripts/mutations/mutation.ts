@@ -138,7 +138,7 @@ export function drawMutations(mutations: readonly Mutation[], seed: number, coun
   return ranked.slice(0, count).map(({ mutation }) => mutation)
 }
 
-/** Returns the source of `file` with a switch for each of its mutations. A mutation's number is its place in `sample`. */
+/** Returns the source of `file` with a switch for each of its mutations. A mutation's number indexes `sample`. */
 export function instrument(file: string, source: string, sample: readonly Mutation[], switchUrl: string): string {
   const edits = sample.flatMap((mutation, number) => (mutation.file === file ? mutation.edits(number) : []))
   edits.sort((a, b) => a.start - b.start || a.order - b.order)

@@ -25,7 +25,7 @@ export type {
   StreamPart,
 } from './groups/group-messages.ts'
 export { advanceTo, mergeRanges, type OffsetRange } from './groups/offset-ranges.ts'
-export { ConnectionLimiter, type FullPlace, type LimitSlot } from './limits/connection-limiter.ts'
+export { ConnectionLimiter, type LimitSlot, type ReachedLimit } from './limits/connection-limiter.ts'
 export { LimitTable, limitReachedText } from './limits/limit-table.ts'
 export { limitUsage, type OwnerUsage } from './limits/limit-usage.ts'
 export type { MeterWaiter, PublishMeter } from './limits/publish-meter.ts'

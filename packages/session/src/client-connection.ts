@@ -13,7 +13,7 @@ import {
   type Principal,
   readCredentials,
 } from '@warren/auth'
-import type { Account, ConnectionFacts, FullPlace, Lease, LimitSlot } from '@warren/broker'
+import type { Account, ConnectionFacts, Lease, LimitSlot, ReachedLimit } from '@warren/broker'
 import { inputUnits, present, type Result, type VhostName, WorkSource } from '@warren/kernel'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
@@ -422,10 +422,10 @@ export class OpenConnection implements SessionHost {
       { what: 'connections', kind: 'user', name: user },
     ])
     this.#slot = slot
-    const decided = (full: FullPlace | undefined): void => {
+    const decided = (full: ReachedLimit | undefined): void => {
       if (full === undefined) this.#open(vhost, done)
-      else if (full.place.kind === 'client') this.sink.refused({ kind: 'clientIdInUse', id: id ?? '', vhost })
-      else if (full.place.kind === 'vhost')
+      else if (full.scope.kind === 'client') this.sink.refused({ kind: 'clientIdInUse', id: id ?? '', vhost })
+      else if (full.scope.kind === 'vhost')
         this.sink.refused({ kind: 'vhostConnectionLimit', vhost, user, max: full.max })
       else this.sink.refused({ kind: 'userConnectionLimit', user, max: full.max })
     }

@@ -30,7 +30,7 @@ export interface System {
   stop(): Promise<void>
 }
 
-/** What the failover rows need. A node is named by its place in `uris`, and -1 means none. */
+/** What the failover rows need. A node is named by its index in `uris`, and -1 means none. */
 interface Members {
   metadataLeader(): Promise<number>
   /** The leader of a quorum queue, and the number of its replicas that are online. */

@@ -263,7 +263,7 @@ export class Sections {
   }
 }
 
-/** The place of a section in a message, which all kinds of body share. -1 for an unknown descriptor. */
+/** The rank of a section in a message, which all kinds of body share. -1 for an unknown descriptor. */
 function rankOf(code: number): number {
   if (code < Descriptor.HEADER || code > Descriptor.FOOTER) return -1
   return code === Descriptor.FOOTER ? BODY_RANK + 1 : Math.min(code - Descriptor.HEADER, BODY_RANK)

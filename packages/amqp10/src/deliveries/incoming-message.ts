@@ -22,7 +22,7 @@ const VALUE_CODES: readonly number[] = [
   FormatCode.ARRAY32,
 ]
 
-interface BodyPlace {
+interface BodyExtent {
   /** Where the stored body begins: at the payload of a data section, and at the descriptor of any other section. */
   readonly start: number
   readonly payloadStart: number
@@ -41,7 +41,7 @@ export class IncomingMessage {
   readonly #writer: ByteWriter
   /** Undefined once the body is known to stay in the message. */
   #options: LargeBodyOptions | undefined
-  #place: BodyPlace | undefined = undefined
+  #extent: BodyExtent | undefined = undefined
   #body: LargeBody | undefined = undefined
 
   /** Without `options`, the message is joined as it is. */
@@ -58,18 +58,18 @@ export class IncomingMessage {
 
   /** Follows the last frame. The results are valid until `release`. */
   finish(): { readonly message: Buffer; readonly body: LargeBody | undefined } {
-    const [joined, place, body] = [this.#writer.view(), this.#place, this.#body]
-    if (place === undefined || body === undefined) return { message: joined, body: undefined }
-    if (body.receivedBytes === body.bytes && isAtMostFooter(joined, place.payloadStart)) {
-      writeU32(joined, place.payloadStart - 4, 0)
+    const [joined, extent, body] = [this.#writer.view(), this.#extent, this.#body]
+    if (extent === undefined || body === undefined) return { message: joined, body: undefined }
+    if (body.receivedBytes === body.bytes && isAtMostFooter(joined, extent.payloadStart)) {
+      writeU32(joined, extent.payloadStart - 4, 0)
       return { message: joined, body }
     }
 
     // The message is truncated, has further body sections, or has its sections in another order.
     const writer = this.#writer
     writer.reserve(this.length - joined.length)
-    writer.buffer.copyWithin(place.start + body.receivedBytes, place.payloadStart, joined.length)
-    body.copyTo(writer.buffer, place.start)
+    writer.buffer.copyWithin(extent.start + body.receivedBytes, extent.payloadStart, joined.length)
+    body.copyTo(writer.buffer, extent.start)
     return { message: writer.view(), body: undefined }
   }
 
@@ -82,35 +82,35 @@ export class IncomingMessage {
     const options = this.#options
     if (options === undefined) return
     const joined = this.#writer.view()
-    const place = this.#place ?? findBody(joined)
-    if (place === undefined || place.bytes < LARGE_BYTES_MIN || place.bytes > options.bytesMax) {
+    const extent = this.#extent ?? findBody(joined)
+    if (extent === undefined || extent.bytes < LARGE_BYTES_MIN || extent.bytes > options.bytesMax) {
       this.#options = undefined
       return
     }
-    this.#place = place
-    if (this.length < place.bytes * TRUSTED_SHARE) return
+    this.#extent = extent
+    if (this.length < extent.bytes * TRUSTED_SHARE) return
 
-    this.#body = new LargeBody(options.buffers, place.bytes, place.start)
-    const bodyEnd = this.#body.append(joined, place.start, joined.length)
-    joined.copyWithin(place.payloadStart, bodyEnd)
-    this.#writer.length = place.payloadStart + joined.length - bodyEnd
+    this.#body = new LargeBody(options.buffers, extent.bytes, extent.start)
+    const bodyEnd = this.#body.append(joined, extent.start, joined.length)
+    joined.copyWithin(extent.payloadStart, bodyEnd)
+    this.#writer.length = extent.payloadStart + joined.length - bodyEnd
   }
 }
 
 /** Undefined unless the sections so far are in order, and the body begins with a value that has a 32-bit size. */
-function findBody(message: Buffer): BodyPlace | undefined {
+function findBody(message: Buffer): BodyExtent | undefined {
   const reader = new Reader().reset(message)
   for (let previous = Descriptor.HEADER - 1; ; ) {
     const section = reader.position
     const code = reader.descriptor()
     if (reader.error !== undefined || code <= previous) return undefined
-    if (code >= Descriptor.DATA) return placeOf(message, code, section, reader.position)
+    if (code >= Descriptor.DATA) return extentOf(message, code, section, reader.position)
     reader.skip()
     previous = code
   }
 }
 
-function placeOf(message: Buffer, code: number, section: number, value: number): BodyPlace | undefined {
+function extentOf(message: Buffer, code: number, section: number, value: number): BodyExtent | undefined {
   const payloadStart = value + VALUE_HEAD_BYTES
   if (payloadStart > message.length) return undefined
   const format = message[value] as number // value < message.length.

@@ -109,12 +109,12 @@ export class Publishes implements ConfirmSink {
     let first = 0
     let count = 0
     let outcome: number = Code.accepted
-    let place = isMultiple ? 0 : unconfirmed.findFrom(seqNo)
-    for (; place < unconfirmed.span && unconfirmed.tagAt(place) <= seqNo; place += 1) {
-      if (unconfirmed.sourceAt(place) < 0) continue
-      const isReturned = this.#returned.size > 0 && this.#returned.delete(unconfirmed.tagAt(place))
+    let offset = isMultiple ? 0 : unconfirmed.findFrom(seqNo)
+    for (; offset < unconfirmed.span && unconfirmed.tagAt(offset) <= seqNo; offset += 1) {
+      if (unconfirmed.sourceAt(offset) < 0) continue
+      const isReturned = this.#returned.size > 0 && this.#returned.delete(unconfirmed.tagAt(offset))
       const own = isReturned ? Code.released : Code.accepted
-      const id = unconfirmed.indexAt(place)
+      const id = unconfirmed.indexAt(offset)
       if (count > 0 && (id !== first + count || own !== outcome)) {
         this.#frames.disposition(this.#number, true, first, first + count - 1, outcome)
         count = 0
@@ -122,20 +122,20 @@ export class Publishes implements ConfirmSink {
       if (count === 0) first = id
       outcome = own
       count += 1
-      this.#remove(place)
+      this.#remove(offset)
     }
     if (count > 0) this.#frames.disposition(this.#number, true, first, first + count - 1, outcome)
     unconfirmed.trim()
   }
 
   rejected(seqNo: number, limit?: string): void {
-    const place = this.#unconfirmed.find(seqNo)
-    if (place < 0) return
+    const offset = this.#unconfirmed.find(seqNo)
+    if (offset < 0) return
     const failure = this.#returned.delete(seqNo)
       ? UNAVAILABLE
       : { ...REFUSED, description: limit ?? REFUSED.description }
-    this.settle(this.#unconfirmed.indexAt(place), described(Code.rejected, [errorValue(failure)]))
-    this.#remove(place)
+    this.settle(this.#unconfirmed.indexAt(offset), described(Code.rejected, [errorValue(failure)]))
+    this.#remove(offset)
     this.#unconfirmed.trim()
   }
 
@@ -149,8 +149,8 @@ export class Publishes implements ConfirmSink {
     this.#unconfirmed.clear()
   }
 
-  #remove(place: number): void {
-    this.#links.get(this.#unconfirmed.sourceAt(place))?.confirmed()
-    this.#unconfirmed.remove(place)
+  #remove(offset: number): void {
+    this.#links.get(this.#unconfirmed.sourceAt(offset))?.confirmed()
+    this.#unconfirmed.remove(offset)
   }
 }

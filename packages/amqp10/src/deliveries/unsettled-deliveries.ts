@@ -68,7 +68,7 @@ export class UnsettledDeliveries {
 
   /**
    * Hot. Applies a disposition, and calls `visit` with the link of each delivery if it is given. Ids that are unknown or
-   * already settled are ignored. A requeue may cause new deliveries, so no place in the table is kept across one.
+   * already settled are ignored. A requeue may cause new deliveries, so no offset in the table is kept across one.
    */
   dispose(disposition: Disposition, nextDeliveryId: number, visit?: (handle: number) => void): void {
     const { first, last, isSettled, state } = disposition
@@ -80,10 +80,10 @@ export class UnsettledDeliveries {
     if (!hasOutcome && !isSettled) return
     const outcome = outcomeOf(state)
     for (let id = firstId; id <= lastId; id += 1) {
-      const place = deliveries.findFrom(id)
-      if (place === deliveries.span || deliveries.tagAt(place) > lastId) break
-      id = deliveries.tagAt(place)
-      const handle = deliveries.sourceAt(place)
+      const offset = deliveries.findFrom(id)
+      if (offset === deliveries.span || deliveries.tagAt(offset) > lastId) break
+      id = deliveries.tagAt(offset)
+      const handle = deliveries.sourceAt(offset)
       if (id > (this.#reachedIds[handle] ?? id)) this.#reachedIds[handle] = id
       visit?.(handle)
       const retired = this.#retired.size === 0 ? undefined : this.#retired.get(id)
@@ -93,7 +93,7 @@ export class UnsettledDeliveries {
       } else {
         if (code === Code.released) this.#firstReleaseIds[handle] ??= nextDeliveryId
         const hasFailed = code === Code.released && this.#isFailure(handle, id)
-        this.#settle(this.#take(place), hasFailed ? 'requeue' : outcome, annotations)
+        this.#settle(this.#take(offset), hasFailed ? 'requeue' : outcome, annotations)
         if (!isSettled) this.#frames.disposition(this.#number, false, id, id, code)
       }
     }
@@ -108,14 +108,14 @@ export class UnsettledDeliveries {
     const deliveries = this.#deliveries
     const tags: number[] = []
     let failedCount = 0
-    for (let place = 0; place < deliveries.span; place += 1) {
-      if (deliveries.sourceAt(place) !== handle) continue
-      const retired = this.#retired.get(deliveries.tagAt(place))
+    for (let offset = 0; offset < deliveries.span; offset += 1) {
+      if (deliveries.sourceAt(offset) !== handle) continue
+      const retired = this.#retired.get(deliveries.tagAt(offset))
       if (retired !== undefined) retired.isForgotten = true
       else {
-        if (blame === 'all' || (blame === 'reached' && deliveries.tagAt(place) <= reachedId)) failedCount += 1
-        tags.push(deliveries.indexAt(place))
-        deliveries.remove(place)
+        if (blame === 'all' || (blame === 'reached' && deliveries.tagAt(offset) <= reachedId)) failedCount += 1
+        tags.push(deliveries.indexAt(offset))
+        deliveries.remove(offset)
       }
     }
     deliveries.trim()
@@ -163,9 +163,9 @@ export class UnsettledDeliveries {
   }
 
   /** Removes a delivery and returns its tag. */
-  #take(place: number): number {
-    const tag = this.#deliveries.indexAt(place)
-    this.#deliveries.remove(place)
+  #take(offset: number): number {
+    const tag = this.#deliveries.indexAt(offset)
+    this.#deliveries.remove(offset)
     this.#deliveries.trim()
     return tag
   }

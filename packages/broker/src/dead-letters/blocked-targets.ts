@@ -70,16 +70,16 @@ export class BlockedTargets<Message extends DeadMessage> {
   add(uid: QueueUid, message: Message): void {
     const target = this.#targets.get(uid) ?? this.pause(uid)
     const { messages, first } = target
-    const place = placeAfter(target, message.turn)
+    const slot = slotAfter(target, message.turn)
     this.waitingCount += 1
-    if (place === messages.length || first === 0) {
-      messages.splice(place, 0, message)
+    if (slot === messages.length || first === 0) {
+      messages.splice(slot, 0, message)
       return
     }
 
     // A refused message returns to the front, where its batch has left a gap.
-    messages.copyWithin(first - 1, first, place)
-    messages[place - 1] = message
+    messages.copyWithin(first - 1, first, slot)
+    messages[slot - 1] = message
     target.first -= 1
   }
 
@@ -98,8 +98,8 @@ export class BlockedTargets<Message extends DeadMessage> {
   /** The first `max` messages of each target that follow `turn`. A message occurs once for each of its targets. */
   after(turn: number, max: number): readonly Message[] {
     return [...this.#targets.values()].flatMap((target) => {
-      const place = placeAfter(target, turn)
-      return target.messages.slice(place, place + max)
+      const slot = slotAfter(target, turn)
+      return target.messages.slice(slot, slot + max)
     })
   }
 
@@ -141,8 +141,8 @@ export class BlockedTargets<Message extends DeadMessage> {
   }
 }
 
-/** The place in `messages` of the first waiting message that follows `turn`. */
-function placeAfter({ messages, first }: BlockedTarget<DeadMessage>, turn: number): number {
+/** The slot in `messages` of the first waiting message that follows `turn`. */
+function slotAfter({ messages, first }: BlockedTarget<DeadMessage>, turn: number): number {
   let [low, high] = [first, messages.length]
   while (low < high) {
     const middle = (low + high) >>> 1

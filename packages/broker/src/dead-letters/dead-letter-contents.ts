@@ -137,8 +137,8 @@ export class DeadLetterContents implements GateWaiter {
 
   #readAhead(): void {
     let bytes = 0
-    for (let place = 0; place < AHEAD && this.#apart.size < AHEAD && bytes < AHEAD_BYTES; place += 1) {
-      const index = this.#endings.waitingAt(place)
+    for (let offset = 0; offset < AHEAD && this.#apart.size < AHEAD && bytes < AHEAD_BYTES; offset += 1) {
+      const index = this.#endings.waitingAt(offset)
       if (index === undefined || this.#account.isFull('copies')) return
       const position = this.#positionOf(index)
       if (position === undefined) continue

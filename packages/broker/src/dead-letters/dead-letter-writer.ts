@@ -63,7 +63,7 @@ const POSTPONED_MAX = 256
 /** With more messages that wait for blocked targets, all dead-lettering waits. This many take 100 MB of the heap. */
 const BLOCKED_MAX = 1_000_000
 /** The same for messages that are counted once for each of their blocked targets. */
-const BLOCKED_PLACES_MAX = 16_000_000
+const BLOCKED_SLOTS_MAX = 16_000_000
 const SHARED_LISTS_MAX = 1_024
 const NO_QUEUES: readonly QueueUid[] = []
 const NO_TARGETS: readonly BlockedTarget<Leaving>[] = []
@@ -246,7 +246,7 @@ export class DeadLetterWriter {
   #mayWriteNext(): boolean {
     const index = this.#endings.waitingAt(0)
     if (index === undefined || this.#isPausing) return false
-    const isFull = this.#wereBlockedCount >= BLOCKED_MAX || this.#blocked.waitingCount >= BLOCKED_PLACES_MAX
+    const isFull = this.#wereBlockedCount >= BLOCKED_MAX || this.#blocked.waitingCount >= BLOCKED_SLOTS_MAX
     // The retries are the only way below the limit, so whatever precedes them is written too. That is never a message's
     // first attempt (`Endings.retry`), so only the messages that were already under way can exceed the limit.
     if (isFull && this.#retries.size === 0) return false

@@ -32,16 +32,16 @@ export function withDeath({ headers, recentDeaths }: DeathHistory, death: Death)
   const known = tableLookup(headers, DEATHS)
   // A client may have sent anything under this name.
   const deaths = known?.type === 'array' ? mergeEntries(known.value) : []
-  const place = deaths.findIndex(
+  const index = deaths.findIndex(
     (value) =>
       value.type === 'table' &&
       isText(value.value, 'queue', death.queue) &&
       isText(value.value, 'reason', death.reason),
   )
-  const same = deaths[place]
+  const same = deaths[index]
   const entry = same?.type === 'table' ? withCount(same.value, (countOf(same.value) ?? 1) + 1) : newEntry(death)
   const sortedEntry = known?.type === 'array' ? inOrder(entry) : entry // As in RabbitMQ.
-  const others = deaths.filter((_, at) => at !== place)
+  const others = deaths.filter((_, at) => at !== index)
   const written: readonly FieldEntry[] = [
     { name: DEATHS, value: { type: 'array', value: [{ type: 'table', value: sortedEntry }, ...others] } },
     ...(known === undefined ? summaryHeaders('first', death) : []),
@@ -50,7 +50,7 @@ export function withDeath({ headers, recentDeaths }: DeathHistory, death: Death)
   const replaced = new Set(written.map(({ name }) => name))
   return {
     headers: inOrder([...written, ...headers.filter(({ name }) => !replaced.has(name))]),
-    recentDeaths: place >= 0 && place < recentDeaths ? recentDeaths : recentDeaths + 1,
+    recentDeaths: index >= 0 && index < recentDeaths ? recentDeaths : recentDeaths + 1,
   }
 }
 

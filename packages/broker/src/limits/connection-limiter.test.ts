@@ -7,7 +7,7 @@ import { ConnectionLimiter, type LimitSlot } from './connection-limiter.ts'
 import { LimitTable } from './limit-table.ts'
 
 const NODES = ['a', 'b', 'c']
-const PLACE = { what: 'connections', kind: 'vhost', name: '/' } as const
+const SCOPE = { what: 'connections', kind: 'vhost', name: '/' } as const
 const MAX = 4
 
 /** One node's requests to its peers. Each request and each response waits for a `step`, so that a test can reorder them. */
@@ -52,8 +52,8 @@ function open() {
     const facts = { amqpPort: 2, version: '0', reachableNodes: [], featureFlags, ...host }
     commit({ kind: 'nodeUp', node: id, incarnation: 1 as never, ...facts })
   }
-  const place = { component: VHOST_LIMITS, vhost: '/' as never, name: LIMITS_NAME }
-  commit({ kind: 'setParameter', ...place, value: `{"max-connections":${MAX}}` })
+  const parameter = { component: VHOST_LIMITS, vhost: '/' as never, name: LIMITS_NAME }
+  commit({ kind: 'setParameter', ...parameter, value: `{"max-connections":${MAX}}` })
   const replicas: Requests[] = []
   const limiters = (NODES as NodeId[]).map((nodeId) => {
     const requests = new Requests(nodeId, replicas)
@@ -74,7 +74,7 @@ test.each(Array.from({ length: 50 }, (_, seed) => seed + 1))(
     const asking = new Set<LimitSlot>()
     let refused = 0
     const arrive = (): void => {
-      const slot = limiters[random.below(3)]?.createSlot([PLACE])
+      const slot = limiters[random.below(3)]?.createSlot([SCOPE])
       if (slot === undefined || slot.enterIfUnlimited()) throw new Error('there is a limit')
       asking.add(slot)
       slot.enter((full) => {
@@ -127,7 +127,7 @@ test.each(['[7]', '[{}]', '[["9",0]]', '[[null,1e999]]', '[[-9,0]]'])(
     replicas[1]?.handle('limits.places', (_from, _payload, answer) => answer({ ok: true, value: Buffer.from(text) }))
     const granted: boolean[] = []
     for (let i = 0; i <= MAX; i += 1) {
-      limiters[2]?.createSlot([PLACE]).enter((full) => granted.push(full === undefined))
+      limiters[2]?.createSlot([SCOPE]).enter((full) => granted.push(full === undefined))
       while (step());
     }
     expect(granted).toEqual([true, true, true, true, false])

@@ -14,17 +14,17 @@ import type { LimitOwner, LimitTable } from './limit-table.ts'
 import { answerUsage, askUsage, type MemberAnswer } from './usage-requests.ts'
 
 /** A `client` is a client id that only one connection may have. */
-export type Place =
+export type LimitScope =
   | (LimitOwner & { readonly what: 'connections' | 'channels' })
   | { readonly what: 'connections'; readonly kind: 'client'; readonly name: string }
 
 /** A limit that is reached. */
-export interface FullPlace {
-  readonly place: Place
+export interface ReachedLimit {
+  readonly scope: LimitScope
   readonly max: number
 }
 
-type Entered = (full: FullPlace | undefined) => void
+type Entered = (full: ReachedLimit | undefined) => void
 
 interface ConnectionLimiterOptions {
   readonly nodeId: NodeId
@@ -41,7 +41,7 @@ const WAIT_MS_MAX = 100
 
 /** This node's usage of one limit. */
 interface Taken {
-  readonly place: Place
+  readonly scope: LimitScope
   granted: number
   /** The pending requests, in arrival order. */
   readonly asking: LimitSlot[]
@@ -60,41 +60,41 @@ export class ConnectionLimiter {
     answerUsage(options.metadata, REQUEST, (key, from) => this.#answer(key, from < options.nodeId))
   }
 
-  /** Creates a slot that counts against each of `places` from its grant until `LimitSlot.leave`. */
-  createSlot(places: readonly Place[]): LimitSlot {
-    return new LimitSlot(this, places)
+  /** Creates a slot that counts against each of `scopes` from its grant until `LimitSlot.leave`. */
+  createSlot(scopes: readonly LimitScope[]): LimitSlot {
+    return new LimitSlot(this, scopes)
   }
 
-  /** The number of slots granted on this node, by place. */
-  granted(): Iterable<{ readonly place: Place; readonly granted: number }> {
+  /** The number of slots granted on this node, by scope. */
+  granted(): Iterable<{ readonly scope: LimitScope; readonly granted: number }> {
     return this.#taken.values()
   }
 
   /** For `LimitSlot`. */
-  enterIfUnlimited({ places }: LimitSlot): boolean {
-    if (this.#limited(places).length > 0) return false
-    for (const place of places) this.#at(place).granted += 1
+  enterIfUnlimited({ scopes }: LimitSlot): boolean {
+    if (this.#limited(scopes).length > 0) return false
+    for (const scope of scopes) this.#at(scope).granted += 1
     return true
   }
 
   /** For `LimitSlot`. */
   enter(slot: LimitSlot, done: Entered): void {
-    for (const place of slot.places) this.#at(place).asking.push(slot)
+    for (const scope of slot.scopes) this.#at(scope).asking.push(slot)
     this.#ask(slot, done, 1)
   }
 
   /** For `LimitSlot`. */
   release(slot: LimitSlot): void {
-    for (const place of slot.places) {
-      const taken = this.#at(place)
+    for (const scope of slot.scopes) {
+      const taken = this.#at(scope)
       if (slot.isGranted) taken.granted -= 1
       else withdraw(taken, slot)
-      if (taken.granted === 0 && taken.asking.length === 0) this.#taken.delete(keyOf(place))
+      if (taken.granted === 0 && taken.asking.length === 0) this.#taken.delete(keyOf(scope))
     }
   }
 
   #ask(slot: LimitSlot, done: Entered, attempt: number): void {
-    const limited = this.#limited(slot.places)
+    const limited = this.#limited(slot.scopes)
     slot.isOvertaken = false
     this.#askOthers(limited, (answers) => {
       if (slot.hasEnded) return
@@ -117,12 +117,12 @@ export class ConnectionLimiter {
   /** The first limit that is reached. `isForGood`: it is reached even without the pending requests. */
   #firstFull(
     slot: LimitSlot,
-    limited: readonly Place[],
+    limited: readonly LimitScope[],
     answers: readonly Answer[],
-  ): (FullPlace & { readonly isForGood: boolean }) | undefined {
-    let first: (FullPlace & { readonly isForGood: boolean }) | undefined
-    limited.forEach((place, i) => {
-      const { granted, asking } = this.#at(place)
+  ): (ReachedLimit & { readonly isForGood: boolean }) | undefined {
+    let first: (ReachedLimit & { readonly isForGood: boolean }) | undefined
+    limited.forEach((scope, i) => {
+      const { granted, asking } = this.#at(scope)
       let inside = granted
       let before = asking.indexOf(slot)
       for (const { isBefore, counts } of answers) {
@@ -130,17 +130,17 @@ export class ConnectionLimiter {
         inside += theirs
         if (isBefore) before += theirAsking
       }
-      const max = this.#max(place)
+      const max = this.#max(scope)
       if (inside + before < max) return
       const isForGood = inside >= max
-      if (first === undefined || (isForGood && !first.isForGood)) first = { place, max, isForGood }
+      if (first === undefined || (isForGood && !first.isForGood)) first = { scope, max, isForGood }
     })
     return first
   }
 
   #grant(slot: LimitSlot): void {
-    for (const place of slot.places) {
-      const taken = this.#at(place)
+    for (const scope of slot.scopes) {
+      const taken = this.#at(scope)
       withdraw(taken, slot)
       taken.granted += 1
     }
@@ -155,34 +155,34 @@ export class ConnectionLimiter {
     return [taken.granted, taken.asking.length]
   }
 
-  #askOthers(places: readonly Place[], done: (answers: readonly Answer[]) => void): void {
+  #askOthers(scopes: readonly LimitScope[], done: (answers: readonly Answer[]) => void): void {
     const { nodeId } = this.#options
-    askUsage(this.#options, REQUEST, places.map(keyOf), (answers) => {
+    askUsage(this.#options, REQUEST, scopes.map(keyOf), (answers) => {
       done(answers.map(({ node, list }) => ({ isBefore: node < nodeId, counts: list })))
     })
   }
 
-  #limited(places: readonly Place[]): readonly Place[] {
-    return places.filter((place) => this.#max(place) < Number.POSITIVE_INFINITY)
+  #limited(scopes: readonly LimitScope[]): readonly LimitScope[] {
+    return scopes.filter((scope) => this.#max(scope) < Number.POSITIVE_INFINITY)
   }
 
-  #max(place: Place): number {
-    if (place.kind === 'client') return 1
-    return this.#options.limits.of(place)?.[place.what] ?? Number.POSITIVE_INFINITY
+  #max(scope: LimitScope): number {
+    if (scope.kind === 'client') return 1
+    return this.#options.limits.of(scope)?.[scope.what] ?? Number.POSITIVE_INFINITY
   }
 
-  #at(place: Place): Taken {
-    const key = keyOf(place)
+  #at(scope: LimitScope): Taken {
+    const key = keyOf(scope)
     let taken = this.#taken.get(key)
     if (taken === undefined) {
-      taken = { place, granted: 0, asking: [] }
+      taken = { scope, granted: 0, asking: [] }
       this.#taken.set(key, taken)
     }
     return taken
   }
 }
 
-function keyOf({ what, kind, name }: Place): string {
+function keyOf({ what, kind, name }: LimitScope): string {
   return `${what}/${kind}/${name}`
 }
 
@@ -193,7 +193,7 @@ function withdraw({ asking }: Taken, slot: LimitSlot): void {
 
 /** One connection or channel, counted against the limits of its vhost and its user. */
 export class LimitSlot {
-  readonly places: readonly Place[]
+  readonly scopes: readonly LimitScope[]
   /** For the limiter: the slot has been granted. */
   isGranted = false
   /** For the limiter: a node that goes first has asked since this slot's question was sent. */
@@ -201,9 +201,9 @@ export class LimitSlot {
   readonly #connectionLimiter: ConnectionLimiter
   #hasEnded = false
 
-  constructor(connectionLimiter: ConnectionLimiter, places: readonly Place[]) {
+  constructor(connectionLimiter: ConnectionLimiter, scopes: readonly LimitScope[]) {
     this.#connectionLimiter = connectionLimiter
-    this.places = places
+    this.scopes = scopes
   }
 
   get hasEnded(): boolean {

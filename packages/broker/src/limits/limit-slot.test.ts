@@ -24,9 +24,9 @@ function nodeWith(...peers) {
   }
   const limits = { of: () => ({ connections: MAX }) }
   const limiter = new ConnectionLimiter({ nodeId: 'b', metadata, limits, timers: time })
-  const enter = (...places) => {
-    const entry = { slot: limiter.createSlot(places), outcomes: [] }
-    entry.slot.enter((full) => entry.outcomes.push(full === undefined ? 'granted' : `${full.place.kind} ${full.max}`))
+  const enter = (...scopes) => {
+    const entry = { slot: limiter.createSlot(scopes), outcomes: [] }
+    entry.slot.enter((full) => entry.outcomes.push(full === undefined ? 'granted' : `${full.scope.kind} ${full.max}`))
     return entry
   }
   /** Answers the oldest question with the peer's granted slots and pending requests for each limit. */
@@ -38,7 +38,7 @@ function nodeWith(...peers) {
     })
     return counts
   }
-  const granted = () => Array.from(limiter.granted(), ({ place, granted: count }) => `${place.what} ${count}`)
+  const granted = () => Array.from(limiter.granted(), ({ scope, granted: count }) => `${scope.what} ${count}`)
   return { time, limiter, requests, enter, reply, askedBy, granted }
 }
 

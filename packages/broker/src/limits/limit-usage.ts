@@ -33,8 +33,8 @@ export function limitUsage({ connectionLimiter, meters, stored }: UsageSources):
     }
     return usage
   }
-  for (const { place, granted } of connectionLimiter.granted())
-    if (place.kind !== 'client') usageOf(place)[place.what] = granted
+  for (const { scope, granted } of connectionLimiter.granted())
+    if (scope.kind !== 'client') usageOf(scope)[scope.what] = granted
   for (const { owner, used } of meters.used()) Object.assign(usageOf(owner), used)
   stored.measureStreams()
   for (const owner of [...stored.all('vhost'), ...stored.all('user')])

@@ -14,7 +14,7 @@ describe('a message to many queues (INTERNAL-1)', () => {
   function publishing() {
     const node = new PublishingNode()
     node.dependencies.scheduler.sliceUnits = SLICE_UNITS
-    const queues = NAMES.map((name, place) => node.declare(name, place + 2))
+    const queues = NAMES.map((name, offset) => node.declare(name, offset + 2))
     const events: string[] = []
     const publisher = new InternalPublisher({ ...node.dependencies, onCapacity: () => events.push('capacity') })
     const publish = (body: string, targets = queues) => {

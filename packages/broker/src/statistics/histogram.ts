@@ -14,9 +14,9 @@ export class Histogram {
   /** Hot. Small values are the fastest to add. */
   add(value: number): void {
     const { bounds, counts } = this
-    let place = 0
-    while (place < bounds.length && value > (bounds[place] as number)) place += 1 // Within bounds.
-    counts[place] = (counts[place] as number) + 1 // One longer than `bounds`.
+    let bucket = 0
+    while (bucket < bounds.length && value > (bounds[bucket] as number)) bucket += 1 // Within bounds.
+    counts[bucket] = (counts[bucket] as number) + 1 // One longer than `bounds`.
     this.sum += value
   }
 }

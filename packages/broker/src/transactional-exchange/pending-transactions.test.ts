@@ -21,7 +21,7 @@ test('a transaction keeps its messages and its place in the order after a check'
   expect([pending.size, dueAt(200)]).toEqual([2, ['b', 'c']])
 })
 
-test('transactions stay intact when the places of decided ones are reused or freed', () => {
+test('transactions stay intact when the slots of decided ones are reused or freed', () => {
   const pending = new PendingTransactions()
   const first = (serial: number) => (2 ** 32 + serial) as LogIndex
   for (const count of [3, 5_000, 3]) {

@@ -23,13 +23,13 @@ export interface PendingTransaction {
 }
 
 export class PendingTransactions {
-  /** Both maps are in the order of arrival. This one has the place of `first` in `#numbers`; `sinceMs` follows it. */
+  /** Both maps are in the order of arrival. This one has the slot of `first` in `#numbers`; `sinceMs` follows it. */
   readonly #unasked = new Map<string, number>()
   readonly #asked = new Map<string, PendingTransaction>()
   /** The values of `#asked`, in the order in which their next checks are due. */
   readonly #schedule = new Set<PendingTransaction>()
   readonly #numbers = new NumberRing()
-  readonly #freePlaces = new NumberRing()
+  readonly #freeSlots = new NumberRing()
   /** The further messages of the transactions in `#unasked`. */
   readonly #more = new Map<string, LogIndex[]>()
 
@@ -43,14 +43,14 @@ export class PendingTransactions {
 
   /** The result may be a copy. */
   get(id: string): Readonly<PendingTransaction> | undefined {
-    const place = this.#unasked.get(id)
-    return place === undefined ? this.#asked.get(id) : this.#unpack(id, place)
+    const slot = this.#unasked.get(id)
+    return slot === undefined ? this.#asked.get(id) : this.#unpack(id, slot)
   }
 
   /** In the order of their arrival. */
   *values(): Generator<Readonly<PendingTransaction>, undefined> {
     yield* this.#asked.values()
-    for (const [id, place] of this.#unasked) yield this.#unpack(id, place)
+    for (const [id, slot] of this.#unasked) yield this.#unpack(id, slot)
   }
 
   /** Adds a message, which begins its transaction if that is not pending. */
@@ -68,8 +68,8 @@ export class PendingTransactions {
 
   /** Removes the transaction and returns it. */
   take(id: string): PendingTransaction | undefined {
-    const place = this.#unasked.get(id)
-    if (place !== undefined) return this.#takeUnasked(id, place)
+    const slot = this.#unasked.get(id)
+    if (slot !== undefined) return this.#takeUnasked(id, slot)
     const asked = this.#asked.get(id)
     this.#asked.delete(id)
     if (asked !== undefined) this.#schedule.delete(asked)
@@ -79,9 +79,9 @@ export class PendingTransactions {
   /** Returns up to `max` transactions whose check is due, and schedules their next one. */
   takeDue(wallMs: number, max: number, settings: TransactionSettings): readonly PendingTransaction[] {
     const due: PendingTransaction[] = []
-    for (const [id, place] of this.#unasked) {
-      if (due.length >= max / 2 || this.#numbers.at(place + 1) + settings.checkAfterMs > wallMs) break
-      const transaction = this.#takeUnasked(id, place)
+    for (const [id, slot] of this.#unasked) {
+      if (due.length >= max / 2 || this.#numbers.at(slot + 1) + settings.checkAfterMs > wallMs) break
+      const transaction = this.#takeUnasked(id, slot)
       this.#asked.set(id, transaction)
       due.push(transaction)
     }
@@ -97,32 +97,32 @@ export class PendingTransactions {
     return due
   }
 
-  #takeUnasked(id: string, place: number): PendingTransaction {
-    const transaction = this.#unpack(id, place)
+  #takeUnasked(id: string, slot: number): PendingTransaction {
+    const transaction = this.#unpack(id, slot)
     this.#unasked.delete(id)
     this.#more.delete(id)
-    this.#freePlaces.push(place)
+    this.#freeSlots.push(slot)
     if (this.#unasked.size === 0 && this.#numbers.size > IDLE_NUMBERS_MAX) {
       this.#numbers.clear()
-      this.#freePlaces.clear()
+      this.#freeSlots.clear()
     }
     return transaction
   }
 
   #pack(first: LogIndex, sinceMs: number): number {
-    if (this.#freePlaces.size === 0) {
+    if (this.#freeSlots.size === 0) {
       this.#numbers.push(first)
       this.#numbers.push(sinceMs)
       return this.#numbers.size - 2
     }
-    const place = this.#freePlaces.shift()
-    this.#numbers.set(place, first)
-    this.#numbers.set(place + 1, sinceMs)
-    return place
+    const slot = this.#freeSlots.shift()
+    this.#numbers.set(slot, first)
+    this.#numbers.set(slot + 1, sinceMs)
+    return slot
   }
 
-  #unpack(id: string, place: number): PendingTransaction {
-    const first = this.#numbers.at(place) as LogIndex // As `#pack` stored it.
-    return { id, first, more: this.#more.get(id), sinceMs: this.#numbers.at(place + 1), checks: 0, askedMs: 0 }
+  #unpack(id: string, slot: number): PendingTransaction {
+    const first = this.#numbers.at(slot) as LogIndex // As `#pack` stored it.
+    return { id, first, more: this.#more.get(id), sinceMs: this.#numbers.at(slot + 1), checks: 0, askedMs: 0 }
   }
 }

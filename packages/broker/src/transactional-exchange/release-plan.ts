@@ -37,12 +37,12 @@ export class ReleasePlan {
     return JSON.stringify(this.messages.map(({ index, targets }) => [index, ...targets]) satisfies StoredPlan)
   }
 
-  add({ index, decision }: DecidedMessage, targets: readonly QueueUid[], place = this.messages.length): void {
+  add({ index, decision }: DecidedMessage, targets: readonly QueueUid[], offset = this.messages.length): void {
     this.messages.push({
       index,
       decision,
       plan: this,
-      sequence: this.first + place,
+      sequence: this.first + offset,
       targets,
       unconfirmed: targets.length,
     })
@@ -70,12 +70,12 @@ export function restorePlan(
 ): { readonly plan: ReleasePlan; readonly text: string } {
   const { first, lineage, entries } = readPlan(note)
   const plan = new ReleasePlan(first, lineage)
-  const stored = entries.map((entry, place) => {
+  const stored = entries.map((entry, offset) => {
     const [index, ...targets] = entry
     const message = decided.get(index)
     if (message === undefined) return holds(index) ? [0] : entry
     decided.delete(index)
-    plan.add(message, targets, place)
+    plan.add(message, targets, offset)
     return entry
   })
   return { plan, text: JSON.stringify(stored) }

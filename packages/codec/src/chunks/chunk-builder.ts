@@ -16,8 +16,8 @@ import {
 import type { EntryCursor } from './entry-cursor.ts'
 import { type TrackingEntry, writeTrackingEntry } from './tracking-entry.ts'
 
-/** A chunk's place in its stream. */
-interface ChunkPlace {
+/** A chunk's location in its stream. */
+interface ChunkLocation {
   readonly epoch: number
   readonly firstIndex: number
   readonly firstOffset: number
@@ -129,14 +129,14 @@ export class ChunkBuilder {
   }
 
   /** Returns the chunk in a buffer that the builder never touches again, and empties the builder. */
-  seal(place: ChunkPlace, crc32: ChunkCrc32): Buffer {
+  seal(location: ChunkLocation, crc32: ChunkCrc32): Buffer {
     assert(this.entries <= CHUNK_ENTRIES_MAX, 'a full chunk is sealed before more is added')
     const data = this.#data
     const trailerAt = data.length
     const bytes = this.bytes
     data.ensure(bytes - trailerAt)
     data.u32(0)
-    data.u64(place.firstIndex)
+    data.u64(location.firstIndex)
     data.u32(this.#filters.length)
     if (this.#filters.length > 0) data.range(this.#filters.buffer, 0, this.#filters.length)
     if (this.#tracking.length > 0) data.range(this.#tracking.buffer, 0, this.#tracking.length)
@@ -146,9 +146,9 @@ export class ChunkBuilder {
     writeU16(chunk, 0, CHUNK_MAGIC << 8)
     writeU16(chunk, 2, this.entries)
     writeU32(chunk, 4, this.records)
-    writeU64(chunk, 8, place.timeMs)
-    writeU64(chunk, 16, place.epoch)
-    writeU64(chunk, 24, place.firstOffset)
+    writeU64(chunk, 8, location.timeMs)
+    writeU64(chunk, 16, location.epoch)
+    writeU64(chunk, 24, location.firstOffset)
     writeU32(chunk, 32, crc32(chunk.subarray(CHUNK_HEADER_BYTES, trailerAt)))
     writeU32(chunk, 36, trailerAt - CHUNK_HEADER_BYTES)
     writeU32(chunk, 40, bytes - trailerAt)

@@ -14,7 +14,7 @@ import { cutChunk } from './cut-chunk.ts'
 import { EntryCursor } from './entry-cursor.ts'
 import { chunkTracking, type TrackingEntry } from './tracking-entry.ts'
 
-const PLACE = { epoch: 7, firstIndex: 105, firstOffset: 100, timeMs: 0x0102030405 }
+const LOCATION = { epoch: 7, firstIndex: 105, firstOffset: 100, timeMs: 0x0102030405 }
 const TRACKING: TrackingEntry[] = [
   { kind: 'sequence', name: 'größe', value: 2n ** 64n - 1n },
   { kind: 'offset', name: 'gone', value: undefined },
@@ -30,7 +30,7 @@ function chunkOf(messages: string[], tracking: TrackingEntry[] = [], builder = n
     if (message.includes('=')) builder.setFilter(bytes, 2, bytes.length)
   }
   for (const entry of tracking) builder.track(entry)
-  return builder.seal(PLACE, crc32)
+  return builder.seal(LOCATION, crc32)
 }
 
 function entriesOf(chunk: Buffer) {

@@ -10,8 +10,8 @@
  *             | filter values | tracking entries
  *   filter    u16 length (0xffff: none) | UTF-8, for each entry up to the last one that has a value
  *
- * An offset numbers a message. An index numbers a place in the log: each message takes one index, and so does each chunk
- * without messages. Tracking data therefore has a place in the log but uses up no offset.
+ * An offset numbers a message. An index numbers a slot in the log: each message takes one index, and so does each chunk
+ * without messages. Tracking data therefore has a slot in the log but uses up no offset.
  *
  * The accessors take a buffer and the position of a chunk in it, and check no bounds. Use `checkChunk` first on bytes
  * that come from a disk or from another node.

@@ -14,9 +14,9 @@ function holding(value: FieldValue): Buffer {
 }
 
 test('the scan finds a damaged nested table exactly when the decoder does, and the repair makes it decodable', () => {
-  const damage = (table: FieldTable, place: number, byte: number): void => {
+  const damage = (table: FieldTable, offset: number, byte: number): void => {
     const bytes = holding({ type: 'table', value: table })
-    if (bytes.length > 11) bytes[11 + (place % (bytes.length - 11))] = byte
+    if (bytes.length > 11) bytes[11 + (offset % (bytes.length - 11))] = byte
     const decoded = decodeTable(bytes, 0, bytes.length)
     fc.pre(decoded.ok || decoded.error.kind !== 'invalidText')
     expect(hasMalformedValue(bytes, 4, bytes.length)).toBe(!decoded.ok)

@@ -52,9 +52,9 @@ function newPage(): Page {
 
 export class PositionTable {
   /** Page number, starting at 1 -> index in `#pages`. */
-  #places = new NumberMap()
+  #pageIndexes = new NumberMap()
   #pages: (Page | undefined)[] = []
-  #freePlaces: number[] = []
+  #freePageIndexes: number[] = []
   #size = 0
   /** The page found last. `#latestNumber` is its number, or 0. */
   #latest: Page | undefined = undefined
@@ -123,9 +123,9 @@ export class PositionTable {
   /** Visits the messages in ascending order, without copying. The callback must not modify the table. */
   forEach(take: (index: number, position: number, meta: number) => void): void {
     if (this.#size === 0) return
-    for (const number of this.#places.sortedKeys()) {
+    for (const number of this.#pageIndexes.sortedKeys()) {
       const first = (number - 1) * PAGE_SLOTS
-      const { positions, metas } = this.#page(first) as Page // The number comes from `#places`, so the page exists.
+      const { positions, metas } = this.#page(first) as Page // The number is in `#pageIndexes`, so the page exists.
       for (let slot = 0; slot < PAGE_SLOTS; slot += 1) {
         const position = positions[slot] as number // `slot` is in bounds.
         if (position !== EMPTY) take(first + slot, position, metas[slot] as number)
@@ -141,7 +141,7 @@ export class PositionTable {
       positions: new Float64Array(slots),
       metas: new Uint32Array(slots),
     }
-    const numbers = this.#places.sortedKeys()
+    const numbers = this.#pageIndexes.sortedKeys()
     for (let from = 0; from < numbers.length; from += BATCH_PAGES) {
       let size = 0
       for (const number of numbers.subarray(from, from + BATCH_PAGES)) size = this.#takePage(number, batch, size)
@@ -156,9 +156,9 @@ export class PositionTable {
 
   /** Exchanges the contents of two tables in O(1). */
   swapWith(other: this): void {
-    ;[this.#places, other.#places] = [other.#places, this.#places]
+    ;[this.#pageIndexes, other.#pageIndexes] = [other.#pageIndexes, this.#pageIndexes]
     ;[this.#pages, other.#pages] = [other.#pages, this.#pages]
-    ;[this.#freePlaces, other.#freePlaces] = [other.#freePlaces, this.#freePlaces]
+    ;[this.#freePageIndexes, other.#freePageIndexes] = [other.#freePageIndexes, this.#freePageIndexes]
     ;[this.#size, other.#size] = [other.#size, this.#size]
     for (const table of [this, other]) {
       table.#latest = undefined
@@ -169,9 +169,9 @@ export class PositionTable {
   /** Visits runs of consecutive indexes in ascending order. Runs may be adjacent. O(pages) if the pages are full. */
   forEachRun(take: (first: number, count: number) => void): void {
     if (this.#size === 0) return
-    for (const number of this.#places.sortedKeys()) {
+    for (const number of this.#pageIndexes.sortedKeys()) {
       const first = (number - 1) * PAGE_SLOTS
-      const { positions, size } = this.#page(first) as Page // The number comes from `#places`, so the page exists.
+      const { positions, size } = this.#page(first) as Page // The number is in `#pageIndexes`, so the page exists.
       if (size === PAGE_SLOTS) take(first, size)
       else for (let slot = 0; slot < PAGE_SLOTS; slot += 1) if (positions[slot] !== EMPTY) take(first + slot, 1)
     }
@@ -180,12 +180,12 @@ export class PositionTable {
   /** Returns up to `max` indexes from `from` inclusive, in the given direction. O(max + pages log pages). */
   near(from: number, isBackwards: boolean, max: number): number[] {
     const found: number[] = []
-    const numbers = this.#places.sortedKeys()
+    const numbers = this.#pageIndexes.sortedKeys()
     if (isBackwards) numbers.reverse()
     for (const number of numbers) {
       const first = (number - 1) * PAGE_SLOTS
       if (isBackwards ? first > from : first + PAGE_SLOTS <= from) continue
-      const { positions } = this.#page(first) as Page // The number comes from `#places`, so the page exists.
+      const { positions } = this.#page(first) as Page // The number is in `#pageIndexes`, so the page exists.
       for (let at = 0; at < PAGE_SLOTS; at += 1) {
         if (found.length === max) return found
         const slot = isBackwards ? PAGE_SLOTS - 1 - at : at
@@ -209,7 +209,7 @@ export class PositionTable {
   /** Moves a page's messages into the batch at offset `filled`, and returns the new offset. */
   #takePage(number: number, { indexes, positions, metas }: PositionBatch, filled: number): number {
     const first = (number - 1) * PAGE_SLOTS
-    const page = this.#page(first) as Page // The number comes from `#places`, so the page exists.
+    const page = this.#page(first) as Page // The number is in `#pageIndexes`, so the page exists.
     let at = filled
     for (let slot = 0; slot < PAGE_SLOTS; slot += 1) {
       const position = page.positions[slot] as number // `slot` is in bounds.
@@ -238,29 +238,29 @@ export class PositionTable {
   #page(index: number): Page | undefined {
     const number = pageNumber(index)
     if (number === this.#latestNumber) return this.#latest
-    const place = this.#places.get(number)
-    if (place === undefined) return undefined
+    const pageIndex = this.#pageIndexes.get(number)
+    if (pageIndex === undefined) return undefined
     this.#latestNumber = number
-    this.#latest = this.#pages[place]
+    this.#latest = this.#pages[pageIndex]
     return this.#latest
   }
 
   #addPage(index: number): Page {
     const page = sparePages.pop() ?? newPage()
-    const place = this.#freePlaces.pop() ?? this.#pages.length
-    this.#pages[place] = page
-    this.#places.set(pageNumber(index), place)
+    const pageIndex = this.#freePageIndexes.pop() ?? this.#pages.length
+    this.#pages[pageIndex] = page
+    this.#pageIndexes.set(pageNumber(index), pageIndex)
     return page
   }
 
   #dropPage(index: number, page: Page): void {
     const number = pageNumber(index)
-    const place = this.#places.get(number) as number // The page is in the table.
-    this.#places.delete(number)
+    const pageIndex = this.#pageIndexes.get(number) as number // The page is in the table.
+    this.#pageIndexes.delete(number)
     this.#latestNumber = 0
     this.#latest = undefined
-    this.#pages[place] = undefined
-    this.#freePlaces.push(place)
+    this.#pages[pageIndex] = undefined
+    this.#freePageIndexes.push(pageIndex)
     if (sparePages.length < SPARE_PAGES_MAX) sparePages.push(page)
   }
 }

@@ -37,7 +37,7 @@ export interface RestoreSteps {
 /** Takes less than a millisecond, or three times as long in a process that has just started. */
 const STEP_RECORDS = 250
 /** Takes about as long as `STEP_RECORDS`. */
-const STEP_PLACES = 2_000
+const STEP_OFFSETS = 2_000
 const LENGTH_DELIMITED = 2
 const { Snapshot, Exchange, Queue, Binding, AddUser, Permission, TopicPermission, RecentDefinition } = warren.metadata
 
@@ -72,7 +72,7 @@ export function beginRestore(bytes: Uint8Array): RestoreSteps {
 }
 
 function* restoring(bytes: Uint8Array): Generator<undefined, MetadataState> {
-  const { head, bulk } = yield* placesIn(bytes)
+  const { head, bulk } = yield* offsetsIn(bytes)
   const state = readHead(Snapshot.decode(wireReader(head)))
   const reader = wireReader(bytes)
   for (const [field, enter] of BULK_FIELDS) {
@@ -86,7 +86,7 @@ function* restoring(bytes: Uint8Array): Generator<undefined, MetadataState> {
   return state
 }
 
-interface Places {
+interface RecordOffsets {
   /** All other fields, as one message. */
   readonly head: Uint8Array
   /** The offsets of the records of each of the `BULK_FIELDS`. */
@@ -94,12 +94,12 @@ interface Places {
 }
 
 /** O(records), about 50 ns each. */
-function* placesIn(bytes: Uint8Array): Generator<undefined, Places> {
+function* offsetsIn(bytes: Uint8Array): Generator<undefined, RecordOffsets> {
   const bulk = new Map<number, number[]>([...BULK_FIELDS.keys()].map((field) => [field, []]))
   const head: Uint8Array[] = []
   const reader = wireReader(bytes)
   for (let i = 1; reader.pos < reader.len; i += 1) {
-    if (i % STEP_PLACES === 0) yield
+    if (i % STEP_OFFSETS === 0) yield
     const start = reader.pos
     const tag = reader.uint32()
     const found = bulk.get(tag >>> 3)

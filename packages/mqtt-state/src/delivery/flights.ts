@@ -25,7 +25,7 @@ export const IN_FLIGHT_MAX = 8_192
 /** With more ids in use beyond the pool, no exchange becomes overdue, so that one of those ids always stays free. */
 const BEYOND_POOL_MAX = IN_FLIGHT_MAX / 2
 
-/** A message's place in a queue. */
+/** A message's index in a queue. */
 export interface Origin {
   readonly queue: QueueHandle
   readonly index: LogIndex
@@ -57,7 +57,7 @@ export class Flights {
   #idsByIndex: Map<number, number> | undefined = undefined
   #lastId = PACKET_ID_MAX
   readonly #poolSize: number
-  /** The place in the pool at which the search for a free id continues. */
+  /** The slot in the pool at which the search for a free id continues. */
   #poolOffset = 0
   /** The ids that were in use when exchanges became overdue. Any other id belongs to a later delivery. */
   #idsAtTimeout: ReadonlySet<number> | undefined = undefined

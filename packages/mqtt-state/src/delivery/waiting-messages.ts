@@ -10,9 +10,9 @@ import type { Qos } from '../rules/contract.ts'
 import type { Origin } from './flights.ts'
 import type { OfferedMessage } from './offered-message.ts'
 
-/** The heap memory of a `Waiting` with its count in the log, and of its place in one client's backlog. */
+/** The heap memory of a `Waiting` with its count in the log, and of its slot in one client's backlog. */
 const MESSAGE_BYTES = 224
-const PLACE_BYTES = 24
+const SLOT_BYTES = 24
 
 export interface Waiting {
   readonly position: Position
@@ -69,7 +69,7 @@ export class WaitingMessages {
 
   /** Defined while the vhost's part of the share for backlogs is used up. */
   get refusal(): MemoryRefusal | undefined {
-    return this.#account.check('backlog', MESSAGE_BYTES + PLACE_BYTES)
+    return this.#account.check('backlog', MESSAGE_BYTES + SLOT_BYTES)
   }
 
   /** Hot path for a slow client. */
@@ -107,7 +107,7 @@ export class WaitingMessages {
   /** Adds a holder, which has admitted the message (see `refusal`) and must call `release`. */
   hold(message: Waiting): Waiting {
     if (message.holders === 0) this.messageLog.retain(message.position, 1)
-    const bytes = message.holders === 0 ? MESSAGE_BYTES + PLACE_BYTES : PLACE_BYTES
+    const bytes = message.holders === 0 ? MESSAGE_BYTES + SLOT_BYTES : SLOT_BYTES
     this.#lease.resizeAdmitted(this.#lease.bytes + bytes)
     message.holders += 1
     this.#node.bytes += message.bytes
@@ -117,7 +117,7 @@ export class WaitingMessages {
   release(message: Waiting): void {
     message.holders -= 1
     this.#node.bytes -= message.bytes
-    this.#lease.shrink(message.holders === 0 ? MESSAGE_BYTES + PLACE_BYTES : PLACE_BYTES)
+    this.#lease.shrink(message.holders === 0 ? MESSAGE_BYTES + SLOT_BYTES : SLOT_BYTES)
     if (message.holders === 0) this.messageLog.release(message.position)
   }
 }

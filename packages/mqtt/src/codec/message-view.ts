@@ -58,8 +58,8 @@ export class MessageView {
   }
 }
 
-function readMessageProperties(reader: MqttFieldReader, place: 'publish' | 'will'): Properties {
-  const properties = readProperties(reader, place)
+function readMessageProperties(reader: MqttFieldReader, context: 'publish' | 'will'): Properties {
+  const properties = readProperties(reader, context)
   const { responseTopic } = properties
   if (responseTopic === '' || responseTopic?.includes('+') || responseTopic?.includes('#'))
     throw protocolError('the response topic is empty or has a wildcard')

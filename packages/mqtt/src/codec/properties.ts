@@ -20,13 +20,13 @@ interface ValueTypes {
   pairs: readonly UserProperty[]
 }
 
-/** The places where a client sends properties. `ack` is PUBACK, PUBREC, PUBREL and PUBCOMP. */
-type PropertyPlace = 'connect' | 'will' | 'publish' | 'ack' | 'subscribe' | 'unsubscribe' | 'disconnect'
+/** The contexts in which a client sends properties. `ack` is PUBACK, PUBREC, PUBREL and PUBCOMP. */
+type PropertyContext = 'connect' | 'will' | 'publish' | 'ack' | 'subscribe' | 'unsubscribe' | 'disconnect'
 
 interface PropertySpec {
   readonly id: number
   readonly type: keyof ValueTypes
-  readonly places: readonly PropertyPlace[]
+  readonly contexts: readonly PropertyContext[]
   readonly isZeroInvalid?: true
 }
 
@@ -34,26 +34,26 @@ const MESSAGE = ['will', 'publish'] as const
 const EVERYWHERE = ['connect', 'will', 'publish', 'ack', 'subscribe', 'unsubscribe', 'disconnect'] as const
 
 const SPECS = {
-  payloadFormat: { id: 0x01, type: 'flag', places: MESSAGE },
-  messageExpirySeconds: { id: 0x02, type: 'u32', places: MESSAGE },
-  contentType: { id: 0x03, type: 'text', places: MESSAGE },
-  responseTopic: { id: 0x08, type: 'text', places: MESSAGE },
-  correlationData: { id: 0x09, type: 'binary', places: MESSAGE },
-  subscriptionId: { id: 0x0b, type: 'varint', places: ['subscribe'], isZeroInvalid: true },
-  sessionExpirySeconds: { id: 0x11, type: 'u32', places: ['connect', 'disconnect'] },
-  assignedClientId: { id: 0x12, type: 'text', places: [] },
-  authenticationMethod: { id: 0x15, type: 'text', places: ['connect'] },
-  authenticationData: { id: 0x16, type: 'binary', places: ['connect'] },
-  requestProblemInformation: { id: 0x17, type: 'flag', places: ['connect'] },
-  willDelaySeconds: { id: 0x18, type: 'u32', places: ['will'] },
-  requestResponseInformation: { id: 0x19, type: 'flag', places: ['connect'] },
-  serverReference: { id: 0x1c, type: 'text', places: ['disconnect'] },
-  reasonString: { id: 0x1f, type: 'text', places: ['ack', 'disconnect'] },
-  receiveMaximum: { id: 0x21, type: 'u16', places: ['connect'], isZeroInvalid: true },
-  topicAliasMaximum: { id: 0x22, type: 'u16', places: ['connect'] },
-  topicAlias: { id: 0x23, type: 'u16', places: ['publish'] },
-  userProperties: { id: 0x26, type: 'pairs', places: EVERYWHERE },
-  maximumPacketSize: { id: 0x27, type: 'u32', places: ['connect'], isZeroInvalid: true },
+  payloadFormat: { id: 0x01, type: 'flag', contexts: MESSAGE },
+  messageExpirySeconds: { id: 0x02, type: 'u32', contexts: MESSAGE },
+  contentType: { id: 0x03, type: 'text', contexts: MESSAGE },
+  responseTopic: { id: 0x08, type: 'text', contexts: MESSAGE },
+  correlationData: { id: 0x09, type: 'binary', contexts: MESSAGE },
+  subscriptionId: { id: 0x0b, type: 'varint', contexts: ['subscribe'], isZeroInvalid: true },
+  sessionExpirySeconds: { id: 0x11, type: 'u32', contexts: ['connect', 'disconnect'] },
+  assignedClientId: { id: 0x12, type: 'text', contexts: [] },
+  authenticationMethod: { id: 0x15, type: 'text', contexts: ['connect'] },
+  authenticationData: { id: 0x16, type: 'binary', contexts: ['connect'] },
+  requestProblemInformation: { id: 0x17, type: 'flag', contexts: ['connect'] },
+  willDelaySeconds: { id: 0x18, type: 'u32', contexts: ['will'] },
+  requestResponseInformation: { id: 0x19, type: 'flag', contexts: ['connect'] },
+  serverReference: { id: 0x1c, type: 'text', contexts: ['disconnect'] },
+  reasonString: { id: 0x1f, type: 'text', contexts: ['ack', 'disconnect'] },
+  receiveMaximum: { id: 0x21, type: 'u16', contexts: ['connect'], isZeroInvalid: true },
+  topicAliasMaximum: { id: 0x22, type: 'u16', contexts: ['connect'] },
+  topicAlias: { id: 0x23, type: 'u16', contexts: ['publish'] },
+  userProperties: { id: 0x26, type: 'pairs', contexts: EVERYWHERE },
+  maximumPacketSize: { id: 0x27, type: 'u32', contexts: ['connect'], isZeroInvalid: true },
 } as const satisfies Record<string, PropertySpec>
 
 type PropertyName = keyof typeof SPECS
@@ -74,25 +74,25 @@ const BY_ID = new Map<number, readonly [PropertyName, PropertySpec]>(
 )
 
 /** Reads the property length and the properties. */
-export function readProperties(reader: MqttFieldReader, place: PropertyPlace): Properties {
+export function readProperties(reader: MqttFieldReader, context: PropertyContext): Properties {
   const bytes = reader.varint()
   if (bytes === 0) return NO_PROPERTIES
   const { buffer, end } = reader
   const start = reader.take(bytes)
-  const properties = readPropertyList(reader.begin(buffer, start, start + bytes), place)
+  const properties = readPropertyList(reader.begin(buffer, start, start + bytes), context)
   reader.end = end
   return properties
 }
 
-function readPropertyList(reader: MqttFieldReader, place: PropertyPlace): Properties {
+function readPropertyList(reader: MqttFieldReader, context: PropertyContext): Properties {
   const properties: Partial<Record<PropertyName, PropertyValue>> = {}
   const pairs: UserProperty[] = []
   while (reader.hasMore) {
     const id = reader.varint()
     const entry = BY_ID.get(id)
-    if (entry === undefined || !entry[1].places.includes(place)) {
+    if (entry === undefined || !entry[1].contexts.includes(context)) {
       // A subscription identifier is valid in a PUBLISH, but only from the server [MQTT-3.3.4-6].
-      const error = id === SUBSCRIPTION_ID_ID && place === 'publish' ? protocolError : malformed
+      const error = id === SUBSCRIPTION_ID_ID && context === 'publish' ? protocolError : malformed
       throw error(`the property 0x${id.toString(16)} is not allowed in this packet`)
     }
     const [name, { type, isZeroInvalid }] = entry

@@ -39,7 +39,7 @@ export class QueueConsumer<Request extends ConsumerRequest<CreditSource>> {
   /** The order of registration. */
   readonly serial: number
   /** For the heap of a queue with a single active consumer. */
-  place = 0
+  slot = 0
   /** False for the waiting consumers of a single-active-consumer queue, and after removal. */
   isActive = false
   /** If set when a single active or exclusive consumer is removed, successors wait for `ConsumerRoster.handOver`. */
@@ -62,7 +62,7 @@ export class QueueConsumer<Request extends ConsumerRequest<CreditSource>> {
 class PriorityGroup<Request extends ConsumerRequest<CreditSource>> {
   readonly priority: number
   readonly serial = 0
-  place = 0
+  slot = 0
   /** The consumer whose turn it is; undefined when none of the group has credit. */
   cursor: QueueConsumer<Request> | undefined = undefined
   /** Includes the consumers that are unlinked for lack of credit. */

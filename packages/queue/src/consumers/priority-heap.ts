@@ -1,11 +1,11 @@
-/** A binary heap whose items store their own place, so that adding and removing any item are O(log n). */
+/** A binary heap whose items store their own slot, so that adding and removing any item are O(log n). */
 
 export interface Prioritized {
   readonly priority: number
   /** Orders the items of one priority, lowest first. */
   readonly serial: number
-  /** The item's index in `PriorityHeap.items`. Only the heap writes it. */
-  place: number
+  /** The item's slot in `PriorityHeap.items`. Only the heap writes it. */
+  slot: number
 }
 
 export class PriorityHeap<Item extends Prioritized> {
@@ -21,37 +21,37 @@ export class PriorityHeap<Item extends Prioritized> {
   remove(item: Item): void {
     const last = this.items.pop()
     if (last === undefined || last === item) return
-    this.#moveUp(last, item.place)
+    this.#moveUp(last, item.slot)
     this.#moveDown(last)
   }
 
   #moveUp(item: Item, from: number): void {
-    let place = from
-    while (place > 0) {
-      const parentPlace = (place - 1) >>> 1
-      const parent = this.items[parentPlace] as Item // parentPlace < place.
+    let slot = from
+    while (slot > 0) {
+      const parentSlot = (slot - 1) >>> 1
+      const parent = this.items[parentSlot] as Item // parentSlot < slot.
       if (!precedes(item, parent)) break
-      this.#put(parent, place)
-      place = parentPlace
+      this.#put(parent, slot)
+      slot = parentSlot
     }
-    this.#put(item, place)
+    this.#put(item, slot)
   }
 
   #moveDown(item: Item): void {
     for (;;) {
-      const { place } = item
-      const left = this.items[2 * place + 1]
-      const right = this.items[2 * place + 2]
+      const { slot } = item
+      const left = this.items[2 * slot + 1]
+      const right = this.items[2 * slot + 2]
       const child = left !== undefined && right !== undefined && precedes(right, left) ? right : left
       if (child === undefined || !precedes(child, item)) return
-      this.#put(item, child.place)
-      this.#put(child, place)
+      this.#put(item, child.slot)
+      this.#put(child, slot)
     }
   }
 
-  #put(item: Item, place: number): void {
-    this.items[place] = item
-    item.place = place
+  #put(item: Item, slot: number): void {
+    this.items[slot] = item
+    item.slot = slot
   }
 }
 

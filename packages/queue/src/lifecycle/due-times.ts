@@ -7,8 +7,8 @@ import { NumberMap } from '@warren/kernel'
 export class DueTimes {
   readonly #times: number[] = []
   readonly #keys: number[] = []
-  /** The heap position of each key. */
-  readonly #places = new NumberMap()
+  /** The heap slot of each key. */
+  readonly #slots = new NumberMap()
 
   get size(): number {
     return this.#keys.length
@@ -21,25 +21,25 @@ export class DueTimes {
 
   /** Returns Infinity for an unknown key. */
   timeOf(key: number): number {
-    const place = this.#places.get(key)
-    return place === undefined ? Number.POSITIVE_INFINITY : this.#timeAt(place)
+    const slot = this.#slots.get(key)
+    return slot === undefined ? Number.POSITIVE_INFINITY : this.#timeAt(slot)
   }
 
   /** Replaces the key's due time. Infinity removes the key. */
   set(key: number, timeMs: number): void {
-    const place = this.#places.get(key)
+    const slot = this.#slots.get(key)
     if (timeMs === Number.POSITIVE_INFINITY) this.delete(key)
-    else if (place === undefined) this.#settle(this.#keys.length, key, timeMs)
-    else this.#settle(place, key, timeMs)
+    else if (slot === undefined) this.#settle(this.#keys.length, key, timeMs)
+    else this.#settle(slot, key, timeMs)
   }
 
   delete(key: number): void {
-    const place = this.#places.get(key)
-    if (place === undefined) return
-    this.#places.delete(key)
+    const slot = this.#slots.get(key)
+    if (slot === undefined) return
+    this.#slots.delete(key)
     const lastKey = this.#keys.pop() as number // The heap contains at least `key`.
     const lastTime = this.#times.pop() as number
-    if (lastKey !== key) this.#settle(place, lastKey, lastTime)
+    if (lastKey !== key) this.#settle(slot, lastKey, lastTime)
   }
 
   /** Removes and returns the earliest key that is due. */
@@ -50,32 +50,32 @@ export class DueTimes {
     return key
   }
 
-  /** Inserts the entry at the free position, sifting it up or down as needed. */
+  /** Inserts the entry at the free slot, sifting it up or down as needed. */
   #settle(free: number, key: number, timeMs: number): void {
-    let place = free
-    while (place > 0 && this.#isBehind((place - 1) >>> 1, key, timeMs)) place = this.#move((place - 1) >>> 1, place)
-    for (let left = place * 2 + 1; left < this.#times.length; left = place * 2 + 1) {
+    let slot = free
+    while (slot > 0 && this.#isBehind((slot - 1) >>> 1, key, timeMs)) slot = this.#move((slot - 1) >>> 1, slot)
+    for (let left = slot * 2 + 1; left < this.#times.length; left = slot * 2 + 1) {
       const right = left + 1
       const isRight = right < this.#times.length && !this.#isBehind(right, this.#keyAt(left), this.#timeAt(left))
       const child = isRight ? right : left
       if (this.#isBehind(child, key, timeMs)) break
-      place = this.#move(child, place)
+      slot = this.#move(child, slot)
     }
-    this.#put(place, key, timeMs)
+    this.#put(slot, key, timeMs)
   }
 
-  /** True if the entry at `place` sorts after (`timeMs`, `key`). */
-  #isBehind(place: number, key: number, timeMs: number): boolean {
-    const other = this.#timeAt(place)
-    return other > timeMs || (other === timeMs && this.#keyAt(place) > key)
+  /** True if the entry at `slot` sorts after (`timeMs`, `key`). */
+  #isBehind(slot: number, key: number, timeMs: number): boolean {
+    const other = this.#timeAt(slot)
+    return other > timeMs || (other === timeMs && this.#keyAt(slot) > key)
   }
 
-  #timeAt(place: number): number {
-    return this.#times[place] as number
+  #timeAt(slot: number): number {
+    return this.#times[slot] as number
   }
 
-  #keyAt(place: number): number {
-    return this.#keys[place] as number
+  #keyAt(slot: number): number {
+    return this.#keys[slot] as number
   }
 
   /** Returns the vacated position. */
@@ -84,9 +84,9 @@ export class DueTimes {
     return from
   }
 
-  #put(place: number, key: number, timeMs: number): void {
-    this.#keys[place] = key
-    this.#times[place] = timeMs
-    this.#places.set(key, place)
+  #put(slot: number, key: number, timeMs: number): void {
+    this.#keys[slot] = key
+    this.#times[slot] = timeMs
+    this.#slots.set(key, slot)
   }
 }

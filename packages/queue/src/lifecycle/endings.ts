@@ -80,14 +80,14 @@ export class Endings {
 
   end(index: number, position: number, meta: number, ending: Ending): void {
     this.groups?.ended(index)
-    const place = this.isDeadLettering ? DEAD_ENDINGS.indexOf(ending) : -1
-    if (place < 0) {
+    const endingCode = this.isDeadLettering ? DEAD_ENDINGS.indexOf(ending) : -1
+    if (endingCode < 0) {
       this.#gone(index, position, meta, ending)
       return
     }
     this.table.set(index, position, meta)
     this.#waiting.push(index)
-    this.#waitingEndings.push(place)
+    this.#waitingEndings.push(endingCode)
   }
 
   /** Adds a message that was waiting under an earlier leader. `next` must not be called before `finishRestoring`. */
@@ -140,10 +140,10 @@ export class Endings {
     }
   }
 
-  /** Returns the index of the message at this position in the dead-lettering order, or undefined past the end. */
-  waitingAt(place: number): number | undefined {
-    const behind = place - this.#retries.length
-    if (behind < 0) return this.#retries[place]?.index
+  /** Returns the index of the message at this offset in the dead-lettering order, or undefined past the end. */
+  waitingAt(offset: number): number | undefined {
+    const behind = offset - this.#retries.length
+    if (behind < 0) return this.#retries[offset]?.index
     return behind < this.#waiting.size ? this.#waiting.at(behind) : undefined
   }
 
@@ -176,8 +176,8 @@ export class Endings {
 
   /** As `scheduleRetry`, but `next` selects the message even if it is gone. */
   retry(message: DeadMessage): void {
-    const place = this.#retries.findLastIndex((retry) => retry.turn < message.turn) + 1
-    this.#retries.splice(place, 0, message)
+    const offset = this.#retries.findLastIndex((retry) => retry.turn < message.turn) + 1
+    this.#retries.splice(offset, 0, message)
   }
 
   /** Removes the message after its dead letter was confirmed or is no longer needed. */

@@ -97,12 +97,12 @@ export class StoredMessages {
    * O(log n).
    */
   find(index: LogIndex): boolean {
-    const place = this.#others.find((table) => table.find(index))
+    const other = this.#others.find((table) => table.find(index))
     const ready = this.unloaded?.find(index) ? this.unloaded : this.ready
-    if (place === undefined && !ready.find(index)) return false
-    const { takenPosition, takenMeta } = place ?? ready
+    if (other === undefined && !ready.find(index)) return false
+    const { takenPosition, takenMeta } = other ?? ready
     this.foundPosition = takenPosition as Position
-    this.foundMeta = (takenMeta | (place === undefined ? 0 : MESSAGE_REDELIVERED)) >>> 0
+    this.foundMeta = (takenMeta | (other === undefined ? 0 : MESSAGE_REDELIVERED)) >>> 0
     return true
   }
 
@@ -119,14 +119,14 @@ export class StoredMessages {
   /** Returns undefined for an unknown index. O(log n). */
   peek(index: LogIndex): StoredMessage | undefined {
     if (this.unloaded?.find(index)) this.#loadUpTo(index) // UNLOADED-2
-    const place = this.#others.findIndex((table) => table.find(index))
-    const found = this.#others[place] ?? this.ready
+    const slot = this.#others.findIndex((table) => table.find(index))
+    const found = this.#others[slot] ?? this.ready
     if (found === this.ready && !this.ready.find(index)) return undefined
     return {
-      state: OTHER_STATES[place] ?? 'ready',
+      state: OTHER_STATES[slot] ?? 'ready',
       position: found.takenPosition as Position,
       isRedelivered: (found.takenMeta & MESSAGE_REDELIVERED) !== 0,
-      deadlineMs: place < 0 ? this.ready.takenDeadlineMs : NO_DEADLINE,
+      deadlineMs: slot < 0 ? this.ready.takenDeadlineMs : NO_DEADLINE,
       delayedUntilMs: this.#delayed?.untilMs(index) ?? NO_DEADLINE,
     }
   }
@@ -138,8 +138,8 @@ export class StoredMessages {
   near(from: number, isBackwards: boolean, max: number): readonly LogIndex[] {
     this.#loadUpTo(from)
     if (!isBackwards) this.load(max)
-    const places = [this.ready, ...this.#others].map((place) => place.near(from, isBackwards, max))
-    return nearest(places, isBackwards, max) as LogIndex[]
+    const indexLists = [this.ready, ...this.#others].map((holder) => holder.near(from, isBackwards, max))
+    return nearest(indexLists, isBackwards, max) as LogIndex[]
   }
 
   /** Returns the indexes of the messages at these positions. Scans from the oldest message, O(n log n) at worst. */
@@ -173,8 +173,8 @@ export class StoredMessages {
   }
 
   /** See `ReadyOrder.positionAhead`. */
-  positionAhead(places: number): Position | undefined {
-    return this.ready.positionAhead(places) as Position | undefined
+  positionAhead(offset: number): Position | undefined {
+    return this.ready.positionAhead(offset) as Position | undefined
   }
 
   /** Returns the lowest index in the queue, if any. O(m log m) for m messages that are not ready. */

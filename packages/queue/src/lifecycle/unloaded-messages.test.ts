@@ -118,6 +118,6 @@ test('a closed queue gives up its messages of every state, and no retry delay en
   const feed = machine.takeAll()
   machine.pump(1, 100)
   feed.pass(Number.POSITIVE_INFINITY, ({ indexes }) => passed.push(...indexes))
-  expect(passed).toEqual(Array.from({ length: COUNT + 1 }, (_, place) => place + 1))
+  expect(passed).toEqual(Array.from({ length: COUNT + 1 }, (_, offset) => offset + 1))
   expect([machine.readyCount, machine.unackedCount, machine.delayed.size]).toEqual([0, 0, 0])
 })

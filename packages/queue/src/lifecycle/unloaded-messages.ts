@@ -51,10 +51,10 @@ export class UnloadedMessages {
 
   find(index: number): boolean {
     const isInherited = this.#inherited.find(index)
-    const place = isInherited ? this.#inherited : this.#published.table
-    if (!isInherited && !place.find(index)) return false
-    this.takenPosition = place.takenPosition
-    this.takenMeta = (place.takenMeta | (isInherited ? MESSAGE_REDELIVERED : 0)) >>> 0
+    const source = isInherited ? this.#inherited : this.#published.table
+    if (!isInherited && !source.find(index)) return false
+    this.takenPosition = source.takenPosition
+    this.takenMeta = (source.takenMeta | (isInherited ? MESSAGE_REDELIVERED : 0)) >>> 0
     return true
   }
 
@@ -101,7 +101,7 @@ export class UnloadedMessages {
    * batch of them to that order.
    */
   takeBack(former: ReadyOrder, adoptFormer: (batch: PositionBatch) => void): void {
-    // UNLOADED-1. A published message that was loaded alone and requeued still has its place in `#publishedOrder`.
+    // UNLOADED-1. A published message that was loaded alone and requeued still has its entry in `#publishedOrder`.
     const early = this.#publishedOrder.size === 0 ? [] : former.near(this.#publishedOrder.at(0), false, former.size)
     for (const index of early) {
       former.pull(index)
@@ -112,7 +112,7 @@ export class UnloadedMessages {
     this.#inherited = mergeFeeds([new MessageFeed(new OrderSource(former)), this.#inherited])
     this.loadedIndex = 0
     this.#adopt = (batch) => {
-      const isFormerAt = (place: number): boolean => former.has(batch.indexes[place] as number) // place < length.
+      const isFormerAt = (slot: number): boolean => former.has(batch.indexes[slot] as number) // slot < length.
       for (let from = 0, to = 0; from < batch.indexes.length; from = to) {
         const isFormer = isFormerAt(from)
         while (to < batch.indexes.length && isFormerAt(to) === isFormer) to += 1

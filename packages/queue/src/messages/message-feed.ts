@@ -58,10 +58,10 @@ export class MessageFeed {
   find(index: number): boolean {
     if (this.#removed.has(index)) return false
     const { indexes, positions, metas } = this.#batch
-    const place = placeOf(indexes, index)
-    if (place < 0 && !(index > this.#batchEnd && this.#source.find(index))) return false
-    this.takenPosition = positions[place] ?? this.#source.takenPosition
-    this.takenMeta = metas[place] ?? this.#source.takenMeta
+    const slot = slotOf(indexes, index)
+    if (slot < 0 && !(index > this.#batchEnd && this.#source.find(index))) return false
+    this.takenPosition = positions[slot] ?? this.#source.takenPosition
+    this.takenMeta = metas[slot] ?? this.#source.takenMeta
     return true
   }
 
@@ -138,15 +138,15 @@ export class MessageFeed {
   #withoutRemoved(batch: PositionBatch): PositionBatch {
     const { indexes, positions, metas } = batch
     if (this.#removed.size === 0 || !indexes.some((index) => this.#removed.has(index))) return batch
-    const isLeft = (_value: number, place: number): boolean => !this.#removed.has(indexes[place] as number)
+    const isLeft = (_value: number, slot: number): boolean => !this.#removed.has(indexes[slot] as number)
     return { indexes: indexes.filter(isLeft), positions: positions.filter(isLeft), metas: metas.filter(isLeft) }
   }
 }
 
-/** Returns the place of `index` in the ascending `indexes`, or -1. */
-export function placeOf(indexes: Float64Array, index: number): number {
-  const place = countBelow(indexes, index)
-  return indexes[place] === index ? place : -1
+/** Returns the slot of `index` in the ascending `indexes`, or -1. */
+export function slotOf(indexes: Float64Array, index: number): number {
+  const slot = countBelow(indexes, index)
+  return indexes[slot] === index ? slot : -1
 }
 
 function countBelow(indexes: Float64Array, index: number): number {

@@ -60,7 +60,7 @@ test('a long backlog is the same however it is packed', () => {
   const bytes = () => [...expected.values()].reduce((sum, [, meta = 0]) => sum + metaBytes(meta), 0)
   expect([ready.size, ready.bytes]).toEqual([expected.size, bytes()])
   const left = [...expected]
-  for (const places of [0, 9000, 40_000]) expect(ready.positionAhead(places)).toBe(left[places]?.[1][0])
+  for (const offset of [0, 9000, 40_000]) expect(ready.positionAhead(offset)).toBe(left[offset]?.[1][0])
   expect(ready.near(indexes[16_000] ?? 0, false, 5000)).toEqual(indexes.slice(16_000, 21_000))
   expect(ready.near(indexes[11_000] ?? 0, true, 9000)).toEqual(indexes.slice(2001, 11_001).reverse())
   const seen: (readonly [number, readonly number[]])[] = []

@@ -184,10 +184,10 @@ export class ArrivalOrder implements ReadyOrder {
     this.#nextDeadlineMs = nextMs
   }
 
-  positionAhead(places: number): number | undefined {
-    let left = places
+  positionAhead(offset: number): number | undefined {
+    let left = offset
     for (const ring of this.#rings) {
-      if (left < ring.size) return ring.read(ring.firstPlace + left) < 0 ? undefined : ring.takenPosition
+      if (left < ring.size) return ring.read(ring.firstSlot + left) < 0 ? undefined : ring.takenPosition
       left -= ring.size
     }
     return undefined

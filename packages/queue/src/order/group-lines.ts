@@ -29,7 +29,7 @@ const FLAG_BITS = 4
 const GONE_MAX = 64
 
 export class Group {
-  readonly place: number
+  readonly slot: number
   key = NO_GROUP
   /** The first and last index of the line, or 0 if it is empty. */
   first = 0
@@ -44,8 +44,8 @@ export class Group {
   /** The consumer that has the group's unacked messages, if any. */
   holder: Holder | undefined = undefined
 
-  constructor(place: number) {
-    this.place = place
+  constructor(slot: number) {
+    this.slot = slot
   }
 
   /** ORDER-1, ORDER-3 */
@@ -57,7 +57,7 @@ export class Group {
 export class GroupLines {
   /** The first indexes of the deliverable groups. `next` discards stale entries. */
   #open = new MinHeap()
-  /** For each message: the next index in its line (as position), and its group's place with its flags (as meta). */
+  /** For each message: the next index in its line (as position), and its group's slot with its flags (as meta). */
   readonly #links = new PositionTable()
   readonly #groups: Group[] = []
   readonly #free: Group[] = []
@@ -100,8 +100,8 @@ export class GroupLines {
 
   /** Like `open`, for the group with this key, if it has messages. */
   openKey(key: number): void {
-    const place = this.#byKey.get(key)
-    if (place !== undefined) this.open(this.#groups[place] as Group) // `#byKey` contains only valid places.
+    const slot = this.#byKey.get(key)
+    if (slot !== undefined) this.open(this.#groups[slot] as Group) // `#byKey` contains only valid slots.
   }
 
   /** The number of groups that have ever had messages at the same time. */
@@ -317,14 +317,14 @@ export class GroupLines {
 
   #groupFor(key: number): Group {
     const known = key === NO_GROUP ? undefined : this.#byKey.get(key)
-    if (known !== undefined) return this.#groups[known] as Group // `#byKey` contains only valid places.
+    if (known !== undefined) return this.#groups[known] as Group // `#byKey` contains only valid slots.
     let group = this.#free.pop()
     if (group === undefined) {
       group = new Group(this.#groups.length)
       this.#groups.push(group)
     }
     group.key = key
-    if (key !== NO_GROUP) this.#byKey.set(key, group.place)
+    if (key !== NO_GROUP) this.#byKey.set(key, group.slot)
     return group
   }
 
@@ -350,5 +350,5 @@ export class GroupLines {
 }
 
 function metaOf(group: Group, flags: number): number {
-  return ((group.place << FLAG_BITS) | flags) >>> 0
+  return ((group.slot << FLAG_BITS) | flags) >>> 0
 }

@@ -116,7 +116,7 @@ function merge(
 }
 
 /** The first `max` indexes of several lists that are each ascending, or descending if `isBackwards`. */
-export function nearest(places: readonly (readonly number[])[], isBackwards: boolean, max: number): number[] {
-  const sorted = places.flat().sort((one, other) => (isBackwards ? other - one : one - other))
+export function nearest(indexLists: readonly (readonly number[])[], isBackwards: boolean, max: number): number[] {
+  const sorted = indexLists.flat().sort((one, other) => (isBackwards ? other - one : one - other))
   return sorted.slice(0, max)
 }

@@ -179,19 +179,19 @@ export class MessageRing {
     }
   }
 
-  /** The place of the first message, for `read`. */
-  get firstPlace(): number {
+  /** The slot of the first message, for `read`. */
+  get firstSlot(): number {
     return this.#head
   }
 
   /**
-   * Sets the `taken` fields to the first message at or after `place`. Returns the following place, or -1 if no message
-   * remains. The ring must not have changed since `firstPlace` was read.
+   * Sets the `taken` fields to the first message at or after `slot`. Returns the following slot, or -1 if no message
+   * remains. The ring must not have changed since `firstSlot` was read.
    */
-  read(place: number): number {
+  read(slot: number): number {
     const mask = this.#indexes.length - 1
     const end = this.#head + this.#span
-    for (let at = place; at < end; at += 1) {
+    for (let at = slot; at < end; at += 1) {
       if (this.#positions[at & mask] === HOLE) continue
       this.#load(at & mask)
       return at + 1

@@ -18,7 +18,7 @@ export class PackedRing {
   readonly #indexes: Uint32Array | undefined
   /** A single number if all messages have the same meta. */
   readonly #metas: Uint32Array | number
-  readonly firstPlace = 0
+  readonly firstSlot = 0
   readonly nextDeadlineMs = NO_DEADLINE
   takenIndex = 0
   takenPosition = 0
@@ -59,40 +59,40 @@ export class PackedRing {
 
   /** Appends all messages to `ring`. */
   copyTo(ring: MessageRing): void {
-    for (let place = this.read(0); place >= 0; place = this.read(place))
+    for (let slot = this.read(0); slot >= 0; slot = this.read(slot))
       ring.push(this.takenIndex, this.takenPosition, this.takenMeta, NO_DEADLINE)
   }
 
   find(index: number): boolean {
-    const place = this.#placeOf(index)
-    if (place === this.size || this.#indexAt(place) !== index) return false
-    this.read(place)
+    const slot = this.#slotOf(index)
+    if (slot === this.size || this.#indexAt(slot) !== index) return false
+    this.read(slot)
     return true
   }
 
   near(from: number, isBackwards: boolean, max: number): number[] {
     const found: number[] = []
-    let place = this.#placeOf(from)
-    if (isBackwards && !(place < this.size && this.#indexAt(place) === from)) place -= 1
-    for (; place >= 0 && place < this.size && found.length < max; place += isBackwards ? -1 : 1)
-      found.push(this.#indexAt(place))
+    let slot = this.#slotOf(from)
+    if (isBackwards && !(slot < this.size && this.#indexAt(slot) === from)) slot -= 1
+    for (; slot >= 0 && slot < this.size && found.length < max; slot += isBackwards ? -1 : 1)
+      found.push(this.#indexAt(slot))
     return found
   }
 
-  read(place: number): number {
-    if (place >= this.size) return -1
-    this.takenIndex = this.#indexAt(place)
-    this.takenPosition = this.#origin + (this.#positions[place] as number) // place < size.
-    this.takenMeta = typeof this.#metas === 'number' ? this.#metas : (this.#metas[place] as number)
-    return place + 1
+  read(slot: number): number {
+    if (slot >= this.size) return -1
+    this.takenIndex = this.#indexAt(slot)
+    this.takenPosition = this.#origin + (this.#positions[slot] as number) // slot < size.
+    this.takenMeta = typeof this.#metas === 'number' ? this.#metas : (this.#metas[slot] as number)
+    return slot + 1
   }
 
-  #indexAt(place: number): number {
-    return this.firstIndex + (this.#indexes === undefined ? place : (this.#indexes[place] as number))
+  #indexAt(slot: number): number {
+    return this.firstIndex + (this.#indexes === undefined ? slot : (this.#indexes[slot] as number))
   }
 
-  /** Returns the place of the first message at or above `index`, or `size` if none exists. */
-  #placeOf(index: number): number {
+  /** Returns the slot of the first message at or above `index`, or `size` if none exists. */
+  #slotOf(index: number): number {
     let low = 0
     let high = this.size
     while (low < high) {

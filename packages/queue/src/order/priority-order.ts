@@ -151,8 +151,8 @@ export class PriorityOrder implements ReadyOrder {
     }
   }
 
-  positionAhead(places: number): number | undefined {
-    let left = places
+  positionAhead(offset: number): number | undefined {
+    let left = offset
     for (let priority = this.#top; priority >= 0; priority -= 1) {
       const level = this.#levels[priority]
       if (level === undefined) continue

@@ -54,8 +54,11 @@ export interface ReadyOrder {
   pull(index: number): boolean
   /** Moves the expired messages up to index `last` until `into` is full. */
   moveDue(nowMs: number, last: number, into: MessageRing): void
-  /** Returns the position of the message about `places` after the first undelivered one, or undefined past the end. */
-  positionAhead(places: number): number | undefined
+  /**
+   * Returns the position of the message about `offset` messages after the first undelivered one, or undefined past the
+   * end.
+   */
+  positionAhead(offset: number): number | undefined
   has(index: number): boolean
   /** Sets the `taken` fields without removing the message. Returns false if it is not ready. */
   find(index: number): boolean

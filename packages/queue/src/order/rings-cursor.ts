@@ -11,18 +11,18 @@ export class RingsCursor implements MessageCursor {
   meta = 0
   readonly #rings: readonly Ring[]
   #ring = 0
-  #place: number
+  #slot: number
 
   constructor(rings: readonly Ring[]) {
     this.#rings = rings
-    this.#place = (rings[0] as Ring).firstPlace // An order has at least one ring.
+    this.#slot = (rings[0] as Ring).firstSlot // An order has at least one ring.
     this.advance()
   }
 
   advance(): void {
     for (let ring = this.#rings[this.#ring]; ring !== undefined; ring = this.#nextRing()) {
-      this.#place = ring.read(this.#place)
-      if (this.#place >= 0) {
+      this.#slot = ring.read(this.#slot)
+      if (this.#slot >= 0) {
         this.index = ring.takenIndex
         this.position = ring.takenPosition
         this.meta = ring.takenMeta
@@ -53,13 +53,13 @@ export class RingsCursor implements MessageCursor {
   #nextRing(): Ring | undefined {
     this.#ring += 1
     const ring = this.#rings[this.#ring]
-    this.#place = ring?.firstPlace ?? 0
+    this.#slot = ring?.firstSlot ?? 0
     return ring
   }
 }
 
 function countIn(ring: Ring): LoggedSums {
   const sums = { messages: 0, bytes: 0 }
-  for (let place = ring.read(ring.firstPlace); place >= 0; place = ring.read(place)) addIfLogged(sums, ring.takenMeta)
+  for (let slot = ring.read(ring.firstSlot); slot >= 0; slot = ring.read(slot)) addIfLogged(sums, ring.takenMeta)
   return sums
 }

@@ -72,7 +72,7 @@ export class Deliveries {
   readonly #ofQuorum: DeliveryCounts
   readonly #unacked = new Unacked()
   readonly #sources: (DeliverySource | undefined)[] = []
-  /** The empty places in `#sources`. */
+  /** The empty slots in `#sources`. */
   readonly #freeSlots = new MinHeap()
   /** The sources of `basic.get`. Undefined before the first get. */
   #getSources: Map<QueueHandle, DeliverySource> | undefined = undefined
@@ -133,11 +133,11 @@ export class Deliveries {
     visit: (tag: number, queue: QueueHandle, index: LogIndex, consumer: Consumer | undefined) => Found | undefined,
   ): Found | undefined {
     const unacked = this.#unacked
-    for (let place = 0; place < unacked.span; place += 1) {
-      const source = this.#sources[unacked.sourceAt(place)] // Undefined for a hole.
+    for (let offset = 0; offset < unacked.span; offset += 1) {
+      const source = this.#sources[unacked.sourceAt(offset)] // Undefined for a hole.
       if (source === undefined) continue
-      const index = unacked.indexAt(place) as LogIndex // `nextTag` was given a LogIndex.
-      const found = visit(unacked.tagAt(place), source.queue, index, source.consumer)
+      const index = unacked.indexAt(offset) as LogIndex // `nextTag` was given a LogIndex.
+      const found = visit(unacked.tagAt(offset), source.queue, index, source.consumer)
       if (found !== undefined) return found
     }
     return undefined
@@ -251,16 +251,16 @@ export class Deliveries {
 
   /** The consumer of an unacknowledged delivery. */
   consumerOf(tag: number): Consumer | undefined {
-    const place = this.#unacked.find(tag)
-    return place < 0 ? undefined : this.#sources[this.#unacked.sourceAt(place)]?.consumer
+    const offset = this.#unacked.find(tag)
+    return offset < 0 ? undefined : this.#sources[this.#unacked.sourceAt(offset)]?.consumer
   }
 
   /** The queue of an unacknowledged delivery, and the message's index there. */
   originOf(tag: number): { readonly uid: QueueUid; readonly index: LogIndex; readonly isStream: boolean } | undefined {
-    const place = this.#unacked.find(tag)
-    const queue = place < 0 ? undefined : this.#sources[this.#unacked.sourceAt(place)]?.queue
+    const offset = this.#unacked.find(tag)
+    const queue = offset < 0 ? undefined : this.#sources[this.#unacked.sourceAt(offset)]?.queue
     if (queue === undefined) return undefined
-    const index = this.#unacked.indexAt(place) as LogIndex // As `nextTag` got it.
+    const index = this.#unacked.indexAt(offset) as LogIndex // As `nextTag` got it.
     return { uid: queue.record.uid, index, isStream: queue.kind === 'stream' }
   }
 
@@ -303,23 +303,23 @@ export class Deliveries {
       this.#settleUpTo(unacked.span - 1, outcome)
       return
     }
-    const place = unacked.find(tag)
-    if (place < 0) throw unknownTag(tag)
+    const offset = unacked.find(tag)
+    if (offset < 0) throw unknownTag(tag)
     if (isMultiple) {
-      this.#settleUpTo(place, outcome)
+      this.#settleUpTo(offset, outcome)
       return
     }
-    this.#settleAt(place, outcome)
+    this.#settleAt(offset, outcome)
     this.#trim()
   }
 
   /** A stream's messages never change. */
   annotate(tag: number, annotations: Buffer): void {
     const unacked = this.#unacked
-    const place = unacked.find(tag)
-    const queue = place < 0 ? undefined : this.#sources[unacked.sourceAt(place)]?.queue
+    const offset = unacked.find(tag)
+    const queue = offset < 0 ? undefined : this.#sources[unacked.sourceAt(offset)]?.queue
     if (queue === undefined || queue.kind === 'stream') return
-    queue.annotate(unacked.indexAt(place) as LogIndex, annotations) // `nextTag` was given a LogIndex.
+    queue.annotate(unacked.indexAt(offset) as LogIndex, annotations) // `nextTag` was given a LogIndex.
   }
 
   /** The tags that a settlement would settle; for transactions, which settle later. Multiple tags begin at `from`. */
@@ -330,8 +330,8 @@ export class Deliveries {
     if (last < 0 && !isAll) throw unknownTag(tag)
     if (!isMultiple) return [tag]
     const tags: number[] = []
-    for (let place = unacked.findFrom(from); place <= last; place += 1) {
-      if (unacked.sourceAt(place) >= 0) tags.push(unacked.tagAt(place))
+    for (let offset = unacked.findFrom(from); offset <= last; offset += 1) {
+      if (unacked.sourceAt(offset) >= 0) tags.push(unacked.tagAt(offset))
     }
     return tags
   }
@@ -361,14 +361,14 @@ export class Deliveries {
     const unacked = this.#unacked
     if (isMultiple && tag === 0 && unacked.count === 0) return
     const last = isMultiple && tag === 0 ? unacked.lastTag : tag
-    const place = unacked.find(last)
-    if (place < 0) throw unknownTag(tag)
+    const offset = unacked.find(last)
+    if (offset < 0) throw unknownTag(tag)
     if (isMultiple) {
       this.#deliverPending()
       this.#settleUpTo(unacked.find(last), outcome)
       return
     }
-    this.#sources[unacked.sourceAt(place)]?.queue.deliverNow()
+    this.#sources[unacked.sourceAt(offset)]?.queue.deliverNow()
     this.#settleAt(unacked.find(last), outcome)
     this.#trim()
   }
@@ -378,18 +378,18 @@ export class Deliveries {
   }
 
   #settleUpTo(last: number, outcome: SettleOutcome): void {
-    for (let place = 0; place <= last; place += 1) {
-      if (this.#unacked.sourceAt(place) >= 0) this.#settleAt(place, outcome)
+    for (let offset = 0; offset <= last; offset += 1) {
+      if (this.#unacked.sourceAt(offset) >= 0) this.#settleAt(offset, outcome)
     }
     this.#trim()
   }
 
-  #settleAt(place: number, outcome: SettleOutcome): void {
+  #settleAt(offset: number, outcome: SettleOutcome): void {
     const unacked = this.#unacked
-    const slot = unacked.sourceAt(place)
-    const index = unacked.indexAt(place) as LogIndex // `nextTag` was given a LogIndex.
-    if (this.#ids.size > 0) this.#forgetId(unacked.tagAt(place))
-    unacked.remove(place)
+    const slot = unacked.sourceAt(offset)
+    const index = unacked.indexAt(offset) as LogIndex // `nextTag` was given a LogIndex.
+    if (this.#ids.size > 0) this.#forgetId(unacked.tagAt(offset))
+    unacked.remove(offset)
     const source = present(this.#sources[slot], 'an unacknowledged delivery has a source')
     source.unacked -= 1
     assert(source.unacked >= 0, 'a source never settles more deliveries than it made')

@@ -71,9 +71,9 @@ export class QueueBrowser {
   /** Examines at least one message, and the others in as many turns as the scheduler asks for. */
   #select(messages: Messages, selected: Messages[number][], done: (selected: Messages) => void): void {
     const scope = this.#scope
-    for (const [place, message] of messages.entries()) {
-      if (place > 0 && !scope.mayRun()) {
-        const rest = messages.slice(place)
+    for (const [offset, message] of messages.entries()) {
+      if (offset > 0 && !scope.mayRun()) {
+        const rest = messages.slice(offset)
         const heldBytes = [...selected, ...rest].reduce((sum, { content }) => sum + content.length, 0)
         scope.awaitTurn(() => this.#select(rest, selected, done), heldBytes)
         return

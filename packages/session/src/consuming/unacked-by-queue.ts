@@ -20,10 +20,10 @@ export function unackedByQueue(
   }
   const lists = new Map([...counts].map(([queue, count]) => [queue, { indexes: new Float64Array(count), size: 0 }]))
   const bySlot = holding.map((source) => (source === undefined ? undefined : lists.get(source.queue)))
-  for (let place = 0; place < unacked.span; place += 1) {
-    const list = bySlot[unacked.sourceAt(place)] // Undefined for a hole.
+  for (let offset = 0; offset < unacked.span; offset += 1) {
+    const list = bySlot[unacked.sourceAt(offset)] // Undefined for a hole.
     if (list === undefined) continue
-    list.indexes[list.size] = unacked.indexAt(place)
+    list.indexes[list.size] = unacked.indexAt(offset)
     list.size += 1
   }
   return new Map([...lists].map(([queue, { indexes }]) => [queue, indexes]))

@@ -4,9 +4,9 @@ import { Unacked } from './unacked.ts'
 test('a delivery is found by its tag until it is removed', () => {
   const unacked = new Unacked()
   for (let tag = 1; tag <= 100; tag += 1) unacked.push(tag, tag * 10, tag % 3)
-  const place = unacked.find(40)
-  expect([unacked.tagAt(place), unacked.indexAt(place), unacked.sourceAt(place)]).toEqual([40, 400, 1])
-  unacked.remove(place)
+  const offset = unacked.find(40)
+  expect([unacked.tagAt(offset), unacked.indexAt(offset), unacked.sourceAt(offset)]).toEqual([40, 400, 1])
+  unacked.remove(offset)
   unacked.trim()
   expect(unacked.find(40)).toBe(-1)
   expect([unacked.count, unacked.find(0), unacked.find(101), unacked.find(1e18)]).toEqual([99, -1, -1, -1])
@@ -16,8 +16,8 @@ test('tags with gaps are found too', () => {
   const unacked = new Unacked()
   for (let tag = 7; tag < 5_000; tag += 7) unacked.push(tag, tag, 0)
   for (let tag = 1; tag < 5_000; tag += 1) {
-    const place = unacked.find(tag)
-    expect(place >= 0 ? unacked.indexAt(place) : 0).toBe(tag % 7 === 0 ? tag : 0)
+    const offset = unacked.find(tag)
+    expect(offset >= 0 ? unacked.indexAt(offset) : 0).toBe(tag % 7 === 0 ? tag : 0)
   }
 })
 
@@ -49,10 +49,10 @@ test('random settling agrees with a map', () => {
       model.set(tag, tag + 1)
     }
     const asked = Math.max(1, tag - random(300))
-    const place = unacked.find(asked)
-    expect(place >= 0 ? unacked.indexAt(place) : undefined).toBe(model.get(asked))
-    if (place >= 0) {
-      unacked.remove(place)
+    const offset = unacked.find(asked)
+    expect(offset >= 0 ? unacked.indexAt(offset) : undefined).toBe(model.get(asked))
+    if (offset >= 0) {
+      unacked.remove(offset)
       unacked.trim()
       model.delete(asked)
     }

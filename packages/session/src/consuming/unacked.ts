@@ -35,7 +35,7 @@ export class Unacked {
     return this.#tags.length
   }
 
-  /** The number of entries, including holes. A `place` is an offset from the head below this number. */
+  /** The number of entries, including holes. An `offset` counts from the head, and is below this number. */
   get span(): number {
     return this.#span
   }
@@ -53,52 +53,52 @@ export class Unacked {
 
   /** The newest outstanding tag, or 0. */
   get lastTag(): number {
-    let place = this.#span - 1
-    while (place >= 0 && this.sourceAt(place) === HOLE) place -= 1
-    return place < 0 ? 0 : this.tagAt(place)
+    let offset = this.#span - 1
+    while (offset >= 0 && this.sourceAt(offset) === HOLE) offset -= 1
+    return offset < 0 ? 0 : this.tagAt(offset)
   }
 
-  /** The place of an outstanding tag, or -1. Valid until the next `push`, `remove` or `trim`. */
+  /** The offset of an outstanding tag, or -1. Valid until the next `push`, `remove` or `trim`. */
   find(tag: number): number {
     const span = this.#span
     if (span === 0) return -1
     const mask = this.#tags.length - 1
     const first = this.#tags[this.#head] as number // span > 0.
-    let place = tag - first
-    if (place < 0) return -1
-    if (place >= span || this.#tags[(this.#head + place) & mask] !== tag) {
-      place = this.#search(tag)
-      if (place === span || this.tagAt(place) !== tag) return -1
+    let offset = tag - first
+    if (offset < 0) return -1
+    if (offset >= span || this.#tags[(this.#head + offset) & mask] !== tag) {
+      offset = this.#search(tag)
+      if (offset === span || this.tagAt(offset) !== tag) return -1
     }
-    if (this.#sources[(this.#head + place) & mask] === HOLE) return -1
-    return place
+    if (this.#sources[(this.#head + offset) & mask] === HOLE) return -1
+    return offset
   }
 
-  /** The place of the first outstanding tag that is at least `tag`, or `span`. Valid as for `find`. */
+  /** The offset of the first outstanding tag that is at least `tag`, or `span`. Valid as for `find`. */
   findFrom(tag: number): number {
     if (this.#span === 0) return 0
-    let place = Math.max(0, tag - this.tagAt(0))
-    if (place > 0 && (place >= this.#span || this.tagAt(place) !== tag)) place = this.#search(tag)
-    while (place < this.#span && this.sourceAt(place) === HOLE) place += 1
-    return place
+    let offset = Math.max(0, tag - this.tagAt(0))
+    if (offset > 0 && (offset >= this.#span || this.tagAt(offset) !== tag)) offset = this.#search(tag)
+    while (offset < this.#span && this.sourceAt(offset) === HOLE) offset += 1
+    return offset
   }
 
-  indexAt(place: number): number {
-    return this.#indexes[(this.#head + place) & (this.#tags.length - 1)] as number // Within bounds by the mask.
+  indexAt(offset: number): number {
+    return this.#indexes[(this.#head + offset) & (this.#tags.length - 1)] as number // Within bounds by the mask.
   }
 
-  tagAt(place: number): number {
-    return this.#tags[(this.#head + place) & (this.#tags.length - 1)] as number // Within bounds by the mask.
+  tagAt(offset: number): number {
+    return this.#tags[(this.#head + offset) & (this.#tags.length - 1)] as number // Within bounds by the mask.
   }
 
   /** The source slot given to `push`, or -1 for a hole. */
-  sourceAt(place: number): number {
-    return this.#sources[(this.#head + place) & (this.#tags.length - 1)] as number // Within bounds by the mask.
+  sourceAt(offset: number): number {
+    return this.#sources[(this.#head + offset) & (this.#tags.length - 1)] as number // Within bounds by the mask.
   }
 
-  /** Leaves a hole, so that other places remain valid. */
-  remove(place: number): void {
-    const slot = (this.#head + place) & (this.#tags.length - 1)
+  /** Leaves a hole, so that other offsets remain valid. */
+  remove(offset: number): void {
+    const slot = (this.#head + offset) & (this.#tags.length - 1)
     assert(this.#sources[slot] !== HOLE, 'a delivery is settled once')
     this.#sources[slot] = HOLE
     this.#count -= 1
@@ -132,7 +132,7 @@ export class Unacked {
     this.#count = 0
   }
 
-  /** The place of the first entry whose tag is at least `tag`. */
+  /** The offset of the first entry whose tag is at least `tag`. */
   #search(tag: number): number {
     const mask = this.#tags.length - 1
     let low = 0
@@ -159,8 +159,8 @@ export class Unacked {
     const sources = new Int32Array(length)
     const mask = this.#tags.length - 1
     let filled = 0
-    for (let place = 0; place < this.#span; place += 1) {
-      const slot = (this.#head + place) & mask
+    for (let offset = 0; offset < this.#span; offset += 1) {
+      const slot = (this.#head + offset) & mask
       if (this.#sources[slot] === HOLE) continue
       tags[filled] = this.#tags[slot] as number // Within bounds by the mask.
       indexes[filled] = this.#indexes[slot] as number

@@ -351,7 +351,7 @@ export class Transaction {
       const now = metadata.metadata.queueByUid(record.uid)
       return now === undefined ? [] : directory.get(now)
     })
-    return targets.every((target, place) => target === current[place]) ? targets : current
+    return targets.every((target, index) => target === current[index]) ? targets : current
   }
 
   /** Discards the buffered work. Deliveries that were settled in it remain unacknowledged and are not requeued. */

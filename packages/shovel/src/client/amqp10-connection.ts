@@ -16,7 +16,7 @@ const FRAME_BYTES_MAX = 131_072
 const FRAME_BYTES_MIN = 512
 const CLOSE_TIMEOUT_MS = 5_000
 const HEARTBEAT_MS_MIN = 100
-/** The place of the properties among the fields of an open. */
+/** The index of the properties among the fields of an open. */
 const OPEN_PROPERTIES = 9
 
 export interface Amqp10Owner extends DeliveryOwner {

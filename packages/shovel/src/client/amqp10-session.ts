@@ -25,9 +25,9 @@ export const WINDOW = 0x7fffffff
 export const CALL_MS = 30_000
 /** The terminus durability `unsettled-state`, with which RabbitMQ declares a durable queue for an old address. */
 const DURABLE = 2
-/** The place of the filters among the fields of a source. */
+/** The index of the filters among the fields of a source. */
 const FILTER_FIELD = 7
-/** The place of `max-message-size` among the fields of an attach. */
+/** The index of `max-message-size` among the fields of an attach. */
 const MESSAGE_SIZE_FIELD = 10
 
 export class ClientLink {

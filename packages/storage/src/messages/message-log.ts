@@ -476,7 +476,7 @@ export class MessageLog {
     let offset = block.offset + BLOCK_HEADER_BYTES
     for (const { page, start, end } of block.extents) {
       this.#unsyncedBytes -= end - start
-      page.place.add(start, offset)
+      page.location.add(start, offset)
       offset += end - start
       this.#memory.written(page)
     }

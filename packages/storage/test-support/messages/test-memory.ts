@@ -137,7 +137,7 @@ export class TestMemory {
     this.memory.add(page, start, start + entry.length)
     if (segment !== undefined) {
       sealEntry(page.view, start, page.used, segment.owner.seed)
-      page.place.add(start, segment.end)
+      page.location.add(start, segment.end)
       segment.end += entry.length
     }
     return this.memory.positionOf(page, start)

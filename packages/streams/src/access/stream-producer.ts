@@ -52,7 +52,7 @@ const BATCH_OVERHEAD_BYTES = 256
 const TRACKING_NAME_BYTES_MAX = 1024
 
 const FILTER_HEADER = Buffer.from('x-stream-filter-value')
-/** The leader gives the entries their place and checksum. */
+/** The leader gives the entries their location and checksum. */
 const NO_PLACE = { epoch: 0, firstIndex: 0, firstOffset: 0, timeMs: 0 }
 const NO_CHECKSUM = (): number => 0
 

@@ -21,7 +21,7 @@ export interface NodePeriod {
   readonly returns: number
 }
 
-/** The writes of one node. The bytes are a chunk without a place and without checksums. */
+/** The writes of one node. The bytes are a chunk without a location and without checksums. */
 export interface Batch {
   readonly kind: 'batch'
   readonly incarnation: number

@@ -92,8 +92,8 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'selectors/client-id-is-not-unique',
     file: 'packages/broker/src/limits/connection-limiter.ts',
-    original: "if (place.kind === 'client') return 1",
-    faulty: "if (place.kind === 'client') return 2",
+    original: "if (scope.kind === 'client') return 1",
+    faulty: "if (scope.kind === 'client') return 2",
     test: FRAMES_TEST,
   },
 ]

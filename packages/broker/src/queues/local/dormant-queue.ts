@@ -197,8 +197,8 @@ export class DormantQueue {
   }
 
   /** The position of the message that follows this many older ones. */
-  positionAt(place: number): Position | undefined {
-    return this.#messages?.[place * FIELDS + 1] as Position | undefined
+  positionAt(slot: number): Position | undefined {
+    return this.#messages?.[slot * FIELDS + 1] as Position | undefined
   }
 
   storedRuns(): IndexRuns {
@@ -206,20 +206,20 @@ export class DormantQueue {
   }
 
   positionOf(index: LogIndex): Position | undefined {
-    const place = this.#placeOf(index)
-    return place === undefined ? undefined : this.positionAt(place)
+    const slot = this.#slotOf(index)
+    return slot === undefined ? undefined : this.positionAt(slot)
   }
 
   /** As `positionOf`, but also undefined if the message was logged when it arrived. */
   transientPositionOf(index: LogIndex): Position | undefined {
-    const place = this.#placeOf(index)
-    if (place === undefined) return undefined
-    const meta = this.#messages?.[place * FIELDS + 2] as number // The place is that of a message.
-    return (meta & MESSAGE_LOGGED) === 0 ? this.positionAt(place) : undefined
+    const slot = this.#slotOf(index)
+    if (slot === undefined) return undefined
+    const meta = this.#messages?.[slot * FIELDS + 2] as number // The slot is that of a message.
+    return (meta & MESSAGE_LOGGED) === 0 ? this.positionAt(slot) : undefined
   }
 
   /** O(log n). */
-  #placeOf(index: LogIndex): number | undefined {
+  #slotOf(index: LogIndex): number | undefined {
     const messages = this.#messages ?? []
     let [start, end] = [0, this.size]
     while (start < end) {

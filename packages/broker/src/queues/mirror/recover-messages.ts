@@ -15,7 +15,7 @@ import {
   type MessageSource,
   messageMeta,
   metaBytes,
-  placeOf,
+  slotOf,
 } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { Turn } from '../../turn.ts'
@@ -62,7 +62,7 @@ class RecoveredSource implements MessageSource {
 
   find(index: number): boolean {
     const { indexes, positions, bodies } = this.#recovered
-    const slot = placeOf(indexes, index)
+    const slot = slotOf(indexes, index)
     if (slot < 0) return false
     this.takenPosition = positions[slot] as number // The arrays have the same length.
     this.takenMeta = metaOfBody(bodies[slot] as number)

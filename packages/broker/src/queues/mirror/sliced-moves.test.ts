@@ -183,7 +183,7 @@ async function reordering() {
   const uid = await cluster.declare('q', 'a')
   const publish = (text: string, priority: number) =>
     cluster.publish('a', [cluster.handle('a', uid)], text, { properties: { priority } })
-  for (const [place, text] of TEXTS.entries()) publish(text, place % 2)
+  for (const [offset, text] of TEXTS.entries()) publish(text, offset % 2)
   await cluster.quiet()
   const held = await cluster.take(cluster.handle('a', uid))
   for (const { turn } of cluster.nodes) turn.sliceMessages = 2
@@ -200,8 +200,8 @@ async function reordering() {
   return { cluster, uid, held, publish, apply, change, drain }
 }
 
-const ODD = TEXTS.filter((_, place) => place % 2 === 1)
-const EVEN = TEXTS.filter((_, place) => place % 2 === 0)
+const ODD = TEXTS.filter((_, offset) => offset % 2 === 1)
+const EVEN = TEXTS.filter((_, offset) => offset % 2 === 0)
 
 test('messages that are published or requeued between the slices of a reorder take their places', async () => {
   const { cluster, uid, held, publish, drain } = await reordering()

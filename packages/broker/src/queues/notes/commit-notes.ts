@@ -41,7 +41,7 @@ export function unsafelyCommitted(notes: Pick<QueueNotes, 'startingWith'>): Read
 export interface PreparedRecords {
   readonly id: string
   readonly head: CommitHead
-  /** The persistent messages with their heads, by their places in the part. */
+  /** The persistent messages with their heads, by their offsets in the part. */
   readonly records: ReadonlyMap<number, Buffer>
 }
 
@@ -59,7 +59,7 @@ export function preparedRecords(notes: ReadonlyMap<string, string>): readonly Pr
     const chunks = Array.from({ length: head.chunks }, (_, at) => notes.get(`${NOTES.commitChunk}${id} ${at}`))
     if (chunks.length === 0 || chunks.includes(undefined)) return [] // The part has ended.
     const part = JSON.parse(chunks.join('')) as { readonly records: readonly string[] } // As `TwoPhaseCommit` wrote it.
-    const all = part.records.map((record, place) => [place, Buffer.from(record, 'base64')] as const)
+    const all = part.records.map((record, offset) => [offset, Buffer.from(record, 'base64')] as const)
     return { id, head, records: new Map(all.filter(([, record]) => isPersistent(record))) }
   })
 }

@@ -111,18 +111,18 @@ export class DeadLetterNotes {
   }
 
   #forgetRecorded(turn: number): void {
-    let [place, end] = [0, this.#batches.length]
-    while (place < end) {
-      const middle = (place + end) >>> 1
-      if (present(this.#batches[middle]).lastTurn < turn) place = middle + 1
+    let [slot, end] = [0, this.#batches.length]
+    while (slot < end) {
+      const middle = (slot + end) >>> 1
+      if (present(this.#batches[middle]).lastTurn < turn) slot = middle + 1
       else end = middle
     }
 
-    const batch = present(this.#batches[place]) // DEADNOTE-1
+    const batch = present(this.#batches[slot]) // DEADNOTE-1
     batch.leavingCount -= 1
     if (batch.leavingCount > 0) return
-    this.#batches.splice(place, 1)
-    if (place === this.#batches.length) this.#tail = []
+    this.#batches.splice(slot, 1)
+    if (slot === this.#batches.length) this.#tail = []
     this.#queue.note(NOTES.dead + batch.number, '')
   }
 

@@ -43,7 +43,7 @@ function open({ defers = true } = {}) {
 function fragmentsOf(batches: readonly Buffer[], body: Buffer) {
   const bodies = batches.flatMap(recordsOf).flatMap((each) => (each.kind === KIND_FRAGMENT ? [each.body] : []))
   return {
-    places: bodies.map((each) => [each.readUInt32BE(0), each.readUInt32BE(4), each.length - 8]),
+    extents: bodies.map((each) => [each.readUInt32BE(0), each.readUInt32BE(4), each.length - 8]),
     isWhole: Buffer.concat(bodies.map((each) => each.subarray(8))).equals(Buffer.concat([u8(KIND), body])),
   }
 }
@@ -113,11 +113,11 @@ describe.each(['end', 'endWithContent', 'endWithMessage'])('a record completed b
     const opened = open()
     const body = writeOf(opened, bodyBytes)
     opened.writer.seal()
-    const places = [
+    const extents = [
       [bodyBytes + 1, 0, FRAGMENT_BYTES],
       [bodyBytes + 1, FRAGMENT_BYTES, lastBytes],
     ]
-    expect(fragmentsOf(opened.batches, body)).toEqual({ places, isWhole: true })
+    expect(fragmentsOf(opened.batches, body)).toEqual({ extents, isWhole: true })
   })
 })
 

@@ -13,12 +13,12 @@ const LINE_FEED = 10
 /** Whether the program matches anywhere in the text. */
 export function isMatch(program: Program, text: string): boolean {
   const run = new Run(Array.from(text, (character) => character.codePointAt(0) ?? 0))
-  return run.places(program).includes(1)
+  return run.matches(program).includes(1)
 }
 
 class Run {
   readonly #text: readonly number[]
-  /** The cached result of `places` for each program. */
+  /** The cached result of `matches` for each program. */
   readonly #known = new Map<Program, Uint8Array>()
 
   constructor(text: readonly number[]) {
@@ -26,11 +26,11 @@ class Run {
   }
 
   /** Returns 1 for each position at which the program matches, leftwards if it is reversed. */
-  places(program: Program): Uint8Array {
+  matches(program: Program): Uint8Array {
     const known = this.#known.get(program)
     if (known !== undefined) return known
     const { length } = this.#text
-    const places = new Uint8Array(length + 1)
+    const matches = new Uint8Array(length + 1)
     let next = new Uint8Array(program.stateCount)
     let live = new Uint8Array(program.stateCount)
     for (let step = 0; step <= length; step += 1) {
@@ -38,11 +38,11 @@ class Run {
       const character = step === 0 ? undefined : this.#text[program.isReversed ? at - 1 : at]
       live.fill(0)
       this.#fill(program, at, character, next, live)
-      places[at] = live[program.start] ?? 0
+      matches[at] = live[program.start] ?? 0
       ;[next, live] = [live, next]
     }
-    this.#known.set(program, places)
-    return places
+    this.#known.set(program, matches)
+    return matches
   }
 
   /**
@@ -69,7 +69,7 @@ class Run {
 
   #holds(check: Check, at: number): boolean {
     if (check.kind === 'assertion') return isTrue(check.assertion, this.#text, at)
-    return (this.places(check.program)[at] === 1) !== check.isNegative
+    return (this.matches(check.program)[at] === 1) !== check.isNegative
   }
 }
 

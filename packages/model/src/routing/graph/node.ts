@@ -113,7 +113,7 @@ export class BindingNode {
   /** Its position in `source.outbound`. */
   outboundSlot = 0
   /** Belongs to the matcher, which uses it to remove the binding without parsing its key again. */
-  place: unknown = undefined
+  matcherEntry: unknown = undefined
   #identity: string | undefined = undefined
   constructor(record: BindingRecord, source: ExchangeNode, target: RouteTarget) {
     this.record = record

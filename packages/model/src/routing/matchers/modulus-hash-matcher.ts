@@ -47,14 +47,13 @@ export class ModulusHashMatcher implements Matcher {
     const merged: BindingNode[] = []
     let taken = 0
     for (const { binding, order } of added) {
-      for (const place = this.#placeOf(order); taken < place; taken += 1)
-        merged.push(this.#sorted[taken] as BindingNode)
+      for (const slot = this.#slotOf(order); taken < slot; taken += 1) merged.push(this.#sorted[taken] as BindingNode)
       merged.push(binding)
     }
     this.#sorted = merged.concat(this.#sorted.slice(taken))
   }
 
-  #placeOf(order: string): number {
+  #slotOf(order: string): number {
     let [low, high] = [0, this.#sorted.length]
     while (low < high) {
       const middle = (low + high) >>> 1

@@ -91,11 +91,12 @@ export class TopicMatcher implements Matcher {
 
     if (node.bindings === undefined) node.bindings = new SlotList(binding)
     else node.bindings.add(binding)
-    binding.place = node
+    binding.matcherEntry = node
   }
 
   remove(binding: BindingNode): void {
-    let node = binding.place as TrieNode // `add` has set it. Splits and merges keep the nodes that have bindings.
+    // `add` has set the entry. Splits and merges keep the nodes that have bindings.
+    let node = binding.matcherEntry as TrieNode
     const bindings = present(node.bindings)
     bindings.remove(binding)
     if (bindings.items.length > 0) return
@@ -167,7 +168,7 @@ export class TopicMatcher implements Matcher {
     this.#next = alive
   }
 
-  /** Only one path leads to a place inside a label, so such a place is never added twice. */
+  /** Only one path leads to an offset inside a label, so such an offset is never added twice. */
   #advance(node: TrieNode, offset: number, alive: AliveNodes): void {
     if (offset > node.label.length) this.#enter(node, alive)
     else alive.push(node, offset)

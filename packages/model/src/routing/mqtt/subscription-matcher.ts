@@ -7,10 +7,10 @@ import { isExactSubscription, subscribedLevels } from './subscription-bindings.t
 
 /** A session's binding for such a filter only records that it is a member of the group, whose queue gets the messages. */
 const SHARE = '$share/'
-/** The `place` of the bindings that are not left to the exchange's type. */
+/** The `matcherEntry` of the bindings that are not left to the exchange's type. */
 const AMONG_SUBSCRIPTIONS = Symbol('subscription')
 
-/** The heap memory of a subscription's binding, with its arguments, its identity and its place in the index. */
+/** The heap memory of a subscription's binding, with its arguments, its identity and its entry in the index. */
 export function subscriptionBindingBytes(filter: string): number {
   return (filter.includes('.') ? 2_300 : 1_700) + 8 * filter.length
 }
@@ -57,12 +57,12 @@ export class SubscriptionMatcher implements Matcher {
     const bindings = index.get(filter)
     if (bindings === undefined) index.set(filter, new SlotList(binding))
     else bindings.add(binding)
-    binding.place = AMONG_SUBSCRIPTIONS
+    binding.matcherEntry = AMONG_SUBSCRIPTIONS
     this.#totals.count(filter, 1)
   }
 
   remove(binding: BindingNode): void {
-    if (binding.place !== AMONG_SUBSCRIPTIONS) {
+    if (binding.matcherEntry !== AMONG_SUBSCRIPTIONS) {
       this.#others.remove(binding)
       return
     }

@@ -20,29 +20,29 @@ export interface DiskEntry {
 
 /** Undefined when the message is in memory. */
 export function entryAt(messageLog: MessageLog, disk: SimDisk, position: Position): DiskEntry | undefined {
-  const place = messageLog.isInMemory(position) ? undefined : messageLog.paging.placeOnDisk(position)
-  if (place === undefined) return undefined
-  const prefix = disk.peek(place.file, place.offset, ENTRY_PREFIX_BYTES)
+  const location = messageLog.isInMemory(position) ? undefined : messageLog.paging.locationOnDisk(position)
+  if (location === undefined) return undefined
+  const prefix = disk.peek(location.file, location.offset, ENTRY_PREFIX_BYTES)
   const record = ENTRY_PREFIX_BYTES + prefix.readUInt16BE(ENTRY_COUNT) * TARGET_BYTES
-  return { ...place, bytes: prefix.readUInt32BE(0), record }
+  return { ...location, bytes: prefix.readUInt32BE(0), record }
 }
 
 /** The name of the copy at that position. */
 export function copyAt(messageLog: MessageLog, disk: SimDisk, position: Position): string {
-  const place = entryAt(messageLog, disk, position)
-  if (place === undefined) {
+  const location = entryAt(messageLog, disk, position)
+  if (location === undefined) {
     messageLog.locate(position)
     const { buffer, contentStart, contentEnd } = messageLog.located
     return copyOf(buffer, contentStart, contentEnd)
   }
-  const entry = disk.peek(place.file, place.offset, place.bytes)
-  return copyOf(entry, contentStartOf(entry, place.record), entry.length)
+  const entry = disk.peek(location.file, location.offset, location.bytes)
+  return copyOf(entry, contentStartOf(entry, location.record), entry.length)
 }
 
 /** Whether the message is corrupt on disk. */
 export function isRottenAt(messageLog: MessageLog, disk: SimDisk, position: Position): boolean {
-  const place = entryAt(messageLog, disk, position)
-  return place !== undefined && disk.isRotten(place.file, place.offset, place.bytes)
+  const location = entryAt(messageLog, disk, position)
+  return location !== undefined && disk.isRotten(location.file, location.offset, location.bytes)
 }
 
 /** Watches the appends of a log, and returns a function that tells whether a message still waits for its sync. */

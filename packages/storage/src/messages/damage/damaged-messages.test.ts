@@ -39,7 +39,10 @@ function copyOf(disk: MemoryDisk): MemoryDisk {
 }
 
 /** Where the content of a message begins. */
-function placeOf(disk: MemoryDisk, i: number): { readonly name: string; readonly bytes: Buffer; readonly at: number } {
+function locationOf(
+  disk: MemoryDisk,
+  i: number,
+): { readonly name: string; readonly bytes: Buffer; readonly at: number } {
   for (const [name, bytes] of disk.files) {
     const at = bytes.indexOf(`message ${i} `)
     if (at >= 0) return { name, bytes, at }
@@ -90,7 +93,7 @@ test('a message that is damaged on disk never comes back from there, and those b
     log.maintain()
     expect(log.isInMemory(positions[49] as Position)).toBe(false)
   }, 20_000)
-  const { name, bytes, at } = placeOf(disk, 50)
+  const { name, bytes, at } = locationOf(disk, 50)
   bytes.writeUInt8(0, at + 30)
   const told: DamagedMessage[] = []
   log.damage.onFound = (messages) => told.push(...messages)
@@ -124,7 +127,7 @@ test('wherever a bit of an entry has changed, a start misses that message and no
   const { log } = await open(disk)
   await fill(log)
   await log.close()
-  const { at, name } = placeOf(disk, 50)
+  const { at, name } = locationOf(disk, 50)
   for (let byte = at - 46; byte < at - 46 + ENTRY_BYTES; byte += 1) {
     const damaged = copyOf(disk)
     const bytes = damaged.files.get(name)
@@ -143,7 +146,7 @@ test('a start knows each of the neighbours that are damaged', async () => {
   await log.close()
   const hit = [50, 51, 52, 54]
   for (const i of hit) {
-    const { bytes, at } = placeOf(disk, i)
+    const { bytes, at } = locationOf(disk, i)
     bytes.writeUInt8(0, at + 30)
   }
   const start = await found(disk)
@@ -178,7 +181,7 @@ test('a lost sector costs the messages that had something in it', async () => {
   const { log } = await open(disk)
   await fill(log)
   await log.close()
-  const { at, name, bytes } = placeOf(disk, 60)
+  const { at, name, bytes } = locationOf(disk, 60)
   const sector = at - (at % 512)
   const hit = Array.from({ length: COUNT }, (_, i) => i + 1).filter((i) => {
     const content = bytes.indexOf(`message ${i} `)
@@ -202,7 +205,7 @@ test.for([7, COUNT])(
       log.maintain()
       expect(log.isInMemory(positions[49] as Position)).toBe(false)
     }, 20_000)
-    const { name, bytes, at } = placeOf(disk, 20)
+    const { name, bytes, at } = locationOf(disk, 20)
     disk.files.set(name, bytes.subarray(0, at))
 
     const damaged: number[] = []
@@ -228,10 +231,10 @@ test.for(['cut', 'zeroes', 'sector'] as const)('a start is silent about nothing 
   const { log } = await open(disk)
   await fill(log)
   await log.close()
-  const { name, bytes } = placeOf(disk, 60)
-  const places = Array.from({ length: 100 }, (_, i) => 600 + i * 61)
-  for (let at = bytes.indexOf('WBLK', 600); at >= 0; at = bytes.indexOf('WBLK', at + 1)) places.push(at)
-  for (const at of places) {
+  const { name, bytes } = locationOf(disk, 60)
+  const offsets = Array.from({ length: 100 }, (_, i) => 600 + i * 61)
+  for (let at = bytes.indexOf('WBLK', 600); at >= 0; at = bytes.indexOf('WBLK', at + 1)) offsets.push(at)
+  for (const at of offsets) {
     const damaged = copyOf(disk)
     if (harm === 'cut') damaged.files.set(name, Buffer.from(bytes.subarray(0, at)))
     else damaged.files.get(name)?.fill(0, at, harm === 'sector' ? Math.min(at + 512, bytes.length) : undefined)

@@ -82,7 +82,7 @@ export class DamagedMessages {
       found.push({
         position: this.#memory.firstPositionOf(evicted, offset),
         file: file?.name ?? '',
-        offset: evicted.place.offsetOf(offset),
+        offset: evicted.location.offsetOf(offset),
         targets: targets?.get(offset) ?? [],
       })
     })

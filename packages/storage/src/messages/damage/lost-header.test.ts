@@ -49,10 +49,10 @@ const HARMS = {
 }
 
 test.for(Object.entries(HARMS))('a header costs no message, and is whole again, when %s', async ([, harm]) => {
-  for (const place of [0, 1, 3]) {
+  for (const index of [0, 1, 3]) {
     const { disk, log, names } = await filled()
     await log.close()
-    const name = names[place] as string
+    const name = names[index] as string
     const header = Buffer.from(disk.files.get(name)?.subarray(0, 512) ?? [])
     harm(disk.files.get(name) as Buffer)
     const start = await open(disk, 99)
@@ -115,10 +115,10 @@ test('the oldest file is missed when somebody has removed it', async () => {
   expect(start.indexes.at(-1)).toBe(COUNT)
 })
 
-test.each([0, 1, 3])('an unreadable first page of segment %d costs only the messages in it', async (place) => {
+test.each([0, 1, 3])('an unreadable first page of segment %d costs only the messages in it', async (index) => {
   const { disk, log, names } = await filled()
   await log.close()
-  const name = names[place] as string
+  const name = names[index] as string
   disk.isUnreadable = (file, from) => file === name && from < 4096
   const start = await open(disk, 99)
   expect(start.indexes.length).toBeGreaterThanOrEqual(COUNT - 4)

@@ -105,7 +105,7 @@ test.each<[string, Partial<Page>, boolean]>([
   ['has a waiting reader', { awaited: 1 }, false],
   ['has no live message', { liveMessages: 0 }, false],
   ['is in memory only', { segment: undefined }, false],
-  ['has no location in its segment', { place: new PageLocation() }, false],
+  ['has no location in its segment', { location: new PageLocation() }, false],
   ['is on disk in format 1', { segment: testSegment(1, SEGMENT_BYTES, 1) }, false],
 ])('only an unused page that can be read back is paged out early: the page %s (PAGING-1)', (_, state, isPagedOut) => {
   const { budget, pages, inMemory } = setUp(8, 1)

@@ -92,5 +92,5 @@ function isEvictable(page: Page): boolean {
 
 /** Whether the page's entries are on disk in the same format as in memory. */
 function isOnDisk(page: Page): boolean {
-  return page.spill !== undefined || (page.segment?.layout === ENTRY_LAYOUT && !page.place.isEmpty)
+  return page.spill !== undefined || (page.segment?.layout === ENTRY_LAYOUT && !page.location.isEmpty)
 }

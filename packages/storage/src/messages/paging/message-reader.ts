@@ -30,9 +30,9 @@ export class StoredMessageReader {
 
   /** The message must stay live until the read ends. On undefined, the caller should use `fetch`. */
   async read(position: Position): Promise<LocatedMessage | undefined> {
-    const place = this.#memory.extentOnDisk(position)
-    if (place === undefined) return undefined
-    const { file, offset, bytesMax, seed } = place
+    const extent = this.#memory.extentOnDisk(position)
+    if (extent === undefined) return undefined
+    const { file, offset, bytesMax, seed } = extent
     try {
       const entry = await this.#reader.use(file, async (handle) => {
         const first = Buffer.allocUnsafe(Math.min(FIRST_BYTES, bytesMax))

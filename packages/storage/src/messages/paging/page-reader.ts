@@ -214,7 +214,7 @@ export class PageReader {
       await this.#runs.read(read, evicted, page)
     } catch (error) {
       if (!isLastTry || !(error instanceof UnreadableError)) throw error
-      reportGap(evicted.place.offsetOf(0), evicted.used, error) // The file cannot even be opened.
+      reportGap(evicted.location.offsetOf(0), evicted.used, error) // The file cannot even be opened.
       page.buffer.fill(0, 0, evicted.used)
     } finally {
       open.reads -= 1

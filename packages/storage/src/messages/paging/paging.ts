@@ -9,7 +9,7 @@
 import type { Log, Position } from '@warren/kernel'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
-import type { DiskPlace, LocatedMessage, MessageMemory } from '../segments/message-memory.ts'
+import type { DiskLocation, LocatedMessage, MessageMemory } from '../segments/message-memory.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 import { SpillFiles } from '../segments/spill-files.ts'
 import { MemoryBudget } from './memory-budget.ts'
@@ -107,8 +107,8 @@ export class Paging {
   }
 
   /** The file and offset of a paged-out message, for tests. */
-  placeOnDisk(position: Position): DiskPlace | undefined {
-    return this.#memory.placeOnDisk(position)
+  locationOnDisk(position: Position): DiskLocation | undefined {
+    return this.#memory.locationOnDisk(position)
   }
 
   /** Fetches a page for the log itself. A repeated request during the read gets no second callback. */
@@ -120,15 +120,15 @@ export class Paging {
    * Reads the next pages for `reader`, up to its share of the read-ahead budget. `positionAhead` locates its coming
    * messages. Returns the number of messages after which the reader should call again.
    */
-  fetchAhead(reader: object, bodyBytes: number, positionAhead: (places: number) => Position | undefined): number {
+  fetchAhead(reader: object, bodyBytes: number, positionAhead: (offset: number) => Position | undefined): number {
     // Several probes per page, so that no page is missed when other queues' messages lie in between.
     const pageMessages = this.#memory.pages.pageBytes / (bodyBytes + ENTRY_BYTES)
     const step = Math.max(1, Math.floor(pageMessages / STEPS_PER_PAGE))
     const pagesMax = this.#share(reader)
     let pages = 0
     let latest: EvictedPage | undefined
-    for (let places = 0; places < pagesMax * STEPS_PER_PAGE * step && pages < pagesMax; places += step) {
-      const position = positionAhead(places)
+    for (let offset = 0; offset < pagesMax * STEPS_PER_PAGE * step && pages < pagesMax; offset += step) {
+      const position = positionAhead(offset)
       if (position === undefined) break
       const evicted = this.#memory.evictedPageOf(position)
       if (evicted === undefined || evicted === latest) continue

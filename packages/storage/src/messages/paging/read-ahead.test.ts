@@ -115,12 +115,12 @@ test.each([
   [32, 2],
   [0, 2],
   [4000, 1],
-])('a queue probes eight places per page, for up to its share of pages: bodies of %i bytes', (bodyBytes, step) => {
+])('a queue probes eight offsets per page, for up to its share of pages: bodies of %i bytes', (bodyBytes, step) => {
   const { held, paging } = setUp([])
   const position = held.add(undefined)
   const probed: number[] = []
-  const returned = paging.fetchAhead({}, bodyBytes, (places) => {
-    probed.push(places)
+  const returned = paging.fetchAhead({}, bodyBytes, (offset) => {
+    probed.push(offset)
     return position
   })
   expect([returned, probed]).toEqual([step, range(0, 4 * 8 - 1).map((i) => i * step)])
@@ -130,14 +130,14 @@ test('a queue reads ahead its next four paged-out pages, however many messages e
   const { held, paging, at, inMemory } = setUp(PAGES)
   const here = held.add(undefined)
   const coming = [here, at(2), at(2), here, at(2), at(10), at(6), at(20), at(30)]
-  paging.fetchAhead({}, PAGE_BYTES, (places) => coming[places])
+  paging.fetchAhead({}, PAGE_BYTES, (offset) => coming[offset])
   expect(await inMemory()).toEqual([2, 6, 10, 20])
 })
 
 test('read-ahead ends at the end of the queue', async () => {
   const { paging, at, inMemory } = setUp(PAGES)
   const coming = [at(2), undefined, at(4)]
-  paging.fetchAhead({}, PAGE_BYTES, (places) => coming[places])
+  paging.fetchAhead({}, PAGE_BYTES, (offset) => coming[offset])
   expect(await inMemory()).toEqual([2])
 })
 

@@ -19,7 +19,7 @@ export class RunReader {
 
   /** Parts of the page that belong to no run have undefined contents. */
   async read(read: Read, evicted: EvictedPage, page: Page): Promise<void> {
-    const { starts } = evicted.place
+    const { starts } = evicted.location
     for (let from = 0; from < starts.length && (starts[from] as number) < evicted.used; ) {
       const to = stretchFrom(evicted, from)
       await this.#readStretch(read, evicted, page, from, to)
@@ -34,7 +34,7 @@ export class RunReader {
 
   /** Reads the runs from `from` up to `to` with one read. */
   async #readStretch(read: Read, evicted: EvictedPage, page: Page, from: number, to: number): Promise<void> {
-    const { starts, offsets } = evicted.place
+    const { starts, offsets } = evicted.location
     const endOf = (run: number): number => Math.min(starts[run + 1] ?? evicted.used, evicted.used)
     const start = starts[from] as number // from < to <= length, as below.
     const offset = offsets[from] as number
@@ -62,7 +62,7 @@ export class RunReader {
 }
 
 /** Returns the index after the last run that can be read together with run `from`. */
-function stretchFrom({ place: { starts, offsets }, used }: EvictedPage, from: number): number {
+function stretchFrom({ location: { starts, offsets }, used }: EvictedPage, from: number): number {
   let to = from + 1
   for (; to < starts.length && (starts[to] as number) < used; to += 1) {
     const before = offsets[to - 1] as number // All indexes here are in bounds.

@@ -27,19 +27,27 @@ export function addDamaged(
   pages: PageStore,
 ): readonly [EvictedPage, DamagedOffsets] {
   const number = pages.newNumber()
-  const place = new PageLocation()
+  const pageLocation = new PageLocation()
   const messages = new EvictedMessages(which.length)
   const offsets = new Map<number, readonly DamagedTarget[]>()
   for (const [i, each] of which.entries()) {
     const at = i * MESSAGE_BYTES_MIN
     const location = locations[each] as number // `each` is within bounds.
-    place.add(at, locationOffset(location))
+    pageLocation.add(at, locationOffset(location))
     messages.add(at, true, 0, NO_HEAD, 0, 0)
     offsets.set(at, damaged.get(location) ?? [])
     positions[each] = pages.positionOf({ number }, at)
   }
   const bytes = which.length * MESSAGE_BYTES_MIN
-  const facts = { number, segment, spill: undefined, place, used: bytes, isSingle: false, isSummarized: true }
+  const facts = {
+    number,
+    segment,
+    spill: undefined,
+    location: pageLocation,
+    used: bytes,
+    isSingle: false,
+    isSummarized: true,
+  }
   const evicted = new EvictedPage({ ...facts, liveBytes: bytes, isDamaged: true }, messages.end())
   pages.addEvicted(evicted)
   segment.liveBytes += bytes

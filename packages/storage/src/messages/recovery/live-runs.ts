@@ -23,9 +23,9 @@ interface Runs {
 }
 
 export class LiveRuns {
-  /** Contains locations instead of positions until `place` has been called for their segment. */
+  /** Contains locations instead of positions until `setPositions` has been called for their segment. */
   readonly recovered: RecoveredQueues = new Map()
-  /** Complete once `place` has been called for all segments. */
+  /** Complete once `setPositions` has been called for all segments. */
   readonly usage = new RecoveredUsage()
   readonly #bySegment = new Map<number, Runs>()
   /** Reused for every part, because touching new OS pages costs more than the work done in them. */
@@ -68,7 +68,7 @@ export class LiveRuns {
   /**
    * Replaces the locations of the segment's messages with their positions, and adds the references beyond the first.
    */
-  place(segment: number, { locations, positions, bodies, sizes }: LoadedPart, extraReferences: NumberMap): void {
+  setPositions(segment: number, { locations, positions, bodies, sizes }: LoadedPart, extraReferences: NumberMap): void {
     const { queues, uids, froms, tos, messages } = this.#runsOf(segment)
     const isReferenced = messages > locations.length ? new Uint8Array(locations.length) : undefined
     for (const [run, queue] of queues.entries()) {

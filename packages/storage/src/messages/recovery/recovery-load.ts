@@ -63,7 +63,7 @@ export async function loadMessages(options: {
         lost.size === 0 ? [] : Array.from(part.locations.keys()).filter((i) => lost.has(part.locations[i] as number)) // In bounds.
       if (which.length > 0) damaged.set(...addDamaged(part, which, lost, segment, pages))
     }
-    runs.place(ordinal, part, extraReferences)
+    runs.setPositions(ordinal, part, extraReferences)
     liveMessages += part.locations.length
     await pause()
   }
@@ -98,7 +98,7 @@ async function loadSegment(
   let pausesAt = STEP_BYTES
   let shared: Page | undefined
   const finishPage = (page: Page | undefined): void => {
-    if (page !== undefined && !page.place.isEmpty && pages.usedBytes > memoryBytes) pages.pageOut(page)
+    if (page !== undefined && !page.location.isEmpty && pages.usedBytes > memoryBytes) pages.pageOut(page)
   }
   for (let i = 0; i < locations.length; i += 1) {
     const location = locations[i] as number // i < length.
@@ -119,7 +119,7 @@ async function loadSegment(
     page.sealed = true
     if (old === undefined) {
       bytes.copy(page.buffer, page.used, offset, offset + entryBytes)
-      page.place.add(page.used, offset)
+      page.location.add(page.used, offset)
     } else old.copy(bytes, view, offset, page)
     page.markLive(page.used, entryBytes)
     // The reference count does not show which of several targets still holds the message (COMPACT-3).

@@ -78,13 +78,13 @@ function addPage(
 ): void {
   const number = pages.newNumber()
   const firstPosition = pages.positionOf({ number }, 0)
-  const place = new PageLocation()
+  const pageLocation = new PageLocation()
   const messages = new EvictedMessages(to - from)
   let used = 0
   for (let i = from; i < to; i += 1) {
     const at = records[i] as number // A group is a range of the part, so `i` is in bounds.
     const head = headAt(view, at)
-    place.add(used, locationOffset(locations[i] as number))
+    pageLocation.add(used, locationOffset(locations[i] as number))
     const recordBytes = recordBytesAt(view, at)
     messages.add(
       used,
@@ -100,6 +100,15 @@ function addPage(
     used += view.getUint32(at)
   }
   const isSingle = to - from === 1 && bytes > pages.sharedRecordBytesMax
-  const facts = { number, segment, spill: undefined, place, used, isSingle, liveBytes: bytes, isSummarized: true }
+  const facts = {
+    number,
+    segment,
+    spill: undefined,
+    location: pageLocation,
+    used,
+    isSingle,
+    liveBytes: bytes,
+    isSummarized: true,
+  }
   pages.addEvicted(new EvictedPage(facts, messages.end()))
 }

@@ -46,8 +46,8 @@ export class BufferPool {
 
   /**
    * Returns a pinned buffer of `bytes` for a record that ends with the content that ends at `end` in `source`. If
-   * possible, the buffer is the memory of `source` itself (POOL-2). Copying the content to its place in the record then
-   * has the same source and target, and takes no time.
+   * possible, the buffer is the memory of `source` itself (POOL-2). Copying the content to its offset in the record
+   * then has the same source and target, and takes no time.
    */
   adopt(source: Buffer, end: number, bytes: number): Buffer {
     const lease = this.#leases.get(source.buffer)

@@ -68,12 +68,12 @@ export class EvictedMessages {
   }
 
   /** Copies the messages with these indexes. */
-  pick(places: readonly number[]): EvictedMessages {
-    const picked = new EvictedMessages(places.length)
+  pick(slots: readonly number[]): EvictedMessages {
+    const picked = new EvictedMessages(slots.length)
     const facts: HeadFacts = { arrivalMs: 0, ttlMs: NO_TTL, priority: 0, flags: 0 }
-    for (const place of places) {
-      this.read(place, facts)
-      const i = picked.#begin(this.offsetAt(place), this.markAt(place), this.recordBytesAt(place))
+    for (const slot of slots) {
+      this.read(slot, facts)
+      const i = picked.#begin(this.offsetAt(slot), this.markAt(slot), this.recordBytesAt(slot))
       picked.#setHead(i, facts.arrivalMs, facts.ttlMs, facts.priority, facts.flags)
     }
     return picked.end()
@@ -83,8 +83,8 @@ export class EvictedMessages {
   find(offset: number): number {
     const latest = this.#latest
     if (this.#offsets === undefined) {
-      const place = this.#stride === 0 ? 0 : (offset - this.#firstOffset) / this.#stride
-      return place >= 0 && place < this.size && Number.isInteger(place) && this.offsetAt(place) === offset ? place : -1
+      const slot = this.#stride === 0 ? 0 : (offset - this.#firstOffset) / this.#stride
+      return slot >= 0 && slot < this.size && Number.isInteger(slot) && this.offsetAt(slot) === offset ? slot : -1
     }
     if (this.#offsets[latest] === offset) return latest
     if (this.#offsets[latest + 1] === offset) {

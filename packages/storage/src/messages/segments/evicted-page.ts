@@ -24,7 +24,7 @@ interface EvictedPageFacts {
   readonly segment: Segment | undefined
   /** Set if the contents are in a spill file instead of a segment. */
   readonly spill: SpillFile | undefined
-  readonly place: PageLocation
+  readonly location: PageLocation
   /** The end of the last entry. */
   readonly used: number
   /** The page holds one record that is too large to share a page. */
@@ -39,7 +39,7 @@ export class EvictedPage {
   readonly number: number
   readonly segment: Segment | undefined
   readonly spill: SpillFile | undefined
-  readonly place: PageLocation
+  readonly location: PageLocation
   readonly used: number
   readonly isSingle: boolean
   readonly isSummarized: boolean
@@ -60,8 +60,8 @@ export class EvictedPage {
     this.number = facts.number
     this.segment = facts.segment
     this.spill = facts.spill
-    this.place = facts.place
-    this.place.end()
+    this.location = facts.location
+    this.location.end()
     this.used = facts.used
     this.isSingle = facts.isSingle
     this.isSummarized = facts.isSummarized
@@ -84,14 +84,14 @@ export class EvictedPage {
   /** Moves damaged messages to a new page. `offsets` must be ascending and refer to live messages. */
   quarantine(number: number, offsets: readonly number[]): EvictedPage {
     const messages = this.#messages
-    const places = offsets.map((offset) => this.#live(offset))
-    const isAll = places.length === this.liveMessages
-    const liveBytes = isAll ? this.liveBytes : Math.floor(this.liveBytes / this.liveMessages) * places.length
-    const { segment, spill, place, used, isSingle, isSummarized } = this
-    const facts = { number, segment, spill, place, used, isSingle, isSummarized, liveBytes, isDamaged: true }
-    const quarantined = new EvictedPage(facts, messages.pick(places))
-    for (const i of places) messages.mark(i, 0)
-    this.liveMessages -= places.length
+    const slots = offsets.map((offset) => this.#live(offset))
+    const isAll = slots.length === this.liveMessages
+    const liveBytes = isAll ? this.liveBytes : Math.floor(this.liveBytes / this.liveMessages) * slots.length
+    const { segment, spill, location, used, isSingle, isSummarized } = this
+    const facts = { number, segment, spill, location, used, isSingle, isSummarized, liveBytes, isDamaged: true }
+    const quarantined = new EvictedPage(facts, messages.pick(slots))
+    for (const i of slots) messages.mark(i, 0)
+    this.liveMessages -= slots.length
     this.liveBytes -= liveBytes
     return quarantined
   }

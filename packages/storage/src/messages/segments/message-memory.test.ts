@@ -109,15 +109,15 @@ test('a page that is read back has its exact live bytes and its shared messages 
 test('only a paged-out message has a location on disk, and a damaged one has nothing to read', () => {
   const { held, memory, segment } = setUp()
   const [first, second] = [100, 200, 300].map((bytes) => held.add(segment, bytes))
-  expect([memory.placeOnDisk(second), memory.extentOnDisk(second)]).toEqual([undefined, undefined])
+  expect([memory.locationOnDisk(second), memory.extentOnDisk(second)]).toEqual([undefined, undefined])
   held.pageOut(first)
   const { file, owner } = segment
-  expect(memory.placeOnDisk(second)).toEqual({ file: segmentName(1), offset: 612 })
+  expect(memory.locationOnDisk(second)).toEqual({ file: segmentName(1), offset: 612 })
   expect(memory.extentOnDisk(second)).toEqual({ file, offset: 612, bytesMax: 200, seed: owner.seed })
   memory.quarantine(memory.evictedPageOf(second), [100])
   expect(memory.extentOnDisk(second)).toBeUndefined()
   segment.file = undefined
-  expect([memory.placeOnDisk(first), memory.extentOnDisk(first)]).toEqual([undefined, undefined])
+  expect([memory.locationOnDisk(first), memory.extentOnDisk(first)]).toEqual([undefined, undefined])
 })
 
 test('the head of a message in memory has its arrival time, TTL and priority', async () => {

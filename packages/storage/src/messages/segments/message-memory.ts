@@ -43,7 +43,7 @@ interface DiskExtent {
   readonly seed: number
 }
 
-export interface DiskPlace {
+export interface DiskLocation {
   readonly file: string
   readonly offset: number
 }
@@ -204,21 +204,21 @@ export class MessageMemory {
     return { page, at: this.#pages.offsetIn(page, now) }
   }
 
-  placeOnDisk(position: Position): DiskPlace | undefined {
+  locationOnDisk(position: Position): DiskLocation | undefined {
     const evicted = this.evictedPageOf(position)
     const file = (evicted?.spill ?? evicted?.segment)?.file
     if (evicted === undefined || file === undefined) return undefined
     const start = this.#pages.offsetIn(evicted, this.#resolve(position))
-    return { file: file.name, offset: evicted.place.offsetOf(start) }
+    return { file: file.name, offset: evicted.location.offsetOf(start) }
   }
 
-  /** Like `placeOnDisk`, with the details needed to read the message. Undefined for a damaged message. */
+  /** Like `locationOnDisk`, with the details needed to read the message. Undefined for a damaged message. */
   extentOnDisk(position: Position): DiskExtent | undefined {
     const evicted = this.evictedPageOf(position)
     const { file, owner } = evicted?.spill ?? evicted?.segment ?? {}
     if (evicted === undefined || evicted.isDamaged || file === undefined || owner === undefined) return undefined
     const start = this.#pages.offsetIn(evicted, this.#resolve(position))
-    return { file, offset: evicted.place.offsetOf(start), bytesMax: evicted.endOf(start) - start, seed: owner.seed }
+    return { file, offset: evicted.location.offsetOf(start), bytesMax: evicted.endOf(start) - start, seed: owner.seed }
   }
 
   /** Fills `head` for a live message, even if it is paged out. */

@@ -1,7 +1,7 @@
 /** Maps offsets in a page to offsets in its file. Each run is contiguous in both and ends where the next run starts. */
 import { assert } from '@warren/kernel'
 
-type Numbers = { readonly length: number; readonly [place: number]: number }
+type Numbers = { readonly length: number; readonly [index: number]: number }
 
 export class PageLocation {
   #starts: number[] | Uint32Array = []

@@ -132,7 +132,7 @@ export class PageStore {
     this.#add(page, evicted.number, evicted.segment)
     page.used = used
     page.sealed = true
-    page.place = evicted.place
+    page.location = evicted.location
     page.spill = evicted.spill
     page.isSummarized = evicted.isSummarized
   }

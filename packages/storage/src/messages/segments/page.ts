@@ -30,7 +30,7 @@ export class Page {
   /** The segment that stores all entries of this page. Undefined for messages that are in memory only. */
   segment: Segment | undefined = undefined
   /** The location of the written entries in the segment or spill file. */
-  place = new PageLocation()
+  location = new PageLocation()
   /** Set once the page has been written to a spill file. */
   spill: SpillFile | undefined = undefined
   /** The live messages of this page have been added to the segment's summary. */
@@ -65,7 +65,7 @@ export class Page {
     this.used = 0
     this.sealed = false
     this.segment = segment
-    this.place = new PageLocation()
+    this.location = new PageLocation()
     this.spill = undefined
     this.isSummarized = false
     this.isTouched = true

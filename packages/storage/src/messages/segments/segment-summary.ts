@@ -71,8 +71,8 @@ export class SegmentSummary {
   /** Adds the live messages of a fully written page and returns whether it did. About 0.1 µs per message. */
   addPage(page: Page): boolean {
     if (this.isClosed || page.spill !== undefined) return false
-    const { buffer, view, place } = page
-    forEachLive(page, (at, head) => this.#add(view, at, contentStartOf(buffer, head), place.offsetOf(at)))
+    const { buffer, view, location } = page
+    forEachLive(page, (at, head) => this.#add(view, at, contentStartOf(buffer, head), location.offsetOf(at)))
     return true
   }
 
@@ -109,18 +109,18 @@ export class SegmentSummary {
     if (runs.length <= 1) return buffer.subarray(0, this.#used)
     const sorted = Buffer.allocUnsafeSlow(this.#used)
     const heads = [...runs]
-    const placeOf = (record: number, run: number): number => view.getUint32(record) * runs.length + run
+    const sortKeyOf = (record: number, run: number): number => view.getUint32(record) * runs.length + run
     const order = new MinHeap()
-    for (const [run, record] of runs.entries()) order.push(placeOf(record, run))
+    for (const [run, record] of runs.entries()) order.push(sortKeyOf(record, run))
     for (let filled = 0; order.size > 0; ) {
       const run = order.pop() % runs.length
       const from = heads[run] as number // There is one head per run.
       const [end, next] = [runs[run + 1] ?? this.#used, order.peek() ?? Number.POSITIVE_INFINITY]
       let to = from
-      while (to < end && placeOf(to, run) < next) to = endOfRecord(buffer, view, to)
+      while (to < end && sortKeyOf(to, run) < next) to = endOfRecord(buffer, view, to)
       filled += buffer.copy(sorted, filled, from, to)
       heads[run] = to
-      if (to < end) order.push(placeOf(to, run))
+      if (to < end) order.push(sortKeyOf(to, run))
     }
     return sorted
   }

@@ -84,14 +84,14 @@ export class SpillFiles {
       for (const page of pages) if (page.isHuge) await sealHugeEntry(page.view, target.owner.seed, files.pause)
       let offset = target.file.bytes
       const parts: Buffer[] = []
-      const places = pages.map((page) => {
-        const place = new PageLocation()
+      const locations = pages.map((page) => {
+        const location = new PageLocation()
         forEachLiveRun(page, target.owner.seed, (start, end) => {
-          place.add(start, offset)
+          location.add(start, offset)
           parts.push(page.buffer.subarray(start, end))
           offset += end - start
         })
-        return place
+        return location
       })
       await new Promise<void>((resolve, reject) => {
         const done = (error: Error | undefined): void => (error === undefined ? resolve() : reject(error))
@@ -100,7 +100,7 @@ export class SpillFiles {
       })
       files.grown(target.file, offset)
       for (const [i, page] of pages.entries()) {
-        page.place = places[i] as PageLocation // There is one location per page.
+        page.location = locations[i] as PageLocation // There is one location per page.
         page.spill = target
         target.pages += 1
       }

@@ -249,17 +249,17 @@ test('sparse pages are merged by segment, without a write and with their locatio
     [true, 512],
   ])
   for (const page of [...pages.all()]) pages.pageOut(page)
-  expect(kept.map((position) => memory.placeOnDisk(position).offset)).toEqual([1024, 1024, 1792])
+  expect(kept.map((position) => memory.locationOnDisk(position).offset)).toEqual([1024, 1024, 1792])
 })
 
 test('a merged page has no location on disk if its messages were in memory only or in a spill file', () => {
   const { held, pages, compaction } = setUp({ memorySlackBytes: 0 })
   held.addPage(undefined)
   const spilled = held.addPage(undefined)
-  spilled.place.add(0, 512)
+  spilled.location.add(0, 512)
   spilled.spill = { release: () => {} } as SpillFile
   compaction.step(0)
-  expect([...pages.all()].map(({ place, liveMessages }) => [place.isEmpty, liveMessages])).toEqual([[true, 2]])
+  expect([...pages.all()].map(({ location, liveMessages }) => [location.isEmpty, liveMessages])).toEqual([[true, 2]])
 })
 
 test.each<[string, number, Partial<Page>, boolean]>([

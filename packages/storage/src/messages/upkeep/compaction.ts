@@ -277,7 +277,7 @@ export class Compaction {
         const start = to.used
         const end = at + page.view.getUint32(at)
         page.buffer.copy(to.buffer, start, at, end)
-        if (!page.place.isEmpty && page.spill === undefined) to.place.add(start, page.place.offsetOf(at))
+        if (!page.location.isEmpty && page.spill === undefined) to.location.add(start, page.location.offsetOf(at))
         to.used = start + end - at
         this.#memory.move(page, at, to, start, end - at)
       }

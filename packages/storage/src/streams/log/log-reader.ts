@@ -81,7 +81,7 @@ export class LogReader implements StreamReader {
   /** Chunks that end at or before this offset are skipped. It is -1 for replication. */
   #offset: number
   #runs: LoadedRun[] = []
-  /** The place of the next disk read. */
+  /** The location of the next disk read. */
   #cursor: { readonly segment: StreamSegment; readonly mark: Mark } | undefined = undefined
   #readBytes = 0
   #nextChunkBytes = 0
@@ -215,7 +215,7 @@ export class LogReader implements StreamReader {
     const { buffers } = directory.shared
     const resets = this.#resets
     await directory.shared.paceRead(Math.max(this.#readBytes, this.#nextChunkBytes))
-    const cursor = await this.#nextPlace()
+    const cursor = await this.#nextLocation()
     if (cursor === undefined) return
     const { segment, mark } = cursor
     // The reader may have jumped to the end meanwhile. A read of nothing would report the next chunk as damaged.
@@ -236,7 +236,7 @@ export class LogReader implements StreamReader {
   }
 
   /** Continues at the cursor, or seeks. A read-ahead never seeks, because `nextIndex` is still before its buffered run. */
-  async #nextPlace(): Promise<{ readonly segment: StreamSegment; readonly mark: Mark } | undefined> {
+  async #nextLocation(): Promise<{ readonly segment: StreamSegment; readonly mark: Mark } | undefined> {
     const { directory } = this.#log
     const cursor = this.#cursor
     if (cursor !== undefined && !cursor.segment.isGone) {

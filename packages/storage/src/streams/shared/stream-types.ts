@@ -176,7 +176,7 @@ export interface StreamLog {
   trackingAt(index: number): Promise<StreamTracking>
   /** Makes compaction keep the tracking entries that `trackingAt(index)` needs, until the next call. */
   keepTrackingAt(index: number): void
-  /** The place, epochs and tracking state at `firstIndex`, encoded for another replica's `reset`. */
+  /** The location, epochs and tracking state at `firstIndex`, encoded for another replica's `reset`. */
   base(): Promise<{ readonly index: number; readonly bytes: Buffer }>
   /**
    * Durably removes everything, and continues from another log's base, or from index 0. Nothing may be appended until

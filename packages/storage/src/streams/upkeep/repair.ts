@@ -72,8 +72,8 @@ async function replaceDamage(core: LogCore, { segment, run, range, chunks }: Rep
   if (end.index < segment.end.index || output.end.index === end.index) return
   // The other replica has compacted the segment's last chunk away, but a segment must reach its end.
   const epoch = writer.durable.epochs.findLast(({ firstIndex }) => firstIndex < end.index)?.epoch ?? 0
-  const place = { epoch, firstIndex: end.index - 1, firstOffset: end.offset, timeMs: end.timeMs }
-  output.addChunk(new ChunkBuilder().seal(place, crc32))
+  const location = { epoch, firstIndex: end.index - 1, firstOffset: end.offset, timeMs: end.timeMs }
+  output.addChunk(new ChunkBuilder().seal(location, crc32))
 }
 
 /** Runs as a job, so that the segment cannot be truncated meanwhile. */

@@ -51,10 +51,10 @@ export class MessagePeek {
     const indexes = this.near(from, false, PAGE_MESSAGES_MAX)
     const messages: BrowsedPage['messages'][number][] = []
     let bytes = 0
-    const visit = (place: number, next: number): void => {
-      const index = indexes[place]
+    const visit = (offset: number, next: number): void => {
+      const index = indexes[offset]
       if (index === undefined || messages.length >= max || bytes >= PAGE_BYTES_MAX) {
-        done({ messages, next, isLast: index === undefined && place < PAGE_MESSAGES_MAX })
+        done({ messages, next, isLast: index === undefined && offset < PAGE_MESSAGES_MAX })
         return
       }
       this.read(index, (message) => {
@@ -64,7 +64,7 @@ export class MessagePeek {
           messages.push({ redelivered: message.isRedelivered, content })
           bytes += content.length
         }
-        visit(place + 1, index + 1)
+        visit(offset + 1, index + 1)
       })
     }
     visit(0, from)

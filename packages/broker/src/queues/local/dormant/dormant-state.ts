@@ -2,14 +2,7 @@
 
 import { type LogIndex, type Position, present } from '@warren/kernel'
 import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
-import {
-  DeliveryReach,
-  type MessageFeed,
-  ProducerTable,
-  placeOf,
-  priorityLevels,
-  readProducerNote,
-} from '@warren/queue'
+import { DeliveryReach, type MessageFeed, ProducerTable, priorityLevels, readProducerNote, slotOf } from '@warren/queue'
 import type { Notes, RecoveredQueue } from '@warren/storage'
 import { SEQUENCE_SCOPE } from '../../deduplication/committed-sequences.ts'
 import { idOfNote } from '../../deduplication/remembered-ids.ts'
@@ -288,7 +281,7 @@ function needsRecovery(
 
   if (key.startsWith(NOTES.returns)) {
     const [returns = 0, untilMs = 0] = text.split(' ').map(Number)
-    const isStale = placeOf(indexes, Number(key.slice(NOTES.returns.length))) < 0
+    const isStale = slotOf(indexes, Number(key.slice(NOTES.returns.length))) < 0
     return isStale || untilMs > wallMs || returns > (settings.deliveryLimit ?? returns)
   }
 

@@ -28,7 +28,7 @@ export class DormantView implements ObservedQueue {
     const queue = this.#queue
     const stored = {
       firstReady: () => queue.positionAt(0),
-      positionAhead: (places: number) => queue.positionAt(places),
+      positionAhead: (offset: number) => queue.positionAt(offset),
     }
     const waits = new MessageWaits({ readyCount: queue.size, stored }, this.#dependencies)
     waits.waitedCount = queue.history.waitedCount

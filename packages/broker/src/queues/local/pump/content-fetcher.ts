@@ -44,7 +44,7 @@ export class ContentFetcher {
     const { stored } = this.#machine
     const { paging } = this.#messageLog
     const readsBefore = paging.readCount
-    const step = paging.fetchAhead(this, readyBytes / readyCount, (places) => stored.positionAhead(places))
+    const step = paging.fetchAhead(this, readyBytes / readyCount, (offset) => stored.positionAhead(offset))
     this.diskReads += paging.readCount - readsBefore
     this.#aheadAt = handedOut + step
   }

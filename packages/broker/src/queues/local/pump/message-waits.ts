@@ -27,7 +27,7 @@ export interface WaitDependencies {
 /** The ready messages of a queue's machine, or of a dormant queue. */
 interface ReadyMessages {
   readonly readyCount: number
-  readonly stored: { firstReady(): Position | undefined; positionAhead(places: number): Position | undefined }
+  readonly stored: { firstReady(): Position | undefined; positionAhead(offset: number): Position | undefined }
 }
 
 export class MessageWaits {
@@ -92,7 +92,7 @@ export class MessageWaits {
     const samples = messageLog.hasPagedOut ? Math.min(SAMPLES_MAX, readyCount) : 0
     let pagedOut = 0
     for (let i = 0; i < samples; i += 1) {
-      // Requeued messages have no place in the ring, so the first ready message stands in for them.
+      // Requeued messages have no slot in the ring, so the first ready message stands in for them.
       const position = stored.positionAhead(Math.floor(((i + 0.5) * readyCount) / samples)) ?? stored.firstReady()
       if (position !== undefined && messageLog.paging.isPagedOut(position)) pagedOut += 1
     }
