@@ -192,6 +192,7 @@ export class SiteFaults {
   }
 
   #record(fault: Fault): void {
+    this.#history.lastFaultMs = this.#world.nowMs
     if (!this.#hitsPrimary(fault)) return
     this.#lastHitMs = this.#world.nowMs
     this.#history.failures.open(this.#world.nowMs)

@@ -136,7 +136,7 @@ export class DeliveryCheck {
 
   /** As any publisher, the old site sends a message again after a failure. */
   #mayBeRepublishedTwice(republishedAtMs: number): boolean {
-    return !this.#history.isSteady(republishedAtMs, this.#world.nowMs)
+    return this.#history.lastFaultMs >= republishedAtMs || !this.#history.isSteady(republishedAtMs, this.#world.nowMs)
   }
 
   #isBinding(acknowledgement: Acknowledgement, { tenure, queue }: Delivery): boolean {

@@ -19,7 +19,7 @@ import { WorkConnection } from './work-connection.ts'
 import { type Consumer, queryPosition, startConsumer, startTail } from './workers.ts'
 
 /** The queue that is declared and deleted in turn. No work passes through it. */
-export const SCRATCH_QUEUE = 'scratch' as QueueName
+const SCRATCH_QUEUE = 'scratch' as QueueName
 
 export class SiteClients {
   readonly #tenure: Tenure

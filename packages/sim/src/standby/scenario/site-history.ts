@@ -54,6 +54,8 @@ export class SiteHistory {
   readonly failures = new Periods()
   /** From the pause of a switchover, or from a promotion, until the primary site has all its replicas and votes. */
   readonly transitions = new Periods()
+  /** When a fault last began or ended in either site, or on the link. */
+  lastFaultMs = Number.NEGATIVE_INFINITY
   current: Tenure
   /** Called when a node first applies a change of the primary site. */
   onTenure: (tenure: Tenure) => void = () => {}
