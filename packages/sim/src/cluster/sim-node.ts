@@ -230,12 +230,6 @@ export class SimNode {
     this.crash()
   }
 
-  /** Starts a broken node again, with the data that it had. */
-  repair(): void {
-    this.#isBroken = false
-    this.start()
-  }
-
   /** Starts the process of a broken node without its application, and runs `command`. */
   startForCommand(command: NodeCommand): void {
     this.#isBroken = false

@@ -8,6 +8,7 @@
 import { assertNever } from '@warren/kernel'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
 import { VHOST } from '../combined/queue-plan.ts'
 import { World } from '../world/world.ts'
 import { AnswerCheck } from './checks/answer-check.ts'
@@ -228,50 +229,67 @@ export class StandbyRun {
   }
 
   async #survive(disaster: Disaster): Promise<void> {
-    const [world, cluster, operator] = [this.#world, this.#cluster, this.#operator]
-    if (world.chance(0.3)) await operator.promoteInVain()
+    const world = this.#world
+    if (world.chance(0.3)) await this.#operator.promoteInVain()
     const [oldSite, newSite] = [this.#sites.primary, this.#sites.standby]
     await this.#leadUpTo(disaster)
 
     world.note('disaster', disaster.primary)
     const reconnect = this.#sites.cut(this.#sites.link)
     this.#faults.strikeSite()
-    if (disaster.primary === 'dead') for (const node of oldSite) node.break()
     this.#faults.heal()
+    if (disaster.primary === 'dead') for (const node of oldSite) node.crash()
     await this.#work(world.between(0, 300))
 
-    this.#faults.begin(disaster.laterFaults === 'none' ? 'none' : 'standby')
-    await this.#builder.whilePromoting(newSite, () => operator.promote(newSite))
-    const { promotion } = this.#history.current
-    this.#faults.begin(disaster.laterFaults)
-    await cluster.pass(world.between(100, 900))
-    this.#faults.heal()
+    await this.#promote(newSite, disaster)
     await this.#audit()
 
+    reconnect()
+    await this.#bringBack(oldSite, disaster)
+    await this.#resolveSavedMessages(disaster)
+  }
+
+  async #promote(newSite: readonly SimNode[], { laterFaults }: Disaster): Promise<void> {
+    this.#faults.begin(laterFaults === 'none' ? 'none' : 'standby')
+    await this.#builder.whilePromoting(newSite, () => this.#operator.promote(newSite))
+
+    this.#faults.begin(laterFaults)
+    await this.#cluster.pass(this.#world.between(100, 900))
+    this.#faults.heal()
+  }
+
+  /** The link works again. Clients use the old site for as long as it accepts them. */
+  async #bringBack(oldSite: readonly SimNode[], { laterFaults }: Disaster): Promise<void> {
+    const [world, cluster, history] = [this.#world, this.#cluster, this.#history]
     world.note('the old site returns')
     this.#context.activity = 'work'
-    reconnect()
-    for (const node of oldSite) node.repair()
-    await cluster.pass(world.between(0, 300))
-    const hasSteppedDown = (): boolean =>
-      oldSite.every(
-        ({ isServing, metadata }) =>
-          !isServing && (metadata === undefined || this.#history.tenureOf(metadata) === this.#history.current),
-      )
-    await cluster.poll('SIM-STANDBY-17: the old site stops serving', STEP_DOWN_MS_MAX, () =>
-      oldSite.every(({ isServing }) => !isServing),
-    )
-    this.#faults.begin(disaster.laterFaults)
-    await this.#passUnless(world.between(0, 1_500), () => disaster.laterFaults === 'none' && hasSteppedDown())
-    await this.#recover()
+    for (const node of oldSite) node.start()
 
+    const deadlineMs = world.nowMs + STEP_DOWN_MS_MAX
+    world.schedule(STEP_DOWN_MS_MAX, () => {
+      const serving = oldSite.find((node) => node.isServing && !this.#sites.isPrimary(node))
+      const hadFault = history.lastFaultMs > deadlineMs - STEP_DOWN_MS_MAX
+      if (serving !== undefined && !hadFault) world.fail(`SIM-STANDBY-17: ${serving.id} of the old site still serves`)
+    })
+
+    this.#faults.begin(laterFaults)
+    if (laterFaults !== 'none') await cluster.pass(world.between(0, 1_500))
+    await this.#recover()
+  }
+
+  async #resolveSavedMessages({ laterFaults, savedMessages }: Disaster): Promise<void> {
+    const [world, operator, faults] = [this.#world, this.#operator, this.#faults]
+    const { promotion } = this.#history.current
     await operator.awaitSavedMessages()
-    this.#faults.begin(disaster.laterFaults)
-    if (promotion !== undefined && disaster.savedMessages === 'republish') promotion.republishedAtMs = world.nowMs
-    if (world.chance(0.5)) world.schedule(world.between(0, 300), () => this.#faults.crashAny())
-    world.schedule(world.between(300, 1_000), () => this.#faults.heal())
-    await operator.resolveSavedMessages(disaster.savedMessages)
-    this.#context.ledger.resolveStranded(disaster.savedMessages === 'republish' ? 'republished' : 'discarded')
+    if (promotion !== undefined && savedMessages === 'republish') promotion.republishedAtMs = world.nowMs
+
+    faults.begin(laterFaults)
+    const crash = world.schedule(world.between(0, 600), () => faults.crashAny())
+    const healing = world.schedule(world.between(300, 1_000), () => faults.heal())
+    await operator.resolveSavedMessages(savedMessages)
+    for (const event of [crash, healing]) event.run = undefined
+
+    this.#context.ledger.resolveStranded(savedMessages === 'republish' ? 'republished' : 'discarded')
     await this.#recover()
   }
 

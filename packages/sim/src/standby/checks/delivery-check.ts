@@ -116,22 +116,29 @@ export class DeliveryCheck {
       this.#world.fail(`SIM-STANDBY-5: ${name} is delivered again, but is not marked as redelivered`)
 
     // The acknowledgement may belong to another copy of a republished message.
-    if (republishedAtMs !== undefined && this.#mayBeRepublishedTwice(republishedAtMs)) return
+    const hasCopy = (atMs: number): boolean => this.#mayBeRepublishedTwice(atMs) || this.#mayBeInBothSites(delivery)
+    if (republishedAtMs !== undefined && hasCopy(republishedAtMs)) return
     const binding = passage.acknowledgements.find((each) => this.#isBinding(each, delivery))
     if (binding !== undefined)
       this.#world.fail(`SIM-STANDBY-4: ${name} was acknowledged at ${binding.atMs.toFixed(1)} ms, but is back`)
   }
 
-  #checkRepublished({ message, queue, tenure }: Delivery, { deliveries }: Passage, republishedAtMs: number): void {
+  #checkRepublished(delivery: Delivery, { deliveries }: Passage, republishedAtMs: number): void {
+    const { message, queue } = delivery
     this.counts.republished += 1
-    const isOlderThanLag = message.confirmed !== undefined && holdsIn(tenure, message.confirmed, queue.vhost)
-    if (!isOlderThanLag && this.#receipts.mayFollowGap(message.id)) return
+    if (this.#mayBeInBothSites(delivery)) return
 
     const inNewSite = deliveries.filter((each) => promotionsBetween(message.published.tenure, each.tenure).length > 0)
     const isRepeated = ({ atMs }: Moment): boolean =>
       atMs < republishedAtMs || !this.#mayBeRepublishedTwice(republishedAtMs)
     if (inNewSite.some(isRepeated))
       this.#world.fail(`SIM-STANDBY-6: ${message.id} was republished, although the new site had it in ${queue.name}`)
+  }
+
+  /** The old site saves every message behind the first one that the standby replica lacked. */
+  #mayBeInBothSites({ message: { id, confirmed }, queue, tenure }: Delivery): boolean {
+    const isOlderThanLag = confirmed !== undefined && holdsIn(tenure, confirmed, queue.vhost)
+    return !isOlderThanLag && this.#receipts.mayFollowGap(id)
   }
 
   /** As any publisher, the old site sends a message again after a failure. */
