@@ -38,6 +38,14 @@ export const STANDBY_REPLICA_FAULTS: readonly PlantedFault[] = [
     test: FEED_TEST,
   },
   {
+    name: 'standby-replica/is-clean-while-listing',
+    rules: ['QUEUEFEED-7'],
+    file: FEED,
+    original: 'this.#catchUps.size > 0 || this.#unlisted !== undefined',
+    faulty: 'this.#catchUps.size > 0',
+    test: FEED_TEST,
+  },
+  {
     name: 'standby-replica/fills-without-a-window',
     rules: ['QUEUEFEED-4'],
     file: FEED,

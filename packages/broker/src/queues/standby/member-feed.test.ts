@@ -127,6 +127,25 @@ describe('a queue that is behind', () => {
     expect(cluster.copied(uid)).toBe(61)
   })
 
+  test('is listed in slices after a break of the lane, and no mark is clean meanwhile (QUEUEFEED-7)', async () => {
+    const { cluster } = await withQueue()
+    for (let i = 0; i < 8; i += 1) await cluster.declare(`other ${i}`, 'a')
+    const last = await cluster.declare('last', 'a')
+    const feed = cluster.feeds().feedOf(STANDBY)
+    cluster.node().turn.sliceMessages = 1
+
+    feed.fallBehindWithAll()
+    expect(feed.behindCount, 'one slice has been listed').toBe(1)
+    feed.forget(cluster.node().metadata.metadata.queue(VHOST, 'q').uid)
+    expect(cluster.ask().report).toMatchObject({ isClean: false })
+
+    cluster.network.break('a', STANDBY)
+    await cluster.send(last, 2)
+    await cluster.reconnect()
+    expect(cluster.copied(last)).toBe(2)
+    expect(await cluster.mark()).toMatchObject({ isClean: true })
+  })
+
   test('sends many requeue notes in slices ahead of its session', async () => {
     const { cluster, uid } = await withQueue({}, QUORUM)
     await cluster.send(uid, 5)

@@ -11,6 +11,7 @@
  * messages.
  * QUEUEFEED-5 The memory for a standby that is frozen or away is one entry for each queue, and `waitingBytesMax`.
  * QUEUEFEED-6 During a switchover the standby also receives the delivery watermarks, which then cover transient messages.
+ * QUEUEFEED-7 When all queues fall behind, they are listed in slices. Until the list is complete, every queue is behind.
  */
 import { copyUnits, type LogIndex, type NodeId, present, type QueueUid, type Timers, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -32,6 +33,8 @@ const CATCH_UPS_MAX = 2048
 const SETTLED_MAX = 4096
 /** A standby that owes this many answers is frozen, or so far behind that another mark would say nothing new. */
 const UNANSWERED_ROUNDS_MAX = 16
+/** Listing a queue as behind takes about as long as releasing this many messages. */
+const LISTING_COST = 4
 /** The session of a newly declared queue, which expects no answer. */
 const NO_SESSION = 0
 
@@ -50,7 +53,8 @@ export interface FeedHost extends CatchUpHost {
 
 /** The queues that this node leads, and whose standby replicas are on the feed's member. */
 export interface FedQueues {
-  uids(): Iterable<QueueUid>
+  /** The uids of all queues of the cluster, including those that are declared during the iteration. */
+  candidates(): Iterator<QueueUid, undefined>
   has(uid: QueueUid): boolean
   find(uid: QueueUid): CopiedQueue | undefined
 }
@@ -74,6 +78,8 @@ export class MemberFeed implements TurnMember {
   /** The queues that are behind and have no session, each with an estimate of the bytes that its replica lacks. */
   readonly #waiting = new Map<QueueUid, number>()
   #waitingBytes = 0
+  /** The queues that have yet to be added to `#waiting`. Undefined once the list is complete (QUEUEFEED-7). */
+  #unlisted: Iterator<QueueUid, undefined> | undefined = undefined
   readonly #catchUps = new Map<QueueUid, CatchUp>()
   /** The catch-ups that have requeue notes to send, and those that have messages to send. */
   readonly #opening = new Set<CatchUp>()
@@ -160,9 +166,12 @@ export class MemberFeed implements TurnMember {
     this.#continueSoon()
   }
 
-  /** O(queues). */
+  /** QUEUEFEED-7. Replaces a listing that has not ended. */
   fallBehindWithAll(): void {
-    for (const uid of this.#queues.uids()) this.fallBehind(uid)
+    const unlisted = this.#queues.candidates()
+    this.#unlisted = unlisted
+    this.#host.countGap()
+    this.#host.turn.inSlices(() => this.#unlisted === unlisted && this.#listSlice(unlisted))
   }
 
   /** Stops bringing the queue up to date. Returns the estimate of the bytes that its replica lacks. */
@@ -198,6 +207,7 @@ export class MemberFeed implements TurnMember {
   stop(): void {
     this.#lane = undefined
     this.#unanswered = []
+    this.#unlisted = undefined
   }
 
   writable(): void {
@@ -229,7 +239,7 @@ export class MemberFeed implements TurnMember {
     }
 
     this.#writeSettled()
-    const isBehind = this.#waiting.size + this.#catchUps.size > 0
+    const isBehind = this.#waiting.size + this.#catchUps.size > 0 || this.#unlisted !== undefined
     this.#writeMark(lane, mark, isBehind ? undefined : done)
     if (isBehind) done(false)
   }
@@ -264,7 +274,7 @@ export class MemberFeed implements TurnMember {
   /** Does one slice of the work for the queues that are behind. */
   flush(): void {
     const lane = this.#lane
-    if (lane === undefined) return
+    if (lane === undefined || this.#unlisted !== undefined) return
 
     const { scheduler } = this.#host
     const untilUnits = scheduler.units + scheduler.sliceUnits
@@ -281,6 +291,20 @@ export class MemberFeed implements TurnMember {
     if (hasMore) this.#continueSoon()
   }
 
+  /** QUEUEFEED-7. Returns true if more queues remain. */
+  #listSlice(unlisted: Iterator<QueueUid, undefined>): boolean {
+    for (let left = this.#host.turn.sliceMessages; left > 0; left -= LISTING_COST) {
+      const uid = unlisted.next().value
+      if (uid === undefined) {
+        this.#unlisted = undefined
+        this.#continueSoon()
+        return false
+      }
+      if (this.#queues.has(uid)) this.fallBehind(uid)
+    }
+    return true
+  }
+
   /** Hot. QUEUEFEED-1. Undefined if a record of the queue cannot be sent. `bytes` is the size of its message. */
   #laneFor(uid: QueueUid, bytes: number): StandbyLane | undefined {
     const lackedBytes = this.#waiting.size === 0 ? undefined : this.#waiting.get(uid)
@@ -291,7 +315,7 @@ export class MemberFeed implements TurnMember {
     }
     if (this.#opening.size > 0 && this.#catchUps.get(uid)?.phase === 'opening') return undefined // REQUEUES-1
 
-    const lane = this.#lane
+    const lane = this.#unlisted === undefined ? this.#lane : undefined // QUEUEFEED-7
     if (lane !== undefined && lane.waitingBytes <= this.#host.waitingBytesMax) return lane
     this.fallBehind(uid, bytes)
     return undefined

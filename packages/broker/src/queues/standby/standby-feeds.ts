@@ -261,7 +261,9 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
     }
 
     return {
-      uids: () => metadata.metadata.queuesNotAlone().flatMap((record) => (isFed(record) ? record.uid : [])),
+      *candidates(): Generator<QueueUid, undefined> {
+        for (const { uid } of metadata.metadata.queues()) yield uid
+      },
       has: (uid) => recordOf(uid) !== undefined,
       find: (uid) => {
         const record = recordOf(uid)
