@@ -25,7 +25,7 @@ export const STANDBY_REPLICA_FAULTS: readonly PlantedFault[] = [
     name: 'standby-replica/buffers-for-a-frozen-standby',
     rules: ['QUEUEFEED-1', 'QUEUEFEED-5'],
     file: FEED,
-    original: 'lane !== undefined && lane.waitingBytes <= this.#host.waitingBytesMax',
+    original: 'lane !== undefined && lane.waitingBytes <= this.#host.waitingBytesMax + exemptBytes',
     faulty: 'lane !== undefined',
     test: FEED_TEST,
   },

@@ -54,6 +54,42 @@ describe('a queue that is up to date', () => {
   })
 })
 
+describe('one large record puts no queue behind (QUEUEFEED-5)', () => {
+  async function withSmallLimits() {
+    const { cluster, uid } = await withQueue()
+    cluster.network.windowBytes = 10_000
+    cluster.feeds().waitingBytesMax = 10_000
+    await cluster.send(uid, 1)
+    return { cluster, uid }
+  }
+
+  test('if it is a message', async () => {
+    const { cluster, uid } = await withSmallLimits()
+    const { gaps } = await cluster.mark()
+    cluster.node().lanes.hold(STANDBY)
+    await cluster.send(uid, 1, { bytes: 600_000 })
+    await cluster.send(uid, 1)
+
+    cluster.node().lanes.release(STANDBY)
+    expect(await cluster.mark()).toMatchObject({ isClean: true, gaps })
+  })
+
+  test('if it opens a session, which a busy queue would otherwise repeat forever', async () => {
+    const { cluster, uid } = await withSmallLimits()
+    const queue = cluster.node().directory.localQueue(uid)
+    cluster.node().lanes.hold(STANDBY)
+    cluster.feeds().feedOf(STANDBY).fallBehind(uid)
+    for (let i = 0; i < 600; i += 1) queue.note(`floor ${i}`, 'x'.repeat(1_000))
+    await cluster.flow()
+    const { gaps } = cluster.feeds().reportNow()
+    await cluster.send(uid, 1)
+
+    cluster.node().lanes.release(STANDBY)
+    await cluster.flow()
+    expect(await cluster.mark()).toMatchObject({ isClean: true, gaps })
+  })
+})
+
 describe('a standby that does not read', () => {
   test('delays no confirm and no dormancy, and takes bounded memory (QUEUEFEED-1, QUEUEFEED-5)', async () => {
     const { cluster, uid } = await withQueue()

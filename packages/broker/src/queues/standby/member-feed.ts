@@ -9,7 +9,8 @@
  * QUEUEFEED-3 A queue is behind until a new session has written its last missing message. Falling behind is a gap.
  * QUEUEFEED-4 Missing messages are paced for the whole node, by a rate and by a window that leaves half of the lane to new
  * messages.
- * QUEUEFEED-5 The memory for a standby that is frozen or away is one entry for each queue, and `waitingBytesMax`.
+ * QUEUEFEED-5 The memory for a standby that is frozen or away is one entry for each queue, and `waitingBytesMax`. The
+ * largest new message and the records of catch-ups do not count towards it, because either can exceed it alone.
  * QUEUEFEED-6 During a switchover the standby also receives the delivery watermarks, which then cover transient messages.
  * QUEUEFEED-7 When all queues fall behind, they are listed in slices. Until the list is complete, every queue is behind.
  */
@@ -92,6 +93,8 @@ export class MemberFeed implements TurnMember {
   #liveBytes = 0
   #bulkBytes = 0
   #synced = { liveBytes: 0, bulkBytes: 0 }
+  /** The size of the largest new message since nothing waited for the lane (QUEUEFEED-5). */
+  #largestBytes = 0
   #lastAnswer: Omit<MarkAnswer, 'id'> = { lackingCount: 0, acceptsMessages: true }
   #isResumeScheduled = false
   #isFetching = false
@@ -123,6 +126,7 @@ export class MemberFeed implements TurnMember {
     writeMirrorMessage(lane.writer, record, index, 0, source, start, end)
     lane.markLater()
     this.#liveBytes += end - start
+    this.#largestBytes = Math.max(this.#largestBytes, end - start)
     this.#host.scheduler.charge(WORK.record + copyUnits(end - start))
   }
 
@@ -251,6 +255,7 @@ export class MemberFeed implements TurnMember {
     this.#unanswered.shift()
     this.#synced = mark
     this.#lastAnswer = answer
+    if (this.#lane?.waitingBytes === 0) this.#largestBytes = 0
     this.#continueSoon()
     mark.done?.(answer.lackingCount === 0)
   }
@@ -316,7 +321,8 @@ export class MemberFeed implements TurnMember {
     if (this.#opening.size > 0 && this.#catchUps.get(uid)?.phase === 'opening') return undefined // REQUEUES-1
 
     const lane = this.#unlisted === undefined ? this.#lane : undefined // QUEUEFEED-7
-    if (lane !== undefined && lane.waitingBytes <= this.#host.waitingBytesMax) return lane
+    const exemptBytes = this.#largestBytes + this.#bulkBytes - this.#synced.bulkBytes // QUEUEFEED-5
+    if (lane !== undefined && lane.waitingBytes <= this.#host.waitingBytesMax + exemptBytes) return lane
     this.fallBehind(uid, bytes)
     return undefined
   }

@@ -22,7 +22,7 @@ import { requeueNotesPerSlice } from '../notes/return-notes.ts'
 import { copiedNote } from './catch-up.ts'
 import { type FedQueues, type FeedHost, MemberFeed, type StandbyLane } from './member-feed.ts'
 
-/** Twice a lane's window, so that a burst or one large message does not put the queues behind. */
+/** Twice a lane's window, so that a burst does not put the queues behind. */
 const WAITING_BYTES_MAX = 16_777_216
 /** A commit part usually ends within a few syncs. */
 const PARTS_POLL_MS = 5
