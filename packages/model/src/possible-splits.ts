@@ -2,6 +2,9 @@
  * Whether other members may have served clients in another lineage. The leader of each side records the members that it
  * loses in the parameters `unreachable-member` (SPLIT-1 in the cluster's leader-duties.ts). A merge omits those of the
  * losing side, because the next ordinary restart of a winning member would look like the end of a split.
+ *
+ * A forced promotion counts as a split that has ended, because the old site has served clients that the new site knows
+ * nothing about. A planned switchover changes nothing, so the members of both sites count.
  */
 import type { Metadata } from './metadata.ts'
 import type { SetParameter } from './schema/command.ts'
@@ -23,16 +26,17 @@ export function possibleSplitRecord({ id, incarnation, returns }: MemberRecord):
 
 /** O(members). */
 export function possibleSplits(metadata: Metadata): PossibleSplits {
-  const parts: string[] = []
+  const { promotions } = metadata.sites
+  const parts = promotions === 0 ? [] : [`promotion ${promotions}`]
   let isOngoing = false
-  for (const { id, incarnation, returns, running } of metadata.members()) {
+  for (const { id, incarnation, returns, running, isStandby } of metadata.allMembers()) {
     const lost = metadata.parameter({ component: UNREACHABLE_MEMBER, vhost: '', name: id })?.value
     if (lost === undefined) continue
     const [lostIncarnation = 0, lostReturns = 0] = (lost.match(/\d+/g) ?? []).map(Number)
     const hasReturned = incarnation === lostIncarnation ? returns > lostReturns : incarnation > lostIncarnation
     parts.push(`${lost}:${Number(hasReturned)}`)
     // The parameter is set before the member is declared down.
-    isOngoing ||= !hasReturned && !running
+    isOngoing ||= !hasReturned && !running && !isStandby
   }
   return { version: parts.join(), isOngoing }
 }

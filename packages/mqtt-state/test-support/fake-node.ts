@@ -74,7 +74,8 @@ export class FakeNode {
     this.members = names.map((id) => ({ id, running: true, incarnation: 1, returns: 0 }))
     this.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: '', featureFlags: FEATURE_FLAG_NAMES })
     Object.defineProperty(metadata, 'featureFlags', { value: this.flags })
-    Object.assign(metadata, { members: () => this.members, member: (id) => this.member(id) })
+    const members = () => this.members
+    Object.assign(metadata, { members, allMembers: members, member: (id) => this.member(id) })
     let serial = 0
     this.broker = {
       nodeId: 'a',

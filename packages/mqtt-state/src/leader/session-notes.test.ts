@@ -116,7 +116,7 @@ describe('after a possible split (SESSION-5)', () => {
 
   test('every claim ends them while the other side may be serving', async () => {
     const { ask, changes, metadata, split, claim } = await openExchanges()
-    vi.spyOn(metadata, 'members').mockReturnValue([{ id: 'b', incarnation: 1, running: false }])
+    vi.spyOn(metadata, 'allMembers').mockReturnValue([{ id: 'b', incarnation: 1, running: false }])
     split('1')
     await claim(1)
     await ask({ kind: 'write', owner: 'client-1', sequence: 1, changes: [...changes, { kind: 'idsKnown' }] })

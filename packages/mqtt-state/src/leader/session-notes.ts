@@ -11,6 +11,7 @@
  * SESSION-5 If the other side of a partition may have served the client since the last claim, a recorded packet id may
  * now stand for another message. The claim then ends all exchanges, so a repeated PUBLISH is routed again and a queued
  * message is sent again. It also reports that the client may hold unknown ids, until an owner releases them.
+ * The same applies after the promotion of a standby site, whose notes may be older than the client's state.
  * SESSION-6 The other side may serve before this node suspects it. The sync set shows its lineage by storing the claim.
  * Unless the other disc members confirm theirs, SESSION-5 applies too.
  */
