@@ -110,7 +110,7 @@ export class MetadataService implements MetadataAccess {
       ownVitals: () => this.#ownVitals(),
       isDiskFull: (node) => this.#isDiskFull(node),
       startOwnLineage: (lineage, apart) => this.#startOwnLineage(lineage, { forgotten: [], apart }),
-      promoteSite: (lineage) => this.#startOwnLineage(lineage, { forgotten: [], promotesSite: true }),
+      promoteSite: (lineage) => this.#promote(lineage),
       isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
       isYielding: () => this.#partition.isYielding,
       isSeparate: (lineage) => this.#partition.isSeparate(lineage),
@@ -426,6 +426,16 @@ export class MetadataService implements MetadataAccess {
     this.#partitionNotifier.outranked(known)
     if (this.#standing.isAnnounced) this.#partition.applyPolicy(clock.nowMs())
     this.#watch.beat()
+  }
+
+  /** PROMOTE-8 */
+  #promote(lineage: Lineage): void {
+    const { isOutranked, known } = this.#promotions
+    this.#startOwnLineage(lineage, {
+      forgotten: [],
+      promotesSite: true,
+      ...(isOutranked && { knownPromotions: known }),
+    })
   }
 
   #force(lineage: Lineage, forgotten: readonly NodeId[]): void {

@@ -8,6 +8,8 @@
  * a longer log gives up its later epochs when it follows, like the losing side of a partition (PLAN-3).
  * PROMOTE-5 Concurrent and repeated requests give one promotion. They all reach the same node, which starts no lineage
  * while one is pending, or while it knows of a promotion that it has yet to follow.
+ * PROMOTE-8 A promotion counts one more than any promotion that its starter knows of. With equal counts, two sites
+ * would both keep serving when they meet, because each forgets the changes that only its standby members lack.
  *
  * The promotion is one Raft entry on one node. After a crash before its sync nothing has changed, and after a later
  * crash the next start applies it. The other nodes follow as in partition-merge.ts.

@@ -56,14 +56,15 @@ export function decideEnableFeatureFlag(state: MetadataState, command: EnableFea
  * that it commits with its lineage finish a switchover. The new primary site then stays the primary one.
  */
 export function decideStartLineage(state: MetadataState, command: StartLineage): Decision {
-  const { lineage, node, forgotten, takesOver, promotesSite, apart } = command
+  const { lineage, node, forgotten, takesOver, promotesSite, knownPromotions = 0, apart } = command
   if (state.lineage === lineage) return keep()
   const starter = state.members.get(node)
   if (starter === undefined) return refuse({ kind: 'noSuchMember', node })
 
   return change((target) => {
     target.startLineage({ lineage, since: target.index, node, ...(apart === undefined ? {} : { apart }) })
-    if (promotesSite === true) target.replaceSites({ ...state.sites, promotions: state.sites.promotions + 1 })
+    const promotions = Math.max(state.sites.promotions, knownPromotions) + 1 // PROMOTE-8
+    if (promotesSite === true) target.replaceSites({ ...state.sites, promotions })
     if (starter.isStandby && promotesSite === true) changePrimarySite(target, starter.site, 'forced')
     else cancelSwitchover(target) // SITE-6
 

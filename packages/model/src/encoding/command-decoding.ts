@@ -217,7 +217,9 @@ const READERS: Readers = {
     return { kind: 'enableFeatureFlag', name: embedded<'EnableFeatureFlag'>(command.enableFeatureFlag).name }
   },
   startLineage(command) {
-    const { lineage, node, forgotten, takesOver, promotesSite, apart } = embedded<'StartLineage'>(command.startLineage)
+    const message = embedded<'StartLineage'>(command.startLineage)
+    const { lineage, node, forgotten, takesOver, promotesSite, apart } = message
+    const knownPromotions = wireInteger(message.knownPromotions ?? 0)
     return {
       kind: 'startLineage',
       lineage: wireInteger(lineage) as Lineage,
@@ -225,6 +227,7 @@ const READERS: Readers = {
       forgotten: forgotten as NodeId[],
       ...(takesOver ? { takesOver } : {}),
       ...(promotesSite === true ? { promotesSite } : {}),
+      ...(knownPromotions === 0 ? {} : { knownPromotions }),
       ...readApart(apart),
     }
   },

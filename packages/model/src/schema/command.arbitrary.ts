@@ -274,6 +274,7 @@ const siteCommands: fc.Arbitrary<Command>[] = [
       node,
       forgotten: [],
       promotesSite: true,
+      ...(lineage % 3 === 0 && { knownPromotions: lineage / 3 }),
     }),
   ),
 ]

@@ -331,6 +331,8 @@ export interface StartLineage {
   readonly takesOver?: boolean
   /** Set by a forced promotion. The node's site becomes the primary site. Needs `WARREN_0_4`. */
   readonly promotesSite?: true
+  /** Only with `promotesSite`: the promotions that the node knows of, if they are more than its history has. */
+  readonly knownPromotions?: number
   /** The disc members that may continue in another lineage, with their incarnations. */
   readonly apart?: readonly NodeIncarnation[]
 }

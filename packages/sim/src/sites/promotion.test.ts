@@ -554,6 +554,24 @@ describe('the old site', () => {
     await sites.serving(east)
   })
 
+  test('PROMOTE-8: wins with such a promotion when the sites meet again', async () => {
+    const sites = await Sites.form(1, 1)
+    const { cluster, east, west } = sites
+    await sites.splitAndPromote()
+    cluster.network.healAll()
+    await cluster.until('it has stopped serving', WAIT_MS, () => !east[0].isServing)
+    cluster.cutSites()
+    await sites.promote(east[0])
+    for (const node of [...east, ...west]) await sites.addVhost(node, `of-${node.id}`)
+    west[0].idleConnections = 10
+    await cluster.pass(20_000)
+
+    cluster.network.healAll()
+    await sites.following(west, east[0])
+    expect(east[0].isServing).toBe(true)
+    expect(promotionsOf([...east, ...west])).toEqual([2, 2])
+  })
+
   test('follows a standby site that was split and promoted twice', async () => {
     const sites = await Sites.form(2, 2)
     const { cluster, east, west } = sites

@@ -28,6 +28,13 @@ export const PROMOTION_FAULTS: readonly PlantedFault[] = [
   ...faultsOf('cluster/src/partition/partition-merge.ts', {
     'old-site-stays-apart': ['if (lead > 0) return', 'if (false) return', 'PROMOTE-6'],
   }),
+  ...faultsOf('model/src/apply/cluster.ts', {
+    'repeats-a-known-count': [
+      'Math.max(state.sites.promotions, knownPromotions)',
+      'state.sites.promotions',
+      'PROMOTE-8',
+    ],
+  }),
   ...faultsOf('model/src/merge/prepare-merge.ts', {
     'old-site-deletes-queues': [' && !(isSiteLoss && mayHarmQueues(state, merged))', '', 'MERGE-3'],
   }),
