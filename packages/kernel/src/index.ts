@@ -12,6 +12,7 @@ export { type Log, type LogFields, SILENT_LOG } from './log.ts'
 export {
   contentStartOf,
   HEAD_ARRIVED,
+  HEAD_DEAD_LETTER,
   HEAD_HAS_TTL,
   HEAD_HIDDEN_KEYS,
   HEAD_PERSISTENT,

@@ -5,7 +5,7 @@
 
 import { PublishWindow } from '@warren/broker'
 import type { Clock, Timers } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { toIndexRuns } from './copies/runs.ts'
 import { type SalvagedMessage, SalvageFileReader } from './files/salvage-file.ts'
@@ -156,11 +156,17 @@ class Attempt {
     const queue = target()
     if (typeof queue === 'string') return queue
 
+    if (this.#entry.facts.promotion !== undefined) this.#prepareForPromotedSite(message, queue)
     this.#window.send(message.offset, message.nextOffset)
     this.#unconfirmed.send(message.offset, bytes, message.message, (stored, tracker, seqNo) =>
       port.publish(queue, stored, tracker, seqNo),
     )
     return undefined
+  }
+
+  #prepareForPromotedSite({ message }: SalvagedMessage, queue: QueueRecord): void {
+    message.depart(this.#options.clock.wallMs()) // The clocks of the two sites may differ.
+    if (queue.name === MQTT_RETAINED_QUEUE) message.markAsDeadLetter() // RETAINED-4 in `@warren/mqtt-state`
   }
 
   /** Saves the progress in the facts file (`Salvager`, SALVAGE-2). */

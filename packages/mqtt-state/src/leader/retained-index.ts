@@ -5,11 +5,20 @@
  * RETAINED-1 The last message of a topic counts. One with an empty body clears the topic.
  * RETAINED-2 A message is indexed, and its predecessor removed, only once it is safe. So no failover loses both.
  * RETAINED-3 A lookup follows `catchUp`, and so includes every message that was confirmed before.
+ * RETAINED-4 A message that is republished after a promotion may be days old, so it replaces only a message that arrived
+ * before it. Salvage marks it as a dead letter, which no other message of this queue is.
  */
 
 import type { PeekedMessage, QueueSafety, RetainedQueue } from '@warren/broker'
 import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
-import { type LogIndex, type MessageRef, type Scheduler, SLICE_UNITS } from '@warren/kernel'
+import {
+  HEAD_DEAD_LETTER,
+  headFlags,
+  type LogIndex,
+  type MessageRef,
+  type Scheduler,
+  SLICE_UNITS,
+} from '@warren/kernel'
 import { isBelowMinimum, NAME_BYTES_MAX, TopicTree } from '@warren/model'
 import { LRUCache } from 'lru-cache'
 
@@ -169,12 +178,20 @@ export class RetainedIndex {
     readFrom(0)
   }
 
-  #add({ index, arrivedMs, source, contentStart, contentEnd }: PeekedMessage): void {
+  #add({ index, arrivedMs, source, recordStart, contentStart, contentEnd }: PeekedMessage): void {
     const content = this.#content.read(source, contentStart, contentEnd)
     const topic = content.topicText()
     const bytes = contentBodyBytes(source, contentStart)
     const facts = { topic, index, qos: content.qos, bytes, arrivedMs, expiresMs: expiryOf(source, contentStart) }
     const before = this.#tree.get(topic)
+
+    // RETAINED-4
+    const isRepublished = recordStart !== undefined && (headFlags(source, recordStart) & HEAD_DEAD_LETTER) !== 0
+    if (isRepublished && before !== undefined && before.arrivedMs > arrivedMs && this.queue.holds(before.index)) {
+      this.queue.remove(index)
+      return
+    }
+
     if (before !== undefined) this.remove(before)
     if (bytes === 0) this.queue.remove(index)
     else {

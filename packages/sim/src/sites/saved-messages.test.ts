@@ -4,6 +4,7 @@ import { promoteSite } from '@warren/server/lifecycle'
 import { expect, test } from 'vitest'
 import { AUTOHEAL_SETTINGS, DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { AmqpClient } from '../combined/amqp-client.ts'
+import { MqttLink, MqttSites, PUBACK, PUBLISH, SUBACK } from '../mqtt/mqtt-link.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import { World } from '../world/world.ts'
 
@@ -14,14 +15,16 @@ const bodies = (prefix, count) => Array.from({ length: count }, (_, at) => `${pr
 
 class Scenario {
   constructor(settings) {
-    this.cluster = new SimCluster(new World(1), settings)
+    this.world = new World(1)
+    this.cluster = new SimCluster(this.world, settings)
+    this.mqtt = new MqttSites(this.world)
   }
 
   /** Both sites have the three queues, each with the messages `shared`. */
   static async withSites(primaries = 3, standbys = 1) {
     const scenario = new Scenario({ ...DEFAULT_SETTINGS, hasOneHistory: false })
     const { cluster } = scenario
-    await cluster.form({ onServing: () => {}, onRefused: () => {} }, primaries, 'east')
+    await cluster.form({ ...scenario.mqtt.hooks, onRefused: () => {} }, primaries, 'east')
     scenario.east = cluster.nodesOf('east')
     scenario.west = await cluster.addStandby(standbys, 'west')
     for (const queue of QUEUES) await scenario.declare(scenario.east[0], queue, TYPES[queue])
@@ -87,6 +90,45 @@ class Scenario {
     let polls = 0
     const received = await this.session(node, send, () => polls++ > 25)
     return received.filter(({ kind }) => kind === 'basic.deliver').map(({ body }) => body)
+  }
+
+  /** Connects with a persistent session. After `act`, returns the messages that have arrived as `topic payload`. */
+  async device(node, clientId, act = async () => {}) {
+    const types = []
+    const messages = []
+    const received = (type, flags, body) => {
+      types.push(type)
+      if (type !== PUBLISH) return
+      const topicEnd = 2 + body.readUInt16BE(0)
+      const packetIdBytes = (flags & 6) === 0 ? 0 : 2
+      messages.push(`${body.subarray(2, topicEnd)} ${body.subarray(topicEnd + packetIdBytes)}`)
+    }
+    const link = new MqttLink(this.world, this.mqtt.of(node.id), { received, connecting: () => {}, lost: () => {} })
+    link.connect(clientId, false, undefined)
+    await act(link, (type) => this.cluster.poll('the device is answered', WAIT_MS, () => types.includes(type)))
+    await this.cluster.pass(2_000)
+    link.abandon(true)
+    await this.cluster.pass(100)
+    return messages
+  }
+
+  subscribe(node, clientId, filter) {
+    return this.device(node, clientId, (link, awaitPacket) => {
+      link.subscribe([filter])
+      return awaitPacket(SUBACK)
+    })
+  }
+
+  publishMqtt(node, topic, payload, retain = false) {
+    return this.device(node, 'publisher', (link, awaitPacket) => {
+      link.publish({ topic, payload, qos: 1, retain }, 1, false)
+      return awaitPacket(PUBACK)
+    })
+  }
+
+  async propose(node, command) {
+    const outcome = await this.await(new Promise((resolve) => node.service.propose(command, resolve)))
+    expect(outcome, command.kind).toMatchObject({ ok: true })
   }
 
   async promote(nodes) {
@@ -271,14 +313,13 @@ test('the messages that the old site confirms after the promotion are kept, also
     ...flags,
     arguments: table,
   }
-  const propose = (node, command) => scenario.await(new Promise((resolve) => node.service.propose(command, resolve)))
-  await propose(east[0], exchange)
+  await scenario.propose(east[0], exchange)
   await cluster.pass(2_000)
   cluster.cutSites()
   await scenario.promote(west)
   await scenario.publishToAll(east[0], bodies('lost', 5))
   await scenario.publish(east[0], '', bodies('delayed', 2), 'later', plainToTable({ 'x-delay': 3_600_000 }))
-  await propose(west[0], { kind: 'deleteExchange', vhost: '/', name: 'later', ifUnused: false })
+  await scenario.propose(west[0], { kind: 'deleteExchange', vhost: '/', name: 'later', ifUnused: false })
 
   cluster.network.healAll()
   await scenario.awaitReturn(east)
@@ -311,4 +352,90 @@ test('a standby node with a longer log than the promoted node republishes its su
 
   await scenario.bringBack(east)
   expect(await scenario.listed(promoted)).toEqual([])
+})
+
+test('a republished retained message replaces only an older one (RETAINED-4)', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west } = scenario
+  await scenario.publishMqtt(east[0], 'older', 'shared', true)
+  await scenario.loseEast(async () => {
+    for (const topic of ['older', 'newer', 'absent']) await scenario.publishMqtt(east[0], topic, 'lost', true)
+  })
+  await scenario.publishMqtt(west[0], 'newer', 'new', true)
+  await scenario.bringBack(east)
+  await scenario.republish(west[0])
+
+  const retained = await scenario.subscribe(west[0], 'reader', '#')
+  expect(retained.sort()).toEqual(['absent lost', 'newer new', 'older lost'])
+})
+
+test('an MQTT session gets its lost messages, also if only the old site had it', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west } = scenario
+  await scenario.subscribe(east[0], 'known', 'news')
+  await scenario.publishMqtt(east[0], 'news', 'shared')
+  await scenario.loseEast(async () => {
+    await scenario.subscribe(east[0], 'unknown', 'news')
+    await scenario.publishMqtt(east[0], 'news', 'lost')
+  })
+  await scenario.bringBack(east)
+  await scenario.republish(west[0])
+
+  expect(await scenario.device(west[0], 'known')).toEqual(['news shared', 'news lost'])
+  expect(await scenario.device(west[0], 'unknown')).toEqual(['news lost'])
+})
+
+test('the dropped messages that only the old site had return to the queue that stores them', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west, cluster } = scenario
+  await scenario.declare(east[0], 'short', { 'x-max-length': 1, 'x-retain-dropped': 86_400_000 })
+  await scenario.loseEast(async () => {
+    await scenario.publish(east[0], 'short', bodies('lost', 3))
+    await cluster.pass(2_000)
+  })
+  await scenario.bringBack(east)
+  await scenario.republish(west[0])
+
+  expect(await scenario.consume(west[0], 'short')).toEqual(['lost2'])
+  expect(await scenario.consume(west[0], 'amq.dropped.short')).toEqual(['lost0', 'lost1'])
+})
+
+test('the transactions of an exchange keep their messages and decisions', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west, cluster } = scenario
+  const flags = { vhost: '/', durable: true, autoDelete: false, internal: false }
+  const table = plainToTable({ 'x-transactional-type': 'topic', 'x-check-queue': 'checks', 'x-check-after': 3_600_000 })
+  await scenario.propose(east[0], {
+    kind: 'declareExchange',
+    name: 'tx',
+    type: 'x-transactional',
+    ...flags,
+    arguments: table,
+  })
+  await scenario.declare(east[0], 'orders')
+  const binding = { source: 'tx', destination: { kind: 'queue', name: 'orders' }, routingKey: '#', arguments: [] }
+  await scenario.propose(east[0], { kind: 'bind', vhost: '/', ...binding })
+  const stage = (node, id) => scenario.publish(node, 'key', [id], 'tx', plainToTable({ 'x-transaction-id': id }))
+  const decide = (node, id, outcome) =>
+    scenario.publish(
+      node,
+      'key',
+      [''],
+      'tx',
+      plainToTable({ 'x-transaction-id': id, 'x-transaction-outcome': outcome }),
+    )
+
+  for (const id of ['committed', 'rolled back']) await stage(east[0], id)
+  await cluster.pass(3_000)
+  await scenario.loseEast(async () => {
+    await decide(east[0], 'committed', 'commit')
+    await decide(east[0], 'rolled back', 'rollback')
+    await stage(east[0], 'pending')
+  })
+  await scenario.bringBack(east)
+  await scenario.republish(west[0])
+  expect(new Set(await scenario.consume(west[0], 'orders'))).toEqual(new Set(['committed']))
+
+  await decide(west[0], 'pending', 'commit')
+  expect(await scenario.consume(west[0], 'orders')).toEqual(['pending'])
 })

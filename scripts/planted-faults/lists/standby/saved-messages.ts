@@ -57,4 +57,7 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('saved', 'packages/streams/src/salvage/saved-streams.ts', NODES_TEST, {
     'old-site-republishes-streams-by-itself': [' || this.#isOfOldSite(set)\n', '\n', 'DIVERGED-5'],
   }),
+  ...faultsIn('saved', 'packages/mqtt-state/src/leader/retained-index.ts', NODES_TEST, {
+    'old-retained-message-replaces-a-newer-one': ['if (isRepublished && ', 'if (false && ', 'RETAINED-4'],
+  }),
 ]
