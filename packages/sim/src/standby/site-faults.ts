@@ -87,11 +87,25 @@ export class SiteFaults {
     if (node !== undefined) this.#crash(node, this.#drawLengthMs())
   }
 
-  /** The link to one primary node, or from it to one standby node, fails before the rest of the primary site. */
+  /**
+   * One primary node marks later than the others, and keeps its link when they lose theirs a moment later. It then sends
+   * the standby site acknowledgements whose results do not arrive.
+   */
   cutLinkPartly(): void {
-    const [from, to] = [this.#world.pick(this.#sites.primary), this.#world.pick(this.#sites.standby)]
-    if (from === undefined || to === undefined) return
-    this.#cut(this.#world.chance(0.5) ? [[from, to]] : between([from], this.#sites.standby), [], LENGTH_MS_MAX)
+    const [world, { primary, standby }] = [this.#world, this.#sites]
+    const late = world.pick(primary.filter(({ service }) => service?.isLeader !== true))
+    if (late !== undefined) {
+      late.setLag(SHORT_MS_MAX)
+      this.#add(`lag ${late.id}`, [late], LENGTH_MS_MAX, () => late.setLag(0))
+    }
+
+    const outgoing = between(primary, standby).filter(([from]) => from !== late && primary.includes(from))
+    const cut = world.schedule(world.between(0, SHORT_MS_MAX) + SHORT_MS_MAX / 2, () =>
+      this.#cut(outgoing, [], LENGTH_MS_MAX),
+    )
+    this.#add('link about to fail', [], LENGTH_MS_MAX, () => {
+      cut.run = undefined
+    })
   }
 
   #pickNode(): SimNode | undefined {

@@ -41,6 +41,8 @@ const AUDIT_MS_MAX = 20_000
 const STEP_DOWN_MS_MAX = 1_500
 /** About the time that a switchover takes without faults. */
 const SWITCHOVER_MS = 2_000
+/** Includes the moment at which a link fails in parts. */
+const PARTIAL_CUT_MS = 550
 /** The standby members then drop the settled messages that they withhold, whenever rounds fail. */
 const TIGHT_DISK = { hasMemoryAlarm: false, hasDiskAlarm: false, spareDiskBytes: 0 }
 
@@ -84,7 +86,7 @@ export class StandbyRun {
       answers: new AnswerCheck(world, history),
       offsets: new Map(STREAMS.map((stream) => [stream, new OffsetCheck(world, history, stream)])),
       activity: 'none',
-      isWaiting: true,
+      rate: 'low',
     }
     this.#applications = new Applications(sites, this.#context)
     history.onTenure = (tenure) => this.#primaryChanged(tenure)
@@ -301,14 +303,14 @@ export class StandbyRun {
     if (isDuringSwitchover) await this.#operator.beginSwitchover()
     this.#faults.begin(faults)
     const before = this.#history.current
-    await this.#work(
-      world.between(0, isDuringSwitchover ? SWITCHOVER_MS : 1_000),
-      () => this.#history.current !== before,
-    )
+    await this.#work(world.between(0, isDuringSwitchover ? SWITCHOVER_MS : 600), () => this.#history.current !== before)
     if (link !== 'failsInParts') return
 
     this.#faults.cutLinkPartly()
-    await this.#work(world.between(300, 900))
+    this.#context.rate = 'burst'
+    await this.#cluster.pass(PARTIAL_CUT_MS)
+    this.#context.rate = 'low'
+    await this.#cluster.pass(world.between(300, 800))
   }
 
   /** Lets the workers finish, and collects the final results that the primary site owes. */
@@ -335,11 +337,11 @@ export class StandbyRun {
     await this.#cluster.poll('both sites have recovered', RECOVERY_MS_MAX, hasRecovered)
   }
 
-  /** Lets the clients work at their full rate, which costs most of a seed's time. */
+  /** Lets the clients work at their full rate. */
   async #work(ms: number, isDone = () => false): Promise<void> {
-    this.#context.isWaiting = false
+    this.#context.rate = 'full'
     await this.#passUnless(ms, isDone)
-    this.#context.isWaiting = true
+    this.#context.rate = 'low'
   }
 
   async #passUnless(ms: number, isDone: () => boolean): Promise<void> {

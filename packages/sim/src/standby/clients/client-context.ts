@@ -16,6 +16,6 @@ export interface ClientContext {
   readonly offsets: ReadonlyMap<WorkQueue, OffsetCheck>
   /** `backlog`: only roots are published. `audit`: no roots are published, workers hurry, and the sinks are consumed. */
   activity: 'none' | 'backlog' | 'work' | 'audit'
-  /** The run only waits for something, so few roots are published. */
-  isWaiting: boolean
+  /** Work costs most of a seed's time, so the rate of roots is `low` while the run only waits for something. */
+  rate: 'low' | 'full' | 'burst'
 }

@@ -43,7 +43,7 @@ export class SiteClients {
 
   /** `hosts` are the site's nodes that take requests now. There is at least one. */
   act(hosts: readonly SimBroker[]): void {
-    const { world, history, activity, isWaiting } = this.#context
+    const { world, history, activity, rate } = this.#context
     const isReplaced = this.#tenure !== history.current
     if (activity === 'audit' && isReplaced) return // An audit finds what the promoted site has, without the old one.
 
@@ -51,7 +51,7 @@ export class SiteClients {
     if (activity !== this.#activity) for (const consumer of this.#consumers.values()) consumer.leave()
     this.#activity = activity
 
-    if (activity !== 'audit' && isWaiting && world.chance(0.85)) return
+    if (activity !== 'audit' && rate === 'low' && world.chance(0.85)) return
     if (activity === 'work' || activity === 'audit') this.#runConsumers(anyHost)
     if (activity === 'work' || activity === 'backlog') this.#publishRoots(anyHost)
     if (activity === 'work' && world.chance(0.03)) this.#declareOrDelete(anyHost())
@@ -59,12 +59,12 @@ export class SiteClients {
   }
 
   #runConsumers(anyHost: () => SimBroker): void {
-    const { world, activity } = this.#context
+    const { world, activity, rate } = this.#context
     const isAudit = activity === 'audit'
     for (const queue of WORK_QUEUES) {
       const consumer = this.#consumers.get(queue)
       // A queue that stays without a consumer for a while falls asleep.
-      const isWanted = isAudit || (queue.consumption !== 'sink' && world.chance(0.2))
+      const isWanted = isAudit || (queue.consumption !== 'sink' && (rate === 'burst' || world.chance(0.2)))
       if (consumer?.isClosed === false) {
         if (!isAudit && world.chance(0.01)) consumer.leave()
       } else if (isWanted) this.#consumers.set(queue, startConsumer(anyHost(), queue, this.#context))
@@ -80,8 +80,8 @@ export class SiteClients {
   }
 
   #publishRoots(anyHost: () => SimBroker): void {
-    const { world, activity } = this.#context
-    for (let left = activity === 'backlog' || world.chance(0.05) ? 6 : 1; left > 0; left -= 1) {
+    const { world, activity, rate } = this.#context
+    for (let left = activity === 'backlog' || rate === 'burst' || world.chance(0.05) ? 6 : 1; left > 0; left -= 1) {
       const root = this.#drawRoot()
       const [hop] = root.route
       if (hop !== undefined) this.#publisherFor(hop.queue.vhost, anyHost).publish(root, hop)
