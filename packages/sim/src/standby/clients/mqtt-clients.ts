@@ -9,7 +9,7 @@ import type { SimBroker } from '../../cluster/sim-broker.ts'
 import { VHOST } from '../../combined/queue-plan.ts'
 import { CONNACK, MqttLink, PUBACK, PUBLISH, SUBACK } from '../../mqtt/mqtt-link.ts'
 import type { WorkMessage } from '../checks/work-ledger.ts'
-import { holdsIn, type Moment, promotionsBetween, type Tenure } from '../scenario/site-history.ts'
+import { holdsIn, type Moment, type Tenure } from '../scenario/site-history.ts'
 import { MQTT_SESSION } from '../scenario/work-plan.ts'
 import type { ClientContext } from './client-context.ts'
 
@@ -106,9 +106,7 @@ export class MqttClients {
       if ((flags & RETAIN_FLAG) === 0) return
       // A message whose connection broke may have been stored at any later time.
       const storedMs = message.confirmed?.atMs ?? Number.POSITIVE_INFINITY
-      // A republished message is added behind newer ones, and so replaces them (decision 0069).
-      const isRepublished = promotionsBetween(message.published.tenure, tenure).some((each) => each.republishedAtMs)
-      if (expected !== undefined && storedMs < expected.published.atMs && !isRepublished)
+      if (expected !== undefined && storedMs < expected.published.atMs)
         this.#context.world.fail(`SIM-STANDBY-10: ${message.id} is retained instead of ${expected.id}`)
       this.#isRetainedChecked = true
     })
