@@ -53,6 +53,7 @@ export const ALL_FEATURES = {
 }
 
 const TLS = { enabled: true, existingSecret: 'certificate' }
+const JOINING_SITE = { name: 'west', joinSite: 'east', joinNodes: ['rabbit@east-0.east-nodes'] }
 const REFUSED: readonly (readonly [values: object, error: RegExp])[] = [
   [{ replica: 5 }, /replica/],
   [{ tls: { enable: true } }, /enable/],
@@ -80,6 +81,11 @@ const REFUSED: readonly (readonly [values: object, error: RegExp])[] = [
   [{ podServices: { enabled: true, byOrdinal: [{}] } }, /each of the 3 pods/],
   [{ backup: { enabled: true } }, /needs backup.existingClaim/],
   [{ readinessProbe: { enabled: false } }, /cannot be disabled/],
+  [{ site: { name: 'west', joinSite: 'east' } }, /must be set together/],
+  [{ site: { ...JOINING_SITE, name: 'east' } }, /another site/],
+  [{ site: JOINING_SITE }, /needs the cookie/],
+  [{ site: { name: 'east' }, networkPolicy: { enabled: true } }, /site.networkPeers/],
+  [{ site: { name: 'east\nloopback_users = none' } }, /site/],
   [{ jobs: null }, /--reset-then-reuse-values/],
 ]
 
@@ -134,8 +140,21 @@ export async function checkChart(folder: string): Promise<void> {
   assert.equal(podTemplateOf(two), podTemplateOf(three))
   passed('changing the number of replicas restarts no pod')
   await checkValues(folder)
+  await checkStandbySite(folder)
   for (const [values, error] of REFUSED) await assert.rejects(render(folder, values), error, JSON.stringify(values))
   passed(`${REFUSED.length} misspelt, unsafe or injecting values are refused`)
+}
+
+async function checkStandbySite(folder: string): Promise<void> {
+  const site = { ...JOINING_SITE, networkPeers: [{ ipBlock: { cidr: '192.0.2.0/24' } }] }
+  const values = { site, auth: { password: 'secret', cookie: 'COOKIE' }, networkPolicy: { enabled: true } }
+  const [three = '', one] = await Promise.all([3, 1].map((replicas) => render(folder, { ...values, replicas })))
+  assert.match(three, /cluster_site = west/)
+  assert.match(three, /primary_site = east\s+cluster_formation.classic_config.nodes.1 = rabbit@east-0.east-nodes/)
+  assert.match(three, /readinessProbe:.*check_port_listener 5672.*is_standby.*timeoutSeconds: 10/s)
+  assert.equal(three.match(/192\.0\.2\.0/g)?.length, 2, 'ingress and egress for the other site')
+  assert.equal(podTemplateOf(one), podTemplateOf(three))
+  passed('a standby release joins the other site, and its pods become ready without a client port')
 }
 
 async function checkValues(folder: string): Promise<void> {

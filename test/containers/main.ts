@@ -17,7 +17,12 @@ interface Image {
 }
 
 const root = resolve(import.meta.dirname, '../..')
-const FILES = ['deploy/container/Dockerfile', 'deploy/compose/compose.yaml', 'deploy/kubernetes/warren.yaml']
+const FILES = [
+  'deploy/container/Dockerfile',
+  'deploy/compose/compose.yaml',
+  'deploy/kubernetes/warren.yaml',
+  'deploy/compose/standby/compose.yaml',
+]
 /** Where the image has what it writes. */
 const HOME = '/var/lib/rabbitmq'
 const WITHOUT_VERSION = ['rabbitmq-server', 'warren-perf']

@@ -1,13 +1,14 @@
 // Reads the files for containers with the packages of this folder, which only JavaScript may import: the clone does not install them.
-// Prints what is wrong, a line each, then one JSON object with what the image says of itself. Arguments: Dockerfile, Compose file, manifest.
+// Prints what is wrong, a line each, then one JSON object with what the image says of itself.
+// Arguments: Dockerfile, Compose file, manifest, further Compose files.
 import { readFileSync } from 'node:fs'
 import { DCLinter } from 'dclint'
 import { DockerfileParser } from 'dockerfile-ast'
 import { validate } from 'dockerfile-utils'
 import { parseAllDocuments } from 'yaml'
 
-const [dockerfile, compose, manifest] = process.argv.slice(2)
-const problems = [...inDockerfile(), ...inCompose()]
+const [dockerfile, compose, manifest, ...otherComposeFiles] = process.argv.slice(2)
+const problems = [...inDockerfile(), ...[compose, ...otherComposeFiles].flatMap(inCompose)]
 for (const document of parseAllDocuments(readFileSync(manifest, 'utf8'))) problems.push(...(await inObject(document)))
 for (const problem of problems) console.log(problem)
 console.log(JSON.stringify(image()))
@@ -18,7 +19,7 @@ function inDockerfile() {
 }
 
 /** Against the schema of Compose. Matters of taste are the formatter's. */
-function inCompose() {
+function inCompose(compose) {
   const [result] = new DCLinter({ rules: {}, quiet: true, debug: false, exclude: [] }).lintFiles([compose], false)
   const errors = result.messages.filter(({ type }) => type === 'error')
   return errors.map(({ line, message }) => `${compose}:${line}: ${message}`)

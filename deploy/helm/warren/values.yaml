@@ -102,6 +102,16 @@ zone:
   # For older clusters: the zone of pod 0, pod 1 and so on. Replaces podLabel.
   byOrdinal: []
 
+# A cluster with a standby site is two releases, usually in two Kubernetes clusters. See "A standby site" in the manual.
+site:
+  # The site of this release. Set it in both releases: a release that was installed without it is in the site `default`.
+  name: ''
+  # Only in the release that joins: the name of the other site, and its nodes, such as rabbit@east-warren-0.east-warren-nodes.
+  joinSite: ''
+  joinNodes: []
+  # With networkPolicy.enabled: the NetworkPolicy peers that are the nodes of the other site.
+  networkPeers: []
+
 safeStop:
   # How long a stopping pod waits for quorum queues and streams, and then for mirrored queues, to be safe without it.
   timeoutSeconds: 1800
@@ -111,7 +121,7 @@ updateStrategy:
   type: RollingUpdate
   rollingUpdate: { partition: 0 }
 
-# The timing of the probes. Readiness is an open AMQP port, and the other two probes run `ctl ping`.
+# The timing of the probes. Readiness is an open AMQP port or a running standby, and the other two probes run `ctl ping`.
 readinessProbe: { periodSeconds: 5 }
 livenessProbe: { enabled: true, initialDelaySeconds: 60, periodSeconds: 60, timeoutSeconds: 20, failureThreshold: 3 }
 startupProbe: { enabled: false, periodSeconds: 10, timeoutSeconds: 20, failureThreshold: 60 }

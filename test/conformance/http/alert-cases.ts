@@ -292,6 +292,38 @@ export const ALERT_CASES: readonly AlertCase[] = [
     silent: [ofNode('link_down', 'error', '0x5 1 1 0x10')],
   },
   {
+    alert: 'BrokerStandbyLagging',
+    fires: ofCluster('standby_lagging', 'warning', '1x10'),
+    afterMinutes: 7,
+    labels: CRITICAL,
+    summary: 'The standby site is more than a minute behind',
+    silent: [ofCluster('standby_lagging', 'warning', '1x3 0x10')],
+  },
+  {
+    alert: 'BrokerStandbyIncomplete',
+    fires: ofCluster('standby_incomplete', 'warning', '1x65'),
+    afterMinutes: 62,
+    labels: WARNING,
+    summary: 'The standby site has had no complete copy for an hour',
+    silent: [ofCluster('standby_incomplete', 'warning', '1x58 0x10')],
+  },
+  {
+    alert: 'BrokerSwitchoverStuck',
+    fires: ofCluster('switchover_stuck', 'warning', '1x7'),
+    afterMinutes: 4,
+    labels: CRITICAL,
+    summary: 'A switchover between the sites is making no progress',
+    silent: [ofCluster('switchover_stuck', 'warning', '1x1 0x10')],
+  },
+  {
+    alert: 'BrokerMessagesKept',
+    fires: ofNode('kept_messages', 'warning', '1x20'),
+    afterMinutes: 17,
+    labels: WARNING,
+    summary: 'Confirmed messages of the old site wait to be republished or discarded',
+    silent: [ofNode('kept_messages', 'warning', '1x13 0x10')],
+  },
+  {
     alert: 'BrokerCertificateExpiring',
     // The clock of a test starts at 0.
     fires: { [`${EXPIRY}{protocol="amqp/ssl"}`]: `${90 * DAY}x15`, [`${EXPIRY}{protocol="clustering"}`]: `${DAY}x15` },

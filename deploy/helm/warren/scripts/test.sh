@@ -1,6 +1,12 @@
 # Checks that $NODES are one cluster without alarms. With $ADDRESS, it also sends messages through that Service.
 set -eu
 set -- $NODES
+if ctl -n "$1" standby_status --formatter json | grep -q '"is_standby":true'; then
+  for node; do ctl -n "$node" check_standby_lag; done
+  echo 'No messages were sent, because this is the standby site.'
+  exit
+fi
+
 for node; do ctl -n "$node" --timeout 120 await_online_nodes $#; done
 ctl -n "$1" check_alarms
 if [ -z "${ADDRESS:-}" ]; then

@@ -1,9 +1,27 @@
 {{- define "warren.configuration" -}}
 {{- $tls := .Values.tls -}}
 {{- $isPlain := or (not $tls.enabled) $tls.plainListeners -}}
+{{- $site := .Values.site -}}
+{{- if $site.joinNodes -}}
+cluster_formation.peer_discovery_backend = classic_config
+# No node of this release forms a cluster. After a promotion, a new pod joins through the other pods.
+cluster_formation.primary_site = {{ $site.joinSite }}
+{{- range $position, $node := $site.joinNodes }}
+cluster_formation.classic_config.nodes.{{ add 1 $position }} = {{ $node }}
+{{- end }}
+{{- $name := include "warren.name" . }}
+{{- /* The list is the same for any number of replicas, so that scaling restarts no pod. */}}
+{{- range $ordinal := until 3 }}
+cluster_formation.classic_config.nodes.{{ add 1 $ordinal (len $site.joinNodes) }} = rabbit@{{ $name }}-{{ $ordinal }}.{{ $name }}-nodes
+{{- end }}
+{{- else -}}
 cluster_formation.peer_discovery_backend = k8s
 # Pod 0 asks this many pods for an existing cluster. The queues of a definitions file wait for as many nodes.
 cluster_formation.target_cluster_size_hint = {{ max .Values.replicas 1 }}
+{{- end }}
+{{- with $site.name }}
+cluster_site = {{ . }}
+{{- end }}
 {{- if include "warren.definitionsSecret" . }}
 load_definitions = /etc/warren/definitions/definitions.json
 {{- end }}

@@ -61,11 +61,23 @@
 {{- fail (printf "zone.byOrdinal must have a zone for each of the %d pods" $replicas) }}
 {{- end }}
 
+{{- with .Values.site }}
+{{- if and (or .joinSite .joinNodes) (not (and .name .joinSite .joinNodes (ne .name .joinSite))) }}
+{{- fail "site.joinSite and site.joinNodes must be set together, and site.name must name another site" }}
+{{- end }}
+{{- if and .joinNodes (not (or $.Values.auth.existingSecret $.Values.auth.cookie)) }}
+{{- fail "site.joinNodes needs the cookie of the other site, in auth.existingSecret or auth.cookie" }}
+{{- end }}
+{{- if and .name (ne $.Values.networkPolicy.enabled (not (empty .networkPeers))) }}
+{{- fail "site.networkPeers and networkPolicy.enabled must be set together, or the sites cannot reach each other" }}
+{{- end }}
+{{- end }}
+
 {{- $managed := list
   `(^|\.)listeners?(\.|$)`
   `^(management|prometheus|web_\w+)\.((tcp|ssl)\.)?port$`
   `^(ssl_options|cluster\.ssl_options|(management|prometheus|web_\w+)\.ssl)\.(certfile|keyfile)$`
-  `^(cluster_formation\.peer_discovery_backend|node\.zone|node\.machine|default_user|default_pass)$`
+  `^(cluster_formation\.peer_discovery_backend|cluster_site|node\.zone|node\.machine|default_user|default_pass)$`
   `^((management\.)?load_definitions|definitions\.local\.path)$`
 }}
 {{- if .Values.tls.verifyClients }}
@@ -75,7 +87,7 @@
 {{- $known = $known | replace "." `\.` | replace "$" `(\\\.|[^.])+` | replace "*" ".+" | replace "\n" "|" }}
 {{- range $key, $_ := include "warren.settings" . | fromJson }}
 {{- if regexMatch (join "|" $managed) $key }}
-{{- fail (printf "configuration: the chart sets %s itself; use the values tls, interNodeTls, protocols, auth, zone and definitions" $key) }}
+{{- fail (printf "configuration: the chart sets %s itself; use the values tls, interNodeTls, protocols, auth, site, zone and definitions" $key) }}
 {{- end }}
 {{- if not (regexMatch (printf "^(%s)$" $known) $key) }}
 {{- fail (printf "configuration: %s is not a key of rabbitmq.conf; packages/config/CONFIG.md lists them" $key) }}

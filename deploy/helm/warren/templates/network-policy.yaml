@@ -1,5 +1,6 @@
 {{- if .Values.networkPolicy.enabled -}}
 {{- $nodes := list (dict "podSelector" (dict "matchLabels" (include "warren.selector" . | fromYaml))) -}}
+{{- $members := concat $nodes .Values.site.networkPeers -}}
 {{- $jobs := dict "podSelector" (dict "matchLabels" (include "warren.jobSelector" . | fromYaml)) -}}
 {{- $jobPorts := list (dict "port" 25672) (dict "port" (first (include "warren.ports" . | fromYamlArray)).port) -}}
 apiVersion: networking.k8s.io/v1
@@ -12,7 +13,7 @@ spec:
       {{- include "warren.selector" . | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress:
-    - from: {{ toJson $nodes }}
+    - from: {{ toJson $members }}
       ports: [{ port: 25672 }]
     - from: [{{ toJson $jobs }}]
       ports: {{ toJson $jobPorts }}
@@ -29,7 +30,7 @@ spec:
     {{- end }}
     {{- end }}
   egress:
-    - to: {{ toJson $nodes }}
+    - to: {{ toJson $members }}
       ports: [{ port: 25672 }]
     # The location of the DNS server differs between clusters.
     - ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]

@@ -102,8 +102,21 @@ spec:
             {{- toYaml .Values.resources | nindent 12 }}
           # The port is closed while the node waits for its peers, is in maintenance mode, or is paused by a partition.
           readinessProbe:
+            {{- $timing := omit .Values.readinessProbe "enabled" }}
+            {{- if .Values.site.name }}
+            {{- $timing = merge $timing (dict "timeoutSeconds" 10) }}
+            # A standby node keeps the port closed, and must be ready too, or its rollout would never finish.
+            exec:
+              command:
+                - sh
+                - -c
+                - |
+                  ctl --silent check_port_listener {{ (first $ports).port }} ||
+                    ctl standby_status --formatter json | grep -q '"is_standby":true'
+            {{- else }}
             tcpSocket: { port: {{ (first $ports).name }} }
-            {{- with omit .Values.readinessProbe "enabled" }}
+            {{- end }}
+            {{- with $timing }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
           {{- range $probe, $timing := pick .Values "livenessProbe" "startupProbe" }}
