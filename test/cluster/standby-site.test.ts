@@ -4,13 +4,13 @@ import { expect, onTestFinished, test } from 'vitest'
 
 const AUTHORIZATION = `Basic ${btoa('guest:guest')}`
 
-/** Restarts a node of the cluster with an HTTP port. */
+/** Restarts a node of the cluster with ports for HTTP and metrics. */
 async function withHttp(original) {
   await original.kill()
-  const port = await freePort()
+  const [port, metricsPort] = [await freePort(), await freePort()]
   const node = new LocalNode({
     ...original.options,
-    flags: [...(original.options.flags ?? []), '--http-port', String(port)],
+    flags: [...(original.options.flags ?? []), '--http-port', String(port), '--metrics-port', String(metricsPort)],
   })
   onTestFinished(() => node.kill())
   node.start()
@@ -26,7 +26,8 @@ async function withHttp(original) {
     return { status: response.status, body: await response.json().catch(() => undefined) }
   }
   const json = async (...words) => JSON.parse(await node.mustCtl(...words, '--formatter', 'json'))
-  return { node, api, json }
+  const metrics = async () => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
+  return { node, api, json, metrics }
 }
 
 function publish({ api }, payload) {
@@ -37,6 +38,20 @@ function publish({ api }, payload) {
 function caughtUp({ api }) {
   const now = Date.now()
   return until('the standby has every message', async () => (await api('GET', 'standby')).body.confirmed_before > now)
+}
+
+async function expectUsableStandby(standby) {
+  const { node, api, metrics } = standby
+  expect((await api('GET', 'health/checks/is-in-service')).status, 'for a load balancer').toBe(503)
+  expect((await api('GET', 'health/checks/local-alarms')).status, 'for a monitor').toBe(200)
+  expect((await api('GET', `nodes/${node.name}`)).body).toMatchObject({ running: true, standby: true })
+  expect((await api('GET', 'queues')).body).toMatchObject([{ name: 'orders' }])
+  expect(await node.control('drain', []), 'the stop hook').toBeDefined()
+  expect(await metrics()).toMatch(/^rabbitmq_node_is_standby 1$.*^rabbitmq_standby_lag_seconds [\d.]+$/ms)
+
+  const refusal = { status: 503, body: { reason: expect.stringContaining('standby site') } }
+  expect(await publish(standby, 'refused')).toMatchObject(refusal)
+  expect(await api('DELETE', 'queues/%2F/orders/contents')).toMatchObject(refusal)
 }
 
 test('an operator promotes the standby, republishes what the old site kept, and switches back', async () => {
@@ -53,7 +68,10 @@ test('an operator promotes the standby, republishes what the old site kept, and 
   await caughtUp(west)
   expect(await east.node.mustCtl('check_standby_lag', '--max-seconds', '600')).toContain('Standby site west is')
   expect(await east.node.mustCtl('cluster_status')).toMatch(/Lag: [\d.]+ seconds, \d+ bytes/)
-  expect((await west.api('GET', 'health/checks/is-in-service')).status, 'for a load balancer').toBe(503)
+  expect((await east.api('GET', 'findings')).body, 'the standby is not down').not.toContainEqual(
+    expect.objectContaining({ type: 'node_down' }),
+  )
+  await expectUsableStandby(west)
   expect((await west.api('POST', 'standby/promotion', { force: true })).body.reason).toContain('still running')
   expect(await east.json('set_standby_vhosts', 'other', '--dry-run')).toMatchObject({ queues_uncovered: 1 })
   expect(await east.json('rebalance_standby')).toMatchObject({ outcome: 'changed', queues_moved: 0 })
@@ -63,6 +81,7 @@ test('an operator promotes the standby, republishes what the old site kept, and 
   await east.node.kill()
   west.node.start()
   await west.node.ready()
+  await expectUsableStandby(west)
   expect(await west.node.mustCtl('promote_standby', '--dry-run')).toContain('nothing was changed')
   expect((await west.api('POST', 'standby/promotion', {})).status, 'without force').toBe(409)
   expect(await west.json('promote_standby', '--force')).toMatchObject({ outcome: 'promoted' })
@@ -73,6 +92,8 @@ test('an operator promotes the standby, republishes what the old site kept, and 
     async () => (await west.api('GET', 'kept-messages')).body[0]?.state === 'kept',
     60_000,
   )
+  expect(await east.metrics()).toContain('rabbitmq_node_kept_messages 1')
+  expect((await west.api('GET', 'findings')).body).toContainEqual(expect.objectContaining({ type: 'kept_messages' }))
   expect(await west.json('list_kept_messages')).toMatchObject([{ vhost: '/', queue: 'orders', messages: 1 }])
   expect(await west.json('discard_kept_messages', '--vhost', 'other')).toMatchObject({ messages: 0 })
   expect((await west.api('POST', 'kept-messages/discard', {})).status, 'without a selection').toBe(400)

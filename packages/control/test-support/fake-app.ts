@@ -160,9 +160,8 @@ export class FakeApp implements AppControl {
   get standby(): never {
     throw new Error('the fake application has no standby site')
   }
-  get savedMessages(): never {
-    throw new Error('the fake application has no saved messages')
-  }
+  sitesChangedAtMs = 0
+  readonly savedMessages = { list: noneSaved, republish: noneSaved, discard: noneSaved, keptCount: () => 0 }
   isSuspended = false
   async checkResources(): Promise<void> {}
   suspendListeners(): void {
@@ -257,4 +256,8 @@ export class FakeApp implements AppControl {
     this.purged.push(record.name)
     return ok(3)
   }
+}
+
+async function noneSaved() {
+  return ok({ entries: [], unanswered: [], isRepublishing: false })
 }

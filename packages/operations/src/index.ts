@@ -23,6 +23,7 @@ export * from './node/jobs.ts'
 export { type LastKnownSize, LastSizes } from './node/last-sizes.ts'
 export type * from './node/node-control.ts'
 export type * from './node/node-reports.ts'
+export { siteRefusal } from './node/site-refusal.ts'
 export * from './node/taken-messages.ts'
 export {
   isOwnConsumer,
@@ -46,6 +47,7 @@ export {
   runOnAllNodes,
   runOnNode,
   runOnQueue,
+  visibleMembers,
 } from './registry/run-action.ts'
 export * from './registry.ts'
 export { balancingMoves, type LedQueue } from './replicas/leader-balance.ts'

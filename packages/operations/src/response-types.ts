@@ -141,6 +141,8 @@ export type Node = Versions &
   Fields<'auth_mechanisms' | 'exchange_types', readonly Extension[]> & {
     readonly contexts?: readonly WebContext[]
     readonly cluster_links?: readonly []
+    /** A standby node is only in its own list of nodes. */
+    readonly standby?: boolean
     readonly enabled_plugins?: readonly string[]
     /** The nodes that this node cannot reach. */
     readonly partitions?: readonly string[]

@@ -19,7 +19,7 @@ import {
   replyText,
 } from '@warren/codec'
 import { inputUnits, type Log, present, type Scheduler, type Timers } from '@warren/kernel'
-import type { AppControl } from '@warren/operations'
+import { type AppControl, siteRefusal } from '@warren/operations'
 import type { ClientConnection, ConnectionSink, Session, SessionChannel, SessionError } from '@warren/session'
 import type { Call } from '../endpoint/call.ts'
 import { badRequest, type HttpError, missing, notAuthorised, unavailable } from '../http/http-error.ts'
@@ -109,7 +109,10 @@ export class HttpSession {
    * The caller closes the session. This and the other asynchronous methods reject with a `BrokerRefusal`, except that a
    * user without permissions in the vhost gets status 401 on every route, as in RabbitMQ.
    */
-  static async open({ servingBroker }: AppControl, login: HttpLogin): Promise<HttpSession> {
+  static async open(app: AppControl, login: HttpLogin): Promise<HttpSession> {
+    const { servingBroker } = app
+    const refusal = servingBroker === undefined ? siteRefusal(app) : undefined
+    if (refusal !== undefined) throw unavailable(refusal)
     if (servingBroker === undefined)
       throw new BrokerRefusal(
         ReplyCode.connectionForced,

@@ -64,6 +64,7 @@ import {
   QUEUE_LENGTHS,
   QUEUE_SIZES,
 } from './object-metrics.ts'
+import { standbyMetricLines } from './standby-metrics.ts'
 import { streamErrorLines, streamLines } from './stream-metrics.ts'
 import { vhostLines } from './vhost-metrics.ts'
 import { workLines } from './work-metrics.ts'
@@ -156,6 +157,7 @@ async function aggregated(node: NodeControl, app: AppControl): Promise<Iterable<
     yield* limitLines(PREFIX, { node, app })
     yield* workLines(PREFIX, { node, app })
     yield* vhostLines(PREFIX, { node, app })
+    yield* standbyMetricLines(PREFIX, app)
     yield* healthLines(PREFIX, { app, snapshot: subject.snapshot }, health)
     yield* backlogLines(PREFIX, health)
     yield* streams
@@ -214,6 +216,7 @@ async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<s
     yield* limitLines(PREFIX, { node, app })
     yield* workLines(PREFIX, { node, app })
     yield* vhostLines(PREFIX, { node, app })
+    yield* standbyMetricLines(PREFIX, app)
     yield* healthLines(PREFIX, { app, snapshot: subject.snapshot }, health)
     yield* findingInfoLines(PREFIX, health)
     yield* queueStateLines(PREFIX, { node, app })

@@ -17,6 +17,7 @@ import {
   type NodeControl,
   PERIOD_UNITS,
   protocolName,
+  siteRefusal,
 } from '@warren/operations'
 import { adapterEndpoint, type Declared, perform, performAtPath } from '../endpoint/action-endpoint.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
@@ -202,7 +203,7 @@ function checkMetadata({ app }: Call): Reply {
 function checkNode(call: Call): Reply {
   const name = parameter(call, 'node')
   const member = existing(memberNamed(call, name))
-  if (member.running) return OK
+  if (member.running || member.id === call.node.id) return OK
   throw failed({ reason: `node ${name} is not running` })
 }
 
@@ -226,9 +227,8 @@ function notInService(node: NodeControl): JsonObject | undefined {
   if (node.appState === 'running' && node.awaited !== undefined) return { reason: `this node is ${node.awaited}` }
 
   const app = node.app()
-  if (app?.isStandby === true) return { reason: 'this node belongs to the standby site, which serves no clients' }
-  if (app?.metadata.sites.switchover?.phase === 'paused')
-    return { reason: 'the cluster is switching over to its other site' }
+  const refusal = app === undefined ? undefined : siteRefusal(app)
+  if (refusal !== undefined) return { reason: refusal }
 
   const isServing = node.appState === 'running' && app?.metadata.member(node.id)?.isDraining !== true
   return isServing ? undefined : { reason: 'this rabbit node is not currently available to serve' }

@@ -95,7 +95,7 @@ export const NODE_ROUTES: Resources = {
   },
   '/cluster-name': {
     GET: endpoint('management', 'Get the cluster name', ({ app }) =>
-      json({ name: app.metadata.clusterName, ...consoleColour(app.metadata) }),
+      json({ name: app.metadata.clusterName, ...consoleColour(app.metadata), ...(app.isStandby && { standby: true }) }),
     ),
     PUT: actionEndpoint(setClusterName, (_, { name }) => ({ name: textOf(name, 'name') }), {
       body: NAME_BODY,

@@ -11,6 +11,7 @@ import {
   type NodeTotals,
   type Place,
   snapshotsOf,
+  visibleMembers,
 } from '@warren/operations'
 import type { Listener, Node } from '@warren/operations/types'
 import type { JsonObject } from '../http/request-body.ts'
@@ -87,7 +88,7 @@ interface NodeFacts {
 }
 
 export function nodeJson({ member, snapshot, totals, partitions }: NodeFacts, growthOf: GrowthOf): Node & JsonObject {
-  const known = { name: member.name, type: member.role }
+  const known = { name: member.name, type: member.role, ...(member.isStandby && { standby: true }) }
   if (snapshot === undefined) return { ...known, running: false }
   const { disk, fileDescriptors, memory } = snapshot
   const gauges = {
@@ -257,7 +258,7 @@ export async function nodeFacts(place: Place): Promise<readonly NodeFacts[]> {
   const { app } = place
   const [snapshots, totals] = await Promise.all([snapshotsByName(place), clusterTotals(place)])
   const partitions = new Map(app.partitions().map(({ node, cannotReach }) => [node, cannotReach]))
-  return [...app.metadata.members()].map((member) => ({
+  return visibleMembers(place).map((member) => ({
     member,
     snapshot: snapshots.get(member.name),
     totals: totals.get(member.name),

@@ -8,6 +8,7 @@ import type { NodeSnapshot, NodeView } from '../node/node-reports.ts'
 import { isUnreplicatedSession } from '../queues/queue-view.ts'
 import { defineAction, seesVhost } from '../registry/action.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
+import { type StandbyFacts, standbyFacts } from '../standby/standby-status.ts'
 import { snapshotsOf } from './cluster-nodes.ts'
 import { type FailureDomains, failureDomains } from './failure-domains.ts'
 
@@ -52,6 +53,8 @@ export type ClusterFacts = {
   readonly members: readonly ClusterMember[]
   /** Absent if no node has a zone or a machine. */
   readonly failure_domains?: FailureDomains
+  /** Absent without a standby site, whose nodes are not among `members`. */
+  readonly standby?: StandbyFacts
   readonly warnings: readonly string[]
 }
 
@@ -105,6 +108,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
       }
     }),
     ...(report.domains.length === 0 ? {} : { failure_domains: report }),
+    ...(metadata.standbySite === undefined ? {} : { standby: standbyFacts(place.app) }),
     warnings,
   }
 }

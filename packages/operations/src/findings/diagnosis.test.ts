@@ -25,13 +25,14 @@ const FINDINGS = [
   },
   { code: 'stuck', severity: 'error', object: OBJECT, facts: {} },
 ]
+const MEMBERS = [{ id: 'b', name: 'b', running: true }]
 const HOLDERS = ['amy', 'bob'].map((user) => ({ user, channel: user, consumer_tag: '', messages: 1, held_ms: 1 }))
 
 /** A node that asks the queue's leader, `b`, for everything. */
 const PLACE = {
   node: { id: 'a' },
   app: {
-    metadata: { members: () => [{ id: 'b', name: 'b', running: true }], queues: () => [], parameters: () => [] },
+    metadata: { members: () => MEMBERS, allMembers: () => MEMBERS, queues: () => [], parameters: () => [] },
     askPeer: async (_id: string, { kind }: { kind: string }) => ok(kind === 'heldByConsumer' ? HOLDERS : FINDINGS),
   },
 } as unknown as Place

@@ -36,6 +36,7 @@ import {
 import { mutedTest } from './mutes.ts'
 import { flowFindings } from './queue-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
+import { keptFindingsOfCluster, standbyFindings } from './standby-findings.ts'
 import { stateFindings } from './state-findings.ts'
 
 /** Per response. */
@@ -318,7 +319,8 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     findingOf('alarm', { kind: 'node', name }, { resource, connections_blocked: blocked }, sinceMs),
   )
   const ofDomains = domainFindings(app.metadata, await failureDomains(app.metadata))
-  return [...memberFindings(app), ...ofAlarms, ...snapshots.flatMap(stallFindings), ...ofDomains]
+  const ofSites = [...standbyFindings(app), ...(await keptFindingsOfCluster(app))]
+  return [...memberFindings(app), ...ofAlarms, ...snapshots.flatMap(stallFindings), ...ofDomains, ...ofSites]
 }
 
 async function blockedConnections(place: Place): Promise<number> {

@@ -33,6 +33,9 @@ export const CLUSTER_FINDINGS = {
   under_replicated: 'warning',
   paused: 'warning',
   rate_limit_ignored: 'warning',
+  standby_lagging: 'warning',
+  standby_incomplete: 'warning',
+  switchover_stuck: 'warning',
 } as const satisfies Record<string, Severity>
 
 /** The findings that only one node can detect, with their usual severity. */
@@ -45,6 +48,7 @@ export const NODE_FINDINGS = {
   damaged: 'error',
   stuck: 'error',
   node_stalled: 'warning',
+  kept_messages: 'warning',
   dead_letters_blocked: 'warning',
   commits_blocked: 'warning',
   old_transaction: 'warning',

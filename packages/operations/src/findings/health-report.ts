@@ -11,6 +11,7 @@ import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDI
 import { domainFindings, eachLedQueue, memberFindings, serviceFindings, stallFindings } from './local-findings.ts'
 import { type MutedTest, mutedTest } from './mutes.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
+import { keptFindings, standbyFindings } from './standby-findings.ts'
 import { availabilityOf, isAtRisk, replicasInSync, stateFindings } from './state-findings.ts'
 
 /** Per type and severity. It bounds the series that name an object. */
@@ -57,6 +58,7 @@ export async function healthReport(place: Place): Promise<HealthReport> {
 
   const tally = survey.tally.copy()
   tally.add([...memberFindings(app), ...domainFindings(metadata, domains), ...serviceFindings(place)])
+  tally.add([...standbyFindings(app), ...keptFindings(node.name, app.savedMessages.keptCount())])
   const snapshot = node.snapshot()
   tally.add(stallFindings(snapshot))
   tally.add(snapshot.alarms.map(() => findingOf('alarm', { kind: 'node', name: node.name }, {})))

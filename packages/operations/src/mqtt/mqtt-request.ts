@@ -4,6 +4,7 @@ import type { Result, VhostName } from '@warren/kernel'
 import { type MqttOperations, MqttService } from '@warren/mqtt-state'
 import type { SessionError } from '@warren/session'
 import type { AppControl } from '../node/node-control.ts'
+import { siteRefusal } from '../node/site-refusal.ts'
 import { type Outcome, refusal, unavailable } from '../registry/action.ts'
 
 export async function askMqtt<Value>(
@@ -20,5 +21,7 @@ export async function askMqtt<Value>(
 export function mqttOf(app: AppControl, vhost: VhostName): Outcome<MqttOperations> {
   const value = app.servingBroker?.extension(MqttService).operations
   if (app.metadata.vhost(vhost) === undefined) return refusal('missing', `Virtual host '${vhost}' does not exist`)
-  return value === undefined ? unavailable('this node is paused by partition handling') : { ok: true, value }
+  return value === undefined
+    ? unavailable(siteRefusal(app) ?? 'this node is paused by partition handling')
+    : { ok: true, value }
 }

@@ -184,11 +184,13 @@ export interface AppControl {
   readonly isStandby: boolean
   /** True after a switchover, until the Raft votes have moved to the new primary site. */
   readonly hasStandbyVoters: boolean
+  /** When the sites or the phase of a switchover last changed, or else the start, in milliseconds since 1970. */
+  readonly sitesChangedAtMs: number
   readonly standby: Pick<
     Standby,
     'status' | 'planSwitchover' | 'switchOver' | 'cancelSwitchover' | 'outcome' | 'isPaused'
   >
-  readonly savedMessages: Pick<SavedMessages, 'list' | 'republish' | 'discard'>
+  readonly savedMessages: Pick<SavedMessages, 'list' | 'republish' | 'discard' | 'keptCount'>
 
   /** Checks the password, and that the user may log in from that address. */
   login(credentials: Credentials, peerHost: string): Promise<Result<Principal, LoginError>>

@@ -72,8 +72,11 @@ interface Declaration<Schema extends z.ZodObject, Output, Subject> {
   /** The input of a forwarded action is JSON and is parsed on both nodes, so its schema must not transform values. */
   readonly input?: Schema
   readonly permission: Permission<NoInfer<z.output<Schema>>, Subject>
-  /** The action changes messages or stream positions, and so is refused during the pause of a switchover. */
-  readonly changesMessages?: true
+  /**
+   * The action changes messages or stream positions, and so is refused during the pause of a switchover. It is also
+   * refused on a standby node, unless it is `fromEitherSite`.
+   */
+  readonly changesMessages?: true | 'fromEitherSite'
   readonly route?: RouteDeclaration<
     NoInfer<FieldOf<z.input<Schema>>>,
     NoInfer<FieldOf<Output>>,

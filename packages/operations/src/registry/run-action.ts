@@ -8,6 +8,7 @@ import { fail, type NodeId, ok, type VhostName } from '@warren/kernel'
 import type { Command, Json, MemberRecord, QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
+import { siteRefusal } from '../node/site-refusal.ts'
 import {
   type Action,
   type ActionContext,
@@ -34,7 +35,7 @@ export async function runAction<Schema extends z.ZodObject, Output>(
 ): Promise<Outcome<Output>> {
   const parsed = parseActionInput(action.input, input)
   if (!parsed.ok) return parsed
-  return refusalInPause(place, action) ?? action.run(place, parsed.value)
+  return refusalBySite(place, action) ?? action.run(place, parsed.value)
 }
 
 export async function runOnQueue<Schema extends z.ZodObject, Output>(
@@ -45,7 +46,7 @@ export async function runOnQueue<Schema extends z.ZodObject, Output>(
 ): Promise<Outcome<Output>> {
   const parsed = parseActionInput<Schema>(action.input, input)
   if (!parsed.ok) return parsed
-  const refused = refusalInPause(place, action)
+  const refused = refusalBySite(place, action)
   if (refused !== undefined) return refused
 
   if (action.runsOn === 'thisNode') return action.run(place, parsed.value, queue)
@@ -78,7 +79,7 @@ export async function runOnAllNodes<Schema extends z.ZodObject, Output>(
   action: Action<Schema, Output, 'allNodes'>,
   input: z.input<Schema>,
 ): Promise<NodeAnswers<Output>> {
-  const members = [...place.app.metadata.members()].filter(({ id, running }) => running || id === place.node.id)
+  const members = visibleMembers(place).filter(({ id, running }) => running || id === place.node.id)
   const outcomes = await Promise.all(
     members.map(async (member) => ({ member, outcome: await runOnNode(place, action, member.id, input) })),
   )
@@ -88,15 +89,14 @@ export async function runOnAllNodes<Schema extends z.ZodObject, Output>(
   }
 }
 
-/** The standby site may already have its final copy, so the change would be undone by the switchover. */
-function refusalInPause(
+/** In the pause of a switchover the standby site may already have its final copy, so the change would be undone. */
+function refusalBySite(
   { app }: Place,
-  { changesMessages }: { readonly changesMessages?: true },
+  { changesMessages }: Pick<AnyAction, 'changesMessages'>,
 ): Outcome<never> | undefined {
-  const isRefused = changesMessages === true && app.metadata.sites.switchover?.phase === 'paused'
-  return isRefused
-    ? unavailable('the cluster is switching over to its other site: try again when it has finished')
-    : undefined
+  if (changesMessages === undefined) return undefined
+  const text = siteRefusal({ metadata: app.metadata, isStandby: app.isStandby && changesMessages === true })
+  return text === undefined ? undefined : unavailable(text)
 }
 
 async function forward<Output>(
@@ -157,8 +157,13 @@ export function knownVhosts({ app }: Place, vhosts: readonly VhostName[]): Outco
   return vhost === undefined ? ok(vhosts) : fail({ kind: 'noSuchVhost', vhost })
 }
 
-export function memberNamed({ app }: Place, name: string): MemberRecord | undefined {
-  return [...app.metadata.members()].find((member) => member.name === name)
+/** The members of the primary site, and this node if it is a standby. Only the standby status lists both sites. */
+export function visibleMembers({ app, node }: Place): readonly MemberRecord[] {
+  return [...app.metadata.allMembers()].filter(({ id, isStandby }) => !isStandby || id === node.id)
+}
+
+export function memberNamed(place: Place, name: string): MemberRecord | undefined {
+  return visibleMembers(place).find((member) => member.name === name)
 }
 
 /** Undefined unless that node can run an action now. */

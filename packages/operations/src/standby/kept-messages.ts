@@ -84,7 +84,7 @@ export const republishKeptMessages = defineAction({
   summary: 'Republish kept messages to the ends of their queues and streams',
   input: DECISION.extend({ wait: z.boolean().default(false) }),
   permission: { tag: 'administrator' },
-  changesMessages: true,
+  changesMessages: 'fromEitherSite',
   async run(context, input): Promise<Outcome<KeptDecision>> {
     const { savedMessages } = context.app
     const { dry_run: isDryRun, wait } = input

@@ -49,6 +49,9 @@ export const listStreamGroups = defineAction({
   async run(context, { vhost, stream, group }) {
     const { app, user } = context
     if (stream !== undefined && vhost === undefined) return refusal('invalid', '"stream" needs "vhost"')
+    if (app.isStandby)
+      return refusal('conflict', 'a standby node cannot list consumer groups: use a node of the primary site')
+
     const streams =
       stream !== undefined && vhost !== undefined
         ? streamsNamed(context, vhost, stream)

@@ -229,7 +229,7 @@ export class CopyRegistry {
     }
     switch (question.kind) {
       case 'copies':
-        respond(ok(pageOf(this.#own(question), question.after)))
+        respond(ok(pageOf(this.ownCopies(question), question.after)))
         break
       case 'decide':
         this.#decide(question.ids, question.decision).then(
@@ -251,7 +251,7 @@ export class CopyRegistry {
   }
 
   /** The copies of the sources, and the records of those that are gone. */
-  #own({ vhost, queue, uid }: CopyFilter): readonly SavedCopy[] {
+  ownCopies({ vhost, queue, uid }: CopyFilter): readonly SavedCopy[] {
     const copies = new Map(this.#local(uid).map((copy) => [copy.id, this.describe(copy)]))
     const isAbsenceProof = !this.#sources.some(({ hasUnreadable }) => hasUnreadable)
     for (const record of this.#decisions.records.values()) {

@@ -70,6 +70,12 @@ export class SavedMessages {
     return ok(this.#listOf(await registry.gather({ vhost, queue })))
   }
 
+  /** The messages in this node's files that wait for an operator. Former replicas of one queue can have the same ones. */
+  keptCount(): number {
+    const kept = this.#options.registry.ownCopies({}).filter(({ state, isResolved }) => state === 'kept' && !isResolved)
+    return kept.reduce((sum, { messages }) => sum + messages, 0)
+  }
+
   /**
    * Resolves once the nodes have stored the decision, with the affected messages in their former state. Republishing then
    * continues in the background, also after restarts, until `list` reports that it has finished. The decision does not

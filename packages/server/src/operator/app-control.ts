@@ -68,6 +68,7 @@ export class RunningApp implements AppControl {
   readonly timers = BACKGROUND_TIMERS
   readonly taken = new TakenMessages(this.timers)
   stopWaits = 0
+  sitesChangedAtMs = Date.now()
   readonly #application: Application
   readonly #self: NodeId
   /** When each peer became unreachable, if that was during this run. In milliseconds since 1970, for display only. */
@@ -94,6 +95,9 @@ export class RunningApp implements AppControl {
     application.metadata.onReachable((node, isReachable) => {
       if (isReachable) this.#unreachableSinceMs.delete(node)
       else if (!this.#unreachableSinceMs.has(node)) this.#unreachableSinceMs.set(node, Date.now())
+    })
+    application.metadata.onEvents((events) => {
+      if (events.some(({ kind }) => kind === 'sitesChanged')) this.sitesChangedAtMs = Date.now()
     })
     answerPeers(application.metadata, CTL_REQUEST, (query, answer) => {
       // Answering the query and encoding a very large answer may both throw.

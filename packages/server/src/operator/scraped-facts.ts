@@ -7,11 +7,17 @@ import type { Broker } from '@warren/session'
 
 export async function scrapedFacts(
   broker: Broker,
-  { self, members, term, commitIndex, appliedIndex, lastIndex, snapshotIndex, commitLatencyMs }: ClusterStatus,
+  status: ClusterStatus,
   spans: ScrapedFacts['spans'],
 ): Promise<ScrapedFacts> {
   const { deadLettered, dropped, damaged, waits } = broker.directory.counts
-  const others = members.filter(({ record }) => record.id !== self)
+  const { self, members, standbyMembers, term, commitIndex, appliedIndex, lastIndex, snapshotIndex, commitLatencyMs } =
+    status
+
+  // Only the own site counts, so that a broken link between the sites does not report healthy nodes as unreachable.
+  const isStandby = standbyMembers.some(({ record }) => record.id === self)
+  const others = (isStandby ? standbyMembers : members).filter(({ record }) => record.id !== self)
+
   const connections = connectionSums(broker)
   await nextSlice()
   const channels = channelSums(broker)

@@ -114,6 +114,11 @@ function Alarms(): JSX.Element {
           The vhost / cannot be shown or changed until the proxy forwards URLs unchanged.
         </Notice>
       ) : null}
+      {isStandby.value ? (
+        <Notice tone="fair" title="This node belongs to the standby site, and serves no clients.">
+          Queues and connections are those of the primary site. Publish, get and move messages there.
+        </Notice>
+      ) : null}
       {hasNoVhost.value ? (
         <Notice tone="fair" title="You have no access to any virtual host.">
           Ask an administrator for permissions.
@@ -166,6 +171,7 @@ function BlockingAlarms({ alarms: blocking }: { readonly alarms: readonly Alarm[
 }
 
 const hasNoVhost = signal(false)
+const isStandby = signal(false)
 
 /** Checked once, after the vhosts have loaded. */
 const hasDecodingProxy = signal(false)
@@ -178,10 +184,16 @@ async function checkProxy(): Promise<void> {
   )
 }
 
-const NODE_FIELDS = 'name,type,running,mem_alarm,disk_free_alarm,partitions'
+const NODE_FIELDS = 'name,type,running,mem_alarm,disk_free_alarm,partitions,standby'
+
+interface ClusterName {
+  readonly name: string
+  readonly colour?: string
+  readonly standby?: true
+}
 
 function useClusterState(): void {
-  const named = useLive<{ readonly name: string; readonly colour?: string }>('api/cluster-name', false).value
+  const named = useLive<ClusterName>('api/cluster-name', false).value
   const loadedPermissions = useVhostPermissions()
   const members = useLive<readonly Node[]>(isMonitor.value ? `api/nodes?columns=${NODE_FIELDS}` : undefined).value
   useEffect(() => {
@@ -198,6 +210,10 @@ function useClusterState(): void {
   useEffect(() => {
     nodes.value = members ?? []
   }, [members])
+  useEffect(() => {
+    // Only the list of nodes is refreshed, and so follows a promotion or a switchover.
+    isStandby.value = members?.some(({ standby }) => standby === true) ?? named?.standby === true
+  }, [members, named])
 }
 
 /** The user menu: refresh interval, time zone, theme and sign-out. */

@@ -11,6 +11,7 @@ import {
   planRestore,
   recordBackup,
   selectionOf,
+  siteRefusal,
 } from '@warren/operations'
 import type { ControlReply, DataChannel } from '@warren/rpc'
 import {
@@ -93,7 +94,7 @@ async function restore(context: AppContext): Promise<ControlReply> {
   const problem = filterProblem(filters)
   if (problem !== undefined) return badArgument(problem)
   const serving = app.servingBroker
-  if (serving === undefined) return refused('the node is paused by a network partition')
+  if (serving === undefined) return refused(siteRefusal(app) ?? 'the node is paused by a network partition')
   const showProgress = progressOf(context, isDryRun ? 'Checked' : 'Restored')
   let hasBegun = false
   let plan: PlannedRestore | undefined

@@ -26,6 +26,8 @@ export const MAINTENANCE_COMMANDS: ControlCommandTable = {
   check_if_any_zone_is_critical: { needs: 'running', arguments: 0, run: zonesReply },
 }
 
+/** The command succeeds, so that one upgrade script or stop hook works in both sites. */
+const NO_MAINTENANCE = done({ warnings: ['nothing was changed: a standby node has no clients and leads no queues'] })
 const NO_QUORUM = refused('time is up, no quorum + 1 online replicas came online for at least some quorum queues')
 
 /**
@@ -34,6 +36,8 @@ const NO_QUORUM = refused('time is up, no quorum + 1 online replicas came online
  */
 async function drain(context: AppContext): Promise<ControlReply> {
   const { app, log } = context
+  if (app.isStandby) return NO_MAINTENANCE
+
   await beforeDrain(context)
   const refusal = await mark(context, true)
   if (refusal !== undefined) return refusal
@@ -52,6 +56,8 @@ async function drain(context: AppContext): Promise<ControlReply> {
 
 /** Has no effect on a node that is not in maintenance. */
 async function revive(context: AppContext): Promise<ControlReply> {
+  if (context.app.isStandby) return NO_MAINTENANCE
+
   const refusal = await mark(context, false)
   if (refusal !== undefined) return refusal
   const opened = await context.app.openToClients()

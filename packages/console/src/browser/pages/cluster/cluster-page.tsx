@@ -27,6 +27,7 @@ import {
 } from './cluster-text.ts'
 import { FailureDomainTable } from './failure-domains.tsx'
 import { NodeTable } from './nodes.tsx'
+import { StandbySite } from './standby-site.tsx'
 
 function NameForm(): JSX.Element {
   const [name, setName] = useState(clusterName.value)
@@ -131,6 +132,7 @@ export function ClusterPage(): JSX.Element {
       ) : (
         <Members facts={facts} />
       )}
+      {facts?.standby === undefined ? null : <StandbySite facts={facts.standby} />}
       <Section title="Resources">
         <NodeTable />
       </Section>

@@ -22,6 +22,8 @@ function limitText(perSecond: number): string {
   return `${Number((perSecond * seconds).toPrecision(6))}/${unit}`
 }
 
+const causeText = (obstacle: unknown): string => (typeof obstacle === 'string' ? `Cause: ${obstacle}. ` : '')
+
 const HEALTHY = 'healthy'
 const ROUND_TRIP = ' With a prefetch of 1, every message waits for a network round trip. Increase the prefetch.'
 
@@ -212,6 +214,25 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   node_down: ({ maintenance }) => ({
     title: maintenance === true ? 'stopped for maintenance' : 'node is down',
     advice: 'Start the node. Queues without a replica on another node are unavailable until then.',
+  }),
+  standby_lagging: ({ lag_seconds: seconds, obstacle }) => ({
+    title: `the standby site is ${durationText(number(seconds) * 1000)} behind`,
+    advice: `${causeText(obstacle)}A promotion now would lose the messages that were confirmed in that time.`,
+  }),
+  standby_incomplete: ({ obstacle }) => ({
+    title: 'the standby site has no complete copy yet',
+    advice: `${causeText(obstacle)}A promotion now could lose any message.`,
+  }),
+  switchover_stuck: ({ phase, obstacle }) => ({
+    title: 'the switchover has made no progress for five minutes',
+    advice:
+      phase === 'moving_votes'
+        ? 'Start the nodes of both sites, so that the metadata votes can move to the new primary site.'
+        : `${causeText(obstacle)}Remove the cause, or run “ctl switchover --cancel”.`,
+  }),
+  kept_messages: ({ messages }) => ({
+    title: `keeps ${counted(number(messages), 'confirmed message')} that the promoted site never received`,
+    advice: 'Run “ctl list_kept_messages”, and republish or discard them.',
   }),
   no_quorum: ({ advice }) => ({
     title: 'no metadata quorum: declarations and other changes will fail',
