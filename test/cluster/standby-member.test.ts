@@ -21,6 +21,7 @@ test('a standby node joins, and answers ctl and HTTP after a restart without the
   const joined = await joining.mustCtl('join_cluster', `${primary.name}:${primary.options.clusterPort}`)
   expect(joined).toContain('joined as a standby node')
   expect(await accepts(joining.options.amqpPort), 'the AMQP port').toBe(false)
+  await expect.poll(() => joining.logTail(50)).toContain('Server startup complete; this standby node serves no clients')
   expect(await joining.control('add_vhost', ['orders']), 'a change through the standby').toBeDefined()
 
   await primary.mustCtl('rotate_cookie')

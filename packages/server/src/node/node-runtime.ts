@@ -306,7 +306,7 @@ export class NodeRuntime implements NodeControl {
       const { clientListeners, metadata } = running.application
       this.#options.loopMonitor.recordStalls(this.scheduler.usage) // The stalls of a start delay no client.
       log.info('application started', { node: this.name, ...clientListeners.ports })
-      if (pending === undefined) logStartupComplete(log, this.snapshot().listeners)
+      if (pending === undefined) logStartupComplete(log, this.snapshot().listeners, control.isStandby)
       else void this.#serveWhenFormed(running, pending)
       this.#events.emit(RUNNING)
       takeOwnName(metadata, this.name, log)
@@ -335,7 +335,7 @@ export class NodeRuntime implements NodeControl {
       }
       if (signal.aborted) return
       log.info('accepting client connections', state.application.clientListeners.ports)
-      logStartupComplete(log, this.snapshot().listeners)
+      logStartupComplete(log, this.snapshot().listeners, state.control.isStandby)
     } catch (error) {
       if (signal.aborted) return
       log.error('the start could not be completed: stopping the node', { reason: errorWithAdvice(error) })

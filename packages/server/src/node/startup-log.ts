@@ -4,11 +4,11 @@ import type { ListenerSnapshot } from '@warren/operations'
 
 const LISTENER_KINDS: Readonly<Record<string, string>> = { amqp: 'TCP', 'amqp/ssl': 'TLS (SSL)' }
 
-/** Call once the node accepts clients. */
-export function logStartupComplete(log: Log, listeners: readonly ListenerSnapshot[]): void {
+/** Call once the node accepts clients, or has started as a standby node. */
+export function logStartupComplete(log: Log, listeners: readonly ListenerSnapshot[], isStandby: boolean): void {
   for (const { protocol, interface: host, port } of listeners) {
     const kind = LISTENER_KINDS[protocol]
     if (kind !== undefined) log.info(`started ${kind} listener on ${host}:${port}`)
   }
-  log.info('Server startup complete; accepting clients')
+  log.info(`Server startup complete; ${isStandby ? 'this standby node serves no clients' : 'accepting clients'}`)
 }
