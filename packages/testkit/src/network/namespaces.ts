@@ -18,6 +18,8 @@ const NODES_MAX = 9
 const CLUSTER_NET = '198.18'
 const CLIENT_NET = '198.19'
 const IP_MS = 20_000
+/** The relay's address for a node ends with the node's number plus this. */
+const RELAYED = 100
 
 /** Returns why namespaces cannot be created on this machine, or undefined if they can. */
 export function namespacesRefusal(): string | undefined {
@@ -39,6 +41,12 @@ export function namespacesRefusal(): string | undefined {
 export function skipWithoutNamespaces(context: { skip(condition: boolean, note?: string): void }): void {
   const refusal = namespacesRefusal()
   context.skip(refusal !== undefined, refusal)
+}
+
+/** A connection to the address `listen` is meant for the address `target`. */
+export interface RelayRoute {
+  readonly listen: string
+  readonly target: string
 }
 
 export class Namespaces {
@@ -81,8 +89,8 @@ export class Namespaces {
     return `${CLIENT_NET}.${this.#third}.${number}`
   }
 
-  /** The prefix of a command that is to run in namespace `number`. */
-  launcher(number: number): readonly string[] {
+  /** The prefix of a command that is to run in namespace `number`, or beside the bridge that links the nodes. */
+  launcher(number: number | 'hub'): readonly string[] {
     return ['ip', 'netns', 'exec', this.#namespace(number)]
   }
 
@@ -98,6 +106,22 @@ export class Namespaces {
         return ip(this.#namespace(from), lines)
       }),
     )
+  }
+
+  /**
+   * Resolves the host names in these (from, to) directions to addresses of the hub, where the caller starts a relay.
+   * `setLoss` does not affect relayed connections.
+   */
+  async routeThroughHub(isRelayed: (from: number, to: number) => boolean): Promise<readonly RelayRoute[]> {
+    const routes = this.#numbers().map((number) => ({
+      listen: this.#clusterAddress(RELAYED + number),
+      target: this.#clusterAddress(number),
+    }))
+    const addresses = routes.map(({ listen }) => `address add ${listen}/24 dev cluster`)
+    await ip(this.#namespace('hub'), addresses)
+
+    for (const from of this.#numbers()) this.#writeHosts(from, (to) => isRelayed(from, to))
+    return routes
   }
 
   /** Connects or disconnects a node's cluster link. A disconnected node cannot even send a RST. */
@@ -149,10 +173,11 @@ export class Namespaces {
     await this.setLoss(() => false)
   }
 
-  #writeHosts(number: number): void {
+  #writeHosts(number: number, isRelayed: (to: number) => boolean = () => false): void {
     const folder = join(HOSTS_FOLDER, this.#namespace(number))
     mkdirSync(folder, { recursive: true })
-    const lines = this.#numbers().map((other) => `${this.#clusterAddress(other)} ${this.hostName(other)}`)
+    const addressOf = (to: number): string => this.#clusterAddress(isRelayed(to) ? RELAYED + to : to)
+    const lines = this.#numbers().map((other) => `${addressOf(other)} ${this.hostName(other)}`)
     // Erlang's tools resolve this machine's own name.
     writeFileSync(join(folder, 'hosts'), [`127.0.0.1 localhost ${hostname()}`, ...lines, ''].join('\n'))
   }

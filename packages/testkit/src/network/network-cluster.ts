@@ -1,8 +1,11 @@
 // A cluster of real processes, each in a network namespace of its own, whose links can be cut one direction at a time.
-import { writeFileSync } from 'node:fs'
+import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Authority } from '../certificates/index.ts'
 import { LocalNode, type LocalNodeOptions, until } from '../nodes/index.ts'
 import type { Cut } from './cut.ts'
+import { startDelayRelay } from './delay-relay.ts'
+import type { Namespaces } from './namespaces.ts'
 import { NetworkedNodes, type NodePlace } from './networked-nodes.ts'
 
 /** Each node has its own network, so all use the default ports. */
@@ -24,36 +27,42 @@ interface NetworkClusterOptions {
   readonly siteOf?: (number: number) => string | undefined
   /** Further flags for one node. */
   readonly flagsOf?: (number: number) => readonly string[]
+  /** Further lines of one node's configuration file. */
+  readonly settingsOf?: (number: number, namespaces: Namespaces) => readonly string[]
+  /** Only so many nodes form the cluster, and the others run alone. The default is all. */
+  readonly joinedCount?: number
+  /** Enables TLS between the nodes. */
+  readonly hasTls?: boolean
+  /** The round-trip time between nodes with different values of `siteOf`. Such links cannot be cut. */
+  readonly siteRoundTripMs?: number
 }
 
 export class NetworkCluster {
   readonly #networked: NetworkedNodes<LocalNode>
+  readonly #joinedCount: number
 
-  private constructor(networked: NetworkedNodes<LocalNode>) {
+  private constructor(networked: NetworkedNodes<LocalNode>, joinedCount: number) {
     this.#networked = networked
+    this.#joinedCount = joinedCount
   }
 
   /** Nodes `rabbit@warren1` .. `rabbit@warrenN`, all disc nodes of one cluster, running. */
-  static async start({
-    count,
-    settings = [],
-    flags = [],
-    flagsOf,
-    siteOf,
-    ports,
-  }: NetworkClusterOptions): Promise<NetworkCluster> {
-    const networked = await NetworkedNodes.make(count, (number, place) =>
-      localNode(number, place, [...flags, ...(flagsOf?.(number) ?? [])], ports, siteOf?.(number)),
-    )
-    const { folder, nodes } = networked
-    const cluster = new NetworkCluster(networked)
+  static async start(options: NetworkClusterOptions): Promise<NetworkCluster> {
+    const { count, joinedCount = count, siteOf, siteRoundTripMs } = options
+    const networked = await NetworkedNodes.make(count, (number, place) => localNode(number, place, options))
+    const { folder, namespaces, nodes } = networked
+    const cluster = new NetworkCluster(networked, joinedCount)
     await networked.started(async () => {
       writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-      // Clients do not connect over the nodes' loopback interfaces.
-      writeFileSync(join(folder, 'warren.conf'), ['loopback_users = none', ...settings, ''].join('\n'))
+      if (options.hasTls === true) issueCertificates(networked)
+      if (siteRoundTripMs !== undefined) {
+        const routes = await namespaces.routeThroughHub((from, to) => siteOf?.(from) !== siteOf?.(to))
+        await startDelayRelay(namespaces.launcher('hub'), { routes, port: CLUSTER_PORT, roundTripMs: siteRoundTripMs })
+      }
+
       for (const each of nodes) each.start()
       await Promise.all(nodes.map((each) => each.ready()))
-      for (const each of nodes.slice(1)) await cluster.#join(each)
+      for (const each of nodes.slice(1, joinedCount)) await cluster.#join(each)
       await cluster.allRunning()
     })
     return cluster
@@ -112,34 +121,56 @@ export class NetworkCluster {
   }
 
   async #areAllRunning(): Promise<boolean> {
-    const answers = await Promise.all(this.nodes.map((node) => node.control('cluster_status', [])))
+    const joined = this.nodes.slice(0, this.#joinedCount)
+    const answers = await Promise.all(joined.map((node) => node.control('cluster_status', [])))
     return answers.every((answer) => {
       const { running_nodes: running = [] } = (answer?.value ?? {}) as { running_nodes?: readonly string[] }
-      const primary = this.nodes.find(({ name }) => name === running[0])
-      const primaries = this.nodes.filter(({ options }) => options.site === primary?.options.site)
+      const primary = joined.find(({ name }) => name === running[0])
+      const primaries = joined.filter(({ options }) => options.site === primary?.options.site)
       return primary !== undefined && running.length === primaries.length
     })
   }
 }
 
-function localNode(
-  number: number,
-  { namespaces, folder }: NodePlace,
-  flags: readonly string[],
-  ports: LocalNodeOptions['ports'] = {},
-  site?: string,
-): LocalNode {
-  const name = `rabbit@${namespaces.hostName(number)}`
+/** Also writes the node's configuration file. */
+function localNode(number: number, { namespaces, folder }: NodePlace, options: NetworkClusterOptions): LocalNode {
+  const { settings = [], settingsOf, flags = [], flagsOf, ports = {}, siteOf, hasTls } = options
+  const host = namespaces.hostName(number)
+  const name = `rabbit@${host}`
+
+  // Clients do not connect over the nodes' loopback interfaces.
+  const lines = ['loopback_users = none', ...settings, ...(settingsOf?.(number, namespaces) ?? []), '']
+  const configFile = join(folder, `${host}.conf`)
+  writeFileSync(configFile, lines.join('\n'))
+
+  const pem = (file: string): string => join(folder, `${file}.pem`)
+  const tls = { caCertFile: pem('ca'), certFile: pem(host), keyFile: pem(`${host}-key`), checksHost: true }
   return new LocalNode({
     name,
-    folder: join(folder, name),
+    // Nodes with the same parent folder would find each other on their loopback addresses, as on one machine.
+    folder: join(folder, host, name),
     cookieFile: join(folder, 'cookie'),
     amqpPort: AMQP_PORT,
     clusterPort: CLUSTER_PORT,
     ports,
-    site,
-    flags: ['--config', join(folder, 'warren.conf'), ...flags],
+    site: siteOf?.(number),
+    flags: ['--config', configFile, ...flags, ...(flagsOf?.(number) ?? [])],
     address: namespaces.clientAddress(number),
     launcher: namespaces.launcher(number),
+    ...(hasTls === true ? { tls } : {}),
   })
+}
+
+/** Writes `ca.pem`, and `HOST.pem` and `HOST-key.pem` for each node. */
+function issueCertificates({ namespaces, folder }: NodePlace): void {
+  const authority = new Authority()
+  try {
+    for (let number = 1; number <= namespaces.count; number += 1) {
+      const host = namespaces.hostName(number)
+      authority.issue(host, { alternativeNames: `DNS:${host},IP:${namespaces.clientAddress(number)}` })
+    }
+    cpSync(authority.folder, folder, { recursive: true })
+  } finally {
+    authority.remove()
+  }
 }
