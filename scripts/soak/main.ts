@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { runAwkwardInputs } from '@warren/testkit/awkward'
 import { chaos } from '@warren/testkit/chaos'
 import { runDrill } from '@warren/testkit/drill'
-import { heapFlags } from '@warren/testkit/nodes'
+import { heapFlags, useBundle } from '@warren/testkit/nodes'
+import { runStandbyDrill } from '@warren/testkit/standby'
 import { moveQueues, pagedKills } from '@warren/testkit/workloads'
 import { cutZones } from '@warren/testkit/zones'
 import { stop, wholeNumber } from '../command-line.ts'
@@ -101,6 +102,19 @@ const RUNS: Readonly<Record<string, Run>> = {
       exitOnSignals()
       const { confirmed, seconds } = await runDrill(log)
       log(`drill passed in ${seconds} s: ${confirmed} messages confirmed, none lost`)
+    },
+  },
+  standby: {
+    syntax: '',
+    purpose: "a site is lost, promoted and switched back under load, by the manual's commands (Linux, root)",
+    async start() {
+      exitOnSignals()
+      useBundle() // The drill starts ctl dozens of times.
+      const { confirmed, republished, seconds } = await runStandbyDrill(log)
+      log(
+        `standby drill passed in ${seconds} s: ${confirmed} messages confirmed, ${republished} republished, none lost`,
+      )
+      process.exit() // The stream client keeps the timers of its lost connections.
     },
   },
   jepsen: program('scripts/jepsen/main.ts', 'the Jepsen queue workload (Linux, root)'),

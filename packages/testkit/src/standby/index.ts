@@ -1,0 +1,2 @@
+export * from './standby-drill.ts'
+export * from './standby-status.ts'
