@@ -22,6 +22,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   transactional: ['./features/transactional.ts', 'transactions per second, and the memory of pending ones'],
   backup: ['./features/backup.ts', 'time, confirm latency and memory of a backup under load, and its restore'],
   scale: ['./scale/main.ts', 'leader changes with many queues, and with a large backlog'],
+  standby: ['./standby/main.ts', 'the cost, lag, catch-up and promotion of a standby site (Linux, root)'],
 }
 
 /** Installed nodes run from the bundle, which starts faster and takes less memory than the sources. */
@@ -35,6 +36,7 @@ const AS_INSTALLED = [
   'scale',
   'protocols',
   'sizing',
+  'standby',
 ]
 
 const [first] = process.argv.slice(2)
