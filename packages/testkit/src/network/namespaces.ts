@@ -8,6 +8,7 @@ import { execFile, execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
+import type { RelayRoute } from '../relay/index.ts'
 
 const HOSTS_FOLDER = '/etc/netns'
 const PREFIX = 'warren-'
@@ -41,12 +42,6 @@ export function namespacesRefusal(): string | undefined {
 export function skipWithoutNamespaces(context: { skip(condition: boolean, note?: string): void }): void {
   const refusal = namespacesRefusal()
   context.skip(refusal !== undefined, refusal)
-}
-
-/** A connection to the address `listen` is meant for the address `target`. */
-export interface RelayRoute {
-  readonly listen: string
-  readonly target: string
 }
 
 export class Namespaces {

@@ -5,10 +5,15 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
-import type { RelayRoute } from './namespaces.ts'
 
 /** Linux's default limit for a socket's send buffer, which bounds the bytes that a sender has in flight. */
 const WINDOW_BYTES = 4 * 1024 * 1024
+
+/** A connection to the address `listen` is meant for the address `target`. */
+export interface RelayRoute {
+  readonly listen: string
+  readonly target: string
+}
 
 interface RelayOptions {
   readonly routes: readonly RelayRoute[]
