@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { open } from '@warren/testkit/clients'
 import { type LocalNode, nodeNumber, runPerf, until } from '@warren/testkit/nodes'
 import { standbyCatchesUp } from '@warren/testkit/standby'
+import type { ConfirmChannel } from 'amqplib'
 import { confirmedLoad, cpuMeter, type SitesOptions, startSites, verdict, WAIT_MS } from './sites.ts'
 
 const SECONDS_MAX = 15
@@ -44,8 +45,8 @@ export async function measurePromotion(options: PromotionOptions): Promise<void>
   await probe(node, queues)
   print('all queues have confirmed and delivered')
 
-  // Each probe adds one message and removes one.
-  const hasAll = async (): Promise<boolean> => (await messageCount(node)) === options.messages
+  // Each probe removes one message, and adds one or, after a nack, possibly more.
+  const hasAll = async (): Promise<boolean> => (await messageCount(node)) >= options.messages
   await until('the new site has every message', hasAll, WAIT_MS)
 }
 
@@ -69,8 +70,7 @@ async function probe(node: LocalNode, queues: readonly string[]): Promise<void> 
   const probeShare = async (index: number): Promise<void> => {
     const channel = await connection.createConfirmChannel()
     const share = shareOf(queues, index, CHANNELS)
-    for (const queue of share) channel.sendToQueue(queue, Buffer.from('probe'), { persistent: true })
-    await channel.waitForConfirms()
+    await Promise.all(share.map((queue) => publishUntilConfirmed(channel, queue)))
 
     for (const queue of share) {
       const message = await channel.get(queue)
@@ -81,6 +81,15 @@ async function probe(node: LocalNode, queues: readonly string[]): Promise<void> 
   }
   await Promise.all(Array.from({ length: CHANNELS }, (_, index) => probeShare(index)))
   await connection.close()
+}
+
+/** A queue rejects publishes while its new leader is still starting. */
+function publishUntilConfirmed(channel: ConfirmChannel, queue: string): Promise<void> {
+  const isConfirmed = (): Promise<boolean> =>
+    new Promise((resolve) => {
+      channel.sendToQueue(queue, Buffer.from('probe'), { persistent: true }, (error) => resolve(error === null))
+    })
+  return until(`${queue} confirms a message`, isConfirmed, WAIT_MS)
 }
 
 async function messageCount(node: LocalNode): Promise<number> {
