@@ -4,7 +4,7 @@ import { promoteSite } from '@warren/server/lifecycle'
 import { expect, test } from 'vitest'
 import { AUTOHEAL_SETTINGS, DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { AmqpClient } from '../combined/amqp-client.ts'
-import { MqttLink, MqttSites, PUBACK, PUBLISH, SUBACK } from '../mqtt/mqtt-link.ts'
+import { MqttLink, MqttSites, PUBACK, PUBCOMP, PUBLISH, PUBREL, SUBACK } from '../mqtt/mqtt-link.ts'
 import { consumeMethod } from '../transactional/service-client.ts'
 import { World } from '../world/world.ts'
 
@@ -98,6 +98,7 @@ class Scenario {
     const messages = []
     const received = (type, flags, body) => {
       types.push(type)
+      if (type === PUBREL) link.acknowledge(PUBCOMP, body.readUInt16BE(0)) // SESSION-5
       if (type !== PUBLISH) return
       const topicEnd = 2 + body.readUInt16BE(0)
       const packetIdBytes = (flags & 6) === 0 ? 0 : 2
