@@ -185,28 +185,28 @@ groups:
           summary: 'A federation link is down, or keeps failing'
           runbook: packages/docs/alerts.md#brokerfederationlinkdown
       - alert: BrokerStandbyLagging
-        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="standby_lagging"}) > 0
+        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="standby_lagging", severity="warning"}) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: 'The standby site is more than a minute behind'
           runbook: packages/docs/alerts.md#brokerstandbylagging
       - alert: BrokerStandbyIncomplete
-        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="standby_incomplete"}) > 0
+        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="standby_incomplete", severity="warning"}) > 0
         for: 60m
         labels: { severity: warning }
         annotations:
           summary: 'The standby site has had no complete copy for an hour'
           runbook: packages/docs/alerts.md#brokerstandbyincomplete
       - alert: BrokerSwitchoverStuck
-        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="switchover_stuck"}) > 0
+        expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="switchover_stuck", severity="warning"}) > 0
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: 'A switchover between the sites is making no progress'
           runbook: packages/docs/alerts.md#brokerswitchoverstuck
       - alert: BrokerMessagesKept
-        expr: sum without(instance, pod, type, code, severity) (rabbitmq_node_findings{type="kept_messages"}) > 0
+        expr: sum without(instance, pod, type, code, severity) (rabbitmq_node_findings{type="kept_messages", severity="warning"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -297,7 +297,7 @@ export const ALERT_CASES: readonly AlertCase[] = [
     afterMinutes: 7,
     labels: CRITICAL,
     summary: 'The standby site is more than a minute behind',
-    silent: [ofCluster('standby_lagging', 'warning', '1x3 0x10')],
+    silent: [ofCluster('standby_lagging', 'warning', '1x3 0x10'), ofCluster('standby_lagging', 'muted', '1x10')],
   },
   {
     alert: 'BrokerStandbyIncomplete',
@@ -305,7 +305,7 @@ export const ALERT_CASES: readonly AlertCase[] = [
     afterMinutes: 62,
     labels: WARNING,
     summary: 'The standby site has had no complete copy for an hour',
-    silent: [ofCluster('standby_incomplete', 'warning', '1x58 0x10')],
+    silent: [ofCluster('standby_incomplete', 'warning', '1x58 0x10'), ofCluster('standby_incomplete', 'muted', '1x65')],
   },
   {
     alert: 'BrokerSwitchoverStuck',
@@ -313,7 +313,7 @@ export const ALERT_CASES: readonly AlertCase[] = [
     afterMinutes: 4,
     labels: CRITICAL,
     summary: 'A switchover between the sites is making no progress',
-    silent: [ofCluster('switchover_stuck', 'warning', '1x1 0x10')],
+    silent: [ofCluster('switchover_stuck', 'warning', '1x1 0x10'), ofCluster('switchover_stuck', 'muted', '1x7')],
   },
   {
     alert: 'BrokerMessagesKept',
@@ -321,7 +321,7 @@ export const ALERT_CASES: readonly AlertCase[] = [
     afterMinutes: 17,
     labels: WARNING,
     summary: 'Confirmed messages of the old site wait to be republished or discarded',
-    silent: [ofNode('kept_messages', 'warning', '1x13 0x10')],
+    silent: [ofNode('kept_messages', 'warning', '1x13 0x10'), ofNode('kept_messages', 'muted', '1x20')],
   },
   {
     alert: 'BrokerCertificateExpiring',

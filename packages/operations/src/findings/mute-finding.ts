@@ -6,7 +6,7 @@ import type { Place } from '../node/node-control.ts'
 import { defineAction, refusal } from '../registry/action.ts'
 import { MONITORING } from '../registry/entry-points.ts'
 import { VHOST } from '../registry/fields.ts'
-import { memberNamed, proposeAll } from '../registry/run-action.ts'
+import { proposeAll } from '../registry/run-action.ts'
 import { listFederationLinks, listShovels } from '../shovels/cluster-shovels.ts'
 import { seesObject } from './diagnosis.ts'
 import { type FindingType, findingCode } from './finding.ts'
@@ -36,9 +36,13 @@ const MUTABLE_TYPES = [
   'rate_limit_ignored',
   'shovel_down',
   'link_down',
+  'standby_lagging',
+  'standby_incomplete',
+  'switchover_stuck',
+  'kept_messages',
 ] as const
 
-type MuteSubject = 'queue' | 'node' | 'zone' | 'shovel' | 'federation link'
+type MuteSubject = 'queue' | 'node' | 'zone' | 'site' | 'shovel' | 'federation link'
 
 /** The other mutable findings are about queues. */
 const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
@@ -48,12 +52,16 @@ const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
   node_stalled: 'node',
   partition: 'node',
   no_zone: 'node',
+  kept_messages: 'node',
   zone_critical: 'zone',
+  standby_lagging: 'site',
+  standby_incomplete: 'site',
+  switchover_stuck: 'site',
 }
 
 const FINDING_ARGUMENTS = [
   { name: 'code', text: 'Type or code of the finding, as shown by list_findings' },
-  { name: 'name', text: 'Name of the queue, node, zone, shovel or federation link, as shown by list_findings' },
+  { name: 'name', text: 'Name of the queue, node, zone, site, shovel or federation link, as shown by list_findings' },
 ] as const
 
 export const muteFinding = defineAction({
@@ -61,7 +69,9 @@ export const muteFinding = defineAction({
   summary: 'Mute or unmute a finding',
   input: z.object({
     code: z.enum([...MUTABLE_TYPES.map(findingCode), ...MUTABLE_TYPES]).describe('The type or the code of the finding'),
-    name: z.string().describe('The name of the queue, node, zone, shovel or federation link that the finding is about'),
+    name: z
+      .string()
+      .describe('The name of the queue, node, zone, site, shovel or federation link that the finding is about'),
     vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, shovel or federation link'),
     muted: z.boolean(),
   }),
@@ -72,7 +82,7 @@ export const muteFinding = defineAction({
     // Nodes of every version look a mute up by its code.
     const code = findingCode(type)
     const subject = MUTE_SUBJECTS[type] ?? 'queue'
-    const hasVhost = subject !== 'node' && subject !== 'zone'
+    const hasVhost = subject !== 'node' && subject !== 'zone' && subject !== 'site'
     const seesSubject = user === undefined || subject === 'queue' || user.isMonitor
     const isVisible = seesSubject && (!hasVhost || seesObject({ vhost }, (one) => user?.seesVhost(one) ?? true))
     const object = await objectNamed(context, subject, { vhost, name })
@@ -125,7 +135,8 @@ async function objectNamed(
 ): Promise<{ readonly name: string } | undefined> {
   const { metadata } = place.app
   if (subject === 'queue') return metadata.queue(vhost, name as QueueName) // The name is only looked up.
-  if (subject === 'node') return memberNamed(place, name)
+  if (subject === 'node') return [...metadata.allMembers()].find((member) => member.name === name)
+  if (subject === 'site') return [...metadata.allMembers()].some(({ site }) => site === name) ? { name } : undefined
   if (subject === 'zone')
     return [...metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name) ? { name } : undefined
   const running = subject === 'shovel' ? await listShovels(place) : await listFederationLinks(place)
