@@ -1,5 +1,5 @@
 // The commands of packages/docs/standby-site.md in their order, with one real node in each site.
-import { freePort, LocalNode, startCluster, until } from '@warren/testkit/nodes'
+import { clusterStatus, freePort, LocalNode, startCluster, until } from '@warren/testkit/nodes'
 import { expect, onTestFinished, test } from 'vitest'
 
 const AUTHORIZATION = `Basic ${btoa('guest:guest')}`
@@ -72,6 +72,7 @@ test('an operator promotes the standby, republishes what the old site kept, and 
     expect.objectContaining({ type: 'node_down' }),
   )
   await expectUsableStandby(west)
+  expect((await clusterStatus(west.node)).running).toEqual([east.node.name])
   expect((await west.api('POST', 'standby/promotion', { force: true })).body.reason).toContain('still running')
   expect(await east.json('set_standby_vhosts', 'other', '--dry-run')).toMatchObject({ queues_uncovered: 1 })
   expect(await east.json('rebalance_standby')).toMatchObject({ outcome: 'changed', queues_moved: 0 })
@@ -82,6 +83,8 @@ test('an operator promotes the standby, republishes what the old site kept, and 
   west.node.start()
   await west.node.ready()
   await expectUsableStandby(west)
+  expect((await clusterStatus(west.node)).running, 'without the primary site').toEqual([])
+  expect((await west.api('GET', `healthchecks/node/${east.node.name}`)).body).toMatchObject({ status: 'failed' })
   expect(await west.node.mustCtl('promote_standby', '--dry-run')).toContain('nothing was changed')
   expect((await west.api('POST', 'standby/promotion', {})).status, 'without force').toBe(409)
   expect(await west.json('promote_standby', '--force')).toMatchObject({ outcome: 'promoted' })

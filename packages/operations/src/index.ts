@@ -43,6 +43,7 @@ export {
   membersOf,
   parseActionInput,
   runAction,
+  runningMembers,
   runningNodeNamed,
   runOnAllNodes,
   runOnNode,

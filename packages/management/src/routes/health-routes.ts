@@ -17,6 +17,7 @@ import {
   type NodeControl,
   PERIOD_UNITS,
   protocolName,
+  runningMembers,
   siteRefusal,
 } from '@warren/operations'
 import { adapterEndpoint, type Declared, perform, performAtPath } from '../endpoint/action-endpoint.ts'
@@ -203,7 +204,7 @@ function checkMetadata({ app }: Call): Reply {
 function checkNode(call: Call): Reply {
   const name = parameter(call, 'node')
   const member = existing(memberNamed(call, name))
-  if (member.running || member.id === call.node.id) return OK
+  if (member.id === call.node.id || runningMembers(call).some(({ id }) => id === member.id)) return OK
   throw failed({ reason: `node ${name} is not running` })
 }
 

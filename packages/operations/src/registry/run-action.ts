@@ -162,6 +162,18 @@ export function visibleMembers({ app, node }: Place): readonly MemberRecord[] {
   return [...app.metadata.allMembers()].filter(({ id, isStandby }) => !isStandby || id === node.id)
 }
 
+/**
+ * The running members of the primary site. Nobody is left to declare the nodes of a lost site down, so a standby node
+ * omits those that it cannot reach.
+ */
+export function runningMembers({ app }: Pick<Place, 'app'>): readonly MemberRecord[] {
+  const running = [...app.metadata.members()].filter((member) => member.running)
+  if (!app.isStandby) return running
+
+  const { reaches } = app.view()
+  return running.filter(({ name }) => reaches.includes(name))
+}
+
 export function memberNamed(place: Place, name: string): MemberRecord | undefined {
   return visibleMembers(place).find((member) => member.name === name)
 }

@@ -15,6 +15,7 @@ import {
   type NodeSnapshot,
   nextSlice,
   parseDefinitions,
+  runningMembers,
   runOnNode,
   runPromotion,
   snapshotsOf,
@@ -81,7 +82,7 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
   const { app } = context
   const stale = await catchUp(app)
   const members = [...app.metadata.members()]
-  const running = members.filter((member) => member.running)
+  const running = runningMembers(context)
   const warnings = [...stale, ...quorumLossWarnings(app.quorumAdvice)]
   const snapshots = await snapshotsOf(context, warnings)
   const report = await failureDomains(app.metadata)
@@ -162,9 +163,9 @@ function forgetRefused(refusal: ForgetError): Failure {
 }
 
 async function awaitOnlineNodes(context: AppContext): Promise<ControlReply> {
-  const { node, app, request } = context
+  const { node, request } = context
   const wanted = positiveArgument(request, 0)
-  const isReached = () => [...app.metadata.members()].filter(({ running }) => running).length >= wanted
+  const isReached = () => runningMembers(context).length >= wanted
   const text = `Error: timed out while waiting. Not enough nodes joined ${node.name}'s cluster.`
   return waitUntil(context, AWAIT_NODES_SECONDS, isReached, refused(text, EXIT_SOFTWARE))
 }
