@@ -156,10 +156,8 @@ export class FakeApp implements AppControl {
   }
   isStandby = false
   hasStandbyVoters = false
-  /** Tests of a standby site use real nodes. */
-  get standby(): never {
-    throw new Error('the fake application has no standby site')
-  }
+  /** A test of a standby site replaces it. */
+  standby = {} as AppControl['standby']
   sitesChangedAtMs = 0
   readonly savedMessages = { list: noneSaved, republish: noneSaved, discard: noneSaved, keptCount: () => 0 }
   isSuspended = false

@@ -2,7 +2,7 @@
 
 import { grouped } from '@warren/kernel'
 import type { AppControl } from '../node/node-control.ts'
-import { LAG_SECONDS_MAX, standbyFacts } from '../standby/standby-status.ts'
+import { isPrimarySiteUnreachable, LAG_SECONDS_MAX, standbyFacts } from '../standby/standby-status.ts'
 import { type Finding, findingOf } from './finding.ts'
 
 /** A phase of a switchover usually takes seconds. Only a copy of vhosts that were not covered can take this long. */
@@ -13,12 +13,14 @@ export function standbyFindings(app: AppControl): readonly Finding[] {
   const site = app.metadata.standbySite
   if (site === undefined) return []
 
-  const { lag_seconds, lag_bytes, confirmed_before, queues_behind, obstacle, switchover } = standbyFacts(app)
+  const facts = standbyFacts(app)
+  const { lag_seconds, lag_bytes, confirmed_before, queues_behind, obstacle, switchover } = facts
   const object = { kind: 'cluster', name: site } as const
   const found: Finding[] = []
   if (lag_seconds === null) {
     found.push(findingOf('standby_incomplete', object, { queues_behind, lag_bytes, obstacle }))
-  } else if (lag_seconds > LAG_SECONDS_MAX) {
+  } else if (lag_seconds > LAG_SECONDS_MAX || isPrimarySiteUnreachable(facts)) {
+    // No other finding tells the operator of a standby node that the primary site may be lost.
     found.push(findingOf('standby_lagging', object, { lag_seconds, lag_bytes, obstacle }, confirmed_before))
   }
 

@@ -38,7 +38,7 @@ export type StandbyFacts = {
   readonly lag_bytes: number
   /** The queues and streams that are being copied, or are catching up. */
   readonly queues_behind: number
-  /** Why the lag is not advancing. Null while it is. */
+  /** Why the standby site makes no progress. Null while it does. */
   readonly obstacle: string | null
   /** The phase of the switchover in progress. In `moving_votes` the new primary site already serves clients. */
   readonly switchover: 'copying' | 'paused' | 'moving_votes' | null
@@ -79,6 +79,11 @@ function nodesOf({ members }: StandbyStatus): readonly SiteNode[] {
   return nodes.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
+/** The primary site may then have confirmed any number of messages since its last report. */
+export function isPrimarySiteUnreachable({ is_standby: isStandby, nodes }: StandbyFacts): boolean {
+  return isStandby && !nodes.some(({ role, reachable }) => role === 'primary' && reachable)
+}
+
 /** The lines of `standby_status`, and of the section in `cluster_status`. */
 export function standbyLines(facts: StandbyFacts): readonly string[] {
   const { standby_site: standbySite, covered_vhosts: vhosts, obstacle, switchover, switchover_cancelled } = facts
@@ -87,13 +92,14 @@ export function standbyLines(facts: StandbyFacts): readonly string[] {
   const nodeLine = ({ name, site, role, reachable }: SiteNode): string =>
     `Node: ${name}, site: ${site}, role: ${role}, ${reachable ? 'reachable' : 'unreachable'}`
   const lag = facts.lag_seconds === null ? 'unknown until the first copy is complete' : `${facts.lag_seconds} seconds`
+  const bytes = isPrimarySiteUnreachable(facts) ? 'bytes unknown' : `${facts.lag_bytes} bytes`
   return [
     `Primary site: ${facts.primary_site}`,
     `Standby site: ${standbySite}`,
     `This node: ${facts.is_standby ? 'standby, serves no clients' : 'primary'}`,
     `Covered virtual hosts: ${vhosts === null ? 'all' : vhosts.join(', ') || '(none)'}`,
-    `Lag: ${lag}, ${facts.lag_bytes} bytes`,
-    ...(obstacle === null ? [] : [`Lag is not advancing: ${obstacle}`]),
+    `Lag: ${lag}, ${bytes}`,
+    ...(obstacle === null ? [] : [`Cause of the lag: ${obstacle}`]),
     ...(switchover === null ? [] : [`Switchover in progress: ${SWITCHOVER_PHASES[switchover]}`]),
     ...(switchover_cancelled === null ? [] : [`Last switchover was cancelled: ${switchover_cancelled}`]),
     ...facts.nodes.map(nodeLine),

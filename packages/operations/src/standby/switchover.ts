@@ -93,6 +93,10 @@ function refused(consequence: string, error: SwitchoverError): Outcome<never> {
 }
 
 async function cancelSwitchover({ app }: Place): Promise<Outcome<SwitchoverReport>> {
+  // The status shows a switchover in progress until the votes have moved, but the roles have already changed.
+  const isMovingVotes = app.metadata.sites.switchover === undefined && app.hasStandbyVoters
+  if (isMovingVotes) return refused('Nothing was cancelled', { kind: 'alreadyFinished' })
+
   const cancelled = await app.standby.cancelSwitchover()
   if (!cancelled.ok) return refused('Nothing was cancelled', cancelled.error)
 
