@@ -224,8 +224,9 @@ function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Colu
 
 type NodeSalvageReport = SalvageReport & { readonly node: string }
 
-/** Must match the reason that the node reports. */
+/** These must match the reasons that the node reports. */
 const NO_QUEUE = 'there is no such queue'
+const AS_CONFIGURED = 'as configured'
 
 const COLUMNS: readonly Column<NodeSalvageReport>[] = [
   {
@@ -246,6 +247,7 @@ function RepublishStatus({
   readonly salvaged: NodeSalvageReport
 }): JSX.Element {
   if (state === 'publishing') return <>In progress.</>
+  if (state === 'kept' && reason !== AS_CONFIGURED) return <Name text={`Manual: ${reason}.`} />
   if (state === 'kept') return <>Manual, because cluster_partition_handling.autoheal.salvage is set to keep.</>
   if (reason !== NO_QUEUE || queue === '')
     return (

@@ -53,6 +53,7 @@ export function StandbySite({ facts }: { readonly facts: StandbyFacts }): JSX.El
     obstacle,
     switchover,
   } = facts
+  const reachesPrimarySite = facts.nodes.some(({ role, reachable }) => role === 'primary' && reachable)
   return (
     <>
       <Section title="Standby site">
@@ -61,13 +62,13 @@ export function StandbySite({ facts }: { readonly facts: StandbyFacts }): JSX.El
             {PHASES[switchover]}
           </Notice>
         )}
-        {obstacle === null ? null : <Notice tone="fair" title={`The lag is not advancing: ${obstacle}.`} />}
+        {obstacle === null ? null : <Notice tone="fair" title={`Cause of the lag: ${obstacle}.`} />}
         <Facts
           facts={[
             ['Primary site', facts.primary_site],
             ['Standby site', facts.standby_site],
             ['Lag', seconds === null ? 'unknown until the first copy is complete' : `${seconds} s`],
-            ['Missing data', bytesText(facts.lag_bytes)],
+            ['Missing data', reachesPrimarySite ? bytesText(facts.lag_bytes) : 'unknown'],
             ['Complete up to', confirmedBefore === null ? null : <At key="time" ms={confirmedBefore} />],
             ['Covered virtual hosts', vhosts === null ? 'all' : vhosts.join(', ')],
             ['Last switchover cancelled', facts.switchover_cancelled],
