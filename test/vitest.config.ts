@@ -15,8 +15,8 @@ const MOCKING = globSync(UNIT, { cwd: root }).filter((file) =>
     readFileSync(join(root, file), 'latin1'),
   ),
 )
-/** These measure the heap, which would shrink when it frees what other test files have left. */
-const HEAP = ['packages/mqtt/src/heap-charges.test.ts']
+/** These measure the heap, whose size depends on what other test files have left in the process. */
+const HEAP = ['packages/mqtt/src/heap-charges.test.ts', 'packages/server/src/application/resource-monitor.test.ts']
 /** Exhaustive searches and large backlogs, which take ten seconds or more each. */
 const EXHAUSTIVE = [
   'packages/amqp/src/channel/delivering/failover.property.test.ts',
