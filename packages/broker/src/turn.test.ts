@@ -213,3 +213,41 @@ test('a publisher continues although some queue is interrupted in every round', 
   for (let step = 0; step < 20; step += 1) time.step()
   expect(done).toContain('publish')
 })
+
+/** Starts background work on `messages` in each of `queues`. Returns a function that counts the slices so far. */
+function startBackgroundWork(turn, queues, messages) {
+  let slices = 0
+  for (let queue = 0; queue < queues; queue += 1) {
+    let left = messages
+    turn.inBackground(messages, () => {
+      slices += 1
+      left -= turn.sliceMessages
+      return left > 0
+    })
+  }
+  return () => slices
+}
+
+test.each([
+  ['half a slice', 0.5, 4, 20],
+  ['three slices', 3, 2, 60],
+])('background work of %s in each of many queues is spread over turns (TURN-1)', (_, size, atOnce, total) => {
+  const { time, turn } = open()
+  const turnUnits = []
+  turn.scheduler.onTurnEnd = (units) => turnUnits.push(units)
+  const slices = startBackgroundWork(turn, 20, size * turn.sliceMessages)
+  expect(slices()).toBe(atOnce)
+
+  while (time.step());
+  expect(slices()).toBe(total)
+  expect(Math.max(...turnUnits)).toBeLessThanOrEqual(6 * SLICE_UNITS)
+})
+
+test('a stop does the deliveries that wait, but no background work', () => {
+  const { turn, done, member } = open()
+  const slices = startBackgroundWork(turn, 20, turn.sliceMessages)
+  turn.deliveriesDue(member('queue'))
+  turn.stop()
+  expect(done).toEqual(['queue'])
+  expect(slices()).toBe(2)
+})

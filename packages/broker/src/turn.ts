@@ -33,6 +33,8 @@ export const MARKED_OUTBOXES_MAX = 256
 
 /** Deliveries get as much of a turn as heavy input, so that consumers keep up with any number of publishers. */
 const DELIVERY_SLICES = 2
+/** Background work begins at once until it has taken this much of a turn. */
+const BACKGROUND_SLICES = 2
 
 export class Turn {
   /** The most messages that one slice of bulk work handles. The simulator lowers it. */
@@ -63,6 +65,10 @@ export class Turn {
   #inputs = 0
   #averageInputs = 0
   #round = 0
+  /** The units of background work since the scheduler's turn with that number began. */
+  #backgroundUnits = 0
+  #backgroundTurn = 0
+  #isStopped = false
 
   constructor(timers: Timers, scheduler: Scheduler = new Scheduler(timers)) {
     this.#timers = timers
@@ -137,6 +143,36 @@ export class Turn {
     if (!slice()) return
     this.scheduler.charge(this.scheduler.sliceUnits)
     this.deliveriesDue({ marked: false, flush: () => this.inSlices(slice) })
+  }
+
+  /**
+   * As `inSlices`, for work on that many `messages` that only changes the node's memory, and that nothing waits for. One
+   * command can cause such work in every queue, so even the first slice waits once the turn has had its share.
+   */
+  inBackground(messages: number, slice: () => boolean): void {
+    const { scheduler } = this
+    if (this.#backgroundTurn !== scheduler.turn) this.#backgroundUnits = 0
+    this.#backgroundTurn = scheduler.turn
+
+    let left = messages
+    const step = (): void => {
+      if (this.#isStopped) return
+      const handled = Math.min(left, this.sliceMessages)
+      const units = Math.floor((scheduler.sliceUnits * handled) / this.sliceMessages)
+      left -= handled
+      this.#backgroundUnits += units
+      scheduler.charge(units)
+      if (slice()) this.deliveriesDue({ marked: false, flush: step })
+    }
+
+    if (this.#backgroundUnits < BACKGROUND_SLICES * scheduler.sliceUnits) step()
+    else this.deliveriesDue({ marked: false, flush: step })
+  }
+
+  /** Does all marked work at once, except the background work, whose results would be discarded. */
+  stop(): void {
+    this.#isStopped = true
+    this.run(Number.POSITIVE_INFINITY)
   }
 
   /** Schedules a log write that may wait a few milliseconds for more appends. */

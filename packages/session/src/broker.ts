@@ -418,7 +418,7 @@ export class Broker {
       for (const extension of this.#extensions) extension.stop()
       this.transactions.close()
       this.commits.stop()
-      this.turn.run(Number.POSITIVE_INFINITY) // The queues write their settlements.
+      this.turn.stop() // The queues write their settlements.
       for (const unsubscribe of this.#subscriptions) unsubscribe()
       this.#context.streamConsumers.close()
       this.streamGroups.close()

@@ -26,10 +26,10 @@ export function recoveredFeed(recovered: RecoveredQueue): MessageFeed {
   return new MessageFeed(new RecoveredSource(recovered))
 }
 
-/** Releases one slice of the messages now, and one in each later turn. The caller has settled them in the log. */
+/** Releases the messages in the background. The caller has settled them in the log. */
 export function releaseInSlices(uid: QueueUid, messages: MessageFeed, messageLog: MessageLog, turn: Turn): void {
   const resumeCompaction = messageLog.pauseCompaction()
-  turn.inSlices(() => {
+  turn.inBackground(messages.size, () => {
     messages.pass(turn.sliceMessages, ({ positions }) => {
       for (const position of positions) messageLog.releaseFrom(uid, position as Position)
     })

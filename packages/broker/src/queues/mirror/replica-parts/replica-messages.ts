@@ -102,7 +102,7 @@ export class ReplicaMessages {
     const { turn } = this.#dependencies
     this.#load(ALL)
     this.#incoming = messages
-    turn.inSlices(() => this.#load(turn.sliceMessages))
+    turn.inBackground(messages.size, () => this.#load(turn.sliceMessages))
   }
 
   /** Hot. The leader sends this message. Releases a stale or damaged copy, which must not stand in for the new one. */
