@@ -93,7 +93,7 @@ async function saveQueues(
   await store.clear(prefixOf(history))
 
   const known = new Map(lostQueuesOf(history, metadata, self).map((queue) => [queue.uid, queue]))
-  const role = promotionRole(history, metadata)
+  const role = promotionRole(history, metadata, self)
   const promotedIndexes = role === undefined ? new Map<QueueUid, number>() : await promotedIndexesOf(options, history)
 
   // DECIDE-3. The leader of a commit's coordinator has the decision until every part is applied.
@@ -165,7 +165,7 @@ function planOf(
   promotedIndex: number | undefined,
 ): SalvagePlan {
   const isDeleted = lost === undefined && history.isComplete
-  const isPromoted = found !== undefined && !isDeleted && promotionRole(history, metadata) !== undefined
+  const isPromoted = found !== undefined && !isDeleted && promotionRole(history, metadata, self) !== undefined
   let plan = isPromoted
     ? planAfterPromotion(endOf(history, lost), found, promotedIndex, self)
     : planSalvage({ ...history, isThere }, lost, found, self)
@@ -198,7 +198,7 @@ function factsOf(
     limits: protectingLimits(history, lost, metadata),
     lost: endOf(history, lost),
     declaration: lost?.declaration,
-    promotion: promotionRole(history, metadata),
+    promotion: promotionRole(history, metadata, self),
     promotions: history.promotions,
   }
 }

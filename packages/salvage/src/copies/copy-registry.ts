@@ -125,6 +125,10 @@ export class CopyRegistry {
     return new CopyRegistry(options, await DecisionFile.open(options.disk, options.log))
   }
 
+  get self(): NodeId {
+    return this.#options.self
+  }
+
   add(source: CopySource): void {
     this.#sources.push(source)
   }

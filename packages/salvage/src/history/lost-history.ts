@@ -129,13 +129,22 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
  * The node's part in the forced promotions that only the winning history has. The saved messages of the `oldSite` may be
  * days old, and wait for an operator. A node of the `newSite` had a longer or other log than the promoted node, and
  * republishes its messages at once, because the promotion promises them.
+ *
+ * A standby member of the lost history can belong to the old site, if only one side has applied a switchover. So the node
+ * must also be in the promoted site. After a further change of the primary site that is unknown, and the operator decides.
  */
 export type PromotionRole = 'oldSite' | 'newSite'
 
-export function promotionRole(lost: LostSites, winner: Pick<Metadata, 'sites'>): PromotionRole | undefined {
+export function promotionRole(
+  lost: LostSites,
+  winner: Pick<Metadata, 'sites' | 'member'>,
+  self: NodeId,
+): PromotionRole | undefined {
   const missed = winner.sites.promotions - (lost.promotions ?? 0)
   if (missed <= 0) return undefined
-  return missed === 1 && lost.wasStandby === true ? 'newSite' : 'oldSite'
+
+  const isInPromotedSite = winner.sites.lastChange?.isPlanned === false && winner.member(self)?.isStandby === false
+  return missed === 1 && lost.wasStandby === true && isInPromotedSite ? 'newSite' : 'oldSite'
 }
 
 export interface QueueIdentity extends Pick<QueueRecord, 'uid' | 'vhost' | 'name'> {

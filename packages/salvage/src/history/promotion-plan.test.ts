@@ -44,6 +44,13 @@ function promote(replica, node = wren, lineage = 7) {
   return replica
 }
 
+function switchOver(replica) {
+  replica.do({ kind: 'beginSwitchover' })
+  const { begunAt } = replica.metadata.sites.switchover
+  for (const step of ['pause', 'finish']) replica.do({ kind: 'advanceSwitchover', begunAt, step })
+  return replica
+}
+
 async function remembered({ metadata }, self) {
   const disk = new MemoryDisk()
   await rememberHistory(disk, { self, lineage: metadata.lineage, incarnation: 1, metadata, partedOf: () => [] })
@@ -100,8 +107,8 @@ test('a standby node with a longer log keeps the shared messages, and saves and 
   const winner = history()
   winner.do({ kind: 'startLineage', lineage: 7, node: wren, forgotten: [], promotesSite: true })
   expect(await plan(longer, winner, undefined, wren)).toMatchObject({ keepFrom: 2 * EPOCH, dropFrom: 2 * EPOCH })
-  expect(promotionRole(await remembered(longer, wren), winner.metadata)).toBe('newSite')
-  expect(promotionRole(await remembered(longer, hare), winner.metadata)).toBe('oldSite')
+  expect(promotionRole(await remembered(longer, wren), winner.metadata, wren)).toBe('newSite')
+  expect(promotionRole(await remembered(longer, hare), winner.metadata, hare)).toBe('oldSite')
 })
 
 test('after two promotions, the second promoted index says nothing about the first lost history (PLAN-6)', async () => {
@@ -114,5 +121,14 @@ test('after two promotions, the second promoted index says nothing about the fir
   expect(ask(winner, 0)).toEqual([0])
   expect(ask(winner, 1)).toEqual([EPOCH + 10])
   expect(await plan(history(QUORUM), winner, undefined, mole)).toMatchObject({ keepFrom: 0, dropFrom: 2 * EPOCH })
-  expect(promotionRole(await remembered(history(), wren), winner.metadata)).toBe('oldSite')
+  expect(promotionRole(await remembered(history(), wren), winner.metadata, wren)).toBe('oldSite')
+})
+
+test('the old site stays the old site if only it has applied a switchover, also after the next switchover', async () => {
+  const lost = await remembered(switchOver(history()), hare)
+  expect(lost.wasStandby).toBe(true)
+
+  const winner = promote(history())
+  expect(promotionRole(lost, winner.metadata, hare)).toBe('oldSite')
+  expect(promotionRole(lost, switchOver(winner).metadata, hare), 'as a primary node again').toBe('oldSite')
 })

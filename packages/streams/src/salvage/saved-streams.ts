@@ -128,7 +128,8 @@ export class SavedStreams implements CopySource, RepublishGate {
   }
 
   #isOfOldSite({ stream: { sites } }: SavedSet): boolean {
-    return sites !== undefined && promotionRole(sites, this.#options.metadata.metadata) === 'oldSite'
+    const { metadata, registry } = this.#options
+    return sites !== undefined && promotionRole(sites, metadata.metadata, registry.self) === 'oldSite'
   }
 
   #isMissing({ stream }: SavedSet): boolean {

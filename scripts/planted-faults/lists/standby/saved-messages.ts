@@ -15,6 +15,9 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('saved', `${SALVAGE}/salvage-question.ts`, PLAN_TEST, {
     'trusts-the-index-of-another-promotion': ['sites.promotions === promotions + 1', 'true', 'PLAN-6'],
   }),
+  ...faultsIn('saved', `${SALVAGE}/history/lost-history.ts`, PLAN_TEST, {
+    'old-site-counts-as-promoted': [' && isInPromotedSite', '', 'SALVAGE-5'],
+  }),
   ...faultsIn('saved', 'packages/model/src/state/placement.ts', PLAN_TEST, {
     'forgets-the-epoch-of-the-promotion': ['isOldestNeeded ? changedAt + 1 : 0', '0'],
   }),
