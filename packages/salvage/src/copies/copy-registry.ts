@@ -293,7 +293,7 @@ export class CopyRegistry {
     const { timers, log } = this.#options
     if (this.#isStopped) return
     this.#pruneTimer = timers.after(PRUNE_INTERVAL_MS, () => {
-      this.#prune()
+      void this.#prune()
         .catch((error: unknown) => log.warn('salvage: cannot delete old decisions', { reason: errorMessage(error) }))
         .then(() => this.#pruneLater())
     })
