@@ -141,6 +141,15 @@ test('a large part is stored in chunks, and recovered whole', () => {
   expect(next.effects[1] === `100 ${body}`).toBe(true)
 })
 
+test('a promoted standby replica that has had the messages of a part only removes the consumed ones (DEFER-5)', () => {
+  const { queue, store, recall } = queueWithMessages()
+  store(partText(['a'], { acks: [5] }), { isWritten: true })
+  const next = queue.reopen()
+  next.held.add(5)
+  apply(recall(next)[0])
+  expect(next.effects).toEqual(['ack 5', 'flush'])
+})
+
 test('a head without all its chunks has ended, and chunks without a head are deleted', () => {
   const { node, queue, recall } = queueWithMessages()
   queue.note('transaction commit partial', JSON.stringify({ ...HEAD, chunks: 2, indexes: [5] }))

@@ -102,7 +102,7 @@ export class PreparedPart {
         return new PreparedPart(directory, queue, id, { ...head, chunks: 0, indexes: undefined })
       for (const key of keys) orphans.delete(key)
       const text = keys.map((key) => queue.notes.get(key)).join('')
-      return new PreparedPart(directory, queue, id, head, workOf(directory, queue, text))
+      return new PreparedPart(directory, queue, id, head, workOf(directory, queue, text, head.isWritten))
     })
     for (const key of orphans) queue.note(key, '')
     return parts
@@ -288,8 +288,9 @@ function chunkKeys(id: string, { chunks }: CommitHead): readonly string[] {
   return Array.from({ length: chunks }, (_, at) => `${NOTES.commitChunk}${id} ${at}`)
 }
 
-function workOf(directory: QueueDirectory, queue: CommitQueue, text: string): Work {
-  const part = JSON.parse(text) as Part // As `TwoPhaseCommit` wrote it.
+function workOf(directory: QueueDirectory, queue: CommitQueue, text: string, isWritten = false): Work {
+  const whole = JSON.parse(text) as Part // As `TwoPhaseCommit` wrote it.
+  const part = isWritten ? { ...whole, records: [] } : whole
   const demand: Demand = { count: 0, bodyBytes: 0, ...part.staged, isStaged: part.staged !== undefined }
   let hasTimedMessage = false
   readMessages(directory, part, (message) => {

@@ -102,6 +102,14 @@ export const STANDBY_REPLICA_FAULTS: readonly PlantedFault[] = [
     test: REPLICA_TEST,
   },
   {
+    name: 'standby-replica/lets-a-promotion-repeat-a-commit',
+    rules: ['DEFER-5'],
+    file: DEFERRED,
+    original: 'if (announcesMessages(note)) this',
+    faulty: 'if (false) this',
+    test: REPLICA_TEST,
+  },
+  {
     name: 'standby-replica/drops-protected-messages',
     rules: ['DEFER-4'],
     file: DEFERRED,

@@ -23,6 +23,18 @@ export interface CommitHead {
   readonly chunks: number
   /** While the part is applied: the index of each of its messages. */
   readonly indexes?: readonly LogIndex[] | undefined
+  /** Only from a standby replica: the queue has had the part's messages, although this head is older (DEFER-5). */
+  readonly isWritten?: true
+}
+
+/** Whether the note is the head of a part whose messages the leader writes next (PART-2). */
+export function announcesMessages([key, text]: Note): boolean {
+  return key.startsWith(NOTES.commitHead) && text.includes('"indexes":')
+}
+
+/** The text of a head with `isWritten`. */
+export function asWritten(text: string): string {
+  return JSON.stringify({ ...(JSON.parse(text) as CommitHead), isWritten: true }) // As `PreparedPart` wrote it.
 }
 
 export function commitHeads(

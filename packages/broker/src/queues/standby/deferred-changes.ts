@@ -8,6 +8,8 @@
  * settlements of stored messages, and one text for each note, so it is never larger than the replicas.
  * DEFER-4 Beyond the limit, a mark that can release nothing drops the settled messages that arrived after the last mark
  * that could. No released change depends on those messages. Everything that a restart has recovered is protected.
+ * DEFER-5 The messages of a commit's part apply at once, and the part's deletion later. So its deferred heads record that
+ * the messages were written, or a promotion would write them again. The mark that releases such a head follows them.
  */
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { type IndexRuns, SettleRanges } from '@warren/queue'
@@ -15,6 +17,7 @@ import type { MessageLog } from '@warren/storage'
 import type { Mark } from '../../standby/standby-source.ts'
 import type { Turn } from '../../turn.ts'
 import type { Replica } from '../mirror/replica.ts'
+import { announcesMessages, asWritten } from '../notes/commit-notes.ts'
 import type { Note } from '../notes/note-kinds.ts'
 import type { StandbyCopy } from './standby-copy.ts'
 
@@ -107,6 +110,7 @@ export class DeferredChanges {
   }
 
   note(from: NodeId, copy: StandbyCopy, note: Note): void {
+    if (announcesMessages(note)) this.#recordWritten(copy.uid, note[0])
     this.#setNote(this.#changesOf(copy, this.#lastBatchOf(from)), note)
   }
 
@@ -204,6 +208,14 @@ export class DeferredChanges {
     const isVoid = text === '' && !this.#mayExistBefore(changes, key)
     if (isVoid) changes.notes.delete(key)
     else changes.notes.set(key, text)
+  }
+
+  /** DEFER-5. A batch that is released already can reach the disk before the messages, so it stays as it is. */
+  #recordWritten(uid: QueueUid, key: string): void {
+    for (const { notes, batch } of this.#byQueue.get(uid) ?? []) {
+      const text = notes.get(key) ?? ''
+      if (text !== '' && !this.#released.includes(batch)) notes.set(key, asWritten(text))
+    }
   }
 
   #mayExistBefore(changes: Changes, key: string): boolean {

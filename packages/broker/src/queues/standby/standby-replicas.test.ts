@@ -34,6 +34,21 @@ describe('settlements and notes', () => {
     expect([cluster.copied(uid), cluster.copiedNotes(uid).get('floor x')]).toEqual([2, 'first'])
   })
 
+  test("record that a prepared part's messages have been written since (DEFER-5)", async () => {
+    const { cluster, uid, queue } = await withMessages(0)
+    const head = { attempt: 1, coordinator: uid, chunks: 1 }
+    for (const id of ['applied', 'aborted']) queue().note(`transaction commit ${id}`, JSON.stringify(head))
+    const { round } = cluster.ask()
+    queue().note('transaction commit applied', JSON.stringify({ ...head, indexes: [1] }))
+    for (const id of ['applied', 'aborted']) queue().note(`transaction commit ${id}`, '')
+    await cluster.mark({ mayRelease: true })
+    await cluster.mark({ mayRelease: true, releasedRound: round })
+
+    const copied = (id) => JSON.parse(cluster.copiedNotes(uid).get(`transaction commit ${id}`))
+    expect(copied('applied')).toEqual({ ...head, isWritten: true })
+    expect(copied('aborted')).toEqual(head)
+  })
+
   test('of a new session are deferred too, and replace the earlier ones (DEFER-2, STANDBYCOPY-1)', async () => {
     const { cluster, uid, queue } = await withMessages(3)
     queue().note('floor gone', 'x')
