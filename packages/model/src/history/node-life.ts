@@ -5,6 +5,11 @@
  */
 import type { Epoch } from '@warren/kernel'
 import type { EpochRecord, MemberRecord, QueueRecord } from '../schema/record.ts'
+import type { SiteChange } from '../schema/sites/site.ts'
+
+/** The last leader before a promotion may have given the standby replica nothing, so its predecessor stays too. */
+export const EPOCHS_BEFORE_PROMOTION = 2
+const NO_EPOCHS: readonly EpochRecord[] = []
 
 /**
  * True for a durable queue that neither has nor wants other replicas. It is down while its node is down, and starts a
@@ -29,11 +34,21 @@ export function isReplaceable({ durable, state }: QueueRecord): boolean {
   return !durable && state === 'down'
 }
 
+/**
+ * The epochs up to the one that a promotion began, which the old site needs to find the messages that only it had. Empty
+ * if the last site change was no promotion, or if the queue had no standby replica.
+ */
+export function epochsUpToPromotion({ epochs }: QueueRecord, change: SiteChange | undefined): readonly EpochRecord[] {
+  const promotedAt = change?.isPlanned === false ? epochs.findIndex(({ begunAt }) => begunAt === change.begunAt) : -1
+  return promotedAt > 0 ? epochs.slice(Math.max(0, promotedAt - EPOCHS_BEFORE_PROMOTION), promotedAt + 1) : NO_EPOCHS
+}
+
 interface NodeStart {
   /** The Raft index of its `nodeUp`. */
   readonly index: number
   /** The same index, combined with its lineage. */
   readonly begunAt: number
+  readonly siteChange: SiteChange | undefined
 }
 
 /** One period in which a node is up or down. It lasts until `next` is set. */
@@ -68,7 +83,9 @@ export class NodeLife {
     if (this.#epochs?.[0].epoch !== epoch) {
       this.#epochs = [{ epoch, begunAt: this.#lastStart.begunAt, leader: queue.leader }]
     }
-    return { ...queue, epoch, epochs: this.#epochs, mirrorsChangedAt: this.#lastStart.index, state: this.#state }
+    const kept = epochsUpToPromotion(queue, this.#lastStart.siteChange)
+    const epochs = kept.length === 0 ? this.#epochs : [...kept, ...this.#epochs]
+    return { ...queue, epoch, epochs, mirrorsChangedAt: this.#lastStart.index, state: this.#state }
   }
 
   #follow(next: NodeLife): NodeLife {

@@ -28,6 +28,7 @@
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
+import { EPOCHS_BEFORE_PROMOTION, epochsUpToPromotion } from '../history/node-life.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { isReplacing } from '../schema/replica-count.ts'
@@ -38,8 +39,6 @@ type QueueGroup = Extract<MirrorPlaces, { mode: 'group' }>
 
 /** The epochs remembered for a mirrored queue: enough for those that one side passes through during a partition. */
 const EPOCHS_MAX = 8
-/** The last leader before a promotion may have given the standby replica nothing, so its predecessor stays too. */
-const EPOCHS_BEFORE_PROMOTION = 2
 
 /**
  * Returns `queue` with its required mirrors, or the same object if nothing changes. `index` is the Raft index of the
@@ -201,7 +200,7 @@ interface Succession {
   readonly index: number
 }
 
-/** A queue that is on the same node in every history remembers only its newest epoch. */
+/** A queue that is on the same node in every history remembers only its newest epoch, and those of a promotion. */
 export function nextEpoch(
   state: MetadataState,
   queue: QueueRecord,
@@ -210,7 +209,8 @@ export function nextEpoch(
   const epoch = (queue.epoch + 1) as Epoch
   const newest = { epoch, begunAt: begunAt(state.lineage, index), leader }
   const hasOneReplica = queue.mirrors.length === 0 && queue.standby === undefined
-  return { epoch, epochs: hasOneReplica ? [newest] : [...epochsToKeep(state, queue), newest] }
+  const kept = hasOneReplica ? epochsUpToPromotion(queue, state.sites.lastChange) : epochsToKeep(state, queue)
+  return { epoch, epochs: kept.length === 0 ? [newest] : [...kept, newest] }
 }
 
 /**
