@@ -146,7 +146,7 @@ export class Salvager implements CopySource {
     const { entry, isDamaged, confirmed: published } = tracked
     const { lineage, uid, leader } = entry.facts
     const led = leader === this.#options.self && !this.hasUnreadable ? this.#led.get(lineage) : undefined
-    const isLed = led !== undefined && entry.facts.lost !== undefined
+    const isLed = led?.uids.includes(uid) === true && entry.facts.lost !== undefined
     const copy = {
       ...copyOf(entry),
       mayHaveMore: isLed ? (led.mayHaveMore?.[uid] ?? []) : undefined,

@@ -40,7 +40,7 @@ import {
 } from './history/lost-history.ts'
 import { isSavedWhole, type LostEnd, planAfterPromotion } from './history/promotion-plan.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './history/salvage-plan.ts'
-import { lostQueuesOf } from './history/standby-history.ts'
+import { endAtPromotion, lostQueuesOf } from './history/standby-history.ts'
 import { askPromotedIndexes, type SalvagePeers } from './salvage-question.ts'
 
 interface SaveForSalvageOptions {
@@ -116,10 +116,11 @@ async function saveQueues(
     }
     if (isUnknown && !metadata.mayBeDeclaredLater(uid)) continue
 
-    const plan = planOf(options, history, { uid, lost, found, queue }, promotedIndexes.get(uid))
+    const end = endOf(history, lost) ?? (role && found && endAtPromotion(history, metadata, found, self))
+    const plan = planOf(options, history, { uid, lost, end, found, queue }, promotedIndexes.get(uid))
     const toSave = {
       title: `${prefixOf(history)}${uid}`,
-      facts: factsOf(options, history, { uid, lost, found, queue }),
+      facts: factsOf(options, history, { uid, lost, end, found, queue }),
       queue,
     }
     await saveMessages({ ...options, store }, toSave, offsetOf(plan.keepFrom, queue.indexes), plan.comparedBelow)
@@ -154,6 +155,7 @@ async function promotedIndexesOf(
 interface KnownQueue {
   readonly uid: QueueUid
   readonly lost: LostQueue | undefined
+  readonly end: LostEnd | undefined
   readonly found: QueueRecord | undefined
   readonly queue: RecoveredQueue
 }
@@ -161,13 +163,13 @@ interface KnownQueue {
 function planOf(
   { metadata, self, isThere }: SaveForSalvageOptions,
   history: LostHistory,
-  { lost, found, queue }: KnownQueue,
+  { lost, end, found, queue }: KnownQueue,
   promotedIndex: number | undefined,
 ): SalvagePlan {
   const isDeleted = lost === undefined && history.isComplete
   const isPromoted = found !== undefined && !isDeleted && promotionRole(history, metadata, self) !== undefined
   let plan = isPromoted
-    ? planAfterPromotion(endOf(history, lost), found, promotedIndex, self)
+    ? planAfterPromotion(end, found, promotedIndex, self)
     : planSalvage({ ...history, isThere }, lost, found, self)
   if (found === undefined) return plan
 
@@ -185,7 +187,7 @@ function planOf(
 function factsOf(
   { metadata, self }: SaveForSalvageOptions,
   history: LostHistory,
-  { uid, lost, found }: KnownQueue,
+  { uid, lost, end, found }: KnownQueue,
 ): QueueFacts {
   return {
     vhost: (lost ?? found)?.vhost ?? '',
@@ -196,7 +198,7 @@ function factsOf(
     leader: lost?.leader ?? self,
     comparedIn: metadata.lineage,
     limits: protectingLimits(history, lost, metadata),
-    lost: endOf(history, lost),
+    lost: end,
     declaration: lost?.declaration,
     promotion: promotionRole(history, metadata, self),
     promotions: history.promotions,

@@ -16,6 +16,7 @@ import { FEATURE_FLAG_NAMES } from '../../../model/src/schema/feature-flags.ts'
 import { answerPromoted } from '../salvage-question.ts'
 import { promotionRole, readLostHistory, rememberHistory } from './lost-history.ts'
 import { planAfterPromotion } from './promotion-plan.ts'
+import { endAtPromotion } from './standby-history.ts'
 
 const EPOCH = 2 ** 32
 const wren = 'wren-id'
@@ -131,4 +132,29 @@ test('the old site stays the old site if only it has applied a switchover, also 
   const winner = promote(history())
   expect(promotionRole(lost, winner.metadata, hare)).toBe('oldSite')
   expect(promotionRole(lost, switchOver(winner).metadata, hare), 'as a primary node again').toBe('oldSite')
+})
+
+test('the promoted index applies to a queue that only an unfinished switchover has copied', async () => {
+  const [lost, winner] = [history({}, 2), history({}, 2)]
+  for (const replica of [lost, winner]) {
+    replica.do({ kind: 'setStandbyVhosts', vhosts: [] })
+    replica.do({ kind: 'beginSwitchover' })
+  }
+  const { epoch } = winner.queue('q')
+  restart(promote(winner), wren, 12)
+
+  expect(winner.queue('q').standby).toBeUndefined()
+  expect((await plan(lost, winner, epoch * EPOCH + 10)).keepFrom).toBe(epoch * EPOCH + 11)
+})
+
+test('the promoted index applies to a node without metadata, if the promotion has ended its lineage', () => {
+  const winner = history(QUORUM, 2)
+  const { epoch } = winner.queue('q')
+  const { metadata } = promote(winner)
+  const endOf = (lineage) => endAtPromotion({ lineage, isComplete: false }, metadata, winner.queue('q'), mole)
+
+  const { keepFrom, dropFrom } = planAfterPromotion(endOf(0), winner.queue('q'), epoch * EPOCH + 10, mole)
+  expect(keepFrom).toBe(epoch * EPOCH + 11)
+  expect(dropFrom).toBe((epoch + 1) * EPOCH)
+  expect(endOf(5), 'a lineage that the new site never had').toBeUndefined()
 })

@@ -1,18 +1,21 @@
 /**
- * Reconstructs the lost history of a standby member that has no metadata left, such as a ram node that has restarted. The
- * member has led nothing, and has only copied the leaders of its lineage. The winning history records their epochs up to
- * the fork, so the member keeps those messages, and only later epochs leave its log (PLAN-3).
+ * Reconstructs the lost history of a member that has no metadata left, such as a ram node that has restarted. The winning
+ * history records the epochs up to the fork, so the member keeps those messages, and only later epochs leave its log
+ * (PLAN-3).
  */
-import type { Epoch, NodeId, QueueUid } from '@warren/kernel'
-import { FOUNDING_LINEAGE, type Metadata, placeOfQueue } from '@warren/model'
+import type { Epoch, Lineage, NodeId, QueueUid } from '@warren/kernel'
+import { FOUNDING_LINEAGE, type Metadata, placeOfQueue, type QueueRecord } from '@warren/model'
 import type { LostHistory, LostQueue } from './lost-history.ts'
+import type { LostEnd } from './promotion-plan.ts'
 
-/** The queues of the lost history, with those that can be reconstructed from `winner`. */
+/**
+ * The queues of the lost history, with those that can be reconstructed from `winner`. A standby member has led nothing,
+ * and has only copied the leaders of its lineage.
+ */
 export function lostQueuesOf(history: LostHistory, winner: Metadata, self: NodeId): readonly LostQueue[] {
   if (history.isComplete || history.wasStandby !== true) return history.queues
 
-  const lineages = [FOUNDING_LINEAGE, ...winner.lineages.map(({ lineage }) => lineage)]
-  const shared = lineages.slice(0, lineages.indexOf(history.lineage) + 1)
+  const { shared } = forkOf(history, winner)
   if (shared.length === 0) return history.queues // The two histories have forked at an unknown place.
 
   const queues: LostQueue[] = []
@@ -20,10 +23,45 @@ export function lostQueuesOf(history: LostHistory, winner: Metadata, self: NodeI
     const { uid, vhost, name } = record
     if (![record.leader, ...record.mirrors, record.standby].includes(self)) continue
 
-    // An epoch's beginning is encoded like a uid. The record lists no first epoch, which both histories share.
-    const epochs = record.epochs.filter(({ begunAt }) => shared.includes(placeOfQueue(begunAt as QueueUid).lineage))
+    const epochs = epochsIn(shared, record)
     const { epoch = 1 as Epoch, leader = record.leader } = epochs.at(-1) ?? {}
     queues.push({ uid, vhost, name, leader, epoch, epochs, syncSet: record.syncSet, parted: [] })
   }
   return queues
+}
+
+/**
+ * The epochs of `found` that a node of the old site shares, so that the promoted index applies to its messages (PLAN-4).
+ * The node may have led the queue since, so it answers for its own copy. Undefined unless the promotion was the fork.
+ */
+export function endAtPromotion(
+  history: LostHistory,
+  winner: Metadata,
+  found: QueueRecord,
+  self: NodeId,
+): LostEnd | undefined {
+  const { lastChange } = winner.sites
+  if (history.isComplete || lastChange?.isPlanned !== false) return undefined
+  const { shared, next } = forkOf(history, winner)
+  if (shared.length === 0 || next !== lineageOf(lastChange)) return undefined
+
+  const epochs = epochsIn(shared, found)
+  const { epoch = 1 as Epoch } = epochs.at(-1) ?? {}
+  return { leader: self, epoch, epochs, syncSet: [], parted: [], lineage: history.lineage, appliedIndex: 0 }
+}
+
+/** The winner's lineages up to the lost one, and the one that follows them. */
+function forkOf(history: LostHistory, winner: Metadata): { shared: readonly Lineage[]; next: Lineage | undefined } {
+  const lineages = [FOUNDING_LINEAGE, ...winner.lineages.map(({ lineage }) => lineage)]
+  const sharedCount = lineages.indexOf(history.lineage) + 1
+  return { shared: lineages.slice(0, sharedCount), next: lineages[sharedCount] }
+}
+
+/** The record lists no first epoch, which both histories share. */
+function epochsIn(lineages: readonly Lineage[], { epochs }: QueueRecord): QueueRecord['epochs'] {
+  return epochs.filter((epoch) => lineages.includes(lineageOf(epoch)))
+}
+
+function lineageOf({ begunAt }: { readonly begunAt: number }): Lineage {
+  return placeOfQueue(begunAt as QueueUid).lineage // Both have the same encoding.
 }
