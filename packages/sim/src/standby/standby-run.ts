@@ -39,6 +39,8 @@ const RECOVERY_MS_MAX = 20_000
 const AUDIT_MS_MAX = 20_000
 /** A node dials again within half a second, and then needs a heartbeat and a few round trips. */
 const STEP_DOWN_MS_MAX = 1_500
+/** Half a second until a node dials again, and a few round trips. */
+const RECONNECT_MS_MAX = 1_000
 /** About the time that a switchover takes without faults. */
 const SWITCHOVER_MS = 2_000
 /** Includes the moment at which a link fails in parts. */
@@ -232,7 +234,7 @@ export class StandbyRun {
 
   async #survive(disaster: Disaster): Promise<void> {
     const world = this.#world
-    if (world.chance(0.3)) await this.#operator.promoteInVain()
+    if (world.chance(0.3)) await this.#promoteInVain()
     const [oldSite, newSite] = [this.#sites.primary, this.#sites.standby]
     await this.#leadUpTo(disaster)
 
@@ -249,6 +251,13 @@ export class StandbyRun {
     reconnect()
     await this.#bringBack(oldSite, disaster)
     await this.#resolveSavedMessages(disaster)
+  }
+
+  /** The primary site can respond only when the nodes have connected again after the last fault. */
+  async #promoteInVain(): Promise<void> {
+    const leftMs = this.#history.lastFaultMs + RECONNECT_MS_MAX - this.#world.nowMs
+    if (leftMs > 0) await this.#cluster.pass(leftMs)
+    await this.#operator.promoteInVain()
   }
 
   async #promote(newSite: readonly SimNode[], { laterFaults }: Disaster): Promise<void> {
