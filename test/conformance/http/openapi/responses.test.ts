@@ -1,7 +1,7 @@
 // The real responses of every operation, in a cluster that has one of everything, against the OpenAPI document.
 import { once } from 'node:events'
 import { type ApiClient, apiClient, ROWS } from '@warren/testkit/http'
-import { until } from '@warren/testkit/nodes'
+import { freePort, LocalNode, startCluster, until } from '@warren/testkit/nodes'
 import { TestIdentityProvider } from '@warren/testkit/services'
 import { StreamClient, u8 } from '@warren/testkit/streams'
 import amqp from 'amqplib'
@@ -280,6 +280,60 @@ test('alarms and failed health checks respond as documented', async () => {
     const { status, json } = await ask('GET', path)
     validate(`GET ${path}`, status, json)
   }
+})
+
+/** Restarts the node with an HTTP port. Its `check` takes routes without parameters. */
+async function withHttp(original: LocalNode) {
+  await original.kill()
+  const port = await freePort()
+  const flags = [...(original.options.flags ?? []), '--http-port', String(port)]
+  const node = new LocalNode({ ...original.options, flags })
+  cleanups.push(() => node.kill())
+  node.start()
+  await node.ready()
+
+  const ask = apiClient({ httpUrl: `http://127.0.0.1:${port}` })
+  const checkRoute = async (route: string, body?: unknown) => {
+    const [method, path] = route.split(' ')
+    const response = await ask(method, path, body)
+    validate(route, response.status, response.json)
+    return response
+  }
+  return { node, ask, check: checkRoute }
+}
+
+test('a standby site responds as documented, before and after its promotion', async () => {
+  const cluster = await startCluster(2, { joined: false, siteOf: (number) => (number === 1 ? 'east' : 'west') })
+  cleanups.push(() => cluster.close())
+  const [east, west] = await Promise.all(cluster.nodes.map(withHttp))
+  await east.ask('PUT', '/queues/%2F/orders', { durable: true })
+  await west.node.mustCtl('stop_app')
+  await west.node.mustCtl('join_cluster', `${east.node.name}:${east.node.options.clusterPort}`)
+  await west.node.mustCtl('start_app')
+
+  await until('the copy is complete', async () => (await west.check('GET /health/checks/standby-lag')).status === 200)
+  await east.check('GET /standby')
+  for (const route of ['POST /standby/switchover', 'POST /standby/rebalance'])
+    await east.check(route, { dry_run: true })
+  await east.check('PUT /standby/vhosts', { all: true })
+
+  await west.node.kill()
+  const message = { routing_key: 'orders', payload: 'm', payload_encoding: 'string', properties: { delivery_mode: 2 } }
+  await east.ask('POST', '/exchanges/%2F/amq.default/publish', message)
+  await east.node.kill()
+  west.node.start()
+  await west.node.ready()
+  await west.check('POST /standby/promotion', { dry_run: true })
+  await west.node.mustCtl('promote_standby', '--force')
+
+  east.node.start()
+  await until(
+    'the message is kept',
+    async () => (await west.check('GET /kept-messages')).json[0]?.state === 'kept',
+    60_000,
+  )
+  for (const action of ['republish', 'discard'])
+    await west.check(`POST /kept-messages/${action}`, { all: true, dry_run: true })
 })
 
 test('the other operations respond as documented to the request in their row of permissions', async () => {
