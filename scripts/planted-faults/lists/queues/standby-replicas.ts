@@ -142,6 +142,14 @@ export const STANDBY_REPLICA_FAULTS: readonly PlantedFault[] = [
     test: REPLICA_TEST,
   },
   {
+    name: 'standby-replica/applies-notes-at-once',
+    rules: ['STANDBYCOPY-1'],
+    file: REPLICAS,
+    original: 'this.deferred.note(peer.node, copy, inMirrorTime(note, peer.aheadMs))',
+    faulty: 'this.replicaOf(copy).notes.set(...inMirrorTime(note, peer.aheadMs))',
+    test: REPLICA_TEST,
+  },
+  {
     name: 'standby-replica/applies-stale-messages-at-once',
     rules: ['STANDBYCOPY-1'],
     file: REPLICAS,

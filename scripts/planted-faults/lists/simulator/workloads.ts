@@ -79,11 +79,6 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
       '[replica.settleRun(first, count), replica.flush()]',
       'STANDBYCOPY-1',
     ],
-    'applies-notes-at-once': [
-      'this.deferred.note(peer.node, copy, inMirrorTime(note, peer.aheadMs))',
-      'this.replicaOf(copy).notes.set(...inMirrorTime(note, peer.aheadMs))',
-      'STANDBYCOPY-1',
-    ],
   }),
   ...onlyIn('standby', 'packages/standby/src/switchover/switchover-driver.ts', {
     'switchover-finishes-early': ['complete !== undefined : isCompleteWhilePaused', 'true : true', 'SWITCH-2'],
