@@ -25,7 +25,7 @@ import type { Metadata, QueueRecord } from '@warren/model'
 import { readProducerNote, SettleRanges } from '@warren/queue'
 import type { Crc32, MessageLog, Notes, RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import { SalvageStore } from './files/salvage-store.ts'
-import { type QueueFacts, saveMessages, savePreparedParts } from './files/write-salvage-files.ts'
+import { enqueuedPartsOf, type QueueFacts, saveMessages, savePreparedParts } from './files/write-salvage-files.ts'
 import { stricterLimit } from './history/drop-limits.ts'
 import {
   type DroppedMessages,
@@ -187,8 +187,9 @@ function planOf(
 function factsOf(
   { metadata, self }: SaveForSalvageOptions,
   history: LostHistory,
-  { uid, lost, end, found }: KnownQueue,
+  { uid, lost, end, found, queue }: KnownQueue,
 ): QueueFacts {
+  const promotion = promotionRole(history, metadata, self)
   return {
     vhost: (lost ?? found)?.vhost ?? '',
     queue: (lost ?? found)?.name ?? '',
@@ -200,8 +201,9 @@ function factsOf(
     limits: protectingLimits(history, lost, metadata),
     lost: end,
     declaration: lost?.declaration,
-    promotion: promotionRole(history, metadata, self),
+    promotion,
     promotions: history.promotions,
+    enqueuedParts: promotion === 'oldSite' ? enqueuedPartsOf(queue) : undefined,
   }
 }
 

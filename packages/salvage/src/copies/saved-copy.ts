@@ -8,10 +8,11 @@
  * for its own messages: any other message of such a node needs a new decision.
  * SAVED-3 Two copies have the same message only under the same index of an epoch that both histories share.
  * SAVED-4 The queue's former leader also answers for the messages that only its mirrors have, because it had settled them.
+ * SAVED-5 One replica can have enqueued the messages of a commit that another has only prepared. They are the same messages.
  */
-import type { NodeId, QueueUid } from '@warren/kernel'
+import { EPOCH_INDEXES, type NodeId, type QueueUid } from '@warren/kernel'
 import { commonEpoch, type QueueRecord } from '@warren/model'
-import { countOf, isCount, isRuns, type Runs, runsWithout } from './runs.ts'
+import { countOf, isCount, isRuns, type Runs, runsBelow, runsWithout, unionOf } from './runs.ts'
 
 /**
  * `comparing`: the surviving history has not yet reported which messages it has, so their number may still change.
@@ -33,6 +34,13 @@ export interface Decision {
  */
 export type Contents = { readonly [origin: string]: Runs }
 
+/** A part of a commit whose messages have consecutive indexes. */
+export interface EnqueuedPart {
+  readonly commit: string
+  readonly firstIndex: number
+  readonly count: number
+}
+
 export interface LocalCopy {
   /** Unique on its node, and never used again. */
   readonly id: string
@@ -50,6 +58,8 @@ export interface LocalCopy {
   readonly contents: Contents
   /** The part of `contents` that needs no republishing, because the queue has had it. */
   readonly stored?: Contents
+  /** SAVED-5 */
+  readonly enqueuedParts?: readonly EnqueuedPart[] | undefined
   /** The messages that have yet to be republished, and their size on disk. */
   readonly messages: number
   readonly bytes: number
@@ -81,7 +91,8 @@ export function shareOf(copy: SavedCopy, others: readonly SavedCopy[]): { conten
   for (const [origin, saved] of Object.entries(copy.contents)) {
     const all = runsWithout(saved, copy.stored?.[origin] ?? [])
     const sharing = ahead.filter((other) => isSameOrigin(copy, other, origin))
-    const left = sharing.reduce((runs, other) => runsWithout(runs, other.contents[origin] ?? []), all)
+    const unshared = sharing.reduce((runs, other) => runsWithout(runs, other.contents[origin] ?? []), all)
+    const left = sharing.reduce((runs, other) => runsWithout(runs, underOtherOrigin(copy, other, origin)), unshared)
     taken += countOf(all) - countOf(left)
     contents[origin] = left
   }
@@ -121,6 +132,27 @@ function answersFor(leader: SavedCopy, mirror: SavedCopy): boolean {
   return leader.mayHaveMore !== undefined && !leader.mayHaveMore.includes(mirror.node)
 }
 
+/** SAVED-5. The messages of `origin` that `other` has saved by their place in a commit instead of by index, or the reverse. */
+function underOtherOrigin(copy: SavedCopy, other: SavedCopy, origin: string): Runs {
+  if (copy.lineage !== other.lineage) return []
+
+  let runs: Runs = []
+  for (const { commit, firstIndex, count } of [...(copy.enqueuedParts ?? []), ...(other.enqueuedParts ?? [])]) {
+    const [byPlace, byIndex] = [`commit ${commit}`, String(Math.floor(firstIndex / EPOCH_INDEXES))]
+    if (origin === byIndex) {
+      runs = unionOf(runs, shifted(runsBelow(other.contents[byPlace] ?? [], count), firstIndex))
+    } else if (origin === byPlace) {
+      const indexes = runsWithout(runsBelow(other.contents[byIndex] ?? [], firstIndex + count), [[0, firstIndex]])
+      runs = unionOf(runs, shifted(indexes, -firstIndex))
+    }
+  }
+  return runs
+}
+
+function shifted(runs: Runs, distance: number): Runs {
+  return runs.map(([first, count]) => [first + distance, count])
+}
+
 /** SAVED-3 */
 function isSameOrigin(one: SavedCopy, other: SavedCopy, origin: string): boolean {
   if (one.vhost !== other.vhost || one.kind !== other.kind) return false
@@ -135,12 +167,18 @@ export function isContents(value: unknown): value is Contents {
   return typeof value === 'object' && value !== null && Object.values(value).every(isRuns)
 }
 
+export function areEnqueuedParts(value: unknown): value is readonly EnqueuedPart[] {
+  const isPart = (part: Partial<EnqueuedPart> | null): boolean =>
+    typeof part?.commit === 'string' && isCount(part.firstIndex) && isCount(part.count)
+  return Array.isArray(value) && value.every(isPart)
+}
+
 /** Checks the fields that the shares are computed from. */
 export function isSavedCopy(value: unknown): value is SavedCopy {
-  const { id, node, vhost, queue, uid, lineage, messages, bytes, contents, stored, lost } = (value ??
+  const { id, node, vhost, queue, uid, lineage, messages, bytes, contents, stored, lost, enqueuedParts } = (value ??
     {}) as Partial<SavedCopy>
   const areTexts = [id, node, vhost, queue].every((text) => typeof text === 'string')
-  const areContents = isContents(contents) && isContents(stored ?? {})
+  const areContents = isContents(contents) && isContents(stored ?? {}) && areEnqueuedParts(enqueuedParts ?? [])
   const isLost = lost === undefined || Array.isArray(lost?.epochs)
   return areTexts && areContents && isLost && [uid, lineage, messages, bytes].every(isCount)
 }

@@ -70,6 +70,16 @@ test('each message is listed once, under the first node that answers (SAVED-1)',
   expect((await api.list()).value.unanswered).toEqual(['a'])
 })
 
+test.each([
+  ['prepared', 'a', 'b', ['a: 2', 'b: 3']],
+  ['enqueued', 'b', 'a', ['a: 5']],
+])("a commit's messages are listed once if the first copy has %s them (SAVED-5)", async (_, one, other, expected) => {
+  const prepared = copyOf(0, 2, { contents: { 'commit c': [[0, 2]] } })
+  const enqueuedParts = [{ commit: 'c', firstIndex: 2 ** 32 + 3, count: 2 }]
+  const { listed } = await clusterOf({ [one]: [prepared], [other]: [copyOf(2 ** 32 + 1, 5, { enqueuedParts })] })
+  expect(await listed()).toEqual(expected)
+})
+
 test('a decision holds for a node that returns later, but only for the decided messages (SAVED-2)', async () => {
   const { api, listed, down } = await clusterOf({ a: [copyOf(1, 12)], b: [copyOf(1, 10)], x: [] })
   down.add('a')

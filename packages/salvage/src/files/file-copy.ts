@@ -21,6 +21,7 @@ export function copyOf({ title, facts }: SalvageEntry): FileCopy {
     lost: { leader, epoch: lost?.epoch ?? (1 as NonNullable<typeof lost>['epoch']), epochs: lost?.epochs ?? [] },
     contents: contentsOf(facts, facts.runs ?? []),
     stored: contentsOf(facts, facts.held ?? []),
+    enqueuedParts: facts.enqueuedParts,
     messages,
     bytes: messages === 0 ? 0 : Math.round(unreadBytes * (messages / facts.messages)),
     isStarted: offset > 0,

@@ -2,6 +2,7 @@
 
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { isCount, isRuns, type Runs } from '../copies/runs.ts'
+import { areEnqueuedParts, type EnqueuedPart } from '../copies/saved-copy.ts'
 import type { DropLimits } from '../history/drop-limits.ts'
 import type { Declaration } from '../history/lost-declaration.ts'
 import type { PromotionRole } from '../history/lost-history.ts'
@@ -51,6 +52,8 @@ export interface SalvageFileFacts {
   readonly promotions?: number | undefined
   /** The id of the commit that had prepared these messages. Their indexes are then their places in its part. */
   readonly commit?: string | undefined
+  /** The commits that the queue was applying, if there were any. */
+  readonly enqueuedParts?: readonly EnqueuedPart[] | undefined
 }
 
 export function salvageFileFactsText(facts: SalvageFileFacts): string {
@@ -77,7 +80,8 @@ export function parseSalvageFileFacts(bytes: Uint8Array): SalvageFileFacts | und
   return isValid ? (json as unknown as SalvageFileFacts) : undefined
 }
 
-function areAdditionsValid({ runs = [], bytes = 0, declaration = [], lost }: Partial<SalvageFileFacts>): boolean {
+function areAdditionsValid(facts: Partial<SalvageFileFacts>): boolean {
+  const { runs = [], bytes = 0, declaration = [], lost, enqueuedParts = [] } = facts
   const isLost = lost === undefined || [lost?.epochs, lost?.syncSet, lost?.parted].every(Array.isArray)
-  return isRuns(runs) && isCount(bytes) && Array.isArray(declaration) && isLost
+  return isRuns(runs) && isCount(bytes) && Array.isArray(declaration) && isLost && areEnqueuedParts(enqueuedParts)
 }

@@ -4,6 +4,7 @@ import type { Log, Position, QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
 import type { Crc32, MessageLog, RecoveredQueue } from '@warren/storage'
 import { countOf, type Runs, runsBelow, toRuns } from '../copies/runs.ts'
+import type { EnqueuedPart } from '../copies/saved-copy.ts'
 import { SalvageFileWriter } from './salvage-file.ts'
 import { SALVAGE_FORMAT, type SalvageFileFacts } from './salvage-file-facts.ts'
 import type { SalvageStore } from './salvage-store.ts'
@@ -67,6 +68,16 @@ export async function savePreparedParts(
     })
     await writeFacts(dependencies, name, { ...facts, ...written, commit: id }, [])
   }
+}
+
+/** SAVED-5. Undefined if there are none. Only a leader change during the writing leaves indexes that are not consecutive. */
+export function enqueuedPartsOf({ notes }: RecoveredQueue): readonly EnqueuedPart[] | undefined {
+  const parts = preparedRecords(notes).flatMap(({ id, head: { indexes = [] } }) => {
+    const [firstIndex] = indexes
+    const areConsecutive = firstIndex !== undefined && indexes.every((index, place) => index === firstIndex + place)
+    return areConsecutive ? { commit: id, firstIndex, count: indexes.length } : []
+  })
+  return parts.length > 0 ? parts : undefined
 }
 
 /** Returns the indexes of the copied messages. */
