@@ -73,6 +73,8 @@ export class SimNode {
   /** Connections that it reports in addition to those of its broker. The side with more of them wins a merge. */
   idleConnections = 0
   isDiskFull = false
+  /** Set when the disk fills up. A checker clears it once the writes that waited for disk space have finished. */
+  wasDiskFull = false
   /** Set from the time that a start has read the Raft log, until the next start or a crash. */
   service: MetadataService | undefined = undefined
   /** Set from the time that the queues are open until they begin to close. */
@@ -186,6 +188,7 @@ export class SimNode {
   fillDisk(): void {
     this.#world.note('disk full', this.id)
     this.isDiskFull = true
+    this.wasDiskFull = true
     this.#disk.fault = (operation) =>
       operation === 'grow' || operation === 'make' ? new DiskFullError('no room') : undefined
   }

@@ -10,7 +10,6 @@ import type { SimNode } from '../../cluster/sim-node.ts'
 
 export class RaftWatch implements WatchedNode {
   readonly name: string
-  mayWriteBehind = false
   /** An operator has asked this node for a promotion. */
   isPromoting = false
   readonly #safety: ClusterSafety
@@ -30,11 +29,17 @@ export class RaftWatch implements WatchedNode {
     onRaftSource: (source) => {
       if (this.durable === undefined) return
       const stored = (): void => {
-        this.mayWriteBehind = this.#node().isDiskFull
+        const node = this.#node()
+        node.wasDiskFull = node.isDiskFull
       }
       stored()
-      this.#durable = DurableRaftLog.observe(source, (...appended) => this.#appended(...appended), stored)
+      this.#durable = DurableRaftLog.observe(source, (...appended) => this.#safety.appended(this, ...appended), stored)
     },
+  }
+
+  /** DRIVER-7. The disk can also fill up while a write is under way. */
+  get mayWriteBehind(): boolean {
+    return this.#node().wasDiskFull
   }
 
   get lineage(): Lineage {
@@ -71,10 +76,5 @@ export class RaftWatch implements WatchedNode {
         safety.metadata.queueLed(safety.lineageOf(this), index, queue)
     })
     service.onRestored((metadata) => safety.applied(this, service.status().appliedIndex, metadata))
-  }
-
-  #appended(...[entries, termBefore]: Parameters<Parameters<typeof DurableRaftLog.observe>[1]>): void {
-    this.mayWriteBehind ||= this.#node().isDiskFull
-    this.#safety.appended(this, entries, termBefore)
   }
 }
