@@ -98,6 +98,8 @@ export interface Responses {
   'GET /federation-links*': api.FederationLink[]
   '409 PUT /migration': Output<typeof migration.startStep>
   '409 DELETE /migration': api.ApiError
+  '409 POST /standby/promotion': api.ApiError
+  '409 POST /standby/switchover': api.ApiError
 
   'GET /queues/:vhost/:name/publishers': api.QueuePublisher[]
   'POST /policy-preview/:vhost': Output<typeof api.previewPolicy>

@@ -6,6 +6,8 @@ type Schema = z.core.JSONSchema.JSONSchema
 
 export const RESPONSE_SCHEMAS: Readonly<Record<string, Schema>> = {
   "409 DELETE /migration": {"$ref":"#/components/schemas/ApiError"},
+  "409 POST /standby/promotion": {"$ref":"#/components/schemas/ApiError"},
+  "409 POST /standby/switchover": {"$ref":"#/components/schemas/ApiError"},
   "409 PUT /migration": {"anyOf":[{"type":"object","properties":{"defined":{"type":["null","number"]},"plan":{"$ref":"#/components/schemas/MigrationPlan"}},"required":["defined","plan"]},{"$ref":"#/components/schemas/StartedMigration"}]},
   "503 GET /health/* /healthchecks/* /aliveness-test/:vhost": {"anyOf":[{"$ref":"#/components/schemas/ApiError"},{"$ref":"#/components/schemas/FailedCheck"}]},
   "DELETE /migration": {"$ref":"#/components/schemas/FinishedMigration"},
