@@ -103,6 +103,16 @@ export function cancelSwitchover(target: Change, reason: CancelReason = 'members
   assignStandbys(target, 'keep')
 }
 
+/**
+ * For a promotion after a switchover whose votes have not moved yet. The old site loses its history as in any promotion,
+ * and its salvage must know that the switchover is the change that has ended that history.
+ */
+export function countAsForced(target: Change): void {
+  const { sites } = target.state
+  if (sites.lastChange === undefined) return
+  target.replaceSites({ ...sites, lastChange: { ...sites.lastChange, isPlanned: false } })
+}
+
 /** SITE-4. `site` must be the standby site. */
 export function changePrimarySite(target: Change, site: string, mode: 'planned' | 'forced'): void {
   const { state, index } = target

@@ -46,7 +46,7 @@ export interface CancelledSwitchover {
 export interface SiteChange {
   /** The lineage and Raft index, as in the `EpochRecord` of the epoch that the command began in every queue. */
   readonly begunAt: number
-  /** True for a switchover, before which the standby replicas had everything. */
+  /** True for a switchover, before which the standby replicas had everything, unless a promotion had to complete it. */
   readonly isPlanned: boolean
 }
 
