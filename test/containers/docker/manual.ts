@@ -14,16 +14,18 @@ interface Example {
 }
 
 const MANUAL = 'packages/docs'
-/** The examples on other pages continue from the README's container. */
+/** These two pages start brokers of their own. The examples on other pages continue from the README's container. */
 const OWN_PAGE = join(MANUAL, 'containers.md')
+const STANDBY_PAGE = join(MANUAL, 'standby-site.md')
 const COMPOSE = ['compose', '--project-name', 'warren']
 
 export async function checkManual(engine: Engine, clone: string): Promise<void> {
   const pages = readdirSync(join(ROOT, MANUAL)).filter((name) => name.endsWith('.md'))
-  const others = pages.map((name) => join(MANUAL, name)).filter((page) => page !== OWN_PAGE)
+  const others = pages.map((name) => join(MANUAL, name)).filter((page) => page !== OWN_PAGE && page !== STANDBY_PAGE)
   const own = examplesOn(OWN_PAGE)
   const usesCompose = ({ script }: Example): boolean => script.includes('docker compose')
 
+  await runExamples(engine, clone, examplesOn(STANDBY_PAGE))
   await runExamples(
     engine,
     clone,
