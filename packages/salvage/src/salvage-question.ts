@@ -95,7 +95,7 @@ export function answerPromoted(
   port: SalvagePort,
   sites: SitesRecord,
 ): SalvageAnswer {
-  const isOwnPromotion = sites.promotions === promotions + 1 && sites.lastChange?.isPlanned === false
+  const isOwnPromotion = sites.promotions === promotions + 1 && sites.lastChange?.isPromoted === true
   return { promoted: uids.map((uid) => (isOwnPromotion ? (port.promotedIndex(uid) ?? null) : 0)) }
 }
 

@@ -45,9 +45,9 @@ export async function measurePromotion(options: PromotionOptions): Promise<void>
   await probe(node, queues)
   print('all queues have confirmed and delivered')
 
-  // Each probe removes one message, and adds one or, after a nack, possibly more.
+  // Each probe removes one message and adds one, or more after a nack. So this detects only a large loss.
   const hasAll = async (): Promise<boolean> => (await messageCount(node)) >= options.messages
-  await until('the new site has every message', hasAll, WAIT_MS)
+  await until('the new site has the backlog', hasAll, WAIT_MS)
 }
 
 function shareOf(queues: readonly string[], index: number, shares: number): readonly string[] {

@@ -8,7 +8,7 @@ import type { MetadataState } from '../state/state.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
 import { matchPoliciesAgain } from './policy.ts'
-import { cancelSwitchover, changePrimarySite, countAsForced } from './site.ts'
+import { cancelSwitchover, changePrimarySite, completeSwitchover } from './site.ts'
 import { addVhost } from './vhost.ts'
 
 const DEFAULT_VHOST = '/' as VhostName
@@ -64,7 +64,7 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
   return change((target) => {
     target.startLineage({ lineage, since: target.index, node, ...(apart === undefined ? {} : { apart }) })
     const completesSwitchover = promotesSite === true && !starter.isStandby && knownPromotions <= state.sites.promotions
-    if (completesSwitchover) countAsForced(target)
+    if (completesSwitchover) completeSwitchover(target)
 
     const promotions = Math.max(state.sites.promotions, knownPromotions) + 1 // PROMOTE-8
     if (promotesSite === true) target.replaceSites({ ...state.sites, promotions })

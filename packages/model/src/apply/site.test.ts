@@ -170,13 +170,16 @@ test('the lineage of a standby member changes no site unless it is a promotion',
   expect(replica.metadata.sites).toMatchObject({ promotions: 0, lastChange: undefined })
 })
 
-test('a promotion that follows a switchover at once counts that change as forced, and moves no queue', () => {
+test('a promotion that follows a switchover at once is recorded with that change, and moves no queue', () => {
   const replica = withStandby()
   switchOver(replica)
   const begunAt = replica.metadata.sites.lastChange?.begunAt
   replica.do(promotes(wren))
 
-  expect(replica.metadata.sites).toMatchObject({ promotions: 1, lastChange: { begunAt, isPlanned: false } })
+  expect(replica.metadata.sites).toMatchObject({
+    promotions: 1,
+    lastChange: { begunAt, isPlanned: true, isPromoted: true },
+  })
   expect(replica.queue('classic')).toMatchObject({ leader: wren, standby: hare })
 })
 

@@ -107,10 +107,10 @@ export function cancelSwitchover(target: Change, reason: CancelReason = 'members
  * For a promotion after a switchover whose votes have not moved yet. The old site loses its history as in any promotion,
  * and its salvage must know that the switchover is the change that has ended that history.
  */
-export function countAsForced(target: Change): void {
+export function completeSwitchover(target: Change): void {
   const { sites } = target.state
   if (sites.lastChange === undefined) return
-  target.replaceSites({ ...sites, lastChange: { ...sites.lastChange, isPlanned: false } })
+  target.replaceSites({ ...sites, lastChange: { ...sites.lastChange, isPromoted: true } })
 }
 
 /** SITE-4. `site` must be the standby site. */
@@ -122,7 +122,11 @@ export function changePrimarySite(target: Change, site: string, mode: 'planned' 
   for (const member of [...state.members.values()]) {
     target.replaceMember('memberChanged', { ...member, isStandby: member.site !== site })
   }
-  const lastChange = { begunAt: begunAt(state.lineage, index), isPlanned: mode === 'planned' }
+  const lastChange = {
+    begunAt: begunAt(state.lineage, index),
+    isPlanned: mode === 'planned',
+    isPromoted: mode === 'forced',
+  }
   target.replaceSites({ ...state.sites, primary: site, assignedAt: index, switchover: undefined, lastChange })
 
   const primaries = state.memberIds('primary')

@@ -24,12 +24,22 @@ export function writeSites(sites: SitesRecord): Written<'Sites'> {
     cancelReason: cancelled?.reason ?? '',
     changedAt: lastChange?.begunAt ?? null,
     wasPlanned: lastChange?.isPlanned === true,
+    wasPromoted: lastChange?.isPromoted === true,
   }
 }
 
 export function readSites(message: Read<'Sites'>): SitesRecord {
-  const { primary, switchoverBegunAt, isPaused, isForced, cancelledBegunAt, cancelReason, changedAt, wasPlanned } =
-    message
+  const {
+    primary,
+    switchoverBegunAt,
+    isPaused,
+    isForced,
+    cancelledBegunAt,
+    cancelReason,
+    changedAt,
+    wasPlanned,
+    wasPromoted,
+  } = message
   const phase = isPaused ? 'paused' : 'copying'
   return {
     primary,
@@ -41,7 +51,10 @@ export function readSites(message: Read<'Sites'>): SitesRecord {
       cancelledBegunAt == null
         ? undefined
         : { begunAt: wireInteger(cancelledBegunAt), reason: readCancelReason(cancelReason) },
-    lastChange: changedAt == null ? undefined : { begunAt: wireInteger(changedAt), isPlanned: wasPlanned },
+    lastChange:
+      changedAt == null
+        ? undefined
+        : { begunAt: wireInteger(changedAt), isPlanned: wasPlanned, isPromoted: wasPromoted },
   }
 }
 

@@ -143,7 +143,7 @@ export function promotionRole(
   const missed = winner.sites.promotions - (lost.promotions ?? 0)
   if (missed <= 0) return undefined
 
-  const isInPromotedSite = winner.sites.lastChange?.isPlanned === false && winner.member(self)?.isStandby === false
+  const isInPromotedSite = winner.sites.lastChange?.isPromoted === true && winner.member(self)?.isStandby === false
   return missed === 1 && lost.wasStandby === true && isInPromotedSite ? 'newSite' : 'oldSite'
 }
 

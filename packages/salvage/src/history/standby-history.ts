@@ -41,7 +41,7 @@ export function endAtPromotion(
   self: NodeId,
 ): LostEnd | undefined {
   const { lastChange } = winner.sites
-  if (history.isComplete || lastChange?.isPlanned !== false) return undefined
+  if (history.isComplete || lastChange?.isPromoted !== true) return undefined
   const { shared, next } = forkOf(history, winner)
   if (shared.length === 0 || next !== lineageOf(lastChange)) return undefined
 

@@ -46,8 +46,10 @@ export interface CancelledSwitchover {
 export interface SiteChange {
   /** The lineage and Raft index, as in the `EpochRecord` of the epoch that the command began in every queue. */
   readonly begunAt: number
-  /** True for a switchover, before which the standby replicas had everything, unless a promotion had to complete it. */
+  /** True for a switchover, before which the standby replicas had everything. */
   readonly isPlanned: boolean
+  /** True if the former primary site has lost its history: in a promotion, or in a switchover that one had to complete. */
+  readonly isPromoted: boolean
 }
 
 export const INITIAL_SITES: SitesRecord = {
