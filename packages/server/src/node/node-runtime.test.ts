@@ -185,7 +185,7 @@ test('a node leaves a lost history before anybody can start it again', async () 
     return onPartition.call(this, listener)
   })
   await runtime.startApp()
-  listeners[0]?.({ kind: 'superseded', lineage: 7 as Lineage, members: [OTHER] })
+  for (const listener of [...listeners]) listener({ kind: 'superseded', lineage: 7 as Lineage, members: [OTHER] })
   void runtime.startApp() // ctl start_app, while the node stops.
   await vi.waitFor(() => expect(removals).toHaveLength(1), 10_000)
   expect(removals).not.toContain('running')
