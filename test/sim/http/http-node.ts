@@ -90,6 +90,7 @@ export class HttpNode {
       this.serving += 1
       try {
         const answer = await RESOURCES[path]?.[method]?.run(call)
+        if (answer?.kind === 'text') return { status: 200, value: JSON.parse([...answer.parts].join('')) }
         return { status: 200, value: answer?.kind === 'json' ? answer.value : undefined }
       } catch (error) {
         return error instanceof HttpError
