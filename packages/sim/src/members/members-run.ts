@@ -219,6 +219,11 @@ export class MembersRun {
       if (local === undefined) throw this.#world.fail(`${record.leader} does not lead queue ${record.name}`)
       for (const { id } of await takeAll(local, this.#world)) this.#ledger.give(record.name, id)
     }
+
+    // A node that joined the losing side and restarted before the merge is refused (decision 0018), and was retired.
+    const { unknownToForced } = this.#operators
+    const refused = this.#nodes.filter(({ membership, id }) => membership === 'gone' && unknownToForced.has(id))
+    this.#givenUp.note(refused.map((member) => member.node))
     for (const { queue, id } of this.#ledger.lost()) {
       const where = await this.#givenUp.survivors(id, queue)
       if (where !== undefined) this.#world.fail(`SIM-MEMBER-1: queue ${queue} has lost ${id}, which was ${where}`)
