@@ -53,7 +53,7 @@ async function running(protocol: string, options = {}) {
   if (isLocal) replica.do(declareQueue(from, { leader: self }))
   const node = { mayStore, isConnected: true }
   const sockets: [SocketStream, StreamOwner][] = []
-  const warnings: string[] = []
+  const warnings: { text: string; reason?: string }[] = []
   const files = new Map<string, string>()
   const start = (): Shovels =>
     new Shovels({
@@ -61,7 +61,9 @@ async function running(protocol: string, options = {}) {
       timers: NODE_TIMERS,
       clock,
       random: NODE_RANDOM,
-      log: Object.create(SILENT_LOG, { warn: { value: (text: string) => warnings.push(text) } }),
+      log: Object.create(SILENT_LOG, {
+        warn: { value: (text: string, fields = {}) => warnings.push({ ...fields, text }) },
+      }),
       dialer: {
         dial: (_, owner) => {
           const socket = new SocketStream(remote.value, owner)
@@ -111,7 +113,10 @@ async function running(protocol: string, options = {}) {
     },
     isIdle: () => shovels.carried().links[0]?.open === 0,
     status: () => shovels.list()[0],
-    skipped: () => warnings.includes("message not moved: it exceeds the destination's frame_max or max-message-size"),
+    skipped: () =>
+      warnings.some(
+        ({ text }) => text === "message not moved: it exceeds the destination's frame_max or max-message-size",
+      ),
     progress: () => replica.metadata.parameter({ ...PLACE, component: SHOVEL_PROGRESS })?.value,
     publish(...bodies: string[]): Promise<void> {
       for (const body of bodies) channel.sendToQueue(from, Buffer.from(body))
@@ -339,12 +344,11 @@ test.each([
   const headers = [{ name: 'trace', value: { type: 'longstr', value: 'x'.repeat(200_000) } }]
   const shovel = await running('amqp091', { source, isStatic: true, keys: { 'dest-publish-properties': { headers } } })
   shovel.channel.sendToQueue(shovel.from, Buffer.from('a'), { headers: { 'x-stream-offset': 0 } })
-  await until('the message is reported', () => shovel.skipped() || /offset 0 /.test(shovel.status()?.reason ?? ''))
-  if (source !== STREAM) await until('the message is skipped', shovel.skipped)
-  else {
-    await until('the next run fails at it too', () => shovel.warnings.length > 1)
-    expect([shovel.skipped(), shovel.status()?.reason]).toEqual([false, expect.stringContaining('offset 0 ')])
-  }
+  if (source !== STREAM) return until('the message is skipped', shovel.skipped)
+
+  const failures = () => shovel.warnings.filter(({ reason }) => reason?.includes('offset 0 '))
+  await until('two runs have failed at the message', () => shovel.skipped() || failures().length > 1)
+  expect(shovel.skipped()).toBe(false)
 })
 
 test('with `last`, a crash skips no message of a last chunk that is an hour old', async () => {
