@@ -5,8 +5,6 @@ export type Trait =
   | 'pure'
   /** Takes the memory that clients can make grow from the account (decision 0049). */
   | 'charged'
-  /** Mutation testing draws from it. */
-  | 'mutated'
 
 interface Package {
   readonly traits: readonly Trait[]
@@ -21,25 +19,25 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
   'node-files': { traits: [], imports: ['kernel'] },
   raft: { traits: ['pure'], imports: ['kernel'] },
   queue: { traits: ['pure'], imports: ['kernel'] },
-  storage: { traits: ['pure', 'mutated'], imports: ['kernel', 'codec'] },
-  model: { traits: ['pure', 'mutated'], imports: ['kernel', 'codec', 'amqp10-codec'] },
+  storage: { traits: ['pure'], imports: ['kernel', 'codec'] },
+  model: { traits: ['pure'], imports: ['kernel', 'codec', 'amqp10-codec'] },
   cluster: { traits: ['pure'], imports: ['kernel', 'raft', 'model', 'storage'] },
-  auth: { traits: ['pure', 'charged', 'mutated'], imports: ['codec', 'kernel', 'model'] },
+  auth: { traits: ['pure', 'charged'], imports: ['codec', 'kernel', 'model'] },
   broker: {
-    traits: ['pure', 'charged', 'mutated'],
+    traits: ['pure', 'charged'],
     imports: ['kernel', 'codec', 'amqp10-codec', 'model', 'queue', 'storage', 'cluster', 'auth'],
   },
   salvage: {
-    traits: ['pure', 'charged', 'mutated'],
+    traits: ['pure', 'charged'],
     imports: ['broker', 'cluster', 'codec', 'kernel', 'model', 'queue', 'storage'],
   },
   streams: {
-    traits: ['pure', 'charged', 'mutated'],
+    traits: ['pure', 'charged'],
     imports: ['amqp10-codec', 'broker', 'cluster', 'codec', 'kernel', 'model', 'storage', 'salvage'],
   },
-  standby: { traits: ['pure', 'mutated'], imports: ['kernel', 'model', 'cluster', 'broker'] },
+  standby: { traits: ['pure'], imports: ['kernel', 'model', 'cluster', 'broker'] },
   backup: {
-    traits: ['pure', 'charged', 'mutated'],
+    traits: ['pure', 'charged'],
     imports: [
       'kernel',
       'codec',
@@ -56,12 +54,12 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
   stomp: { traits: ['pure', 'charged'], imports: ['kernel', 'codec', 'session'] },
   shovel: { traits: ['pure'], imports: ['kernel', 'codec', 'amqp10-codec', 'model', 'amqp10'] },
   session: {
-    traits: ['pure', 'charged', 'mutated'],
+    traits: ['pure', 'charged'],
     imports: ['kernel', 'codec', 'amqp10-codec', 'model', 'storage', 'cluster', 'broker', 'auth', 'streams'],
   },
   amqp: { traits: ['pure', 'charged'], imports: ['kernel', 'codec', 'model', 'session'] },
   'mqtt-state': {
-    traits: ['pure', 'charged', 'mutated'],
+    traits: ['pure', 'charged'],
     imports: ['kernel', 'codec', 'model', 'storage', 'cluster', 'broker', 'session', 'auth'],
   },
   mqtt: { traits: ['pure', 'charged'], imports: ['kernel', 'codec', 'session', 'mqtt-state'] },

@@ -2,92 +2,105 @@
  * Decides whether the tests catch a mutation, with as few runs as possible.
  *
  * A test file is first *probed*: it runs once without a mutation, and reports the mutations that each test reaches. Only
- * those tests then run with the mutation: first the tests of its package, then those of other packages, and then the
- * simulator's. A file is probed when the first mutation needs it, and the result serves all others.
+ * those tests then run with the mutation. A file is probed when the first mutation needs it, and the result serves all
+ * others.
  */
 import { detectsFault } from '../planted-faults/planted-fault.ts'
 import type { RunResult, TestSelection } from '../planted-faults/test-runner.ts'
-import type { Journal, Outcome, ProbedTest } from './journal.ts'
+import type { Catch, Journal, ProbedTest } from './journal.ts'
 import type { RunnerProcess } from './runner-process.ts'
+import { runsOnVirtualTime } from './stages.ts'
 import { NO_MUTATION } from './switch.ts'
+import type { Times } from './time-meter.ts'
 
-/** The files of one probe share a worker, which loads the sources once. An interruption loses at most one probe. */
-const PROBE_FILES_MAX = 12
-const PROBE_MS_MAX = 900_000
+const PROBE_LIMIT: Times = { cpuMs: 600_000, idleMs: 300_000 }
 /** Most mutations are caught by the first few tests, so the first round is short. Each later one is longer. */
-const FIRST_ROUND_MS = 500
+const FIRST_ROUND_MS = 1000
 const ROUND_GROWTH = 4
 /** Loading a test file costs about this much, once the worker has loaded the sources. */
 const FILE_MS = 100
 /** A round times out after this margin for the worker's start, plus a multiple of the time that its tests took before. */
-const TIMEOUT_MARGIN_MS = 15_000
+const TIMEOUT_MARGIN_MS = 10_000
 const TIMEOUT_FACTOR = 4
 
 export class MutationTester {
   readonly #journal: Journal
-  readonly #files: readonly string[]
   readonly #stageMs: number
   readonly #probing = new Map<string, Promise<void>>()
 
-  /** `stageMs` limits the tests of each of the three stages. A mutation that outlasts them counts as a survivor. */
-  constructor(journal: Journal, testFiles: readonly string[], stageMs: number) {
+  /** `stageMs` limits the CPU time of the tests that one mutation gets in one stage. */
+  constructor(journal: Journal, stageMs: number) {
     this.#journal = journal
-    this.#files = testFiles.toSorted()
     this.#stageMs = stageMs
   }
 
-  async test(runner: RunnerProcess, number: number, source: string): Promise<Outcome> {
-    let reaching = 0
-    let passed = 0
-    for (const files of stagesOf(source, this.#files)) {
-      await this.#probe(runner, files)
-      const tests = files
-        .flatMap((file) => this.#journal.probes.get(file) ?? [])
-        .filter(({ reached }) => reached.includes(number))
-      reaching += tests.length
-      for (const round of roundsOf(source, tests, this.#stageMs)) {
-        const outcome = await runRound(runner, number, round)
-        if (outcome !== undefined) return outcome
-        passed += round.length
-      }
-    }
-    if (reaching === 0) return { verdict: 'unreached', detail: 'no test reaches it' }
-    return { verdict: 'survived', detail: `ran ${passed} of the ${reaching} tests that reach it` }
-  }
-
-  async #probe(runner: RunnerProcess, files: readonly string[]): Promise<void> {
+  /** Probes those of the files that need it. The files of a batch share a worker, which loads the sources once. */
+  async probe(runner: RunnerProcess, files: readonly string[], batchSize: number): Promise<void> {
     for (;;) {
       const unprobed = files.filter((file) => !this.#journal.probes.has(file) && !this.#probing.has(file))
-      const [first] = unprobed
-      if (first === undefined) break
-      const batch = unprobed.slice(0, isSimulation(first) ? 1 : PROBE_FILES_MAX)
+      if (unprobed.length === 0) break
+      const batch = unprobed.slice(0, batchSize)
       const probed = this.#probeBatch(runner, batch)
       for (const file of batch) this.#probing.set(file, probed)
       await probed
+      console.log(`probed ${batch.length} of ${unprobed.length} test files, up to ${batch.at(-1)}`)
     }
     await Promise.all(files.map((file) => this.#probing.get(file)))
   }
 
+  /** The tests that reach the mutation, among those of `files` that have been probed. */
+  reaching(number: number, files: readonly string[]): readonly ProbedTest[] {
+    return files
+      .flatMap((file) => this.#journal.probes.get(file) ?? [])
+      .filter(({ reached }) => reached.includes(number))
+  }
+
+  /** Returns undefined if the mutation survives the probed `files`. Tests that it has survived before are skipped. */
+  async test(
+    runner: RunnerProcess,
+    number: number,
+    source: string,
+    files: readonly string[],
+  ): Promise<Catch | undefined> {
+    for (const round of roundsOf(source, this.reaching(number, files), this.#stageMs)) {
+      const tests = round.filter(({ id }) => !this.#journal.survivals.get(number)?.has(id))
+      const caught = await runRound(runner, number, tests)
+      if (caught !== undefined) {
+        this.#journal.add({ kind: 'catch', number, ...caught })
+        return caught
+      }
+      for (const { file, ids } of selectionsOf(tests))
+        this.#journal.add({ kind: 'survival', files: [file], number, ids })
+    }
+    return undefined
+  }
+
   async #probeBatch(runner: RunnerProcess, files: readonly string[]): Promise<void> {
     const selections = files.map((file) => ({ file }))
-    const result = await runner.run(selections, NO_MUTATION, PROBE_MS_MAX)
-    if (result === undefined) throw new Error(`these tests do not end without a mutation: ${files.join(', ')}`)
-    for (const error of result.errors) console.log(`WARNING error without a mutation, near ${files[0]}: ${error}`)
-    for (const { file, test, isPassed } of result.tests) {
-      if (!isPassed) console.log(`WARNING ignoring a test that fails without a mutation: ${file} > ${test}`)
-    }
+    const result = await runner.run(selections, NO_MUTATION, PROBE_LIMIT)
+    const isComplete = result?.errors.length === 0
+    if (result === undefined) console.log(`WARNING tests do not end without a mutation, near ${files[0]}`)
+    for (const error of result?.errors ?? [])
+      console.log(`WARNING error without a mutation, near ${files[0]}: ${error}`)
+
     for (const file of files) {
-      const tests = result.tests
-        .filter((test) => test.file === file && test.isPassed)
-        .map(({ id, durationMs, meta }) => ({ file, id, durationMs, reached: [], ...meta }))
+      const results = result?.tests.filter((test) => test.file === file) ?? []
+      if (!isComplete && results.length === 0 && files.length > 1) {
+        await this.#probeBatch(runner, [file]) // Another file of the batch may have stopped the worker.
+        continue
+      }
+
+      // A test that has only exceeded its own timeout remains usable, because the machine may be less busy later.
+      const broken = results.filter((test) => !test.isPassed && detectsFault(test))
+      for (const { test } of broken)
+        console.log(`WARNING ignoring a test that fails without a mutation: ${file} > ${test}`)
+      const tests = results
+        .filter((test) => !broken.includes(test))
+        .map(({ id, durationMs, meta }) => ({ file, id, durationMs, cpuMs: durationMs, reached: [], ...meta }))
         .filter(({ reached }) => reached.length > 0)
-      this.#journal.add({ kind: 'probe', file, tests })
+      this.#journal.add({ kind: 'probe', files: [file], tests })
     }
   }
-}
-
-function isSimulation(file: string): boolean {
-  return /^(?:test|packages)\/sim\//.test(file)
 }
 
 /** The number of leading folders and names that two paths share. `foo.test.ts` shares all with `foo.ts`. */
@@ -96,73 +109,89 @@ function nearness(source: string, testFile: string): number {
   return sourceParts.findIndex((part, index) => part !== testParts[index])
 }
 
-function stagesOf(source: string, files: readonly string[]): readonly (readonly string[])[] {
-  const stageOf = (file: string): number => {
-    if (isSimulation(file)) return 2
-    return nearness(source, file) >= 2 ? 0 : 1
-  }
-  return [0, 1, 2].map((stage) => files.filter((file) => stageOf(file) === stage))
-}
-
-/** Orders the tests by nearness and then by duration, and divides as many as fit into `limitMs` into growing rounds. */
+/** Orders the tests by nearness and then by CPU time, and divides as many as fit into `limitMs` into growing rounds. */
 export function roundsOf(source: string, tests: readonly ProbedTest[], limitMs: number): readonly ProbedTest[][] {
-  const ordered = tests.toSorted(
-    (a, b) => nearness(source, b.file) - nearness(source, a.file) || a.durationMs - b.durationMs,
-  )
+  const ordered = tests.toSorted((a, b) => nearness(source, b.file) - nearness(source, a.file) || a.cpuMs - b.cpuMs)
   const rounds: ProbedTest[][] = []
   let totalMs = 0
   let roundEndMs = 0
   for (const test of ordered) {
-    if (totalMs >= limitMs) break
+    const isLoaded = rounds.at(-1)?.some(({ file }) => file === test.file) ?? false
+    const costMs = test.cpuMs + (isLoaded ? 0 : FILE_MS)
+    if (totalMs + costMs > limitMs) continue
+
     if (totalMs >= roundEndMs) {
       roundEndMs = totalMs + FIRST_ROUND_MS * ROUND_GROWTH ** rounds.length
       rounds.push([])
     }
-    const round = rounds.at(-1) ?? []
-    totalMs += test.durationMs + (round.some(({ file }) => file === test.file) ? 0 : FILE_MS)
-    round.push(test)
+    totalMs += costMs
+    rounds.at(-1)?.push(test)
   }
   return rounds
 }
 
 /**
  * Returns undefined if the mutation survives the tests. A failure counts only if the same tests then pass without the
- * mutation and fail with it again, because a test may depend on other tests, or fail by chance on a busy machine.
+ * mutation, because a test may depend on others. A test in real time may fail by chance, so it must also fail again.
  */
 async function runRound(
   runner: RunnerProcess,
   number: number,
   tests: readonly ProbedTest[],
-): Promise<Outcome | undefined> {
+): Promise<(Catch & { readonly files: readonly string[] }) | undefined> {
   if (tests.length === 0) return undefined
-  const expectedMs = tests.reduce((sum, { durationMs }) => sum + durationMs, 0) + selectionsOf(tests).length * FILE_MS
-  const timeoutMs = TIMEOUT_MARGIN_MS + TIMEOUT_FACTOR * expectedMs
-  const first = await runner.run(selectionsOf(tests), number, timeoutMs)
-  if (hasPassed(first)) return undefined
-  const failedFile = first?.tests.find(({ isPassed }) => !isPassed)?.file
-  const suspects = tests.filter(({ file }) => failedFile === undefined || file === failedFile)
-  const others = tests.filter((test) => !suspects.includes(test))
-  if (!hasPassed(await runner.run(selectionsOf(suspects), NO_MUTATION, timeoutMs))) {
-    console.log(`WARNING ignoring tests that fail without the mutation too, in ${suspects[0]?.file}`)
+  const limit = limitOf(tests)
+  let result = await runner.run(selectionsOf(tests), number, limit)
+  if (hasPassed(result)) return undefined
+
+  const suspects = suspectsOf(tests, result)
+  const files = selectionsOf(suspects).map(({ file }) => file)
+  const ignore = (reason: string): ReturnType<typeof runRound> => {
+    console.log(`WARNING ignoring ${reason}, near ${files[0]}`)
+    const others = tests.filter((test) => !suspects.includes(test))
     return runRound(runner, number, others)
   }
-  const result = await runner.run(selectionsOf(suspects), number, timeoutMs)
-  if (hasPassed(result)) {
-    console.log(`WARNING ignoring a failure that did not repeat, near ${suspects[0]?.file}`)
-    return runRound(runner, number, others)
+  if (!hasPassed(await runner.run(selectionsOf(suspects), NO_MUTATION, limit))) {
+    return ignore('tests that fail without the mutation too')
   }
-  const failed = result?.tests.find(({ isPassed }) => !isPassed)
-  if (result === undefined) return { verdict: 'timeout', detail: `no result within ${Math.round(timeoutMs / 1000)} s` }
-  if (failed === undefined && result.errors.length === 0) throw new Error(`no test ran in ${suspects[0]?.file}`)
-  if (failed === undefined) return { verdict: 'caught', detail: `uncaught error: ${result.errors[0]}` }
-  return { verdict: detectsFault(failed) ? 'caught' : 'timeout', detail: `${failed.file} > ${failed.test}` }
+
+  const mayHaveCrashed = result !== undefined && result.errors.length > 0
+  const isRepeatable = files.every(runsOnVirtualTime) && !mayHaveCrashed
+  if (!isRepeatable) result = await runner.run(selectionsOf(suspects), number, limit)
+  if (hasPassed(result)) return ignore('a failure that did not repeat')
+  if (result === undefined) return { files, verdict: 'timeout', detail: `tests do not end, near ${files[0]}` }
+
+  const failed = result.tests.find(({ isPassed }) => !isPassed)
+  if (failed === undefined) {
+    const [error] = result.errors
+    return error === undefined
+      ? ignore('tests that did not run')
+      : { files, verdict: 'caught', detail: `error: ${error}` }
+  }
+  if (!detectsFault(failed)) return ignore('a failure that load or a broken mutation can cause')
+  return { files, verdict: 'caught', detail: `${failed.file} > ${failed.test}` }
+}
+
+/** The failed test and those of its file that ran before it, or all tests if none is to blame. */
+function suspectsOf(tests: readonly ProbedTest[], result: RunResult | undefined): readonly ProbedTest[] {
+  const failedFile = result?.tests.find(({ isPassed }) => !isPassed)?.file
+  const ran = new Set(result?.tests.filter(({ file }) => file === failedFile).map(({ id }) => id))
+  const suspects = tests.filter(({ id }) => ran.has(id))
+  return suspects.length > 0 ? suspects : tests
+}
+
+function limitOf(tests: readonly ProbedTest[]): Times {
+  const loadMs = selectionsOf(tests).length * FILE_MS
+  const limitMs = (time: 'cpuMs' | 'durationMs'): number =>
+    TIMEOUT_MARGIN_MS + TIMEOUT_FACTOR * tests.reduce((sum, test) => sum + test[time], loadMs)
+  return { cpuMs: limitMs('cpuMs'), idleMs: limitMs('durationMs') }
 }
 
 function hasPassed(result: RunResult | undefined): boolean {
   return result?.errors.length === 0 && result.tests.length > 0 && result.tests.every(({ isPassed }) => isPassed)
 }
 
-function selectionsOf(tests: readonly ProbedTest[]): readonly TestSelection[] {
+function selectionsOf(tests: readonly ProbedTest[]): readonly Required<TestSelection>[] {
   return [...Map.groupBy(tests, ({ file }) => file)].map(([file, inFile]) => ({
     file,
     ids: inFile.map(({ id }) => id),

@@ -1,10 +1,9 @@
 import { stripTypeScriptTypes } from 'node:module'
 import { resolve } from 'node:path'
 import { parseAst } from 'rolldown/parseAst'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
+import { decisionCode } from './decision-code.ts'
 import { drawMutations, findMutations, instrument } from './mutation.ts'
-import { MutationTester, roundsOf } from './mutation-tester.ts'
-import { safetyCode } from './safety-code.ts'
 import * as switches from './switch.ts'
 
 const SOURCE = `function clamp(a: number, b: number) { // An umlaut, ä, must not shift the positions.
@@ -39,10 +38,22 @@ test('inactive mutations change no result, and count as reached only where they 
   expect([clamp(2, 5), clamp(2, 10), clamp(7, 5)]).toEqual([1, 2, 4])
 })
 
-test('the safety code still parses with all its mutations', () => {
-  const sources = safetyCode(resolve(import.meta.dirname, '../..'))
-  expect([...sources.keys()]).toContainEqual(expect.stringContaining('stream-leader.ts'))
-  for (const [file, source] of sources) {
+const ROOT = resolve(import.meta.dirname, '../..')
+
+test('decision code is the product code of the pure packages and of operations', () => {
+  const files = [...decisionCode(ROOT).keys()]
+  const packages = new Set(files.map((file) => file.split('/')[1]))
+  for (const name of ['raft', 'cluster', 'queue', 'shovel', 'operations', 'amqp', 'stomp'])
+    expect(packages).toContain(name)
+  for (const name of ['sim', 'testkit', 'server']) expect(packages).not.toContain(name)
+  expect(files.filter((file) => /\.test\.|\.arbitrary\.|test-support|generated/.test(file))).toEqual([])
+  expect([...decisionCode(ROOT, ['packages/raft/']).keys()]).toEqual(
+    files.filter((file) => file.startsWith('packages/raft/')),
+  )
+})
+
+test('the decision code still parses with all its mutations', () => {
+  for (const [file, source] of decisionCode(ROOT)) {
     const code = instrument(file, source, findMutations(file, source), 'url')
     expect(() => parseAst(code, { lang: 'ts' }, file), file).not.toThrow()
   }
@@ -51,35 +62,4 @@ test('the safety code still parses with all its mutations', () => {
 test('a seed always draws the same sample, and a larger sample extends it', () => {
   expect(drawMutations(MUTATIONS, 1, 8).slice(0, 4)).toEqual(drawMutations(MUTATIONS, 1, 4))
   expect(drawMutations(MUTATIONS, 2, 4)).not.toEqual(drawMutations(MUTATIONS, 1, 4))
-})
-
-test('the nearest and then the shortest tests run first, up to the time limit', () => {
-  const probed = (id: string, file: string, durationMs: number) => ({ id, file, durationMs, reached: [0] })
-  const tests = [
-    probed('far', 'b/x.test.ts', 1),
-    probed('long', 'a/y.test.ts', 9000),
-    probed('short', 'a/z.test.ts', 1),
-    probed('own', 'a/x.test.ts', 600),
-  ]
-  const rounds = roundsOf('a/x.ts', tests, 5000)
-  expect(rounds.map((round) => round.map(({ id }) => id))).toEqual([['own'], ['short', 'long']])
-})
-
-test.each([
-  ['caught', ['fails', 'passes', 'fails']],
-  ['timeout', ['hangs', 'passes', 'hangs']],
-  ['survived', ['fails', 'fails']],
-  ['survived', ['fails', 'passes', 'passes']],
-  ['survived', ['hangs', 'passes', 'passes']],
-])('the verdict is %s if, with, without and with the mutation, a test %j', async (verdict, runs) => {
-  const log = vi.spyOn(console, 'log').mockReturnValue()
-  onTestFinished(() => log.mockRestore())
-  const probed = { id: '1', file: 'a/x.test.ts', durationMs: 1, reached: [0] }
-  const results = runs.map((run) =>
-    run === 'hangs' ? undefined : { errors: [], tests: [{ ...probed, isPassed: run === 'passes', errors: [] }] },
-  )
-  const run = vi.fn(async () => results.shift())
-  const tester = new MutationTester({ probes: new Map([[probed.file, [probed]]]) }, [probed.file], 1000)
-  expect((await tester.test({ run }, 0, 'a/x.ts')).verdict).toBe(verdict)
-  expect(run.mock.calls.map(([, mutation]) => mutation)).toEqual([0, switches.NO_MUTATION, 0].slice(0, runs.length))
 })

@@ -61,7 +61,9 @@ export function findMutations(file: string, source: string): readonly Mutation[]
     const depth = mutations.length + 1
     mutations.push({
       file,
-      line: source.slice(0, start).split('\n').length,
+      get line() {
+        return source.slice(0, start).split('\n').length // Computed only for the few mutations that are drawn.
+      },
       change: `${change}: ${code}`,
       edits: (number) => [
         { start, end: start, text: opening(number), order: depth },

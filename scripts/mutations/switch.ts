@@ -22,6 +22,8 @@ export type Operator = keyof typeof OPERATIONS
 const activeFile = process.env[ACTIVE_FILE_VARIABLE]
 const active = activeFile === undefined ? NO_MUTATION : Number(readFileSync(activeFile, 'utf8'))
 export const reached = new Set<number>()
+/** A worker loads each module once, so any of its later test files may depend on the code that ran then. */
+export const reachedWhileLoading = new Set<number>()
 
 export function value<Value>(mutation: number, mutated: Value, original: Value): Value {
   if (Object.is(mutated, original)) return original

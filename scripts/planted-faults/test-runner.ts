@@ -9,6 +9,12 @@ export interface TestSelection {
   readonly ids?: readonly string[]
 }
 
+/** A test file, relative to the copy, and the project of the configuration that contains it. */
+export interface ProjectFile {
+  readonly project: string
+  readonly file: string
+}
+
 export interface TestResult extends TestFailure {
   readonly file: string
   readonly id: string
@@ -36,7 +42,7 @@ export class TestRunner {
     this.#ended = ended
   }
 
-  /** `setupFiles` are loaded before each test file, in addition to those of the configuration. */
+  /** `setupFiles` are loaded before each test file, ahead of those of the configuration. */
   static async open(copy: string, setupFiles: readonly string[] = []): Promise<TestRunner> {
     process.env['WARREN_TESTS'] = 'all'
     process.env['WARREN_BUNDLE'] = '' // Real nodes run from the sources, because a bundle would be built without the fault.
@@ -50,16 +56,21 @@ export class TestRunner {
       reporters: [{ onTestModuleEnd: (module) => void ended.push(module) }],
     })
     await vitest.standalone()
-    for (const project of vitest.projects) project.config.setupFiles.push(...setupFiles)
+    for (const project of vitest.projects) project.config.setupFiles.unshift(...setupFiles)
     return new TestRunner(copy, vitest, ended)
   }
 
-  /** The test files of the named projects of the configuration. */
-  async files(projects: readonly string[]): Promise<readonly string[]> {
+  async files(): Promise<readonly ProjectFile[]> {
     const specifications = await this.#vitest.globTestSpecifications()
-    return specifications
-      .filter(({ project }) => projects.includes(project.name))
-      .map(({ moduleId }) => relative(this.#copy, moduleId))
+    return specifications.map(({ project, moduleId }) => ({
+      project: project.name,
+      file: relative(this.#copy, moduleId),
+    }))
+  }
+
+  /** A test or hook that states its own timeout keeps it. */
+  removeDefaultTimeouts(): void {
+    for (const { config } of this.#vitest.projects) Object.assign(config, { testTimeout: 0, hookTimeout: 0 })
   }
 
   async run(selections: readonly TestSelection[], { stopsAtFailure = false } = {}): Promise<RunResult> {

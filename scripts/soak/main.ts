@@ -77,7 +77,7 @@ const RUNS: Readonly<Record<string, Run>> = {
       process.exit((await runPlantedFaults(args)) ? 0 : 1)
     },
   },
-  mutations: program('scripts/mutations/main.ts', 'draws random faults in the safety code and counts those caught'),
+  mutations: program('scripts/mutations/main.ts', 'draws random faults in the decision code and counts those caught'),
   sim: {
     syntax: '[OPTION...]',
     purpose: 'the simulator over many seeds',
