@@ -493,11 +493,11 @@ test('malformed records are refused, whichever byte of a message or chunk is wro
   expect(await check(records.slice(0, -1))).toContain('the backup ends in record')
   expect(await check(records.slice(1))).toContain('the header is missing')
   expect(await check([Buffer.alloc(8, 0xff)])).toContain('its head has 4294967295 bytes')
-  for (const [place, { head, data }] of records.map(decodeRecord).entries()) {
+  for (const [ordinal, { head, data }] of records.map(decodeRecord).entries()) {
     if (head.kind !== 'messages') continue
     for (let at = 0; at < data.length; at += 1) {
-      expect(await check(records.with(place, encodeRecord(head, data.subarray(0, at))))).toContain('is invalid')
-      const error = await check(records.with(place, encodeRecord(head, Buffer.from(data.with(at, data[at] ^ 0xff)))))
+      expect(await check(records.with(ordinal, encodeRecord(head, data.subarray(0, at))))).toContain('is invalid')
+      const error = await check(records.with(ordinal, encodeRecord(head, Buffer.from(data.with(at, data[at] ^ 0xff)))))
       expect(error ?? 'is invalid').toContain('is invalid')
     }
   }

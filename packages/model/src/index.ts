@@ -27,9 +27,9 @@ export {
   drawLineage,
   FOUNDING_LINEAGE,
   forkIndex,
+  type HistoryPoint,
+  historyPointOf,
   type LineageStart,
-  type PlaceInHistory,
-  placeOfQueue,
 } from './history/lineage.ts'
 export { hasEnded, isReplaceable, livesAlone } from './history/node-life.ts'
 export { CLUSTER_WIDE, type DefinitionOwner, DefinitionTotals } from './memory/definition-totals.ts'

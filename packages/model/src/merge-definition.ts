@@ -9,7 +9,7 @@ import { decideMergeChange } from './apply/change-queue.ts'
 import { decideAddReplica, decideRemoveReplica } from './apply/mirroring.ts'
 import { decideSetParameter } from './apply/parameter.ts'
 import { decideMergeQueue } from './apply/queue.ts'
-import { includes, placeOfQueue } from './history/lineage.ts'
+import { historyPointOf, includes } from './history/lineage.ts'
 import type {
   ChangeQueue,
   Command,
@@ -62,7 +62,7 @@ function decideMergedChange(
     return decide(state, { kind: 'deleteQueue', vhost: common.vhost, name: common.name, force: true })
   }
   if (common !== undefined) return decideMergeChange(state, common, result)
-  if (includes(state.lineages, placeOfQueue(uid))) return keep() // This side has deleted it.
+  if (includes(state.lineages, historyPointOf(uid))) return keep() // This side has deleted it.
   // Only that side declared it. Another node of that side may have merged it already, under an earlier name.
   // Or it replaced a queue of that name, which has lost its messages with the deletion and can become the new one.
   const merged = [...(result.former?.names ?? []), result.name]
@@ -77,7 +77,7 @@ function decideMergedChange(
 
 /** False for a queue that existed before the partition, which cannot be a copy of the queue `uid`. */
 function isDeclaredSince({ recent }: MetadataState, queue: QueueRecord, uid: QueueRecord['uid']): boolean {
-  const declaredAt = placeOfQueue(queue.uid).index
+  const declaredAt = historyPointOf(queue.uid).index
   const keys = [keyOf('queue', queue.vhost, queue.name), keyOf('queue change', String(uid))]
   return keys.some((key) => (recent.get(key)?.changedAt ?? 0) >= declaredAt)
 }

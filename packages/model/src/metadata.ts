@@ -33,7 +33,7 @@ import { type DefinitionGrowth, definitionGrowth } from './definition-growth.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
-import { includes, mayBeDeclaredLater, type PlaceInHistory, placeOf } from './history/lineage.ts'
+import { type HistoryPoint, historyPointAt, includes, mayBeDeclaredLater } from './history/lineage.ts'
 import type { DefinitionTotals } from './memory/definition-totals.ts'
 import { type MergeOrigin, mergeOriginOf, type PreparedMerge, prepareMerge } from './merge/prepare-merge.ts'
 import { noteDefinition } from './merge-definition.ts'
@@ -470,22 +470,22 @@ export class Metadata {
     return { count: recent.size, since: recent.since }
   }
 
-  /** Returns the place at which the member joined, if that change is still recorded for a merge. */
-  recentJoinOf(id: NodeId): PlaceInHistory | undefined {
+  /** Returns the point in the history at which the member joined, if that change is still recorded for a merge. */
+  recentJoinOf(id: NodeId): HistoryPoint | undefined {
     const { lineages, recent } = this.#state
     const joined = recent.get(memberKey(id))
-    return joined?.command.kind === 'addMember' ? placeOf(lineages, joined.changedAt) : undefined
+    return joined?.command.kind === 'addMember' ? historyPointAt(lineages, joined.changedAt) : undefined
   }
 
   /** Like `recentJoinOf`, but permanent for a member that joined a cluster with a standby site. */
-  joinOf(id: NodeId): PlaceInHistory | undefined {
+  joinOf(id: NodeId): HistoryPoint | undefined {
     const joinedAt = this.member(id)?.joinedAt
-    return joinedAt === undefined ? this.recentJoinOf(id) : placeOf(this.#state.lineages, joinedAt)
+    return joinedAt === undefined ? this.recentJoinOf(id) : historyPointAt(this.#state.lineages, joinedAt)
   }
 
-  /** True if the entry at this place is part of this history. */
-  includes(place: PlaceInHistory): boolean {
-    return includes(this.#state.lineages, place)
+  /** True if the entry at this point is part of this history. */
+  includes(point: HistoryPoint): boolean {
+    return includes(this.#state.lineages, point)
   }
 
   /** Returns the commands that merge this side's recent changes into the winning side, in their original order. */

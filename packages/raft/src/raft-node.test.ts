@@ -149,7 +149,7 @@ test('news of a commit is not answered, but by a follower that lacks what it fol
   const group = elected()
   const leader = group.node('a')
   const { term, lastIndex, commitIndex } = leader
-  const place = { previousIndex: lastIndex, previousTerm: leader.termAt(lastIndex) ?? 0 }
+  const previous = { previousIndex: lastIndex, previousTerm: leader.termAt(lastIndex) ?? 0 }
   const news = {
     kind: 'appendEntries',
     from: 'a',
@@ -159,9 +159,9 @@ test('news of a commit is not answered, but by a follower that lacks what it fol
     stableIndex: 0,
     isNews: true,
   } as const
-  group.call('b', (node) => node.step({ ...news, to: 'b', ...place }))
+  group.call('b', (node) => node.step({ ...news, to: 'b', ...previous }))
   expect(group.mail).toEqual([])
-  group.call('b', (node) => node.step({ ...news, to: 'b', ...place, previousIndex: lastIndex + 1 }))
+  group.call('b', (node) => node.step({ ...news, to: 'b', ...previous, previousIndex: lastIndex + 1 }))
   expect(group.mail).toMatchObject([{ kind: 'appendEntriesReply', accepted: false, rejectedIndex: lastIndex + 1 }])
 })
 

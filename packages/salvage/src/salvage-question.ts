@@ -113,8 +113,8 @@ export async function askPromotedIndexes(
     const uids = all.slice(at, at + QUEUES_MAX)
     const { promoted } = (await peers.ask(leader, { kind: 'promoted', ...asked, uids })) ?? {}
     if (!Array.isArray(promoted)) break
-    for (const [place, uid] of uids.entries()) {
-      const index: unknown = promoted[place]
+    for (const [ordinal, uid] of uids.entries()) {
+      const index: unknown = promoted[ordinal]
       if (isCount(index)) indexes.set(uid, index === 0 ? undefined : index)
     }
   }

@@ -158,7 +158,7 @@ const LOST_QUEUE = {
 }
 const PROMOTED = { leader: OTHER, syncSet: [OTHER], epoch: 2, epochs: [{ epoch: 2, begunAt: 90, leader: OTHER }] }
 
-/** A node from the losing side. Each message consists of its place in `indexes`, and the queue has two notes. */
+/** A node from the losing side. Each message consists of its ordinal in `indexes`, and the queue has two notes. */
 class LosingNode {
   readonly disk = new MemoryDisk()
   /** The fields of the queue on the winning side, or undefined if it does not exist there. */
@@ -172,8 +172,8 @@ class LosingNode {
   static async with(indexes: readonly number[], history = {}, notes = {}): Promise<LosingNode> {
     const node = new LosingNode()
     const { log } = await openLog(node.disk)
-    for (const [place, index] of indexes.entries())
-      writeMessage(log, Buffer.alloc(40, place), [[MADE, index, Math.floor(index / SHARED)]])
+    for (const [ordinal, index] of indexes.entries())
+      writeMessage(log, Buffer.alloc(40, ordinal), [[MADE, index, Math.floor(index / SHARED)]])
     for (const key of ['producer 1 other', 'watermark']) log.appendNote(MADE, 0, 0, key, '1 1')
     for (const [key, text] of Object.entries(notes)) log.appendNote(MADE, 0, 0, key, text)
     await log.close()
@@ -242,7 +242,7 @@ const BOTH_NOTES = ['producer 1 other', 'watermark']
 test('the messages that the winning side may lack are saved, and those of later epochs leave the log (PLAN-1, PLAN-3)', async () => {
   const node = await LosingNode.with(INDEXES, { queues: [LOST_QUEUE, { ...LOST_QUEUE, uid: DELETED, leader: OTHER }] })
   expect(await node.start()).toEqual({ ...REMAINING, lastIndex: LATER - 1, live: 2, isSynced: true })
-  const contents = [1, 2, 3].map((place) => [INDEXES[place], place])
+  const contents = [1, 2, 3].map((ordinal) => [INDEXES[ordinal], ordinal])
   const facts = { vhost: '/', queue: 'made', messages: 3, leader: SELF, lineage: 4, comparedIn: 5, offset: 0 }
   expect(await node.saved()).toMatchObject([{ ...facts, compared: [[SHARED + 1, 1]], contents }])
   expect([await node.logged(), await readLostHistory(node.disk)]).toEqual([REMAINING, undefined])
@@ -289,19 +289,19 @@ test('a paged-out message is read back, and a damaged one is neither saved nor c
   node.opened = (log) => {
     // The saved messages are in memory, paged out, and known to be damaged, in this order.
     const order: number[] = []
-    const placeOf = (position: number) =>
+    const ordinalOf = (position: number) =>
       order.includes(position) ? order.indexOf(position) : order.push(position) - 1
-    const fetch = (position: number, arrived: () => void) => arrived(void fetched.push(placeOf(position)))
-    Object.assign(log, { isInMemory: (position: number) => placeOf(position) === 0, fetch })
-    Object.assign(log.damage, { has: (position: number) => placeOf(position) === 2 })
+    const fetch = (position: number, arrived: () => void) => arrived(void fetched.push(ordinalOf(position)))
+    Object.assign(log, { isInMemory: (position: number) => ordinalOf(position) === 0, fetch })
+    Object.assign(log.damage, { has: (position: number) => ordinalOf(position) === 2 })
   }
   await node.start()
   const [{ contents, messages }] = await node.saved()
-  expect([fetched, contents.map(([, place]) => place), messages]).toEqual([[1], [1, 2], 2])
+  expect([fetched, contents.map(([, ordinal]) => ordinal), messages]).toEqual([[1], [1, 2], 2])
 })
 
 test('many separate runs of messages are spread over several files, and all are compared with the queue', async () => {
-  const indexes = Array.from({ length: 10_001 }, (_, place) => SHARED + 2 + 2 * place)
+  const indexes = Array.from({ length: 10_001 }, (_, ordinal) => SHARED + 2 + 2 * ordinal)
   const node = await LosingNode.with(indexes, { isComplete: false, queues: [] })
   await node.start()
   const { entries } = await (await SalvageStore.open(node.disk)).entries()
@@ -310,7 +310,7 @@ test('many separate runs of messages are spread over several files, and all are 
 
 test('scattered messages leave the log in settle records of at most 4,096 ranges', async () => {
   const node = await LosingNode.with(
-    Array.from({ length: 8_192 }, (_, place) => SHARED + 2 * place),
+    Array.from({ length: 8_192 }, (_, ordinal) => SHARED + 2 * ordinal),
     { queues: [] },
   )
   const ranges: number[] = []

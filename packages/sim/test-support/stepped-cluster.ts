@@ -253,7 +253,7 @@ export class SteppedCluster {
 
   #add(name: string): SimNode {
     const id = name as NodeId
-    const place = this.#nodes.size
+    const ordinal = this.#nodes.size
     const founder = [...this.#cluster.nodes.values()][0]
     const machine = { dataDisk: new DataDisk(), logLines: [] }
     this.#machines.set(id, machine)
@@ -270,7 +270,7 @@ export class SteppedCluster {
         brokerOptions: () => ({
           extensions: [MqttService],
           config: DEFAULT_BROKER_CONFIG,
-          secrets: new SeededRandom(place + 1_000),
+          secrets: new SeededRandom(ordinal + 1_000),
           hash: { verify: (stored, password) => stored === password },
           ...this.#options.broker?.(name),
         }),

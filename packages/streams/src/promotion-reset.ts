@@ -12,13 +12,13 @@
  * name, and a node's last batch applies only to an incarnation that the promotion has ended.
  * PROMOTED-4 A group that is newer than the released index returns to the position at which it started. Without a
  * position, a group that starts at the stream's end would skip the messages in between.
- * PROMOTED-5 Any other offset that is newer than the released index returns to the start of the log, because the place
+ * PROMOTED-5 Any other offset that is newer than the released index returns to the start of the log, because the offset
  * at which its consumer started is unknown. While the log starts at offset 0, no stored offset can express that. The
  * offset is then deleted, with a warning, because a consumer that falls back to `next` skips messages.
  */
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
 import type { QueueUid } from '@warren/kernel'
-import { INTERNAL_STREAM_STATES, type Metadata, placeOfQueue, type QueueRecord } from '@warren/model'
+import { historyPointOf, INTERNAL_STREAM_STATES, type Metadata, type QueueRecord } from '@warren/model'
 import type { StreamLog, StreamTracking } from '@warren/storage'
 import { PARENT_END_STATE } from './consuming/parent-gate.ts'
 import { GROUP_STATE_PREFIX, type GroupState } from './groups/group-store.ts'
@@ -37,9 +37,9 @@ export function isResetDue(metadata: Metadata, log: StreamLog): boolean {
   if (lastChange === undefined || lastChange.isPlanned || log.endIndex === 0) return false
 
   // An epoch's id and `begunAt` are encoded as a queue's uid is.
-  const promotedAt = placeOfQueue(lastChange.begunAt as QueueUid).index
-  const places = log.epochs.map(({ epoch }) => placeOfQueue(epoch as QueueUid))
-  return !places.some((place) => place.index >= promotedAt && metadata.includes(place))
+  const promotedAt = historyPointOf(lastChange.begunAt as QueueUid).index
+  const epochStarts = log.epochs.map(({ epoch }) => historyPointOf(epoch as QueueUid))
+  return !epochStarts.some((start) => start.index >= promotedAt && metadata.includes(start))
 }
 
 /** PROMOTED-1. Appends nothing if `isWanted` has turned false while the log was read. */
@@ -53,7 +53,7 @@ export async function resetPositions(
   if (!isWanted()) return
 
   const entries = resetEntries(released, log.tracking, log)
-  const unplaced = entries.filter((entry) => isUnplacedOffset(entry, log.tracking)).map(({ name }) => name)
+  const deleted = entries.filter((entry) => isDeletedOffset(entry, log.tracking)).map(({ name }) => name)
   const builder = new ChunkBuilder()
   for (const entry of [NO_CHANGE, ...entries]) builder.track(entry)
   log.append(builder, epochIdOf(record))
@@ -61,12 +61,12 @@ export async function resetPositions(
   const offsets = entries.filter(({ kind }) => kind === 'offset').length
   const fields = { vhost: record.vhost, stream: record.name, offsets }
   if (offsets > 0) node.log.info('standby promoted: stream consumers resume at their released offsets', fields)
-  if (unplaced.length === 0) return
+  if (deleted.length === 0) return
 
   node.log.warn('standby promoted: new stream consumers have no stored offset: restart them from the first message', {
     ...fields,
-    offsets: unplaced.length,
-    names: unplaced.slice(0, LOGGED_MAX),
+    offsets: deleted.length,
+    names: deleted.slice(0, LOGGED_MAX),
   })
 }
 
@@ -118,7 +118,7 @@ export function resetEntries(
 }
 
 /** PROMOTED-5. A group is left out, because its state records where it starts. */
-function isUnplacedOffset({ kind, name, value }: TrackingEntry, { states }: StreamTracking): boolean {
+function isDeletedOffset({ kind, name, value }: TrackingEntry, { states }: StreamTracking): boolean {
   return kind === 'offset' && value === undefined && !states.has(GROUP_STATE_PREFIX + name)
 }
 

@@ -25,11 +25,11 @@ import {
   type Command,
   declarer,
   exchangeDeclarer,
+  historyPointOf,
   type Metadata,
   PARTITION_ORDER_ARGUMENT,
   PARTITIONS_AFTER_ARGUMENT,
   PARTITIONS_BEFORE_ARGUMENT,
-  placeOfQueue,
   type QueueRecord,
   SUPER_STREAM_ARGUMENT,
 } from '@warren/model'
@@ -127,7 +127,7 @@ function undeclaredOfInterrupted(
   for (const [index, command] of streams.slice(0, streams.length - missing.length).entries()) {
     const record = metadata.queue(vhost, command.name)
     if (record === undefined || metadata.evaluate(command)?.ok === false) return undefined
-    const isNext = previous ? record.uid === previous.uid + 1 : placeOfQueue(record.uid).index > exchangeIndex
+    const isNext = previous ? record.uid === previous.uid + 1 : historyPointOf(record.uid).index > exchangeIndex
     const isOwn = index < bound.length ? bound[index]?.name === record.name : metadata.bindingsTo(record).length === 0
     if (!isNext || !isOwn) return undefined
     previous = record

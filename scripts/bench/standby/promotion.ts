@@ -51,7 +51,7 @@ export async function measurePromotion(options: PromotionOptions): Promise<void>
 }
 
 function shareOf(queues: readonly string[], index: number, shares: number): readonly string[] {
-  return queues.filter((_, place) => place % shares === index)
+  return queues.filter((_, ordinal) => ordinal % shares === index)
 }
 
 async function declare(node: LocalNode, queues: readonly string[]): Promise<void> {

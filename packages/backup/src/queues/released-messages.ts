@@ -46,8 +46,9 @@ export class ReleasedMessages {
       if (this.#plans.has(note[0])) continue
       this.#plans.add(note[0])
       const { first, lineage, entries } = readPlan(note)
-      for (const [place, [index, ...targets]] of entries.entries()) {
-        if (index <= last) this.#releases.set(index, { sender: `${uid}.${lineage}`, sequence: first + place, targets })
+      for (const [ordinal, [index, ...targets]] of entries.entries()) {
+        if (index <= last)
+          this.#releases.set(index, { sender: `${uid}.${lineage}`, sequence: first + ordinal, targets })
       }
     }
   }

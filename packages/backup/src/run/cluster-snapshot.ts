@@ -130,8 +130,8 @@ export class ClusterSnapshot {
         for (const record of led.slice(at)) this.#miss(record, node, answer.text)
         return
       }
-      for (const [place, record] of records.entries()) {
-        const sealed = answer.value[place] ?? undefined
+      for (const [ordinal, record] of records.entries()) {
+        const sealed = answer.value[ordinal] ?? undefined
         if (sealed === undefined) {
           if (!(await this.#isDeleted(record))) this.unavailable.set(record, 'it has no leader, or waits for a commit')
           continue

@@ -24,9 +24,9 @@ function vhostsOf({ service }: TestNode): string[] {
 test.each([
   ['the leader', 0],
   ['a follower', 1],
-] as const)('definitions change through every node while the disk of %s is full (DRIVER-7)', (_, place) => {
+] as const)('definitions change through every node while the disk of %s is full (DRIVER-7)', (_, index) => {
   const { cluster, nodes } = threeNodes()
-  const full = nodes[place]
+  const full = nodes[index]
   fill(full)
   for (const [at, node] of nodes.entries()) expect(node.commit(addVhost(`v${at}`)).ok).toBe(true)
   cluster.run(PROPAGATION_MS)

@@ -104,7 +104,8 @@ export class MembershipCoordinator {
       const { self, metadata } = this.#host
       if (this.#host.isYielding()) return unavailable(answer, YIELDING_TEXT)
       const refusal = checkJoin(metadata.allMembers(), question, self.name)
-      if (refusal === 'member') return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#placeOf(id) })
+      if (refusal === 'member')
+        return this.#reply<JoinAnswer>(answer, { kind: 'alreadyMember', ...this.#joinDetails(id) })
       if (refusal !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal })
       if (joined !== undefined && metadata.includes(joined)) {
         const forgotten = { kind: 'inconsistentCluster', thinks: name, clusteredWith: self.name } as const
@@ -125,7 +126,7 @@ export class MembershipCoordinator {
           return
         }
         this.#host.log.info('node joined the cluster', { node: name, id, role, ...named })
-        this.#reply<JoinAnswer>(answer, { kind: 'joined', ...this.#placeOf(id) })
+        this.#reply<JoinAnswer>(answer, { kind: 'joined', ...this.#joinDetails(id) })
       })
       return isAppended ? 'done' : 'again'
     })
@@ -263,7 +264,7 @@ export class MembershipCoordinator {
     return { members: this.#members(), lineage: this.#host.lineage }
   }
 
-  #placeOf(id: NodeId): Omit<Extract<JoinAnswer, { readonly lineage: Lineage }>, 'kind'> {
+  #joinDetails(id: NodeId): Omit<Extract<JoinAnswer, { readonly lineage: Lineage }>, 'kind'> {
     return { ...this.#whereTo(), isStandby: this.#host.isStandby(id) }
   }
 

@@ -1,7 +1,7 @@
 /** The facts about the two sides of a partition on which `PartitionMerge` decides. */
 
 import type { NodeId } from '@warren/kernel'
-import { forkIndex, placeOfQueue } from '@warren/model'
+import { forkIndex, historyPointOf } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import type { RejoinAnswer, SideAnswer } from '../protocol/partition-messages.ts'
@@ -44,7 +44,7 @@ export function wouldLoseChanges(host: ClusterHost, answer: RejoinAnswer): boole
 export function logForgottenChanges({ metadata, log }: ClusterHost, { lineages = [] }: RejoinAnswer): void {
   const fork = forkIndex(metadata.lineages, lineages)
   const queues = [...metadata.queues()].filter(({ uid, durable }) => {
-    const { index } = placeOfQueue(uid)
+    const { index } = historyPointOf(uid)
     return durable && index >= fork && index <= metadata.forgottenUpTo
   })
   log.error('changes of the former primary site not merged: it has no record of them', {

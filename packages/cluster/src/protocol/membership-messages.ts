@@ -1,7 +1,7 @@
 /** Membership requests and responses. They are rare and small, so they are JSON in a control message's payload. */
 
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
-import { DEFAULT_SITE, type MemberRole, type PlaceInHistory } from '@warren/model'
+import { DEFAULT_SITE, type HistoryPoint, type MemberRole } from '@warren/model'
 import type { Peer } from '../interfaces/control.ts'
 import { jsonObject, type RequestType } from './request-type.ts'
 
@@ -16,7 +16,7 @@ export interface JoinQuestion {
   /** The feature flags that the joining node supports. Default: none. */
   readonly featureFlags?: readonly string[]
   /** Where the node joined the other side of a partition. If this side includes that entry, it has removed the node. */
-  readonly joined?: PlaceInHistory
+  readonly joined?: HistoryPoint
   /** Default: `DEFAULT_SITE`. */
   readonly site?: string | undefined
 }
@@ -128,7 +128,7 @@ export const STOPPING: RequestType<StoppingQuestion, StoppingAnswer> = {
 /** The requests that a non-member may send. */
 export const NON_MEMBER_REQUESTS: readonly string[] = [JOIN.name, JOIN_SITE.name, LEAVE.name, MEMBERSHIP.name]
 
-/** Whether the field `joined` is absent or a place in the history. */
+/** Whether the field `joined` is absent or a point in the history. */
 export function hasValidJoin(value: unknown): boolean {
   const joined = fieldOf(value, 'joined')
   return joined === undefined || (isNumber(fieldOf(joined, 'lineage')) && isNumber(fieldOf(joined, 'index')))

@@ -3,7 +3,7 @@
  */
 
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
-import type { LineageStart, PlaceInHistory } from '@warren/model'
+import type { HistoryPoint, LineageStart } from '@warren/model'
 import type { Peer } from '../interfaces/control.ts'
 import { hasMembersAndLineage, hasValidJoin, isUnavailable } from './membership-messages.ts'
 import { jsonObject, NO_PAYLOAD, type RequestType } from './request-type.ts'
@@ -32,7 +32,7 @@ export interface SideAnswer {
   readonly members?: readonly {
     readonly id: NodeId
     readonly running?: boolean
-    readonly joined: PlaceInHistory | undefined
+    readonly joined: HistoryPoint | undefined
   }[]
   /** The lineages that this side can never join, because it has forgotten changes that they lack. */
   readonly apartFrom?: readonly Lineage[]

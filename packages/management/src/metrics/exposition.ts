@@ -63,8 +63,8 @@ export function* histogramLines(
   yield* familyLines(prefix, { name, help, type: 'histogram' }, [])
   for (const [labels, { bounds, counts, sum }] of histograms) {
     let count = 0
-    for (const [place, inBucket] of counts.entries()) {
-      const bound = bounds[place]
+    for (const [index, inBucket] of counts.entries()) {
+      const bound = bounds[index]
       count += inBucket
       const le = bound === undefined ? '+Inf' : String(bound / unit)
       yield `${prefix}${name}_bucket${labelText({ ...labels, le })} ${count}\n`

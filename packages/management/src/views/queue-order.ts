@@ -86,12 +86,12 @@ export async function inOrder(order: QueueOrder, { records, members, numbers, is
   await nextSlice()
   const ranks = ranksOf(values)
   await nextSlice()
-  const places = Uint32Array.from(records, (_, place) => place).sort((left, right) => {
+  const indexes = Uint32Array.from(records, (_, index) => index).sort((left, right) => {
     const difference = (ranks[left] ?? 0) - (ranks[right] ?? 0)
     return difference === 0 ? left - right : difference
   })
-  if (isReversed) places.reverse()
-  return Array.from(places, (place) => records[place] as QueueRecord) // Within bounds.
+  if (isReversed) indexes.reverse()
+  return Array.from(indexes, (index) => records[index] as QueueRecord) // Within bounds.
 }
 
 /** Maps keys to numbers in the same order: a string becomes its rank among all the strings. */

@@ -28,7 +28,7 @@ test('the one that followed in the other history is named', () => {
   expect(commonEpoch(record(epoch(2, 50)), record(epoch(2, 50), epoch(3, 90, c)))).toEqual({ epoch: 2, successor: c })
 })
 
-test('epochs of one number that began at different places are two', () => {
+test('epochs of one number that began at different indexes are two', () => {
   const lost = record(epoch(2, 50), epoch(3, 60), epoch(4, 61))
   const won = record(epoch(2, 50), epoch(3, 90, b), epoch(4, 91, c))
   expect(commonEpoch(lost, won)).toEqual({ epoch: 2, successor: b })

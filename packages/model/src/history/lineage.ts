@@ -31,17 +31,17 @@ export function begunAt(lineage: Lineage, index: number): number {
 }
 
 /** A Raft index, and the lineage that committed it. */
-export interface PlaceInHistory {
+export interface HistoryPoint {
   readonly lineage: Lineage
   readonly index: number
 }
 
-export function placeOf(lineages: readonly LineageRecord[], index: number): PlaceInHistory {
+export function historyPointAt(lineages: readonly LineageRecord[], index: number): HistoryPoint {
   return { lineage: lineages.findLast(({ since }) => since <= index)?.lineage ?? FOUNDING_LINEAGE, index }
 }
 
-/** True if the history that passed through `lineages` contains the entry at this place. */
-export function includes(lineages: readonly LineageRecord[], { lineage, index }: PlaceInHistory): boolean {
+/** True if the history that passed through `lineages` contains the entry at this point. */
+export function includes(lineages: readonly LineageRecord[], { lineage, index }: HistoryPoint): boolean {
   const at = lineages.findIndex((known) => known.lineage === lineage)
   if (at < 0 && lineage !== FOUNDING_LINEAGE) return false
   return index < (lineages[at + 1]?.since ?? Number.POSITIVE_INFINITY)
@@ -69,7 +69,7 @@ export function mayBeDeclaredLater(
   return lineage !== FOUNDING_LINEAGE && state.lineages.every((known) => known.lineage !== lineage)
 }
 
-/** Returns the place at which the queue was declared. */
-export function placeOfQueue(uid: QueueUid): PlaceInHistory {
+/** Returns the point in the history at which the queue was declared. */
+export function historyPointOf(uid: QueueUid): HistoryPoint {
   return { lineage: Math.floor(uid / INDEXES) as Lineage, index: uid % INDEXES }
 }

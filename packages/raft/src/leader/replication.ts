@@ -258,8 +258,18 @@ export class Replication {
     // No reply is needed if the match index is known or an append in flight will report it. A probe always needs one.
     const isKnown = progress.matchIndex >= previousIndex || !isAnswered
     const isNews = entries.length === 0 && progress.state === 'replicate' && isKnown
-    const place = { previousIndex, previousTerm }
-    this.#state.send({ kind: 'appendEntries', from: id, to, term, ...place, entries, commitIndex, stableIndex, isNews })
+    const previous = { previousIndex, previousTerm }
+    this.#state.send({
+      kind: 'appendEntries',
+      from: id,
+      to,
+      term,
+      ...previous,
+      entries,
+      commitIndex,
+      stableIndex,
+      isNews,
+    })
     progress.sent(previousIndex + entries.length)
     progress.sentStable = stableIndex
     this.#sentStableMax = Math.max(this.#sentStableMax, stableIndex)

@@ -29,7 +29,7 @@ export interface Decision {
 }
 
 /**
- * The messages by their origin: a queue's indexes or a stream's offsets by epoch, or the places in a part of a commit by
+ * The messages by their origin: a queue's indexes or a stream's offsets by epoch, or the ordinals in a commit's part by
  * `commit <id>`.
  */
 export type Contents = { readonly [origin: string]: Runs }
@@ -109,7 +109,7 @@ function isAhead(one: SavedCopy, other: SavedCopy): boolean {
   if (one.node === other.node && one.id === other.id) return false
   const [own, others] = [rankOf(one), rankOf(other)]
   const differing = own.findIndex((value, at) => value !== others[at])
-  if (differing >= 0) return (own[differing] as number) < (others[differing] as number) // Both have every place.
+  if (differing >= 0) return (own[differing] as number) < (others[differing] as number) // Both have the same length.
   return one.node === other.node ? one.id < other.id : one.node < other.node
 }
 
@@ -132,16 +132,16 @@ function answersFor(leader: SavedCopy, mirror: SavedCopy): boolean {
   return leader.mayHaveMore !== undefined && !leader.mayHaveMore.includes(mirror.node)
 }
 
-/** SAVED-5. The messages of `origin` that `other` has saved by their place in a commit instead of by index, or the reverse. */
+/** SAVED-5. The messages of `origin` that `other` has saved by ordinal in a commit, not by index, or the reverse. */
 function underOtherOrigin(copy: SavedCopy, other: SavedCopy, origin: string): Runs {
   if (copy.lineage !== other.lineage) return []
 
   let runs: Runs = []
   for (const { commit, firstIndex, count } of [...(copy.enqueuedParts ?? []), ...(other.enqueuedParts ?? [])]) {
-    const [byPlace, byIndex] = [`commit ${commit}`, String(Math.floor(firstIndex / EPOCH_INDEXES))]
+    const [byOrdinal, byIndex] = [`commit ${commit}`, String(Math.floor(firstIndex / EPOCH_INDEXES))]
     if (origin === byIndex) {
-      runs = unionOf(runs, shifted(runsBelow(other.contents[byPlace] ?? [], count), firstIndex))
-    } else if (origin === byPlace) {
+      runs = unionOf(runs, shifted(runsBelow(other.contents[byOrdinal] ?? [], count), firstIndex))
+    } else if (origin === byOrdinal) {
       const indexes = runsWithout(runsBelow(other.contents[byIndex] ?? [], firstIndex + count), [[0, firstIndex]])
       runs = unionOf(runs, shifted(indexes, -firstIndex))
     }

@@ -50,7 +50,7 @@ export interface SalvageFileFacts {
   readonly promotion?: PromotionRole | undefined
   /** The promotions of the lost history. */
   readonly promotions?: number | undefined
-  /** The id of the commit that had prepared these messages. Their indexes are then their places in its part. */
+  /** The id of the commit that had prepared these messages. Their indexes are then their ordinals in its part. */
   readonly commit?: string | undefined
   /** The commits that the queue was applying, if there were any. */
   readonly enqueuedParts?: readonly EnqueuedPart[] | undefined

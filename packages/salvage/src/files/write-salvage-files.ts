@@ -58,13 +58,13 @@ export async function savePreparedParts(
   for (const [at, { id, head, records }] of preparedRecords(queue.notes).entries()) {
     if (isUndecided(id, head.coordinator)) continue
     const enqueued = IndexRuns.of(queue.indexes)
-    const missing = [...records].filter(([place]) => !enqueued.has(head.indexes?.[place] ?? 0))
+    const missing = [...records].filter(([ordinal]) => !enqueued.has(head.indexes?.[ordinal] ?? 0))
     if (missing.length === 0) continue
 
     const name = `${title}_commit${at}`
     const written = await writeFile(dependencies, name, async (writer) => {
-      for (const [place, record] of missing) await writer.add(place, record, 0, record.length)
-      return toRuns(IndexRuns.of(missing.map(([place]) => place)))
+      for (const [ordinal, record] of missing) await writer.add(ordinal, record, 0, record.length)
+      return toRuns(IndexRuns.of(missing.map(([ordinal]) => ordinal)))
     })
     await writeFacts(dependencies, name, { ...facts, ...written, commit: id }, [])
   }
@@ -74,7 +74,7 @@ export async function savePreparedParts(
 export function enqueuedPartsOf({ notes }: RecoveredQueue): readonly EnqueuedPart[] | undefined {
   const parts = preparedRecords(notes).flatMap(({ id, head: { indexes = [] } }) => {
     const [firstIndex] = indexes
-    const areConsecutive = firstIndex !== undefined && indexes.every((index, place) => index === firstIndex + place)
+    const areConsecutive = firstIndex !== undefined && indexes.every((index, ordinal) => index === firstIndex + ordinal)
     return areConsecutive ? { commit: id, firstIndex, count: indexes.length } : []
   })
   return parts.length > 0 ? parts : undefined

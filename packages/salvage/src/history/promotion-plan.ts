@@ -10,7 +10,7 @@
  * site it describes the messages of another site.
  */
 import { EPOCH_INDEXES, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
-import { COMMIT_QUEUE, commonEpoch, placeOfQueue, type QueueRecord } from '@warren/model'
+import { COMMIT_QUEUE, commonEpoch, historyPointOf, type QueueRecord } from '@warren/model'
 import type { LostQueue } from './lost-history.ts'
 import { firstLackedBy, isOnlyHere, type SalvagePlan } from './salvage-plan.ts'
 
@@ -66,7 +66,7 @@ function sharedEpochOf(lost: LostEnd | undefined, found: QueueRecord, promotedIn
   const promoted = found.epochs.find(({ epoch }) => epoch === Math.floor(promotedIndex / EPOCH_INDEXES))
   if (promoted === undefined) return known
 
-  const { lineage, index } = placeOfQueue(promoted.begunAt as QueueUid) // Both have the same encoding.
+  const { lineage, index } = historyPointOf(promoted.begunAt as QueueUid) // Both have the same encoding.
   const wasApplied = lineage === lost.lineage && index <= lost.appliedIndex && promoted.epoch <= lost.epoch
   return wasApplied ? Math.max(known, promoted.epoch) : known
 }

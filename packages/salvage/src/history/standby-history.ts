@@ -4,7 +4,7 @@
  * (PLAN-3).
  */
 import type { Epoch, Lineage, NodeId, QueueUid } from '@warren/kernel'
-import { FOUNDING_LINEAGE, type Metadata, placeOfQueue, type QueueRecord } from '@warren/model'
+import { FOUNDING_LINEAGE, historyPointOf, type Metadata, type QueueRecord } from '@warren/model'
 import type { LostHistory, LostQueue } from './lost-history.ts'
 import type { LostEnd } from './promotion-plan.ts'
 
@@ -16,7 +16,7 @@ export function lostQueuesOf(history: LostHistory, winner: Metadata, self: NodeI
   if (history.isComplete || history.wasStandby !== true) return history.queues
 
   const { shared } = forkOf(history, winner)
-  if (shared.length === 0) return history.queues // The two histories have forked at an unknown place.
+  if (shared.length === 0) return history.queues // The two histories have forked at an unknown index.
 
   const queues: LostQueue[] = []
   for (const record of winner.queues()) {
@@ -63,5 +63,5 @@ function epochsIn(lineages: readonly Lineage[], { epochs }: QueueRecord): QueueR
 }
 
 function lineageOf({ begunAt }: { readonly begunAt: number }): Lineage {
-  return placeOfQueue(begunAt as QueueUid).lineage // Both have the same encoding.
+  return historyPointOf(begunAt as QueueUid).lineage // Both have the same encoding.
 }

@@ -315,7 +315,7 @@ describe('output', () => {
     expect([4_999, 1].map(closedAfter)).toEqual([[], ['4']])
   })
 
-  test('a client that does not read its delivery keeps the trial for 5 s (GUARD-5)', () => {
+  test('a client that does not read its delivery keeps its turn for 5 s (GUARD-5)', () => {
     const { connect, account, pool, time } = startScripted()
     connect('any')
     account.take('output', 20 * MIB)

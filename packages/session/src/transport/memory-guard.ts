@@ -231,7 +231,7 @@ export class MemoryGuard {
   #checkOutput(nowMs: number, prolongsAlarm: Culprits | undefined): void {
     const { pool, account } = this.#dependencies
     const hadWaiters = pool.waiters.size > 0
-    this.#rotateTrial(nowMs)
+    this.#rotateProbed(nowMs)
     pool.resumeWaiters()
     const { bytes, limitBytes } = account.node.shares.output
     const overShareBytes = pool.countedBytes + 1 - (hadWaiters ? limitBytes : 2 * limitBytes)
@@ -245,7 +245,7 @@ export class MemoryGuard {
   }
 
   /** GUARD-5. A client that has not read its delivery keeps the turn a while, so that few stalled ones hold the reserve. */
-  #rotateTrial(nowMs: number): void {
+  #rotateProbed(nowMs: number): void {
     const { pool } = this.#dependencies
     if ((pool.probed?.unsentBytes ?? 0) > 0 && nowMs - this.#probedSinceMs < STALL_MS) return
     pool.probed = [...pool.waiters].find(({ isProven }) => !isProven)

@@ -183,7 +183,7 @@ describe('writes', () => {
     expect([writes.map(String), sent, heldBytes(), outbox.hasCapacity()]).toEqual([['a'], ['c'], 0, false])
   })
 
-  test('closing releases the buffer, and ends the wait for memory and the trial', () => {
+  test('closing releases the buffer, and ends the wait for memory and the turn at the reserve', () => {
     const { outbox, pool, heldBytes } = start()
     pool.waiters.add(outbox)
     pool.probed = outbox

@@ -1,5 +1,5 @@
 import type { Lineage } from '@warren/kernel'
-import type { PlaceInHistory } from '@warren/model'
+import type { HistoryPoint } from '@warren/model'
 import { expect, test } from 'vitest'
 import { decodeProgress, encodeProgress, ReleasedPosition } from './shovel-progress.ts'
 
@@ -7,7 +7,7 @@ const D = { text: 'd', sources: [1, 2] }
 
 /** A history that has the entries before `fork`. */
 function history(appliedIndex: number, fork = Number.POSITIVE_INFINITY, promotions = 0) {
-  const includes = ({ index }: PlaceInHistory) => index < fork
+  const includes = ({ index }: HistoryPoint) => index < fork
   return { lineage: 0 as Lineage, appliedIndex, includes, sites: { promotions } }
 }
 
@@ -25,7 +25,7 @@ test('few checkpoints are stored, and one is shortly before any fork (SHOVEL-11)
   expect(decodeProgress(stored, D, history(end, 0)).stream).toEqual({ timeMs: 0 })
 })
 
-test('a position that was stored without its place is valid', () => {
+test('a position that was stored without its point in the history is valid', () => {
   const { definition } = JSON.parse(encodeProgress(undefined, D, { left: 1 }, history(0)) ?? '')
   const stream = { offset: 7, timeMs: 1 }
   expect(decodeProgress(JSON.stringify({ definition, stream }), D, history(0, 0))).toEqual({ stream })

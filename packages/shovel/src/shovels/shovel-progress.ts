@@ -5,7 +5,7 @@
  * and stops, and at intervals in between. It includes only settled messages, so a crash can make the shovel move more
  * messages than asked, but never fewer.
  * SHOVEL-11 A shovel never starts at a position from the losing side of a partition, because the merge gives that side's
- * messages new offsets. Each position is stored with its place in the metadata's history, and with some earlier
+ * messages new offsets. Each position is stored with its point in the metadata's history, and with some earlier
  * positions. A shovel starts at the last one that the current history includes. The nodes of a losing side restart, so
  * no position survives in memory.
  * SHOVEL-14 A changed shovel counts from zero, but keeps its position unless its source has changed.
@@ -14,9 +14,9 @@
  */
 import { parseJson } from '@warren/kernel'
 import {
+  type HistoryPoint,
   type Metadata,
   type ParameterRecord,
-  type PlaceInHistory,
   SHOVEL_PROGRESS,
   SHOVEL_PROGRESS_FLAG,
 } from '@warren/model'
@@ -52,7 +52,7 @@ export function haveSameSource(one: Pick<Stored, 'sources'>, other: Definition):
 
 /** A stored position. Without `place` it is valid in every history. */
 interface Checkpoint extends StreamPosition {
-  readonly place?: PlaceInHistory
+  readonly place?: HistoryPoint
 }
 
 interface Stored {

@@ -48,8 +48,8 @@ class Scenario {
   commit(id, name): () => boolean {
     const received = this.connect(id, (client) => {
       client.send(1, { kind: 'tx.select' })
-      for (const [place, routingKey] of ['s', 's', 'out'].entries()) {
-        const content = { properties: { deliveryMode: 2 }, body: Buffer.from(`${name} ${place}`) }
+      for (const [ordinal, routingKey] of ['s', 's', 'out'].entries()) {
+        const content = { properties: { deliveryMode: 2 }, body: Buffer.from(`${name} ${ordinal}`) }
         client.send(1, { kind: 'basic.publish', exchange: '', routingKey, mandatory: false, immediate: false }, content)
       }
       client.send(1, { kind: 'tx.commit' })
@@ -110,6 +110,7 @@ test.each([
   expect([isConfirmed(), staged]).toEqual([false, 3])
   await scenario.merge()
   refusing.mockRestore()
-  const bodies = (places) => ['first', 'second', 'third'].flatMap((name) => places.map((place) => `${name} ${place}`))
+  const bodies = (ordinals) =>
+    ['first', 'second', 'third'].flatMap((name) => ordinals.map((ordinal) => `${name} ${ordinal}`))
   expect([await scenario.read('s'), await scenario.read('out')]).toEqual([bodies([0, 1]), bodies([2])])
 })

@@ -133,11 +133,11 @@ class Run {
     let lastBlock = 0
     for (const name of await this.#timers.until(this.#disk.list())) {
       const bytes = Buffer.from((await this.#timers.until(this.#disk.readFile(name))) ?? [])
-      const blocks = placesOf(Buffer.from('WBLK'), bytes).filter((at) => at + 24 <= bytes.length)
+      const blocks = offsetsOf(Buffer.from('WBLK'), bytes).filter((at) => at + 24 <= bytes.length)
       const sequenceAt = (block: number | undefined): number =>
         block === undefined ? 0 : bytes.readUInt32BE(block + 20)
       lastBlock = Math.max(lastBlock, ...blocks.map(sequenceAt))
-      for (const at of placesOf(message.body, bytes))
+      for (const at of offsetsOf(message.body, bytes))
         copies.push({ name, at, block: sequenceAt(blocks.findLast((block) => block < at)) })
     }
     // The very last one may be torn indeed.
@@ -354,7 +354,7 @@ class Run {
       const choice = this.#random.next()
       if (log.isInMemory(message.position)) expect(hereAt(log, message.position).equals(message.body)).toBe(true)
       else if (choice < 0.3) log.fetch(message.position, () => {})
-      else if (choice < 0.5) log.paging.fetchAhead(this, 100, (places) => messages[places]?.position)
+      else if (choice < 0.5) log.paging.fetchAhead(this, 100, (ahead) => messages[ahead]?.position)
       else if (choice < 0.6) {
         const found = await this.#timers.until(bodyAt(log, message.position))
         expect(found?.equals(message.body)).toBe(true)
@@ -473,10 +473,10 @@ async function signatureOf(
   return lines.join('\n')
 }
 
-function placesOf(part: Buffer, bytes: Buffer): readonly number[] {
-  const places: number[] = []
-  for (let at = bytes.indexOf(part); at >= 0; at = bytes.indexOf(part, at + 1)) places.push(at)
-  return places
+function offsetsOf(part: Buffer, bytes: Buffer): readonly number[] {
+  const offsets: number[] = []
+  for (let at = bytes.indexOf(part); at >= 0; at = bytes.indexOf(part, at + 1)) offsets.push(at)
+  return offsets
 }
 
 function describe(message: Pick<Message, 'body' | 'isDamaged'> | undefined): string {

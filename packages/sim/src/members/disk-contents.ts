@@ -12,14 +12,14 @@ import { idOf } from '../mirror/checks/message-copy.ts'
 /** The layout of broker's kept-file.ts, which starts with the length. */
 const ENTRY_HEADER_BYTES = 16
 
-export type Place = 'log' | 'kept aside'
+export type Location = 'log' | 'kept aside'
 
 /** A snapshot of a disk. It is parsed on first use. */
 export class DiskImage {
   readonly #timers = new ManualTime({ startMs: 0, soonIsTimer: true })
   readonly node: NodeId
   readonly #disk: SimDisk
-  #messages: Promise<ReadonlyMap<string, Place>> | undefined = undefined
+  #messages: Promise<ReadonlyMap<string, Location>> | undefined = undefined
 
   constructor(node: NodeId, disk: SimDisk) {
     this.node = node
@@ -27,14 +27,14 @@ export class DiskImage {
   }
 
   /** Returns undefined if the disk does not have the message. */
-  async placeOf(message: string): Promise<Place | undefined> {
+  async locationOf(message: string): Promise<Location | undefined> {
     this.#messages ??= this.#timers.until(read(this.node, this.#disk))
     return (await this.#messages).get(message)
   }
 }
 
-async function read(nodeId: NodeId, disk: SimDisk): Promise<ReadonlyMap<string, Place>> {
-  const found = new Map<string, Place>()
+async function read(nodeId: NodeId, disk: SimDisk): Promise<ReadonlyMap<string, Location>> {
+  const found = new Map<string, Location>()
   const { log, recovered } = await MessageLog.open({
     disk: await disk.subdirectory('messages'),
     crc32: checksum,

@@ -89,15 +89,15 @@ export class GivenUpDisks {
     const had = new Map<NodeId, readonly NodeId[]>()
     for (const id of this.#given) {
       const lastState = this.#lastStates.get(id)
-      if (lastState === undefined || (await lastState.disk.placeOf(message)) === undefined) continue
+      if (lastState === undefined || (await lastState.disk.locationOf(message)) === undefined) continue
       const elsewhere: NodeId[] = []
       for (const other of lastState.others)
         if (await isCountedOn(lastState, other, message, queue)) elsewhere.push(other.node)
       had.set(id, elsewhere)
     }
     for (const elsewhere of had.values()) if (elsewhere.every((node) => had.has(node))) return undefined
-    const places = Array.from(had, ([id, elsewhere]) => `on ${elsewhere.join()} when ${id} was last seen`)
-    return places.length === 0 ? 'on no disk that was given up' : places.join(', ')
+    const locations = Array.from(had, ([id, elsewhere]) => `on ${elsewhere.join()} when ${id} was last seen`)
+    return locations.length === 0 ? 'on no disk that was given up' : locations.join(', ')
   }
 
   #recordStates(nodes: readonly SimNode[]): void {
@@ -114,8 +114,8 @@ export class GivenUpDisks {
 
 /** Salvaged messages are republished regardless of the queue's fate. */
 async function isCountedOn({ queues }: LastState, disk: DiskImage, message: string, name: string): Promise<boolean> {
-  const place = await disk.placeOf(message)
+  const location = await disk.locationOf(message)
   const queue = queues.find((record) => record.name === name)
-  if (place !== 'log' || queue === undefined) return place !== undefined
+  if (location !== 'log' || queue === undefined) return location !== undefined
   return [queue.leader, ...queue.syncSet, ...queue.parted].includes(disk.node)
 }

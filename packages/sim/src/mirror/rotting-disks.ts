@@ -42,11 +42,11 @@ export class RottingDisks {
     const queue = this.#world.pick([...this.#ledger.queues.values()].filter(({ isDeleted }) => !isDeleted))
     if (queue === undefined) return
     const stored = [...queue.byIndex.keys()].filter((index) =>
-      this.#nodes().some((node) => placeOn(node, queue.uid, index)),
+      this.#nodes().some((node) => entryOn(node, queue.uid, index)),
     )
     const index = this.#world.pick(stored)
     if (index === undefined) return
-    const holders = this.#nodes().filter((node) => placeOn(node, queue.uid, index) !== undefined)
+    const holders = this.#nodes().filter((node) => entryOn(node, queue.uid, index) !== undefined)
     const hit = this.#world.chance(0.3) ? holders : holders.slice(this.#world.random.below(holders.length)).slice(0, 1)
     for (const node of hit) this.#rotBehind(node, queue.uid, index, POLLS_MAX)
   }
@@ -63,9 +63,9 @@ export class RottingDisks {
   }
 
   #rot(node: SimNode, uid: QueueUid, index: number): void {
-    const place = placeOn(node, uid, index)
-    if (place === undefined) return
-    const { file, offset, record, bytes } = place
+    const found = entryOn(node, uid, index)
+    if (found === undefined) return
+    const { file, offset, record, bytes } = found
     this.#world.note('rots', node.id, uid, index, file, offset)
     node.messageDisk.rot(file, offset + record + this.#world.random.below(bytes - record))
     this.count += 1
@@ -73,7 +73,7 @@ export class RottingDisks {
 }
 
 /** Undefined when the node has no such message, or has it in memory. */
-function placeOn(node: SimNode, uid: QueueUid, index: number): DiskEntry | undefined {
+function entryOn(node: SimNode, uid: QueueUid, index: number): DiskEntry | undefined {
   const { application } = node
   const directory = application?.directory
   const position = (directory?.localQueue(uid) ?? directory?.replica(uid))?.positionOf(index as LogIndex)

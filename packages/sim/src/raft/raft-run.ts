@@ -126,10 +126,10 @@ export class RaftRun implements RaftServerHost {
   }
 
   applied(server: RaftServer, entry: Entry): void {
-    const place = `${server.name}#${server.process.life}:${entry.index}`
-    const term = this.#pending.get(place)
+    const key = `${server.name}#${server.process.life}:${entry.index}`
+    const term = this.#pending.get(key)
     if (term !== undefined) {
-      this.#pending.delete(place)
+      this.#pending.delete(key)
       if (term === entry.term) this.#confirmed.set(entry.index, entry.term)
     }
     if (entry.configuration === undefined || this.#configurations.has(entry.index)) return

@@ -44,22 +44,22 @@ export class GroupChecker {
   }
 
   delivered(member: Member, history: StreamHistory, offset: number, id: string): void {
-    const place = `${history.name}:${offset}`
+    const position = `${history.name}:${offset}`
     const partition = this.#partition(history)
     this.counts.delivered += 1
-    if (history.messages[offset]?.id !== id) this.#world.fail(`SIM-STREAM-1: ${member.name} got ${id} at ${place}`)
-    this.#checkAlone(member, partition, place)
+    if (history.messages[offset]?.id !== id) this.#world.fail(`SIM-STREAM-1: ${member.name} got ${id} at ${position}`)
+    this.#checkAlone(member, partition, position)
     if (!partition.members.has(member)) this.counts.handovers += 1
     const deliveries = partition.members.get(member) ?? { received: new Set(), unsettled: new Set() }
     partition.members.set(member, deliveries)
     for (let earlier = this.#settledOffset(history); earlier < offset; earlier += 1) {
       if (!this.#hasPassed(member, history, earlier))
-        this.#world.fail(`SIM-GROUP-1: ${member.name} got ${place} before ${earlier}`)
+        this.#world.fail(`SIM-GROUP-1: ${member.name} got ${position} before ${earlier}`)
     }
     const { previous } = this.#ledger.find(id)
     const stored = previous === undefined ? undefined : this.#ledger.find(previous).stored
     if (stored !== undefined && !this.#hasPassed(member, stored.history, stored.offset)) {
-      this.#world.fail(`SIM-GROUP-3: ${member.name} got ${id} at ${place} before ${previous}`)
+      this.#world.fail(`SIM-GROUP-3: ${member.name} got ${id} at ${position} before ${previous}`)
     }
     deliveries.received.add(offset)
     deliveries.unsettled.add(offset)
@@ -82,19 +82,19 @@ export class GroupChecker {
       .map((history) => `${history.name}:${this.#settledOffset(history)}`)
   }
 
-  #checkAlone(member: Member, partition: Partition, place: string): void {
+  #checkAlone(member: Member, partition: Partition, position: string): void {
     const world = this.#world
     if (!member.isOnRunningNode()) {
       if (world.nowMs < member.host.falselyDownUntilMs) return
       const lateAtMs = this.#lateAtMs.get(member) ?? world.nowMs
       this.#lateAtMs.set(member, lateAtMs)
       if (world.nowMs > lateAtMs + TURN_MS)
-        world.fail(`SIM-GROUP-2: ${member.name} got ${place} after its node was declared down`)
+        world.fail(`SIM-GROUP-2: ${member.name} got ${position} after its node was declared down`)
       return
     }
     for (const [other, { unsettled }] of partition.members) {
       if (other === member || unsettled.size === 0 || !other.isOnRunningNode()) continue
-      world.fail(`SIM-GROUP-2: ${member.name} got ${place} while ${other.name} holds ${[...unsettled].join(', ')}`)
+      world.fail(`SIM-GROUP-2: ${member.name} got ${position} while ${other.name} holds ${[...unsettled].join(', ')}`)
     }
   }
 

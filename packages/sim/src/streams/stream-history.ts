@@ -50,10 +50,10 @@ export class StreamHistory {
   }
 
   appended(chunk: Buffer): void {
-    const place = `${chunkEpoch(chunk)} ${chunkFirstIndex(chunk)}`
-    if (this.#appended.has(place))
-      this.#world.fail(`SIM-STREAM-1: ${this.name} has two chunks at epoch and index ${place}`)
-    this.#appended.set(place, { chunk, appendedBefore: this.appendedBytes })
+    const position = `${chunkEpoch(chunk)} ${chunkFirstIndex(chunk)}`
+    if (this.#appended.has(position))
+      this.#world.fail(`SIM-STREAM-1: ${this.name} has two chunks at epoch and index ${position}`)
+    this.#appended.set(position, { chunk, appendedBefore: this.appendedBytes })
     this.appendedBytes += chunk.length
   }
 

@@ -118,7 +118,7 @@ export class StreamRun {
       await this.#cluster.pass(DRAIN_STEP_MS)
       const left = [
         ...[...this.#clients.values()].flatMap((clients) => clients.outstanding()),
-        ...this.#context.group.outstanding().map((place) => `the group has not acknowledged ${place}`),
+        ...this.#context.group.outstanding().map((position) => `the group has not acknowledged ${position}`),
         ...(this.#named.unconfirmed > 0 ? ['the named publisher waits for confirms'] : []),
       ]
       if (left.length === 0) return

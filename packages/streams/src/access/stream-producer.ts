@@ -53,7 +53,7 @@ const TRACKING_NAME_BYTES_MAX = 1024
 
 const FILTER_HEADER = Buffer.from('x-stream-filter-value')
 /** The leader gives the entries their location and checksum. */
-const NO_PLACE = { epoch: 0, firstIndex: 0, firstOffset: 0, timeMs: 0 }
+const UNASSIGNED = { epoch: 0, firstIndex: 0, firstOffset: 0, timeMs: 0 }
 const NO_CHECKSUM = (): number => 0
 
 interface SentBatch {
@@ -357,7 +357,7 @@ export class StreamProducer {
       ids,
       user,
     }
-    const chunk = this.#builder.seal(NO_PLACE, NO_CHECKSUM)
+    const chunk = this.#builder.seal(UNASSIGNED, NO_CHECKSUM)
     const batch = { message, chunk, pooled: this.#pooled, done }
     this.#pooled = undefined
     this.#turnBytes += chunk.length

@@ -13,7 +13,7 @@ function setUp(batches: Buffer[], position = 0, options = {}) {
   const stream = new FakeStream(...batches)
   const cache = new SubBatchCache(node.account, (_compression, data) => ok(Buffer.from(data)))
   const unpacked = []
-  const open = (...place) => unpacked[unpacked.push(cache.open(...place)) - 1]
+  const open = (...start) => unpacked[unpacked.push(cache.open(...start)) - 1]
   const filters = { filters: [], values: new Set(), matchesUnfiltered: false, ...options }
   const cursor = new MessageCursor(stream, position, filters, {}, { ...node, subBatches: { open } })
   /** Steps to the end, or over `count` messages. A gap is its size in brackets. */

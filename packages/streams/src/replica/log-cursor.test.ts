@@ -21,7 +21,7 @@ test('batches without new messages are released and skipped', () => {
   expect(batches.map(({ release }) => release.mock.calls.length)).toEqual([1, 1, 0])
 })
 
-test('a cursor keeps its place while the log is replaced, and then reads the new one', () => {
+test('a cursor keeps its offset while the log is replaced, and then reads the new one', () => {
   const { cursor, replica, open } = setUp(chunkOf(5, ['x']), chunkOf(6, ['y']))
   const { log } = replica
   cursor.read()

@@ -2,7 +2,7 @@ import { chunkBytes, chunkEndOffset, chunkRecords } from '@warren/codec'
 import type { ChunkBatch, StreamReader } from '@warren/storage'
 import type { LocalReplica } from './local-replica.ts'
 
-/** Reads the committed messages of a local replica, and keeps its place when the replica's log is replaced. */
+/** Reads the committed messages of a local replica, and keeps its offset when the replica's log is replaced. */
 export class LogCursor {
   readonly replica: LocalReplica
   readonly #wake: () => void

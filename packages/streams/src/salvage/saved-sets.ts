@@ -1,6 +1,6 @@
 /** An index of the files in `kept-aside-streams/`, grouped by the log and the history that lost their chunks. */
 import { chunkBytes, chunkEndOffset, chunkEpoch, chunkFirstOffset, chunkRecords } from '@warren/codec'
-import type { PlaceInHistory } from '@warren/model'
+import type { HistoryPoint } from '@warren/model'
 import {
   type Contents,
   type Declaration,
@@ -15,7 +15,7 @@ export interface SavedStream extends QueueIdentity {
   /** The first chunk that the surviving log lacks. It is the same for all replicas of the lost history. */
   readonly fork?: { readonly offset: number; readonly checksum: number }
   /** The last entry of the lost history's metadata, and the stream's retention there. */
-  readonly lost?: { readonly end: PlaceInHistory; readonly limits: DropLimits | undefined } | undefined
+  readonly lost?: { readonly end: HistoryPoint; readonly limits: DropLimits | undefined } | undefined
   readonly sites?: LostSites | undefined
   readonly declaration?: Declaration | undefined
   readonly summary?: FileSummary | undefined

@@ -92,7 +92,7 @@ export const STANDBY_STREAM_FAULTS: readonly PlantedFault[] = [
     ...RESET,
     name: 'standby-stream/every-leader-resets-the-offsets',
     rules: ['PROMOTED-2'],
-    original: 'place.index >= promotedAt &&',
+    original: 'start.index >= promotedAt &&',
     faulty: 'false &&',
   },
   {

@@ -22,7 +22,7 @@
  */
 
 import { assert, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
-import { cannotForm, isBelowMinimum, mayConfirm, needsMajority, placeOfQueue, replicasMin } from '@warren/model'
+import { cannotForm, historyPointOf, isBelowMinimum, mayConfirm, needsMajority, replicasMin } from '@warren/model'
 import { type IndexRuns, MirrorProgress, type Producer } from '@warren/queue'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SafeIndex } from '../../pending-parts.ts'
@@ -185,7 +185,7 @@ export class MirrorLeader {
     const formerLeader = record.mirrors.at(-1)
     if (!lacksMajority || promotion === undefined || formerLeader === undefined) return false
 
-    const promotedAt = placeOfQueue(promotion.begunAt as QueueUid).index // `begunAt` is encoded like a uid.
+    const promotedAt = historyPointOf(promotion.begunAt as QueueUid).index // `begunAt` is encoded like a uid.
     const hasSameMirrors = promotedAt === record.mirrorsChangedAt
     const lacksOnlyOne = record.syncSet.length + 1 >= replicasMin(record)
     return hasSameMirrors && lacksOnlyOne && this.#host.isRunning(formerLeader)

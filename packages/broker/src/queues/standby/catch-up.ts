@@ -168,7 +168,7 @@ export class CatchUp {
     return this.#handle?.queue ?? this.#handle?.dormant
   }
 
-  /** The standby waits for the sender's metadata, so that both judge the session by the same record or a later one. */
+  /** The standby waits for the sender's metadata, so that it checks the session against that record or a later one. */
   #numbers(): SessionNumbers {
     return { mirrorsChangedAt: this.#host.appliedIndex(), session: this.session, wallMs: this.#host.clock.wallMs() }
   }

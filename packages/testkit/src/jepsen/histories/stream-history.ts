@@ -58,11 +58,11 @@ export class StreamHistory implements History {
       const [name, digits] = message.split('/')
       const id = Number(digits)
       const publisher = this.#publishers.find((each) => each.name === name)
-      const place = `${message} at offset ${offset}`
-      if (publisher === undefined || !(id >= 1 && id <= publisher.sent)) anomalies.push(always('unexpected', place))
-      else if (found.has(message)) anomalies.push(always('duplicate', place))
+      const position = `${message} at offset ${offset}`
+      if (publisher === undefined || !(id >= 1 && id <= publisher.sent)) anomalies.push(always('unexpected', position))
+      else if (found.has(message)) anomalies.push(always('duplicate', position))
       else if (id > (highest.get(publisher) ?? 0)) highest.set(publisher, id)
-      else anomalies.push((publisher.queriesSequence ? always : unlessMerged)('misordered', place))
+      else anomalies.push((publisher.queriesSequence ? always : unlessMerged)('misordered', position))
       found.add(message)
     }
     for (const publisher of this.#publishers) {
