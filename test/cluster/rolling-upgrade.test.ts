@@ -265,8 +265,8 @@ test.for(UPGRADABLE_COMMITS)(
   },
 )
 
-// Versions 0.1.0 and 0.2.0, both of which lack some of the current feature flags.
-test.for([RELEASED_COMMIT, 'd92283d5'])(
+// Every release lacks some of the current feature flags.
+test.for(UPGRADABLE_COMMITS)(
   'a node can return to release %s until the feature flags are enabled',
   {
     timeout: TEST_MS,
