@@ -1,4 +1,6 @@
 // The commands of packages/docs/standby-site.md in their order, with one real node in each site.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { clusterStatus, freePort, LocalNode, startCluster, until } from '@warren/testkit/nodes'
 import { expect, onTestFinished, test } from 'vitest'
 
@@ -40,6 +42,13 @@ function caughtUp({ api }) {
   return until('the standby has every message', async () => (await api('GET', 'standby')).body.confirmed_before > now)
 }
 
+/** The node writes the file in the background, and reports the lag from it after a restart. */
+function lagIsStored({ node }) {
+  const now = Date.now()
+  const stored = () => JSON.parse(readFileSync(join(node.options.folder, 'standby-lag.json'), 'utf8'))
+  return until('the standby has stored its lag', () => stored().confirmedBeforeMs > now)
+}
+
 async function expectUsableStandby(standby) {
   const { node, api, metrics } = standby
   expect((await api('GET', 'health/checks/is-in-service')).status, 'for a load balancer').toBe(503)
@@ -77,6 +86,7 @@ test('an operator promotes the standby, republishes what the old site kept, and 
   expect(await east.json('set_standby_vhosts', 'other', '--dry-run')).toMatchObject({ queues_uncovered: 1 })
   expect(await east.json('rebalance_standby')).toMatchObject({ outcome: 'changed', queues_moved: 0 })
 
+  await lagIsStored(west)
   await west.node.kill()
   expect((await publish(east, 'kept')).body).toEqual({ routed: true })
   await east.node.kill()
@@ -95,6 +105,7 @@ test('an operator promotes the standby, republishes what the old site kept, and 
     async () => (await west.api('GET', 'kept-messages')).body[0]?.state === 'kept',
     60_000,
   )
+  await east.node.ready() // It reports its kept messages to other nodes before its start has ended.
   expect(await east.metrics()).toContain('rabbitmq_node_kept_messages 1')
   expect((await west.api('GET', 'findings')).body).toContainEqual(expect.objectContaining({ type: 'kept_messages' }))
   expect(await west.json('list_kept_messages')).toMatchObject([{ vhost: '/', queue: 'orders', messages: 1 }])
