@@ -439,7 +439,7 @@ test('republishing after a partition preserves what the manual says', async (con
   skipWithoutNamespaces(context)
   const cluster = await NetworkCluster.start({
     count: 2,
-    settings: ['cluster_partition_handling = autoheal', 'net_ticktime = 2'],
+    settings: ['cluster_partition_handling = autoheal'],
     flags: ['--http-port', '15672'],
     ports: { mqtt: 1883, stomp: 61_613 },
   })

@@ -44,9 +44,12 @@ function take(node: LocalNode, queue: string, isEnough: (body: string) => boolea
     const channel: Channel = await connection.createChannel()
     const bodies: string[] = []
     const deadline = (): number => performance.now() + 1000
-    for (let endMs = deadline(); performance.now() < endMs; ) {
+    for (let endMs = deadline(); ; ) {
+      const isLastAttempt = performance.now() >= endMs
       const message = await channel.get(queue)
+      if (message === false && isLastAttempt) break
       if (message === false) continue
+
       endMs = deadline()
       const body = message.content.toString()
       bodies.push(body)
@@ -79,8 +82,7 @@ function numbered(prefix: string, from: number, to: number): string[] {
 
 async function split(context: TestContext, run: (cluster: NetworkCluster) => Promise<void>): Promise<void> {
   skipWithoutNamespaces(context)
-  const settings = ['cluster_partition_handling = autoheal', 'net_ticktime = 2']
-  const cluster = await NetworkCluster.start({ count: 2, settings })
+  const cluster = await NetworkCluster.start({ count: 2, settings: ['cluster_partition_handling = autoheal'] })
   try {
     await withClient(cluster.node(1), async (connection) => {
       const channel = await connection.createChannel()
