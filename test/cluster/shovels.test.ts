@@ -45,11 +45,13 @@ async function withChannel<Value>(node: LocalNode, work: (channel: ConfirmChanne
 test('nothing is lost when the broker that gets the messages dies, nor when the node that runs the shovel does', async () => {
   const [node, messages] = [cluster.node(1), 3000]
   await node.mustCtl('set_policy', 'safe', '^safe$', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
-  await withChannel(node, async (channel) => {
-    await channel.assertQueue('safe')
-    for (let i = 0; i < messages; i += 1) channel.sendToQueue('safe', Buffer.from(String(i)), { persistent: true })
-    await channel.waitForConfirms()
-  })
+  const publish = (from: number, to: number): Promise<void> =>
+    withChannel(node, async (channel) => {
+      await channel.assertQueue('safe')
+      for (let i = from; i < to; i += 1) channel.sendToQueue('safe', Buffer.from(String(i)), { persistent: true })
+      await channel.waitForConfirms()
+    })
+  await publish(0, messages / 2)
   // Few at a time, so that there is something left to carry.
   const pace = { 'src-prefetch-count': 5, 'reconnect-delay': 0.2 }
   await define(node, 'safe', {
@@ -65,6 +67,7 @@ test('nothing is lost when the broker that gets the messages dies, nor when the 
   other.start()
   await other.ready()
   const before = await arrived()
+  await publish(messages / 2, messages) // The shovel may have moved the whole first half by now.
   await until('more have arrived', async () => (await arrived()) > before + 200)
   const { node: owner } = await runs(node, 'safe')
   const victim = cluster.nodes.find(({ name }) => name === owner) ?? node
