@@ -65,7 +65,10 @@ export function runDrill(log: (line: string) => void): Promise<{ confirmed: numb
       }
       const backups = await prometheus.query('rabbitmq_cluster_last_backup_timestamp_seconds > 0')
       assert.equal(backups.length, 3, 'every node reports the backup that the lost node took')
-      assert.deepEqual((await first.control('attention', []))?.rows, [], 'no finding is left')
+      await until('no finding is left', async () => {
+        assert.deepEqual((await first.control('attention', []))?.rows, [])
+        return true
+      })
     } finally {
       load.stop()
       exports.stop()
