@@ -39,7 +39,7 @@ const LONG = [
   'packages/backup/src/backup.test.ts',
   'packages/broker/src/queues/standby/site-change.test.ts',
   'packages/broker/src/queues/{local/pump/{delivery-notes,sliced-work},notes/dead-letter-notes}.test.ts',
-  'packages/broker/src/queues/mirror/dormant-replica.test.ts',
+  'packages/broker/src/queues/{mirror/dormant-replica,resend/wake-windows}.test.ts',
   'packages/broker/src/dead-letters/dead-letter-contents.test.ts',
   'packages/broker/src/queues/local/dormant/dormancy-differential.test.ts',
   'packages/cluster/src/{partition/removed-side,peer-messages.property}.test.ts',

@@ -248,6 +248,15 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#links
   }
 
+  get wakeWindows(): ResendBuffers['windows'] {
+    return this.#resendBuffers.windows
+  }
+
+  /** The number of the remote queues that have a handle. */
+  get remoteCount(): number {
+    return this.#remote.size
+  }
+
   get streams(): Streams {
     return this.#streams
   }
@@ -325,6 +334,11 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   /** Finds, opens or wakes a queue that this node leads. It may fall asleep in any later turn (DORMANT-1). */
   localQueue(uid: QueueUid): LocalQueue | undefined {
     return this.#local.find(uid) ?? this.localHandle(uid)?.awake()
+  }
+
+  /** Hot. */
+  queueForPeer(uid: QueueUid): LocalQueue | undefined {
+    return this.#local.find(uid) ?? this.localHandle(uid)?.awakeForPeer()
   }
 
   /** As `get`, for a queue that this node leads. */
@@ -533,6 +547,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       this.#mirrors.tick()
       this.standby.tick()
       this.#dormant.visits.tick()
+      this.wakeWindows.tick()
       this.#local.idBudget.update()
       this.#streams.tick()
       this.stored.tick()

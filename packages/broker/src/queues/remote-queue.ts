@@ -215,6 +215,10 @@ export class RemoteQueues {
     this.#resendBuffers = resendBuffers
   }
 
+  get size(): number {
+    return this.#queues.size
+  }
+
   uids(): Iterable<QueueUid> {
     return this.#queues.keys()
   }

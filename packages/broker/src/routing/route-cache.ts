@@ -35,6 +35,8 @@ const NEVER = -1
 
 /** The most idle queues that are opened for one route in one step. */
 const OPENINGS_MAX = SLICE_UNITS / WORK.queueOpening
+/** The same for the handles of remote queues, each of which may need a resend buffer. */
+const REMOTE_OPENINGS_MAX = SLICE_UNITS / WORK.target
 
 /** Thrown for a route with many idle queues. The caller gets their handles in slices, and then routes again. */
 export class UnopenedQueues extends Error {
@@ -76,7 +78,11 @@ export interface Route {
 interface RouteSource {
   /** Read on every use, because a snapshot replaces the metadata. */
   readonly metadata: { readonly metadata: Metadata }
-  readonly directory: { readonly generation: number; get(record: QueueRecord): QueueHandle }
+  readonly directory: {
+    readonly generation: number
+    readonly remoteCount: number
+    get(record: QueueRecord): QueueHandle
+  }
   readonly account: Account
 }
 
@@ -207,8 +213,10 @@ export class RouteCache implements CacheHolder {
     const { directory } = this.#source
     const handles: QueueHandle[] = []
     const lastGeneration = directory.generation + OPENINGS_MAX // Opening a queue increases the generation.
+    const remoteCountMax = directory.remoteCount + REMOTE_OPENINGS_MAX
     for (const record of this.#records) {
-      if (directory.generation >= lastGeneration) throw new UnopenedQueues(this.#records.slice(handles.length))
+      const isSliceUsed = directory.generation >= lastGeneration || directory.remoteCount >= remoteCountMax
+      if (isSliceUsed) throw new UnopenedQueues(this.#records.slice(handles.length))
       handles.push(directory.get(record))
     }
     return handles

@@ -58,6 +58,10 @@ export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
     'a-broadcast-does-not-wait': ['this.#options.gate.shut()', '{}', 'VISIT-4'],
     'a-broadcast-leaves-all-queues-open': ['this.#keptCount += 1', '{}', 'VISIT-5'],
   }),
+  ...faultsIn(AREA, `${QUEUES}/resend/wake-windows.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
+    'a-forwarded-broadcast-does-not-wait': ['this.gate.shut()', '{}', 'WINDOW-1'],
+    'a-full-window-blocks-for-ever': ['window.fullTicks += 1', '{}', 'WINDOW-3'],
+  }),
   ...faultsIn(AREA, `${QUEUES}/local/local-handle.ts`, SCRIPTED, {
     'a-former-leader-discards-publishes': ["this.isDemoted ? 'refused' : ", '', 'VISIT-6'],
   }),

@@ -88,6 +88,18 @@ export class LocalHandle implements QueueOperations {
     return refusal === undefined ? ok(this.awake()) : fail({ kind: 'unavailable', text: memoryRefusalText(refusal) })
   }
 
+  /**
+   * OPENING-5. As `awake`, for another node's publish to a replicated queue. It is never refused, because it may repeat a
+   * publish that the queue already has.
+   */
+  awakeForPeer(): LocalQueue {
+    const woken = this.awakeFor('publish')
+    if (woken.ok) return woken.value
+
+    this.#dependencies.publishing.account.node.vhost(this.record.vhost).beginQueueOverrun()
+    return this.awake()
+  }
+
   /** Hot. Asks the queue whether it accepts the message, and adds the answer to `targets`. */
   admitTo(targets: AdmittedTargets, message: MessageRef, isConfirmed: boolean): void {
     const { queue } = this

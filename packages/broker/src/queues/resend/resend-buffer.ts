@@ -19,8 +19,9 @@
  * after `LEADERLESS_MS_MAX`. Publishers wait at the gate for the node only once the buffers are filling, because its
  * failure must affect neither their other messages nor, through full buffers, other publishers.
  *
- * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. The buffer is in
- * memory only: if this node crashes, none of its publishes was confirmed.
+ * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. They also wait
+ * while too many queues may be waking (`WakeWindows`). The buffer is in memory only: if this node crashes, none of its
+ * publishes was confirmed.
  */
 
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
@@ -35,6 +36,7 @@ import { ProducerIntake } from '../peers/server/producer-intake.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, writeProduce } from '../wire/resend-codec.ts'
 import type { ResendBuffers } from './resend-buffers.ts'
 import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
+import type { WakeWindow } from './wake-windows.ts'
 
 const EXIT_CHECK_MS = 100
 
@@ -69,6 +71,8 @@ export class ResendBuffer {
   /** Actions that must wait until the publishes before `sequence` have been sent. */
   readonly #waitingActions: { readonly sequence: number; readonly action: () => void }[] = []
   #isPumping = false
+  /** WINDOW-1. Defined while the queue counts in it. */
+  #window: WakeWindow | undefined = undefined
 
   constructor(record: QueueRecord, resendBuffers: ResendBuffers) {
     this.uid = record.uid
@@ -95,6 +99,7 @@ export class ResendBuffer {
   }
   /** The gate at which a publisher must wait now, if any. */
   get shutGate(): FlowGate | undefined {
+    if (this.#window?.gate.isShut === true) return this.#window.gate
     if (this.gate.isShut) return this.gate
     const target = this.#target
     return target?.kind === 'peer' && target.peer.client.gate.isShut ? target.peer.client.gate : undefined
@@ -110,6 +115,11 @@ export class ResendBuffer {
       tracker?.partFailed(seqNo)
       return
     }
+
+    // The queue of the clean sessions is never dormant.
+    const mayWakeQueue = this.#unconfirmed.isEmpty && !this.#isOfCleanSessions
+    if (mayWakeQueue) this.#window ??= this.#resendBuffers.windows.enter(this.#record)
+
     const flags = tracker === undefined ? 0 : PRODUCE_CONFIRMED
     this.#resendBuffers.reserve(this.#unconfirmed.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs))
     if (this.#target?.kind === 'dormant') this.retarget()
@@ -339,6 +349,9 @@ export class ResendBuffer {
 
   #settle(from: number, to: number, isFailed: boolean): void {
     const unconfirmed = this.#unconfirmed
+    const window = this.#window
+    this.#window = undefined // A tracker may publish to the queue again.
+
     for (let sequence = Math.max(from, unconfirmed.oldest); sequence < Math.min(to, unconfirmed.next); sequence += 1) {
       if (!unconfirmed.take(sequence)) continue
       const { takenTracker, takenSeqNo } = unconfirmed
@@ -346,6 +359,7 @@ export class ResendBuffer {
       if (isFailed) takenTracker?.partFailed(takenSeqNo)
       else takenTracker?.partDone(takenSeqNo)
     }
+    window?.leave()
     this.considerGate()
   }
 

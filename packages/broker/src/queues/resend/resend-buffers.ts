@@ -11,6 +11,7 @@ import type { PeerConnection } from '../peers/peer-connection.ts'
 import { readProduced } from '../wire/resend-codec.ts'
 import { ResendBuffer } from './resend-buffer.ts'
 import { SlabPool } from './unconfirmed-publishes.ts'
+import { WakeWindows } from './wake-windows.ts'
 
 /** Publishers wait while all buffers together store more than this. */
 const BUFFERED_BYTES_MAX = 33_554_432
@@ -39,6 +40,7 @@ export class ResendBuffers {
   readonly log: Log
   readonly metadata: ResendBuffersOptions['metadata']
   readonly slabs: SlabPool
+  readonly windows = new WakeWindows()
   readonly #options: ResendBuffersOptions
   readonly #resendBuffers = new Map<QueueUid, ResendBuffer>()
   /** The buffers that wait for a congested lane. */

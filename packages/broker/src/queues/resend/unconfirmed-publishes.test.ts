@@ -52,6 +52,20 @@ test('a ring that held many works on when it is small again', () => {
   check(kept, known, 6_001)
 })
 
+test('empty buffers keep no memory for the records of a broadcast', () => {
+  const pool = new SlabPool(new BufferPool())
+  const memories = new Set()
+  for (let queue = 0; queue < 100; queue += 1) {
+    const kept = new UnconfirmedPublishes(pool)
+    const known = new Map<number, Known>()
+    add(kept, known, 10_000, 1)
+    check(kept, known, 1)
+    memories.add(kept.found.source.buffer)
+    take(kept, known, 1)
+  }
+  expect(memories.size).toBe(1)
+})
+
 function add(kept: UnconfirmedPublishes, known: Map<number, Known>, bytes: number, flags: number): void {
   const sequence = kept.next
   const content = Buffer.alloc(bytes, sequence)

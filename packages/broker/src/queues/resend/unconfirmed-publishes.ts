@@ -7,11 +7,13 @@ import { MessageRef } from '@warren/kernel'
 import type { BufferPool } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 
-/** A buffer keeps its latest slab, and a node may have a buffer for each of 100,000 MQTT sessions. */
+/** One broadcast may give each of thousands of buffers a single record. */
 const SLAB_BYTES_MIN = 256
 const SLAB_BYTES_MAX = 262_144
 /** A larger record has a slab of its own, which a lane may pin. A shared slab is overwritten once it is empty. */
 const SHARED_RECORD_BYTES_MAX = SLAB_BYTES_MAX / 4
+/** The most memory of the slabs that empty buffers have left for the next buffer. */
+const SPARE_BYTES_MAX = 8_388_608
 const SLOTS_INITIAL = 1
 const IDLE_SLOTS_MAX = 1024
 /** The memory that a message takes in addition to its record. */
@@ -186,12 +188,12 @@ export class UnconfirmedPublishes {
     return (this.#numbers[slot * FIELDS + field] as number) >>> 0 // Within bounds by the mask.
   }
 
-  /** Shrinks an empty ring, because each of thousands of queues may have been busy once. */
+  /** An empty ring keeps no slab and few slots, because a node may have one for each of a million queues. */
   #shrink(): void {
-    if (this.#slabs.length <= IDLE_SLOTS_MAX) return
-    if (this.#slab !== undefined) this.#pool.give(this.#slab)
+    if (this.#slab !== undefined) this.#pool.keepSpare(this.#slab)
     this.#slab = undefined
-    this.#resize(SLOTS_INITIAL)
+    this.found.dropSource()
+    if (this.#slabs.length > IDLE_SLOTS_MAX) this.#resize(SLOTS_INITIAL)
   }
 
   #slabFor(bytes: number): ResendSlab {
@@ -225,6 +227,9 @@ export class UnconfirmedPublishes {
 
 export class SlabPool {
   readonly #buffers: BufferPool
+  /** The latest is reused first, so a busy queue usually gets its own slab back. */
+  readonly #spares: ResendSlab[] = []
+  #spareBytes = 0
 
   constructor(buffers: BufferPool) {
     this.#buffers = buffers
@@ -235,6 +240,9 @@ export class SlabPool {
    * limit.
    */
   take(bytes: number, last: ResendSlab | undefined): ResendSlab {
+    const spare = last === undefined ? this.#takeSpare(bytes) : undefined
+    if (spare !== undefined) return spare
+
     const length = last === undefined ? SLAB_BYTES_MIN : Math.min(SLAB_BYTES_MAX, last.buffer.length * 2)
     if (length < SLAB_BYTES_MAX) return new ResendSlab(Buffer.allocUnsafeSlow(Math.max(length, bytes * 4)))
     return new ResendSlab(this.#buffers.take(SLAB_BYTES_MAX))
@@ -248,5 +256,23 @@ export class SlabPool {
   /** Takes back a slab that has no unsettled message. */
   give(slab: ResendSlab): void {
     this.#buffers.unpin(slab.buffer)
+  }
+
+  /** Hot. As `give`, for the last shared slab of a buffer that has become empty. */
+  keepSpare(slab: ResendSlab): void {
+    if (this.#spareBytes + slab.buffer.length > SPARE_BYTES_MAX) {
+      this.give(slab)
+      return
+    }
+    this.#spares.push(slab)
+    this.#spareBytes += slab.buffer.length
+  }
+
+  /** A spare that is too small is dropped, so that the spares follow the size of the messages. */
+  #takeSpare(bytes: number): ResendSlab | undefined {
+    const spare = this.#spares.pop()
+    if (spare === undefined) return undefined
+    this.#spareBytes -= spare.buffer.length
+    return bytes <= spare.buffer.length ? spare : undefined
   }
 }

@@ -10,7 +10,7 @@
  * VISIT-3 A dormant queue wakes for a mirror that runs and can be reached, if that mirror is out of sync, has asked for
  * a session, or has not been compared with this node's messages since a restart or a metadata snapshot.
  * VISIT-4 Those visits begin in slices, and only while few woken queues wait for their mirrors. When many do, the
- * publishers to those queues wait too.
+ * publishers to those queues wait too. `WakeWindows` limits the publishes that other nodes have under way.
  * VISIT-5 Only a limited number of queues stays open after a visit merely because of recent use.
  * VISIT-6 A change of leader turns a dormant replica into a dormant queue and the reverse, without opening either.
  */

@@ -223,7 +223,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     for (let at = start + PUBLISH_HEADER_BYTES; at < record; at += UID_BYTES) {
       const uid = readU64(buffer, at) as QueueUid
       const handle = this.#served.localHandle(uid)
-      const queue = handle?.dormant?.isReplicated === true ? handle.awake() : handle?.queue
+      const queue = handle?.dormant?.isReplicated === true ? handle.awakeForPeer() : handle?.queue
       if (queue !== undefined) {
         const isInOrder = queue.takesUnfenced && !(isAnswered && this.#served.hasProducer(queue, this.#lane.peer))
         targets.add(queue, isInOrder ? queue.admit(message, isAnswered) : 'unsafe') // PEERSERVER-6

@@ -19,7 +19,8 @@ import { ProducerIntake } from './producer-intake.ts'
 
 /** The queues that this node leads, and the nodes that publish to them. */
 export interface LedQueues {
-  localQueue(uid: QueueUid): LocalQueue | undefined
+  /** Finds, opens or wakes the queue, even beyond the share of the open queues (OPENING-5). */
+  queueForPeer(uid: QueueUid): LocalQueue | undefined
   /** For a queue that is not open here in that epoch: whether it may still open. */
   epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted'
   /** Whether the node has restarted since that incarnation. */
@@ -57,7 +58,7 @@ export class ProducedQueues {
     const incarnation = readU32(buffer, start + 12)
     const sequence = readU64(buffer, start + 16)
     const { served } = this.#options
-    const queue = served.localQueue(uid)
+    const queue = served.queueForPeer(uid)
     if (queue?.epoch !== epoch) return this.#stray(uid, epoch, sequence)
     let produced = this.#queues.get(uid)
     if (produced?.intake.queue !== queue || produced.epoch !== epoch || produced.incarnation !== incarnation) {

@@ -54,16 +54,20 @@ export class ProducerIntake implements ConfirmParts {
       this.#await(sequence, this.#publisher.repeat(queue, isPersistent))
       return
     }
-    const isNacked = typeof admitted !== 'object' || admitted.isNacked
-    if (isNacked) this.#answer(sequence, true)
-    if (typeof admitted !== 'object') return
+    if (typeof admitted !== 'object') {
+      this.#answer(sequence, true)
+      return
+    }
+    const { isNacked } = admitted
     // An earlier leader may have delivered the message before any mirror had it. If that leader forwards the message
     // itself, it says whether it did.
     const isHad = (flags & PRODUCE_HAD) !== 0
     const wasDelivered = isHad ? (flags & PRODUCE_REDELIVERED) !== 0 : firstEpoch < queue.epoch
     const producer = this.#producer
     const parts = this.#publisher.produce(admitted, producer, sequence, message, wasDelivered)
-    if (!isNacked) this.#await(sequence, parts)
+    // The answer comes after the message is written, because a local producer then reuses the message's memory.
+    if (isNacked) this.#answer(sequence, true)
+    else this.#await(sequence, parts)
   }
 
   /** VISIT-1: a queue that falls asleep closes its intakes, so it stays open until the publish is answered. */

@@ -1,0 +1,96 @@
+/** A broadcast through a node that leads none of its dormant replicated queues. */
+import { plainToTable } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
+import { bindOf, queueDeclare } from '../../../../amqp/test-support/test-client.ts'
+import { WakeWindows } from './wake-windows.ts'
+
+const COUNT = 40
+const WINDOW = 8
+/** The targets of one piece of the broadcast. */
+const PIECE = 7
+
+/** Node `a` leads the queues, and the publisher is on `b`. */
+async function start() {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'], { dormantAfterMs: 60_000 })
+  const [declarer, publisher] = [await cluster.open('a'), await cluster.open('b')]
+  for (const client of [declarer, publisher]) await client.channel(1)
+  const declaration = { durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }) }
+  for (let i = 0; i < COUNT; i += 1)
+    declarer.send(1, queueDeclare(`q${i}`, declaration), bindOf(`q${i}`, 'amq.fanout', ''))
+  await declarer.all()
+  await publisher.call(1, { kind: 'confirm.select', noWait: false })
+  await cluster.pass(1000)
+  expect(cluster.node('a').directory.dormant.size).toBe(COUNT)
+
+  cluster.node('b').directory.wakeWindows.queuesMax = WINDOW
+  cluster.node('b').turn.scheduler.sliceUnits = 32
+  const broadcast = async () => {
+    publisher.publish(1, '', 'hello', { exchange: 'amq.fanout', properties: { deliveryMode: 2 } })
+    await cluster.quiet()
+  }
+  const receivedOn = (...nodes) =>
+    nodes.flatMap((node) => cluster.node(node).directory.localHandles()).filter(({ readyCount }) => readyCount === 1)
+      .length
+  return { cluster, publisher, broadcast, receivedOn }
+}
+
+test('a slow leader is sent the publishes for a limited number of queues (WINDOW-1)', async () => {
+  const { cluster, publisher, broadcast, receivedOn } = await start()
+  cluster.network.port('a').hold('b')
+  await broadcast()
+  expect(receivedOn('a')).toBeGreaterThanOrEqual(WINDOW)
+  expect(receivedOn('a')).toBeLessThan(WINDOW + PIECE)
+
+  cluster.network.port('a').release('b')
+  await cluster.pass(500)
+  expect(await publisher.kinds()).toEqual(['basic.ack'])
+  expect(receivedOn('a')).toBe(COUNT)
+})
+
+test('a failover during a broadcast wakes a limited number of queues, and the broadcast is confirmed', async () => {
+  const { cluster, publisher, broadcast, receivedOn } = await start()
+  cluster.halt('a')
+  await cluster.quiet()
+  await broadcast()
+  await cluster.pass(2_000)
+
+  cluster.network.port('c').hold('b') // No queue can answer without its mirror.
+  await cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: cluster.node('a').incarnation })
+  await cluster.quiet()
+  expect(receivedOn('b', 'c')).toBeGreaterThanOrEqual(WINDOW)
+  expect(receivedOn('b', 'c')).toBeLessThan(WINDOW + PIECE)
+
+  cluster.network.port('c').release('b')
+  await cluster.pass(1_000)
+  expect(await publisher.kinds()).toEqual(['basic.ack'])
+  expect(receivedOn('b', 'c')).toBe(COUNT)
+})
+
+test('a forwarded publish that wakes a replicated queue beyond the share is an overrun (OPENING-5)', async () => {
+  const { cluster, publisher, broadcast } = await start()
+  const memory = cluster.node('a').directory.account.node
+  memory.setLimit('queue', 0)
+  await broadcast()
+  expect(memory.reviewQueueOverruns()).toEqual(['/'])
+
+  await cluster.pass(2_000)
+  expect(await publisher.kinds()).toEqual(['basic.ack'])
+  expect(memory.reviewQueueOverruns(), 'after the queues have fallen asleep').toEqual([])
+})
+
+test('a full window blocks no other vhost or leader, and ends after five seconds (WINDOW-2, WINDOW-3)', () => {
+  const windows = new WakeWindows()
+  windows.queuesMax = 2
+  const fleet = { leader: 'a', vhost: 'fleet' }
+  windows.enter(fleet)
+  const { gate } = windows.enter(fleet)
+  expect(windows.enter({ ...fleet, vhost: 'shop' }).gate.isShut).toBe(false)
+  expect(windows.enter({ ...fleet, leader: 'b' }).gate.isShut).toBe(false)
+
+  for (let second = 0; second < 4; second += 1) windows.tick()
+  expect(gate.isShut).toBe(true)
+  windows.tick()
+  expect(gate.isShut).toBe(false)
+  expect(windows.enter(fleet).gate.isShut).toBe(false)
+})
