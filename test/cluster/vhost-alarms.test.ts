@@ -25,11 +25,16 @@ test('the vhost that fills the memory of one node is blocked through another, un
   const open = async (node, vhost) => {
     const connection = (await connect(`${node.uri}/${vhost}`)).on('error', () => {})
     const blocks = []
-    connection.on('blocked', (reason) => blocks.push(reason))
+    const state = { isBlocked: false }
+    connection.on('blocked', (reason) => {
+      blocks.push(reason)
+      state.isBlocked = true
+    })
+    connection.on('unblocked', () => (state.isBlocked = false))
     const channel = await connection.createConfirmChannel()
     await channel.assertQueue('q')
     const publish = (body) => new Promise((done) => channel.sendToQueue('q', body, {}, done))
-    return { connection, channel, blocks, publish }
+    return { connection, channel, blocks, state, publish }
   }
   const [consumer, modest] = [await open(leader, 'greedy'), await open(leader, '%2F')]
   const greedy = await open(other, 'greedy')
@@ -48,10 +53,9 @@ test('the vhost that fills the memory of one node is blocked through another, un
   expect(greatest).toMatchObject({ vhost: 'greedy', node: leader.name, alarms: ['memory'] })
   expect(await other.mustCtl('alarms')).toContain(`Memory alarm on node ${leader.name} for virtual host 'greedy' only`)
 
-  let isUnblocked = false
-  greedy.connection.on('unblocked', () => (isUnblocked = true))
+  // A garbage collection may have ended the alarm already, so the state has been tracked from the start.
   await consumer.channel.purgeQueue('q')
-  await until('the publisher is unblocked', async () => isUnblocked)
+  await until('the publisher is unblocked', async () => !greedy.state.isBlocked)
   expect(await greedy.publish(BODY), 'confirmed without an error').toBeNull()
   expect(modest.blocks).toEqual([])
 })

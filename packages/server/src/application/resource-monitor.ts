@@ -26,7 +26,7 @@ const SAMPLE_MS = 250
  * A garbage collection pauses the node for some tenths of a second, so it has a minimum interval and a minimum gain.
  */
 const COLLECT_AGAIN_MS = 2_000
-/** Collecting a heap of gigabytes takes seconds, so the interval grows with the pause. */
+/** Collecting a heap of gigabytes takes seconds, so the interval grows with the CPU time of the pause. */
 const COLLECTING_SHARE_MAX = 0.05
 const GARBAGE_BYTES_MIN = 16 * 1024 * 1024
 /** Above this share of its limit the heap raises the memory alarm. The rest is for garbage and for work in progress. */
@@ -40,6 +40,11 @@ const FRAGMENTED_FACTOR_MAX = 1.4
  * messages in transit and the garbage that it leaves behind would otherwise block the other vhosts after all.
  */
 const LAST_RESORT_FACTOR = 1.25
+/**
+ * The node's alarm waits this much longer than the last vhost's alarm. A purge ends that alarm at once, but the memory of
+ * the messages is freed only by the periodic work of the next seconds.
+ */
+const RELEASE_MS = 5_000
 /** The node's alarm never waits beyond this share of the machine's memory. */
 const LAST_RESORT_SHARE_MAX = 0.85
 /** Below the size of an idle node. Such a watermark only serves to block publishers. */
@@ -83,6 +88,8 @@ interface ResourceMonitorOptions {
   readonly vhosts?: VhostPressure
   readonly log?: Log
   readonly heapBytesMax?: number
+  /** Runs a full garbage collection. */
+  readonly collect?: () => void
 }
 
 /** Read once, like RabbitMQ does: the walk through the parent cgroups is too slow for every sample. */
@@ -115,8 +122,11 @@ export class ResourceMonitor {
   /** The start of the present shortage of memory. A vhost's alarm may keep it from raising the node's alarm. */
   #shortSinceMs: number | undefined = undefined
   #collectsAtMs = Number.NEGATIVE_INFINITY
+  /** The time of the last sample at which a vhost was blocked for memory. */
+  #vhostBlockedAtMs = Number.NEGATIVE_INFINITY
   #isStopped = false
   readonly #heapBytesMax: number
+  readonly #collect: () => void
 
   constructor({
     limits,
@@ -126,8 +136,10 @@ export class ResourceMonitor {
     vhosts,
     log = SILENT_LOG,
     heapBytesMax = heapLimitBytes(),
+    collect = collectGarbage,
   }: ResourceMonitorOptions) {
     this.#heapBytesMax = heapBytesMax
+    this.#collect = collect
     this.#limits = limits
     this.#broker = broker
     this.#stores = stores
@@ -220,10 +232,12 @@ export class ResourceMonitor {
     const headroomBytes = isScarce ? Math.min(0, leftBytes) : leftBytes
     if (this.#vhosts?.sampleMemory(headroomBytes, watermarkBytes) === true) this.#tellOthers()
 
-    const hasBlockedVhost = this.#vhosts?.has('memory') === true
-    if (hasBlockedVhost) this.#collectGarbage()
+    const nowMs = performance.now()
+    if (this.#vhosts?.has('memory') === true) this.#vhostBlockedAtMs = nowMs
+    const isCausedByVhost = nowMs - this.#vhostBlockedAtMs < RELEASE_MS
+    if (isCausedByVhost) this.#collectGarbage()
 
-    const isContained = hasBlockedVhost && !needsLastResort(inUseBytes, watermarkBytes, this.#limits)
+    const isContained = isCausedByVhost && !needsLastResort(inUseBytes, watermarkBytes, this.#limits)
     this.#set('memory', (isScarce && !isContained) || isHeapFull)
   }
 
@@ -273,8 +287,15 @@ export class ResourceMonitor {
   #collectIfDue(): void {
     const startMs = performance.now()
     if (startMs < this.#collectsAtMs) return
-    collectGarbage()
-    this.#collectsAtMs = startMs + Math.max(COLLECT_AGAIN_MS, (performance.now() - startMs) / COLLECTING_SHARE_MAX)
+
+    const cpuBefore = process.cpuUsage()
+    this.#collect()
+    const { user, system } = process.cpuUsage(cpuBefore)
+
+    // Time in which the process did not run must not count: publishers would stay blocked for twenty times as long.
+    const endMs = performance.now()
+    const pauseMs = Math.min(endMs - startMs, (user + system) / 1000)
+    this.#collectsAtMs = endMs + Math.max(COLLECT_AGAIN_MS, pauseMs / COLLECTING_SHARE_MAX)
   }
 
   async #askDisk(): Promise<void> {
