@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { createServer, type Socket, connect as tcpConnect } from 'node:net'
 import type { NodeId } from '@warren/kernel'
+import { freePort } from '@warren/testkit/nodes'
 import { afterEach, expect, test } from 'vitest'
 import { batchOf, connect, heartbeat, openNode, type TestNode, until } from '../test-support/endpoints.ts'
 
@@ -109,7 +110,7 @@ test('a question fails with its reason: nobody there, application stopped, wrong
 
 test('a peer that goes away is reported closed, then refused, and connected again when it is back', async () => {
   const a = await node('a')
-  const b = await node('b')
+  const b = await node('b', { port: await freePort() })
   await connect(a, b)
   await b.endpoint.close()
   await until(() => a.control.events.includes('disconnected id-b refused'), 'a refused dial')
@@ -207,7 +208,7 @@ test('a host that no URL could have is dialled like any other', async () => {
 
 test('dialling something that is no node of ours neither hangs nor throws', async () => {
   const a = await node('a')
-  const smtpServer = createServer((socket) => socket.end('220 mail.example.org ESMTP\r\n'))
+  const smtpServer = createServer((socket) => socket.on('error', () => {}).end('220 mail.example.org ESMTP\r\n'))
   await new Promise<void>((resolve) => smtpServer.listen(0, '127.0.0.1', resolve))
   const address = smtpServer.address()
   const port = typeof address === 'object' && address !== null ? address.port : 0

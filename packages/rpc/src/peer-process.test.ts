@@ -8,10 +8,13 @@ import { executeControl } from './client/index.ts'
 let child: ChildProcess | undefined
 let node: TestNode | undefined
 
-async function pair(): Promise<{ readonly here: TestNode; readonly there: Peer; readonly process: ChildProcess }> {
-  const here = await openNode('parent')
+async function pair({
+  detectsSilence = true,
+} = {}): Promise<{ readonly here: TestNode; readonly there: Peer; readonly process: ChildProcess }> {
+  const here = await openNode('parent', { detectsSilence })
   node = here
-  const forked = fork(join(import.meta.dirname, '../test-support/endpoint-process.ts'), { execArgv: [] })
+  const args = detectsSilence ? [] : ['--long-keepalive']
+  const forked = fork(join(import.meta.dirname, '../test-support/endpoint-process.ts'), args, { execArgv: [] })
   child = forked
   const there = await new Promise<Peer>((resolve) => forked.once('message', (peer) => resolve(peer as Peer)))
   forked.send(here.peer)
@@ -27,7 +30,7 @@ afterEach(async () => {
 })
 
 test('a killed peer is noticed by its refused connection, on both lanes', async () => {
-  const { here, there, process } = await pair()
+  const { here, there, process } = await pair({ detectsSilence: false })
   process.kill('SIGKILL')
   await until(() => here.control.events.at(-1) === `disconnected ${there.id} refused`, 'refused')
   expect(here.data.events).toEqual([`up ${there.id}`, `down ${there.id}`])

@@ -19,7 +19,8 @@ const handler: ControlHandler = {
   },
 }
 const tls = process.env['WARREN_TEST_TLS'] === undefined ? {} : { tls: tlsIdentity() }
-const node = await openNode('child', { handler, ...tls })
+const detectsSilence = !process.argv.includes('--long-keepalive')
+const node = await openNode('child', { handler, detectsSilence, ...tls })
 node.endpoint.data.listener = {
   onBatch: (peer, batch) => void node.endpoint.data.send(peer, batchOf(batch)),
   onUp() {},

@@ -13,6 +13,8 @@ import { PeerEndpoint, type TlsIdentity } from '../src/index.ts'
 
 const WAIT_MS = 10_000
 const POLL_MS = 5
+/** No test lasts this long, so a stall of its process never closes a session. */
+export const LONG_KEEPALIVE_MS = 600_000
 
 /** Resolves when the condition holds; rejects with its text after ten seconds. */
 export async function until(condition: () => boolean, what: string): Promise<void> {
@@ -108,6 +110,8 @@ export async function openNode(
     readonly handler?: ControlHandler
     readonly tls?: TlsIdentity
     readonly patterns?: string
+    /** Uses the product's keepalive, for tests of unresponsive peers. */
+    readonly detectsSilence?: boolean
   } = {},
 ): Promise<TestNode> {
   const identity: PeerIdentity = {
@@ -124,6 +128,7 @@ export async function openNode(
     controlHandler: options.handler ?? NO_COMMANDS,
     tls: options.tls,
     patterns: options.patterns,
+    ...(options.detectsSilence === true ? {} : { keepaliveMs: LONG_KEEPALIVE_MS }),
     log,
   })
   const control = new ControlRecorder()

@@ -11,7 +11,7 @@ import {
   status,
 } from '@grpc/grpc-js'
 import { afterEach, expect, test } from 'vitest'
-import { until } from '../../test-support/endpoints.ts'
+import { LONG_KEEPALIVE_MS, until } from '../../test-support/endpoints.ts'
 import type { StreamEnd } from '../streams/byte-stream.ts'
 import { LaneStream } from '../streams/lane-stream.ts'
 import type { ServerStream } from '../streams/server-stream.ts'
@@ -19,7 +19,6 @@ import { GrpcServer } from './grpc-server.ts'
 import { connectSession } from './http2-connect.ts'
 
 const PATH = '/test.Test/Echo'
-const KEEPALIVE_MS = 1000
 const MESSAGE_BYTES_MAX = 3 * 1024 * 1024
 const LARGE = Buffer.alloc(2 * 1024 * 1024, 'warren')
 const NOT_HEADER_TEXT = 'not today: 100 % of the "peers" are away, naïve'
@@ -66,7 +65,7 @@ async function listen(net: NetServer): Promise<number> {
 }
 
 /** Ours; `accept` gets each stream. */
-function ourServer(accept: (stream: ServerStream) => void, keepaliveMs = KEEPALIVE_MS): Promise<number> {
+function ourServer(accept: (stream: ServerStream) => void, keepaliveMs = LONG_KEEPALIVE_MS): Promise<number> {
   const opened = (stream: ServerStream) => {
     stream.keepAlive(keepaliveMs)
     accept(stream)
@@ -102,7 +101,7 @@ async function theirServer(accept: (call: ServerDuplexStream<Buffer, Buffer>) =>
 
 function ourStream(
   port: number,
-  keepaliveMs = KEEPALIVE_MS,
+  keepaliveMs = LONG_KEEPALIVE_MS,
 ): { readonly stream: LaneStream; readonly received: Ended } {
   const session = connectSession({ address: { host: '127.0.0.1', clusterPort: port }, keepaliveMs })
   const stream = new LaneStream(session, {
@@ -186,7 +185,7 @@ test('a method that nobody has is unimplemented, and what is no gRPC is told so 
   const { received } = theirCall(port, '/test.Test/Other')
   await until(() => received.end !== undefined, 'the status')
   expect(received.end?.code).toBe(status.UNIMPLEMENTED)
-  const session = connectSession({ address: { host: '127.0.0.1', clusterPort: port }, keepaliveMs: KEEPALIVE_MS })
+  const session = connectSession({ address: { host: '127.0.0.1', clusterPort: port }, keepaliveMs: LONG_KEEPALIVE_MS })
   closing.push(() => session.destroy())
   const request = session.request({ ':path': PATH })
   let httpStatus: number | undefined

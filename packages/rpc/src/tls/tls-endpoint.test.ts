@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { connect as tcpConnect } from 'node:net'
 import { connect as tlsConnect } from 'node:tls'
 import { Authority, pemFile, tlsFiles, tlsIdentity, WHEN_ALL_ARE_VALID_MS } from '@warren/testkit/certificates'
+import { freePort } from '@warren/testkit/nodes'
 import { afterEach, expect, test } from 'vitest'
 import { batchOf, connect, heartbeat, openNode, type TestNode, until } from '../../test-support/endpoints.ts'
 import { executeControl } from '../client/control-client.ts'
@@ -52,7 +53,7 @@ test('two nodes with certificates of one authority have their lanes over TLS', a
 
 test('a session over TLS that breaks comes back', async () => {
   const a = await node('a', { tls: tlsIdentity() })
-  const b = await node('b', { tls: tlsIdentity() })
+  const b = await node('b', { tls: tlsIdentity(), port: await freePort() })
   await connect(a, b)
   await b.endpoint.close()
   await until(() => a.control.events.includes('disconnected id-b refused'), 'a refused dial')

@@ -16,7 +16,7 @@ afterEach(async () => {
 })
 
 test('a peer that was frozen loses its lanes over TLS and gets new ones, and one that is killed is noticed', async () => {
-  const here = await openNode('parent', { tls: tlsIdentity() })
+  const here = await openNode('parent', { tls: tlsIdentity(), detectsSilence: true })
   node = here
   const env = { ...process.env, WARREN_TEST_TLS: '1' }
   const forked = fork(join(import.meta.dirname, '../../test-support/endpoint-process.ts'), { execArgv: [], env })
@@ -49,10 +49,13 @@ test('a connection whose TLS handshake is not answered is given up', async () =>
   const address = silent.address()
   const clusterPort = typeof address === 'object' && address !== null ? address.port : 0
   const peer = { ...here.peer, id: 'id-x' as NodeId, clusterPort }
-  const asked = await new Promise<{ readonly ok: boolean }>((resolve) => {
-    here.endpoint.control.ask(peer, { name: 'x', payload: Buffer.from(''), timeoutMs: 100 }, resolve)
-  })
-  expect(asked).toEqual({ ok: false, error: { kind: 'timeout' } })
-  await until(() => accepted.length > 0 && accepted.every((socket) => socket.destroyed), 'its socket is closed')
+  // After a stall, the time of a question can be over before it has dialled.
+  while (accepted.length === 0) {
+    const asked = await new Promise<{ readonly ok: boolean }>((resolve) => {
+      here.endpoint.control.ask(peer, { name: 'x', payload: Buffer.from(''), timeoutMs: 100 }, resolve)
+    })
+    expect(asked).toEqual({ ok: false, error: { kind: 'timeout' } })
+  }
+  await until(() => accepted.every((socket) => socket.destroyed), 'its socket is closed')
   silent.close()
 })
