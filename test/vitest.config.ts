@@ -15,8 +15,11 @@ const MOCKING = globSync(UNIT, { cwd: root }).filter((file) =>
     readFileSync(join(root, file), 'latin1'),
   ),
 )
-/** These measure the heap, whose size depends on what other test files have left in the process. */
-const HEAP = ['packages/mqtt/src/heap-charges.test.ts', 'packages/server/src/application/resource-monitor.test.ts']
+/** These measure the heap or count open sockets, which depend on what other test files have left in the process. */
+const MEASURING = [
+  'packages/mqtt/src/heap-charges.test.ts',
+  'packages/server/src/{application/resource-monitor,embedded/start-broker}.test.ts',
+]
 /** Exhaustive searches and large backlogs, which take ten seconds or more each. */
 const EXHAUSTIVE = [
   'packages/amqp/src/channel/delivering/failover.property.test.ts',
@@ -51,7 +54,7 @@ const LONG = [
   'packages/platform/src/{heap/{heap-limit,young-generation},logging/log-output,tls/outgoing-context}.test.ts',
   'packages/queue/src/queue-machine.property.test.ts',
   'packages/rpc/src/{client/control-client,lanes/grpc-data-lanes,peer-endpoint,tls/tls-endpoint}.test.ts',
-  'packages/server/src/{embedded/start-broker,node/node-runtime,settings/configured-limits}.test.ts',
+  'packages/server/src/{node/node-runtime,settings/configured-limits}.test.ts',
   'packages/server/src/links/shovel-{progress,stream}.test.ts',
   'packages/sim/src/{disk/failed-write,salvage/replica-move,sites/standby-member,sites/switchover}.test.ts',
   'packages/sim/src/sites/promotion.test.ts',
@@ -94,7 +97,7 @@ const FAST_PROJECTS = [
   project('unit', {
     ...SHARED,
     include: UNIT,
-    exclude: [...MOCKING, ...HEAP, ...EXHAUSTIVE, ...LONG, ...PEER_PROCESSES],
+    exclude: [...MOCKING, ...MEASURING, ...EXHAUSTIVE, ...LONG, ...PEER_PROCESSES],
     testTimeout: 30_000,
   }),
   project('mocking', { ...NATIVE, include: MOCKING, exclude: LONG, testTimeout: 30_000 }),
@@ -102,7 +105,7 @@ const FAST_PROJECTS = [
 ]
 const SLOW_PROJECTS = [
   project('exhaustive', { ...SHARED, include: [...EXHAUSTIVE, ...LONG], exclude: MOCKING, testTimeout: 120_000 }),
-  project('isolated', { ...NATIVE, include: [...HEAP, ...MOCKING.filter(isLong)], testTimeout: 120_000 }),
+  project('isolated', { ...NATIVE, include: [...MEASURING, ...MOCKING.filter(isLong)], testTimeout: 120_000 }),
   project('browser', { ...WITH_NODES, include: ['test/browser/**/*.test.ts'] }),
   project('manual', { ...OFTEN_WAITING, include: MANUAL }),
   project('processes', { ...OFTEN_WAITING, include: PROCESSES, exclude: [...ESSENTIAL, ...MANUAL] }),

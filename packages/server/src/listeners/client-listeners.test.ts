@@ -1,6 +1,7 @@
 import { connect, createServer } from 'node:net'
 import { SILENT_LOG } from '@warren/kernel'
 import type { Broker } from '@warren/session'
+import { freePort } from '@warren/testkit/nodes'
 import { afterEach, expect, test, vi } from 'vitest'
 import type { Fence } from '../lifecycle/fence.ts'
 import { ClientListeners } from './client-listeners.ts'
@@ -25,16 +26,8 @@ let clientListeners: ClientListeners | undefined
 
 afterEach(() => clientListeners?.close('stopped'))
 
-/** On a port that was free a moment ago. */
 async function createClientListeners(): Promise<{ readonly clientListeners: ClientListeners; readonly port: number }> {
-  const server = createServer()
-  const port = await new Promise<number>((found) => {
-    server.listen(0, '127.0.0.1', () => {
-      const address = server.address()
-      found(typeof address === 'object' && address !== null ? address.port : 0)
-    })
-  })
-  await new Promise((closed) => server.close(closed))
+  const port = await freePort()
   clientListeners = new ClientListeners([listenerOn(port)], RECEPTION)
   return { clientListeners, port }
 }

@@ -208,12 +208,9 @@ test('a stop does not wait for a start that was asked for before it and has not 
   await open('', [OTHER]) // Without which it cannot start.
   const { giveUp } = await joinInVain()
   const starting = runtime.startApp()
-  const stopping = runtime.stopApp().then(() => 'stopped')
+  const stopping = runtime.stopApp()
   giveUp()
-  const late = new Promise((done) => setTimeout(() => done('it waits still'), 3000))
-  const outcome = await Promise.race([stopping, late])
-  void runtime.stopApp() // For the end of the test.
-  expect(outcome).toBe('stopped')
+  await stopping // It never ends if it waits for the start.
   expect(await starting).toEqual({ ok: false, error: { kind: 'stopped' } })
 })
 
