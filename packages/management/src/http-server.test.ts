@@ -26,7 +26,7 @@ async function pipeline(count: number) {
 test('a pipelined request is executed only when the previous response is complete', async () => {
   const { responses } = await pipeline(3)
   for (const count of [1, 2, 3]) {
-    await vi.waitUntil(() => responses.length >= count)
+    await expect.poll(() => responses.length).toBeGreaterThanOrEqual(count)
     expect(responses).toHaveLength(count)
     responses[count - 1].end()
   }
