@@ -2,7 +2,7 @@ import type { Span } from '@warren/broker'
 import type { Log, LogFields, NodeName } from '@warren/kernel'
 import { until } from '@warren/testkit/nodes'
 import { SpanReceiver } from '@warren/testkit/services'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import type { TracingConfig } from '../../config/src/settings/tracing-settings.ts'
 import { openExporter, SpanExporter } from './span-exporter.ts'
 
@@ -61,6 +61,12 @@ async function opened(config: Partial<TracingConfig> = {}) {
   return { receiver, exporter, lines, log }
 }
 
+/** A stopping exporter gives up after two seconds, which a stall of this process must not use up. */
+function holdDeadlines(): void {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+}
+
 test.each([
   [false, 'application/x-protobuf'],
   [true, 'application/json'],
@@ -90,6 +96,7 @@ test.each([
 ])('spans that a partial success rejects count as lost and are not sent again, in JSON: %s', async (isJson, body) => {
   const { receiver, exporter, lines } = await opened({ isJson })
   receiver.body = body
+  holdDeadlines()
   for (let taken = 0; taken < 3; taken += 1) exporter.take(span)
   await exporter.stop()
   expect([exporter.counts, receiver.requests.length]).toEqual([{ sent: 1, lost: 2 }, 1])
@@ -134,6 +141,7 @@ test('a collector that never answers costs spans, not memory', async () => {
 
 test('what is left when the node stops is sent', async () => {
   const { receiver, exporter } = await opened()
+  holdDeadlines()
   for (let i = 0; i < 300; i += 1) exporter.take(span)
   await exporter.stop()
   expect([receiver.spans.length, exporter.counts]).toEqual([300, { sent: 300, lost: 0 }])
