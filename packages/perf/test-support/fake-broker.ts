@@ -28,6 +28,8 @@ export interface FakeBrokerOptions {
   readonly answer?: (method: Method) => Method | 'drop' | undefined
   /** Delays the reply to connection.close, as a backlog would. */
   readonly goodbyeMs?: number
+  /** Delays deliveries. */
+  readonly deliveryMs?: number
 }
 
 export class FakeBroker {
@@ -99,7 +101,11 @@ export class FakeBroker {
   }
 
   flush(): void {
-    for (const consumer of this.#consumers) consumer.client.flush()
+    const flushAll = (): void => {
+      for (const consumer of this.#consumers) consumer.client.flush()
+    }
+    if (this.#options.deliveryMs === undefined) flushAll()
+    else setTimeout(flushAll, this.#options.deliveryMs)
   }
 
   #left(client: Client): void {

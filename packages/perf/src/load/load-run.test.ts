@@ -1,5 +1,5 @@
 import type { Method } from '@warren/codec'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { FakeBroker, type FakeBrokerOptions } from '../../test-support/fake-broker.ts'
 import { LoadError } from '../client/load-error.ts'
 import { parseOptions } from '../options/parse-options.ts'
@@ -69,8 +69,16 @@ describe('a run', () => {
   })
 
   test('publishes no more than requested when there are more publishers than messages', async () => {
-    const { summary } = await run('--messages 2 --publishers 3 --time 2')
+    const { summary } = await run('--messages 2 --publishers 3')
     expect(summary).toMatchObject({ published: 2, delivered: 2 })
+  })
+
+  test('does not count messages as dropped because its own process has stalled', async () => {
+    let nowMs = performance.now()
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 2_000))
+    onTestFinished(() => clock.mockRestore())
+    const { summary } = await run('--messages 10', { deliveryMs: 100 })
+    expect(summary).toMatchObject({ published: 10, delivered: 10 })
   })
 
   test('carries bodies larger than a frame', async () => {
@@ -160,7 +168,10 @@ describe('a run fails in one line', () => {
   })
 
   test('when the broker goes away in the middle, with a summary of what was', async () => {
-    const { error, summary } = await run('--confirm 10', {}, () => setTimeout(() => void broker?.close(), 100))
+    const answer = (method: Method): undefined => {
+      if (method.kind === 'basic.ack') void broker?.close()
+    }
+    const { error, summary } = await run('--confirm 10', { answer })
     expect(text(error)).toContain('connection to 127.0.0.1')
     expect(summary?.published).toBeGreaterThan(0)
   })

@@ -13,8 +13,11 @@ import { Topology } from './topology.ts'
 const SECOND_MS = 1000
 const PACE_MS = 1
 const WATCH_MS = 10
-/** After this long without activity following the last publish, missing messages count as dropped. */
-const QUIET_MS_MAX = 1000
+/**
+ * After a second without activity following the last publish, missing messages count as dropped. The second is counted
+ * in watches, because a stalled process has not read the deliveries that wait in its sockets.
+ */
+const QUIET_WATCHES_MAX = SECOND_MS / WATCH_MS
 const RING_BYTES_MIN = 65536
 const RING_BYTES_MAX = 524288
 const RINGS_BYTES = 67108864 // The total for all rings, unless RING_BYTES_MIN requires more.
@@ -38,6 +41,7 @@ export class LoadRun {
   /** The time of the last publish, confirm or delivery. `#activeCount` is their total at that time. */
   #activeMs = 0
   #activeCount = 0
+  #quietWatches = 0
 
   constructor(options: LoadOptions, report: Report) {
     this.#options = options
@@ -180,9 +184,11 @@ export class LoadRun {
     const published = this.#total.published + this.#second.published
     const delivered = this.#total.delivered + this.#second.delivered
     const settled = this.#total.confirmed + this.#second.confirmed + this.#total.nacked + this.#second.nacked
+    this.#quietWatches += 1
     if (published + delivered + settled !== this.#activeCount) {
       this.#activeCount = published + delivered + settled
       this.#activeMs = nowMs
+      this.#quietWatches = 0
     }
     if (this.#publishers.length === 0) {
       if (delivered >= this.#options.messages) this.#stop()
@@ -191,7 +197,7 @@ export class LoadRun {
     if (!this.#publishers.every((publisher) => publisher.isDone)) return
     const own = delivered - this.#total.foreign - this.#second.foreign
     const isAllDelivered = this.#options.exchange === '' && own >= published
-    if (this.#consumers.length === 0 || isAllDelivered || nowMs - this.#activeMs > QUIET_MS_MAX) this.#stop()
+    if (this.#consumers.length === 0 || isAllDelivered || this.#quietWatches > QUIET_WATCHES_MAX) this.#stop()
   }
 
   /** Whether the run's duration ends now, instead of at the last message. */
