@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { chown, mkdtemp, readFile, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
+import { until } from '@warren/testkit/nodes'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { findNode } from '../../rpc/src/client/find-node.ts'
 import { findRegisteredNode, listRegisteredNodes, type RegisteredNode, registryDirectory } from './node-registry.ts'
@@ -18,8 +19,6 @@ vi.mock('node:os', async (original) => ({
 }))
 
 const NO_SUCH_PID = 2 ** 22 + 1 // Beyond the largest that Linux gives out.
-/** Polling advances the fake timers, and must not reach the next registry entry check, five seconds later. */
-const BEFORE_NEXT_CHECK = { timeout: 4000 }
 let parent = ''
 let directory = ''
 let open: Registration[]
@@ -134,9 +133,9 @@ test('a name that was lost for a while and taken by another node is told', async
   await rm(directory, { recursive: true })
   await register({ ...hare, pid: process.ppid, started: await startOf(process.ppid) })
   vi.advanceTimersByTime(5000)
-  await expect
-    .poll(() => missing, BEFORE_NEXT_CHECK)
-    .toEqual([`another node has registered the same name: process ${process.ppid}`])
+  // Unlike `expect.poll`, `until` does not advance the fake timers to the next check.
+  await until('the conflict is reported', () => missing.length > 0)
+  expect(missing).toEqual([`another node has registered the same name: process ${process.ppid}`])
 })
 
 test('an old process does not take out the entry of its successor', async () => {
@@ -149,14 +148,30 @@ test('an old process does not take out the entry of its successor', async () => 
 test('an entry that was cleared away is written again, and an old one is kept young', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   await register(hare)
-  const file = join(directory, 'rabbit%40hare.json')
   await rm(directory, { recursive: true })
   vi.advanceTimersByTime(5000)
-  await expect.poll(() => findRegisteredNode(hare.name, directory), BEFORE_NEXT_CHECK).toEqual(hare)
+  await until('the entry is back', async () => (await findRegisteredNode(hare.name, directory)) !== undefined)
+  expect(await findRegisteredNode(hare.name, directory)).toEqual(hare)
+
+  const file = join(directory, 'rabbit%40hare.json')
   await utimes(file, 1, 1)
-  vi.advanceTimersToNextTimer()
-  await expect.poll(async () => Date.now() - (await stat(file)).mtimeMs, BEFORE_NEXT_CHECK).toBeLessThan(60_000)
+  await until('the entry is young', async () => {
+    const isYoung = Date.now() - (await stat(file)).mtimeMs < 60_000
+    // A check is skipped while the previous one is still removing its temporary file.
+    if (!isYoung) vi.advanceTimersToNextTimer()
+    return isYoung
+  })
   expect(missing).toEqual([])
+})
+
+test('closing waits for a check in progress, which could otherwise write the entry again', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  await register(hare)
+  await rm(directory, { recursive: true })
+  await register({ ...hare, pid: process.ppid, started: await startOf(process.ppid) })
+  vi.advanceTimersByTime(5000)
+  await open.shift()?.close()
+  expect(missing, 'the check has ended').toEqual([expect.stringContaining('another node has registered')])
 })
 
 test('a directory that is a link to elsewhere is neither read nor written', async () => {

@@ -41,10 +41,11 @@ export async function registerNode(options: RegistrationOptions): Promise<Result
   const entry = new Entry(options, directory)
   const other = await entry.claim()
   if (other !== undefined) return fail(other)
-  const timer = setInterval(() => void entry.check(), CHECK_INTERVAL_MS).unref()
+  const timer = setInterval(() => entry.check(), CHECK_INTERVAL_MS).unref()
   return ok({
     async close() {
       clearInterval(timer)
+      await entry.checking // A check that finds the entry removed would write it again.
       await removeEntry(node, directory)
     },
   })
@@ -53,7 +54,7 @@ export async function registerNode(options: RegistrationOptions): Promise<Result
 class Entry {
   readonly #options: RegistrationOptions
   readonly #directory: string
-  #isChecking = false
+  #checking: Promise<void> | undefined = undefined
   /** The last reason passed to `onMissing`. */
   #lastReason = ''
 
@@ -74,14 +75,21 @@ class Entry {
     }
   }
 
-  async check(): Promise<void> {
-    if (this.#isChecking) return
-    this.#isChecking = true
-    if (!(await keepFresh(this.#options.node, this.#directory))) {
-      const other = await this.claim()
-      if (other !== undefined) this.#miss(`another node has registered the same name: process ${other.pid}`)
-    }
-    this.#isChecking = false
+  /** The check in progress, if any. */
+  get checking(): Promise<void> | undefined {
+    return this.#checking
+  }
+
+  check(): void {
+    this.#checking ??= this.#renew().finally(() => {
+      this.#checking = undefined
+    })
+  }
+
+  async #renew(): Promise<void> {
+    if (await keepFresh(this.#options.node, this.#directory)) return
+    const other = await this.claim()
+    if (other !== undefined) this.#miss(`another node has registered the same name: process ${other.pid}`)
   }
 
   #miss(reason: string): void {
