@@ -55,14 +55,16 @@ export function runOnNode24(args) {
 function runBy(node, args, isBroker) {
   const path = `${dirname(node)}:${join(root, 'node_modules', '.bin')}:${process.env.PATH ?? ''}`
   const env = { NODE_COMPILE_CACHE: COMPILED, GLIBC_TUNABLES: LARGE_PAGES, ...process.env, PATH: path }
-  const child = spawn(node, ['--import', END_WITH_STARTER, ...args], { stdio: 'inherit', env })
+
   // Signals are forwarded, except a terminal's Ctrl-C: the program receives that itself, and may treat a second one as
-  // a forced stop.
+  // a forced stop. The handlers come first, because the program may be ready before this process runs again.
   const hearsTerminal = isatty(0) && !isBroker
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => (signal === 'SIGINT' && hearsTerminal) || child.kill(signal))
   }
   if (isBroker) process.on('SIGTSTP', () => {})
+
+  const child = spawn(node, ['--import', END_WITH_STARTER, ...args], { stdio: 'inherit', env })
   endWithNpm()
   child.on('error', (error) => stop(`${node} cannot be run: ${error.message}`))
   child.on('exit', (code, signal) => {
