@@ -1,4 +1,4 @@
-export type { QueueAddress, SkippedQueue } from './format/records.ts'
+export type { QueueAddress } from './format/records.ts'
 export { BackupService } from './node/backup-service.ts'
 export { NodeSnapshot } from './queues/node-snapshot.ts'
 export {

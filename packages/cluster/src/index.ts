@@ -52,13 +52,7 @@ export type { PartitionEvent } from './partition/partition-notifier.ts'
 export { type Answered, BatchedRequest, type RequestDependencies } from './peers/batched-request.ts'
 export type { PromotionCounts } from './peers/promotion-count.ts'
 export type { Superseded } from './protocol/partition-messages.ts'
-export type {
-  PromotionOutcome,
-  PromotionRefusal,
-  PromotionReport,
-  PromotionRequest,
-  PromotionResult,
-} from './protocol/promotion-messages.ts'
+export type { PromotionReport, PromotionRequest, PromotionResult } from './protocol/promotion-messages.ts'
 export { promotionRefusalText } from './protocol/promotion-messages.ts'
 export {
   answerPeers,

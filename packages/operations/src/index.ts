@@ -30,7 +30,6 @@ export {
   MIGRATION_CONSUMER_PRIORITY,
   MIGRATION_SHOVEL_PREFIX,
   migrationShovel,
-  shownParameterValue,
   TRIAL_PREFIX,
 } from './parameters/migration-shovel.ts'
 export { moveSessionsAway } from './queues/move-sessions.ts'

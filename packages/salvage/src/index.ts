@@ -1,12 +1,11 @@
 export { CopyRegistry, type CopySource } from './copies/copy-registry.ts'
 export { type Runs, toIndexRuns, unionOf } from './copies/runs.ts'
-export { type Contents, isContents, type LocalCopy, type SavedState } from './copies/saved-copy.ts'
+export { type Contents, isContents, type LocalCopy } from './copies/saved-copy.ts'
 export {
   type SavedEntry,
   type SavedList,
   SavedMessages,
   type SavedOutcome,
-  type SavedRefusal,
   type SavedSelection,
 } from './copies/saved-messages.ts'
 export { parseSalvageFileFacts } from './files/salvage-file-facts.ts'

@@ -81,7 +81,7 @@ export function streamRecord(more = {}) {
 }
 
 /** Records what a `StreamNetwork` would send. */
-export class FakeNetwork {
+class FakeNetwork {
   readonly sent = []
   readonly questions = []
   readonly unreachable = new Set<string>()

@@ -9,7 +9,7 @@ import { Engine } from './engine.ts'
 export const IMAGE = 'warren'
 const DOCKERFILE = 'deploy/container/Dockerfile'
 /** The stand-in gets the name that the Dockerfile asks for, so the engine has no reason to pull. */
-export const BASE_IMAGE = present(
+const BASE_IMAGE = present(
   /^ARG NODE_IMAGE=(.+)$/m.exec(readFileSync(join(ROOT, DOCKERFILE), 'utf8'))?.[1],
   'NODE_IMAGE',
 )

@@ -106,7 +106,7 @@ export const listFeatureFlags = defineAction({
 })
 
 /** Sorted by name. */
-export function featureFlagFacts(metadata: Metadata): readonly FeatureFlagFacts[] {
+function featureFlagFacts(metadata: Metadata): readonly FeatureFlagFacts[] {
   const facts: FeatureFlagFacts[] = FEATURE_FLAGS.map((flag) => ({ ...flag, state: stateOf(flag.name, metadata) }))
   facts.push(COMPATIBILITY_FLAG)
   return facts.sort((left, right) => (left.name < right.name ? -1 : 1))

@@ -54,7 +54,7 @@ export const exportDefinitions = defineAction({
  * Yields the JSON text in pieces. The records are collected before the first section, so the caller may pause between
  * pieces.
  */
-export function* definitionDocument(
+function* definitionDocument(
   metadata: Metadata,
   { rabbitmqVersion: release, version }: Pick<NodeSnapshot, 'rabbitmqVersion' | 'version'>,
   vhost?: VhostName,

@@ -133,7 +133,7 @@ export const showStandby = defineAction({
 })
 
 /** Undefined if the standby site is at most `secondsMax` behind. */
-export function lagProblem(facts: StandbyFacts, secondsMax: number): string | undefined {
+function lagProblem(facts: StandbyFacts, secondsMax: number): string | undefined {
   const { standby_site: site, lag_seconds: seconds } = facts
   const cause = facts.obstacle === null ? '' : `: ${facts.obstacle}`
   if (site === null) return 'The cluster has no standby site'

@@ -6,7 +6,7 @@ import { DELAYED_EXCHANGE, VHOST } from '../../combined/queue-plan.ts'
 import type { World } from '../../world/world.ts'
 
 /** The standby site of some seeds does not copy this vhost. */
-export const OTHER_VHOST = 'other' as VhostName
+const OTHER_VHOST = 'other' as VhostName
 /** Longer than any run. */
 const FOREVER_MS = 3_600_000
 const DELAY_MS_MAX = 600
