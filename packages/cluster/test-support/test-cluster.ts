@@ -31,6 +31,7 @@ import {
   type StartRefusal,
   type Superseded,
   type Unavailable,
+  type VhostAlarm,
 } from '../src/index.ts'
 import type { MetadataServiceOptions } from '../src/service-options.ts'
 import { MemoryDiskStore } from './memory-disk-store.ts'
@@ -49,6 +50,7 @@ export class TestNode {
   /** Of clients, as it tells the others. */
   connections = 0
   alarms: readonly Alarm[] = []
+  vhostAlarms: readonly VhostAlarm[] | undefined = undefined
   labels: Pick<LocalMember, 'zone' | 'machine'> = {}
   /** What partitions asked of it, in order. */
   readonly partition: string[] = []
@@ -241,7 +243,7 @@ export class TestNode {
       ...(rebuild === undefined ? {} : { rebuild }),
       ...(handling === undefined ? {} : { partitionHandling: handling }),
       ...(this.lineage === undefined ? {} : { lineage: this.lineage }),
-      vitals: () => ({ connections: this.connections, alarms: this.alarms }),
+      vitals: () => ({ connections: this.connections, alarms: this.alarms, vhostAlarms: this.vhostAlarms }),
     }
     const service = new MetadataService(options)
     service.onEvents((events) => this.events.push(...events.map(({ kind }) => kind)))

@@ -6,6 +6,7 @@ const DEAD_LETTERS = 'packages/broker/src/dead-letters/dead-letter-contents.test
 const STOMP = 'packages/stomp/src/scenarios.test.ts'
 const AMQP_1_0 = 'packages/amqp10/src/scenarios.test.ts'
 const VHOST_ALARM = 'packages/amqp/src/connection/vhost-alarm.test.ts'
+const ALARM_SPREAD = 'packages/server/src/application/alarm-spread.test.ts'
 
 export const MEMORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('memory', 'packages/broker/src/memory/vhost-memory.ts', 'packages/mqtt/src/memory.test.ts', {
@@ -16,6 +17,9 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('memory', 'packages/session/src/node/alarms.ts', VHOST_ALARM, {
     'vhost-alarm-blocks-every-vhost': ['this.#reasonsByVhost.get(vhost)', '[...this.#reasonsByVhost.values()][0]'],
+  }),
+  ...faultsIn('memory', 'packages/server/src/application/resource-monitor.ts', ALARM_SPREAD, {
+    'vhost-alarm-stays-on-its-node': ['({ vhostAlarms = [] }) => vhostAlarms', '() => []'],
   }),
   ...faultsIn('memory', 'packages/session/src/transport/memory-guard.ts', LIMITS, {
     'reads-all-partial-messages': ["!connection.account.isFull('input') || waiting.has(connection)", 'true'],
