@@ -26,6 +26,7 @@ export class GivenUpDisks {
   readonly #given = new Set<NodeId>()
   /** The nodes whose reset or forget has no response yet. */
   readonly #asked = new Set<NodeId>()
+  readonly #unknownToForced = new Set<NodeId>()
   /** The metadata of the last node that served. */
   #metadata: Metadata | undefined = undefined
 
@@ -76,6 +77,16 @@ export class GivenUpDisks {
   refused(id: NodeId): void {
     this.#given.delete(id)
     this.#asked.delete(id)
+  }
+
+  /** The node had joined without the knowledge of a node that is now forced to start. */
+  unknownToForced(id: NodeId): void {
+    this.#unknownToForced.add(id)
+  }
+
+  /** The cluster has refused the node's start. Only a forced start that never knew the node excuses that (decision 0018). */
+  startRefused(node: SimNode): void {
+    if (this.#unknownToForced.has(node.id)) this.note([node])
   }
 
   /** The node serves clients, as a member or in a history of its own in which it was not removed. */

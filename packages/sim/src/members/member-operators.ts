@@ -4,7 +4,7 @@
  * delete and declare queues. Members may be down, new or about to return at any time.
  */
 import type { MetadataService } from '@warren/cluster'
-import type { NodeId, PolicyName, QueueName, VhostName } from '@warren/kernel'
+import type { PolicyName, QueueName, VhostName } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import type { MetadataNode } from '../metadata/metadata-node.ts'
 import type { World } from '../world/world.ts'
@@ -61,8 +61,6 @@ const FORCED: readonly Habit[] = ['stopAll', 'stopAll', 'kill', 'stop', 'start',
 
 export class MemberOperators {
   readonly counts = { stops: 0, kills: 0, forced: 0, resets: 0, changes: 0, forgotten: 0, policies: 0, deleted: 0 }
-  /** The nodes that had joined without the knowledge of a node that was then forced to start. */
-  readonly unknownToForced = new Set<NodeId>()
   /** The queues whose deletion was requested. */
   readonly deletions: QueueRecord[] = []
   /** Cancels the commands that are still planned. */
@@ -187,7 +185,7 @@ export class MemberOperators {
     this.#world.note(node.name, 'is forced', { forgotten: forgotten.map(({ name }) => name) })
     this.counts.forced += 1
     const known = [node.id, ...node.identity.contacts.map(({ id }) => id)]
-    for (const { id } of members) if (!known.includes(id)) this.unknownToForced.add(id)
+    for (const { id } of members) if (!known.includes(id)) givenUp.unknownToForced(id)
     node.force(forgotten.map(({ id }) => id))
     node.restart()
   }

@@ -3,7 +3,8 @@
  * operator commands for nodes and queues. At the end all members run, and these rules must hold:
  *
  * SIM-MEMBER-1 A confirmed message is in its queue or was delivered, if any disk that had it came back. It may be lost
- * only if the operator discarded all those disks with a reset or a forget, or deleted its queue.
+ * only if the operator discarded all those disks with a reset or a forget, or deleted its queue. The disk of a node that
+ * is refused because a force-started node never knew it counts as discarded.
  * SIM-MEMBER-2 A node reports the salvaged messages of a queue that no longer exists.
  */
 import type { Lineage, QueueName } from '@warren/kernel'
@@ -112,6 +113,7 @@ export class MembersRun {
       seesOthersRun: () => this.#members().some(({ isServing }) => isServing),
       onServing: (host) => this.#serve(member, host),
       onCrashed: () => this.#givenUp.died(member.node),
+      onRefused: () => this.#givenUp.startRefused(member.node),
       onReset: () => this.#givenUp.note([member.node]),
     })
     this.#nodes.push(member)
@@ -220,10 +222,6 @@ export class MembersRun {
       for (const { id } of await takeAll(local, this.#world)) this.#ledger.give(record.name, id)
     }
 
-    // A node that joined the losing side and restarted before the merge is refused (decision 0018), and was retired.
-    const { unknownToForced } = this.#operators
-    const refused = this.#nodes.filter(({ membership, id }) => membership === 'gone' && unknownToForced.has(id))
-    this.#givenUp.note(refused.map((member) => member.node))
     for (const { queue, id } of this.#ledger.lost()) {
       const where = await this.#givenUp.survivors(id, queue)
       if (where !== undefined) this.#world.fail(`SIM-MEMBER-1: queue ${queue} has lost ${id}, which was ${where}`)

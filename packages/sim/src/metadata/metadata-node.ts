@@ -43,6 +43,8 @@ interface MetadataNodeOptions {
   readonly seesOthersRun: (node: MetadataNode) => boolean
   readonly onServing?: (host: SimBroker) => void
   readonly onCrashed?: () => void
+  /** Called when the cluster refuses the node's start. The node is then retired. */
+  readonly onRefused?: () => void
   /** Called before a reset removes the data of a member or former member. */
   readonly onReset?: () => void
 }
@@ -86,7 +88,10 @@ export class MetadataNode implements FaultTarget, WatchedNode {
         },
         onRaftSource: (source) => this.#observeLog(source),
         onMetadata: (service) => this.#observe(service),
-        onRefused: () => this.#later(() => this.retire()),
+        onRefused: () => {
+          options.onRefused?.()
+          this.#later(() => this.retire())
+        },
         onServing,
         onCrashed: () => {
           this.#application = 'started'
