@@ -1,5 +1,6 @@
 import type { Lineage, NodeId, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { readSites, writeSites } from '../encoding/site-encoding.ts'
 import {
   addMember,
   allFlagsExcept,
@@ -181,6 +182,35 @@ test('a promotion that follows a switchover at once is recorded with that change
     lastChange: { begunAt, isPlanned: true, isPromoted: true },
   })
   expect(replica.queue('classic')).toMatchObject({ leader: wren, standby: hare })
+})
+
+test('a record has the same epochs after a completing promotion, however late a replica updates it', () => {
+  const restart = (replica: Replica, node: NodeId, incarnation: number) => {
+    if (replica.metadata.member(node).running) replica.do(nodeDown(node, incarnation - 1))
+    replica.do(currentNodeUp(node, incarnation))
+  }
+  const [eager, lazy] = [withStandby(), withStandby()]
+  for (const replica of [eager, lazy]) {
+    replica.do(selects('other'))
+    restart(replica, hare, 2)
+    switchOver(replica)
+    restart(replica, wren, 1)
+    restart(replica, wren, 2)
+    if (replica === eager) replica.queue('classic')
+    replica.do(promotes(wren))
+    restart(replica, wren, 3)
+  }
+
+  const { begunAt } = eager.metadata.sites.lastChange
+  expect(eager.queue('classic').epochs).toContainEqual(expect.objectContaining({ begunAt }))
+  expect(lazy.metadata.hash()).toBe(eager.metadata.hash())
+})
+
+test('a forced change counts as a promotion in a snapshot that lacks `was_promoted`', () => {
+  const replica = withStandby()
+  replica.do(promotes(wren))
+  const older = { ...writeSites(replica.metadata.sites), wasPromoted: false }
+  expect(readSites(older).lastChange).toMatchObject({ isPlanned: false, isPromoted: true })
 })
 
 test('a snapshot keeps the sites', () => {

@@ -41,6 +41,7 @@ export function readSites(message: Read<'Sites'>): SitesRecord {
     wasPromoted,
   } = message
   const phase = isPaused ? 'paused' : 'copying'
+  const isPromoted = wasPromoted || !wasPlanned // An older snapshot lacks `was_promoted`.
   return {
     primary,
     promotions: wireInteger(message.promotions),
@@ -51,10 +52,7 @@ export function readSites(message: Read<'Sites'>): SitesRecord {
       cancelledBegunAt == null
         ? undefined
         : { begunAt: wireInteger(cancelledBegunAt), reason: readCancelReason(cancelReason) },
-    lastChange:
-      changedAt == null
-        ? undefined
-        : { begunAt: wireInteger(changedAt), isPlanned: wasPlanned, isPromoted: wasPromoted },
+    lastChange: changedAt == null ? undefined : { begunAt: wireInteger(changedAt), isPlanned: wasPlanned, isPromoted },
   }
 }
 

@@ -35,12 +35,21 @@ export function isReplaceable({ durable, state }: QueueRecord): boolean {
 }
 
 /**
- * The epochs up to the one that a promotion began, which the old site needs to find the messages that only it had. Empty
- * if the last site change was no promotion, or if the queue had no standby replica.
+ * The place in `epochs` of the epoch that the site change began, or -1. A switchover counts too, because a promotion may
+ * complete it later. `isPromoted` must not matter: the epochs could be gone before it is set, and a replica that updates a
+ * record only afterwards would keep epochs that the other replicas have forgotten.
  */
-export function epochsUpToPromotion({ epochs }: QueueRecord, change: SiteChange | undefined): readonly EpochRecord[] {
-  const promotedAt = change?.isPlanned === false ? epochs.findIndex(({ begunAt }) => begunAt === change.begunAt) : -1
-  return promotedAt > 0 ? epochs.slice(Math.max(0, promotedAt - EPOCHS_BEFORE_PROMOTION), promotedAt + 1) : NO_EPOCHS
+export function placeOfSiteChange(epochs: readonly EpochRecord[], change: SiteChange | undefined): number {
+  return change === undefined ? -1 : epochs.findIndex(({ begunAt }) => begunAt === change.begunAt)
+}
+
+/**
+ * The epochs up to the one that the last site change began, which the old site needs after a promotion to find the
+ * messages that only it had. Empty if the queue had no standby replica.
+ */
+export function epochsUpToSiteChange({ epochs }: QueueRecord, change: SiteChange | undefined): readonly EpochRecord[] {
+  const changedAt = placeOfSiteChange(epochs, change)
+  return changedAt > 0 ? epochs.slice(Math.max(0, changedAt - EPOCHS_BEFORE_PROMOTION), changedAt + 1) : NO_EPOCHS
 }
 
 interface NodeStart {
@@ -83,7 +92,7 @@ export class NodeLife {
     if (this.#epochs?.[0].epoch !== epoch) {
       this.#epochs = [{ epoch, begunAt: this.#lastStart.begunAt, leader: queue.leader }]
     }
-    const kept = epochsUpToPromotion(queue, this.#lastStart.siteChange)
+    const kept = epochsUpToSiteChange(queue, this.#lastStart.siteChange)
     const epochs = kept.length === 0 ? this.#epochs : [...kept, ...this.#epochs]
     return { ...queue, epoch, epochs, mirrorsChangedAt: this.#lastStart.index, state: this.#state }
   }

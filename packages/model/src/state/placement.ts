@@ -28,7 +28,7 @@
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
-import { EPOCHS_BEFORE_PROMOTION, epochsUpToPromotion } from '../history/node-life.ts'
+import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, placeOfSiteChange } from '../history/node-life.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { isReplacing } from '../schema/replica-count.ts'
@@ -200,7 +200,7 @@ interface Succession {
   readonly index: number
 }
 
-/** A queue that is on the same node in every history remembers only its newest epoch, and those of a promotion. */
+/** A queue that is on the same node in every history remembers only its newest epoch, and those of a site change. */
 export function nextEpoch(
   state: MetadataState,
   queue: QueueRecord,
@@ -209,7 +209,7 @@ export function nextEpoch(
   const epoch = (queue.epoch + 1) as Epoch
   const newest = { epoch, begunAt: begunAt(state.lineage, index), leader }
   const hasOneReplica = queue.mirrors.length === 0 && queue.standby === undefined
-  const kept = hasOneReplica ? epochsUpToPromotion(queue, state.sites.lastChange) : epochsToKeep(state, queue)
+  const kept = hasOneReplica ? epochsUpToSiteChange(queue, state.sites.lastChange) : epochsToKeep(state, queue)
   return { epoch, epochs: kept.length === 0 ? [newest] : [...kept, newest] }
 }
 
@@ -219,8 +219,7 @@ export function nextEpoch(
  */
 function epochsToKeep({ sites }: MetadataState, { epochs }: QueueRecord): readonly EpochRecord[] {
   if (epochs.length < EPOCHS_MAX) return epochs
-  const { lastChange } = sites
-  const changedAt = lastChange?.isPlanned === false ? epochs.findIndex((e) => e.begunAt === lastChange.begunAt) : -1
+  const changedAt = placeOfSiteChange(epochs, sites.lastChange)
   const isOldestNeeded = changedAt >= 0 && changedAt <= EPOCHS_BEFORE_PROMOTION
   return epochs.toSpliced(isOldestNeeded ? changedAt + 1 : 0, 1)
 }

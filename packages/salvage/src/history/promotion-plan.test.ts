@@ -147,6 +147,22 @@ test('the promoted index applies to a queue that only an unfinished switchover h
   expect((await plan(lost, winner, epoch * EPOCH + 10)).keepFrom).toBe(epoch * EPOCH + 11)
 })
 
+test.each([
+  ['with a standby replica', undefined],
+  ['that only the switchover has copied', []],
+])('the promoted index applies after a promotion that completes a switchover, to a queue %s', async (_, vhosts) => {
+  const winner = history({}, 2)
+  const { epoch } = winner.queue('q')
+  winner.do({ kind: 'setStandbyVhosts', vhosts })
+  restart(switchOver(winner), wren, 12)
+  restart(promote(winner), wren, 12)
+
+  expect(winner.metadata.sites.lastChange).toMatchObject({ isPlanned: true, isPromoted: true })
+  const { keepFrom, dropFrom } = await plan(history({}, 2), winner, epoch * EPOCH + 10)
+  expect(keepFrom).toBe(epoch * EPOCH + 11)
+  expect(dropFrom).toBe((epoch + 1) * EPOCH)
+})
+
 test('the promoted index applies to a node without metadata, if the promotion has ended its lineage', () => {
   const winner = history(QUORUM, 2)
   const { epoch } = winner.queue('q')
