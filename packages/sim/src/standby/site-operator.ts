@@ -23,7 +23,15 @@ const LAG_MS_MAX = 2_000
 const FORCED: PromotionRequest = { isForced: true, isDryRun: false }
 
 export class SiteOperator {
-  readonly counts = { switchovers: 0, cancelled: 0, promotions: 0, refusedPromotions: 0, withoutLag: 0, saved: 0 }
+  readonly counts = {
+    switchovers: 0,
+    cancelled: 0,
+    promotions: 0,
+    completingPromotions: 0,
+    refusedPromotions: 0,
+    withoutLag: 0,
+    saved: 0,
+  }
   readonly #world: World
   readonly #cluster: SimCluster
   readonly #sites: Sites

@@ -173,6 +173,7 @@ export class StandbyRun {
     if (promotion === undefined) counts.switchovers += 1
     else {
       counts.promotions += 1
+      if (promotion.completesSwitchover) counts.completingPromotions += 1
       if (promotion.copiedUntilMs < 0) counts.withoutLag += 1
       this.#context.ledger.promoted(promotion, ({ id }) => this.#receipts.has(id))
     }

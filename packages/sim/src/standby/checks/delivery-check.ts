@@ -103,8 +103,10 @@ export class DeliveryCheck {
     const name = `${message.id} in ${queue.name}`
     const promotions = promotionsBetween(message.published.tenure, tenure)
     const republishedAtMs = promotions.find((each) => each.republishedAtMs !== undefined)?.republishedAtMs
-    // A promotion marks every message, so one without the mark is a republished copy.
-    if (promotions.length > 0 && !isRedelivered) {
+
+    // A promotion of standby replicas marks every message, so one without the mark is a republished copy.
+    const isMarked = promotions.some(({ completesSwitchover }) => !completesSwitchover)
+    if (isMarked && !isRedelivered) {
       if (republishedAtMs === undefined)
         this.#world.fail(`SIM-STANDBY-5, SIM-STANDBY-6: ${name} is from the old site, but is not marked as redelivered`)
       this.#checkRepublished(delivery, passage, republishedAtMs)

@@ -1,6 +1,6 @@
 /** Which site was the primary when, and when it had faults. The checks apply each promise exactly where it is made. */
 import { present, type VhostName } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
+import type { Metadata, SiteChange, SitesRecord } from '@warren/model'
 import type { World } from '../../world/world.ts'
 
 /** The time for which one site is the primary. After a promotion, the tenure of the old site may continue for a while. */
@@ -13,6 +13,8 @@ export interface Tenure {
 }
 
 export interface Promotion {
+  /** It has completed a switchover. The new site already had every message, and marks none as redelivered. */
+  readonly completesSwitchover: boolean
   /** The true time that the reported lag stands for. Minus infinity if the first copy was not complete. */
   readonly copiedUntilMs: number
   /** The vhosts that the standby site copied. Undefined means all. */
@@ -62,20 +64,20 @@ export class SiteHistory {
   /** Returns the lag that the operator was shown in the tenure that ends, as in `Promotion`. */
   takeReportedLag: () => number = () => Number.NEGATIVE_INFINITY
   readonly #world: World
-  /** By `SiteChange.begunAt`, which is 0 for the first. */
-  readonly #tenures = new Map<number, Tenure>()
+  /** By `keyOf`. */
+  readonly #tenures = new Map<string, Tenure>()
   #promotions = 0
 
   constructor(world: World, firstSite: string) {
     this.#world = world
     this.current = { number: 0, site: firstSite, parent: undefined, promotion: undefined }
-    this.#tenures.set(0, this.current)
+    this.#tenures.set(keyOf(undefined), this.current)
   }
 
   /** The tenure that a node's metadata shows. Must be called with each state that a node applies. */
   tenureOf({ sites }: Metadata): Tenure {
-    const begunAt = sites.lastChange?.begunAt ?? 0
-    const known = this.#tenures.get(begunAt)
+    const key = keyOf(sites.lastChange)
+    const known = this.#tenures.get(key)
     if (known !== undefined) return known
 
     // The old site can finish a switchover of which the promoted site never learned.
@@ -83,11 +85,10 @@ export class SiteHistory {
     if (isObsolete) return { ...present(this.current.parent, 'a promotion has ended a tenure'), site: sites.primary }
 
     this.#promotions = sites.promotions
-    const forced = { copiedUntilMs: this.takeReportedLag(), vhosts: sites.vhosts, republishedAtMs: undefined }
-    const promotion = sites.lastChange?.isPlanned ? undefined : forced
+    const promotion = this.#promotionOf(sites, this.takeReportedLag())
     const tenure = { number: this.#tenures.size, site: sites.primary, parent: this.current, promotion }
     this.#world.note('tenure', tenure.number, tenure.site, promotion === undefined ? 'switchover' : { ...promotion })
-    this.#tenures.set(begunAt, tenure)
+    this.#tenures.set(key, tenure)
     this.current = tenure
     this.transitions.open(this.#world.nowMs)
     this.onTenure(tenure)
@@ -102,6 +103,21 @@ export class SiteHistory {
   isSteady(fromMs: number, toMs: number): boolean {
     return !this.failures.overlaps(fromMs, toMs) && !this.transitions.overlaps(fromMs, toMs)
   }
+
+  #promotionOf({ lastChange, vhosts }: SitesRecord, reportedMs: number): Promotion | undefined {
+    if (lastChange?.isPromoted !== true) return undefined
+
+    // A switchover has copied all vhosts completely, whatever the lag was.
+    const copied = lastChange.isPlanned
+      ? { copiedUntilMs: this.#world.nowMs, vhosts: undefined }
+      : { copiedUntilMs: reportedMs, vhosts }
+    return { completesSwitchover: lastChange.isPlanned, ...copied, republishedAtMs: undefined }
+  }
+}
+
+/** A promotion that completes a switchover keeps its `begunAt`, but begins a tenure of its own in the same site. */
+function keyOf(change: SiteChange | undefined): string {
+  return `${change?.begunAt ?? 0} ${change?.isPromoted ?? false}`
 }
 
 /** The promotions after `earlier`, up to the one that began `later`. */
