@@ -17,7 +17,7 @@ import {
 import { type ByteStream, CONTROL_PATH, DATA_PATH, EXECUTE_PATH, MESSAGE_BYTES_MAX } from '../streams/byte-stream.ts'
 import type { ServerStream } from '../streams/server-stream.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
-import { NO_TLS_TEXT, UNWANTED_TLS_TEXT } from '../tls/tls-texts.ts'
+import { ENDED_HANDSHAKE_TEXT, NO_TLS_TEXT, UNWANTED_TLS_TEXT } from '../tls/tls-texts.ts'
 import { status } from '../wire/grpc-status.ts'
 import { ConnectionGate } from './connection-gate.ts'
 import { keepaliveOf, statusOf } from './dial.ts'
@@ -65,7 +65,7 @@ export class PeerListener {
    * Peers that were refused for a wrong cookie and have not authenticated since. Each change is logged, not each retry.
    */
   readonly #rejected = new Set<string>()
-  /** When a refusal for a TLS mismatch was last logged, by address and reason. */
+  /** When a failed TLS handshake was last logged, by address and reason. */
   readonly #refusedAtMs = new Map<string, number>()
 
   private constructor(options: PeerListenerOptions) {
@@ -81,7 +81,11 @@ export class PeerListener {
     })
     const take = (socket: Socket) => server.take(socket)
     // TLS is terminated before HTTP/2, so that the log can say who was refused and why.
-    const acceptor = options.tls?.acceptor(take, (address, reason) => this.#refused(address, reason))
+    const acceptor = options.tls?.acceptor({
+      onSecure: take,
+      onRefused: (address, reason) => this.#refused(address, reason),
+      onAbandoned: (address) => this.#abandoned(address),
+    })
     const isTls = acceptor !== undefined
     this.#net = createServer({ noDelay: true }, (socket: Socket) => {
       if (!this.#gate.admit(socket)) return
@@ -180,13 +184,27 @@ export class PeerListener {
   }
 
   #refused(address: string, reason: string): void {
-    const key = `${address.replace(/:\d+$/, '')} ${reason.replace(/ \(.*/, '')}`
-    const nowMs = performance.now()
-    const beforeMs = this.#refusedAtMs.get(key)
-    if (beforeMs !== undefined && nowMs - beforeMs < REJECTED_AGAIN_MS) return
-    if (this.#refusedAtMs.size >= REJECTED_NAMES_MAX) this.#refusedAtMs.clear()
-    this.#refusedAtMs.set(key, nowMs)
+    if (this.#wasLoggedRecently(address, reason)) return
+    this.#recordLogged(address, reason)
     this.#options.log.error('inter-node connection rejected', { address, reason: printable(reason) })
+  }
+
+  /** When a link heals, the attempts that the peers gave up during the outage still arrive. They are no error. */
+  #abandoned(address: string): void {
+    const reason = ENDED_HANDSHAKE_TEXT
+    if (this.#wasLoggedRecently(address, reason)) return
+    this.#recordLogged(address, reason)
+    this.#options.log.info('inter-node connection closed during the TLS handshake', { address, reason })
+  }
+
+  #wasLoggedRecently(address: string, reason: string): boolean {
+    const beforeMs = this.#refusedAtMs.get(failureKey(address, reason))
+    return beforeMs !== undefined && performance.now() - beforeMs < REJECTED_AGAIN_MS
+  }
+
+  #recordLogged(address: string, reason: string): void {
+    if (this.#refusedAtMs.size >= REJECTED_NAMES_MAX) this.#refusedAtMs.clear()
+    this.#refusedAtMs.set(failureKey(address, reason), performance.now())
   }
 
   #reject(stream: ServerStream, error: HandshakeError, claimedName: string | undefined): void {
@@ -202,6 +220,11 @@ export class PeerListener {
     }
     stream.abort(statusOf(error), error.text)
   }
+}
+
+/** Omits the port and the details of the reason, which differ between the attempts of one peer. */
+function failureKey(address: string, reason: string): string {
+  return `${address.replace(/:\d+$/, '')} ${reason.replace(/ \(.*/, '')}`
 }
 
 /** Makes text from an unauthenticated peer safe to log: no control characters, and a limited length. */

@@ -1,4 +1,5 @@
 import type { Http2Session } from 'node:http2'
+import { KEEPALIVE_TIMEOUT_TEXT } from '../tls/tls-texts.ts'
 
 /**
  * Sends a PING (RFC 9113 §6.7) every `intervalMs` and closes the session if the previous one was not acknowledged. An
@@ -7,7 +8,7 @@ import type { Http2Session } from 'node:http2'
 export function keepSessionAlive(session: Http2Session, intervalMs: number): void {
   let isAnswered = true
   const giveUp = () => {
-    if (!isAnswered && !session.destroyed) session.destroy(new Error('the other side does not answer'))
+    if (!isAnswered && !session.destroyed) session.destroy(new Error(KEEPALIVE_TIMEOUT_TEXT))
   }
   const timer = setInterval(() => {
     if (session.destroyed || session.connecting) return

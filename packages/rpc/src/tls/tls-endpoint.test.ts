@@ -1,13 +1,16 @@
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect as tcpConnect } from 'node:net'
-import { connect as tlsConnect } from 'node:tls'
+import { Duplex } from 'node:stream'
+import { createServer, connect as tlsConnect } from 'node:tls'
 import { Authority, pemFile, tlsFiles, tlsIdentity, WHEN_ALL_ARE_VALID_MS } from '@warren/testkit/certificates'
 import { freePort } from '@warren/testkit/nodes'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, onTestFinished, test } from 'vitest'
 import { batchOf, connect, heartbeat, openNode, type TestNode, until } from '../../test-support/endpoints.ts'
 import { executeControl } from '../client/control-client.ts'
 import { readTlsFiles } from './tls-files.ts'
 
+const ABANDONED = 'info inter-node connection closed during the TLS handshake'
 const opened: TestNode[] = []
 
 async function node(...options: Parameters<typeof openNode>): Promise<TestNode> {
@@ -100,7 +103,7 @@ test('a plain node and one with TLS refuse one another, and both say why, once',
   expect(plain.control.events.every((event) => event === 'disconnected id-secure rejected')).toBe(true)
 })
 
-test('nodes of different authorities refuse one another, and both say why', async () => {
+test('nodes of different authorities refuse one another, and the dialer says why', async () => {
   const a = await node('a', { tls: tlsIdentity() })
   const b = await node('b', { tls: tlsIdentity({ ca: 'other-ca', certificate: 'other', key: 'other-key' }) })
   await attempt(a, b)
@@ -110,8 +113,45 @@ test('nodes of different authorities refuse one another, and both say why', asyn
   ] as const) {
     const [dialled, accepted] = rejections(of, other)
     expect(dialled).toMatch(/^the node's certificate is not from a trusted CA \(/)
-    expect(accepted).toMatch(/^the other side ended the TLS handshake; it may not accept this node's certificate/)
+    expect(accepted).toBeUndefined()
+    expect(of.log.count(ABANDONED)).toBe(1)
   }
+})
+
+test.each(['end', 'resetAndDestroy'])(
+  'an attempt that its dialer gave up is no certificate error: %s',
+  async (close) => {
+    const a = await node('a', { tls: tlsIdentity() })
+    const socket = tcpConnect(a.endpoint.port, '127.0.0.1').on('error', () => undefined)
+    // The ClientHello reaches the node, but the node's response does not reach the dialer.
+    const oneWay = new Duplex({ read() {}, write: (chunk, _encoding, done) => socket.write(chunk, done) })
+    const dialer = tlsConnect({ socket: oneWay, ALPNProtocols: ['h2'] }).on('error', () => undefined)
+    socket.once('data', () => socket[close]())
+
+    await until(() => a.log.lines.length > 0, 'a log line')
+    dialer.destroy()
+    expect(a.log.lines).toEqual([expect.stringContaining(ABANDONED)])
+    expect(a.log.count('certificate')).toBe(0)
+  },
+)
+
+test('a link that fails just after the TLS handshake makes the node unreachable, and is no certificate error', async () => {
+  const [cert, key] = [readFileSync(pemFile('node')), readFileSync(pemFile('node-key'))]
+  const sockets = []
+  const silent = createServer({ cert, key, ALPNProtocols: ['h2'] }, (socket) => {
+    sockets.push(socket.on('error', () => undefined))
+  })
+  await once(silent.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => {
+    for (const socket of sockets) socket.destroy()
+    silent.close()
+  })
+
+  const a = await node('a', { tls: tlsIdentity() })
+  a.endpoint.control.setPeers([{ ...a.peer, id: 'id-b', name: 'rabbit@b', clusterPort: silent.address().port }])
+  await until(() => a.control.events.length > 0, 'an attempt')
+  expect(a.control.events[0]).toBe('disconnected id-b unreachable')
+  expect(a.log.count('certificate')).toBe(0)
 })
 
 test('who dials with a certificate that expired is refused, and who dials such a node says so', async () => {

@@ -12,7 +12,7 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls'
-import { ENDED_HANDSHAKE_TEXT, hostMismatchText, refusedDialerText } from './tls-texts.ts'
+import { hostMismatchText, refusedDialerText } from './tls-texts.ts'
 
 export const HANDSHAKE_MS = 5000 // The same as the listener's handshake timeout.
 const LOOPBACK = /^(?:127\.|::1$)/
@@ -39,6 +39,15 @@ interface TlsAcceptor {
   accept(socket: Socket): void
 }
 
+/** Exactly one of these is called for each accepted connection. */
+interface TlsAcceptorListener {
+  /** The dialer has a valid certificate. */
+  onSecure(socket: TLSSocket): void
+  onRefused(address: string, reason: string): void
+  /** The connection closed during the handshake, without a TLS error. */
+  onAbandoned(address: string): void
+}
+
 export class TlsIdentity {
   readonly expiresAtMs: number
   readonly #parts: TlsIdentityParts
@@ -60,11 +69,10 @@ export class TlsIdentity {
     }
   }
 
-  /** Calls `onSecure` if the dialer has a valid certificate, and otherwise `onRefused`, once, with the reason. */
-  acceptor(onSecure: (socket: TLSSocket) => void, onRefused: (address: string, reason: string) => void): TlsAcceptor {
+  acceptor({ onSecure, onRefused, onAbandoned }: TlsAcceptorListener): TlsAcceptor {
     const { authorities, chain, key } = this.#parts
-    /** For each unfinished handshake, the reason to report if its connection closes. */
-    const handshaking = new Map<string, string>()
+    /** For each unfinished handshake, the TLS error to report when its connection closes, if there was one. */
+    const handshaking = new Map<string, string | undefined>()
     // `rejectUnauthorized` is off so that the reason can be logged. Unauthorised sockets are destroyed below.
     const server = createServer({
       ca: [...authorities],
@@ -87,16 +95,19 @@ export class TlsIdentity {
     })
     server.on('tlsClientError', (error, socket) => {
       const address = addressOf(socket)
-      if (handshaking.has(address)) handshaking.set(address, error.message)
+      if (handshaking.has(address) && isTlsError(error)) handshaking.set(address, error.message)
       socket.destroy()
     })
     return {
       accept(socket) {
         const address = addressOf(socket)
-        handshaking.set(address, ENDED_HANDSHAKE_TEXT)
+        handshaking.set(address, undefined)
         socket.once('close', () => {
           const reason = handshaking.get(address)
-          if (handshaking.delete(address) && reason !== undefined) onRefused(address, reason)
+          const wasHandshaking = handshaking.delete(address)
+          if (!wasHandshaking) return
+          if (reason === undefined) onAbandoned(address)
+          else onRefused(address, reason)
         })
         server.emit('connection', socket)
       },
@@ -118,6 +129,11 @@ export class TlsIdentity {
  */
 function isAuthorized(socket: TLSSocket): boolean {
   return socket.authorized && socket.getPeerX509Certificate() !== undefined && !socket.isSessionReused()
+}
+
+/** False for the errors of the connection itself, such as a reset. */
+function isTlsError({ code }: NodeJS.ErrnoException): boolean {
+  return code?.startsWith('ERR_SSL_') === true
 }
 
 function addressOf({ remoteAddress, remotePort }: Socket): string {

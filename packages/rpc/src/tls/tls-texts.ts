@@ -3,8 +3,9 @@ import type { TLSSocket } from 'node:tls'
 import { errorMessage } from '@warren/kernel'
 import { status } from '../wire/grpc-status.ts'
 
+/** A dialer that has timed out and one that rejects this node's certificate both just close the connection. */
 export const ENDED_HANDSHAKE_TEXT =
-  "the other side ended the TLS handshake; it may not accept this node's certificate: check its log"
+  'the attempt was abandoned or timed out, as after a network outage; if this repeats, check the log of the other side'
 export const NO_TLS_TEXT = 'the other side does not use TLS, and this node requires it'
 export const UNWANTED_TLS_TEXT = 'the other side uses TLS, and this node does not'
 
@@ -65,6 +66,9 @@ export function tlsDialText(
     if (said !== undefined) return meaning(said)
   }
   if (!text.includes('Failed to connect') && !text.includes(UNANSWERED_TEXT)) return undefined
+  const isTimeout = text.includes(KEEPALIVE_TIMEOUT_TEXT) || text.includes('ETIMEDOUT')
+  if (isTimeout) return undefined
+
   // In TLS 1.3 the dialer finishes its handshake first, so a rejected certificate appears only as a closed connection.
   if (own.expiresAtMs < Date.now())
     return `this side's certificate expired on ${new Date(own.expiresAtMs).toISOString()}`
@@ -78,3 +82,5 @@ export function nameLine(name: string | undefined): string {
 
 /** Marks a connection that was established but closed before any response. */
 export const UNANSWERED_TEXT = 'the connection ended without an answer'
+/** Marks a connection that this side has closed, because a PING was not acknowledged. */
+export const KEEPALIVE_TIMEOUT_TEXT = 'the other side does not answer'
