@@ -34,6 +34,14 @@ test('a body that is truncated within a character is shown as base64, with its w
   })
 })
 
+test.each([
+  [-1, 'abcd'],
+  [-3, 'ab'],
+  [-9, ''],
+])('a limit of %i cuts bytes from the end of the body', async (shownBytesMax, payload) => {
+  expect(await shown(Buffer.from('abcde'), 2, { shownBytesMax })).toMatchObject({ payload, payload_bytes: 5 })
+})
+
 test('an empty body is an empty text', async () => {
   expect(await shown(Buffer.alloc(0), 1)).toMatchObject({ payload: '', payload_encoding: 'string' })
 })

@@ -11,7 +11,7 @@ const SLICE_BYTES = 262_144
 interface MessageListOptions {
   /** `auto` shows a body as text if it is valid UTF-8. */
   readonly encoding: 'auto' | 'base64'
-  /** The most bytes that are shown of each body. */
+  /** The most bytes that are shown of each body. A negative number omits that many bytes at the end. */
   readonly shownBytesMax: number
   readonly showsTags?: boolean
   /** The JSON around the list. */
@@ -29,7 +29,7 @@ export async function messageList(messages: readonly Received[], options: Messag
   const shown: ShownMessage[] = []
   const validator = new TextValidator()
   for (const message of messages) {
-    const parts = truncated(message.bodyParts, options.shownBytesMax)
+    const parts = truncated(message, options.shownBytesMax)
     shown.push({ message, parts, isText: options.encoding === 'auto' && (await validator.isText(parts)) })
   }
   return { kind: 'text', type: 'application/json', parts: listParts(shown, options) }
@@ -57,10 +57,10 @@ class TextValidator {
   }
 }
 
-function truncated(parts: readonly Buffer[], bytesMax: number): readonly Buffer[] {
+function truncated({ bodyParts, bodyBytes }: Received, bytesMax: number): readonly Buffer[] {
   const shown: Buffer[] = []
-  let leftBytes = bytesMax
-  for (const part of parts) {
+  let leftBytes = bytesMax < 0 ? bodyBytes + bytesMax : bytesMax
+  for (const part of bodyParts) {
     if (leftBytes > 0) shown.push(part.subarray(0, leftBytes))
     leftBytes -= part.length
   }
