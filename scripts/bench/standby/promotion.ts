@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { open } from '@warren/testkit/clients'
 import { type LocalNode, nodeNumber, runPerf, until } from '@warren/testkit/nodes'
 import { standbyCatchesUp } from '@warren/testkit/standby'
-import type { ConfirmChannel } from 'amqplib'
+import type { ConfirmChannel, ConsumeMessage } from 'amqplib'
+import { BacklogCount } from './backlog-count.ts'
 import { confirmedLoad, cpuMeter, type SitesOptions, startSites, verdict, WAIT_MS } from './sites.ts'
 
 const SECONDS_MAX = 15
@@ -12,6 +13,8 @@ const QUORUM = { arguments: { 'x-queue-type': 'quorum' } }
 const CHANNELS = 30
 /** The number of queues, spread evenly over all, that are probed first. */
 const PROBES = 100
+const PROBE = Buffer.from('probe')
+const LAST = Buffer.from('last')
 
 interface PromotionOptions extends SitesOptions {
   readonly queues: number
@@ -26,6 +29,8 @@ export async function measurePromotion(options: PromotionOptions): Promise<void>
   const load = ['--queue=queue', `--queues=${queues.length}`, '--no-declare', '--consumers=0']
   await runPerf([...confirmedLoad(primary[0], 'quorum'), ...load, `--messages=${options.messages}`]).done
   await standbyCatchesUp(primary[0], WAIT_MS)
+  const backlog = new BacklogCount(await messageCounts(primary[0]))
+  assert.equal(backlog.total, options.messages, 'the primary site has the backlog')
   await Promise.all(primary.map((node) => node.kill()))
 
   console.log(`\npromotion: ${queues.length} quorum queues with ${options.messages} messages`)
@@ -40,14 +45,14 @@ export async function measurePromotion(options: PromotionOptions): Promise<void>
   await node.mustCtl('promote_standby', '--force')
   print('the command has returned')
   const probed = shareOf(queues, 0, Math.ceil(queues.length / PROBES))
-  await probe(node, probed)
+  await probe(node, probed, backlog)
   print(`${probed.length} queues have confirmed and delivered`, true)
-  await probe(node, queues)
+  await probe(node, queues, backlog)
   print('all queues have confirmed and delivered')
 
-  // Each probe removes one message and adds one, or more after a nack. So this detects only a large loss.
-  const hasAll = async (): Promise<boolean> => (await messageCount(node)) >= options.messages
-  await until('the new site has the backlog', hasAll, WAIT_MS)
+  await drain(node, queues, backlog)
+  assert.deepEqual(backlog.differences(), [], 'the new site has exactly the backlog')
+  console.log(`  each queue had all its messages: ${backlog.total} in total`)
 }
 
 function shareOf(queues: readonly string[], index: number, shares: number): readonly string[] {
@@ -65,16 +70,17 @@ async function declare(node: LocalNode, queues: readonly string[]): Promise<void
 }
 
 /** Publishes a message to each queue, waits for the confirms, and then gets and acknowledges one from each. */
-async function probe(node: LocalNode, queues: readonly string[]): Promise<void> {
+async function probe(node: LocalNode, queues: readonly string[], backlog: BacklogCount): Promise<void> {
   const connection = await open(node.uri)
   const probeShare = async (index: number): Promise<void> => {
     const channel = await connection.createConfirmChannel()
     const share = shareOf(queues, index, CHANNELS)
-    await Promise.all(share.map((queue) => publishUntilConfirmed(channel, queue)))
+    await Promise.all(share.map((queue) => publishUntilConfirmed(channel, queue, PROBE)))
 
     for (const queue of share) {
       const message = await channel.get(queue)
       assert(message !== false, `${queue} is empty`)
+      backlog.received(queue, message.content)
       channel.ack(message)
     }
     await channel.close()
@@ -83,16 +89,40 @@ async function probe(node: LocalNode, queues: readonly string[]): Promise<void> 
   await connection.close()
 }
 
+/** Consumes each queue up to a last message of its own, because a nack leaves the number of stored probes unknown. */
+async function drain(node: LocalNode, queues: readonly string[], backlog: BacklogCount): Promise<void> {
+  const connection = await open(node.uri)
+  const drainShare = async (index: number): Promise<void> => {
+    const channel = await connection.createConfirmChannel()
+    for (const queue of shareOf(queues, index, CHANNELS)) {
+      let hasEnded = false
+      const receive = (message: ConsumeMessage | null): void => {
+        if (message === null) return
+        backlog.received(queue, message.content)
+        if (message.content.equals(LAST)) hasEnded = true
+      }
+      await publishUntilConfirmed(channel, queue, LAST)
+      const { consumerTag } = await channel.consume(queue, receive, { noAck: true })
+      await until(`${queue} is drained`, () => hasEnded, WAIT_MS)
+      await channel.cancel(consumerTag)
+    }
+    await channel.close()
+  }
+  await Promise.all(Array.from({ length: CHANNELS }, (_, index) => drainShare(index)))
+  await connection.close()
+}
+
 /** A queue rejects publishes while its new leader is still starting. */
-function publishUntilConfirmed(channel: ConfirmChannel, queue: string): Promise<void> {
+function publishUntilConfirmed(channel: ConfirmChannel, queue: string, body: Buffer): Promise<void> {
   const isConfirmed = (): Promise<boolean> =>
     new Promise((resolve) => {
-      channel.sendToQueue(queue, Buffer.from('probe'), { persistent: true }, (error) => resolve(error === null))
+      channel.sendToQueue(queue, body, { persistent: true }, (error) => resolve(error === null))
     })
   return until(`${queue} confirms a message`, isConfirmed, WAIT_MS)
 }
 
-async function messageCount(node: LocalNode): Promise<number> {
-  const rows = (await node.list('list_queues', ['messages'], WAIT_MS))?.rows as { messages: number }[] | undefined
-  return (rows ?? []).reduce((sum, { messages }) => sum + messages, 0)
+async function messageCounts(node: LocalNode): Promise<ReadonlyMap<string, number>> {
+  const listed = await node.list('list_queues', ['name', 'messages'], WAIT_MS)
+  const rows = (listed?.rows ?? []) as { name: string; messages: number }[]
+  return new Map(rows.map(({ name, messages }) => [name, messages]))
 }
