@@ -17,6 +17,10 @@ const DISASTERS = seedsWith(16, (plan) => {
   const [disaster] = plan.episodes
   return isOnly('disaster', plan) && plan.roles[0].length > 1 && disaster.link === 'failsInParts'
 })
+const LATE_DISASTERS = seedsWith(
+  12,
+  (plan) => isOnly('disaster', plan) && plan.episodes[0].link === 'carriesSwitchover',
+)
 const STORIES = seedsWith(6, ({ episodes }) => episodes.length > 1)
 
 test.each(SWITCHOVERS)('a switchover loses nothing: seed %i', async (seed) => {
@@ -29,6 +33,15 @@ test.each(OUTAGES)('the primary site does not wait for the standby site: seed %i
 
 test.each(DISASTERS)('a promotion keeps the work from before the lag, and salvage the rest: seed %i', async (seed) => {
   expect((await new StandbyRun(seed).run())['promotions']).toBe(1)
+})
+
+test('a promotion that completes a switchover loses nothing', async () => {
+  let completions = 0
+  for (const seed of LATE_DISASTERS) {
+    completions += (await new StandbyRun(seed).run())['completingPromotions']
+    if (completions > 0) break
+  }
+  expect(completions).toBe(1)
 })
 
 test.each(STORIES)('one episode follows another: seed %i', async (seed) => {

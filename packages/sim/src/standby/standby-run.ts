@@ -308,12 +308,14 @@ export class StandbyRun {
   /** The work and the faults before a disaster. The link often fails for some nodes before it fails for all. */
   async #leadUpTo({ faults, link }: Disaster): Promise<void> {
     const world = this.#world
+    const newSite = this.#sites.standby
     const isDuringSwitchover = link === 'carriesSwitchover'
     await this.#work(world.between(0, 400))
     if (isDuringSwitchover) await this.#operator.beginSwitchover()
     this.#faults.begin(faults)
     const before = this.#history.current
     await this.#work(world.between(0, isDuringSwitchover ? SWITCHOVER_MS : 600), () => this.#history.current !== before)
+    if (isDuringSwitchover && world.chance(0.5)) await this.#awaitSwitchoverIn(newSite)
     if (link !== 'failsInParts') return
 
     this.#faults.cutLinkPartly()
@@ -321,6 +323,12 @@ export class StandbyRun {
     await this.#cluster.pass(PARTIAL_CUT_MS)
     this.#context.rate = 'low'
     await this.#cluster.pass(world.between(300, 800))
+  }
+
+  /** A disaster just after the switchover has reached the new site precedes the votes, so a promotion must complete it. */
+  async #awaitSwitchoverIn(newSite: readonly SimNode[]): Promise<void> {
+    const hasArrived = (node: SimNode): boolean => node.metadata?.sites.primary === this.#sites.siteOf(node)
+    await this.#passUnless(SWITCHOVER_MS, () => newSite.some(hasArrived))
   }
 
   /** Lets the workers finish, and collects the final results that the primary site owes. */
