@@ -2,7 +2,7 @@
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { onTestFinished } from 'vitest'
-import type { Attempt, AuthBackend, BackendAnswer, BackendPermissions } from '../../broker/src/index.ts'
+import type { Attempt, AuthBackend, BackendAnswer, BackendPermissions } from '../../auth/src/index.ts'
 import { type Config, loadConfig } from '../../config/src/load-config.ts'
 import { fail, type Log, ok, SILENT_LOG } from '../../kernel/src/index.ts'
 import { openBackends } from '../src/backend-chain.ts'

@@ -1,6 +1,6 @@
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import type { Runs } from './files/salvage-file-facts.ts'
+import type { Runs } from './copies/runs.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import { answerStored, askPublished, askStored, SALVAGE_REQUEST, type SalvagePeers } from './salvage-question.ts'
 
