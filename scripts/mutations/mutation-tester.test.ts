@@ -29,6 +29,8 @@ const probed = (id: string, file: string, cpuMs = 1) => ({ id, file, cpuMs, dura
 /** A runner whose only test behaves as listed in successive runs. */
 function runnerOf(file: string, runs: string[]) {
   const results = runs.map((run) => {
+    if (run === 'starves in a hook') return { errors: ['Hook timed out in 5000ms.'], tests: [] }
+    if (run === 'crashes') return { errors: ['Worker exited unexpectedly'], tests: [] }
     const errors = run === 'starves' ? [{ message: 'Test timed out in 5000ms.' }] : []
     return run === 'hangs' ? undefined : { errors: [], tests: [{ file, id: '1', isPassed: run === 'passes', errors }] }
   })
@@ -54,10 +56,10 @@ test.each([
   [undefined, REAL, ['fails', 'passes', 'passes']],
   [undefined, REAL, ['hangs', 'passes', 'passes']],
   [undefined, REAL, ['starves', 'passes', 'starves']],
-  ['caught', VIRTUAL, ['fails', 'passes']],
-  ['timeout', VIRTUAL, ['hangs', 'passes']],
-  [undefined, VIRTUAL, ['fails', 'fails']],
-  [undefined, VIRTUAL, ['starves', 'passes']],
+  [undefined, REAL, ['starves in a hook', 'passes', 'starves in a hook']],
+  ['caught', REAL, ['crashes', 'passes', 'crashes']],
+  [undefined, VIRTUAL, ['fails', 'passes', 'passes']],
+  [undefined, VIRTUAL, ['hangs', 'passes', 'passes']],
 ])('the verdict is %s if, with, without and with the mutation, %s %j', async (verdict, file, runs) => {
   const journal = new Journal(path, IDENTITY, false)
   journal.add({ kind: 'probe', files: [file], tests: [probed('1', file)] })

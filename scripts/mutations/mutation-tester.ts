@@ -9,7 +9,6 @@ import { detectsFault } from '../planted-faults/planted-fault.ts'
 import type { RunResult, TestSelection } from '../planted-faults/test-runner.ts'
 import type { Catch, Journal, ProbedTest } from './journal.ts'
 import type { RunnerProcess } from './runner-process.ts'
-import { runsOnVirtualTime } from './stages.ts'
 import { NO_MUTATION } from './switch.ts'
 import type { Times } from './time-meter.ts'
 
@@ -132,7 +131,8 @@ export function roundsOf(source: string, tests: readonly ProbedTest[], limitMs: 
 
 /**
  * Returns undefined if the mutation survives the tests. A failure counts only if the same tests then pass without the
- * mutation, because a test may depend on others. A test in real time may fail by chance, so it must also fail again.
+ * mutation, because a test may depend on others. They must also fail again, because the first failure may have come
+ * from chance, from a slow start of the worker, or from another file that shared the worker.
  */
 async function runRound(
   runner: RunnerProcess,
@@ -141,10 +141,10 @@ async function runRound(
 ): Promise<(Catch & { readonly files: readonly string[] }) | undefined> {
   if (tests.length === 0) return undefined
   const limit = limitOf(tests)
-  let result = await runner.run(selectionsOf(tests), number, limit)
-  if (hasPassed(result)) return undefined
+  const firstResult = await runner.run(selectionsOf(tests), number, limit)
+  if (hasPassed(firstResult)) return undefined
 
-  const suspects = suspectsOf(tests, result)
+  const suspects = suspectsOf(tests, firstResult)
   const files = selectionsOf(suspects).map(({ file }) => file)
   const ignore = (reason: string): ReturnType<typeof runRound> => {
     console.log(`WARNING ignoring ${reason}, near ${files[0]}`)
@@ -155,21 +155,18 @@ async function runRound(
     return ignore('tests that fail without the mutation too')
   }
 
-  const mayHaveCrashed = result !== undefined && result.errors.length > 0
-  const isRepeatable = files.every(runsOnVirtualTime) && !mayHaveCrashed
-  if (!isRepeatable) result = await runner.run(selectionsOf(suspects), number, limit)
+  const result = await runner.run(selectionsOf(suspects), number, limit)
   if (hasPassed(result)) return ignore('a failure that did not repeat')
   if (result === undefined) return { files, verdict: 'timeout', detail: `tests do not end, near ${files[0]}` }
 
   const failed = result.tests.find(({ isPassed }) => !isPassed)
-  if (failed === undefined) {
-    const [error] = result.errors
-    return error === undefined
-      ? ignore('tests that did not run')
-      : { files, verdict: 'caught', detail: `error: ${error}` }
-  }
-  if (!detectsFault(failed)) return ignore('a failure that load or a broken mutation can cause')
-  return { files, verdict: 'caught', detail: `${failed.file} > ${failed.test}` }
+  const [error] = result.errors
+  if (failed === undefined && error === undefined) return ignore('tests that did not run')
+
+  const failure = failed ?? { test: '', errors: result.errors.map((message) => ({ message })) }
+  if (!detectsFault(failure)) return ignore('a failure that load or a broken mutation can cause')
+  const detail = failed === undefined ? `error: ${error}` : `${failed.file} > ${failed.test}`
+  return { files, verdict: 'caught', detail }
 }
 
 /** The failed test and those of its file that ran before it, or all tests if none is to blame. */

@@ -1,5 +1,4 @@
 /** Divides the in-process test files into stages. Cheap stages come first, so that few mutations reach the costly ones. */
-import { packagesThatAre } from '../layers/packages.ts'
 
 export type TestKind = 'short' | 'long' | 'embedded' | 'simulation'
 
@@ -25,7 +24,6 @@ export const STAGES: readonly Stage[] = [
 ]
 
 const STARTS_EMBEDDED_BROKER = /\bstart(?:Broker|TwoBrokers)\b/
-const PURE_PACKAGES = packagesThatAre('pure')
 
 /** `project` is from test/vitest.config.ts. Returns undefined for a test of a script or of real processes only. */
 export function kindOf(project: string, file: string, text: string): TestKind | undefined {
@@ -43,11 +41,6 @@ export function filesOf(stage: Stage, source: string, testFiles: readonly TestFi
     .filter(
       (file) => stage.isOwnPackage === undefined || stage.isOwnPackage === (packageOf(file) === packageOf(source)),
     )
-}
-
-/** True if the load of the machine cannot change the result of the file's tests. */
-export function runsOnVirtualTime(testFile: string): boolean {
-  return testFile.startsWith('test/sim/') || PURE_PACKAGES.some((name) => testFile.startsWith(`packages/${name}/`))
 }
 
 export function packageOf(file: string): string {
