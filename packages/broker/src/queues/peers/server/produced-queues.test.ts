@@ -24,7 +24,7 @@ function open(epochState = 'over') {
   const publisher = scriptedPublisher(enqueued)
   const served = {
     queue: scriptedQueue(7, 3),
-    localQueue: () => served.queue,
+    queueForPeer: () => served.queue,
     epochState: () => epochState,
     isOver: (_node: string, incarnation: number) => incarnation < 5,
   }
