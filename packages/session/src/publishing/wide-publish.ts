@@ -4,7 +4,8 @@
  * safe. If the channel is aborted first, the remaining queues miss the unconfirmed message.
  *
  * A piece waits if the previous one has met an overload. A broadcast to dormant replicated queues would otherwise wake
- * all of them at once (VISIT-4). A target without a leader delays only the connection's later publishes.
+ * all of them at once (VISIT-4). A target without a leader delays only the connection's later publishes, unless
+ * so many have none that their window is full (WINDOW-1).
  */
 import {
   BYTES_PER_TARGET_MAX,
