@@ -35,11 +35,11 @@ export function isReplaceable({ durable, state }: QueueRecord): boolean {
 }
 
 /**
- * The place in `epochs` of the epoch that the site change began, or -1. A switchover counts too, because a promotion may
+ * The position in `epochs` of the epoch that the site change began, or -1. A switchover counts too, because a promotion may
  * complete it later. `isPromoted` must not matter: the epochs could be gone before it is set, and a replica that updates a
  * record only afterwards would keep epochs that the other replicas have forgotten.
  */
-export function placeOfSiteChange(epochs: readonly EpochRecord[], change: SiteChange | undefined): number {
+export function positionOfSiteChange(epochs: readonly EpochRecord[], change: SiteChange | undefined): number {
   return change === undefined ? -1 : epochs.findIndex(({ begunAt }) => begunAt === change.begunAt)
 }
 
@@ -48,7 +48,7 @@ export function placeOfSiteChange(epochs: readonly EpochRecord[], change: SiteCh
  * messages that only it had. Empty if the queue had no standby replica.
  */
 export function epochsUpToSiteChange({ epochs }: QueueRecord, change: SiteChange | undefined): readonly EpochRecord[] {
-  const changedAt = placeOfSiteChange(epochs, change)
+  const changedAt = positionOfSiteChange(epochs, change)
   return changedAt > 0 ? epochs.slice(Math.max(0, changedAt - EPOCHS_BEFORE_PROMOTION), changedAt + 1) : NO_EPOCHS
 }
 

@@ -28,7 +28,7 @@
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { begunAt } from '../history/lineage.ts'
-import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, placeOfSiteChange } from '../history/node-life.ts'
+import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, positionOfSiteChange } from '../history/node-life.ts'
 import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { isReplacing } from '../schema/replica-count.ts'
@@ -219,7 +219,7 @@ export function nextEpoch(
  */
 function epochsToKeep({ sites }: MetadataState, { epochs }: QueueRecord): readonly EpochRecord[] {
   if (epochs.length < EPOCHS_MAX) return epochs
-  const changedAt = placeOfSiteChange(epochs, sites.lastChange)
+  const changedAt = positionOfSiteChange(epochs, sites.lastChange)
   const isOldestNeeded = changedAt >= 0 && changedAt <= EPOCHS_BEFORE_PROMOTION
   return epochs.toSpliced(isOldestNeeded ? changedAt + 1 : 0, 1)
 }
