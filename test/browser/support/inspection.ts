@@ -16,13 +16,14 @@ const SMALL = { width: 360, colorScheme: 'dark' } as const
 /** The horizontal overflow of the page, panels and dialogs. */
 const TOO_WIDE = `Math.max(document.documentElement.scrollWidth - innerWidth,
   ...[...document.querySelectorAll('.panel, dialog[open]')].map((one) => one.scrollWidth - one.clientWidth))`
-/** Words of ordinary length that a line break splits. Payloads and commands may break anywhere. */
+/** Words of ordinary length that a line break splits. Payloads, commands and generated names may break anywhere. */
 const BROKEN_WORDS = `(() => {
   const broken = new Set(), range = new Range(), texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
   while (texts.nextNode()) {
     const text = texts.currentNode
     if (text.parentElement.closest('pre, textarea, .unseen') !== null) continue
-    for (const { 0: word, index } of text.data.matchAll(/\\b[A-Za-z]{2,14}\\b/g)) {
+    const prose = text.data.replace(/amq[.](?:ctag|gen)-[A-Za-z0-9_-]+/g, (name) => ' '.repeat(name.length))
+    for (const { 0: word, index } of prose.matchAll(/\\b[A-Za-z]{2,14}\\b/g)) {
       range.setStart(text, index)
       range.setEnd(text, index + word.length)
       if (new Set([...range.getClientRects()].map(({ top }) => Math.round(top))).size > 1) broken.add(word)
