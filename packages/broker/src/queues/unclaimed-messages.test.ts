@@ -39,7 +39,7 @@ function open(notes: readonly Note[], { indexes = [4, 5], wasLagging = false, is
     { metadata },
     () => isConnected,
   )
-  return { unclaimed, logged }
+  return { unclaimed, logged, queues }
 }
 
 test.each([
@@ -93,4 +93,17 @@ test('the messages of a queue that the metadata does not have yet are not releas
   const { unclaimed } = open([])
   unclaimed.releaseStrays({ queueByUid: () => undefined } as unknown as Metadata, B)
   expect(unclaimed.uids()).toEqual([uid])
+})
+
+test('many queues are checked over several calls, and then again', () => {
+  const { unclaimed, queues } = open([])
+  const recovered = present(queues.get(uid))
+  for (let i = 1; i < 3_000; i += 1) queues.set(uid + i, recovered)
+
+  const checkedCounts = [1, 2, 3].map(() => {
+    const checked: number[] = []
+    unclaimed.releaseStrays({ queueByUid: (one: number) => void checked.push(one) } as unknown as Metadata, B)
+    return checked.length
+  })
+  expect(checkedCounts).toEqual([2_048, 952, 2_048])
 })

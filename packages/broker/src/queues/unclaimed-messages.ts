@@ -16,12 +16,17 @@ import type { Turn } from '../turn.ts'
 import { recoveredFeed, releaseInSlices } from './mirror/recover-messages.ts'
 import { NOTES } from './notes/note-kinds.ts'
 
+/** A node that has restarted may keep a million queues unclaimed until their leaders have synchronised them. */
+const CHECKED_AT_ONCE = 2_048
+
 export class UnclaimedMessages {
   readonly #messageLog: MessageLog
   readonly #turn: Turn
   readonly #queues: RecoveredQueues
   readonly #metadata: Pick<MetadataAccess, 'metadata'>
   readonly #isConnected: (node: NodeId) => boolean
+  /** The queues that `releaseStrays` has yet to check in its current round. */
+  #unchecked: Iterator<QueueUid, undefined> | undefined = undefined
 
   constructor(
     recovered: RecoveredQueues,
@@ -88,8 +93,16 @@ export class UnclaimedMessages {
     this.#messageLog.flush() // A new replica is in sync only once all earlier appends are durable.
   }
 
+  /** Called periodically. Checks a limited number of queues, and continues with the others in the next call. */
   releaseStrays(metadata: Metadata, nodeId: NodeId): void {
-    for (const uid of this.uids()) {
+    this.#unchecked ??= this.#queues.keys()
+    for (let left = CHECKED_AT_ONCE; left > 0; left -= 1) {
+      const uid = this.#unchecked.next().value
+      if (uid === undefined) {
+        this.#unchecked = undefined
+        return
+      }
+
       const record = metadata.queueByUid(uid)
       if (record !== undefined) this.releaseIfStray(record, nodeId)
     }
