@@ -312,6 +312,11 @@ export class Metadata {
     return this.#state.queuesNotAlone()
   }
 
+  /** The opposite of `queuesNotAlone`, with a filter. `isWanted` gets records whose state and epoch may be outdated. */
+  queuesAlone(isWanted: (known: QueueRecord) => boolean): readonly QueueRecord[] {
+    return this.#state.queuesAlone(isWanted)
+  }
+
   queue(vhost: VhostName, name: QueueName): QueueRecord | undefined {
     return this.#state.queue(vhost, name)
   }

@@ -1,7 +1,7 @@
 /** The calls that `QueueRoles` makes on node `A` for each change of the metadata. All parts are fakes. */
 
 import type { NodeId } from '@warren/kernel'
-import type { MetadataEvent, QueueRecord } from '@warren/model'
+import { livesAlone, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { A, B, LineLog, type RecordChanges, recordWith } from '../../test-support/queue-fakes.ts'
@@ -15,7 +15,7 @@ const EXPIRING = { settings: { expiresMs: 500 } }
 const SLICE_MESSAGES = 1024
 
 /** The uids for which a part has state. */
-type Holdings = { [Part in 'local' | 'replica' | 'remote' | 'unclaimed']?: readonly number[] }
+type Holdings = { [Part in 'local' | 'replica' | 'remote' | 'unclaimed' | 'lease']?: readonly number[] }
 
 function queue(changes: RecordChanges = {}, uid = 1): QueueRecord {
   return recordWith({ uid, ...changes })
@@ -33,6 +33,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
   const localQueue = (uid: number) => ({
     uid,
     handle: { uid },
+    record: records.find((record) => record.uid === uid),
     update: call('update'),
     demote: call('demote'),
     /** Only the forwarding of unsafe messages reads the mirrors. */
@@ -55,7 +56,8 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
   }
   const metadata = {
     queueByUid: (uid: number) => known.get(uid),
-    queues: () => known.values(),
+    queuesAlone: (isWanted: (record: QueueRecord) => boolean) =>
+      [...known.values()].filter(livesAlone).filter(isWanted),
     queuesNotAlone: () => [...known.values()].filter(({ mirrors }) => mirrors.length > 0),
     member: (id: NodeId) => members.get(id),
     mayBeDeclaredLater: (uid: number) => uid >= 100,
@@ -98,6 +100,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       release: ({ uid }: QueueRecord) => local.delete(uid),
       close: call('close'),
       renew: call('renew'),
+      times: { hasLease: (uid: number) => holdings.lease?.includes(uid) === true },
       history: { bound: call('bound') },
     },
     dormant: {
@@ -181,6 +184,17 @@ describe('a changed queue', () => {
     ['that is led here now is opened', { replica: [1] }, {}, ['renew 1', 'take consumers 1', ...OPENED, ...UPDATED]],
   ])('%s', (_name, holdings, changes, expected) => {
     expect(open(holdings).change(queue(changes))).toEqual(expected)
+  })
+
+  test.each([
+    ['is kept if only the replicas change', [1], MIRRORED, false],
+    ['starts if the queue was opened before its event', [], MIRRORED, true],
+    ['starts again in a new epoch', [1], { epoch: 2 }, true],
+    ['starts again with other settings', [1], { settings: queue({ settings: { expiresMs: 600 } }).settings }, true],
+  ])('has a lease that %s', (_name, lease, changes, isRenewed) => {
+    const before = queue(EXPIRING)
+    const { change } = open({ local: [1], lease }, before)
+    expect(change({ ...before, ...changes } as QueueRecord).includes('renew 1')).toBe(isRenewed)
   })
 
   test('is neither opened nor released before this incarnation is announced', () => {

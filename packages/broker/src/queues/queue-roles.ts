@@ -7,8 +7,8 @@
  * needs it: a client, a peer, or its next event.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
-import { isStream, livesAlone, type MetadataEvent, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { type Log, type NodeId, present, type QueueUid, type Timers } from '@warren/kernel'
+import { isStream, type MetadataEvent, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../turn.ts'
 import type { DormantQueues } from './local/dormant/dormant-queues.ts'
@@ -60,6 +60,8 @@ export class QueueRoles {
   readonly #parts: QueueParts
   /** The queues that wait to be opened, each with the record that made this node its leader. */
   readonly #waiting = new Map<QueueUid, QueueRecord>()
+  /** Lasts from slice to slice, because a new iterator would have to skip all deleted entries of `#waiting`. */
+  #waitingOrder: Iterator<QueueUid, undefined> | undefined = undefined
   /** The cost, in messages, of the queues that were opened since the last slice began. */
   #spent = 0
   readonly #backlogs: TransientBacklogs
@@ -115,7 +117,7 @@ export class QueueRoles {
         this.#removeGone(false)
         break
       case 'nodeUp':
-        if (event.member.id === nodeId) this.#renewAll()
+        if (event.member.id === nodeId) this.#renewAlone()
         mirrors.forgetProducers(event.member.id, event.member.incarnation)
         this.#updateAlone(event.member.id)
         break
@@ -175,11 +177,14 @@ export class QueueRoles {
 
   #openSlice(): void {
     this.#spent = 0
-    for (const uid of this.#waiting.keys()) {
+    while (this.#waiting.size > 0) {
       if (this.#spent >= this.#parts.turn.sliceMessages) return
+      this.#waitingOrder ??= this.#waiting.keys()
+      const uid = present(this.#waitingOrder.next().value, 'the iterator has passed only deleted entries')
       this.#spend(uid)
       this.openIfWaiting(uid)
     }
+    this.#waitingOrder = undefined
   }
 
   /**
@@ -187,12 +192,9 @@ export class QueueRoles {
    * `node` is `any`.
    */
   #updateAlone(node: NodeId | 'any'): void {
-    const { metadata, mirrors, unclaimed } = this.#parts
-    for (const uid of new Set([...this.#inUse(), ...unclaimed.uids(), ...mirrors.uids()])) {
-      const record = metadata.metadata.queueByUid(uid)
-      if (record === undefined || !livesAlone(record)) continue
-      if (node === 'any' || node === record.leader) this.#update(record, node === 'any')
-    }
+    const isRestored = node === 'any'
+    const isAffected = (known: QueueRecord): boolean => (isRestored || node === known.leader) && !this.isIdle(known)
+    for (const record of this.#parts.metadata.metadata.queuesAlone(isAffected)) this.#update(record, isRestored)
   }
 
   /** The handle of a queue that this node leads. The queue begins dormant if it can. */
@@ -245,7 +247,7 @@ export class QueueRoles {
   #update(record: QueueRecord, isRestored = false): void {
     const { metadata, leadership, mirrors, resendBuffers, local } = this.#parts
     this.openIfWaiting(record.uid)
-    if (leadership.covers(record)) local.renew(record)
+    if (leadership.covers(record) && (isRestored || !this.#keepsLease(record))) local.renew(record)
     mirrors.parted.consider(record)
     if (isStream(record) || this.isIdle(record)) return
     this.#updateQueue(record, isRestored)
@@ -316,18 +318,26 @@ export class QueueRoles {
     const { metadata, links, changed } = this.#parts
     for (const record of metadata.metadata.queuesNotAlone()) this.#update(record, true)
     this.#updateAlone('any')
-    this.#renewAll()
+    this.#renewAlone()
     this.#removeGone(true) // A snapshot does not say why a queue is gone.
     changed()
     links.metadataAdvanced()
   }
 
-  /** The `x-expires` leases start again when the node starts. */
-  #renewAll(): void {
-    const { metadata, leadership, local } = this.#parts
-    for (const record of metadata.metadata.queues()) {
-      if (record.settings.expiresMs !== undefined && leadership.covers(record)) local.renew(record)
-    }
+  /** The `x-expires` leases start again when the node starts. `#update` renews those of the queues that get events. */
+  #renewAlone(): void {
+    const { nodeId, metadata, leadership, local } = this.#parts
+    const hasLease = ({ leader, settings }: QueueRecord): boolean =>
+      leader === nodeId && settings.expiresMs !== undefined
+    for (const record of metadata.metadata.queuesAlone(hasLease)) if (leadership.covers(record)) local.renew(record)
+  }
+
+  /** True if the queue keeps its epoch and settings. A change of its replicas does not count as a use of the queue. */
+  #keepsLease({ uid, epoch, settings }: QueueRecord): boolean {
+    const { local, dormant } = this.#parts
+    const before = (local.find(uid) ?? dormant.find(uid))?.record
+    const isUnchanged = before?.epoch === epoch && before.settings === settings
+    return isUnchanged && local.times.hasLease(uid) // A request may have opened the queue before its event arrived.
   }
 
   #removeGone(isLost: boolean): void {

@@ -163,6 +163,12 @@ export class MetadataState {
     return this.#notAloneCount === 0 ? [] : this.queuesWhere(({ known }) => !livesAlone(known))
   }
 
+  /** Returns the wanted queues that live alone. `isWanted` gets the known record, so that no other record is updated. */
+  queuesAlone(isWanted: (known: QueueRecord) => boolean): readonly QueueRecord[] {
+    if (this.#notAloneCount === this.queuesByUid.size) return []
+    return this.queuesWhere(({ known }) => livesAlone(known) && isWanted(known))
+  }
+
   /** Adds a new queue to the derived tables. */
   indexQueue(node: QueueNode): void {
     const { uid, exclusiveOwner } = node.record

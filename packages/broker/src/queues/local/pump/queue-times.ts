@@ -64,6 +64,10 @@ export class QueueTimes {
     this.#wakeBy(timeMs)
   }
 
+  hasLease(uid: QueueUid): boolean {
+    return this.#leases.timeOf(uid) !== Number.POSITIVE_INFINITY
+  }
+
   setIdleCheck(uid: QueueUid, delayMs: number): void {
     const timeMs = this.#clock.nowMs() + delayMs
     this.#idleChecks.set(uid, timeMs)
