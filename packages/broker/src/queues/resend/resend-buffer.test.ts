@@ -43,6 +43,7 @@ function open(declared: object = {}) {
   const publisher = scriptedPublisher(events)
   const metadata = { servesAlone: false, isExited: false, hasExited: () => metadata.isExited }
   const log = { warn: vi.fn() }
+  const turn = { sliceMessages: 65_536 }
   let local: ReturnType<typeof scriptedQueue> | undefined
   let record = { uid: 7, name: 'q', leader: 'b', epoch: 3, state: 'running', mirrors: ['c'], ...declared }
   const all = new ResendBuffers({
@@ -50,6 +51,7 @@ function open(declared: object = {}) {
     incarnation: 1,
     publisher,
     buffers: new BufferPool(),
+    turn,
     timers: time,
     log,
     metadata,
@@ -93,7 +95,7 @@ function open(declared: object = {}) {
   const sent = (node = 'b') => records(node).map(({ content }) => content)
   const note = (event: string) => () => void events.push(event)
   const actions = { publish, update, setLane, lead, demote, isEmpty, records, sent, note, take: () => events.splice(0) }
-  return { buffer, all, tracker, time, peer: peers.b, lane: peers.b.lane, publisher, metadata, log, ...actions }
+  return { buffer, all, tracker, time, peer: peers.b, lane: peers.b.lane, publisher, metadata, log, turn, ...actions }
 }
 
 describe('with a remote leader', () => {
@@ -455,5 +457,86 @@ describe("the queue of a node's clean MQTT sessions (RESEND-5)", () => {
     Object.assign(metadata, { servesAlone: true, isExited: true })
     update({ state: 'down' })
     expect(take()).toEqual(['ack 1'])
+  })
+})
+
+describe('an idle buffer among many (RESEND-6)', () => {
+  /** The new buffer of another queue suspends the idle ones. */
+  function suspendIdle({ all, turn }: ReturnType<typeof open>): void {
+    turn.sliceMessages = 1
+    all.of({ uid: 8, name: 'other', leader: 'c', epoch: 1, state: 'running', mirrors: ['b'] })
+  }
+
+  function suspended() {
+    const opened = open()
+    opened.publish(1)
+    opened.buffer.settle(3, 1, 1, false)
+    opened.sent()
+    opened.take()
+    suspendIdle(opened)
+    return opened
+  }
+
+  function breakLane({ all, peer }: ReturnType<typeof open>): void {
+    peer.lane.isOpen = false
+    peer.client.sessionCount += 1
+    all.laneChanged('b')
+  }
+
+  function reopenLane({ all, peer }: ReturnType<typeof open>): void {
+    peer.lane.isOpen = true
+    all.laneChanged('b')
+  }
+
+  test('does not wait for a leader while its lane is broken', () => {
+    const opened = suspended()
+    breakLane(opened)
+    opened.time.advance(LEADERLESS_MS_MAX)
+    expect(opened.log.warn).not.toHaveBeenCalled()
+  })
+
+  test('sends its next publish to the new leader, with the next sequence', () => {
+    const { update, publish, records } = suspended()
+    update({ leader: 'c', epoch: 4 })
+    publish(2)
+    expect(records('c')).toMatchObject([{ epoch: 4, sequence: 2, content: 'm2' }])
+  })
+
+  test('sends a publish that it got during an outage once the lane opens', () => {
+    const opened = suspended()
+    breakLane(opened)
+    opened.publish(2)
+    reopenLane(opened)
+    expect(opened.sent()).toEqual(['m2'])
+  })
+
+  test('forwards the unsafe messages of a former leader', () => {
+    const { buffer, update, tracker, sent } = suspended()
+    update({ leader: 'c', epoch: 4 })
+    buffer.handOn(messageOf('unsafe'), 0, 5, 3, tracker, 2)
+    expect(sent('c')).toEqual(['unsafe'])
+  })
+
+  test('takes no publishes once its queue is down', () => {
+    const { buffer, update } = suspended()
+    update({ state: 'down' })
+    expect(buffer.takesPublishes).toBe(false)
+  })
+
+  test('rejects a publish after its queue was deleted', () => {
+    const { all, publish, take } = suspended()
+    all.forget(7, false)
+    publish(2)
+    expect(take()).toEqual(['nack 2'])
+  })
+
+  test('is not suspended while a publish is unanswered', () => {
+    const opened = open()
+    opened.publish(1)
+    opened.sent()
+    suspendIdle(opened)
+    breakLane(opened)
+    reopenLane(opened)
+    expect(opened.sent()).toEqual(['m1'])
   })
 })

@@ -18,6 +18,8 @@
  * declared down. Without a metadata quorum no node is declared down, so the node counts as gone once it has exited, or
  * after `LEADERLESS_MS_MAX`. Publishers wait at the gate for the node only once the buffers are filling, because its
  * failure must affect neither their other messages nor, through full buffers, other publishers.
+ * RESEND-6 A broadcast may leave a million empty buffers, which a broken lane or a failover must not visit. So an idle
+ * buffer may be suspended. Its target is then possibly outdated, and is checked before the next publish.
  *
  * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. They also wait
  * while too many queues may be waking (`WakeWindows`). The buffer is in memory only: if this node crashes, none of its
@@ -71,6 +73,8 @@ export class ResendBuffer {
   /** Actions that must wait until the publishes before `sequence` have been sent. */
   readonly #waitingActions: { readonly sequence: number; readonly action: () => void }[] = []
   #isPumping = false
+  /** RESEND-6. The constructor activates the buffer. */
+  #isSuspended = true
   /** WINDOW-1. Defined while the queue counts in it. */
   #window: WakeWindow | undefined = undefined
 
@@ -105,8 +109,20 @@ export class ResendBuffer {
     return target?.kind === 'peer' && target.peer.client.gate.isShut ? target.peer.client.gate : undefined
   }
 
+  /** RESEND-6. A buffer without a target waits for a lane, and one with a local target refers to an open queue. */
+  get canSuspend(): boolean {
+    const kind = this.#target?.kind
+    const isIdle = this.#unconfirmed.isEmpty && !this.gate.isShut && this.#waitingActions.length === 0
+    return isIdle && !this.#isOfCleanSessions && (kind === 'peer' || kind === 'dormant')
+  }
+
+  suspend(): void {
+    this.#isSuspended = true
+  }
+
   /** Hot. Buffers and sends one part of a publish. `tracker` is called once for it. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
+    if (this.#isSuspended) this.retarget() // RESEND-6
     if (this.discardsPublishes) {
       tracker?.partDone(seqNo)
       return
@@ -146,6 +162,7 @@ export class ResendBuffer {
     tracker: ConfirmParts | undefined,
     seqNo: number,
   ): void {
+    if (this.#isSuspended) this.retarget()
     if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
       tracker?.partFailed(seqNo)
       return
@@ -170,6 +187,7 @@ export class ResendBuffer {
     tracker: ConfirmParts | undefined,
     seqNo: number,
   ): (message: MessageRef | undefined) => void {
+    if (this.#isSuspended) this.retarget()
     if (!this.takesPublishes || this.#resendBuffers.isOverLimit) {
       tracker?.partFailed(seqNo)
       return () => {}
@@ -190,7 +208,8 @@ export class ResendBuffer {
   /** The metadata of the queue changed. */
   update(record: QueueRecord): void {
     this.#record = record
-    this.retarget()
+    const staysSuspended = this.#isSuspended && this.#mayFindLeader // `takesPublishes` is then true with any target.
+    if (!staysSuspended) this.retarget()
   }
 
   /**
@@ -202,6 +221,11 @@ export class ResendBuffer {
     const { isEmpty } = this.#unconfirmed
     const staysDormant = isEmpty && handle?.dormant !== undefined
     const leader = staysDormant ? undefined : handle?.awake()
+
+    if (this.#isSuspended) {
+      this.#isSuspended = false
+      this.#resendBuffers.activate(this)
+    }
     if (!staysDormant && this.#isTargetCurrent(leader)) return
 
     if (this.#target?.kind === 'local') this.#target.intake.close()
@@ -398,6 +422,7 @@ export class ResendBuffer {
   #close(isFailed: boolean): void {
     if (this.#target?.kind === 'local') this.#target.intake.close()
     this.#target = undefined
+    this.#isSuspended = false // A later publish must not find a new target.
     this.#stopWaiting()
     this.#hasGivenUp = true
     this.#settleAll(isFailed)

@@ -4,7 +4,7 @@ import { readU32, readU64 } from '@warren/codec'
 import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
-import type { TurnTime } from '../../turn.ts'
+import type { Turn, TurnTime } from '../../turn.ts'
 import type { LocalHandle } from '../local/local-handle.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
@@ -17,12 +17,15 @@ import { WakeWindows } from './wake-windows.ts'
 const BUFFERED_BYTES_MAX = 33_554_432
 /** Publishes fail beyond this size. It is reached only if publishers ignore the gate, or if there are very many. */
 const BUFFERED_BYTES_LIMIT = 134_217_728
+/** Checking the target of a buffer takes about as long as loading this many messages. */
+const RETARGET_COST = 16
 
 interface ResendBuffersOptions {
   readonly nodeId: NodeId
   readonly incarnation: number
   readonly publisher: LocalPublisher
   readonly buffers: BufferPool
+  readonly turn: Pick<Turn, 'sliceMessages'>
   readonly timers: Timers
   readonly log: Log
   readonly metadata: Pick<MetadataAccess, 'servesAlone' | 'hasExited'>
@@ -43,6 +46,10 @@ export class ResendBuffers {
   readonly windows = new WakeWindows()
   readonly #options: ResendBuffersOptions
   readonly #resendBuffers = new Map<QueueUid, ResendBuffer>()
+  /** The buffers that are not suspended. */
+  readonly #active = new Set<ResendBuffer>()
+  /** The number of buffers that `#suspendIdle` has last left active. */
+  #busyCount = 0
   /** The buffers that wait for a congested lane. */
   #unsent = new Set<ResendBuffer>()
   #bufferedBytes = 0
@@ -108,6 +115,7 @@ export class ResendBuffers {
     const resendBuffer = this.#resendBuffers.get(uid)
     if (resendBuffer === undefined) return
     this.#resendBuffers.delete(uid)
+    this.#active.delete(resendBuffer)
     this.#unsent.delete(resendBuffer)
     resendBuffer.deleted(isLost)
   }
@@ -121,7 +129,28 @@ export class ResendBuffers {
 
   /** A session with the node has opened or closed. */
   laneChanged(node: NodeId): void {
-    for (const resendBuffer of this.#resendBuffers.values()) if (resendBuffer.leader === node) resendBuffer.retarget()
+    for (const resendBuffer of this.#active) if (resendBuffer.leader === node) resendBuffer.retarget()
+    if (this.#active.size > this.#activeMax) this.#suspendIdle()
+  }
+
+  /** RESEND-6. The buffer is new, or is no longer suspended. Amortised O(1). */
+  activate(resendBuffer: ResendBuffer): void {
+    if (this.#active.size >= this.#activeMax + 2 * this.#busyCount) this.#suspendIdle()
+    this.#active.add(resendBuffer)
+  }
+
+  /** Idle buffers are suspended once more buffers are active than one slice can check. */
+  get #activeMax(): number {
+    return Math.floor(this.#options.turn.sliceMessages / RETARGET_COST)
+  }
+
+  #suspendIdle(): void {
+    for (const resendBuffer of this.#active) {
+      if (!resendBuffer.canSuspend) continue
+      resendBuffer.suspend()
+      this.#active.delete(resendBuffer)
+    }
+    this.#busyCount = this.#active.size
   }
 
   /** A lane is writable again. */
@@ -150,7 +179,7 @@ export class ResendBuffers {
     this.#bufferedBytes -= bytes
     if (!this.#isFull || this.#bufferedBytes > BUFFERED_BYTES_MAX / 2) return
     this.#isFull = false
-    for (const resendBuffer of this.#resendBuffers.values()) resendBuffer.considerGate()
+    for (const resendBuffer of this.#active) resendBuffer.considerGate()
   }
 
   hasUnsent(resendBuffer: ResendBuffer): void {
@@ -161,6 +190,7 @@ export class ResendBuffers {
   close(): void {
     for (const resendBuffer of this.#resendBuffers.values()) resendBuffer.close()
     this.#resendBuffers.clear()
+    this.#active.clear()
     this.#unsent.clear()
   }
 }
