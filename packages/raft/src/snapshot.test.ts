@@ -40,6 +40,26 @@ test('a snapshot is acknowledged when it is on disk', () => {
   expect(group.node('a').progress('c')).toMatchObject({ state: 'replicate', matchIndex: 4 })
 })
 
+test('a snapshot counts although the follower has taken too long to store it', () => {
+  const group = withStraggler()
+  group.tick('a', 1)
+  while (!group.mail.some(({ kind }) => kind === 'installSnapshot')) group.deliverOne()
+  group.hold('c')
+  group.deliverAll()
+
+  group.isolate('c')
+  for (let i = 0; i < 60; i += 1) {
+    group.tick('a', 1)
+    group.deliverAll()
+  }
+  expect(group.node('a').progress('c'), 'abandoned').toMatchObject({ state: 'probe', matchIndex: 1 })
+
+  group.heal()
+  group.sync('c')
+  while (group.mail.some(({ kind }) => kind === 'installSnapshotReply')) group.deliverOne()
+  expect(group.node('a').progress('c')).toMatchObject({ matchIndex: 4 })
+})
+
 test('a snapshot of what a follower has already is not installed', () => {
   const group = withStraggler()
   const stale: InstallSnapshot = {

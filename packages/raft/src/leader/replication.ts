@@ -161,13 +161,17 @@ export class Replication {
     progress.isActive = true
     const transfer = progress.transfer
     const snapshot = transfer?.snapshot
-    if (transfer === undefined || snapshot === undefined || snapshot.index !== reply.snapshotIndex) return
-    if (reply.installed) {
-      progress.endSnapshot(snapshot.index)
+    const isOfTransfer = snapshot?.index === reply.snapshotIndex
+
+    // Storing a large snapshot can take so long that its transfer is abandoned. The same would happen to the next one.
+    if (reply.installed && (isOfTransfer || reply.snapshotIndex > progress.matchIndex)) {
+      progress.endSnapshot(reply.snapshotIndex)
       this.#due.add(reply.from)
       this.#releaseSnapshot()
       return
     }
+
+    if (transfer === undefined || snapshot === undefined || !isOfTransfer) return
     if (reply.receivedBytes > transfer.acked) transfer.idleTicks = 0
     if (reply.receivedBytes < transfer.acked) rewind(transfer, reply.receivedBytes) // The peer has restarted.
     transfer.acked = reply.receivedBytes
@@ -181,6 +185,7 @@ export class Replication {
     for (const [peer, progress] of this.peers) {
       if (progress.transfer === undefined || progress.transfer.snapshot !== undefined) continue
       progress.transfer.snapshot = snapshot
+      progress.transfer.idleTicks = 0 // Encoding a large state may have taken most of the transfer's time.
       this.#sendPieces(peer, snapshot, progress.transfer)
     }
     this.#releaseSnapshot()
