@@ -137,13 +137,13 @@ const POLL_MS = 100
 export async function waitUntil(
   { app, node, request }: AppContext,
   defaultSeconds: number,
-  condition: () => boolean,
+  condition: () => boolean | Promise<boolean>,
   timeout: Failure,
 ): Promise<ControlReply> {
   const deadlineMs = performance.now() + (numberOption(request, 'timeout') ?? defaultSeconds) * 1000
   for (;;) {
     if (node.app() !== app) return wrongState('running')
-    if (condition()) return DONE
+    if (await condition()) return DONE
     if (performance.now() >= deadlineMs) return timeout
     await sleep(POLL_MS)
   }

@@ -5,6 +5,7 @@ import {
   type Alarm,
   actionErrorText,
   byVhostAndName,
+  type CriticalQueues,
   checkZones,
   criticalReasons,
   expiringListeners,
@@ -156,21 +157,26 @@ async function checkCertificates(call: Call): Promise<Reply> {
 async function checkMirrors(call: Call): Promise<Reply> {
   const critical = await perform(call, listCriticalQueues, { type: 'mirrored' })
   if (critical === null) return SINGLE_NODE
-  if (critical.length === 0) return OK
-  const queues = critical.map(({ name, vhost }) => ({ name, virtual_host: vhost, type: 'classic' }))
-  throw failed({ reason: 'There are classic mirrored queues without online synchronised mirrors', queues })
+  if (critical.queues.length === 0) return OK
+  throw failed({
+    reason: `There are classic mirrored queues without online synchronised mirrors${omittedText(critical)}`,
+    queues: critical.queues.map(({ name, vhost }) => ({ name, virtual_host: vhost, type: 'classic' })),
+  })
 }
 
 /** Fails if stopping this node would leave a quorum queue without a majority. */
 async function checkQuorum(call: Call): Promise<Reply> {
   const critical = await perform(call, listCriticalQueues, { type: 'quorum' })
   if (critical === null) return SINGLE_NODE
-  if (critical.length === 0) return OK
-  const queues = critical.map(quorumQueueJson)
+  if (critical.queues.length === 0) return OK
   throw failed({
-    reason: 'There are quorum queues that would lose their quorum if the target node is shut down',
-    queues,
+    reason: `There are quorum queues that would lose their quorum if the target node is shut down${omittedText(critical)}`,
+    queues: critical.queues.map(quorumQueueJson),
   })
+}
+
+function omittedText({ omittedCount }: CriticalQueues): string {
+  return omittedCount === 0 ? '' : ` (${omittedCount} more are not listed)`
 }
 
 /** Names no queues, because the user may not have access to their vhosts. */

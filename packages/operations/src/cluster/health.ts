@@ -1,11 +1,12 @@
 /** The health checks that ctl (exit codes) and the HTTP API (status 503) share. */
 
-import { ok } from '@warren/kernel'
+import { type NodeId, ok } from '@warren/kernel'
 import { isBelowMinimum, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
+import { eachQueue, findQueue } from '../node/each-queue.ts'
 import type { Place } from '../node/node-control.ts'
 import type { ListenerSnapshot, LocalAlarm, NodeSnapshot } from '../node/node-reports.ts'
-import { isMirrored, isQueueDown, quorumCriticalQueues } from '../queues/queue-view.ts'
+import { isMirrored, isQueueDown, isQuorumCritical } from '../queues/queue-view.ts'
 import { defineAction, unavailable } from '../registry/action.ts'
 import { VHOSTS } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
@@ -59,11 +60,38 @@ export function expiringListeners(
   return certifiedListeners(snapshot).filter(({ expiresAtMs }) => expiresAtMs < untilMs)
 }
 
-/** The mirrored queues whose only in-sync replica is on this node. O(queues). */
-export function mirrorCriticalQueues({ app, node }: Place): readonly QueueRecord[] {
-  return [...app.metadata.queues()].filter(
-    (queue) => queue.leader === node.id && queue.state === 'running' && isMirrored(queue) && queue.syncSet.length === 1,
-  )
+/** True for a mirrored queue whose only in-sync replica is on `node`. */
+function isMirrorCritical(queue: QueueRecord, node: NodeId): boolean {
+  return queue.leader === node && queue.state === 'running' && isMirrored(queue) && queue.syncSet.length === 1
+}
+
+const IS_CRITICAL = { mirrored: isMirrorCritical, quorum: isQuorumCritical } as const
+type CriticalType = keyof typeof IS_CRITICAL
+
+/** While a node is down, every MQTT session is critical on the other nodes. This many names take about a megabyte. */
+const CRITICAL_QUEUES_MAX = 10_000
+
+export interface CriticalQueues {
+  readonly queues: readonly QueueRecord[]
+  /** The number of further critical queues. */
+  readonly omittedCount: number
+}
+
+/** The queues that would lose their quorum, or their only in-sync replica, if this node stopped. */
+export async function criticalQueues({ app, node }: Place, type: CriticalType): Promise<CriticalQueues> {
+  const queues: QueueRecord[] = []
+  let omittedCount = 0
+  await eachQueue(app.metadata, (queue) => {
+    if (!IS_CRITICAL[type](queue, node.id)) return
+    if (queues.length < CRITICAL_QUEUES_MAX) queues.push(queue)
+    else omittedCount += 1
+  })
+  return { queues, omittedCount }
+}
+
+/** Whether `criticalQueues` would find any. */
+export async function hasCriticalQueue({ app, node }: Place, type: CriticalType): Promise<boolean> {
+  return (await findQueue(app.metadata, (queue) => IS_CRITICAL[type](queue, node.id))) !== undefined
 }
 
 /** A resource alarm that blocks publishers. */
@@ -111,10 +139,10 @@ export const listCriticalQueues = defineAction({
   summary: 'List the queues that would lose their quorum, or their only in-sync replica, if this node stopped',
   input: z.object({ type: z.enum(['mirrored', 'quorum']) }),
   permission: { tag: 'management' },
-  run(place, { type }) {
+  async run(place, { type }) {
     const { metadata } = place.app
     if ([...metadata.members()].length === 1) return ok(null)
-    return ok(type === 'quorum' ? quorumCriticalQueues(metadata.queues(), place.node.id) : mirrorCriticalQueues(place))
+    return ok(await criticalQueues(place, type))
   },
 })
 

@@ -140,12 +140,10 @@ export function quorumMembers(queue: QueueRecord): readonly NodeId[] | undefined
   return needsMajority(queue) ? [queue.leader, ...queue.mirrors] : undefined
 }
 
-/** The quorum queues and streams that could not confirm without `node`. O(queues). */
-export function quorumCriticalQueues(queues: Iterable<QueueRecord>, node: NodeId): readonly QueueRecord[] {
-  return [...queues].filter((queue) => {
-    if (quorumMembers(queue)?.includes(node) !== true || queue.state === 'down') return false
-    return queue.syncSet.filter((member) => member !== node).length < replicasMin(queue)
-  })
+/** True for a quorum queue or stream that could not confirm without `node`. */
+export function isQuorumCritical(queue: QueueRecord, node: NodeId): boolean {
+  if (quorumMembers(queue)?.includes(node) !== true || queue.state === 'down') return false
+  return queue.syncSet.filter((member) => member !== node).length < replicasMin(queue)
 }
 
 /** Per request: about 10 KiB of query and 400 KiB of response. */

@@ -153,6 +153,16 @@ test('a node is critical for a quorum queue that could confirm nothing without i
   expect(await wait()).toMatchObject({ exitCode: 69 })
 })
 
+test('check_if_node_is_quorum_critical names 10,000 queues, and counts the others', async () => {
+  startMember(node, 'b')
+  for (let i = 1; i <= 10_002; i += 1) declareQueue(node, `q${i}`, { type: 'quorum' })
+  const { reply } = await run(node, 'check_if_node_is_quorum_critical')
+  expect(reply.text.split('\n').slice(9_999)).toEqual([
+    "queue 'q10000' in vhost '/' would lose quorum if node rabbit@a is stopped",
+    '2 more queues are not listed',
+  ])
+})
+
 test('await_online_quorum_plus_one does not wait on a single node', async () => {
   declareQueue(node, 'q', { type: 'quorum' })
   const { reply } = await run(node, 'await_online_quorum_plus_one', [], { options: { timeout: 0 } })

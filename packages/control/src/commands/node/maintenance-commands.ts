@@ -3,12 +3,13 @@
 import {
   actionErrorText,
   beforeDrain,
+  type CriticalQueues,
   checkZones,
+  criticalQueues,
   criticalReasons,
+  hasCriticalQueue,
   listCriticalQueues,
-  mirrorCriticalQueues,
   moveSessionsAway,
-  quorumCriticalQueues,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { resultOf } from '../../adapter/action-command.ts'
@@ -42,7 +43,8 @@ async function drain(context: AppContext): Promise<ControlReply> {
   const refusal = await mark(context, true)
   if (refusal !== undefined) return refusal
   const connections = app.closeToClients()
-  const left = mirrorCriticalQueues(context).length
+  const { queues, omittedCount } = await criticalQueues(context, 'mirrored')
+  const left = queues.length + omittedCount
   log.warn('node is under maintenance: its listeners are closed', { connections, queuesWithoutMirror: left })
   const moved = await moveSessionsAway(context)
   const warnings = moved.ok ? [] : [actionErrorText(moved.error)]
@@ -77,15 +79,17 @@ async function checkCritical(context: AppContext): Promise<ControlReply> {
   await app.barrier() // Best effort.
   const critical = await resultOf(context, listCriticalQueues, { type: 'mirrored' })
   if (critical === null) return done({ message: alone(node.name) })
-  if (critical.length === 0) {
+  if (critical.queues.length === 0) {
     return done({
       message: `Node ${node.name} reported no classic mirrored queues without online synchronised mirrors`,
     })
   }
-  const lines = critical.map(
-    ({ name, vhost }) =>
-      `queue '${name}' in vhost '${vhost}' would lose its only synchronised replica (master) if node ${node.name} is stopped`,
-  )
+  return criticalFailure(critical, `would lose its only synchronised replica (master) if node ${node.name} is stopped`)
+}
+
+function criticalFailure({ queues, omittedCount }: CriticalQueues, consequence: string): Failure {
+  const lines = queues.map(({ name, vhost }) => `queue '${name}' in vhost '${vhost}' ${consequence}`)
+  if (omittedCount > 0) lines.push(`${omittedCount} more queues are not listed`)
   return failure(EXIT_UNAVAILABLE, lines.join('\n'))
 }
 
@@ -95,7 +99,7 @@ async function awaitMirrors(context: AppContext): Promise<ControlReply> {
   if ([...context.app.metadata.members()].length === 1) return DONE
   return awaitSafeStop(
     context,
-    () => mirrorCriticalQueues(context).length === 0,
+    async () => !(await hasCriticalQueue(context, 'mirrored')),
     refused('time is up, no synchronised mirror came online for at least some classic mirrored queues'),
   )
 }
@@ -105,13 +109,10 @@ async function checkQuorum(context: AppContext): Promise<ControlReply> {
   await app.barrier() // Best effort.
   const critical = await resultOf(context, listCriticalQueues, { type: 'quorum' })
   if (critical === null) return done({ message: alone(node.name) })
-  if (critical.length === 0) {
+  if (critical.queues.length === 0) {
     return done({ message: `Node ${node.name} reported no quorum queues with minimum quorum` })
   }
-  const lines = critical.map(
-    ({ name, vhost }) => `queue '${name}' in vhost '${vhost}' would lose quorum if node ${node.name} is stopped`,
-  )
-  return failure(EXIT_UNAVAILABLE, lines.join('\n'))
+  return criticalFailure(critical, `would lose quorum if node ${node.name} is stopped`)
 }
 
 async function awaitQuorum(context: AppContext): Promise<ControlReply> {
@@ -119,9 +120,10 @@ async function awaitQuorum(context: AppContext): Promise<ControlReply> {
   await app.barrier() // Best effort.
   // No wait can give a single node's queues another replica.
   if ([...app.metadata.members()].length === 1) return DONE
-  const hasQueueQuorum = (): boolean => quorumCriticalQueues(app.metadata.queues(), node.id).length === 0
-  const reply = await awaitSafeStop(context, () => hasQueueQuorum() && !isMetadataCritical(context), NO_QUORUM)
-  if (reply !== NO_QUORUM || !hasQueueQuorum()) return reply
+  const hasQueueQuorum = async (): Promise<boolean> => !(await hasCriticalQueue(context, 'quorum'))
+  const isSafe = async (): Promise<boolean> => (await hasQueueQuorum()) && !isMetadataCritical(context)
+  const reply = await awaitSafeStop(context, isSafe, NO_QUORUM)
+  if (reply !== NO_QUORUM || !(await hasQueueQuorum())) return reply
   return refused(`time is up, the cluster would lose its metadata quorum if node ${node.name} is stopped`)
 }
 

@@ -25,7 +25,7 @@ export const isWaitingToStop = defineAction({
 
 export async function awaitSafeStop(
   context: AppContext,
-  isSafe: () => boolean,
+  isSafe: () => Promise<boolean>,
   timeout: Failure,
 ): Promise<ControlReply> {
   const { app, log, request } = context
@@ -43,7 +43,8 @@ export async function awaitSafeStop(
   void watchOthers()
   try {
     const reply = await waitUntil(context, AWAIT_SECONDS, () => allStop || isSafe(), timeout)
-    if (reply === DONE && !isSafe()) log.warn('wait for a safe stop ended: all other nodes are down or stopping')
+    if (reply === DONE && !(await isSafe()))
+      log.warn('wait for a safe stop ended: all other nodes are down or stopping')
     return reply
   } finally {
     isWaiting = false
