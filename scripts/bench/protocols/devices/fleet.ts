@@ -67,10 +67,15 @@ export function topicsOf(first: number, count: number): string[] {
  * Publishes a message of `round` to each topic at QoS 1, and resolves when all are acknowledged. Like any client, it
  * repeats the unacknowledged ones after a reconnect.
  */
-export async function publishRound(port: number, round: number, topics: readonly string[]): Promise<void> {
+export async function publishRound(
+  port: number,
+  round: number,
+  topics: readonly string[],
+  deadlineMs = PUBLISH_MS_MAX,
+): Promise<void> {
   const payload = Buffer.alloc(PAYLOAD_BYTES, round)
   const unsent = topics.toReversed()
-  const deadline = AbortSignal.timeout(PUBLISH_MS_MAX)
+  const deadline = AbortSignal.timeout(deadlineMs)
   while (unsent.length > 0) {
     if (deadline.aborted) throw new Error(`${unsent.length} publishes were not acknowledged`)
     const inFlight = new Map<number, string>()

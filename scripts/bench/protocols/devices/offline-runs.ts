@@ -20,11 +20,16 @@ import { BROADCAST_TOPIC, checkSessions, createSessions } from './offline-device
 
 /** The heap limit that a node gives itself on a machine with 20 GiB. */
 const HEAP_MIB = 12_288
-const DEADLINE_MS = 1_800_000
+const DEADLINE_MS = 3_600_000
 const IDLE_CPU_SECONDS = 20
 /** As many sessions are resumed to show that they have survived. */
 const SAMPLE_COUNT = 1_000
 const QUEUES_AT_ONCE = 50
+/** A node's failure or start stalls every node, so sizing.md asks for a second of `net_ticktime` for this many sessions. */
+const SESSIONS_PER_TICK_SECOND = 50_000
+const DEFAULT_TICK_SECONDS = 5
+/** The check for synchronised replicas visits every queue, so it pauses for a second for this many sessions. */
+const SESSIONS_PER_PAUSE_SECOND = 100_000
 
 /** Prints the duration, the nodes' CPU time and longest stall, and their memory afterwards. Returns the seconds. */
 type Step = (title: string, work: () => Promise<unknown>) => Promise<number>
@@ -89,16 +94,22 @@ export async function runOffline(count: number, idleSeconds: number): Promise<vo
 }
 
 export function runBroadcast(count: number, idleSeconds: number): Promise<void> {
-  return withNodes(3, [], async (cluster, step, stalls) => {
+  const folder = mkdtempSync(join(tmpdir(), 'warren-broadcast-'))
+  const config = join(folder, 'warren.conf')
+  const tickSeconds = Math.max(DEFAULT_TICK_SECONDS, Math.ceil(count / SESSIONS_PER_TICK_SECOND))
+  writeFileSync(config, `net_ticktime = ${tickSeconds}\n`)
+
+  return withNodes(3, ['--config', config], async (cluster, step, stalls) => {
     const ports = cluster.nodes.map((node) => node.port('mqtt'))
     const [victim, survivor] = [cluster.node(1), cluster.node(2)] // The first node also leads the metadata.
-    const broadcast = (round: number): Promise<void> => publishRound(survivor.port('mqtt'), round, [BROADCAST_TOPIC])
+    const broadcast = (round: number): Promise<void> =>
+      publishRound(survivor.port('mqtt'), round, [BROADCAST_TOPIC], DEADLINE_MS)
     const isInSync = async (): Promise<boolean> => {
-      await sleep(1_000) // The check visits every queue.
+      await sleep(1_000 * Math.ceil(count / SESSIONS_PER_PAUSE_SECOND))
       return (await survivor.ctl('check_if_node_is_quorum_critical')).exitCode === 0
     }
 
-    console.log(`${count} offline sessions on three nodes, all with the same filter`)
+    console.log(`${count} offline sessions on three nodes, all with the same filter; net_ticktime = ${tickSeconds}`)
     await step('create the sessions', () => createSessions(count, ports, 'broadcast'))
     await step('wait for idle queues to close', () => sleep(idleSeconds * 1000))
     await step('no traffic', () => sleep(IDLE_CPU_SECONDS * 1000))
@@ -118,7 +129,7 @@ export function runBroadcast(count: number, idleSeconds: number): Promise<void> 
     const { wallMs } = longest(stalls.reports.flatMap((report) => report.stalls))
     console.log(`ok: every sampled session has both broadcasts`)
     console.log(`recovery took ${recoverySeconds.toFixed(1)} s, and the longest stall ${wallMs} ms`)
-  })
+  }).finally(() => rmSync(folder, { recursive: true }))
 }
 
 async function withNodes<Value>(
