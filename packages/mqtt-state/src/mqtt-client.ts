@@ -166,8 +166,7 @@ export class MqttClient implements MqttSession, ClientContext {
           openSession(this, cleanStart ? 'discard' : 'resume', (claimed) => this.#begin(claimed, will, resume)),
         )
       const decided = ({ refusal, mayStore }: ReturnType<typeof check>): void => {
-        const error =
-          refusal ?? (will && this.node.subscriptionMemory.check(this.session.vhost, willBytes(will.content), 0))
+        const error = refusal ?? (will && this.#willRefusal(will))
         this.mayStoreSession = mayStore
         if (error !== undefined) this.end(error)
         if (will !== undefined) this.#checkTopic(will.content, will.content.length)
@@ -299,6 +298,15 @@ export class MqttClient implements MqttSession, ClientContext {
     if (this.#closing === 'closed') done()
     else if (this.#closing === undefined) this.broker.timers.soon(() => this.whenClosed(done))
     else this.#closing.push(done)
+  }
+
+  /** A will is never dropped later, so its limits apply to the CONNECT. */
+  #willRefusal({ content }: MqttWill): MqttEnd | undefined {
+    const { vhost, user } = this.session
+    const { meters } = this.broker
+    const limit = meters.isOn ? meters.checkWills(vhost, user) : undefined // METER-3
+    if (limit !== undefined) return { kind: 'willRateLimit', limit }
+    return this.node.subscriptionMemory.check(vhost, willBytes(content), 0)
   }
 
   /** Hot path. Undefined if the content does not change. */

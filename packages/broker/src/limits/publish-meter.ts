@@ -5,12 +5,16 @@
  * bucket's debt is at most one publish, however many connections there are. A publish that is larger than the bucket
  * passes too, and causes a correspondingly long pause.
  * METER-2 Waiting publishes pass in the order of their arrival, and before any new one.
+ * METER-3 An MQTT will is the exception to METER-1: it never waits, so it can add to the debt, and later publishes wait
+ * longer. While the wills alone exceed the rate, connections that bring further wills are refused.
  */
 import type { Clock, Timer, Timers } from '@warren/kernel'
 import type { LimitOwner } from './limit-table.ts'
 
 /** The size of the bucket, in seconds of the rate. */
 const BURST_SECONDS = 0.1
+/** Wills may be this far ahead of the rate, in seconds, so that a few lost connections lock nobody out (METER-3). */
+const WILL_BURST_SECONDS = 1
 /** Shorter pauses are not worth a timer. */
 const PAUSE_MS_MIN = 5
 /** A longer pause is taken in steps, which also covers a rate of 0. */
@@ -51,6 +55,9 @@ export class PublishMeter {
   #rates: MeterRates
   #messagesLeft: number
   #bytesLeft: number
+  /** The wills for which the rate has not had enough time yet (METER-3). */
+  #willMessages = 0
+  #willBytes = 0
   #refilledAtMs: number
 
   constructor(owner: LimitOwner, limits: MeterRates, share: MeterRates, dependencies: MeterDependencies) {
@@ -69,9 +76,7 @@ export class PublishMeter {
 
   /** The limit that makes publishes wait, and its value. */
   get reachedLimit(): readonly [name: string, max: number] {
-    const { messagesPerSecond, bytesPerSecond } = this.limits
-    const isOfBytes = this.#bytesLeft <= 0 || messagesPerSecond === Number.POSITIVE_INFINITY
-    return isOfBytes ? ['max-bytes-per-second', bytesPerSecond] : ['max-messages-per-second', messagesPerSecond]
+    return this.#limit(this.#bytesLeft <= 0 || this.limits.messagesPerSecond === Number.POSITIVE_INFINITY)
   }
 
   /** Sets this node's share of the cluster-wide rates. */
@@ -97,6 +102,26 @@ export class PublishMeter {
     this.#bytesLeft -= bytes
   }
 
+  /** METER-3 */
+  countWill(bytes: number): void {
+    this.#fill()
+    this.count(1, bytes)
+    this.#willMessages += 1
+    this.#willBytes += bytes
+  }
+
+  /** METER-3. Returns the limit that the wills exceed and its value, if a connection with a will must be refused. */
+  checkWills(): readonly [name: string, max: number] | undefined {
+    this.#fill()
+    const { messagesPerSecond, bytesPerSecond } = this.#rates
+    const exceedsMessages = this.#willMessages > messagesPerSecond * WILL_BURST_SECONDS
+    const exceedsBytes = this.#willBytes > bytesPerSecond * WILL_BURST_SECONDS
+    if (!exceedsMessages && !exceedsBytes) return undefined
+
+    this.hasThrottled = true
+    return this.#limit(exceedsBytes)
+  }
+
   /** Counts the publish when its turn has come, and then calls `passed`, never during this call. */
   wait(waiter: MeterWaiter): void {
     const isFirst = !this.hasWaiters
@@ -110,6 +135,11 @@ export class PublishMeter {
 
   forget(waiter: MeterWaiter): void {
     this.#waiters.delete(waiter)
+  }
+
+  #limit(isOfBytes: boolean): readonly [name: string, max: number] {
+    const { messagesPerSecond, bytesPerSecond } = this.limits
+    return isOfBytes ? ['max-bytes-per-second', bytesPerSecond] : ['max-messages-per-second', messagesPerSecond]
   }
 
   get #hasTokens(): boolean {
@@ -151,6 +181,8 @@ export class PublishMeter {
     this.#refilledAtMs = nowMs
     this.#messagesLeft = refilled(this.#messagesLeft, messagesPerSecond, seconds)
     this.#bytesLeft = refilled(this.#bytesLeft, bytesPerSecond, seconds)
+    this.#willMessages = repaid(this.#willMessages, messagesPerSecond, seconds)
+    this.#willBytes = repaid(this.#willBytes, bytesPerSecond, seconds)
   }
 }
 
@@ -161,6 +193,10 @@ function burst(perSecond: number): number {
 function refilled(left: number, perSecond: number, seconds: number): number {
   if (perSecond === Number.POSITIVE_INFINITY) return Number.POSITIVE_INFINITY
   return Math.min(burst(perSecond), left + perSecond * seconds)
+}
+
+function repaid(debt: number, perSecond: number, seconds: number): number {
+  return perSecond === Number.POSITIVE_INFINITY ? 0 : Math.max(0, debt - perSecond * seconds)
 }
 
 function missingMs(left: number, perSecond: number): number {

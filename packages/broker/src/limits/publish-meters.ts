@@ -8,7 +8,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, NodeId, Timer, Timers } from '@warren/kernel'
-import { isSet, type LimitOwner, type LimitTable } from './limit-table.ts'
+import { isSet, type LimitOwner, type LimitTable, limitReachedText } from './limit-table.ts'
 import { type MeterRates, PublishMeter } from './publish-meter.ts'
 import { answerUsage, askUsage, type MemberAnswer } from './usage-requests.ts'
 
@@ -69,6 +69,20 @@ export class PublishMeters {
       { kind: 'vhost', name: vhost },
     ]
     return owners.flatMap((owner) => this.#meterOf(owner) ?? [])
+  }
+
+  /** METER-3 */
+  countWill(vhost: string, user: string, bytes: number): void {
+    for (const meter of this.of(vhost, user)) meter.countWill(bytes)
+  }
+
+  /** METER-3. The text of the limit for which a connection with a will is refused, if there is one. */
+  checkWills(vhost: string, user: string): string | undefined {
+    for (const meter of this.of(vhost, user)) {
+      const limit = meter.checkWills()
+      if (limit !== undefined) return limitReachedText(meter.owner, ...limit, vhost)
+    }
+    return undefined
   }
 
   /** Hot. */

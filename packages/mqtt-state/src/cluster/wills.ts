@@ -51,6 +51,8 @@ export interface Will {
 interface OwnWill {
   readonly will: Will
   readonly lease: Lease
+  /** METER-3. False for the will of a failed node, because its client must be able to reconnect at once. */
+  readonly isMetered: boolean
   /** Set once the connection has ended. */
   timer: Timer | undefined
   /** Whether the backup should have a copy (WILL-4). */
@@ -96,6 +98,7 @@ export class Wills {
     const own: OwnWill = {
       will,
       lease: this.#leaseFor(will),
+      isMetered: grants !== undefined,
       timer: undefined,
       isPermitted: false,
       whenPublished: undefined,
@@ -232,6 +235,7 @@ export class Wills {
     own.timer?.cancel()
     own.timer = undefined
     this.#countUnderWay(key, 1)
+    this.#meter(own)
 
     // WILL-2. The will, and with it the backup's copy, is discarded only after the publish.
     const isCurrent = (): boolean => this.#own.get(key) === own
@@ -247,6 +251,12 @@ export class Wills {
       if (decision.ok) this.#publisher.publish(own.will.space, decision.value.content, ended, { fence })
       else ended()
     })
+  }
+
+  /** METER-3 */
+  #meter({ isMetered, will: { space, principal, content } }: OwnWill): void {
+    const { meters } = this.#broker
+    if (isMetered && meters.isOn) meters.countWill(space.vhost, principal.name, content.length)
   }
 
   /** The will's content with the headers that the broker adds. */

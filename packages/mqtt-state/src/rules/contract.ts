@@ -65,6 +65,8 @@ export type MqttEnd =
   | { readonly kind: 'backlogLimit'; readonly max: number }
   /** More subscriptions wait for their retained messages than the limit allows. */
   | { readonly kind: 'retainedBacklogLimit'; readonly max: number }
+  /** The connection has a will, and earlier wills exceed a publish rate. `limit` is the text that names it. */
+  | { readonly kind: 'willRateLimit'; readonly limit: string }
   /** A topic above 255 bytes needs this feature flag. */
   | { readonly kind: 'longTopic'; readonly flag: string }
   | SessionError

@@ -15,6 +15,10 @@ export const LIMIT_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('limits', `${LIMITS}/publish-meter.ts`, `${LIMITS}/publish-meter.test.ts`, {
     'a-new-publish-overtakes-the-waiting-ones': ['if (this.hasWaiters) return false', '', 'METER-2'],
   }),
+  ...faultsIn('limits', `${LIMITS}/publish-meter.ts`, 'packages/mqtt/src/will-rates.test.ts', {
+    'wills-never-refuse-a-connection': ['this.#willMessages += 1', '', 'METER-3'],
+    'wills-delay-no-publish': ['this.count(1, bytes)', '', 'METER-3'],
+  }),
   ...faultsIn('limits', `${LIMITS}/storage-quotas.ts`, 'packages/amqp/src/connection/storage-quota.test.ts', {
     'each-queue-of-a-fanout-gets-the-same-space': ['quota.here.admittedBytes += bytes', '', 'QUOTA-1'],
     'other-nodes-learn-of-growth-late': ['      this.#reportGrowth(quota)\n', '', 'QUOTA-3'],
