@@ -10,8 +10,11 @@ export interface ConfirmParts {
   expect(seqNo: number, parts: number): void
   /** One part is safe: synced if the message is persistent and the queue durable, and enqueued otherwise. */
   partDone(seqNo: number): void
-  /** One part was refused, or its outcome is unknown. The publish must be nacked. */
-  partFailed(seqNo: number): void
+  /**
+   * One part was refused, or its outcome is unknown. The publish must be nacked. `limit` is the text of the limit that
+   * has caused the refusal, if that is known.
+   */
+  partFailed(seqNo: number, limit?: string): void
 }
 
 /**
@@ -42,6 +45,7 @@ export class SplitPublish implements ConfirmParts {
   readonly #seqNo: number
   readonly #left: number[] = []
   readonly #hasFailed: boolean[] = []
+  #limit: string | undefined = undefined
 
   constructor(tracker: ConfirmParts, seqNo: number, pieces: number) {
     this.#tracker = tracker
@@ -58,11 +62,12 @@ export class SplitPublish implements ConfirmParts {
     const left = (this.#left[piece] as number) - 1 // `expect` has set it.
     this.#left[piece] = left
     if (left > 0) return
-    if (this.#hasFailed[piece] === true) this.#tracker.partFailed(this.#seqNo)
+    if (this.#hasFailed[piece] === true) this.#tracker.partFailed(this.#seqNo, this.#limit)
     else this.#tracker.partDone(this.#seqNo)
   }
 
-  partFailed(piece: number): void {
+  partFailed(piece: number, limit?: string): void {
+    this.#limit ??= limit
     this.#hasFailed[piece] = true
     this.partDone(piece)
   }

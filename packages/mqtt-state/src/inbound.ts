@@ -197,7 +197,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
   rejected(seqNo: number, limit?: string): void {
     const packetId = this.#unconfirmed.get(seqNo)
     this.#unconfirmed.delete(seqNo)
-    if (packetId !== undefined) this.#answer(Math.abs(packetId), limit === undefined ? 'rejected' : 'overQuota')
+    if (packetId !== undefined) this.#answer(Math.abs(packetId), rejection(limit))
   }
 
   /** A busy channel has a message that waits for its turn or for a read barrier. */
@@ -276,9 +276,10 @@ export class Inbound implements ChannelSink, ConfirmSink {
       return
     }
     const isRouted = outcome === 'accepted' || outcome === 'unroutable'
-    if ((outcome === 'rejected' || outcome === 'overQuota') && this.#store !== undefined) {
+    const limit = typeof outcome === 'object' && outcome.kind === 'overQuota' ? outcome.limit : undefined
+    if ((outcome === 'rejected' || limit !== undefined) && this.#store !== undefined) {
       // Some queues may have the message. The client sends it again after it has reconnected, under the same id.
-      client.end({ kind: 'timedOut', subject: 'QoS 2 message', reason: 'a queue did not confirm it' })
+      client.end({ kind: 'timedOut', subject: 'QoS 2 message', reason: limit ?? 'a queue did not confirm it' })
       return
     }
     const { unanswered } = exchange
@@ -296,7 +297,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
   #report(packetId: number, outcome: PublishOutcome | SessionError, times: number): void {
     const { sink } = this.#client
     for (let left = times; left > 0 && this.#client.isOpen; left -= 1) {
-      if (typeof outcome !== 'string') sink.publishRefused(packetId, outcome)
+      if (typeof outcome !== 'string' && outcome.kind !== 'overQuota') sink.publishRefused(packetId, outcome)
       else if (packetId !== 0) sink.published(packetId, outcome)
     }
   }
@@ -338,7 +339,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     this.#client.node.publisher.retain(this.#client.space.vhost, publish.checked, (isSafe) => {
       // The store's queue must not be published to while it reports.
       this.#client.broker.timers.soon(() => {
-        if (!isSafe) this.#answer(publish.packetId, this.#exceedsQuota(publish) ? 'overQuota' : 'rejected')
+        if (!isSafe) this.#answer(publish.packetId, rejection(this.#exceededQuota(publish)))
         this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // INBOUND-1
         this.#whenStored?.()
       })
@@ -387,12 +388,12 @@ export class Inbound implements ChannelSink, ConfirmSink {
     return false
   }
 
-  /** Whether a storage limit is the reason why the retained store has refused the message. */
-  #exceedsQuota({ content }: Publish): boolean {
+  /** The storage limit for which the retained store has refused the message, if any. */
+  #exceededQuota({ content }: Publish): string | undefined {
     const { broker, space } = this.#client
     const { lengthLimits } = broker.directory
     const store = lengthLimits.isOn ? broker.metadata.metadata.queue(space.vhost, MQTT_RETAINED_QUEUE) : undefined
-    return store !== undefined && lengthLimits.firstRefusing([[store, content.length]]) !== undefined
+    return store && lengthLimits.firstRefusing([[store, content.length]])?.reason
   }
 
   /** Routes the first message of the second line, and returns whether it could. */
@@ -435,4 +436,8 @@ export class Inbound implements ChannelSink, ConfirmSink {
     publisher.publish(source, start, bits, end, isMetered)
     if (this.#channel?.isBusy === true && this.#resumeInput === undefined) this.#holdInput()
   }
+}
+
+function rejection(limit: string | undefined): PublishOutcome {
+  return limit === undefined ? 'rejected' : { kind: 'overQuota', limit }
 }

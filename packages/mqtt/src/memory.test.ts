@@ -1,5 +1,7 @@
 /** The charges of MQTT state to the node's memory account. */
+import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
+import { bindOf, queueDeclare } from '../../amqp/test-support/test-client.ts'
 import { MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
 
 const RETAIN = { qos: 1, retain: true } as const
@@ -104,4 +106,55 @@ test('a vhost that has used up the shares locks out no other vhost, also after a
   await cluster.pass(2_000)
   expect(await useTopics('quiet', 'thermostat', 2)).toEqual(ACCEPTED)
   expect((await useTopics('busy', 'meter', 1)).retain).toBe(REFUSED.retain)
+})
+
+const NO_WAKE = "the node's memory for open queues (0 bytes) is used up for vhost '/'"
+
+/** A publish to the topic `jobs` must wake a queue on node `a`, which has no memory for it. */
+async function withoutMemoryForQueues() {
+  const world = await MqttWorld.open(5, {}, ['a', 'b'])
+  const owner = await world.cluster.open('a')
+  await owner.channel()
+  const declaration = { durable: true, arguments: plainToTable({ 'x-message-group-key': 'k' }) }
+  owner.send(1, queueDeclare('q', declaration), bindOf('q', 'amq.topic', 'jobs'))
+  await owner.all()
+  await world.cluster.commit({ kind: 'addVhost', name: 'other', description: '', tags: [] })
+
+  const { memory } = world.cluster.node('a').broker
+  memory.vhost('other')
+  memory.setLimit('queue', 0)
+  return world
+}
+
+test.each(['a', 'b'])('a publish on node %s to a queue that cannot wake names the limit (OPENING-2)', async (node) => {
+  const publisher = await (await withoutMemoryForQueues()).connect({ node })
+  publisher.publish('jobs', 'first', { qos: 1 })
+  publisher.publish('elsewhere', 'second', { qos: 1 })
+  publisher.publish('jobs', 'third', { qos: 2 })
+  const refusal = { code: QUOTA_EXCEEDED, properties: { reasonString: expect.stringContaining(NO_WAKE) } }
+  expect(await publisher.all()).toMatchObject([
+    { cmd: 'puback', ...refusal },
+    { cmd: 'puback', code: 0x10 },
+    { cmd: 'pubrec', ...refusal },
+  ])
+})
+
+test.each([{ requestProblemInformation: false }, { maximumPacketSize: 60 }])(
+  'a client with %o gets that refusal without a Reason String',
+  async (properties) => {
+    const publisher = await (await withoutMemoryForQueues()).connect({ properties })
+    publisher.publish('jobs', 'x', { qos: 1 })
+    const puback = await publisher.next()
+    expect(puback.code).toBe(QUOTA_EXCEEDED)
+    expect(puback.properties).toBeUndefined()
+  },
+)
+
+test('a persistent session at QoS 2 gets the limit in its DISCONNECT', async () => {
+  const world = await withoutMemoryForQueues()
+  const publisher = await world.connect({ node: 'b', ...PERSISTENT })
+  publisher.publish('jobs', 'x', { qos: 2 })
+  await world.cluster.pass(100)
+  const reasonString = expect.stringContaining(NO_WAKE)
+  expect(await publisher.all()).toMatchObject([{ cmd: 'disconnect', properties: { reasonString } }])
 })

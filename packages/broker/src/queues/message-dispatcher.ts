@@ -108,7 +108,7 @@ export class MessageDispatcher {
       }
     }
     this.#spareTargets = local
-    const { isRefused, memoryGate } = local
+    const { isRefused, reachedLimit, memoryGate } = local
     const publisher = this.#publisher
     const parts = publisher.publishTo(local, message)
     if (local.admittedCount < targetCount) {
@@ -119,7 +119,7 @@ export class MessageDispatcher {
     if (tracker !== undefined) {
       tracker.expect(seqNo, localCount + clientCount + resendCount + (isRefused ? 1 : 0))
       if (localCount > 0) parts.reportTo(tracker, seqNo)
-      if (isRefused) tracker.partFailed(seqNo)
+      if (isRefused) tracker.partFailed(seqNo, reachedLimit)
     }
     let gate = localCount > 0 ? publisher.shutGate : undefined
     for (let i = 0; i < clientCount; i += 1) {

@@ -78,9 +78,9 @@ export class TracedPublish implements ConfirmParts {
     this.#partEnded()
   }
 
-  partFailed(seqNo: number): void {
+  partFailed(seqNo: number, limit?: string): void {
     this.#hasFailed = true
-    this.#tracker?.partFailed(seqNo)
+    this.#tracker?.partFailed(seqNo, limit)
     this.#partEnded()
   }
 

@@ -9,7 +9,7 @@ interface PublishedBatch {
   readonly fates: readonly Fate[]
   /** Why the `unknown` messages got no confirm. */
   readonly failure: BrokerRefusal | undefined
-  /** The storage limit that a `refused` message has exceeded. */
+  /** The storage or memory limit that a `refused` message has exceeded. */
   readonly limit?: string | undefined
 }
 

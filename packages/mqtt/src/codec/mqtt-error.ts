@@ -32,6 +32,13 @@ export type Reason = (typeof Reason)[keyof typeof Reason]
 /** Reason codes from this value on report a failure. */
 export const FAILURE_MIN = 0x80
 
+/** A Reason String is for people, and may quote a client's input. */
+const REASON_CHARACTERS_MAX = 1_000
+
+export function reasonStringOf(text: string): string {
+  return text.slice(0, REASON_CHARACTERS_MAX).replaceAll('\0', '')
+}
+
 /** The message is logged, and sent to an MQTT 5.0 client as the Reason String. */
 export class MqttError extends Error {
   override readonly name = 'MqttError'

@@ -50,6 +50,11 @@ export function writeAck(output: Output, first: number, packetId: number, reason
   output.advance(2 + bodyBytes)
 }
 
+/** As `writeAck`, with properties, which only MQTT 5.0 has. */
+export function encodeAck(first: number, packetId: number, reason: Reason, properties: Properties): Buffer {
+  return encodePacket(first, [packetId >>> 8, packetId & 0xff, reason], properties, [])
+}
+
 /** Undefined if the version has no return code for the reason: the connection then closes without a response. */
 export function encodeConnack(
   version: Version,

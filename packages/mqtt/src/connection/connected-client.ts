@@ -132,9 +132,9 @@ export class ConnectedClient implements MqttSink, Recipient {
     if (outcome === 'accepted') this.#responses?.answer(packetId, Reason.success)
     else if (outcome === 'unroutable')
       this.#responses?.answer(packetId, this.version === 5 ? Reason.noMatchingSubscribers : Reason.success)
-    else if (outcome === 'overQuota')
-      this.#refuse(packetId, new MqttError(Reason.quotaExceeded, 'the message exceeds the limit max-length-bytes'))
-    else this.#refuse(packetId, new MqttError(Reason.implementationSpecificError, 'a queue rejected the message'))
+    else if (outcome === 'rejected')
+      this.#refuse(packetId, new MqttError(Reason.implementationSpecificError, 'a queue rejected the message'))
+    else this.#refuseAtLimit(packetId, outcome.limit)
   }
 
   publishRefused(packetId: number, error: SessionError): void {
@@ -158,6 +158,13 @@ export class ConnectedClient implements MqttSink, Recipient {
     else this.#host.failed(error)
   }
 
+  #refuseAtLimit(packetId: number, text: string): void {
+    const reason = Reason.quotaExceeded
+    const acceptsText = this.version === 5 && this.#terms.wantsProblemInformation
+    if (acceptsText) this.#responses?.answer(packetId, { reason, text })
+    else this.#refuse(packetId, new MqttError(reason, text))
+  }
+
   #publish(first: number, reader: MqttFieldReader): void {
     const { message, contentWriter } = this.#shared
     message.readPublish(first, reader, this.version)
@@ -165,7 +172,7 @@ export class ConnectedClient implements MqttSink, Recipient {
     if (topicAlias !== undefined) this.#applyAlias(topicAlias, message)
     const content = contentWriter.write(message, this.#publisherId)
     if (message.qos > 0) {
-      this.#responses ??= new PublishResponses(this.output)
+      this.#responses ??= new PublishResponses(this.output, this.packetBytesMax)
       this.#responses.expect(message.packetId, message.qos)
     }
     this.session.publish(content.buffer, 0, content.length, message.packetId)

@@ -26,7 +26,7 @@ import {
 } from '@warren/session'
 import { readConnect, readProtocolLevel } from '../codec/connect-packet.ts'
 import type { MqttFieldReader } from '../codec/field-reader.ts'
-import { MqttError, protocolError, Reason } from '../codec/mqtt-error.ts'
+import { MqttError, protocolError, Reason, reasonStringOf } from '../codec/mqtt-error.ts'
 import { type PacketHandler, PacketIntake } from '../codec/packet-intake.ts'
 import { CONNECT, PUBLISH, TYPE_MASK, type Version } from '../codec/packet-types.ts'
 import { NO_PROPERTIES, type Properties } from '../codec/properties.ts'
@@ -50,8 +50,6 @@ import {
 const LINGER_MS = 3_000
 /** The driver waits for two heartbeats, and MQTT for one and a half keep-alive periods. */
 const HEARTBEATS_PER_KEEP_ALIVE = 0.75
-/** A Reason String is for people, and may quote a client's input. */
-const REASON_CHARACTERS_MAX = 1_000
 const NAMES = { name: 'mqtt', metricsLabel: 'mqtt', isExemptFromChannelRules: true } as const
 
 export function mqttProtocol(config: MqttConfig): Protocol {
@@ -280,8 +278,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     if (isAccepted && this.#version !== 5) return
     const encode = (properties: Properties): Buffer | undefined =>
       isAccepted ? encodeDisconnect(reason, properties) : encodeConnack(this.#version, reason, false, properties)
-    const reasonString = message.slice(0, REASON_CHARACTERS_MAX).replaceAll('\0', '')
-    if (!this.#send(encode({ reasonString }))) this.#send(encode(NO_PROPERTIES))
+    if (!this.#send(encode({ reasonString: reasonStringOf(message) }))) this.#send(encode(NO_PROPERTIES))
   }
 
   /** Returns false if there is no packet, or the client does not accept its size. */

@@ -24,6 +24,8 @@ export interface Terms extends ProtocolLevel, MqttOptions {
   /** The limits of the packets that are sent to the client. */
   readonly packetBytesMax: number
   readonly topicAliasMax: number
+  /** Whether PUBACK and PUBREC may have a Reason String (MQTT-3.1.2-29). */
+  readonly wantsProblemInformation: boolean
   readonly userProperties: readonly UserProperty[] | undefined
 }
 
@@ -55,6 +57,7 @@ export function agreeTerms(shared: SharedState, level: ProtocolLevel, packet: Co
     discardsRetained: config.discardsRetained,
     packetBytesMax: packetBytesMaxOf(packet),
     topicAliasMax: Math.min(config.topicAliasMax, properties.topicAliasMaximum ?? 0),
+    wantsProblemInformation: properties.requestProblemInformation !== 0,
     will: will && storedWill(shared, will, publisherId),
     userProperties: properties.userProperties,
   }

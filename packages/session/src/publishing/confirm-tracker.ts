@@ -26,8 +26,8 @@ export interface ConfirmSink {
   /** Every queue of the message is responsible for it. `isMultiple` includes all earlier unannounced publishes. */
   confirmed(seqNo: number, isMultiple: boolean): void
   /**
-   * A queue refused the message or was unreachable. Other queues may have it. `limit` names the storage limit of a vhost
-   * or user that the message has exceeded, if any.
+   * A queue refused the message or was unreachable. Other queues may have it. `limit` names the storage or memory
+   * limit that has caused the refusal, if any.
    */
   rejected(seqNo: number, limit?: string): void
 }
@@ -55,8 +55,8 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   #confirmedCount = 0
   #nackedCount = 0
   #announcedUpTo = 0
-  /** The storage limit that the publishes from `first` to `last` have exceeded, if they fail. */
-  #exceeded: { readonly limit: string; readonly first: number; last: number } | undefined = undefined
+  /** The limit that the publishes from `first` to `last` have exceeded, if they fail. */
+  #exceeded: { readonly limit: string; first: number; last: number } | undefined = undefined
   #isClosed = false
 
   /** `nacked` is for statistics, and is called before each `sink.rejected`. */
@@ -113,8 +113,14 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   explain(seqNo: number, limit: string | undefined): void {
     if (limit === undefined) return
     const exceeded = this.#exceeded
-    if (exceeded?.limit === limit && exceeded.last > this.#announcedUpTo) exceeded.last = seqNo
-    else this.#exceeded = { limit, first: seqNo, last: seqNo }
+    if (exceeded?.limit !== limit || exceeded.last <= this.#announcedUpTo) {
+      this.#exceeded = { limit, first: seqNo, last: seqNo }
+      return
+    }
+
+    // The refusals of several nodes arrive in any order.
+    exceeded.first = Math.min(exceeded.first, seqNo)
+    exceeded.last = Math.max(exceeded.last, seqNo)
   }
 
   partDone(seqNo: number): void {
@@ -126,8 +132,9 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     if (parts === 0) this.#settled(seqNo)
   }
 
-  partFailed(seqNo: number): void {
+  partFailed(seqNo: number, limit?: string): void {
     if (this.#isClosed) return
+    this.explain(seqNo, limit)
     const slot = seqNo & (this.#parts.length - 1)
     this.#flags[slot] = FAILED
     this.partDone(seqNo)

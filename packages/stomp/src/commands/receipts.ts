@@ -34,7 +34,7 @@ export function rejection(subject: string, limit: string | undefined): StompErro
 
 export class Receipts implements ConfirmSink {
   hasRejected = false
-  /** The storage limit that the last rejected message has exceeded, if any. */
+  /** The storage or memory limit that the last rejected message has exceeded, if any. */
   exceededLimit: string | undefined = undefined
   /** The sequence number of the last publish. */
   #lastPublished = 0

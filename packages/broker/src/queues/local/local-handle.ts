@@ -130,7 +130,10 @@ export class LocalHandle implements QueueOperations {
     const woken = this.awakeFor('publish')
     if (woken.ok) return woken.value
     const isBrokerWork = message.isDeadLetter || message.isCommitted
-    if (isConfirmed && !isBrokerWork) return undefined
+    if (isConfirmed && !isBrokerWork) {
+      if (woken.error.kind === 'unavailable') targets.reachedLimit = woken.error.text
+      return undefined
+    }
 
     const vhost = this.#dependencies.publishing.account.node.vhost(this.record.vhost)
     const canBlockPublisher = targets.canBlock && !isBrokerWork

@@ -42,6 +42,8 @@ export class AdmittedTargets {
   duplicateCount = 0
   /** A target is full or unavailable, so the publisher gets a nack. The admitted queues still get the message. */
   isRefused = false
+  /** OPENING-2. The text of the memory limit, if that has kept a target from waking. */
+  reachedLimit: string | undefined = undefined
   /** The queues that have taken the message while they were dormant. */
   readonly dormant: LocalHandle[] = []
   /** OPENING-4. The caller can block its publisher at `memoryGate` without blocking other clients. */
@@ -59,6 +61,7 @@ export class AdmittedTargets {
     this.admittedCount = 0
     this.duplicateCount = 0
     this.isRefused = false
+    this.reachedLimit = undefined
     this.memoryGate = undefined
     this.#hasId = undefined
     if (this.dormant.length > 0) this.dormant.length = 0

@@ -1,6 +1,7 @@
 /** Both directions of queue traffic with one peer (`PeerClient` and `PeerServer`), and the lane that they share. */
-import type { DataLanes } from '@warren/cluster'
+import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
+import { WARREN_0_4 } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../turn.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
@@ -20,6 +21,7 @@ export interface PeerConnectionOptions {
   readonly peer: NodeId
   readonly lanes: DataLanes
   readonly buffers: BufferPool
+  readonly metadata: Pick<MetadataAccess, 'metadata'>
   /** The current lineage of this node's metadata. */
   readonly lineage: () => Lineage
   readonly served: ServedQueues & LedQueues
@@ -120,8 +122,9 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   opened(): void {
-    const { served, publisher, changed, log } = this.#options
-    this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark })
+    const { served, publisher, changed, log, metadata } = this.#options
+    const namesLimits = (): boolean => metadata.metadata.featureFlags.has(WARREN_0_4.name)
+    this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
     this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark })
     log.info('peer session for queues opened', { peer: this.lane.peer })
     changed()

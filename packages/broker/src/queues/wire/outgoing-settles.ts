@@ -76,13 +76,16 @@ export class OutgoingSettles {
   }
 }
 
-/** Writes the confirmed or failed publish sequences of a peer, and clears `ranges`. */
-export function writeSettled(ranges: SettleRanges, isFailed: boolean, writer: BatchWriter): void {
+/** Writes the confirmed or failed publish sequences of a peer, and clears `ranges`. `limit` has caused the failures. */
+export function writeSettled(ranges: SettleRanges, isFailed: boolean, writer: BatchWriter, limit = ''): void {
+  const limitBytes = limit === '' ? 0 : Buffer.byteLength(limit)
   for (let from = 0; from < ranges.size; from += RANGES_PER_RECORD_MAX) {
     const to = Math.min(from + RANGES_PER_RECORD_MAX, ranges.size)
-    writer.begin(KIND_SETTLED, 1 + RANGES_HEADER_BYTES + (to - from) * RANGE_BYTES)
+    const rangesEnd = 1 + RANGES_HEADER_BYTES + (to - from) * RANGE_BYTES
+    writer.begin(KIND_SETTLED, rangesEnd + limitBytes)
     writer.buffer[writer.offset] = isFailed ? 1 : 0
     writeRanges(ranges, from, to, writer.buffer, writer.offset + 1)
+    if (limitBytes > 0) writer.buffer.write(limit, writer.offset + rangesEnd)
     writer.end()
   }
   ranges.clear()

@@ -20,7 +20,8 @@
  *   delete      request | u8 flags (bit 0 if-unused, bit 1 if-empty)
  *   get, purge, statistics, consumers, declared   request
  * From the leader:
- *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences
+ *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences | after a failure,
+ *               optionally the text of the limit that caused it, in UTF-8. The text needs `warren_0.4.0`.
  *   flow        u8 stopped: the log or a mirror is behind, so publishers must wait
  *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 use the receiver's replica, bit 2 TTL,
  *               bit 3 failures) | with bit 2 u64 remaining TTL | with bit 3 u32 failed attempts | content, or

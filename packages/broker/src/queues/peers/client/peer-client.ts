@@ -372,7 +372,7 @@ export class PeerClient implements ConsumerPeer {
         this.#consumers.get(readU32(buffer, start))?.delivered(buffer, start, end, isOwned)
         return true
       case KIND_SETTLED:
-        this.#settled(buffer, start)
+        this.#settled(buffer, start, end)
         return true
       case KIND_FLOW:
         this.#isStoppedByPeer = buffer[start] === 1
@@ -422,12 +422,14 @@ export class PeerClient implements ConsumerPeer {
     if (!this.#isStoppedByPeer && !this.#lane.isCongested) this.gate.open()
   }
 
-  #settled(buffer: Buffer, start: number): void {
+  #settled(buffer: Buffer, start: number, end: number): void {
     const isFailed = buffer[start] === 1
     const count = readU32(buffer, start + 1)
     let at = start + 1 + RANGES_HEADER_BYTES
+    const rangesEnd = at + count * RANGE_BYTES
+    const limit = isFailed && rangesEnd < end ? buffer.toString('utf8', rangesEnd, end) : undefined
     for (let i = 0; i < count; i += 1) {
-      this.#publishes.settle(readU64(buffer, at), readU32(buffer, at + 8), isFailed)
+      this.#publishes.settle(readU64(buffer, at), readU32(buffer, at + 8), isFailed, limit)
       at += RANGE_BYTES
     }
   }

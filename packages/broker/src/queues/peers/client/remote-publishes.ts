@@ -30,8 +30,8 @@ export class RemotePublishes {
     return sequence
   }
 
-  /** The peer has settled `count` sequences from `first` on. Unknown ones are ignored. */
-  settle(first: number, count: number, isFailed: boolean): void {
+  /** The peer has settled `count` sequences from `first` on. Unknown ones are ignored. `limit` is as in `partFailed`. */
+  settle(first: number, count: number, isFailed: boolean, limit?: string): void {
     const from = Math.max(first, this.#oldest)
     const to = Math.min(first + count, this.#next)
     for (let sequence = from; sequence < to; sequence += 1) {
@@ -40,7 +40,7 @@ export class RemotePublishes {
       if (tracker === undefined) continue
       this.#trackers[slot] = undefined
       const seqNo = this.#seqNos[slot] as number // Within bounds by the mask.
-      if (isFailed) tracker.partFailed(seqNo)
+      if (isFailed) tracker.partFailed(seqNo, limit)
       else tracker.partDone(seqNo)
     }
     this.#trim()

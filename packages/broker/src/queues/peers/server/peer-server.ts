@@ -105,6 +105,8 @@ interface PeerServerOptions {
   readonly publisher: LocalPublisher
   /** Schedules `flush` for the end of the turn. */
   readonly mark: () => void
+  /** Whether a nack may name the limit that has caused it. */
+  readonly namesLimits: () => boolean
 }
 
 export class PeerServer implements ConfirmParts, GateWaiter {
@@ -112,6 +114,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #served: ServedQueues
   readonly #publisher: LocalPublisher
   readonly #mark: () => void
+  readonly #namesLimits: () => boolean
   readonly #consumers = new Map<number, PeerConsumer>()
   readonly #excess: WindowExcess = { bytes: 0 }
   /** Cancelled consumers whose successor waits for the peer's second cancel. */
@@ -131,6 +134,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#served = options.served
     this.#publisher = options.publisher
     this.#mark = options.mark
+    this.#namesLimits = options.namesLimits
     this.#answers = new PeerReplies(options.lane, options.mark)
   }
 
@@ -231,13 +235,26 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       else if (this.#served.isNotAppliedYet(uid)) return false
       else if (this.#served.isKnown(uid)) targets.addRefusal() // The queue has another leader.
     }
-    const { isRefused } = targets
+    const { isRefused, reachedLimit } = targets
     const parts = this.#publisher.publishTo(targets, message)
     message.dropSource()
-    if (isAnswered && isRefused) this.partFailed(sequence)
+    if (isAnswered && isRefused) this.#refuse(sequence, reachedLimit)
     else if (isAnswered) this.#parts.await(this, sequence, parts)
     this.considerFlow()
     return true
+  }
+
+  /** A nack with a text has a record of its own. */
+  #refuse(sequence: number, limit: string | undefined): void {
+    if (limit === undefined || this.#isClosed || !this.#namesLimits()) {
+      this.partFailed(sequence)
+      return
+    }
+
+    const refused = new SettleRanges()
+    refused.add(sequence)
+    writeSettled(refused, true, this.#lane.writer, limit)
+    this.#mark()
   }
 
   /** Stops the peer's publishers if the log or a mirror has fallen behind. */
