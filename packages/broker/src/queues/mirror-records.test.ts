@@ -7,6 +7,7 @@ import type { MessageLog } from '@warren/storage'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { A, B, C, LineLog, type RecordChanges, recordWith } from '../../test-support/queue-fakes.ts'
+import { NodeMemory } from '../memory/node-memory.ts'
 import { Turn } from '../turn.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
@@ -52,6 +53,7 @@ function open(changes: RecordChanges = {}) {
   const turn = new Turn(time)
   const registry = new MirrorRegistry({
     nodeId: B,
+    account: new NodeMemory(time).open(),
     metadata: { metadata, isStored: () => state.isStored, propose() {} } as unknown as MetadataAccess,
     messageLog: messageLog as unknown as MessageLog,
     turn,

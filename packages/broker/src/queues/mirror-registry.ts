@@ -19,6 +19,7 @@ import {
 import { type QueueRecord, WARREN_0_4 } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
+import type { Account } from '../memory/account.ts'
 import type { Turn } from '../turn.ts'
 import type { ExtensionHook } from './deduplication/extension-hook.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
@@ -72,6 +73,7 @@ const LEAVE_MS = 5_000
 interface MirrorRegistryOptions {
   readonly nodeId: NodeId
   readonly metadata: MetadataAccess
+  readonly account: Account
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly clock: Clock
@@ -96,7 +98,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly turn: Turn
   readonly nodeId: NodeId
   readonly parted: PartedReplicas
-  readonly replicas = new ReplicaTable(this)
+  readonly replicas: ReplicaTable
   readonly #options: MirrorRegistryOptions
   /** The replicas that the metadata no longer lists, and when each will be dropped. */
   readonly #leaving = new Map<QueueUid, number>()
@@ -113,6 +115,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.messageLog = options.messageLog
     this.turn = options.turn
     this.nodeId = options.nodeId
+    this.replicas = new ReplicaTable(this, options.account)
     this.#leaderHost = {
       nodeId: options.nodeId,
       messageLog: options.messageLog,

@@ -204,7 +204,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
     this.#streams = options.createStreams?.(streamHost) ?? NO_STREAMS
     this.#links = new PeerConnections({ ...replication, buffers, served: this, lineage, streams: this.#streams })
-    this.#remote = new RemoteQueues(this.#links, this.#resendBuffers)
+    this.#remote = new RemoteQueues(this.#links, this.#resendBuffers, this.account)
     const queues = { local: this.#local, dormant: this.#dormant, remote: this.#remote, unclaimed: this.#unclaimed }
     this.#roles = new QueueRoles({ ...replication, ...queues, links: this.#links })
     new DamageHandler(shared)
@@ -547,7 +547,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       this.#mirrors.tick()
       this.standby.tick()
       this.#dormant.visits.tick()
-      this.wakeWindows.tick()
+      this.#resendBuffers.tick()
       this.#local.idBudget.update()
       this.#streams.tick()
       this.stored.tick()

@@ -7,6 +7,7 @@ import type { ConsumeOptions, QueueError, QueueOperations } from '../queue-opera
 import type { PeerConnections } from './peers/peer-connections.ts'
 import { type RemoteQueue, RemoteQueues } from './remote-queue.ts'
 import type { ResendBuffers } from './resend/resend-buffers.ts'
+import { NodeMemory } from '../memory/node-memory.ts'
 import * as wire from './wire/peer-codec.ts'
 
 type Done = (result: Result<unknown, QueueError>) => void
@@ -40,6 +41,7 @@ function open(changes: RecordChanges = {}) {
   const queues = new RemoteQueues(
     { get: () => ({ client }) } as unknown as PeerConnections,
     { of: () => buffer, find: () => undefined } as unknown as ResendBuffers,
+    new NodeMemory({ soon() {} }).open(),
   )
   const done: Done = (result) => calls.push(result.ok ? 'ok' : result.error.kind)
   return { calls, record, client, buffer, waiting, queues, done, handle: queues.open(record) }

@@ -6,6 +6,8 @@
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { Account } from '../memory/account.ts'
+import type { Lease } from '../memory/lease.ts'
 import type {
   BrowsedPage,
   ConsumeOptions,
@@ -43,6 +45,9 @@ import {
   readPage,
   readStatistics,
 } from './wire/peer-codec.ts'
+
+/** The heap memory of a handle and its entries in the tables. */
+const HANDLE_BYTES = 500
 
 /** Shared by all handles of one queue. */
 interface RemoteQueueFacts {
@@ -204,13 +209,18 @@ function answered<Value>(
   )
 }
 
-/** The handles of the remote queues that are in use on this node. */
+/**
+ * The handles of the remote queues that are in use on this node. A handle lasts as long as its queue has that leader, so
+ * it is charged to the definitions of its vhost.
+ */
 export class RemoteQueues {
   readonly #links: PeerConnections
   readonly #resendBuffers: ResendBuffers
-  readonly #queues = new Map<QueueUid, { readonly facts: RemoteQueueFacts; handle: RemoteQueue }>()
+  readonly #account: Account
+  readonly #queues = new Map<QueueUid, { readonly facts: RemoteQueueFacts; readonly lease: Lease; handle: RemoteQueue }>()
 
-  constructor(links: PeerConnections, resendBuffers: ResendBuffers) {
+  constructor(links: PeerConnections, resendBuffers: ResendBuffers, account: Account) {
+    this.#account = account
     this.#links = links
     this.#resendBuffers = resendBuffers
   }
@@ -237,7 +247,9 @@ export class RemoteQueues {
   open(record: QueueRecord): RemoteQueue {
     const facts = { record, resendBuffer: this.#resendBufferOf(record) }
     const handle = new RemoteQueue(facts, this.#links.get(record.leader).client)
-    this.#queues.set(record.uid, { facts, handle })
+    const lease = this.#account.ofVhost(record.vhost).lease('definition')
+    lease.resizeAdmitted(HANDLE_BYTES) // The queue was admitted when it was declared.
+    this.#queues.set(record.uid, { facts, lease, handle })
     return handle
   }
 
@@ -253,17 +265,22 @@ export class RemoteQueues {
     const hasFailed = before.state !== 'down' && (record.state === 'down' || record.epoch !== before.epoch)
     const isUnavailable = record.leader !== before.leader || hasFailed
     if (isUnavailable) client.abandonQueue(record.uid, record.leader !== before.leader)
-    if (record.leader !== before.leader) this.#queues.delete(record.uid)
+    if (record.leader !== before.leader) this.#remove(record.uid)
   }
 
   /** This node now leads the queue. Its consumers move here, whether or not the previous leader has cancelled them. */
   promoted(uid: QueueUid): void {
     this.#queues.get(uid)?.handle.client.abandonQueue(uid, true)
-    this.#queues.delete(uid)
+    this.#remove(uid)
   }
 
   forget(uid: QueueUid): void {
     this.#queues.get(uid)?.handle.client.forgetQueue(uid)
+    this.#remove(uid)
+  }
+
+  #remove(uid: QueueUid): void {
+    this.#queues.get(uid)?.lease.release()
     this.#queues.delete(uid)
   }
 

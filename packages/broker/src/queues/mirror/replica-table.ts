@@ -1,20 +1,32 @@
-/** This node's replicas of the queues that other nodes lead. Each replica is either open or dormant. */
+/**
+ * This node's replicas of the queues that other nodes lead. Each replica is either open or dormant. An open one is
+ * charged to the open queues of its vhost.
+ */
 
 import { type QueueUid, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { Account } from '../../memory/account.ts'
+import type { Lease } from '../../memory/lease.ts'
 import type { DormantReplica } from './dormant-replica.ts'
 import { Replica, type ReplicaHost } from './replica.ts'
+
+/** The heap memory of an open replica without messages, beyond that of a dormant one. */
+export const OPEN_REPLICA_BYTES = 3_072
 
 export class ReplicaTable {
   /** How often a replica has fallen asleep, and has woken. */
   readonly counts = { sleeps: 0, wakes: 0 }
   readonly #host: ReplicaHost
+  readonly #account: Account
   readonly #open = new Map<QueueUid, Replica>()
+  /** One for each open replica. */
+  readonly #leases = new Map<QueueUid, Lease>()
   readonly #dormant = new Map<QueueUid, DormantReplica>()
   #dormantIdBytes = 0
 
-  constructor(host: ReplicaHost) {
+  constructor(host: ReplicaHost, account: Account) {
     this.#host = host
+    this.#account = account
   }
 
   get dormantCount(): number {
@@ -60,6 +72,11 @@ export class ReplicaTable {
   create(record: QueueRecord): Replica {
     const replica = new Replica(record, this.#host)
     this.#open.set(record.uid, replica)
+
+    // The leader has admitted the open queue, and its confirms wait for this replica.
+    const lease = this.#account.ofVhost(record.vhost).lease('queue')
+    lease.resizeAdmitted(OPEN_REPLICA_BYTES)
+    this.#leases.set(record.uid, lease)
     return replica
   }
 
@@ -77,7 +94,7 @@ export class ReplicaTable {
   }
 
   sleep(replica: Replica, record: QueueRecord): void {
-    this.#open.delete(replica.uid)
+    this.#removeOpen(replica.uid)
     this.addDormant(replica.fallAsleep(record))
     this.counts.sleeps += 1
   }
@@ -92,6 +109,12 @@ export class ReplicaTable {
   remove(uid: QueueUid): void {
     this.#dormantIdBytes -= this.#dormant.get(uid)?.idBytes ?? 0
     this.#dormant.delete(uid)
+    this.#removeOpen(uid)
+  }
+
+  #removeOpen(uid: QueueUid): void {
     this.#open.delete(uid)
+    this.#leases.get(uid)?.release()
+    this.#leases.delete(uid)
   }
 }

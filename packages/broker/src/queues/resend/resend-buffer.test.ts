@@ -14,6 +14,7 @@ import {
   type WireRecord,
 } from '../../../test-support/wire-records.ts'
 import { FlowGate } from '../../flow-gate.ts'
+import { NodeMemory } from '../../memory/node-memory.ts'
 import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_HEADER_BYTES, PRODUCE_REDELIVERED } from '../wire/resend-codec.ts'
 import { ResendBuffers } from './resend-buffers.ts'
@@ -50,6 +51,7 @@ function open(declared: object = {}) {
     nodeId: 'a',
     incarnation: 1,
     publisher,
+    account: new NodeMemory(time).open(),
     buffers: new BufferPool(),
     turn,
     timers: time,
@@ -97,6 +99,21 @@ function open(declared: object = {}) {
   const actions = { publish, update, setLane, lead, demote, isEmpty, records, sent, note, take: () => events.splice(0) }
   return { buffer, all, tracker, time, peer: peers.b, lane: peers.b.lane, publisher, metadata, log, turn, ...actions }
 }
+
+test('the slots of a burst are freed at the first tick at which the buffer is empty', () => {
+  const { buffer, all, publish, take } = open()
+  publish(1, 2, 3)
+  all.tick()
+  expect(all.slabs.grownRings.size).toBe(1)
+
+  buffer.settle(3, 1, 3, false)
+  all.tick()
+  expect(all.slabs.grownRings.size).toBe(0)
+
+  publish(4)
+  buffer.settle(3, 4, 1, false)
+  expect(take()).toEqual(['ack 1', 'ack 2', 'ack 3', 'ack 4'])
+})
 
 describe('with a remote leader', () => {
   test('publishes are numbered, and each is answered once (RESEND-1)', () => {

@@ -30,6 +30,7 @@ import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
 import { MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate } from '../../flow-gate.ts'
+import type { Lease } from '../../memory/lease.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import { admitProducer } from '../local/views/cluster-views.ts'
 import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
@@ -41,6 +42,8 @@ import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 import type { WakeWindow } from './wake-windows.ts'
 
 const EXIT_CHECK_MS = 100
+/** The heap memory of an empty buffer. It lasts as long as the queue, so it is charged to the vhost's definitions. */
+const EMPTY_BUFFER_BYTES = 1_000
 
 /**
  * The current destination: a session with the leader, or the queue itself if this node leads it. An empty buffer does
@@ -61,6 +64,7 @@ export class ResendBuffer {
   readonly gate = new FlowGate()
   readonly #resendBuffers: ResendBuffers
   readonly #unconfirmed: UnconfirmedPublishes
+  readonly #lease: Lease
   #record: QueueRecord
   #target: Target | undefined = undefined
   /** The next sequence to send to the target. */
@@ -84,6 +88,8 @@ export class ResendBuffer {
     this.#isOfCleanSessions = record.name.startsWith(MQTT_NODE_PREFIX)
     this.#resendBuffers = resendBuffers
     this.#unconfirmed = new UnconfirmedPublishes(resendBuffers.slabs)
+    this.#lease = resendBuffers.account.ofVhost(record.vhost).lease('definition')
+    this.#lease.resizeAdmitted(EMPTY_BUFFER_BYTES) // The queue was admitted when it was declared.
     this.retarget()
   }
 
@@ -426,6 +432,7 @@ export class ResendBuffer {
     this.#stopWaiting()
     this.#hasGivenUp = true
     this.#settleAll(isFailed)
+    this.#lease.release()
     this.gate.open() // Even if the other buffers are full, because nothing would open this gate later.
   }
 }

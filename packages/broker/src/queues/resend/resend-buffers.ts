@@ -4,6 +4,7 @@ import { readU32, readU64 } from '@warren/codec'
 import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
+import type { Account } from '../../memory/account.ts'
 import type { Turn, TurnTime } from '../../turn.ts'
 import type { LocalHandle } from '../local/local-handle.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
@@ -24,6 +25,7 @@ interface ResendBuffersOptions {
   readonly nodeId: NodeId
   readonly incarnation: number
   readonly publisher: LocalPublisher
+  readonly account: Account
   readonly buffers: BufferPool
   readonly turn: Pick<Turn, 'sliceMessages'>
   readonly timers: Timers
@@ -42,6 +44,7 @@ export class ResendBuffers {
   readonly time: TurnTime
   readonly log: Log
   readonly metadata: ResendBuffersOptions['metadata']
+  readonly account: Account
   readonly slabs: SlabPool
   readonly windows = new WakeWindows()
   readonly #options: ResendBuffersOptions
@@ -58,6 +61,7 @@ export class ResendBuffers {
   constructor(options: ResendBuffersOptions) {
     this.#options = options
     this.slabs = new SlabPool(options.buffers)
+    this.account = options.account
     this.nodeId = options.nodeId
     this.incarnation = options.incarnation
     this.publisher = options.publisher
@@ -184,6 +188,12 @@ export class ResendBuffers {
 
   hasUnsent(resendBuffer: ResendBuffer): void {
     this.#unsent.add(resendBuffer)
+  }
+
+  /** Called every second. */
+  tick(): void {
+    this.windows.tick()
+    this.slabs.trimRings()
   }
 
   /** The application stops. */

@@ -183,6 +183,11 @@ export class UnconfirmedPublishes {
     return true
   }
 
+  /** Returns the slots of a past burst, if the ring is empty. */
+  trim(): void {
+    if (this.isEmpty) this.#resize(SLOTS_INITIAL)
+  }
+
   /** The conversion keeps V8 from treating offsets and flags as doubles in the code that they are passed to. */
   #integer(slot: number, field: number): number {
     return (this.#numbers[slot * FIELDS + field] as number) >>> 0 // Within bounds by the mask.
@@ -211,6 +216,9 @@ export class UnconfirmedPublishes {
   }
 
   #resize(length: number): void {
+    if (length > SLOTS_INITIAL) this.#pool.grownRings.add(this)
+    else this.#pool.grownRings.delete(this)
+
     const [slabs, trackers, numbers] = [this.#slabs, this.#trackers, this.#numbers]
     this.#slabs = new Array<ResendSlab | undefined>(length).fill(undefined)
     this.#trackers = new Array<ConfirmParts | undefined>(length).fill(undefined)
@@ -226,6 +234,8 @@ export class UnconfirmedPublishes {
 }
 
 export class SlabPool {
+  /** The rings that have more than their initial slots. */
+  readonly grownRings = new Set<UnconfirmedPublishes>()
   readonly #buffers: BufferPool
   /** The latest is reused first, so a busy queue usually gets its own slab back. */
   readonly #spares: ResendSlab[] = []
@@ -266,6 +276,11 @@ export class SlabPool {
     }
     this.#spares.push(slab)
     this.#spareBytes += slab.buffer.length
+  }
+
+  /** Called periodically, and not whenever a ring becomes empty, because a busy queue would allocate it each time. */
+  trimRings(): void {
+    for (const ring of this.grownRings) ring.trim()
   }
 
   /** A spare that is too small is dropped, so that the spares follow the size of the messages. */

@@ -1,0 +1,61 @@
+/** The memory that a node holds for the queues that other nodes lead is charged to their vhost. */
+import { plainToTable } from '@warren/codec'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
+import { consumeOf, queueDeclare } from '../../../amqp/test-support/test-client.ts'
+import { OPEN_QUEUE_BYTES } from './local/local-queues.ts'
+import { OPEN_REPLICA_BYTES } from './mirror/replica-table.ts'
+
+const IDLE_MS = 2_000
+
+/** Node `a` leads the quorum queue `q`, which is dormant. The client is on `b`. */
+async function start() {
+  const cluster = await BrokerCluster.open(['a', 'b', 'c'], { dormantAfterMs: IDLE_MS })
+  const [declarer, client] = [await cluster.open('a'), await cluster.open('b')]
+  for (const each of [declarer, client]) await each.channel(1)
+  await declarer.call(1, queueDeclare('q', { durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }) }))
+  await cluster.pass(IDLE_MS)
+
+  const charges = (use, nodes = ['a', 'b', 'c']) =>
+    nodes.map((node) => cluster.node(node).broker.memory.vhost('/').bytes[use])
+  const deleteQueue = async () => {
+    await client.call(1, { kind: 'queue.delete', queue: 'q', ifUnused: false, ifEmpty: false, noWait: false })
+    await cluster.pass(6_000)
+  }
+  return { cluster, client, charges, deleteQueue }
+}
+
+test('a replica counts as an open queue until it falls asleep', async () => {
+  const { cluster, client, charges } = await start()
+  client.publish(1, 'q', 'm')
+  await cluster.quiet()
+  expect(charges('queue')).toEqual([OPEN_QUEUE_BYTES, OPEN_REPLICA_BYTES, OPEN_REPLICA_BYTES])
+
+  await cluster.pass(2 * IDLE_MS)
+  expect(charges('queue')).toEqual([0, 0, 0])
+})
+
+test('a replica opens beyond the share, and its charge ends with its promotion or deletion', async () => {
+  const { cluster, client, charges, deleteQueue } = await start()
+  for (const node of ['b', 'c']) cluster.node(node).broker.memory.setLimit('queue', 0)
+  await client.call(1, consumeOf('q', 'worker'))
+  await cluster.pass(IDLE_MS)
+  cluster.halt('a')
+  await cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: cluster.node('a').incarnation })
+  await cluster.quiet()
+  expect(charges('queue', ['b', 'c'])).toEqual([OPEN_QUEUE_BYTES, OPEN_REPLICA_BYTES])
+
+  await deleteQueue()
+  expect(charges('queue', ['b', 'c'])).toEqual([0, 0])
+  expect(charges('definition', ['b', 'c']), 'the handle and the resend buffer').toEqual([0, 0])
+})
+
+test('the handle and the resend buffer of a remote queue count as definitions until it is deleted', async () => {
+  const { cluster, client, charges, deleteQueue } = await start()
+  client.publish(1, 'q', 'm')
+  await cluster.pass(2 * IDLE_MS)
+  expect(charges('definition')).toEqual([0, 1_500, 0])
+
+  await deleteQueue()
+  expect(charges('definition')).toEqual([0, 0, 0])
+})
