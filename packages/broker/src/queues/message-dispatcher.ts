@@ -13,7 +13,7 @@ import type { LocalHandle } from './local/local-handle.ts'
 import { AdmittedTargets, type LocalPublisher } from './local/local-publisher.ts'
 import type { PeerClient } from './peers/client/peer-client.ts'
 import type { RemoteQueue } from './remote-queue.ts'
-import type { ResendBuffer } from './resend/resend-buffer.ts'
+import { ResendBuffer } from './resend/resend-buffer.ts'
 
 /** Every implementation of `QueueOperations`, distinguished by `kind`. */
 export type QueueHandle = LocalHandle | RemoteQueue | Stream
@@ -108,7 +108,7 @@ export class MessageDispatcher {
       }
     }
     this.#spareTargets = local
-    const { isRefused, reachedLimit, memoryGate } = local
+    const { isRefused, reachedLimit, memoryGate, wakeGate } = local
     const publisher = this.#publisher
     const parts = publisher.publishTo(local, message)
     if (local.admittedCount < targetCount) {
@@ -121,7 +121,7 @@ export class MessageDispatcher {
       if (localCount > 0) parts.reportTo(tracker, seqNo)
       if (isRefused) tracker.partFailed(seqNo, reachedLimit)
     }
-    let gate = localCount > 0 ? publisher.shutGate : undefined
+    let gate = wakeGate ?? (localCount > 0 ? publisher.shutGate : undefined)
     for (let i = 0; i < clientCount; i += 1) {
       const client = this.#clients[i] as PeerClient // i < linkCount.
       client.publish(message, tracker, seqNo)
@@ -131,7 +131,11 @@ export class MessageDispatcher {
       const resendBuffer = this.#resendBuffers[i] as ResendBuffer | Stream // i < resendCount.
       resendBuffer.publish(message, tracker, seqNo)
       const { shutGate } = resendBuffer
-      if (gate === undefined || shutGate?.cause === 'overload') gate = shutGate
+      if (shutGate === undefined) continue
+
+      const isOnlyCause = gate === undefined && resendCount === 1
+      if (isOnlyCause && resendBuffer instanceof ResendBuffer) gate = resendBuffer.gateUntilAnswer() ?? shutGate
+      else if (gate === undefined || shutGate.cause === 'overload') gate = shutGate
     }
     return memoryGate ?? gate
   }

@@ -221,7 +221,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       dormancy: () => this.#dormant,
       mayBeClaimed: (record: QueueRecord) => this.claims.concernsPeers(record),
       retired: (record: QueueRecord) => {
-        this.#links.queueClosed(record.uid)
+        this.#links.queueFellAsleep(record.uid)
         this.#resendBuffers.update(record)
       },
       suspend: (mirrors: MirrorLeader) => this.#mirrors.suspend(mirrors),

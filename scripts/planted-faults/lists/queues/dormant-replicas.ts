@@ -55,12 +55,19 @@ export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
       'VISIT-3',
     ],
     'a-returning-node-wakes-all-queues': ['if (2 * this.#wokenCount >= this.wokenMax) return', '', 'VISIT-4'],
-    'a-broadcast-does-not-wait': ['this.#options.gate.shut()', '{}', 'VISIT-4'],
+    'a-broadcast-does-not-wait': ['woken.gate.shut()', '{}', 'VISIT-4'],
     'a-broadcast-leaves-all-queues-open': ['this.#keptCount += 1', '{}', 'VISIT-5'],
   }),
   ...faultsIn(AREA, `${QUEUES}/resend/wake-windows.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
     'a-forwarded-broadcast-does-not-wait': ['this.gate.shut()', '{}', 'WINDOW-1'],
     'a-full-window-blocks-for-ever': ['window.fullTicks += 1', '{}', 'WINDOW-3'],
+  }),
+  ...faultsIn(AREA, `${QUEUES}/resend/resend-buffer.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
+    'an-open-queue-counts-in-the-window': ['this.#isKnownOpen = true', '', 'WINDOW-4'],
+    'a-publisher-waits-although-its-queue-has-answered': ['    answerGate?.open()\n', '', 'WINDOW-5'],
+  }),
+  ...faultsIn(AREA, `${QUEUES}/resend/resend-buffers.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
+    'a-second-broadcast-does-not-wait': ['resendBuffer.fellAsleep()', '{}', 'WINDOW-4'],
   }),
   ...faultsIn(AREA, `${QUEUES}/local/local-handle.ts`, SCRIPTED, {
     'a-former-leader-discards-publishes': ["this.isDemoted ? 'refused' : ", '', 'VISIT-6'],

@@ -118,6 +118,8 @@ export class LocalHandle implements QueueOperations {
 
     const queue = answer === 'mustWake' ? this.#wakeForPublish(targets, message, isConfirmed) : undefined
     if (queue !== undefined) {
+      const wakeGate = queue.visit?.woken?.gate
+      if (wakeGate?.isShut === true) targets.wakeGate = wakeGate // VISIT-4
       targets.add(queue, queue.admit(message, isConfirmed))
       return
     }

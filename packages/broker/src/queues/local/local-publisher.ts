@@ -50,6 +50,8 @@ export class AdmittedTargets {
   readonly canBlock: boolean
   /** Defined if a queue has woken beyond the share of the open queues. */
   memoryGate: FlowGate | undefined = undefined
+  /** VISIT-4. Defined if a queue has woken while many of its vhost wait for their mirrors. */
+  wakeGate: FlowGate | undefined = undefined
   #hasId: boolean | undefined = undefined
 
   constructor({ canBlock = false } = {}) {
@@ -63,6 +65,7 @@ export class AdmittedTargets {
     this.isRefused = false
     this.reachedLimit = undefined
     this.memoryGate = undefined
+    this.wakeGate = undefined
     this.#hasId = undefined
     if (this.dormant.length > 0) this.dormant.length = 0
     return this
@@ -141,8 +144,6 @@ export class LocalPublisher {
   readonly #logGate = new FlowGate()
   /** By node. Shut while the lane to an in-sync mirror on that node is congested. */
   readonly #mirrorGates = new Map<NodeId, FlowGate>()
-  /** Shut while many woken queues wait for their mirrors (VISIT-4). */
-  readonly wakeGate = new FlowGate()
   readonly #messageLog: MessageLog
   readonly #turn: Turn
   readonly #unsyncedBytesMax: number
@@ -238,7 +239,6 @@ export class LocalPublisher {
       const full = mirrors.append(queue.lastIndex, recordBuffer, recordOffset, recordEnd, producer, sequence)
       this.scheduler.charge(WORK.replication + copyUnits(recordBytes))
       if (full !== undefined) this.#shut(full)
-      else if (this.wakeGate.isShut && queue.visit?.isWoken === true) this.#fullMirror = this.wakeGate
     }
     if (durableCount === 0) return parts
     parts.logSequence = logSequence
@@ -359,7 +359,6 @@ export class LocalPublisher {
 
   forget(waiter: GateWaiter): void {
     this.#logGate.forget(waiter)
-    this.wakeGate.forget(waiter)
     for (const gate of this.#mirrorGates.values()) gate.forget(waiter)
   }
 

@@ -38,6 +38,7 @@ import {
   type QueueMachine,
 } from '@warren/queue'
 import type { RecoveredQueue } from '@warren/storage'
+import type { FlowGate } from '../../flow-gate.ts'
 import type { Lease } from '../../memory/lease.ts'
 import type {
   BrowsedPage,
@@ -101,8 +102,11 @@ export interface QueueOrigin {
 /** The time from the opening of a replicated queue until its mirrors have caught up (`ReplicaVisits`). */
 export interface Visit {
   readonly untilMs: number
-  /** False if the queue was declared, promoted or recovered instead. Such a visit delays nobody. */
-  readonly isWoken: boolean
+  /**
+   * The number of the vhost's woken queues that are being visited, and the gate that is shut while they are many.
+   * Undefined if the queue was declared, promoted or recovered instead. Such a visit delays nobody.
+   */
+  readonly woken: { count: number; readonly gate: FlowGate } | undefined
 }
 
 export type AdmittedMessage = Admitted<LocalQueue>

@@ -122,8 +122,8 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   opened(): void {
-    const { served, publisher, changed, log, metadata } = this.#options
-    const namesLimits = (): boolean => metadata.metadata.featureFlags.has(WARREN_0_4.name)
+    const { served, publisher, changed, log } = this.#options
+    const namesLimits = (): boolean => this.#hasFeatureFlag
     this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
     this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark })
     log.info('peer session for queues opened', { peer: this.lane.peer })
@@ -185,12 +185,21 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#produced?.queueClosed(uid)
   }
 
+  queueFellAsleep(uid: QueueUid): void {
+    if (this.#hasFeatureFlag) this.#produced?.queueFellAsleep(uid)
+    this.queueClosed(uid)
+  }
+
   flush(): void {
     if (!this.lane.isOpen) return
     this.client.flush()
     this.#server?.flush()
     this.#produced?.flush()
     this.lane.flush()
+  }
+
+  get #hasFeatureFlag(): boolean {
+    return this.#options.metadata.metadata.featureFlags.has(WARREN_0_4.name)
   }
 
   #takeStreamRecord(buffer: Buffer, start: number, end: number, isOwned: boolean): boolean {

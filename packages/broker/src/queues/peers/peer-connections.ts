@@ -44,6 +44,10 @@ export class PeerConnections implements DataLaneListener {
     return this.#peers.values()
   }
 
+  queueFellAsleep(uid: QueueUid): void {
+    for (const connection of this.#peers.values()) connection.queueFellAsleep(uid)
+  }
+
   onBatch(peer: NodeId, batch: Buffer): void {
     this.get(peer).lane.batch(batch)
     this.#options.turn.handled(batch.length)

@@ -29,7 +29,7 @@
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
 import { MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
 import type { ConfirmParts } from '../../confirm-parts.ts'
-import { FlowGate } from '../../flow-gate.ts'
+import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import type { Lease } from '../../memory/lease.ts'
 import type { LocalQueue } from '../local/local-queue.ts'
 import { admitProducer } from '../local/views/cluster-views.ts'
@@ -59,7 +59,7 @@ export function isResent({ mirrors, name }: QueueRecord): boolean {
   return mirrors.length > 0 || name.startsWith(MQTT_NODE_PREFIX)
 }
 
-export class ResendBuffer {
+export class ResendBuffer implements GateWaiter {
   readonly uid: QueueUid
   readonly gate = new FlowGate()
   readonly #resendBuffers: ResendBuffers
@@ -81,6 +81,10 @@ export class ResendBuffer {
   #isSuspended = true
   /** WINDOW-1. Defined while the queue counts in it. */
   #window: WakeWindow | undefined = undefined
+  /** WINDOW-4 */
+  #isKnownOpen = false
+  /** WINDOW-5. Defined from the first wait at the full window until the queue answers. */
+  #answerGate: FlowGate | undefined = undefined
 
   constructor(record: QueueRecord, resendBuffers: ResendBuffers) {
     this.uid = record.uid
@@ -126,6 +130,22 @@ export class ResendBuffer {
     this.#isSuspended = true
   }
 
+  /** WINDOW-5. While the queue counts in a full window, a gate that opens with that window or with the queue's answer. */
+  gateUntilAnswer(): FlowGate | undefined {
+    const windowGate = this.#window?.gate
+    if (windowGate?.isShut !== true) return undefined
+
+    this.#answerGate ??= new FlowGate()
+    this.#answerGate.shut()
+    windowGate.wait(this)
+    return this.#answerGate
+  }
+
+  /** The window has capacity again. */
+  gateOpened(): void {
+    this.#answerGate?.open()
+  }
+
   /** Hot. Buffers and sends one part of a publish. `tracker` is called once for it. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     if (this.#isSuspended) this.retarget() // RESEND-6
@@ -139,7 +159,7 @@ export class ResendBuffer {
     }
 
     // The queue of the clean sessions is never dormant.
-    const mayWakeQueue = this.#unconfirmed.isEmpty && !this.#isOfCleanSessions
+    const mayWakeQueue = !this.#isKnownOpen && this.#unconfirmed.isEmpty && !this.#isOfCleanSessions
     if (mayWakeQueue) this.#window ??= this.#resendBuffers.windows.enter(this.#record)
 
     const flags = tracker === undefined ? 0 : PRODUCE_CONFIRMED
@@ -237,6 +257,7 @@ export class ResendBuffer {
     if (this.#target?.kind === 'local') this.#target.intake.close()
     this.#target = staysDormant ? { kind: 'dormant', epoch: this.#record.epoch } : this.#findTarget(leader)
     this.#cursor = this.#unconfirmed.oldest
+    this.#isKnownOpen = false
     if (this.#target !== undefined) {
       this.#stopWaiting()
       this.pump()
@@ -265,7 +286,13 @@ export class ResendBuffer {
   /** Applies a leader's answer to `count` sequences. */
   settle(epoch: number, first: number, count: number, isFailed: boolean): void {
     if (this.#target?.epoch !== epoch) return // RESEND-3
+    this.#isKnownOpen = true
     this.#settle(first, first + count, isFailed)
+  }
+
+  /** WINDOW-4. The leader reports that the queue has fallen asleep. */
+  fellAsleep(): void {
+    this.#isKnownOpen = false
   }
 
   /**
@@ -380,7 +407,10 @@ export class ResendBuffer {
   #settle(from: number, to: number, isFailed: boolean): void {
     const unconfirmed = this.#unconfirmed
     const window = this.#window
+    const answerGate = this.#answerGate
     this.#window = undefined // A tracker may publish to the queue again.
+    this.#answerGate = undefined
+    if (answerGate !== undefined) window?.gate.forget(this)
 
     for (let sequence = Math.max(from, unconfirmed.oldest); sequence < Math.min(to, unconfirmed.next); sequence += 1) {
       if (!unconfirmed.take(sequence)) continue
@@ -390,6 +420,7 @@ export class ResendBuffer {
       else takenTracker?.partDone(takenSeqNo)
     }
     window?.leave()
+    answerGate?.open()
     this.considerGate()
   }
 

@@ -1,8 +1,8 @@
 /** A broadcast through a node that leads none of its dormant replicated queues. */
 import { plainToTable } from '@warren/codec'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
-import { bindOf, queueDeclare } from '../../../../amqp/test-support/test-client.ts'
+import { bindOf, consumeOf, queueDeclare } from '../../../../amqp/test-support/test-client.ts'
 import { WakeWindows } from './wake-windows.ts'
 
 const COUNT = 40
@@ -46,6 +46,93 @@ test('a slow leader is sent the publishes for a limited number of queues (WINDOW
   await cluster.pass(500)
   expect(await publisher.kinds()).toEqual(['basic.ack'])
   expect(receivedOn('a')).toBe(COUNT)
+})
+
+test('a queue counts again once it has fallen asleep (WINDOW-4)', async () => {
+  const { cluster, publisher, broadcast } = await start()
+  const { dormant } = cluster.node('a').directory
+  await broadcast()
+  await cluster.pass(65_000)
+  expect(await publisher.kinds()).toEqual(['basic.ack'])
+  expect(dormant.size).toBe(COUNT)
+
+  cluster.network.port('a').hold('b')
+  await broadcast()
+  expect(COUNT - dormant.size).toBeLessThan(WINDOW + PIECE)
+})
+
+describe('while a broadcast waits for queues whose mirror does not respond', () => {
+  /** Node `a` leads all queues. The healthy ones have their only mirror on `b`, and the stuck ones have one on `c`. */
+  async function startStuck(node: string) {
+    const { cluster } = await start()
+    await cluster.commit({ kind: 'addVhost', name: 'shop', description: '', tags: [] })
+    const permissions = { user: 'guest', vhost: 'shop', configure: '.*', write: '.*', read: '.*' }
+    await cluster.commit({ kind: 'setPermissions', ...permissions })
+    const connect = async (on: string, vhost: string) => {
+      const client = await cluster.open(on, { vhost })
+      await client.channel(1)
+      await client.call(1, { kind: 'confirm.select', noWait: false })
+      return client
+    }
+
+    const definition = JSON.stringify({ 'ha-mode': 'nodes', 'ha-params': ['a', 'b'].map(nameOf(cluster)) })
+    for (const vhost of ['/', 'shop']) {
+      const policy = { vhost, name: 'ha', pattern: '^healthy', applyTo: 'queues', priority: 0, definition }
+      await cluster.commit({ kind: 'setPolicy', ...policy })
+      const owner = await connect('a', vhost)
+      for (const name of ['healthy-dormant', 'healthy-open', 'healthy-used'])
+        await owner.call(1, queueDeclare(name, { durable: true }))
+      for (const name of ['healthy-open', 'healthy-used']) await owner.call(1, consumeOf(name, name))
+    }
+    const [broadcaster, sameVhost, otherVhost] = [
+      await connect(node, '/'),
+      await connect(node, '/'),
+      await connect(node, 'shop'),
+    ]
+    sameVhost.publish(1, 'healthy-used', 'm')
+    await cluster.pass(1_000)
+    await sameVhost.all()
+
+    cluster.node('a').directory.dormant.visits.wokenMax = WINDOW
+    cluster.node('a').turn.scheduler.sliceUnits = 256
+    cluster.network.port('c').hold('a')
+    broadcaster.publish(1, '', 'hello', { exchange: 'amq.fanout' })
+    await cluster.pass(200)
+    expect(broadcaster.transport.isPaused).toBe(true)
+
+    /** Publishes, and returns whether the connection is paused before the leader's answer has arrived, and after it. */
+    const pausesOf = async (client, queue: string) => {
+      cluster.network.port('a').hold('b')
+      client.publish(1, queue, 'm')
+      await cluster.quiet()
+      const beforeAnswer = client.transport.isPaused
+      cluster.network.port('a').release('b')
+      await cluster.pass(50)
+      expect(await client.kinds()).toEqual(['basic.ack'])
+      return { beforeAnswer, afterAnswer: client.transport.isPaused }
+    }
+    return { sameVhost, otherVhost, pausesOf }
+  }
+  const nameOf = (cluster) => (node) => cluster.node('a').metadata.metadata.member(node).name
+  const NEVER = { beforeAnswer: false, afterAnswer: false }
+
+  test.each(['a', 'b'])('another vhost is not delayed on node %s (VISIT-4, WINDOW-2)', async (node) => {
+    const { otherVhost, pausesOf } = await startStuck(node)
+    expect(await pausesOf(otherVhost, 'healthy-open')).toEqual(NEVER)
+    expect(await pausesOf(otherVhost, 'healthy-dormant')).toEqual(NEVER)
+  })
+
+  test.each(['a', 'b'])('an open queue of the same vhost is not delayed on node %s (WINDOW-4)', async (node) => {
+    const { sameVhost, pausesOf } = await startStuck(node)
+    expect(await pausesOf(sameVhost, 'healthy-used')).toEqual(NEVER)
+  })
+
+  test('a first publish through another node waits only for its own queue (WINDOW-5)', async () => {
+    const { sameVhost, pausesOf } = await startStuck('b')
+    expect(await pausesOf(sameVhost, 'healthy-dormant')).toEqual({ beforeAnswer: true, afterAnswer: false })
+    expect(await pausesOf(sameVhost, 'healthy-open')).toEqual({ beforeAnswer: true, afterAnswer: false })
+    expect(await pausesOf(sameVhost, 'healthy-open')).toEqual(NEVER)
+  })
 })
 
 test('a failover during a broadcast wakes a limited number of queues, and the broadcast is confirmed', async () => {

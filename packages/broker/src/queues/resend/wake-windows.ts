@@ -1,12 +1,15 @@
 /**
- * Limits how many remote queues this node's publishes may be waking at a time (VISIT-4). A leader stops its peers while
- * many woken queues wait for their mirrors, but it must still accept the publishes that are in transit, and a new leader
- * gets all that were buffered during the failover. Each of them may open a queue and its replicas.
+ * Limits how many remote queues this node's publishes may be waking at a time (VISIT-4). A leader must accept every
+ * publish that is in transit, and a new leader gets all that were buffered during the failover. Each of them may open a
+ * queue and its replicas.
  *
  * WINDOW-1 A queue counts from a publish to its empty `ResendBuffer` until the first answer. Publishers to the counted
  * queues wait while the window is full.
  * WINDOW-2 Each vhost has its own window for each leader, so that it waits for no other vhost and no other node.
  * WINDOW-3 A window that stays full is replaced, because some queues may not answer for a long time.
+ * WINDOW-4 A queue that is known to be open does not count: it has answered, and its leader has not reported since then
+ * that it is dormant.
+ * WINDOW-5 If a publish has a `ResendBuffer` for only one target, its publisher continues once that queue answers.
  */
 import type { NodeId, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'

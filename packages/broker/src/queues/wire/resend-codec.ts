@@ -9,6 +9,7 @@
  *              bit 3 the sender has delivered the message, bit 4 too late to be enqueued (hand-on.ts, FORWARD-3).
  * From the leader:
  *   produced   u64 uid | u32 epoch | u8 failed | u32 count | count x (u64 first, u32 length) of sequences
+ *              A count of 0 reports that the queue has fallen asleep, which needs `warren_0.4.0`.
  */
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import type { QueueUid } from '@warren/kernel'
@@ -72,6 +73,22 @@ export function writeProduced(
     writer.end()
   }
   ranges.clear()
+}
+
+/** Writes a produced record without sequences. */
+export function writeDormancy(header: { readonly uid: QueueUid; readonly epoch: number }, writer: BatchWriter): void {
+  writer.begin(KIND_PRODUCED, PRODUCED_HEADER_BYTES + RANGES_HEADER_BYTES)
+  const { buffer, offset } = writer
+  writeU64(buffer, offset, header.uid)
+  writeU32(buffer, offset + 8, header.epoch)
+  buffer[offset + 12] = 0
+  writeU32(buffer, offset + PRODUCED_HEADER_BYTES, 0)
+  writer.end()
+}
+
+/** Whether `writeDormancy` has written the record. `start` is as in `readProduced`. */
+export function reportsDormancy(buffer: Buffer, start: number): boolean {
+  return readU32(buffer, start + 1) === 0
 }
 
 /** Calls `settle` for each range of a produced record. `start` is the offset after the uid and the epoch. */

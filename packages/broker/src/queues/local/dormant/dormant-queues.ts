@@ -83,7 +83,6 @@ export class DormantQueues {
       timers: local.timers,
       turn: local.turn,
       dormantAfterMs: options.dormantAfterMs,
-      gate: local.publisher.wakeGate,
       canReach: options.canReach,
       stateOf: (node) => {
         const member = options.metadata.metadata.member(node)

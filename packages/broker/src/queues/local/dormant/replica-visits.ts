@@ -9,15 +9,16 @@
  * mirror starts a replication session, and no acknowledgement from before counts.
  * VISIT-3 A dormant queue wakes for a mirror that runs and can be reached, if that mirror is out of sync, has asked for
  * a session, or has not been compared with this node's messages since a restart or a metadata snapshot.
- * VISIT-4 Those visits begin in slices, and only while few woken queues wait for their mirrors. When many do, the
- * publishers to those queues wait too. `WakeWindows` limits the publishes that other nodes have under way.
+ * VISIT-4 Those visits begin in slices, and only while few woken queues wait for their mirrors. When many of one vhost
+ * do, a publisher on this node that wakes a further queue of that vhost waits too. Another node is never stopped for
+ * this, because it publishes for all vhosts: its `WakeWindows` limit the publishes that it has under way.
  * VISIT-5 Only a limited number of queues stays open after a visit merely because of recent use.
  * VISIT-6 A change of leader turns a dormant replica into a dormant queue and the reverse, without opening either.
  */
 
-import { type Clock, type NodeId, present, type QueueUid, type Timers } from '@warren/kernel'
+import { type Clock, type NodeId, present, type QueueUid, type Timers, type VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { FlowGate } from '../../../flow-gate.ts'
+import { FlowGate } from '../../../flow-gate.ts'
 import type { Turn } from '../../../turn.ts'
 import type { Visit } from '../local-queue.ts'
 
@@ -29,6 +30,7 @@ const VISIT_MS_MAX = 5_000
 /** The part of an open queue that a visit concerns. */
 interface VisitedQueue {
   visit: Visit | undefined
+  readonly record: Pick<QueueRecord, 'vhost'>
   readonly pins: number
   readonly machine: { readonly consumerCount: number; readonly readyCount: number }
   readonly mirrors: { readonly isAtRest: boolean; readonly hasDrainingMirror: boolean } | undefined
@@ -39,8 +41,6 @@ export interface VisitOptions {
   readonly timers: Timers
   readonly turn: Turn
   readonly dormantAfterMs: number
-  /** Shut while the publishers to woken queues must wait. */
-  readonly gate: FlowGate
   readonly stateOf: (node: NodeId) => 'removed' | 'down' | 'running'
   /** Whether the lane to the node is open, and not congested. */
   readonly canReach: (node: NodeId) => boolean
@@ -55,12 +55,19 @@ interface DueQueues {
   readonly order: Iterator<QueueUid, undefined>
 }
 
+/** The woken queues of one vhost that are being visited. */
+interface WokenQueues {
+  count: number
+  readonly gate: FlowGate
+}
+
 export class ReplicaVisits {
-  /** Publishers wait while this many woken queues are being visited. Tests lower it. */
+  /** A vhost's publishers wait while this many of its woken queues are being visited. Tests lower it. */
   wokenMax = WOKEN_MAX
   readonly #options: VisitOptions
   /** The dormant queues that have to wake, by the mirror that needs them (VISIT-3). */
   readonly #due = new Map<NodeId, DueQueues>()
+  readonly #wokenByVhost = new Map<VhostName, WokenQueues>()
   #wokenCount = 0
   /** The queues that have stayed open after their visits, since `#keptSinceMs` (VISIT-5). */
   #keptCount = 0
@@ -97,9 +104,19 @@ export class ReplicaVisits {
 
   /** A replicated queue has been opened. */
   begin(queue: VisitedQueue, isWoken: boolean): void {
-    queue.visit = { untilMs: this.#options.clock.nowMs() + VISIT_MS_MAX, isWoken }
-    if (isWoken) this.#wokenCount += 1
-    if (this.#wokenCount >= this.wokenMax) this.#options.gate.shut() // VISIT-4
+    const woken = isWoken ? this.#wokenOf(queue.record.vhost) : undefined
+    queue.visit = { untilMs: this.#options.clock.nowMs() + VISIT_MS_MAX, woken }
+    if (woken === undefined) return
+
+    this.#wokenCount += 1
+    woken.count += 1
+    if (woken.count >= this.wokenMax) woken.gate.shut() // VISIT-4
+  }
+
+  #wokenOf(vhost: VhostName): WokenQueues {
+    const woken = this.#wokenByVhost.get(vhost) ?? { count: 0, gate: new FlowGate() }
+    this.#wokenByVhost.set(vhost, woken)
+    return woken
   }
 
   /** True while the queue's visit continues, because the queue may fall asleep as soon as its mirrors have answered. */
@@ -118,11 +135,13 @@ export class ReplicaVisits {
 
   /** Ends the queue's visit, if it has one. */
   end(queue: VisitedQueue): void {
-    const wasWoken = queue.visit?.isWoken === true
+    const woken = queue.visit?.woken
     queue.visit = undefined
-    if (!wasWoken) return
+    if (woken === undefined) return
+
     this.#wokenCount -= 1
-    if (this.#options.gate.isShut || this.#due.size > 0) this.#continueSoon()
+    woken.count -= 1
+    if (woken.gate.isShut || this.#due.size > 0) this.#continueSoon()
   }
 
   /** Called periodically, because a lane may have opened. */
@@ -133,6 +152,7 @@ export class ReplicaVisits {
       this.#keptCount = 0
     }
 
+    for (const [vhost, { count, gate }] of this.#wokenByVhost) if (count === 0 && !gate.isShut) this.#wokenByVhost.delete(vhost)
     for (const node of this.#due.keys()) if (stateOf(node) === 'removed') this.#due.delete(node)
     if (this.#due.size > 0) this.#continueSoon()
   }
@@ -148,7 +168,7 @@ export class ReplicaVisits {
     this.#options.timers.soon(() => {
       this.#isScheduled = false
       if (this.#isStopped) return
-      if (this.#wokenCount < this.wokenMax) this.#options.gate.open()
+      for (const { count, gate } of this.#wokenByVhost.values()) if (count < this.wokenMax) gate.open()
       this.#wakeSlice()
     })
   }

@@ -14,7 +14,7 @@ import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
 import { admitProducer } from '../../local/views/cluster-views.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
-import { PRODUCE_HAD, PRODUCE_HEADER_BYTES, PRODUCE_ORIGIN_BYTES, writeProduced } from '../../wire/resend-codec.ts'
+import { PRODUCE_HAD, PRODUCE_HEADER_BYTES, PRODUCE_ORIGIN_BYTES, writeDormancy, writeProduced } from '../../wire/resend-codec.ts'
 import { ProducerIntake } from './producer-intake.ts'
 
 /** The queues that this node leads, and the nodes that publish to them. */
@@ -87,6 +87,16 @@ export class ProducedQueues {
       writeProduced(answers.done, answers, false, writer)
       writeProduced(answers.failed, answers, true, writer)
     }
+  }
+
+  /** WINDOW-4. Reports the dormancy after the queue's last answers, if the peer has published to the open queue. */
+  queueFellAsleep(uid: QueueUid): void {
+    const produced = this.#queues.get(uid)
+    if (produced === undefined) return
+
+    this.flush()
+    writeDormancy({ uid, epoch: produced.epoch }, this.#options.lane.writer)
+    this.#options.mark()
   }
 
   /** The queue was deleted or has a new leader. */
