@@ -46,7 +46,7 @@ function open(declared: object = {}) {
   const log = { warn: vi.fn() }
   const turn = { sliceMessages: 65_536 }
   let local: ReturnType<typeof scriptedQueue> | undefined
-  let record = { uid: 7, name: 'q', leader: 'b', epoch: 3, state: 'running', mirrors: ['c'], ...declared }
+  let record = { uid: 7, vhost: '/', name: 'q', leader: 'b', epoch: 3, state: 'running', mirrors: ['c'], ...declared }
   const all = new ResendBuffers({
     nodeId: 'a',
     incarnation: 1,
@@ -88,10 +88,10 @@ function open(declared: object = {}) {
   }
   /** Whether the buffer counts exactly 0 bytes towards the shared limit. Finding that out fills the buffers. */
   function isEmpty(): boolean {
-    all.reserve(32 * MIB)
-    const isAtMostEmpty = !all.isFull
-    all.reserve(1)
-    return isAtMostEmpty && all.isFull
+    all.reserve(all.partOf('/'), 32 * MIB)
+    const isAtMostEmpty = !all.isFullFor(all.partOf('/'))
+    all.reserve(all.partOf('/'), 1)
+    return isAtMostEmpty && all.isFullFor(all.partOf('/'))
   }
   const records = (node = 'b') => peers[node].lane.sent().map(fieldsOf)
   const sent = (node = 'b') => records(node).map(({ content }) => content)
@@ -325,16 +325,31 @@ describe('when this node becomes the leader (RESEND-4)', () => {
 describe('the shared limit', () => {
   test('makes publishers wait until the buffers are half empty', () => {
     const { buffer, all, publish, sent } = open()
-    all.reserve(32 * MIB)
+    all.reserve(all.partOf('/'), 32 * MIB)
     publish(1)
     buffer.settle(3, 1, 1, false)
     expect([sent(), buffer.gate.isShut]).toEqual([['m1'], true])
-    all.release(16 * MIB)
+    all.release(all.partOf('/'), 16 * MIB)
+    expect(buffer.gate.isShut).toBe(false)
+  })
+
+  test('that another vhost has used up makes publishers wait only above their own reserve (RESEND-7)', () => {
+    const { buffer, all, publish } = open()
+    all.reserve(all.partOf('stuck'), 40 * MIB)
+    publish(1)
+    expect(buffer.shutGate).toBeUndefined()
+
+    all.reserve(all.partOf('/'), MIB) // Another queue of the vhost has this much in transit.
+    publish(2)
+    buffer.settle(3, 1, 2, false)
+    expect(buffer.gate.isShut).toBe(true)
+
+    all.release(all.partOf('/'), MIB)
     expect(buffer.gate.isShut).toBe(false)
   })
 
   test.each([
-    ['the buffers are over the limit', ({ all }) => all.reserve(128 * MIB + 1)],
+    ['the buffers are over the limit', ({ all }) => all.reserve(all.partOf('/'), 128 * MIB + 1)],
     ['the queue is down', ({ update }) => update({ state: 'down' })],
   ])('publishes and forwarded messages fail if %s', (_, change) => {
     const opened = open()
@@ -399,7 +414,7 @@ describe.each([
     (isOpen) => {
       const { buffer, all, time, publish, setLane, take } = open(declared)
       setLane(isOpen)
-      all.reserve(32 * MIB)
+      all.reserve(all.partOf('/'), 32 * MIB)
       publish(1)
       end(buffer)
       publish(2)
@@ -414,7 +429,7 @@ describe("the queue of a node's clean MQTT sessions (RESEND-5)", () => {
     setLane(false)
     publish(1)
     expect(buffer.gate.isShut).toBe(false)
-    all.reserve(8 * MIB)
+    all.reserve(all.partOf('/'), 8 * MIB)
     publish(2)
     expect(buffer.gate.isShut).toBe(true)
     setLane(true)

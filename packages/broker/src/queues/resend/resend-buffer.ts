@@ -20,8 +20,10 @@
  * failure must affect neither their other messages nor, through full buffers, other publishers.
  * RESEND-6 A broadcast may leave a million empty buffers, which a broken lane or a failover must not visit. So an idle
  * buffer may be suspended. Its target is then possibly outdated, and is checked before the next publish.
+ * RESEND-7 While all buffers together are full, only the vhosts that hold more than a small reserve wait. So queues that
+ * do not answer block no other vhost.
  *
- * Publishers wait at `gate` while a publish is unsent, or while all resend buffers together are full. They also wait
+ * Publishers wait at `gate` while a publish is unsent, or while the buffers are full for their vhost. They also wait
  * while too many queues may be waking (`WakeWindows`). The buffer is in memory only: if this node crashes, none of its
  * publishes was confirmed.
  */
@@ -37,7 +39,7 @@ import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { ProducerIntake } from '../peers/server/producer-intake.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, writeProduce } from '../wire/resend-codec.ts'
-import type { ResendBuffers } from './resend-buffers.ts'
+import type { ResendBuffers, VhostPart } from './resend-buffers.ts'
 import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 import type { WakeWindow } from './wake-windows.ts'
 
@@ -65,6 +67,7 @@ export class ResendBuffer implements GateWaiter {
   readonly #resendBuffers: ResendBuffers
   readonly #unconfirmed: UnconfirmedPublishes
   readonly #lease: Lease
+  readonly #vhostPart: VhostPart
   #record: QueueRecord
   #target: Target | undefined = undefined
   /** The next sequence to send to the target. */
@@ -92,6 +95,7 @@ export class ResendBuffer implements GateWaiter {
     this.#isOfCleanSessions = record.name.startsWith(MQTT_NODE_PREFIX)
     this.#resendBuffers = resendBuffers
     this.#unconfirmed = new UnconfirmedPublishes(resendBuffers.slabs)
+    this.#vhostPart = resendBuffers.partOf(record.vhost)
     this.#lease = resendBuffers.account.ofVhost(record.vhost).lease('definition')
     this.#lease.resizeAdmitted(EMPTY_BUFFER_BYTES) // The queue was admitted when it was declared.
     this.retarget()
@@ -163,10 +167,13 @@ export class ResendBuffer implements GateWaiter {
     if (mayWakeQueue) this.#window ??= this.#resendBuffers.windows.enter(this.#record)
 
     const flags = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    this.#resendBuffers.reserve(this.#unconfirmed.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs))
+    this.#resendBuffers.reserve(this.#vhostPart, this.#unconfirmed.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs))
     if (this.#target?.kind === 'dormant') this.retarget()
     else this.pump()
-    if (this.#mustWait) this.gate.shut(this.#target === undefined ? 'outage' : 'overload')
+    if (!this.#mustWait) return
+
+    this.gate.shut(this.#target === undefined ? 'outage' : 'overload')
+    this.#awaitCapacity()
   }
 
   /** Runs `action` once all earlier publishes have been sent, or at once if there is no leader to send to. */
@@ -194,7 +201,7 @@ export class ResendBuffer implements GateWaiter {
       return
     }
     const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    this.#resendBuffers.reserve(
+    this.#resendBuffers.reserve(this.#vhostPart, 
       this.#unconfirmed.add(message, flags | confirmed | PRODUCE_HAD, tracker, seqNo, this.#resendBuffers.time.nowMs),
     )
     this.#unconfirmed.setOrigin(origin, epoch)
@@ -222,11 +229,11 @@ export class ResendBuffer implements GateWaiter {
     const sequence = unconfirmed.next
     const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
     const { nowMs } = this.#resendBuffers.time
-    this.#resendBuffers.reserve(unconfirmed.addPagedOut(bytes, flags | confirmed | PRODUCE_HAD, tracker, seqNo, nowMs))
+    this.#resendBuffers.reserve(this.#vhostPart, unconfirmed.addPagedOut(bytes, flags | confirmed | PRODUCE_HAD, tracker, seqNo, nowMs))
     unconfirmed.setOrigin(origin, epoch)
     return (message) => {
       if (message === undefined) this.#settle(sequence, sequence + 1, true)
-      else this.#resendBuffers.reserve(unconfirmed.fill(sequence, message))
+      else this.#resendBuffers.reserve(this.#vhostPart, unconfirmed.fill(sequence, message))
       if (this.#cursor === sequence) this.pump()
     }
   }
@@ -311,10 +318,16 @@ export class ResendBuffer implements GateWaiter {
   considerGate(): void {
     if (this.#waitingActions.length > 0) this.#runWaitingActions()
     if (!this.#mustWait) this.gate.open()
+    else if (this.gate.isShut) this.#awaitCapacity()
+  }
+
+  /** RESEND-7. The answers to other buffers of the vhost may open this buffer's gate. */
+  #awaitCapacity(): void {
+    if (this.#resendBuffers.isFullFor(this.#vhostPart)) this.#vhostPart.waiting.add(this)
   }
 
   get #mustWait(): boolean {
-    if (this.#resendBuffers.isFull) return true
+    if (this.#resendBuffers.isFullFor(this.#vhostPart)) return true
     return this.isUnsent && (this.#target !== undefined || !this.#isOfCleanSessions || this.#resendBuffers.isFilling)
   }
 
@@ -415,7 +428,7 @@ export class ResendBuffer implements GateWaiter {
     for (let sequence = Math.max(from, unconfirmed.oldest); sequence < Math.min(to, unconfirmed.next); sequence += 1) {
       if (!unconfirmed.take(sequence)) continue
       const { takenTracker, takenSeqNo } = unconfirmed
-      this.#resendBuffers.release(unconfirmed.takenBytes)
+      this.#resendBuffers.release(this.#vhostPart, unconfirmed.takenBytes)
       if (isFailed) takenTracker?.partFailed(takenSeqNo)
       else takenTracker?.partDone(takenSeqNo)
     }
@@ -464,6 +477,7 @@ export class ResendBuffer implements GateWaiter {
     this.#hasGivenUp = true
     this.#settleAll(isFailed)
     this.#lease.release()
+    this.#vhostPart.waiting.delete(this)
     this.gate.open() // Even if the other buffers are full, because nothing would open this gate later.
   }
 }

@@ -1,7 +1,7 @@
 /** The resend buffers of this node, one for each remote mirrored queue, and their shared memory limit. */
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
-import type { Log, NodeId, QueueUid, Timers } from '@warren/kernel'
+import type { Log, NodeId, QueueUid, Timers, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Account } from '../../memory/account.ts'
@@ -20,6 +20,15 @@ const BUFFERED_BYTES_MAX = 33_554_432
 const BUFFERED_BYTES_LIMIT = 134_217_728
 /** Checking the target of a buffer takes about as long as loading this many messages. */
 const RETARGET_COST = 16
+/** RESEND-7. Hundreds of vhosts can have this much below the limit. */
+const VHOST_RESERVE_BYTES = 262_144
+
+/** One vhost's part of all buffers. */
+export interface VhostPart {
+  bytes: number
+  /** The buffers whose publishers have had to wait for capacity since the part was last within the reserve. */
+  readonly waiting: Set<ResendBuffer>
+}
 
 interface ResendBuffersOptions {
   readonly nodeId: NodeId
@@ -55,6 +64,8 @@ export class ResendBuffers {
   #busyCount = 0
   /** The buffers that wait for a congested lane. */
   #unsent = new Set<ResendBuffer>()
+  /** By the vhost's account, so that a part ends with its vhost. */
+  readonly #parts = new WeakMap<Account, VhostPart>()
   #bufferedBytes = 0
   #isFull = false
 
@@ -71,16 +82,24 @@ export class ResendBuffers {
     this.metadata = options.metadata
   }
 
-  /** Whether publishers must wait. */
-  get isFull(): boolean {
-    return this.#isFull
-  }
   /** Whether the publishes for the clean sessions of an unreachable node must leave the remaining capacity to others. */
   get isFilling(): boolean {
     return this.#bufferedBytes > BUFFERED_BYTES_MAX / 4
   }
   get isOverLimit(): boolean {
     return this.#bufferedBytes > BUFFERED_BYTES_LIMIT
+  }
+
+  /** Hot. Whether the vhost's publishers must wait (RESEND-7). */
+  isFullFor(part: VhostPart): boolean {
+    return this.#isFull && part.bytes > VHOST_RESERVE_BYTES
+  }
+
+  partOf(vhost: VhostName): VhostPart {
+    const account = this.account.ofVhost(vhost)
+    const part = this.#parts.get(account) ?? { bytes: 0, waiting: new Set() }
+    this.#parts.set(account, part)
+    return part
   }
 
   localHandle(uid: QueueUid): LocalHandle | undefined {
@@ -175,13 +194,21 @@ export class ResendBuffers {
   }
 
   /** Counts bytes that a buffer has stored. */
-  reserve(bytes: number): void {
+  reserve(part: VhostPart, bytes: number): void {
+    part.bytes += bytes
     this.#bufferedBytes += bytes
     if (this.#bufferedBytes > BUFFERED_BYTES_MAX) this.#isFull = true
   }
 
-  release(bytes: number): void {
+  release(part: VhostPart, bytes: number): void {
+    part.bytes -= bytes
     this.#bufferedBytes -= bytes
+    if (part.bytes <= VHOST_RESERVE_BYTES && part.waiting.size > 0) {
+      const waiting = [...part.waiting]
+      part.waiting.clear()
+      for (const resendBuffer of waiting) resendBuffer.considerGate()
+    }
+
     if (!this.#isFull || this.#bufferedBytes > BUFFERED_BYTES_MAX / 2) return
     this.#isFull = false
     for (const resendBuffer of this.#active) resendBuffer.considerGate()
