@@ -1,7 +1,9 @@
 /** Open queues are charged to their vhost, and a broadcast to idle queues never opens more than fit (decision 0066). */
 import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
+import { connect } from '../../../amqp10/test-support/connect.ts'
 import { OPEN_QUEUE_BYTES } from '../../../broker/src/queues/local/local-queues.ts'
+import { StompClient } from '../../../stomp/test-support/stomp-client.ts'
 import { BrokerCluster } from '../../test-support/broker-cluster.ts'
 import { bindOf, consumeOf, exchangeDeclare, queueDeclare } from '../../test-support/test-client.ts'
 
@@ -109,6 +111,25 @@ test('OPENING-3: messages expire although no queue may wake for a client', async
 })
 
 const GROUPED = { 'x-message-group-key': 'k' }
+
+test.each(['a', 'b'])(
+  'OPENING-2: AMQP 1.0 and STOMP on node %s name the limit that refuses a broadcast',
+  async (node) => {
+    const { cluster } = await start({ queues: 20, openMax: 0, table: GROUPED, nodes: ['a', 'b'] })
+    const limit = "the node's memory for open queues (0 bytes) is used up"
+
+    const stomp = await StompClient.open(cluster, {}, { node })
+    stomp.send('SEND', { destination: '/exchange/amq.fanout', receipt: 'r' }, 'm')
+    expect(await stomp.frames()).toMatchObject([{ command: 'ERROR', body: expect.stringContaining(limit) }])
+
+    const client = await connect(cluster, node)
+    const sender = client.sender('/exchanges/amq.fanout')
+    await client.read()
+    client.send(sender, 'm')
+    await client.read()
+    expect(JSON.stringify(client.frames.at(-1))).toContain(limit)
+  },
+)
 
 test('OPENING-5: a publish without confirms from another node is accepted, and its vhost overruns the share', async () => {
   const { cluster, client, directory, names, total } = await start({
