@@ -54,7 +54,7 @@ test('the handle and the resend buffer of a remote queue count as definitions un
   const { cluster, client, charges, deleteQueue } = await start()
   client.publish(1, 'q', 'm')
   await cluster.pass(2 * IDLE_MS)
-  expect(charges('definition')).toEqual([0, 1_500, 0])
+  expect(charges('definition')).toEqual([0, 1_800, 0])
 
   await deleteQueue()
   expect(charges('definition')).toEqual([0, 0, 0])

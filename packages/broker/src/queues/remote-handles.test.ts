@@ -3,11 +3,11 @@
 import { type LogIndex, present, type Result } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
 import { B, C, type RecordChanges, recordWith } from '../../test-support/queue-fakes.ts'
+import { NodeMemory } from '../memory/node-memory.ts'
 import type { ConsumeOptions, QueueError, QueueOperations } from '../queue-operations.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'
 import { type RemoteQueue, RemoteQueues } from './remote-queue.ts'
 import type { ResendBuffers } from './resend/resend-buffers.ts'
-import { NodeMemory } from '../memory/node-memory.ts'
 import * as wire from './wire/peer-codec.ts'
 
 type Done = (result: Result<unknown, QueueError>) => void

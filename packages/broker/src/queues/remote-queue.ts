@@ -217,7 +217,10 @@ export class RemoteQueues {
   readonly #links: PeerConnections
   readonly #resendBuffers: ResendBuffers
   readonly #account: Account
-  readonly #queues = new Map<QueueUid, { readonly facts: RemoteQueueFacts; readonly lease: Lease; handle: RemoteQueue }>()
+  readonly #queues = new Map<
+    QueueUid,
+    { readonly facts: RemoteQueueFacts; readonly lease: Lease; handle: RemoteQueue }
+  >()
 
   constructor(links: PeerConnections, resendBuffers: ResendBuffers, account: Account) {
     this.#account = account

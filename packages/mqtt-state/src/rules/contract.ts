@@ -56,7 +56,11 @@ export type UnsubscribeOutcome = 'removed' | 'notSubscribed' | 'failed'
  * `accepted` and `unroutable` mean the same as a publisher confirm, and `rejected` the same as a nack.
  * `overQuota` is a rejection at a storage or memory limit, and `limit` is the text that names it.
  */
-export type PublishOutcome = 'accepted' | 'unroutable' | 'rejected' | { readonly kind: 'overQuota'; readonly limit: string }
+export type PublishOutcome =
+  | 'accepted'
+  | 'unroutable'
+  | 'rejected'
+  | { readonly kind: 'overQuota'; readonly limit: string }
 
 /** The reason for which the node refuses or ends a connection. */
 export type MqttEnd =

@@ -11,7 +11,7 @@ import type { DormantReplica } from './dormant-replica.ts'
 import { Replica, type ReplicaHost } from './replica.ts'
 
 /** The heap memory of an open replica without messages, beyond that of a dormant one. */
-export const OPEN_REPLICA_BYTES = 3_072
+export const OPEN_REPLICA_BYTES = 5_120
 
 export class ReplicaTable {
   /** How often a replica has fallen asleep, and has woken. */

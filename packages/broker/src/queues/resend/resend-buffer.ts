@@ -45,7 +45,7 @@ import type { WakeWindow } from './wake-windows.ts'
 
 const EXIT_CHECK_MS = 100
 /** The heap memory of an empty buffer. It lasts as long as the queue, so it is charged to the vhost's definitions. */
-const EMPTY_BUFFER_BYTES = 1_000
+const EMPTY_BUFFER_BYTES = 1_300
 
 /**
  * The current destination: a session with the leader, or the queue itself if this node leads it. An empty buffer does
@@ -167,7 +167,10 @@ export class ResendBuffer implements GateWaiter {
     if (mayWakeQueue) this.#window ??= this.#resendBuffers.windows.enter(this.#record)
 
     const flags = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    this.#resendBuffers.reserve(this.#vhostPart, this.#unconfirmed.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs))
+    this.#resendBuffers.reserve(
+      this.#vhostPart,
+      this.#unconfirmed.add(message, flags, tracker, seqNo, this.#resendBuffers.time.nowMs),
+    )
     if (this.#target?.kind === 'dormant') this.retarget()
     else this.pump()
     if (!this.#mustWait) return
@@ -201,7 +204,8 @@ export class ResendBuffer implements GateWaiter {
       return
     }
     const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    this.#resendBuffers.reserve(this.#vhostPart, 
+    this.#resendBuffers.reserve(
+      this.#vhostPart,
       this.#unconfirmed.add(message, flags | confirmed | PRODUCE_HAD, tracker, seqNo, this.#resendBuffers.time.nowMs),
     )
     this.#unconfirmed.setOrigin(origin, epoch)
@@ -229,7 +233,10 @@ export class ResendBuffer implements GateWaiter {
     const sequence = unconfirmed.next
     const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
     const { nowMs } = this.#resendBuffers.time
-    this.#resendBuffers.reserve(this.#vhostPart, unconfirmed.addPagedOut(bytes, flags | confirmed | PRODUCE_HAD, tracker, seqNo, nowMs))
+    this.#resendBuffers.reserve(
+      this.#vhostPart,
+      unconfirmed.addPagedOut(bytes, flags | confirmed | PRODUCE_HAD, tracker, seqNo, nowMs),
+    )
     unconfirmed.setOrigin(origin, epoch)
     return (message) => {
       if (message === undefined) this.#settle(sequence, sequence + 1, true)

@@ -152,7 +152,8 @@ export class ReplicaVisits {
       this.#keptCount = 0
     }
 
-    for (const [vhost, { count, gate }] of this.#wokenByVhost) if (count === 0 && !gate.isShut) this.#wokenByVhost.delete(vhost)
+    for (const [vhost, { count, gate }] of this.#wokenByVhost)
+      if (count === 0 && !gate.isShut) this.#wokenByVhost.delete(vhost)
     for (const node of this.#due.keys()) if (stateOf(node) === 'removed') this.#due.delete(node)
     if (this.#due.size > 0) this.#continueSoon()
   }

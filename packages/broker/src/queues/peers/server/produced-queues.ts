@@ -14,7 +14,13 @@ import type { LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
 import { admitProducer } from '../../local/views/cluster-views.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
-import { PRODUCE_HAD, PRODUCE_HEADER_BYTES, PRODUCE_ORIGIN_BYTES, writeDormancy, writeProduced } from '../../wire/resend-codec.ts'
+import {
+  PRODUCE_HAD,
+  PRODUCE_HEADER_BYTES,
+  PRODUCE_ORIGIN_BYTES,
+  writeDormancy,
+  writeProduced,
+} from '../../wire/resend-codec.ts'
 import { ProducerIntake } from './producer-intake.ts'
 
 /** The queues that this node leads, and the nodes that publish to them. */
