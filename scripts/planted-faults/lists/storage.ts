@@ -27,6 +27,13 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
     test: 'packages/storage/src/messages/durability.test.ts',
   },
   {
+    name: 'storage/retires-a-segment-before-all-notes-are-repeated',
+    file: 'packages/storage/src/messages/upkeep/segment-retirement.ts',
+    original: ' || this.#repeating !== undefined || ',
+    faulty: ' || ',
+    test: 'packages/storage/src/messages/upkeep/segment-retirement.test.ts',
+  },
+  {
     name: 'storage/retires-a-segment-before-its-copies-are-synced',
     rules: ['COMPACT-1'],
     file: 'packages/storage/src/messages/upkeep/segment-retirement.ts',

@@ -330,6 +330,22 @@ test('notes of more than a segment are not written over and over', async () => {
   expect(again.recovered.get(FIRST)?.notes.size).toBe(500)
 })
 
+test('notes that are written again over several steps survive with their latest values', async () => {
+  const disk = new MemoryDisk()
+  const { log } = await open(disk, { diskSlackBytes: Number.POSITIVE_INFINITY })
+  for (let at = 0; at < 9_000; at += 1) log.appendNote(FIRST, EPOCH, index(0), `${at}`, 'x')
+  log.flush()
+  expect(log.appendedSequence, 'the first step').toBe(9_000 + 8_192)
+
+  log.appendNote(FIRST, EPOCH, index(0), '8998', '')
+  log.appendNote(FIRST, EPOCH, index(0), '8999', 'y')
+  for (let i = 0; i < 3; i += 1) await synced(log)
+  await log.close()
+
+  const notes = (await open(disk)).recovered.get(FIRST)?.notes
+  expect([notes?.size, notes?.get('8500'), notes?.get('8999')]).toEqual([8_999, 'x', 'y'])
+})
+
 test('segments that empty while others are given up go as well, although nothing is appended any more', async () => {
   const disk = new MemoryDisk()
   const { log } = await open(disk)

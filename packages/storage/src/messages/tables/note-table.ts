@@ -44,10 +44,17 @@ export class NoteTable {
     this.#queues.delete(uid)
   }
 
-  /** Calls `repeat` for each note last recorded in `segmentId` or earlier. `repeat` may call `set`. O(notes). */
-  forEachRecordedUpTo(segmentId: number, repeat: (uid: number, key: string, value: string) => void): void {
+  /**
+   * The notes last recorded in `segmentId` or earlier. The table may change during the iteration, and each note has its
+   * value at the time when it is yielded. O(notes).
+   */
+  *recordedUpTo(segmentId: number): Iterable<readonly [uid: number, key: string, value: string]> {
     for (const [uid, notes] of this.#queues) {
-      for (const [key, note] of notes) if (note.segmentId <= segmentId) repeat(uid, key, note.value)
+      for (const [key, note] of notes) {
+        if (note.segmentId > segmentId) continue
+        if (this.#queues.get(uid) !== notes) break // The queue has been forgotten since the previous note.
+        yield [uid, key, note.value]
+      }
     }
   }
 }

@@ -17,14 +17,24 @@ async function setUp(...liveMessages: number[]) {
     const file = await files.create(i + 1, SEGMENT_BYTES)
     segments.push(Object.assign(files.newSegment(i + 1, 0), { file, liveMessages: live }))
   }
-  const log = { appended: 5, durable: 6, noteBytes: 0, repeated: [] as number[], failures: [] as Error[] }
+  const log = {
+    appended: 5,
+    durable: 6,
+    noteBytes: 0,
+    entryCount: 1,
+    repeated: [] as number[],
+    failures: [] as Error[],
+  }
   const retirement = new SegmentRetirement({
     segments,
     files,
     repeatedBytes: () => log.noteBytes,
-    repeatQueueState: (segmentId) => {
+    *repeatQueueState(segmentId) {
       log.repeated.push(segmentId)
-      log.appended += 1
+      for (let i = 0; i < log.entryCount; i += 1) {
+        log.appended += 1
+        yield
+      }
     },
     appendedSequence: () => log.appended,
     durableSequence: () => log.durable,
@@ -49,6 +59,18 @@ test('an empty segment is retired only after the records that replace it are syn
   expect([ids(retirement.segmentsInUse), ids(retirement.segments)]).toEqual([[2], [1, 2]])
   log.durable = log.appended
   expect([await step(), ids(retirement.segments)]).toEqual([zeroed(1), [2]])
+})
+
+test('many records are appended over several steps, and the segment stays until the last one is synced', async () => {
+  const { log, step } = await setUp(0, 0)
+  Object.assign(log, { appended: 0, durable: 0, entryCount: 10_000 })
+  expect([await step(), log.appended]).toEqual([[], 8_192])
+
+  log.durable = log.appended
+  expect([await step(), log.appended]).toEqual([[], 10_000])
+
+  log.durable = log.appended
+  expect(await step()).toEqual(zeroed(1))
 })
 
 test.each([

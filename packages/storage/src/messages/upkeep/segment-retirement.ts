@@ -8,18 +8,21 @@
  * the segment is retired. By then the settles of the segment's messages, appended earlier, are durable too.
  *
  * With many notes, appending them again could take more space than one segment frees. Retirement then waits until
- * several segments are empty.
+ * several segments are empty, and appends the notes over several steps.
  */
 import { DiskFullError } from '@warren/kernel'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 
+/** Appending this many entries takes about ten milliseconds. A node may have a note for each of a million queues. */
+const REPEATED_AT_ONCE = 8_192
+
 interface SegmentRetirementOptions {
   readonly files: SegmentFiles
   /** The segments in use, oldest first. */
   readonly segments: readonly Segment[]
-  /** Appends again the last indexes and notes that no segment after `segmentId` records. */
-  repeatQueueState(segmentId: number): void
+  /** Appends again the last indexes and notes that no segment after `segmentId` records, one entry per call of `next`. */
+  repeatQueueState(segmentId: number): Iterator<undefined>
   /** An estimate of the bytes that `repeatQueueState` may append. */
   repeatedBytes(): number
   appendedSequence(): number
@@ -31,6 +34,8 @@ export class SegmentRetirement {
   readonly #options: SegmentRetirementOptions
   readonly #segments: Segment[]
   #retiring: Segment[] = []
+  /** Defined until the state that the chosen segments record has been appended again. */
+  #repeating: Iterator<undefined> | undefined = undefined
   /** The chosen segments may be retired once this append sequence is durable. */
   #barrier = 0
   #running: Promise<void> | undefined = undefined
@@ -58,7 +63,8 @@ export class SegmentRetirement {
   /** Called at each flush and after each sync. Cheap if there is nothing to do. */
   step(): void {
     if (this.#retiring.length === 0) this.#choose()
-    if (this.#retiring.length === 0 || this.#running !== undefined) return
+    if (this.#repeating !== undefined) this.#repeat(this.#repeating)
+    if (this.#retiring.length === 0 || this.#repeating !== undefined || this.#running !== undefined) return
     if (this.#options.durableSequence() < this.#barrier) return
     this.#running = this.#retire(this.#retiring)
   }
@@ -85,8 +91,16 @@ export class SegmentRetirement {
     if (count === 0 || count * this.#options.files.segmentBytes < 2 * this.#options.repeatedBytes()) return
     this.#retiring = this.#segments.splice(0, count)
     const last = this.#retiring[count - 1]
-    if (last !== undefined) this.#options.repeatQueueState(last.id)
-    this.#barrier = this.#options.appendedSequence()
+    if (last !== undefined) this.#repeating = this.#options.repeatQueueState(last.id)
+  }
+
+  #repeat(entries: Iterator<undefined>): void {
+    for (let left = REPEATED_AT_ONCE; left > 0; left -= 1) {
+      if (entries.next().done !== true) continue
+      this.#repeating = undefined
+      this.#barrier = this.#options.appendedSequence()
+      return
+    }
   }
 
   async #retire(segments: readonly Segment[]): Promise<void> {

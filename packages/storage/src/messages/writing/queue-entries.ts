@@ -67,15 +67,19 @@ export class QueueEntries {
     return this.#end(page, entryBytes)
   }
 
-  /** Appends again the last indexes and notes that no segment after `segmentId` records. */
-  repeatQueueState(segmentId: number): void {
+  /** Appends again the last indexes and notes that no segment after `segmentId` records. Yields after each entry. */
+  *repeatQueueState(segmentId: number): Iterator<undefined> {
     const { queues, notes } = this.#options
     for (const uid of queues.uidsRecordedUpTo(segmentId)) {
+      if (queues.lastIndex(uid) === 0) continue // The queue has been forgotten meanwhile.
       this.#settlePart(uid, queues.lastEpoch(uid), queues.lastIndex(uid), NO_RANGES, NO_RANGES, 0, 0)
+      yield
     }
-    notes.forEachRecordedUpTo(segmentId, (uid, key, value) =>
-      this.note(uid as QueueUid, 0 as Epoch, 0 as LogIndex, key, value),
-    )
+
+    for (const [uid, key, value] of notes.recordedUpTo(segmentId)) {
+      this.note(uid as QueueUid, 0 as Epoch, 0 as LogIndex, key, value)
+      yield
+    }
   }
 
   #settlePart(
