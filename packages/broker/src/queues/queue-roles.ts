@@ -315,8 +315,14 @@ export class QueueRoles {
 
   /** Brings all queues and handles in line with the metadata, whatever their previous state. */
   reconcile(): void {
-    const { metadata, links, changed } = this.#parts
-    for (const record of metadata.metadata.queuesNotAlone()) this.#update(record, true)
+    const { metadata, leadership, mirrors, links, changed } = this.#parts
+    // A starting node leads no queue before it is announced, and has no replica or handle that a record could change.
+    const isStarting = !leadership.isAnnounced && [...this.#inUse(), ...mirrors.uids()].length === 0
+    for (const record of metadata.metadata.queuesNotAlone()) {
+      if (isStarting) mirrors.parted.consider(record)
+      else this.#update(record, true)
+    }
+
     this.#updateAlone('any')
     this.#renewAlone()
     this.#removeGone(true) // A snapshot does not say why a queue is gone.
