@@ -356,6 +356,14 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/queues/resend/resend.test.ts',
   },
   {
+    name: 'mirror/suspended-buffer-keeps-its-outdated-target',
+    rules: ['RESEND-6'],
+    file: 'packages/broker/src/queues/resend/resend-buffer.ts',
+    original: 'if (this.#isSuspended) this.retarget() // RESEND-6',
+    faulty: '',
+    test: 'packages/broker/src/queues/resend/resend-buffer.test.ts',
+  },
+  {
     name: 'mirror/watermark-runs-far-ahead',
     rules: ['DELIVERY-4'],
     file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',

@@ -3,6 +3,13 @@ import type { PlantedFault } from '../planted-fault.ts'
 
 export const RAFT_FAULTS: readonly PlantedFault[] = [
   {
+    name: 'raft/ignores-a-late-acknowledgement-of-a-snapshot',
+    file: 'packages/raft/src/leader/replication.ts',
+    original: '(isOfTransfer || reply.snapshotIndex > progress.matchIndex)',
+    faulty: 'isOfTransfer',
+    test: 'packages/raft/src/snapshot.test.ts',
+  },
+  {
     name: 'raft/votes-for-an-outdated-log',
     file: 'packages/raft/src/member.ts',
     original: ' && log.isUpToDate(request.lastIndex, request.lastTerm)',
