@@ -24,6 +24,7 @@
  */
 import { assert, type Epoch, type LogIndex, type Position, type QueueUid } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../block.ts'
+import type { LogVerification } from '../log-verification.ts'
 import type { MessageLogOptions } from '../message-log-options.ts'
 import { DamagedMessages } from './damage/damaged-messages.ts'
 import {
@@ -433,6 +434,11 @@ export class MessageLog {
   /** Call before messages are settled that will be released only in later turns. Returns the function to call then. */
   pauseCompaction(): () => void {
     return this.#upkeep.pauseCompaction()
+  }
+
+  /** Its passes page out all messages. They report damage through `damage`. */
+  verification(): LogVerification {
+    return this.#upkeep.verification()
   }
 
   /** Starts writing the appended entries, after the current write if there is one. Does nothing once closing. */

@@ -1,6 +1,7 @@
 /** The log of one stream on one node. `stream-types.ts` describes the interface, and `log-writer.ts` the invariants. */
 import type { ChunkBuilder } from '@warren/codec'
 import { assert } from '@warren/kernel'
+import type { LogVerification } from '../log-verification.ts'
 import type { LogDirectory } from './files/log-directory.ts'
 import { StreamState } from './files/stream-state.ts'
 import { chunksInRange } from './log/chunks-in-range.ts'
@@ -23,6 +24,7 @@ import { CompactionSchedule } from './upkeep/compaction-schedule.ts'
 import { DELETION_MS } from './upkeep/key-compaction.ts'
 import { rebuildIndex, repairDamage } from './upkeep/repair.ts'
 import { Retention } from './upkeep/retention.ts'
+import { StreamVerification } from './upkeep/stream-verification.ts'
 
 /** A stream that has not been written to for this many calls of `maintain` is idle. */
 const IDLE_ROUNDS = 5
@@ -274,6 +276,10 @@ export class SegmentedLog implements StreamLog {
       await this.#writer.jobs.complete(() => this.#compaction.invalidate(damage.firstIndex))
       return true
     })
+  }
+
+  verification(): LogVerification {
+    return new StreamVerification(this.#core)
   }
 
   compact(): Promise<void> {

@@ -10,6 +10,7 @@ import type { Log, Position } from '@warren/kernel'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { DiskLocation, LocatedMessage, MessageMemory } from '../segments/message-memory.ts'
+import type { Page } from '../segments/page.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 import { SpillFiles } from '../segments/spill-files.ts'
 import { MemoryBudget } from './memory-budget.ts'
@@ -114,6 +115,16 @@ export class Paging {
   /** Fetches a page for the log itself. A repeated request during the read gets no second callback. */
   requestPageIn(evicted: EvictedPage, arrived: () => void): void {
     if (evicted.awaited === undefined) this.#reader.await(evicted, arrived)
+  }
+
+  /** Resolves once the page has been read and its damage reported, or it has no live message left. */
+  readBack(evicted: EvictedPage): Promise<void> {
+    return new Promise((resolve) => this.#reader.await(evicted, resolve))
+  }
+
+  /** See `MemoryBudget.pageOutIfOnDisk`. */
+  pageOutIfOnDisk(page: Page): void {
+    this.#budget.pageOutIfOnDisk(page)
   }
 
   /**

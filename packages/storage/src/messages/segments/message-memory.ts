@@ -309,6 +309,15 @@ export class MessageMemory {
     this.#pages.releaseUnused()
   }
 
+  /** Later entries for the disk go to a new page, so that the present one can be paged out. */
+  sealDiskPage(): void {
+    const page = this.#diskPage
+    if (page === undefined) return
+    this.#diskPage = undefined
+    page.sealed = true
+    this.#pages.freeIfDone(page)
+  }
+
   /** Returns the page if it stays open. */
   #sealIfEmpty(page: Page | undefined): Page | undefined {
     if (page === undefined || page.liveMessages > 0) return page

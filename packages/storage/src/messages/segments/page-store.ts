@@ -208,6 +208,12 @@ export class PageStore {
     return this.#pages.values()
   }
 
+  /** The numbers above `number` of the pages in memory and of those that are paged out, ascending. O(pages). */
+  numbersAbove(number: number): Float64Array {
+    const all = [...this.#pages.keys(), ...this.#evicted.keys()]
+    return Float64Array.from(all.filter((other) => other > number)).sort()
+  }
+
   offsetIn(page: { readonly number: number }, position: Position): number {
     return (position - page.number * PAGE_SPAN) | 0 // V8 must store offsets as integers (decision 0048).
   }

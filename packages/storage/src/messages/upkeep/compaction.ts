@@ -92,6 +92,7 @@ export class Compaction {
   /** The number of bytes that may still be copied on disk. */
   #allowance = 0
   #pauses = 0
+  #mergingPauses = 0
 
   constructor(options: CompactionOptions) {
     this.#options = options
@@ -106,6 +107,14 @@ export class Compaction {
     }
   }
 
+  /** Suspends COMPACT-2. Returns the function that ends the pause. */
+  pauseMerging(): () => void {
+    this.#mergingPauses += 1
+    return () => {
+      this.#mergingPauses -= 1
+    }
+  }
+
   /** Call about once a second. */
   maintain(): boolean {
     this.#agedId = this.#freshId
@@ -116,7 +125,7 @@ export class Compaction {
 
   /** `appendedBytes` were appended since the last step. Returns whether this step appended any copies. */
   step(appendedBytes: number): boolean {
-    this.#compactMemory()
+    if (this.#mergingPauses === 0) this.#compactMemory()
     // Up to half of the appended bytes are copies. Copying as much again keeps up with the other half.
     this.#allowance = Math.min(DISK_BYTES_PER_CALL, this.#allowance + appendedBytes / 2)
     if (this.#allowance <= 0 || this.#pauses > 0) return false

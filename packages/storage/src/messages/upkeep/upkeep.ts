@@ -4,6 +4,7 @@
  */
 
 import type { Epoch, LogIndex, Position, QueueUid } from '@warren/kernel'
+import type { LogVerification } from '../../log-verification.ts'
 import type { MessageLogOptions } from '../../message-log-options.ts'
 import type { DamagedMessages } from '../damage/damaged-messages.ts'
 import type { Paging } from '../paging/paging.ts'
@@ -13,6 +14,7 @@ import type { BlockQueue } from '../writing/block-queue.ts'
 import type { GroupCommit } from '../writing/group-commit.ts'
 import type { QueueEntries } from '../writing/queue-entries.ts'
 import { Compaction, type IsSettled, type Target } from './compaction.ts'
+import { MessageVerification } from './message-verification.ts'
 import type { SegmentRetirement } from './segment-retirement.ts'
 import { Summaries } from './summaries.ts'
 
@@ -39,6 +41,8 @@ export class Upkeep {
   readonly #compaction: Compaction
   readonly #summaries: Summaries
   readonly #lastBlock: LastBlock
+  /** The verifications that wait for a page to be written. */
+  readonly #awaitingStep: (() => void)[] = []
 
   constructor(options: UpkeepOptions) {
     const { sizes, opened, memory, blocks, entries, commit, retirement, paging } = options
@@ -72,6 +76,7 @@ export class Upkeep {
     this.#options.paging.step()
     this.#summaries.step()
     this.#options.retirement.step()
+    this.#resumeVerifications()
   }
 
   /** Runs one more compaction step and returns whether it appended anything. */
@@ -87,6 +92,18 @@ export class Upkeep {
     return this.#compaction.pause()
   }
 
+  verification(): LogVerification {
+    const { memory, paging, entries, retirement } = this.#options
+    return new MessageVerification({
+      memory,
+      paging,
+      entries,
+      compaction: this.#compaction,
+      segments: () => retirement.segmentsInUse,
+      nextStep: () => new Promise((resolve) => this.#awaitingStep.push(resolve)),
+    })
+  }
+
   /** See `MessageLog.maintain`. */
   maintain(): void {
     const { opened, memory, commit, paging, damage } = this.#options
@@ -97,6 +114,12 @@ export class Upkeep {
     memory.releaseUnused()
     this.#lastBlock.maintain()
     opened.files.maintain((error) => commit.fail(error))
+    this.#resumeVerifications()
+  }
+
+  #resumeVerifications(): void {
+    if (this.#awaitingStep.length === 0) return
+    for (const resume of this.#awaitingStep.splice(0)) resume()
   }
 }
 

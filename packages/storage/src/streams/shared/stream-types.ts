@@ -2,6 +2,7 @@
 import type { ChunkBuilder, EntryCursor } from '@warren/codec'
 import type { Clock, Disk, Log, Timers } from '@warren/kernel'
 import type { Crc32 } from '../../block.ts'
+import type { LogVerification } from '../../log-verification.ts'
 
 export interface StreamStoreOptions {
   /** The directory that holds one subdirectory per stream. */
@@ -195,6 +196,8 @@ export interface StreamLog {
    * other replica's log, if its retention has removed the start of the range.
    */
   repair(damage: StreamDamage, chunks: Buffer, fromIndex?: number): Promise<boolean>
+  /** Its passes read the synced chunks, and report damage through `onDamage`. */
+  verification(): LogVerification
   /** Compacts the committed messages now, if compaction is configured. */
   compact(): Promise<void>
 }

@@ -1,0 +1,90 @@
+/**
+ * Checks that a restart would recover the live messages and the notes. It pages each page out and in again, so
+ * `PageReader` finds the damage. That empties the memory, and so suits only a node without consumers.
+ *
+ * READBACK-1 A page in memory is read from disk too, including the page that is being filled. A restart has only the disk.
+ * READBACK-2 The notes and last indexes are appended again instead of being read, because memory has them all.
+ * READBACK-3 Sparse pages are not merged during a pass. The merged page would keep the unread bytes on disk, under a number
+ * that the pass does not visit.
+ */
+import type { Position } from '@warren/kernel'
+import type { LogVerification } from '../../log-verification.ts'
+import type { Paging } from '../paging/paging.ts'
+import type { MessageMemory } from '../segments/message-memory.ts'
+import type { Page } from '../segments/page.ts'
+import type { Segment } from '../segments/segment.ts'
+import type { QueueEntries } from '../writing/queue-entries.ts'
+import type { Compaction } from './compaction.ts'
+
+interface MessageVerificationOptions {
+  readonly memory: MessageMemory
+  readonly paging: Paging
+  readonly entries: QueueEntries
+  readonly compaction: Compaction
+  /** The segments in use, oldest first. */
+  segments(): readonly Segment[]
+  /** Resolves after the next sync, or within about a second. */
+  nextStep(): Promise<void>
+}
+
+export class MessageVerification implements LogVerification {
+  readonly #options: MessageVerificationOptions
+  /** The pages up to this number have been read. */
+  #verifiedNumber = 0
+  #hasRepeatedNotes = false
+
+  constructor(options: MessageVerificationOptions) {
+    this.#options = options
+  }
+
+  async *pass(): AsyncGenerator<number, boolean> {
+    const { memory, paging, compaction } = this.#options
+    if (!this.#hasRepeatedNotes) yield* this.#repeatNotes() // READBACK-2
+
+    const resumeMerging = compaction.pauseMerging() // READBACK-3
+    try {
+      memory.sealDiskPage() // READBACK-1
+      for (const number of memory.pages.numbersAbove(this.#verifiedNumber)) {
+        const position = memory.pages.positionOf({ number }, 0)
+        await this.#pageOut(position) // READBACK-1
+
+        const evicted = memory.pages.findEvicted(position)
+        const isRead = evicted?.segment !== undefined && !evicted.isDamaged
+        if (isRead) await paging.readBack(evicted)
+        this.#verifiedNumber = number
+        yield isRead ? evicted.used : 0
+
+        // The page has stayed until the end of its turn, as another reader of it may expect.
+        const page = memory.pages.find(position)
+        if (page !== undefined) paging.pageOutIfOnDisk(page)
+      }
+      return true
+    } finally {
+      resumeMerging()
+    }
+  }
+
+  /** One segment at a time, as when segments are retired. */
+  *#repeatNotes(): Generator<number> {
+    const { entries, segments } = this.#options
+    for (const { id } of [...segments()]) {
+      entries.repeatQueueState(id)
+      yield 0
+    }
+    this.#hasRepeatedNotes = true
+  }
+
+  async #pageOut(position: Position): Promise<void> {
+    const { memory, paging, nextStep } = this.#options
+    let page = memory.pages.peek(position)
+    while (page !== undefined && isInUse(page)) {
+      await nextStep()
+      page = memory.pages.peek(position)
+    }
+    if (page !== undefined) paging.pageOutIfOnDisk(page)
+  }
+}
+
+function isInUse(page: Page): boolean {
+  return page.unsyncedExtents > 0 || page.awaited > 0
+}
