@@ -32,9 +32,11 @@ export async function findStored(
   // PLAN-4. The leader may have been unavailable when the file was saved.
   let had: Runs = []
   if (promotion !== undefined) {
-    const indexes = await askPromotedIndexes(peers, queue.leader, { lineage, promotions, uids: [uid] })
-    if (!indexes.has(uid)) return undefined
-    had = runsBelow(runs, firstUnknownToNewSite(lost, queue, indexes.get(uid)))
+    const reported = await askPromotedIndexes(peers, queue.leader, { lineage, promotions, uids: [uid] })
+    const promoted = reported.get(uid)
+    if (promoted === undefined) return undefined
+    const covered = runsBelow(runs, firstUnknownToNewSite(lost, queue, promoted.index))
+    had = runsWithout(covered, promoted.damaged) // PLAN-7
   }
 
   const held = await askStored(peers, queue.leader, { lineage, uid, runs: runsWithout(runs, had) })

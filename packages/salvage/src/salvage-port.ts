@@ -1,9 +1,11 @@
 /** The services of the node that salvage uses. */
 
 import type { FlowGate, QueueDirectory, QueueHandle } from '@warren/broker'
-import { type ConfirmParts, RepeatedPublish } from '@warren/broker'
+import { type ConfirmParts, lostMessages, RepeatedPublish } from '@warren/broker'
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
+import { IndexRuns } from '@warren/queue'
+import { type Runs, toRuns } from './copies/runs.ts'
 
 export interface SalvagePort {
   /** Whether a resource alarm blocks publishers. */
@@ -24,6 +26,8 @@ export interface SalvagePort {
   holds(uid: QueueUid, index: LogIndex): boolean | undefined
   /** As in promotion-plan.ts, or 0 if the queue has none. Undefined if this node does not lead the queue. */
   promotedIndex(uid: QueueUid): number | undefined
+  /** The messages that a queue of this node has lost to disk damage, unless an operator has dismissed them. */
+  damagedRuns(uid: QueueUid): Runs
 }
 
 export class DirectorySalvagePort implements SalvagePort {
@@ -66,5 +70,15 @@ export class DirectorySalvagePort implements SalvagePort {
 
   promotedIndex(uid: QueueUid): number | undefined {
     return this.#directory.receivedAtSiteChange(uid)
+  }
+
+  damagedRuns(uid: QueueUid): Runs {
+    const queue = this.#directory.localHandle(uid)?.queue // A queue with such messages is never dormant.
+    const lost = queue === undefined ? [] : lostMessages(queue.notes)
+    return toRuns(
+      IndexRuns.gather((take) => {
+        for (const { first, count } of lost) take(first, count)
+      }),
+    )
   }
 }

@@ -14,6 +14,8 @@ const INDEXES_MAX = 16_384
 const RUNS_MAX = 1_000
 /** The most queues in one question. A leader that has just started may have to open them. */
 const QUEUES_MAX = 100
+/** The most runs of damaged messages for each queue in an answer, which thus stays below half a megabyte. */
+const DAMAGED_RUNS_MAX = 200
 
 /**
  * `held` asks a queue's leader which of these messages the queue has. `published` asks a node whether it has
@@ -49,7 +51,20 @@ export interface PublishedAnswer {
 type Published = 'yes' | 'no' | 'unknown'
 
 /** The asking node checks an answer's fields against its question. */
-export type SalvageAnswer = { readonly held?: unknown; readonly published?: unknown; readonly promoted?: unknown }
+export type SalvageAnswer = {
+  readonly held?: unknown
+  readonly published?: unknown
+  readonly promoted?: unknown
+  readonly damaged?: unknown
+}
+
+/** A leader's report of the messages that its queue had at the promotion. */
+export interface PromotedQueue {
+  /** Undefined if the queue has no promoted index. */
+  readonly index: number | undefined
+  /** The messages that the queue has lost to disk damage, which the index therefore does not cover (PLAN-7). */
+  readonly damaged: Runs
+}
 
 export const SALVAGE_REQUEST: RequestType<SalvageQuestion, SalvageAnswer> = {
   name: 'salvage',
@@ -96,29 +111,36 @@ export function answerPromoted(
   sites: SitesRecord,
 ): SalvageAnswer {
   const isOwnPromotion = sites.promotions === promotions + 1 && sites.lastChange?.isPromoted === true
-  return { promoted: uids.map((uid) => (isOwnPromotion ? (port.promotedIndex(uid) ?? null) : 0)) }
+  const promoted = uids.map((uid) => (isOwnPromotion ? (port.promotedIndex(uid) ?? null) : 0))
+  return { promoted, damaged: uids.map((uid) => limitRuns(port.damagedRuns(uid))) }
 }
 
-/**
- * The promoted index of each queue that `leader` has reported, or undefined for a queue that has none. The questions end
- * with the first one that gets no answer.
- */
+/** Joins the runs beyond the limit into one. The messages between them are then compared, and may be repeated. */
+function limitRuns(runs: Runs): Runs {
+  const joined = runs.slice(DAMAGED_RUNS_MAX - 1)
+  const [first, last] = [joined[0], joined.at(-1)]
+  if (first === undefined || last === undefined) return runs
+  return [...runs.slice(0, DAMAGED_RUNS_MAX - 1), [first[0], last[0] + last[1] - first[0]]]
+}
+
+/** The queues that `leader` has reported. The questions end with the first one that gets no answer. */
 export async function askPromotedIndexes(
   peers: SalvagePeers,
   leader: NodeId,
   { uids: all, ...asked }: Omit<SalvageQuestion & { readonly kind: 'promoted' }, 'kind'>,
-): Promise<ReadonlyMap<QueueUid, number | undefined>> {
-  const indexes = new Map<QueueUid, number | undefined>()
+): Promise<ReadonlyMap<QueueUid, PromotedQueue>> {
+  const queues = new Map<QueueUid, PromotedQueue>()
   for (let at = 0; at < all.length; at += QUEUES_MAX) {
     const uids = all.slice(at, at + QUEUES_MAX)
-    const { promoted } = (await peers.ask(leader, { kind: 'promoted', ...asked, uids })) ?? {}
+    const { promoted, damaged } = (await peers.ask(leader, { kind: 'promoted', ...asked, uids })) ?? {}
     if (!Array.isArray(promoted)) break
     for (const [ordinal, uid] of uids.entries()) {
       const index: unknown = promoted[ordinal]
-      if (isCount(index)) indexes.set(uid, index === 0 ? undefined : index)
+      const runs: unknown = Array.isArray(damaged) ? damaged[ordinal] : undefined
+      if (isCount(index)) queues.set(uid, { index: index === 0 ? undefined : index, damaged: isRuns(runs) ? runs : [] })
     }
   }
-  return indexes
+  return queues
 }
 
 /**

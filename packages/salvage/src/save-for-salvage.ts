@@ -24,8 +24,15 @@ import {
 import type { Metadata, QueueRecord } from '@warren/model'
 import { readProducerNote, SettleRanges } from '@warren/queue'
 import type { Crc32, MessageLog, Notes, RecoveredQueue, RecoveredQueues } from '@warren/storage'
+import { runsBelow } from './copies/runs.ts'
 import { SalvageStore } from './files/salvage-store.ts'
-import { enqueuedPartsOf, type QueueFacts, saveMessages, savePreparedParts } from './files/write-salvage-files.ts'
+import {
+  enqueuedPartsOf,
+  type QueueFacts,
+  saveDamagedMessages,
+  saveMessages,
+  savePreparedParts,
+} from './files/write-salvage-files.ts'
 import { stricterLimit } from './history/drop-limits.ts'
 import {
   type DroppedMessages,
@@ -41,7 +48,7 @@ import {
 import { isSavedWhole, type LostEnd, planAfterPromotion } from './history/promotion-plan.ts'
 import { planSalvage, type SalvagePlan, type Sides } from './history/salvage-plan.ts'
 import { endAtPromotion, lostQueuesOf } from './history/standby-history.ts'
-import { askPromotedIndexes, type SalvagePeers } from './salvage-question.ts'
+import { askPromotedIndexes, type PromotedQueue, type SalvagePeers } from './salvage-question.ts'
 
 interface SaveForSalvageOptions {
   /** The data directory. */
@@ -94,7 +101,7 @@ async function saveQueues(
 
   const known = new Map(lostQueuesOf(history, metadata, self).map((queue) => [queue.uid, queue]))
   const role = promotionRole(history, metadata, self)
-  const promotedIndexes = role === undefined ? new Map<QueueUid, number>() : await promotedIndexesOf(options, history)
+  const promotedQueues = role === undefined ? undefined : await promotedQueuesOf(options, history)
 
   // DECIDE-3. The leader of a commit's coordinator has the decision until every part is applied.
   const isUndecided = (id: string, coordinator: QueueUid): boolean =>
@@ -117,13 +124,17 @@ async function saveQueues(
     if (isUnknown && !metadata.mayBeDeclaredLater(uid)) continue
 
     const end = endOf(history, lost) ?? (role && found && endAtPromotion(history, metadata, found, self))
-    const plan = planOf(options, history, { uid, lost, end, found, queue }, promotedIndexes.get(uid))
+    const promoted = promotedQueues?.get(uid)
+    const plan = planOf(options, history, { uid, lost, end, found, queue }, promoted?.index)
     const toSave = {
       title: `${prefixOf(history)}${uid}`,
       facts: factsOf(options, history, { uid, lost, end, found, queue }),
       queue,
     }
     await saveMessages({ ...options, store }, toSave, offsetOf(plan.keepFrom, queue.indexes), plan.comparedBelow)
+    if (promoted !== undefined && found !== undefined && !isSavedWhole(found)) {
+      await saveDamagedMessages({ ...options, store }, toSave, runsBelow(promoted.damaged, plan.keepFrom)) // PLAN-7
+    }
     if (role === 'oldSite' && lost !== undefined) await savePreparedParts({ ...options, store }, toSave, isUndecided)
     if (Number.isFinite(plan.dropFrom)) dropped.push({ uid, from: plan.dropFrom, isOtherQueue })
   }
@@ -136,10 +147,10 @@ async function saveQueues(
 }
 
 /** PLAN-4. Asks the new site's leaders before anything is copied. A leader that does not answer is asked again later. */
-async function promotedIndexesOf(
+async function promotedQueuesOf(
   { metadata, recovered, peers, self }: SaveForSalvageOptions,
   { promotions = 0 }: LostHistory,
-): Promise<ReadonlyMap<QueueUid, number | undefined>> {
+): Promise<ReadonlyMap<QueueUid, PromotedQueue>> {
   const queues = [...recovered].flatMap(([uid, { indexes }]) => (indexes.length > 0 && metadata.queueByUid(uid)) || [])
   const byLeader = grouped(queues, ({ leader }) => leader)
   byLeader.delete(self)

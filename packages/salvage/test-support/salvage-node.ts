@@ -138,6 +138,7 @@ export class SalvageNode {
         whenSafe: (_uid, done) => done(true),
         holds: () => true,
         promotedIndex: () => 0,
+        damagedRuns: () => [],
         publish: (queue, message, tracker, seqNo) => {
           this.takers.add(queue.name)
           return this.#publish(message, tracker, seqNo)

@@ -3,7 +3,7 @@ import { preparedRecords } from '@warren/broker'
 import type { Log, Position, QueueUid } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
 import type { Crc32, MessageLog, RecoveredQueue } from '@warren/storage'
-import { countOf, type Runs, runsBelow, toRuns } from '../copies/runs.ts'
+import { countOf, type Runs, runsBelow, toIndexRuns, toRuns } from '../copies/runs.ts'
 import type { EnqueuedPart } from '../copies/saved-copy.ts'
 import { SalvageFileWriter } from './salvage-file.ts'
 import { SALVAGE_FORMAT, type SalvageFileFacts } from './salvage-file-facts.ts'
@@ -22,16 +22,18 @@ export interface FileDependencies {
 /** The facts that all files of a queue share. */
 export type QueueFacts = Omit<SalvageFileFacts, 'formatVersion' | 'messages' | 'file' | 'compared' | 'held' | 'offset'>
 
-export interface QueueToSave {
+type StoredMessages = Pick<RecoveredQueue, 'indexes' | 'positions'>
+
+export interface QueueToSave<Queue = RecoveredQueue> {
   readonly title: string
   readonly facts: QueueFacts
-  readonly queue: RecoveredQueue
+  readonly queue: Queue
 }
 
 /** Saves the messages from the offset `first` in `queue` on. `comparedBelow` is as in `SalvagePlan`. */
 export async function saveMessages(
   dependencies: FileDependencies,
-  { title, facts, queue }: QueueToSave,
+  { title, facts, queue }: QueueToSave<StoredMessages>,
   first: number,
   comparedBelow: number,
 ): Promise<void> {
@@ -44,6 +46,21 @@ export async function saveMessages(
     await writeFacts(dependencies, name, { ...facts, ...written }, runsBelow(written.runs, comparedBelow))
     from = end
   }
+}
+
+/** Saves this node's copies of the messages that the new site has lost to disk damage. All of them are compared later. */
+export async function saveDamagedMessages(
+  dependencies: FileDependencies,
+  { title, facts, queue }: QueueToSave,
+  damaged: Runs,
+): Promise<void> {
+  if (damaged.length === 0) return
+  const wanted = toIndexRuns(damaged)
+  const isWanted = (_: number, i: number): boolean => wanted.has(queue.indexes[i] as number) // The arrays have one length.
+  const [indexes, positions] = [queue.indexes.filter(isWanted), queue.positions.filter(isWanted)]
+
+  const toSave = { title: `${title}_damaged`, facts, queue: { indexes, positions } }
+  await saveMessages(dependencies, toSave, 0, Number.POSITIVE_INFINITY)
 }
 
 /**
@@ -85,7 +102,7 @@ async function copy(
   { messageLog, log }: FileDependencies,
   writer: SalvageFileWriter,
   facts: QueueFacts,
-  { positions, indexes }: RecoveredQueue,
+  { positions, indexes }: StoredMessages,
   from: number,
   end: number,
 ): Promise<Runs> {

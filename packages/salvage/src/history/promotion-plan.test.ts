@@ -114,7 +114,11 @@ test('a standby node with a longer log keeps the shared messages, and saves and 
 
 test('after two promotions, the second promoted index says nothing about the first lost history (PLAN-6)', async () => {
   const ask = ({ metadata }, promotions) =>
-    answerPromoted({ uids: [1], promotions }, { promotedIndex: () => EPOCH + 10 }, metadata.sites).promoted
+    answerPromoted(
+      { uids: [1], promotions },
+      { promotedIndex: () => EPOCH + 10, damagedRuns: () => [] },
+      metadata.sites,
+    ).promoted
   const winner = promote(history(QUORUM))
   expect(ask(winner, 0)).toEqual([EPOCH + 10])
 
@@ -123,6 +127,13 @@ test('after two promotions, the second promoted index says nothing about the fir
   expect(ask(winner, 1)).toEqual([EPOCH + 10])
   expect(await plan(history(QUORUM), winner, undefined, mole)).toMatchObject({ keepFrom: 0, dropFrom: 2 * EPOCH })
   expect(promotionRole(await remembered(history(), wren), winner.metadata, wren)).toBe('oldSite')
+})
+
+test('a leader reports at most 200 runs of damaged messages, and the last one covers the rest (PLAN-7)', () => {
+  const runs = Array.from({ length: 203 }, (_, at) => [10 * at, 2])
+  const port = { promotedIndex: () => EPOCH, damagedRuns: () => runs }
+  const { damaged } = answerPromoted({ uids: [1], promotions: 0 }, port, promote(history(QUORUM)).metadata.sites)
+  expect(damaged).toEqual([[...runs.slice(0, 199), [1990, 32]]])
 })
 
 test('the old site stays the old site if only it has applied a switchover, also after the next switchover', async () => {

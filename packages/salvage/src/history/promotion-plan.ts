@@ -8,6 +8,7 @@
  * the leaders up to that epoch had (PLAN-1).
  * PLAN-6 A promoted index holds only for the promotion that ended the lost history. After a later change of the primary
  * site it describes the messages of another site.
+ * PLAN-7 A promoted index does not cover the messages that the new site has recorded as lost to disk damage.
  */
 import { EPOCH_INDEXES, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
 import { COMMIT_QUEUE, commonEpoch, historyPointOf, type QueueRecord } from '@warren/model'
