@@ -59,7 +59,7 @@ const LONG = [
   'packages/sim/src/{disk/failed-write,salvage/replica-move,sites/standby-member,sites/switchover}.test.ts',
   'packages/sim/src/sites/promotion.test.ts',
   'packages/sim/src/sites/absent-standby.test.ts',
-  'packages/sim/src/sites/features.test.ts',
+  'packages/sim/src/sites/{damaged-standby,features}.test.ts',
   'packages/sim/src/sites/standby-streams.test.ts',
   'packages/stomp/src/commands/activemq.test.ts',
   'packages/storage/src/messages/damage/{damaged-messages,lost-header}.test.ts',

@@ -6,7 +6,7 @@ import type { ChunkBatch, StreamDamage, StreamTracking } from '@warren/storage'
 import type { ConfirmParts } from './confirm-parts.ts'
 import type { FlowGate } from './flow-gate.ts'
 import type { ConsumerFacts, QueueError, QueueOperations } from './queue-operations.ts'
-import type { StandbySource } from './standby/standby-source.ts'
+import type { StandbySource, StandbyStore } from './standby/standby-source.ts'
 
 export type StreamDone<Value> = (result: Result<Value, QueueError>) => void
 
@@ -226,7 +226,7 @@ export interface CoordinatorLink {
 }
 
 /** The streams of a node. */
-export interface Streams {
+export interface Streams extends StandbyStore {
   readonly crc32: ChunkCrc32
   /** Answers the rounds of a standby site for the streams that this node leads. */
   readonly standby: StandbySource & {

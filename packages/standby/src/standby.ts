@@ -2,7 +2,7 @@
  * A node's part in a cluster with a standby site (decision 0069). It runs on the nodes of both sites, for one start of
  * the application, and so in one role. Without standby members it has no timer and sends nothing.
  */
-import type { StandbySource } from '@warren/broker'
+import type { StandbySource, StandbyStore } from '@warren/broker'
 import type { ProposeOutcome, Unsubscribe } from '@warren/cluster'
 import { type Disk, fail, ok, type Result } from '@warren/kernel'
 import { type Command, domainErrorText, type MetadataEvent } from '@warren/model'
@@ -12,6 +12,7 @@ import { LagTracker } from './lag/lag-tracker.ts'
 import { MarkResponder } from './rounds/mark-responder.ts'
 import { RoundRunner } from './rounds/round-runner.ts'
 import { ClientPause, type PausableClients } from './switchover/client-pause.ts'
+import { CopyVerifier } from './switchover/copy-verifier.ts'
 import { SwitchoverDriver } from './switchover/switchover-driver.ts'
 import {
   type SwitchoverAttempt,
@@ -27,6 +28,7 @@ export interface StandbyOptions extends Omit<PlannerOptions, 'connectionCount'> 
   /** The data directory. */
   readonly disk: Disk
   readonly sources: readonly StandbySource[]
+  readonly stores: readonly StandbyStore[]
   readonly clients: PausableClients
   /** Whether the node is republishing messages from the losing side of a partition. */
   isSalvaging(): boolean
@@ -43,6 +45,7 @@ export class Standby {
   readonly #tracker: LagTracker
   readonly #planner: SwitchoverPlanner
   readonly #pause: ClientPause
+  readonly #verifier: CopyVerifier
   readonly #driver: SwitchoverDriver
   readonly #responder: MarkResponder
   readonly #subscriptions: readonly Unsubscribe[]
@@ -66,7 +69,12 @@ export class Standby {
     this.#tracker = new LagTracker({ ...options, stored, onAdvanced })
     this.#planner = new SwitchoverPlanner({ ...options, connectionCount: () => clients.connectionCount })
     this.#pause = new ClientPause(clients, options)
-    this.#driver = new SwitchoverDriver({ ...options, siteLoad: () => this.#planner.siteLoad() })
+    this.#verifier = new CopyVerifier(options)
+    this.#driver = new SwitchoverDriver({
+      ...options,
+      siteLoad: () => this.#planner.siteLoad(),
+      isSiteVerified: (begunAt) => this.#verifier.isSiteVerified(begunAt),
+    })
     this.#responder = new MarkResponder({ ...options, isPaused: () => this.#pause.isPaused })
 
     this.#subscriptions = [
@@ -83,6 +91,7 @@ export class Standby {
     this.#runner?.stop()
     this.#responder.stop()
     this.#driver.stop()
+    this.#verifier.stop()
     this.#pause.stop()
     this.#tracker.stop()
     await this.#writer.stop()

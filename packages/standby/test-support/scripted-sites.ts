@@ -38,6 +38,29 @@ class ScriptedSource {
   }
 }
 
+class ScriptedStore {
+  /** The reads that remain. Each takes 100 ms. */
+  unreadCount = 0
+  isIntact = true
+  passCount = 0
+
+  constructor(time) {
+    this.time = time
+  }
+
+  verification = () => this
+
+  async *pass() {
+    this.passCount += 1
+    while (this.unreadCount > 0) {
+      await new Promise((resolve) => this.time.after(100, resolve))
+      this.unreadCount -= 1
+      yield 1
+    }
+    return this.isIntact
+  }
+}
+
 class ScriptedClients {
   calls = []
   connectionCount = 2
@@ -79,6 +102,7 @@ class ScriptedNode {
     this.sites = sites
     this.queues = new ScriptedSource(sites.time)
     this.streams = new ScriptedSource(sites.time)
+    this.store = new ScriptedStore(sites.time)
   }
 
   get lag() {
@@ -99,6 +123,7 @@ class ScriptedNode {
       timers: time,
       log: SILENT_LOG,
       sources: [this.queues, this.streams],
+      stores: [this.store],
       clients: this.clients,
       isSalvaging: () => this.isSalvaging,
       messageCount: () => this.messagesPerQueue,
@@ -182,7 +207,10 @@ export class ScriptedSites {
       sites.commit(currentNodeUp(id, 1, id === 'b' ? ['a'] : []))
     }
     sites.commit(declareQueue('jobs', { leader: 'b' }))
-    if (hasStandby) sites.commit({ ...addMember('s'), site: 'west', featureFlags })
+    if (hasStandby) {
+      sites.commit({ ...addMember('s'), site: 'west', featureFlags })
+      sites.s.incarnation = sites.s.metadata.member('s').incarnation
+    }
 
     for (const node of hasStandby ? [sites.a, sites.b, sites.s] : [sites.a, sites.b]) await node.start()
     return sites

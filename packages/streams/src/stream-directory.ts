@@ -9,6 +9,7 @@ import { ByteWriter, type ChunkCrc32 } from '@warren/codec'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type VhostName } from '@warren/kernel'
 import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { type QueueIdentity, salvageTarget } from '@warren/salvage'
+import type { LogVerification } from '@warren/storage'
 import { ProducerPool } from './access/producer-pool.ts'
 import { HostedStream, type HostingOptions, isFollower } from './hosted-stream.ts'
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
@@ -23,6 +24,7 @@ import {
 import { type Reply, StreamNetwork } from './protocol/stream-network.ts'
 import type { StreamNode, StreamStorage } from './replica/stream-node.ts'
 import { type RepublishGate, StreamRepublisher } from './salvage/stream-republisher.ts'
+import { ReplicaVerification } from './standby/replica-verification.ts'
 import { StandbyMarks } from './standby/standby-marks.ts'
 import { type HandleOptions, StreamHandle } from './stream-handle.ts'
 import { storedUids } from './stream-storage.ts'
@@ -115,6 +117,10 @@ export class StreamDirectory implements StreamPlugin {
       const ranges = repair?.unrepaired ?? []
       return record === undefined || (ranges.length === 0 && failure === undefined) ? [] : { record, ranges, failure }
     })
+  }
+
+  verification(): LogVerification {
+    return new ReplicaVerification(this.#node.nodeId, this.#hosted)
   }
 
   reconcile(): void {

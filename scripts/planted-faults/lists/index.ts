@@ -23,6 +23,7 @@ import { SELECTOR_FAULTS } from './queues/selectors.ts'
 import { STANDBY_REPLICA_FAULTS } from './queues/standby-replicas.ts'
 import { RAFT_FAULTS } from './raft.ts'
 import { WORKLOAD_FAULTS } from './simulator/workloads.ts'
+import { STANDBY_DAMAGE_FAULTS } from './standby/damage.ts'
 import { PROMOTION_FAULTS } from './standby/promotion.ts'
 import { SAVED_MESSAGE_FAULTS } from './standby/saved-messages.ts'
 import { STANDBY_STREAM_FAULTS } from './standby/streams.ts'
@@ -45,6 +46,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...STREAM_GROUP_FAULTS,
   ...STANDBY_STREAM_FAULTS,
   ...PROMOTION_FAULTS,
+  ...STANDBY_DAMAGE_FAULTS,
   ...DEDUPLICATION_FAULTS,
   ...DEAD_LETTER_FAULTS,
   ...AMQP10_FAULTS,

@@ -8,6 +8,9 @@
  * REPAIR-3 An unacknowledged message is left alone, because its content may never be needed again. It is checked again
  * if it is requeued.
  * REPAIR-4 A replica asks its leader for the damaged messages, and keeps their indexes until the copies arrive.
+ * REPAIR-5 A standby replica asks for a new session only when damage is found. A session every second would keep the rounds
+ * from releasing the settlement of a damaged message, which the leader cannot send again.
+ * REPAIR-6 If a damaged record does not name its queue, all standby replicas ask for a new session.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid } from '@warren/kernel'
@@ -35,8 +38,8 @@ export interface DamageHandlerOptions {
   readonly dormantQueue: (uid: QueueUid) => LocalHandle | undefined
   readonly localQueues: () => Iterable<LocalQueue>
   readonly replica: (uid: QueueUid) => Replica | undefined
-  /** Has a standby replica ask for a new session. */
-  readonly standbyDamaged?: (uid: QueueUid) => void
+  /** Has these standby replicas ask for a new session. */
+  readonly standbyDamaged?: (uids: readonly QueueUid[] | 'all') => void
 }
 
 interface Found {
@@ -75,7 +78,10 @@ export class DamageHandler {
     if (occasion === 'wanted') this.#search(unknown, queues)
     for (const [queue, found] of queues) this.#lose(queue, found)
     for (const mirror of replicas) mirror.reportDamaged()
-    for (const { uid } of replicas) this.#options.standbyDamaged?.(uid)
+
+    if (occasion !== 'found') return // REPAIR-5
+    const uids = Array.from(replicas, ({ uid }) => uid)
+    this.#options.standbyDamaged?.(unknown.size > 0 ? 'all' : uids) // REPAIR-6
   }
 
   /**

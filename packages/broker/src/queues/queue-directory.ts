@@ -230,7 +230,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       localHandle: (uid: QueueUid) => this.localHandle(uid),
       replica: (uid: QueueUid) => this.#mirrors.replicas.awake(uid),
       registry: () => this.#mirrors,
-      standbyDamaged: (uid: QueueUid) => this.standby.replicas.damaged(uid),
+      standbyDamaged: (uids: readonly QueueUid[] | 'all') => this.standby.replicas.damaged(uids),
       isIdle: (record: QueueRecord) => this.isIdle(record),
       storedBytes: (uid: QueueUid) => (this.#local.find(uid) ?? this.#dormant.find(uid))?.storedBytes ?? 0,
       changed: () => this.changed(),

@@ -45,6 +45,11 @@ function absent(): never {
   assert(false, 'a node that uses streams has a stream store')
 }
 
+async function* readNothing(): AsyncGenerator<number, boolean> {
+  yield 0
+  return true
+}
+
 const NOTHING_BEHIND = { gaps: 0, behindCount: 0, pendingBytes: 0 }
 
 export const NO_STREAMS: StreamPlugin = {
@@ -54,6 +59,7 @@ export const NO_STREAMS: StreamPlugin = {
     reportNow: () => ({ ...NOTHING_BEHIND, isClean: false }),
     watchRelease: () => () => false,
   },
+  verification: () => ({ pass: readNothing }),
   get: absent,
   onDeleted: () => () => {},
   sizes: () => [],

@@ -1,4 +1,5 @@
 /** The interface between the rounds of a standby site and the data that a primary node copies to it (decision 0069). */
+import type { LogVerification } from '@warren/storage'
 
 export interface Mark {
   /** Ascends within a lineage, also from one Raft leader to the next. */
@@ -29,4 +30,10 @@ export interface StandbySource {
   mark(mark: Mark, done: (report: MarkReport) => void): void
   /** The report of a round that cannot be awaited any longer. It is never clean. */
   reportNow(): MarkReport
+}
+
+/** The standby replicas of queues on a standby member are one store, and those of streams another. */
+export interface StandbyStore {
+  /** A pass also starts the repair of the damage that it finds, and returns false until that repair is complete. */
+  verification(): LogVerification
 }

@@ -5,7 +5,7 @@ import type { AppControl } from '../node/node-control.ts'
 import { isPrimarySiteUnreachable, LAG_SECONDS_MAX, standbyFacts } from '../standby/standby-status.ts'
 import { type Finding, findingOf } from './finding.ts'
 
-/** A phase of a switchover usually takes seconds. Only a copy of vhosts that were not covered can take this long. */
+/** A phase of a switchover usually takes seconds. Only copying or verifying a large backlog can take this long. */
 const SWITCHOVER_STUCK_MS = 300_000
 
 /** Asks no other node. */

@@ -107,7 +107,7 @@ export function standbyLines(facts: StandbyFacts): readonly string[] {
 }
 
 export const SWITCHOVER_PHASES = {
-  copying: 'copying the remaining messages to the standby site',
+  copying: 'copying the remaining messages to the standby site, and verifying its copies',
   paused: 'clients are disconnected, and the standby site is receiving the last changes',
   moving_votes: 'the new primary site is taking over the metadata votes',
 } as const

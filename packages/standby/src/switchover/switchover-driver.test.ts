@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { currentNodeUp, declareQueue, nodeDown, ScriptedSites, table } from '../../test-support/scripted-sites.ts'
+import { PASS_MS_MAX } from './copy-verifier.ts'
 import { PAUSE_MS_MAX } from './switchover-driver.ts'
 
 async function begin(sites, options = {}) {
@@ -35,6 +36,77 @@ test('clients are served until the standby site has caught up (SWITCH-1)', async
   expect(sites.b.clients.calls).toEqual([])
 })
 
+test('clients are served while the standby site verifies a backlog, and the lag stays short (SWITCH-5)', async () => {
+  const sites = await ScriptedSites.start()
+  sites.s.store.unreadCount = 400
+  const outcome = await begin(sites)
+  await sites.run(PAUSE_MS_MAX + 5_000)
+  expect(outcome()).toEqual({ kind: 'inProgress', phase: 'copying' })
+  expect(sites.b.clients.calls).toEqual([])
+  expect(sites.a.lag.ageMs).toBeLessThan(1_000)
+
+  await sites.run(10_000)
+  expect(outcome()).toEqual({ kind: 'finished' })
+})
+
+test('clients are still served if the standby site falls behind while it verifies (SWITCH-1)', async () => {
+  const sites = await ScriptedSites.start()
+  sites.s.store.unreadCount = 30
+  const outcome = await begin(sites)
+  await sites.run(2_000)
+  sites.b.queues.behindCount = 1
+  await sites.run(4_000)
+  expect(outcome()).toEqual({ kind: 'inProgress', phase: 'copying' })
+})
+
+test('the pause does not begin after a long pass, which more messages may have followed (COPYCHECK-1)', async () => {
+  const sites = await ScriptedSites.start()
+  const { store } = sites.s
+  const pass = store.pass.bind(store)
+  store.pass = () => {
+    store.unreadCount = PASS_MS_MAX / 100 + 5
+    return pass()
+  }
+  const outcome = await begin(sites)
+  await sites.run(2 * PASS_MS_MAX)
+  expect(outcome()).toEqual({ kind: 'inProgress', phase: 'copying' })
+})
+
+test('damage that is found in the pause keeps even a forced switchover from finishing (SWITCH-5)', async () => {
+  const sites = await ScriptedSites.start()
+  const outcome = await inPause(sites, { isForced: true })
+  sites.s.store.isIntact = false
+  await sites.run(5_000)
+  expect(outcome()).toEqual({ kind: 'inProgress', phase: 'paused' })
+
+  sites.s.store.isIntact = true
+  await sites.run(1_000)
+  expect(outcome()).toEqual({ kind: 'finished' })
+})
+
+test('a standby member that has restarted unknown to the rounds verifies nothing (COPYCHECK-2)', async () => {
+  const sites = await ScriptedSites.start()
+  const outcome = await inPause(sites)
+  sites.s.incarnation += 1
+  await sites.s.start()
+  await sites.run(5_000)
+  expect(outcome()).toEqual({ kind: 'inProgress', phase: 'paused' })
+})
+
+test('a cancellation ends the verification', async () => {
+  const sites = await ScriptedSites.start()
+  sites.s.store.unreadCount = 100
+  await begin(sites)
+  await sites.run(2_000)
+  await sites.time.until(sites.b.standby.cancelSwitchover())
+  await sites.run(200)
+
+  const { unreadCount } = sites.s.store
+  await sites.run(2_000)
+  expect(unreadCount).toBeLessThan(100)
+  expect(sites.s.store.unreadCount).toBe(unreadCount)
+})
+
 test('connections are closed only when their publishes are confirmed (QUIESCE-2)', async () => {
   const sites = await ScriptedSites.start()
   sites.b.clients.unconfirmed = 1
@@ -56,11 +128,15 @@ test('it finishes four rounds after the last connection has ended (SWITCH-2, QUI
   expect(outcome().kind).toBe('inProgress')
 
   sites.b.clients.connectionCount = 0
+  const { passCount } = sites.s.store
   await sites.rounds(3)
   await sites.run(100)
   expect(outcome().kind).toBe('inProgress')
+  expect(sites.s.store.passCount, 'the last step has not begun').toBe(passCount)
   await sites.rounds(1)
   await sites.run(100)
+  expect(sites.s.store.passCount, 'the last step has begun').toBe(passCount + 1)
+  await sites.run(500)
   expect(outcome().kind).toBe('finished')
 })
 

@@ -9,6 +9,8 @@
  * disconnected. The check before it began does not cover messages that were published since.
  * SWITCH-4 Every primary node cancels a pause that it has observed for too long. That needs neither the standby site,
  * nor a round, nor the same Raft leader throughout.
+ * SWITCH-5 Before each of the two steps, every standby member verifies its copies (`CopyVerifier`). The backlog is thus
+ * read while clients are served, and the pause waits only for the messages that have arrived since.
  */
 import type { Timer } from '@warren/kernel'
 import type { AdvanceSwitchover, Switchover } from '@warren/model'
@@ -24,12 +26,15 @@ type Step = Pick<AdvanceSwitchover, 'step' | 'reason'>
 
 interface SwitchoverDriverOptions extends Dependencies {
   siteLoad(): Promise<SiteLoad>
+  isSiteVerified(begunAt: number): Promise<boolean>
 }
 
 export class SwitchoverDriver {
   readonly #options: SwitchoverDriverOptions
   /** A step is being prepared or proposed. If it fails, a later round repeats it. */
   #isAdvancing = false
+  /** Whether the latest round allows the next step. */
+  #isDue = false
   #deadline: { readonly begunAt: number; timer: Timer } | undefined = undefined
   #isStopped = false
 
@@ -55,9 +60,9 @@ export class SwitchoverDriver {
 
   /** On the Raft leader. The rounds of a series have all begun in the same phase of the same attempt. */
   roundEnded({ sites: { switchover }, complete, isCompleteWhilePaused }: RoundResult): void {
-    if (switchover === undefined || this.#isAdvancing) return
-    const isDue = switchover.phase === 'copying' ? complete !== undefined : isCompleteWhilePaused // SWITCH-1, SWITCH-2
-    if (isDue) void this.#advance(switchover)
+    if (switchover === undefined) return
+    this.#isDue = switchover.phase === 'copying' ? complete !== undefined : isCompleteWhilePaused // SWITCH-1, SWITCH-2
+    if (this.#isDue && !this.#isAdvancing) void this.#advance(switchover)
   }
 
   async #advance(switchover: Switchover): Promise<void> {
@@ -67,7 +72,11 @@ export class SwitchoverDriver {
     this.#isAdvancing = false
   }
 
-  async #nextStep({ phase, isForced }: Switchover): Promise<Step | undefined> {
+  async #nextStep({ begunAt, phase, isForced }: Switchover): Promise<Step | undefined> {
+    const isVerified = await this.#options.isSiteVerified(begunAt)
+    if (!isVerified) return undefined // SWITCH-5
+    if (!this.#isDue) return undefined // The standby site has fallen behind during the verification.
+
     if (phase === 'copying') return { step: 'pause' }
     if (isForced) return { step: 'finish' }
 

@@ -14,7 +14,8 @@ import { readU32, readU64 } from '@warren/codec'
 import { type Clock, type Epoch, type LogIndex, type NodeId, present, type QueueUid, WORK } from '@warren/kernel'
 import { isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { readProducerNote } from '@warren/queue'
-import type { MessageLog } from '@warren/storage'
+import type { LogVerification, MessageLog } from '@warren/storage'
+import type { StandbyStore } from '../../standby/standby-source.ts'
 import type { Turn } from '../../turn.ts'
 import { DORMANT_MESSAGES_MAX } from '../local/dormant-queue.ts'
 import type { MirrorLane } from '../mirror/mirrored-queue.ts'
@@ -43,6 +44,7 @@ import {
 import type { SentMark } from '../wire/standby-codec.ts'
 import { DeferredChanges, type DeferredChangesHost } from './deferred-changes.ts'
 import { PrimaryPeer, type PrimaryPeerHost } from './primary-peer.ts'
+import { QueueVerification, type QueueVerificationHost } from './queue-verification.ts'
 import { StandbyCapacity } from './standby-capacity.ts'
 import { StandbyCopy } from './standby-copy.ts'
 
@@ -62,13 +64,14 @@ export interface StandbyReplicasOptions extends PrimaryPeerHost {
   readonly registry: () => { readonly replicas: ReplicaTable; hold(record: QueueRecord): Replica }
 }
 
-export class StandbyReplicas implements DeferredChangesHost {
+export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHost, StandbyStore {
   readonly messageLog: MessageLog
   readonly turn: Turn
   readonly capacity: StandbyCapacity
   readonly deferred = new DeferredChanges(this)
   /** Whether the metadata has this node as a standby member. */
   isStandby = false
+  damageCount = 0
   readonly #options: StandbyReplicasOptions
   readonly #peers = new Map<NodeId, PrimaryPeer>()
   readonly #copies = new Map<QueueUid, StandbyCopy>()
@@ -147,10 +150,24 @@ export class StandbyReplicas implements DeferredChangesHost {
     for (const copy of this.#copies.values()) if (copy.leader === node) copy.leader = undefined
   }
 
-  /** A message of the replica is damaged on this node's disk. The next session sends it again. */
-  damaged(uid: QueueUid): void {
+  /** The log has found damaged messages, which may belong to these replicas. */
+  damaged(uids: readonly QueueUid[] | 'all'): void {
+    this.damageCount += 1
+    for (const uid of uids === 'all' ? this.#copies.keys() : uids) this.repair(uid)
+  }
+
+  /** The next session sends the damaged messages again. A queue without a session gets one anyway. */
+  repair(uid: QueueUid): void {
     const leader = this.#copies.get(uid)?.leader
     if (leader !== undefined) this.#peerOf(leader).lacks(uid)
+  }
+
+  copies(): Iterable<StandbyCopy> {
+    return this.#copies.values()
+  }
+
+  verification(): LogVerification {
+    return new QueueVerification(this)
   }
 
   /** Call before the registry drops any replica because of these events. */

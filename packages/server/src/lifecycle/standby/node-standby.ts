@@ -34,6 +34,7 @@ export function startStandby(options: NodeStandbyOptions): Promise<Standby> {
     timers,
     log: log.scope('cluster'),
     sources: [broker.directory.standby.feeds, broker.directory.streams.standby],
+    stores: [broker.directory.standby.replicas, broker.directory.streams],
     clients: new NodeClients(options),
     isSalvaging: watchSalvage(salvager),
     messageCount: (uid) => messageCount(broker, metadata, uid),

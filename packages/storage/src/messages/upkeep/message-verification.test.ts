@@ -74,7 +74,7 @@ test('a restart after a pass recovers a note that was damaged on disk (READBACK-
 test('a message is read although its page becomes sparse during the pass (READBACK-3)', async () => {
   const { log, positions, found, damage } = await withMessages(24, { memorySlackBytes: 0 })
   damage('message 24 ')
-  const sparse = positions.slice(8, 23)
+  const sparse = positions.slice(0, 23)
   const thinOut = async () => {
     for (const position of sparse.splice(0)) log.release(position)
     await maintain(log)

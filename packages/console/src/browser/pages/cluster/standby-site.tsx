@@ -14,7 +14,7 @@ import { isAdministrator } from '../../state/session.ts'
 import { bytesText } from '../../text/amounts.ts'
 
 const PHASES = {
-  copying: 'The remaining messages are being copied to the standby site.',
+  copying: 'The remaining messages are being copied to the standby site, and its copies verified.',
   paused: 'Clients are disconnected while the standby site receives the last changes.',
   moving_votes: 'The new primary site is taking over the metadata votes.',
 } as const

@@ -1,0 +1,119 @@
+/** Messages that a standby member's disk has corrupted unnoticed, in switchovers and promotions of whole nodes. */
+import { expect, test } from 'vitest'
+import { bodies, QUEUES, Scenario, WAIT_MS } from '../../test-support/site-scenario.ts'
+
+const SHARED = bodies('shared', 20)
+
+/** Flips a bit in every stored copy of the text. */
+function rot(disk, text) {
+  let count = 0
+  for (const [name, size] of disk.fileSizes()) {
+    const bytes = disk.peek(name, 0, size)
+    for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) {
+      disk.rot(name, at)
+      count += 1
+    }
+  }
+  expect(count, `copies of ${text}`).toBeGreaterThan(0)
+}
+
+function streamDisk(node) {
+  return node.disk.find('streams').find(String(node.metadata.queue('/', 'stream').uid))
+}
+
+/** Each text is a chunk of its own in the stream. */
+async function publishEach(scenario, texts) {
+  for (const text of texts) await scenario.publishToAll(scenario.east[0], [text])
+  await scenario.cluster.pass(3_000)
+}
+
+async function switchOver(scenario, from, to) {
+  await scenario.propose(from[0], { kind: 'beginSwitchover' })
+  await scenario.cluster.poll('the other site serves', WAIT_MS, () => to.every(({ isServing }) => isServing))
+  await scenario.cluster.settle('all nodes run in their roles')
+}
+
+test('a switchover replaces the damaged messages of queues first (SWITCH-5, READBACK-1, READBACK-2)', async () => {
+  const scenario = await Scenario.withSites()
+  const { east, west } = scenario
+  await scenario.publishMqtt(east[0], 'topic', 'retained-text', true)
+  await publishEach(scenario, ['newest'])
+  for (const text of ['shared0', 'shared7', 'newest', 'retained-text']) rot(west[0].messageDisk, text)
+
+  await switchOver(scenario, east, west)
+  for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual([...SHARED, 'newest'])
+  expect(await scenario.subscribe(west[0], 'reader', '#')).toEqual(['topic retained-text'])
+})
+
+test("a switchover replaces a stream's damaged chunks first, from a mirror if the leader's are damaged too", async () => {
+  const scenario = await Scenario.withSites()
+  const { east, west } = scenario
+  await publishEach(scenario, ['newest'])
+  for (const text of ['shared0', 'newest']) rot(streamDisk(west[0]), text)
+  rot(streamDisk(east[0]), 'shared0')
+
+  await switchOver(scenario, east, west)
+  expect(await scenario.consume(west[0], 'stream')).toEqual([...SHARED, 'newest'])
+})
+
+test('clients are served while damaged chunks wait for the only node that has them (COPYCHECK-4)', async () => {
+  const scenario = await Scenario.withSites()
+  const { east, west, cluster } = scenario
+  for (const node of [west[0], east[0], east[1]]) rot(streamDisk(node), 'shared0')
+  for (const node of east) node.application.streams.store.dropCaches()
+  east[2].crash()
+  await cluster.pass(3_000)
+
+  await scenario.propose(east[0], { kind: 'beginSwitchover' })
+  await cluster.pass(10_000)
+  expect(east[0].metadata.sites.switchover).toMatchObject({ phase: 'copying' })
+
+  east[2].start()
+  await cluster.poll('the other site serves', WAIT_MS, () => west[0].isServing)
+  expect(await scenario.consume(west[0], 'stream')).toEqual(SHARED)
+})
+
+test('a message that both sites have lost does not keep a switchover from finishing (COPYCHECK-4)', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west, cluster } = scenario
+  await publishEach(scenario, ['doomed', 'newest'])
+  for (const disk of [east[0].messageDisk, streamDisk(east[0])]) rot(disk, 'doomed')
+  east[0].crash() // Its memory has intact copies.
+  east[0].start()
+  await cluster.settle('the node has restarted')
+  await cluster.pass(3_000)
+  for (const disk of [west[0].messageDisk, streamDisk(west[0])]) rot(disk, 'doomed')
+
+  await switchOver(scenario, east, west)
+  for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual([...SHARED, 'newest'])
+})
+
+test('the old site keeps the messages that the promoted site has lost to damage, and no others (PLAN-7)', async () => {
+  const scenario = await Scenario.withSites()
+  const { east, west } = scenario
+  await publishEach(scenario, ['doomed', 'newest'])
+  await scenario.loseEast(async () => rot(west[0].messageDisk, 'doomed'))
+  const queues = ['classic', 'quorum']
+  for (const queue of queues) expect(await scenario.consume(west[0], queue), queue).toEqual([...SHARED, 'newest'])
+
+  await scenario.bringBack(east)
+  expect(await scenario.listed(west[0])).toEqual(['classic 6 kept', 'quorum 6 kept', 'stream 5 kept'])
+  expect(scenario.savedCount(), 'the backlog is not copied').toBe(6 + 3 * 6 + 3 * 5)
+
+  await scenario.republish(west[0])
+  for (const queue of queues) {
+    expect((await scenario.consume(west[0], queue)).sort(), queue).toEqual(['doomed', ...bodies('lost', 5)])
+  }
+})
+
+test("a stream's chunk that the promoted site has lost to damage is readable again after switching back", async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west } = scenario
+  await publishEach(scenario, ['doomed', 'newest'])
+  await scenario.loseEast(async () => rot(streamDisk(west[0]), 'doomed'))
+  await scenario.bringBack(east)
+  expect(await scenario.consume(west[0], 'stream')).toEqual([...SHARED, 'newest'])
+
+  await switchOver(scenario, west, east)
+  expect(await scenario.consume(east[0], 'stream')).toEqual([...SHARED, 'doomed', 'newest'])
+})
