@@ -90,7 +90,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       leave: call('leave'),
       deleted: call('drop replica'),
       forgetProducers: call('forget producers'),
-      parted: { consider() {} },
+      parted: { consider: ({ uid, parted }: QueueRecord) => parted.includes(A) && calls.push(`parted ${uid}`) },
     },
     local: {
       find: (uid: number) => local.get(uid),
@@ -177,7 +177,7 @@ describe('a changed queue', () => {
     ['that is a stream is left to the streams', {}, { ...STREAM, leader: B }, []],
     ['that is open gets its record', { local: [1] }, {}, ['renew 1', 'update 1', 'resend 1']],
     ['that another node leads now becomes a mirror', { local: [1] }, MIRRORED_HERE, LOST],
-    ['that may be the last copy becomes a replica', { local: [1] }, { leader: B, parted: [A] }, LOST],
+    ['that may be the last copy becomes a replica', { local: [1] }, { leader: B, parted: [A] }, ['parted 1', ...LOST]],
     ['that has left this node is closed', { local: [1] }, { leader: B }, LOST.with(1, 'close 1 leaderDown')],
     ['that is mirrored here is followed', { replica: [1] }, MIRRORED_HERE, ['follow 1 a', ...UPDATED]],
     ['that is no longer mirrored here is left', { replica: [1] }, { leader: B }, ['leave 1', ...UPDATED]],
@@ -188,13 +188,19 @@ describe('a changed queue', () => {
 
   test.each([
     ['is kept if only the replicas change', [1], MIRRORED, false],
-    ['starts if the queue was opened before its event', [], MIRRORED, true],
+    ['starts if the queue has none yet', [], MIRRORED, true],
     ['starts again in a new epoch', [1], { epoch: 2 }, true],
     ['starts again with other settings', [1], { settings: queue({ settings: { expiresMs: 600 } }).settings }, true],
   ])('has a lease that %s', (_name, lease, changes, isRenewed) => {
     const before = queue(EXPIRING)
     const { change } = open({ local: [1], lease }, before)
-    expect(change({ ...before, ...changes } as QueueRecord).includes('renew 1')).toBe(isRenewed)
+    expect(change({ ...before, ...changes } as QueueRecord, before).includes('renew 1')).toBe(isRenewed)
+  })
+
+  test('loses the lease of its old settings although it was opened with the new ones before its event', () => {
+    const changed = queue()
+    const { change } = open({ local: [1], lease: [1] }, changed)
+    expect(change(changed, queue(EXPIRING))).toContain('renew 1')
   })
 
   test('is neither opened nor released before this incarnation is announced', () => {
@@ -298,6 +304,24 @@ describe('a restored snapshot', () => {
     const { roles, calls } = open(holdings, queue(changes))
     roles.reconcile()
     expect(calls).toEqual([...expected, 'changed', 'advanced'])
+  })
+})
+
+describe('before this incarnation is announced', () => {
+  function reconciled(holdings: Holdings, record: QueueRecord): string[] {
+    const { roles, leadership, calls } = open(holdings, record)
+    leadership.isAnnounced = false
+    roles.reconcile()
+    return calls
+  }
+
+  test('a start considers only the parted replicas', () => {
+    const record = queue({ leader: B, mirrors: ['c' as NodeId], parted: [A] })
+    expect(reconciled({ unclaimed: [1] }, record)).toEqual(['parted 1', 'changed', 'advanced'])
+  })
+
+  test('a restored snapshot still marks a replica as possibly out of sync', () => {
+    expect(reconciled({ replica: [1] }, queue(MIRRORED_HERE))).toContain('out of sync 1')
   })
 })
 

@@ -105,7 +105,7 @@ export class QueueRoles {
       case 'queueChanged':
         // Without this step the replica would not trust its delivery watermark, and mark every message as redelivered.
         if (joinsAsLeader(event, nodeId)) mirrors.replicas.follow({ ...event.before, syncSet: [nodeId] })
-        this.#changed(event.queue)
+        this.#changed(event.queue, event.before)
         break
       case 'queueDeleted':
         this.#remove(event.queue.uid, event.reason === 'memberRemoved' || event.reason === 'nodeDown')
@@ -149,7 +149,7 @@ export class QueueRoles {
     this.#lostLog.flush()
   }
 
-  #changed(record: QueueRecord): void {
+  #changed(record: QueueRecord, before: QueueRecord): void {
     const { leadership, local, dormant, turn } = this.#parts
     this.openIfWaiting(record.uid)
     const needsNoOpening = local.find(record.uid) !== undefined || dormant.canFollow(record) || this.isIdle(record)
@@ -159,7 +159,7 @@ export class QueueRoles {
       return
     }
     if (opens) this.#spend(record.uid)
-    this.#update(record)
+    this.#update(record, false, before)
   }
 
   #spend(uid: QueueUid): void {
@@ -243,11 +243,14 @@ export class QueueRoles {
     this.#lostLog.add({ vhost: record.vhost, queue: record.name, to: record.leader })
   }
 
-  /** `isRestored`: the record comes from a snapshot, and may belong to another lineage. */
-  #update(record: QueueRecord, isRestored = false): void {
+  /**
+   * `isRestored`: the record comes from a snapshot, and may belong to another lineage. `before` is the record that an
+   * event has replaced.
+   */
+  #update(record: QueueRecord, isRestored = false, before?: QueueRecord): void {
     const { metadata, leadership, mirrors, resendBuffers, local } = this.#parts
     this.openIfWaiting(record.uid)
-    if (leadership.covers(record) && (isRestored || !this.#keepsLease(record))) local.renew(record)
+    if (leadership.covers(record) && !this.#keepsLease(record, before)) local.renew(record)
     mirrors.parted.consider(record)
     if (isStream(record) || this.isIdle(record)) return
     this.#updateQueue(record, isRestored)
@@ -338,12 +341,13 @@ export class QueueRoles {
     for (const record of metadata.metadata.queuesAlone(hasLease)) if (leadership.covers(record)) local.renew(record)
   }
 
-  /** True if the queue keeps its epoch and settings. A change of its replicas does not count as a use of the queue. */
-  #keepsLease({ uid, epoch, settings }: QueueRecord): boolean {
-    const { local, dormant } = this.#parts
-    const before = (local.find(uid) ?? dormant.find(uid))?.record
+  /**
+   * True if the queue keeps its epoch and settings. A change of its replicas does not count as a use of the queue. The
+   * open queue's record cannot replace `before`, because a request may have opened the queue before its event arrived.
+   */
+  #keepsLease({ uid, epoch, settings }: QueueRecord, before: QueueRecord | undefined): boolean {
     const isUnchanged = before?.epoch === epoch && before.settings === settings
-    return isUnchanged && local.times.hasLease(uid) // A request may have opened the queue before its event arrived.
+    return isUnchanged && this.#parts.local.times.hasLease(uid)
   }
 
   #removeGone(isLost: boolean): void {
