@@ -47,9 +47,11 @@ test.each(['winning', 'losing'])(
   (side) => {
     const { before, after } = settle()
     const [loser, winner] = side === 'winning' ? [before, after] : [after, before]
+    // A replaced password is merged even in a conflict (MERGE-2), but an added tag is not.
+    apply(loser, { kind: 'setUserTags', name: 'u', tags: ['monitoring'] })
     apply(loser, { kind: 'changePassword', name: 'u', passwordHash: 'new' })
     merge(loser, winner)
-    expect(winner.user('u')?.passwordHash).toBe('new')
+    expect(winner.user('u')).toMatchObject({ passwordHash: 'new', tags: ['monitoring'] })
   },
 )
 
@@ -85,7 +87,7 @@ test('a change counts as shared only once every member knows that it is committe
 })
 
 test.each([0, 70_000])(
-  'a node that merges after all members restores no deleted user (one is down for %i ms)',
+  'a node that merges after all members adds its changes, but no deleted user (one is down for %i ms)',
   (downMs) => {
     const cluster = new TestCluster()
     const [a, b] = cluster.running('a', 'b')
@@ -97,6 +99,7 @@ test.each([0, 70_000])(
     cluster.until(() => lineageOf(a) !== 0 && lineageOf(b) !== 0, 'both continue alone')
     a.commit({ kind: 'deleteUser', name: 'u' })
     const lateNode = Metadata.restore(b.service.metadata.snapshot())
+    apply(lateNode, addVhost('late'))
     cluster.network.heal()
     cluster.until(() => lineageOf(b) === lineageOf(a), 'the losing side yields')
     b.crash()
@@ -107,6 +110,8 @@ test.each([0, 70_000])(
     const winner = Metadata.restore(a.service.metadata.snapshot())
     merge(lateNode, winner)
     expect(winner.user('u')).toBeUndefined()
+    // A winner that had discarded its changes would also keep the user deleted, but would skip the vhost (MERGE-1).
+    expect(winner.vhost('late')).toBeDefined()
     cluster.run(45_000)
     expect(a.service.metadata.recentChanges.count).toBe(0)
   },
