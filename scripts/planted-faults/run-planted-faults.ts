@@ -89,9 +89,12 @@ async function failingTestsWith(
   }
 }
 
-/** A file that does not load throws: a patch with a syntax error must not count as caught. */
+/**
+ * Stops at the first failure, which saves most of a workload's seeds. A file that does not load throws: a patch with a
+ * syntax error must not count as caught.
+ */
 async function failingTests(runner: TestRunner, file: string): Promise<readonly TestFailure[]> {
-  const { tests, errors } = await runner.run([{ file }])
+  const { tests, errors } = await runner.run([{ file }], { stopsAtFailure: true })
   if (tests.length === 0) throw new Error(`${file} ran no tests: ${errors[0] ?? 'not a test file'}`)
   return tests.filter(({ isPassed }) => !isPassed)
 }

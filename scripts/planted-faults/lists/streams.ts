@@ -128,7 +128,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     file: `${LOG}/log/log-recovery.ts`,
     original: "last.end\n  await directory.markUnverified('cut')",
     faulty: 'last.end',
-    test: SIMULATION,
+    test: `${LOG}/log/log-recovery.test.ts`,
   },
   {
     name: 'stream/restart-forgets-that-the-log-is-unverified',

@@ -22,11 +22,9 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'late-node-restores-definitions': ['recent.sharedUpTo >= fork', 'false'],
     'change-of-a-copy-misses-the-original': ['withOwnUids(state, withoutKnown', '(withoutKnown'],
   }),
-  ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', 'test/sim/merge.test.ts', {
+  ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', MODEL_TEST, {
     'conflict-restores-a-deleted-user': ['isAnotherUser ? undefined : overriding', 'undefined', 'MERGE-2'],
     'conflict-restores-a-former-password': ['formerPasswords.includes(user.passwordHash)', 'false'],
-  }),
-  ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', MODEL_TEST, {
     'conflict-restores-a-tag': ['hasSameTags || command.tags.includes(tag)', 'true'],
     'conflict-restores-a-permission': ['restrictedPermissions(state, command)', 'undefined'],
     'merge-lifts-a-topic-restriction': ['changedAt >= since', 'false'],

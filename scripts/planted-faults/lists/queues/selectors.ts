@@ -13,7 +13,7 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
     file: 'packages/queue/src/order/arrival-order.ts',
     original: 'this.#requeues?.push(index)',
     faulty: '',
-    test: SIMULATION,
+    test: 'packages/queue/src/selectors/selective-dispatch.test.ts',
   },
   {
     name: 'selectors/requeued-message-overtakes-skipped-ones',
