@@ -9,6 +9,7 @@ import { SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import type { ClientContext } from './client-context.ts'
 import { Disturbances } from './disturbances.ts'
+import { MemoryLosses } from './memory-losses.ts'
 import { MessageLedger } from './message-ledger.ts'
 import { NodeClients } from './node-clients.ts'
 import { Operator } from './operator.ts'
@@ -38,7 +39,8 @@ export class CombinedRun {
     this.#world = world
     this.#cluster = new SimCluster(world)
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'all-faults']) ?? 'all-faults'
-    this.#disturbances = new Disturbances(world, this.faultMode, () => this.#cluster.faults.jumpedMs)
+    const memoryLosses = new MemoryLosses(world, this.#cluster.nodes)
+    this.#disturbances = new Disturbances(world, this.faultMode, memoryLosses, () => this.#cluster.faults.jumpedMs)
     this.#context = {
       world,
       plans: drawQueuePlans(world),
@@ -78,8 +80,17 @@ export class CombinedRun {
   }
 
   #form(): Promise<void> {
-    this.#cluster.metadata.onCommitted(() => this.#noteLeaderChanges())
+    const { metadata, fabric } = this.#cluster
+    const { memoryLosses } = this.#disturbances
+    metadata.onCommitted(() => {
+      this.#noteLeaderChanges()
+      memoryLosses.observe(metadata.committed)
+    })
+    fabric.lanes.onBroken = (node) => this.#disturbances.nodeUnreachable(node)
+    this.#cluster.check = () => this.#noteUnreachableNodes()
+
     return this.#cluster.form({
+      onStopping: () => memoryLosses.observe(metadata.committed),
       onServing: (host) => {
         const clients = new NodeClients(host, this.#context)
         this.#clients.set(host.id, clients)
@@ -101,6 +112,12 @@ export class CombinedRun {
       }
       this.#epochs.set(uid, epoch)
     }
+  }
+
+  #noteUnreachableNodes(): void {
+    const { committed } = this.#cluster.metadata
+    for (const id of this.#clients.keys())
+      if (committed.member(id)?.running !== true) this.#disturbances.nodeUnreachable(id)
   }
 
   /** Waits until every publish is answered and every queue is empty, then checks SIM-MESSAGE-1. */

@@ -72,7 +72,7 @@ export class ConsumerClient implements ClientListener {
 
   opened(): void {
     const { world, plans, isDraining } = this.#context
-    const { name, queue } = this.#options
+    const { name, queue, host } = this.#options
     const plan = plans.find((each) => each.name === queue)
     const prefetch = isDraining ? 50 : (world.pick([1, 1, 3, 10, 0]) ?? 0)
     const isSelecting = plan?.hasSelectors === true
@@ -85,7 +85,15 @@ export class ConsumerClient implements ClientListener {
         this.#client.send(channel, { kind: 'channel.open' })
         this.#client.send(channel, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: prefetch, global: false })
       }
-      const subscription = new Subscription({ tag, queue, plan, prefetch, sinceMs: world.nowMs, selector })
+      const subscription = new Subscription({
+        tag,
+        node: host.id,
+        queue,
+        plan,
+        prefetch,
+        sinceMs: world.nowMs,
+        selector,
+      })
       this.#subscriptions.set(tag, { channel, subscription })
       world.note('consume', tag, queue, { channel, prefetch, selector: selector?.text })
       const flags = { noLocal: false, noAck: false, exclusive: false, noWait: false }

@@ -1,22 +1,28 @@
 /** When faults and leader changes happened. The checks use this to apply each guarantee exactly where the manual promises it. */
+import type { NodeId } from '@warren/kernel'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import type { World } from '../world/world.ts'
+import type { MemoryLosses } from './memory-losses.ts'
 
 /** A new leader treats clocks that differ by less than 20 ms as equal, and a message may see several leaders. */
 const CLOCK_TOLERANCE_MS = 65
 
 export class Disturbances {
   readonly faults: FaultMode
+  readonly memoryLosses: MemoryLosses
   /** The queues that the operator has tried to change from or to a quorum queue. */
   readonly converted = new Set<string>()
   readonly #world: World
   readonly #jumpedMs: () => number
   readonly #crashTimes: number[] = []
   readonly #leaderChangeTimes = new Map<string, number[]>()
+  /** The last time at which each node ran while other nodes could not reach it. */
+  readonly #unreachableAtMs = new Map<NodeId, number>()
 
-  constructor(world: World, faults: FaultMode, jumpedMs: () => number) {
+  constructor(world: World, faults: FaultMode, memoryLosses: MemoryLosses, jumpedMs: () => number) {
     this.#world = world
     this.faults = faults
+    this.memoryLosses = memoryLosses
     this.#jumpedMs = jumpedMs
   }
 
@@ -33,14 +39,23 @@ export class Disturbances {
     this.#leaderChangeTimes.set(queue, [...(this.#leaderChangeTimes.get(queue) ?? []), this.#world.nowMs])
   }
 
-  /** True if a running node may be cut off from a queue's leader, or two nodes may both act as the leader. */
-  get mayBePartitioned(): boolean {
-    return this.faults === 'all-faults'
+  /** The node has lost a data lane, or still runs although the cluster no longer counts it as running. */
+  nodeUnreachable(node: NodeId): void {
+    // In the other modes a lane breaks only because its other end has crashed.
+    if (this.faults === 'all-faults') this.#unreachableAtMs.set(node, this.#world.nowMs)
   }
 
-  /** True if no node failed and the queue kept its leader during the interval. */
+  /** True if the limits for unreachable nodes have applied to the node's clients at any time since `sinceMs`. */
+  wasUnreachable(node: NodeId, sinceMs: number): boolean {
+    return (this.#unreachableAtMs.get(node) ?? Number.NEGATIVE_INFINITY) >= sinceMs
+  }
+
+  /**
+   * True if no node failed and the queue kept its leader during the interval. Slow disks and links delay a settlement for
+   * an unknown time, so no interval of a run with all faults is known to be stable.
+   */
   isStable(queue: string, fromMs: number, toMs: number): boolean {
     const times = [...this.#crashTimes, ...(this.#leaderChangeTimes.get(queue) ?? [])]
-    return !this.mayBePartitioned && !times.some((atMs) => atMs >= fromMs && atMs <= toMs)
+    return this.faults !== 'all-faults' && !times.some((atMs) => atMs >= fromMs && atMs <= toMs)
   }
 }

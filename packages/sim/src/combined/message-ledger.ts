@@ -2,20 +2,21 @@
  * What clients published and what became of it, as far as clients can see.
  *
  * SIM-MESSAGE-1 Every confirmed message is acknowledged by a consumer in the end, in its queue or further down the
- * dead-letter chain. A transient message is exempt in a run with faults.
+ * dead-letter chain. A transient message is exempt if a classic queue that it can reach has since lost the memory of
+ * all its in-sync replicas (`MemoryLosses`).
  * SIM-MESSAGE-2 A message appears only in its queue or down that queue's dead-letter chain, unless an operator moved
  * it.
  * SIM-MESSAGE-3 A queue that caches deduplication ids never delivers a publish whose id had been confirmed before. A
  * message with an `x-death` header is exempt: the broker takes it for a dead-lettered message, which is never a
- * duplicate.
+ * duplicate. A delayed message reaches the queue after its confirm, so its id counts from its first delivery.
  * SIM-MESSAGE-4 A message is delayed each time that it passes the delayed exchange, and does not expire before its TTL.
  * SIM-MESSAGE-5 A message is dead-lettered only for a reason that applies to it.
  */
 import { type FieldTable, fieldToPlain, tableLookup } from '@warren/codec'
-import { droppedQueueName } from '@warren/model'
+import { delayQueueName, droppedQueueName } from '@warren/model'
 import type { World } from '../world/world.ts'
 import type { Disturbances } from './disturbances.ts'
-import type { QueuePlan } from './queue-plan.ts'
+import { DELAYED_EXCHANGE, type QueuePlan } from './queue-plan.ts'
 
 /** What a publisher chooses for a message. A retry repeats all of it. */
 export interface Message {
@@ -59,6 +60,8 @@ export class MessageLedger {
   readonly #confirmedIds = new Set<string>()
   readonly #acknowledgedIds = new Set<string>()
   readonly #owed = new Map<string, Publish>()
+  /** By the id of a delayed message: the publish that its deduplicating queue has stored. */
+  readonly #storedDelayed = new Map<string, Publish>()
 
   constructor(world: World, disturbances: Disturbances) {
     this.#world = world
@@ -67,7 +70,7 @@ export class MessageLedger {
 
   /** Confirmed publishes that no consumer has acknowledged yet (SIM-MESSAGE-1). */
   get owed(): readonly Publish[] {
-    return [...this.#owed.values()]
+    return [...this.#owed.values()].filter((publish) => !this.#mayBeLost(publish))
   }
 
   published(publisher: string, sequence: number, message: Message): Publish {
@@ -90,12 +93,11 @@ export class MessageLedger {
   }
 
   confirmed(publish: Publish): void {
-    const { id, isPersistent } = publish.message
+    const { id } = publish.message
     this.counts.confirmed += 1
     publish.confirmedMs = this.#world.nowMs
     this.#confirmedIds.add(id)
-    const mustSurvive = isPersistent || this.#disturbances.faults === 'none'
-    if (mustSurvive && !this.#acknowledgedIds.has(id)) this.#owed.set(id, publish)
+    if (!this.#acknowledgedIds.has(id)) this.#owed.set(id, publish)
   }
 
   /** The broker nacked the publish, or the connection ended without an answer. */
@@ -119,13 +121,8 @@ export class MessageLedger {
     if (publish.isMoved) return
     const isDeadLettered = queue !== message.queue.name
     const reason = isDeadLettered ? deathReason(headers, message.queue.name) : undefined
-    const isDeduplicated =
-      message.queue.deduplication === 'cached' && !message.isDelayed && message.inheritedHeaders.length === 0
-    if (publish.isDuplicate && isDeduplicated) {
-      this.#world.fail(
-        `SIM-MESSAGE-3: ${queue} delivered ${name}, although its id ${message.id} had been confirmed before`,
-      )
-    }
+    if (message.queue.deduplication === 'cached' && message.inheritedHeaders.length === 0) this.#checkId(publish, queue)
+
     let earliestMs = publish.atMs + this.#delayCount(publish, queue) * (message.delayMs ?? 0)
     if (isDeadLettered) this.counts.deadLettered += 1
     // Inherited headers also describe deaths from before this publish.
@@ -140,6 +137,28 @@ export class MessageLedger {
     if (this.#world.nowMs + this.#disturbances.clockErrorMs < earliestMs) {
       this.#world.fail(`SIM-MESSAGE-4: ${queue} delivered ${name}, which is not due before ${earliestMs.toFixed(1)} ms`)
     }
+  }
+
+  #checkId(publish: Publish, queue: string): void {
+    const { name, message } = publish
+    const problem = `SIM-MESSAGE-3: ${queue} delivered ${name}, although its id ${message.id} had been`
+    if (!message.isDelayed) {
+      if (publish.isDuplicate) this.#world.fail(`${problem} confirmed before`)
+      return
+    }
+    if (queue !== message.queue.name) return // A full queue dead-letters a message without storing its id.
+
+    const stored = this.#storedDelayed.get(message.id) ?? publish
+    this.#storedDelayed.set(message.id, publish)
+    // A failure can undo a message that was delivered before it was safe, together with its id.
+    const isStable = this.#disturbances.isStable(queue, Math.min(stored.atMs, publish.atMs), this.#world.nowMs)
+    if (stored !== publish && isStable) this.#world.fail(`${problem} delivered as ${stored.name}`)
+  }
+
+  #mayBeLost({ message, atMs }: Publish): boolean {
+    if (message.isPersistent) return false
+    const { memoryLosses } = this.#disturbances
+    return reachableQueues(message).some((queue) => memoryLosses.hasLostSince(queue, atMs))
   }
 
   /** How often the message has passed the delayed exchange on its way to `queue`. */
@@ -166,6 +185,18 @@ export function deathReason(headers: FieldTable, queue: string): string | undefi
       return String(fieldToPlain(reason))
   }
   return undefined
+}
+
+/** The queues in which the message can be, including those that the broker declares. */
+function reachableQueues({ queue, isDelayed }: Message): readonly string[] {
+  const delayQueue = delayQueueName(DELAYED_EXCHANGE)
+  const names: string[] = isDelayed ? [delayQueue] : []
+  for (let plan: QueuePlan | undefined = queue; plan !== undefined; plan = plan.deadLetter?.target) {
+    names.push(plan.name)
+    if (plan.retainsDropped) names.push(droppedQueueName(plan.name))
+    if (plan.deadLetter?.isDelayed === true) names.push(delayQueue)
+  }
+  return names
 }
 
 function ttlMsOf({ expirationMs, queue }: Message): number {

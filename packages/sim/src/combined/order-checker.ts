@@ -6,18 +6,20 @@
  * SIM-ORDER-1 A consumer receives the messages of a stream in publish order, unless they are marked as redelivered.
  * SIM-ORDER-2 With a single active consumer or groups, SIM-ORDER-1 also covers redelivered messages that the consumer
  * has not had before: what a departed consumer held comes before the rest.
- * SIM-ORDER-3 A group is at one consumer at a time. A consumer whose node is cut off from the leader is exempt.
+ * SIM-ORDER-3 A group is at one consumer at a time. A consumer whose node has been unreachable is exempt.
  * SIM-ORDER-4 A consumer never holds more messages than its prefetch limit.
  * SIM-ORDER-5 A requeued message is not delivered before its retry delay ends.
  * SIM-ORDER-6 A message that was waiting when the consumer subscribed is not overtaken by one of lower priority.
  * SIM-ORDER-7 Messages that a wait queue dead-letters for one reason keep their order, also when the target queue is
  * full.
- * SIM-ORDER-8 A message that was delivered before is marked as redelivered.
+ * SIM-ORDER-8 A message that was delivered before is marked as redelivered, unless the node of either consumer has been
+ * unreachable.
  * SIM-ORDER-9 A message is not delivered once its requeues exceed the delivery limit, as long as its queue keeps its
  * leader.
  * SIM-ORDER-10 A consumer receives only messages that match its selector.
  */
 import type { FieldTable } from '@warren/codec'
+import type { NodeId } from '@warren/kernel'
 import { NORMAL_PRIORITY_MAX, STRICT_PRIORITY_MAX } from '@warren/queue'
 import type { World } from '../world/world.ts'
 import type { Disturbances } from './disturbances.ts'
@@ -38,6 +40,7 @@ export interface SimSelector {
 /** One `basic.consume`. */
 export class Subscription {
   readonly tag: string
+  readonly node: NodeId
   readonly queue: string
   /** Undefined for a queue of retained messages. */
   readonly plan: QueuePlan | undefined
@@ -50,9 +53,10 @@ export class Subscription {
   lowestPriority = Number.POSITIVE_INFINITY
   isCancelled = false
 
-  constructor(options: Pick<Subscription, 'tag' | 'queue' | 'plan' | 'prefetch' | 'sinceMs' | 'selector'>) {
+  constructor(options: Pick<Subscription, 'tag' | 'node' | 'queue' | 'plan' | 'prefetch' | 'sinceMs' | 'selector'>) {
     this.selector = options.selector
     this.tag = options.tag
+    this.node = options.node
     this.queue = options.queue
     this.plan = options.plan
     this.prefetch = options.prefetch
@@ -74,7 +78,8 @@ interface History {
   isSettled: boolean
   /** A single active consumer was cancelled while it held the message. As in RabbitMQ, its successor does not wait. */
   isAbandoned: boolean
-  deliveries: number
+  /** The consumer of each delivery. */
+  readonly receivers: Subscription[]
   /** The requeues that no failure or leader change can have lost. */
   countedRequeues: number
   requeue: { readonly deliveredMs: number; readonly atMs: number } | undefined
@@ -150,18 +155,14 @@ export class OrderChecker {
       this.#histories.set(publish, {
         isSettled: false,
         isAbandoned: false,
-        deliveries: 1,
+        receivers: [subscription],
         countedRequeues: 0,
         requeue: undefined,
       })
     } else {
       this.#checkRequeue(delivery, plan, history)
-      history.deliveries += 1
-      if (!isRedelivered && !this.#disturbances.mayBePartitioned) {
-        this.#world.fail(
-          `SIM-ORDER-8: ${subscription.tag} received ${publish.name} unmarked, but it was delivered before`,
-        )
-      }
+      if (!isRedelivered) this.#checkUnmarked(delivery, history)
+      history.receivers.push(subscription)
     }
     if (subscription.received.has(publish)) return
     this.#checkPriority(delivery, plan)
@@ -170,6 +171,12 @@ export class OrderChecker {
     if (isRedelivered && (!isStrict || history?.isSettled === true || history?.isAbandoned === true)) return
     if (isRedelivered) this.counts.inherited += 1
     this.#checkStream(isRedelivered ? 'SIM-ORDER-2' : 'SIM-ORDER-1', delivery, [plan], '')
+  }
+
+  #checkUnmarked({ subscription, publish }: Delivery, { receivers }: History): void {
+    const wasUnreachable = ({ node }: Subscription): boolean => this.#disturbances.wasUnreachable(node, publish.atMs)
+    if (wasUnreachable(subscription) || receivers.every(wasUnreachable)) return
+    this.#world.fail(`SIM-ORDER-8: ${subscription.tag} received ${publish.name} unmarked, but it was delivered before`)
   }
 
   /** `path` lists the queues that the message has been in. Each of them may order by priority or by group. */
@@ -205,10 +212,13 @@ export class OrderChecker {
 
   #checkGroup({ subscription, publish }: Delivery, plan: QueuePlan): void {
     const { group } = publish.message
-    if (this.#disturbances.mayBePartitioned) return
+    const wasUnreachable = ({ node, sinceMs }: Subscription): boolean =>
+      this.#disturbances.wasUnreachable(node, sinceMs)
+    if (wasUnreachable(subscription)) return
     if (group === undefined || (plan.ordering !== 'groups' && plan.ordering !== 'spread')) return
     for (const other of this.#subscriptions) {
       if (other === subscription || other.plan !== plan || (other.isCancelled && plan.ordering === 'spread')) continue
+      if (wasUnreachable(other)) continue
       this.counts.groupChecks += 1
       for (const unacked of other.unacked) {
         if (unacked.publish.message.group !== group) continue
@@ -232,7 +242,7 @@ export class OrderChecker {
     if (Number.isFinite(limit)) this.counts.limitChecks += 1
     // A requeue beyond the limit dead-letters the message, and the next leader continues with that. But a message's count
     // is deleted just before its removal is recorded, and a leader change between the two makes it ready again.
-    if (history.deliveries > limit && !disturbances.isStable(plan.name, requeue.atMs, atMs)) return
+    if (history.receivers.length > limit && !disturbances.isStable(plan.name, requeue.atMs, atMs)) return
     if (history.countedRequeues > limit && disturbances.isStable(plan.name, publish.atMs, atMs)) {
       this.#world.fail(
         `SIM-ORDER-9: ${subscription.tag} received ${publish.name} beyond its delivery limit of ${limit}`,

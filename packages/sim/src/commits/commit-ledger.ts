@@ -89,10 +89,10 @@ export class CommitLedger {
     this.counts.left += 1
   }
 
-  /** `mayFillDisks`: on a full disk, a commit that only acknowledges is confirmed before it is stored. */
-  checkAll(mayFillDisks: boolean): void {
+  /** `wasDiskFull`: on a full disk, a commit that only acknowledges is confirmed before it is stored. */
+  checkAll(wasDiskFull: boolean): void {
     for (const message of this.#messages.values()) {
-      const problem = lossOf(message) ?? (this.hasSplit ? undefined : inexactnessOf(message, mayFillDisks))
+      const problem = lossOf(message) ?? (this.hasSplit ? undefined : inexactnessOf(message, wasDiskFull))
       if (problem === undefined) continue
       const consumers = message.consumers.map(({ id, outcome }) => `${id} ${outcome}`)
       this.#world.fail(`${problem}: message ${message.id} (${message.origin.outcome}), acknowledged by [${consumers}]`)
@@ -112,7 +112,7 @@ function lossOf({ origin, consumers, isDelivered, isLeft }: SimMessage): string 
   return undefined
 }
 
-function inexactnessOf(message: SimMessage, mayFillDisks: boolean): string | undefined {
+function inexactnessOf(message: SimMessage, wasDiskFull: boolean): string | undefined {
   const { origin, consumers, isDelivered, isLeft } = message
   const effective = consumers.filter(hasEffect)
   const publishing = effective.filter(({ published }) => published.length > 0)
@@ -124,7 +124,7 @@ function inexactnessOf(message: SimMessage, mayFillDisks: boolean): string | und
 
   if (isDelivered && !isLeft && !mayBeGone) return 'ATOMIC-3: removed by a commit whose messages are missing'
   if (!isDelivered && hasEffect(origin)) return 'ATOMIC-2: missing from a commit'
-  if (isLeft && (mayFillDisks ? publishing : effective).length > 0) return 'ATOMIC-2: left after its acknowledgement'
+  if (isLeft && (wasDiskFull ? publishing : effective).length > 0) return 'ATOMIC-2: left after its acknowledgement'
   if (publishing.length > 1) return 'ATOMIC-4: consumed twice'
   if (publishing.some(acknowledgesTwice)) return 'ATOMIC-5: consumed twice by one commit'
   return undefined

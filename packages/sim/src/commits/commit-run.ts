@@ -92,7 +92,7 @@ export class CommitRun {
       await cluster.pass(LINGER_MS)
     } while (!this.#isQuiet())
     await this.#readQueues()
-    this.#ledger.checkAll(faults === 'all-faults')
+    this.#ledger.checkAll([...cluster.nodes.values()].some(({ wasDiskFull }) => wasDiskFull))
 
     const { crashes, stops, cuts } = cluster.faults
     const splits = Number(this.#ledger.hasSplit)

@@ -71,6 +71,7 @@ export class SiteBuilder {
         },
         onServing: () => {},
         onStandby: this.#onStandby,
+        onStopping: () => this.#siteCheck.nodeStopping(),
       },
     })
     this.#watches.set(name, watch)

@@ -83,7 +83,7 @@ export class StandbyRun {
     this.#context = {
       world,
       history,
-      ledger: new WorkLedger(world, history),
+      ledger: new WorkLedger(world, history, this.#siteCheck.memoryLosses),
       deliveries: new DeliveryCheck(world, history, this.#receipts),
       answers: new AnswerCheck(world, history),
       offsets: new Map(STREAMS.map((stream) => [stream, new OffsetCheck(world, history, stream)])),

@@ -13,6 +13,7 @@ import type { Metadata, QueueRecord } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
 import type { SimCluster } from '../../cluster/sim-cluster.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
+import { MemoryLosses } from '../../combined/memory-losses.ts'
 import type { World } from '../../world/world.ts'
 import type { SiteHistory, Tenure } from '../scenario/site-history.ts'
 import type { Sites } from '../scenario/sites.ts'
@@ -21,6 +22,7 @@ import type { Sites } from '../scenario/sites.ts'
 const BEYOND_WINDOW_BYTES_MAX = 64 * 1024
 
 export class SiteCheck {
+  readonly memoryLosses: MemoryLosses
   readonly #world: World
   readonly #cluster: SimCluster
   readonly #sites: Sites
@@ -29,12 +31,15 @@ export class SiteCheck {
   readonly #tenures = new Map<SimNode, Tenure>()
   /** The logs that any node has opened for each stream. That of a crashed node keeps its commit point. */
   readonly #streamLogs = new Map<QueueUid, readonly StreamLog[]>()
+  /** The metadata of the node that has applied the most in the latest tenure. */
+  #newest: { readonly tenure: Tenure; readonly metadata: Metadata } | undefined = undefined
 
   constructor(world: World, cluster: SimCluster, sites: Sites, history: SiteHistory) {
     this.#world = world
     this.#cluster = cluster
     this.#sites = sites
     this.#history = history
+    this.memoryLosses = new MemoryLosses(world, cluster.nodes)
     cluster.streams.onLog = (record, log, node) => this.#observeStream(record, log, node)
   }
 
@@ -42,6 +47,11 @@ export class SiteCheck {
   observe(service: MetadataService): void {
     service.onEvents(() => this.#applied(service.metadata))
     service.onRestored((metadata) => this.#applied(metadata))
+  }
+
+  /** Call it when a node's application stops. */
+  nodeStopping(): void {
+    if (this.#newest !== undefined) this.memoryLosses.observe(this.#newest.metadata)
   }
 
   check(): void {
@@ -64,6 +74,12 @@ export class SiteCheck {
     const tenure = history.tenureOf(metadata)
     if (tenure === history.current && metadata.sites.switchover?.phase === 'paused')
       history.transitions.open(this.#world.nowMs)
+
+    const isNewest = tenure !== this.#newest?.tenure || metadata.appliedIndex >= this.#newest.metadata.appliedIndex
+    if (tenure === history.current && isNewest) {
+      this.#newest = { tenure, metadata }
+      this.memoryLosses.observe(metadata)
+    }
 
     for (const { id, site, running } of metadata.allMembers()) {
       if (site === tenure.site) continue

@@ -2,12 +2,14 @@
  * The work of the standby workload, and the site that owes it. A root message passes one to three queues, and each of
  * them has a consumer that publishes the next message before it acknowledges. The last message is the final result.
  *
- * SIM-STANDBY-1 A switchover loses no confirmed message. A transient one may be lost only if the primary site has a fault.
+ * SIM-STANDBY-1 A switchover loses no confirmed message. A transient one may be lost only if a fault in the primary site
+ * takes the memory of all in-sync replicas of its queue.
  * SIM-STANDBY-2 After a promotion, the new site completes all work of which a message was confirmed before the reported
  * lag, and all confirmed work of which it had received a message.
  * SIM-STANDBY-3 Once the old site's messages are republished, all work of which a persistent message was confirmed in
  * either site is completed.
  */
+import type { MemoryLosses } from '../../combined/memory-losses.ts'
 import type { World } from '../../world/world.ts'
 import {
   covers,
@@ -48,15 +50,17 @@ export class WorkLedger {
   readonly counts = { roots: 0, confirmed: 0, completed: 0, owedAfterPromotion: 0, stranded: 0 }
   readonly #world: World
   readonly #history: SiteHistory
+  readonly #memoryLosses: MemoryLosses
   readonly #messages = new Map<string, WorkMessage>()
   /** The debts of the primary site. */
   #debts: Debt[] = []
   /** The debts of the site that a promotion has replaced. */
   #stranded: Debt[] = []
 
-  constructor(world: World, history: SiteHistory) {
+  constructor(world: World, history: SiteHistory, memoryLosses: MemoryLosses) {
     this.#world = world
     this.#history = history
+    this.#memoryLosses = memoryLosses
   }
 
   addRoot(route: Route, isPersistent: boolean): Root {
@@ -126,14 +130,16 @@ export class WorkLedger {
 
   /** Describes each message whose final result the primary site still owes. */
   outstanding(): readonly string[] {
-    const { failures } = this.#history
-    this.#debts = this.#debts.filter(({ message: { root, published } }) => {
-      const mayBeLost = !root.isPersistent && failures.overlaps(published.atMs, this.#world.nowMs)
-      return !root.isComplete && !mayBeLost
-    })
+    this.#debts = this.#debts.filter(({ message }) => !message.root.isComplete && !this.#mayBeLost(message))
     return this.#debts.map(({ message, rule }) => {
       const { id, hop, confirmed } = message
       return `${rule}: ${id} in ${hop.queue.name}, confirmed at ${confirmed?.atMs.toFixed(1)} ms, has no final result`
     })
+  }
+
+  #mayBeLost({ root, hop, published }: WorkMessage): boolean {
+    if (root.isPersistent) return false
+    const hasFailed = this.#history.failures.overlaps(published.atMs, this.#world.nowMs)
+    return hasFailed && this.#memoryLosses.hasLostSince(hop.queue.name, published.atMs)
   }
 }
