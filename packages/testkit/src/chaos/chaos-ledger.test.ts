@@ -11,7 +11,18 @@ test('each queue owes its copy of a confirmed persistent message', () => {
   const consumer = { name: 'c', queue: 'a', sinceMs: 0, isOrdered: true, highest: new Map() }
   const message = ledger.delivered(publish.body, false, consumer)
   if (message !== undefined) message.isSettled = true
-  ledger.checkLoss()
+  ledger.checkLoss(new Map([['a', Date.now()]]))
+  expect(ledger.violations).toEqual([
+    expect.stringContaining('confirmed and lost: b/1/1'),
+    expect.stringContaining('1 confirmed messages are lost'),
+  ])
+})
+
+test('a transient message is owed unless its own queue has restarted since', () => {
+  const ledger = new ChaosLedger()
+  const earlierMs = Date.now() - 1
+  ledger.answered(ledger.publish(ledger.beginLife(), ['a', 'b'], false, 20), null)
+  ledger.checkLoss(new Map(Object.entries({ a: Date.now(), b: earlierMs })))
   expect(ledger.violations).toEqual([
     expect.stringContaining('confirmed and lost: b/1/1'),
     expect.stringContaining('1 confirmed messages are lost'),

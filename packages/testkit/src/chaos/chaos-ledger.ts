@@ -18,6 +18,9 @@ interface MessageFacts {
   /** Increases by one with each publish on the channel. */
   readonly number: number
   readonly persistent: boolean
+  readonly queue: string
+  /** On the wall clock, as the times in the nodes' logs. */
+  readonly publishedMs: number
   /** When the settlement was known to be on the broker's disk. */
   settledForGoodMs: number | undefined
   deliveries: number
@@ -76,8 +79,9 @@ export class ChaosLedger {
   /** Records the next message of the channel `life`, which is routed to all of `queues`. */
   publish(life: number, queues: readonly string[], persistent: boolean, bytes: number): Publish {
     const { key, number, body } = this.#bodies.next(life, bytes)
-    const facts = { life, number, persistent, settledForGoodMs: undefined, deliveries: 0, deliveredMs: 0 }
-    return { body, copies: queues.map((queue) => this.#messages.add(`${queue}/${key}`, facts)) }
+    const publishedMs = Date.now()
+    const facts = { life, number, persistent, publishedMs, settledForGoodMs: undefined, deliveries: 0, deliveredMs: 0 }
+    return { body, copies: queues.map((queue) => this.#messages.add(`${queue}/${key}`, { ...facts, queue })) }
   }
 
   /** `error` is the argument of amqplib's confirm callback. Returns true for a confirm. */
@@ -113,9 +117,14 @@ export class ChaosLedger {
     this.#counts.settledForGood += messages.length
   }
 
-  /** Call this after all queues were drained. */
-  checkLoss(): void {
-    const lost = [...this.#messages.owed()].filter(([, { persistent }]) => persistent)
+  /**
+   * Call this after all queues were drained. `restartedMs` has the wall time at which each queue last lost its memory,
+   * which excuses the transient messages from before.
+   */
+  checkLoss(restartedMs: ReadonlyMap<string, number>): void {
+    const mustSurvive = ({ persistent, queue, publishedMs }: LedgerMessage): boolean =>
+      persistent || publishedMs > (restartedMs.get(queue) ?? 0)
+    const lost = [...this.#messages.owed()].filter(([, message]) => mustSurvive(message))
     for (const [key, { deliveries }] of lost.slice(0, 5)) {
       this.violation(`confirmed and lost: ${key}, delivered ${deliveries} times`)
     }

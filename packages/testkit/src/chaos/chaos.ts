@@ -6,6 +6,7 @@ import { basename, join } from 'node:path'
 import { SeededRandom } from '@warren/kernel'
 import { open } from '../clients/index.ts'
 import { type LocalNode, type ProcessCluster, startCluster, until } from '../nodes/index.ts'
+import { STOP_MS } from '../nodes/local-node.ts'
 import { type ChaosClient, ChaosConsumer, ChaosPublisher, pause } from './chaos-clients.ts'
 import { ChaosDefiner } from './chaos-definer.ts'
 import { drain, within } from './chaos-drain.ts'
@@ -23,7 +24,6 @@ const CRASH = /^\s+at |^\S+ fatal |INTERNAL_ERROR/
 const FAULTS = ['kill', 'kill', 'kill two', 'kill all', 'freeze', 'freeze', 'stop_app', 'terminate', 'storm'] as const
 /** In a storm each node gets one of these faults at about the same time. */
 const STORM = ['kill', 'freeze', 'stop_app', 'terminate'] as const
-const STOP_MS = 10_000
 type Fault = (typeof FAULTS)[number]
 
 interface ChaosOptions {
@@ -72,6 +72,8 @@ class Chaos {
   readonly #ordered: string[] = []
   /** The queues that are bound to the fanout exchange, one on each node. */
   readonly #bound: string[] = []
+  /** The nodes that may hold the only copy of each queue's transient messages. */
+  readonly #holders = new Map<string, readonly LocalNode[]>()
   /** The time since which each node has run without a fault. */
   readonly #upSinceMs = new Map<LocalNode, number>()
 
@@ -105,7 +107,6 @@ class Chaos {
       for (const { state } of this.#clients) state.isStopping = true
     }
     await this.#settleAll()
-    this.#ledger.checkLoss()
     this.#checkLogs()
     return { ...this.#ledger.totals, violations: this.#ledger.violations }
   }
@@ -121,6 +122,8 @@ class Chaos {
       for (let q = 1; q <= QUEUES_PER_NODE; q += 1) {
         const queue = `chaos.${n + 1}.${q}`
         await channel.assertQueue(queue, { durable: true })
+        // A client cannot tell whether a mirrored queue had another replica in sync when a node failed.
+        this.#holders.set(queue, this.#isMirrored ? this.#cluster.nodes : [node])
         await channel.assertExchange(EXCHANGE, 'fanout', { durable: true })
         await channel.assertExchange(`${EXCHANGE}.defined`, 'direct', { durable: true })
         if (q === 2) {
@@ -216,7 +219,8 @@ class Chaos {
     const startMs = performance.now()
     const code = await victim.stop()
     const tookMs = performance.now() - startMs
-    if ((hasStarted && code !== 0) || tookMs > STOP_MS)
+    const mayHaveHung = tookMs >= STOP_MS
+    if (code !== 0 && (hasStarted || mayHaveHung))
       this.#ledger.violation(`${victim.name} ended with ${code}, ${tookMs.toFixed(0)} ms after SIGTERM`)
   }
 
@@ -250,10 +254,12 @@ class Chaos {
     }
   }
 
-  /** Drains all queues, and checks that they stay empty after all nodes are killed and restarted. */
+  /** Drains all queues, checks for loss, and checks that they stay empty after all nodes are killed and restarted. */
   async #settleAll(): Promise<void> {
     try {
       await this.#drain()
+      this.#checkLoss()
+
       await Promise.all(this.#cluster.nodes.map((node) => node.kill()))
       for (const node of this.#cluster.nodes) node.start()
       await Promise.all(this.#cluster.nodes.map((node) => node.ready(READY_MS)))
@@ -272,6 +278,13 @@ class Chaos {
     await until('all nodes know of one another', () => this.#canReachAll(), STUCK_MS)
     const { nodes } = this.#cluster
     await drain({ nodes, queues: [...this.#ordered, ...this.#shared], ledger: this.#ledger, random: this.#random })
+  }
+
+  #checkLoss(): void {
+    const restartedMs = new Map<string, number>()
+    for (const [queue, nodes] of this.#holders)
+      restartedMs.set(queue, Math.max(...nodes.map((node) => node.lastStartMs())))
+    this.#ledger.checkLoss(restartedMs)
   }
 
   async #canReachAll(): Promise<boolean> {

@@ -187,7 +187,7 @@ class JepsenRun {
   }
 
   async #round(round: number): Promise<JepsenRound> {
-    const start = { ms: performance.now(), waitMs: processorWaitMs() }
+    const start = { ms: performance.now(), waitMs: processorWaitMs(), unmarked: this.ledger.unmarked }
     const isPiling = this.#random.below(PILING_ONE_IN) === 0
     const clients = this.#clients(isPiling)
     const runs = clients.map((client) => client.run())
@@ -204,6 +204,9 @@ class JepsenRun {
     const obstacle = await drainQueues({ nodes, queues: this.#queues, ledger: this.ledger, timeoutMs: DRAIN_MS })
     if (obstacle !== undefined) violations.push(`not drained: ${obstacle}`)
     violations.push(...(await checks).flat())
+    const unmarked = this.ledger.unmarked - start.unmarked
+    if (unmarked > 0 && this.#mustMarkRedeliveries(outcome.faults))
+      violations.push(`${unmarked} messages were delivered again without the redelivered flag`)
     const endMs = performance.now()
     return {
       round,
@@ -235,6 +238,13 @@ class JepsenRun {
     // After two freezes in a row, two sides may each have continued alone. The losing side then restarts.
     if (faults.length === 1 || !canFork(mode, nodes)) violations.push(...losses)
     return { faults, ...recovery }
+  }
+
+  /** Only an unreachable node, or the republishing after a merge, may repeat a message without `redelivered`. */
+  #mustMarkRedeliveries(faults: JepsenRound['faults']): boolean {
+    const { system, mode, nodes } = this.#options
+    const areKills = faults.every(({ kind }) => kind === 'kill' || kind === 'whole-kill')
+    return system === 'warren' && areKills && !canFork(mode, nodes)
   }
 
   #kindOf(round: number): FaultKind {

@@ -15,6 +15,8 @@ interface MessageFacts {
   /** Nacked, or returned as unroutable. */
   isRefused: boolean
   deliveries: number
+  /** It was delivered without the `redelivered` flag. */
+  wasUnmarked: boolean
   /** The round in which it was first dequeued. */
   dequeuedIn: number
 }
@@ -33,7 +35,7 @@ export interface LedgerCounts {
   readonly dequeued: number
   /** Dequeues after the first of a message. */
   readonly duplicates: number
-  /** Delivered again without the `redelivered` flag. */
+  /** Delivered without the `redelivered` flag more than once. A client can read the first delivery after a later one. */
   readonly unmarked: number
   /** Dequeued again in a later round, although the queues were empty in between. */
   readonly returned: number
@@ -63,6 +65,10 @@ export class QueueLedger {
   /** The time at which a message was last dequeued for the first time. */
   progressMs = 0
 
+  get unmarked(): number {
+    return this.#counts.unmarked
+  }
+
   /** Returns the id of a new publishing channel. */
   beginLife(): number {
     return this.#bodies.openChannel()
@@ -70,7 +76,7 @@ export class QueueLedger {
 
   enqueue(life: number, queue: string, bytes: number): { readonly message: Enqueued; readonly body: Buffer } {
     const { key, number, body } = this.#bodies.next(life, bytes)
-    const facts = { key, queue, life, number, isRefused: false, deliveries: 0, dequeuedIn: 0 }
+    const facts = { key, queue, life, number, isRefused: false, deliveries: 0, wasUnmarked: false, dequeuedIn: 0 }
     return { message: this.#messages.add(key, facts), body }
   }
 
@@ -84,7 +90,8 @@ export class QueueLedger {
       return undefined
     }
     const isFirst = message.deliveries === 0
-    if (!isFirst && !isRedelivered) this.#counts.unmarked += 1
+    if (message.wasUnmarked && !isRedelivered) this.#counts.unmarked += 1
+    message.wasUnmarked ||= !isRedelivered
     if (isFirst && !isRedelivered) this.#checkOrder(message, stream)
     message.deliveries += 1
     return message

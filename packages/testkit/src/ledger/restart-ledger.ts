@@ -5,16 +5,12 @@ export class RestartLedger {
   readonly gone = new Set<number>()
   /** Acknowledged shortly before the node was killed, so the message may or may not come back. */
   readonly unsure = new Set<number>()
-  /** Messages that were in the queue twice in a row. */
-  duplicates = 0
-  readonly #allowsDuplicates: boolean
 
-  constructor(queue: string, { allowsDuplicates = false } = {}) {
+  constructor(queue: string) {
     this.queue = queue
-    this.#allowsDuplicates = allowsDuplicates
   }
 
-  /** Throws unless `numbers` has every confirmed message that is not acknowledged, in order, and none that is gone. */
+  /** Throws unless `numbers` has every confirmed message that is not acknowledged, once and in order, and none that is gone. */
   check(numbers: readonly number[], confirmed: ReadonlySet<number>): void {
     const { queue, gone, unsure } = this
     const present = new Set(numbers)
@@ -26,8 +22,7 @@ export class RestartLedger {
     if (back.length > 0) throw new Error(`${queue}: ${back.length} acknowledged messages came back, first ${back[0]}`)
     let previous = 0
     for (const number of numbers) {
-      if (number === previous && this.#allowsDuplicates) this.duplicates += 1
-      else if (number <= previous) throw new Error(`${queue}: message ${number} came after ${previous}`)
+      if (number <= previous) throw new Error(`${queue}: message ${number} came after ${previous}`)
       previous = number
     }
     for (const number of unsure) if (!present.has(number)) gone.add(number)

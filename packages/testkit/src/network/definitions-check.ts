@@ -16,7 +16,8 @@ interface DefinitionsCheck {
 }
 
 /**
- * Returns the violations. After a fork only the winner's changes hold, so it is enough that all changes of one node do.
+ * Returns the violations. A merge keeps the declarations of both sides, but not a losing side's deletion of a queue that
+ * the winner could use. All changes of at least one node must therefore hold, and the declarations of every node.
  * Definitions must not change during the check. Afterwards the probes start empty.
  */
 export async function checkDefinitions(probes: readonly ServiceProbe[], check: DefinitionsCheck): Promise<string[]> {
@@ -28,7 +29,7 @@ export async function checkDefinitions(probes: readonly ServiceProbe[], check: D
   let isAnyComplete = false
   for (const { node, answered } of probes) {
     const wrong = [...answered].filter(([queue, { isThere }]) => present.has(queue) !== isThere)
-    const certain = check.canFork ? wrong.filter(([, { atMs }]) => atMs < check.cutMs) : wrong
+    const certain = check.canFork ? wrong.filter(([, { isThere, atMs }]) => isThere || atMs < check.cutMs) : wrong
     for (const [queue, { isThere }] of certain.slice(0, DIFFERENCES_SHOWN))
       violations.push(`${queue} was ${isThere ? 'declared' : 'deleted'} at ${node.name}, and that does not hold`)
     if (wrong.length === 0) isAnyComplete ||= [...answered.values()].some(({ atMs }) => atMs >= check.cutMs)

@@ -66,7 +66,7 @@ export class PartitionLoad {
     try {
       await within('all clients end', Promise.all(this.#runs), END_MS)
       await drain({ nodes: this.#nodes, queues: this.queues, ledger: this.ledger, random: this.#random })
-      this.ledger.checkLoss()
+      this.ledger.checkLoss(this.#restartTimes())
     } catch (error) {
       this.ledger.violation(`at the end: ${error} (${this.#waiting().join(', ')})`)
     }
@@ -81,6 +81,14 @@ export class PartitionLoad {
       await channel.assertQueue(queues[index] ?? '', { durable: true })
     await channel.bindQueue(this.#shared[index] ?? '', EXCHANGE, '')
     await connection.close()
+  }
+
+  /** By queue: when the application of its node last started. */
+  #restartTimes(): ReadonlyMap<string, number> {
+    const times = new Map<string, number>()
+    for (const [i, node] of this.#nodes.entries())
+      for (const queues of [this.#ordered, this.#shared]) times.set(queues[i] ?? '', node.lastStartMs())
+    return times
   }
 
   #checkForStuck(): void {

@@ -12,7 +12,8 @@ import { watchStalls } from './stall-report.ts'
 /** This module ends a node when the script that started it is killed. */
 const END_WITH_STARTER = resolve(import.meta.dirname, '../../../../scripts/end-with-starter.js')
 const READY_MS = 60_000
-const STOP_MS = 20_000
+/** `stop` kills a process that has not ended this long after SIGTERM. */
+export const STOP_MS = 20_000
 const EXIT_MS = 60_000
 const HEAP_MIB = 4096
 
@@ -241,6 +242,14 @@ export class LocalNode {
   async kill(): Promise<void> {
     this.signal('SIGKILL')
     await this.#exit
+  }
+
+  /** The wall time at which the application last started, in either log format. It is 0 before the first start. */
+  lastStartMs(): number {
+    const lines = readFileSync(this.logFile, 'utf8').split('\n')
+    const [time] =
+      /\d{4}-[\d-]+T[\d:.]+Z/.exec(lines.findLast((line) => line.includes('application started')) ?? '') ?? []
+    return time === undefined ? 0 : Date.parse(time)
   }
 
   logTail(lines = 12): string {

@@ -5,11 +5,13 @@ import { ConfirmedLoad, drain, open } from '../clients/index.ts'
 import { RestartLedger } from '../ledger/index.ts'
 import type { LocalNode } from '../nodes/index.ts'
 
+/** Each kill follows more than this many confirms, however slow the machine is. */
+const CONFIRMS_PER_ROUND = 10
+
 interface KillTotals {
   readonly kills: number
   readonly confirmed: number
   readonly nacked: number
-  readonly duplicates: number
 }
 
 interface KillOptions {
@@ -31,9 +33,10 @@ export async function killRounds(options: KillOptions): Promise<KillTotals> {
   await (await setup.createChannel()).assertQueue(queue, { durable: true })
   await setup.close()
   const load = new ConfirmedLoad(queue)
-  const ledger = new RestartLedger(queue, { allowsDuplicates: true })
+  const ledger = new RestartLedger(queue)
   for (let round = 1; round <= options.kills; round += 1) {
     await load.start(publishTo.uri)
+    await load.flows(CONFIRMS_PER_ROUND)
     await new Promise((wake) => setTimeout(wake, 30 + options.random() * 300))
     await victim.kill()
     await load.stop()
@@ -54,6 +57,5 @@ export async function killRounds(options: KillOptions): Promise<KillTotals> {
     kills: options.kills,
     confirmed: load.confirmed.size,
     nacked: load.nacked.size,
-    duplicates: ledger.duplicates,
   }
 }
