@@ -24,6 +24,10 @@ export const RESIDENT_MIB_MAX = 1.5 * WATERMARK_MIB
 /** A short alarm is allowed, and blocks the consumer's publisher too. */
 const GAP_MS_MAX = 15_000
 const REPORT_MS = 10_000
+/** A transaction can be refused and released within seconds, so the uses are read more often than they are reported. */
+const SAMPLE_MS = 1_000
+/** A run continues for at most this long after its time, until its clients have caused the pressure that it tests. */
+export const OVERTIME_MS_MAX = 180_000
 /** The uses that belong to connections, and are free when the last one has closed. */
 const CONNECTION_USES = ['input', 'transaction', 'output']
 const REFUSALS = new Set<string>()
@@ -73,13 +77,18 @@ async function run(node: LocalNode, { seconds, seed, log }: GreedyOptions) {
   const random = new SeededRandom(seed)
   const consumer = await startConsumer(node, signal)
   await startGreedyClients(node, GREEDY_CLIENTS, random, signal, log)
+
   const peakUsesMib: Record<string, number> = {}
+  const untouchedUses = (): readonly string[] => CONNECTION_USES.filter((use) => !peakUsesMib[use])
+  const lengthMs = (): number => seconds * 1000 + (untouchedUses().length > 0 ? OVERTIME_MS_MAX : 0)
   try {
-    for (let passedMs = 0; passedMs < seconds * 1000; ) {
-      await sleep(Math.min(REPORT_MS, seconds * 1000 - passedMs))
-      passedMs += REPORT_MS
+    for (let passedMs = 0; passedMs < lengthMs(); ) {
+      await sleep(SAMPLE_MS)
+      passedMs += SAMPLE_MS
       const uses = Object.entries(await usesOf(node)).map(([use, { bytes }]) => [use, Math.round(bytes / MIB)] as const)
       for (const [use, mib] of uses) peakUsesMib[use] = Math.max(mib, peakUsesMib[use] ?? 0)
+      if (passedMs % REPORT_MS !== 0) continue
+
       const resident = Math.round(residentMib(node.processId ?? 0))
       log(
         `${passedMs / 1000} s: ${resident} MiB, ${consumer.received} received; ${uses.map((use) => use.join(' ')).join(', ')}`,
@@ -98,7 +107,7 @@ async function run(node: LocalNode, { seconds, seed, log }: GreedyOptions) {
   const violations = [
     ...(peakMib < RESIDENT_MIB_MAX ? [] : [`the node reached ${peakMib} MiB; the limit is ${RESIDENT_MIB_MAX}`]),
     ...(gapMsMax < GAP_MS_MAX ? [] : [`the consumer received nothing for ${gapMsMax} ms`]),
-    ...CONNECTION_USES.filter((use) => !peakUsesMib[use]).map((use) => `the clients took no memory for ${use}`),
+    ...untouchedUses().map((use) => `the clients took no memory for ${use}`),
   ]
   return { peakMib, received: consumer.received, gapMsMax, peakUsesMib, violations }
 }

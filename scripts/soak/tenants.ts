@@ -8,6 +8,7 @@ import { freePort, type LocalNode, residentMib, until } from '@warren/testkit/no
 import { connectAmqp, GREEDY_CLIENTS, MIB } from './greedy-clients.ts'
 import {
   type GreedyOptions,
+  OVERTIME_MS_MAX,
   onSmallNode,
   peakResidentMib,
   RESIDENT_MIB_MAX,
@@ -46,10 +47,13 @@ async function run(node: LocalNode, { seconds, seed, log }: GreedyOptions) {
   const errands = startErrands(node, random, end.signal, log)
   await startGreedyClients(node, { ...GREEDY_CLIENTS, ...GREEDY_TENANT_CLIENTS }, random, greedyEnd.signal, log)
 
+  // On a slow machine the greedy clients need longer to fill their share.
+  const lengthMs = (): number => seconds * 1000 + (countBlocks(node) === 0 ? OVERTIME_MS_MAX : 0)
   try {
-    for (let passedMs = 0; passedMs < seconds * 1000; passedMs += REPORT_MS) {
-      await sleep(Math.min(REPORT_MS, seconds * 1000 - passedMs))
-      log(`${(passedMs + REPORT_MS) / 1000} s: ${await describe(node)}; ${errands.done} errands`)
+    for (let passedMs = 0; passedMs < lengthMs(); passedMs += REPORT_MS) {
+      await sleep(REPORT_MS)
+      const state = await describe(node).catch((error: unknown) => `no report: ${errorMessage(error)}`)
+      log(`${(passedMs + REPORT_MS) / 1000} s: ${state}; ${errands.done} errands`)
     }
     greedyEnd.abort()
     for (let number = 0; number < BACKLOG_QUEUES; number += 1)
@@ -63,7 +67,7 @@ async function run(node: LocalNode, { seconds, seed, log }: GreedyOptions) {
 
   const gapMsMax = Math.round(Math.max(consumer.gapMsMax, performance.now() - consumer.lastMs))
   const peakMib = peakResidentMib(node)
-  const greedyBlocks = node.logTail(Number.POSITIVE_INFINITY).split('vhost resource alarm set').length - 1
+  const greedyBlocks = countBlocks(node)
   const violations = [
     ...(peakMib < RESIDENT_MIB_MAX ? [] : [`the node reached ${peakMib} MiB; the limit is ${RESIDENT_MIB_MAX}`]),
     ...(gapMsMax < WAIT_MS_MAX ? [] : [`the modest consumer received nothing for ${gapMsMax} ms`]),
@@ -114,6 +118,10 @@ function startErrands(node: LocalNode, random: SeededRandom, end: AbortSignal, l
   }
   for (const [kind, errand] of Object.entries(ERRANDS)) void repeat(kind, errand)
   return state
+}
+
+function countBlocks(node: LocalNode): number {
+  return node.logTail(Number.POSITIVE_INFINITY).split('vhost resource alarm set').length - 1
 }
 
 async function vhostRows(node: LocalNode): Promise<readonly VhostRow[]> {
