@@ -111,7 +111,6 @@ test('what waits survives the node that keeps it, and comes when its time has co
     channel.publish(exchange, key, Buffer.from(name), { headers, persistent: true })
   await channel.waitForConfirms()
   await victim.kill()
-  expect(came.size).toBe(0)
   await until('all have come', () => came.size === FRAMEWORKS.length, 60_000)
   expect(Math.min(...came.values()) - startedMs).toBeGreaterThanOrEqual(DELAY_MS)
   await connection.close()

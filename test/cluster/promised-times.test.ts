@@ -39,7 +39,10 @@ beforeAll(async () => {
   for (const kind of KINDS) await publish(atFirst, `${kind}.waiting`, [`${kind} waits`], String(TTL_MS))
   await until('half of the time is over', () => performance.now() > publishedMs + TTL_MS / 2, TTL_MS)
   for (const kind of KINDS) await publish(atFirst, `${kind}.dying`, dyingOf(kind))
-  for (const kind of KINDS) await atLeader.assertQueue(`${kind}.unused`, { arguments: { 'x-expires': EXPIRES_MS } })
+  for (const kind of KINDS) {
+    await atLeader.assertQueue(`${kind}.unused`, { arguments: { 'x-expires': EXPIRES_MS } })
+    await atLeader.consume(`${kind}.unused`, () => {}) // The queue cannot expire before the kill, however late that is.
+  }
   await until('the first letters have come', () => KINDS.every((kind) => deadLetters.has(`${kind} 0`)))
   killedMs = performance.now()
   await leader.kill()

@@ -1,5 +1,5 @@
-// A node that reads in gasps, as one behind a thin line or on a machine that swaps: the memory of whoever leads its queues does not grow, and
-// other queues go on.
+// A node that reads only in short bursts, as one behind a slow link or on a machine that swaps. The memory of the node that
+// leads its queues does not grow, and that node's other queues continue.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,8 @@ const folder = mkdtempSync(join(tmpdir(), 'warren-slow-peer-'))
 let cluster: ProcessCluster
 beforeAll(async () => {
   const config = join(folder, 'warren.conf')
-  writeFileSync(config, 'message_memory_limit = 16MiB\n')
+  // The frozen peer is never declared unreachable, so a publish that waited for it would not be confirmed.
+  writeFileSync(config, 'message_memory_limit = 16MiB\nnet_ticktime = 120\n')
   cluster = await startCluster(2, { joined: true, flags: ['--config', config] })
 })
 afterAll(async () => {
@@ -20,58 +21,56 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-const LOAD_S = 10
 const STOPPED_MS = 800
 const RUNNING_MS = 80
-/** What publishers may have under way, batches and V8's new objects; the load is more. */
+/** Covers the unconfirmed messages, the batches and V8's new objects. */
 const GROWTH_MIB_MAX = 150
-const LOAD = ['--size', '16384', '--persistent', '--confirm', '200', '--rate', '3000', '--time', String(LOAD_S)]
+const LOAD = ['--size', '16384', '--persistent', '--confirm', '200', '--rate', '3000']
+/** The publishers of a mirrored queue wait for its mirror. A consumer delays nobody, so its load is twice the limit. */
+const MESSAGES = { mirror: 2_000, consumer: 20_000 }
 
-test.each(['mirror', 'consumer'])('a slow %s costs its leader no memory, and other queues no time', async (role) => {
+test.each(['mirror', 'consumer'])('a slow %s costs its leader no memory, and blocks no other queue', async (role) => {
   const [leader, peer] = [cluster.node(1), cluster.node(2)]
   const connection = await connect(leader.uri)
   const channel = await connection.createConfirmChannel()
   if (role === 'mirror') await leader.mustCtl('set_policy', 'all', '^mirror$', '{"ha-mode":"all"}')
   await channel.assertQueue(role, { durable: true })
   await channel.assertQueue('beside', { durable: true })
+
   const queue = ['--queue', role, '--no-declare', '--no-delete']
   const beforeMib = residentMib(leader.processId ?? 0)
-  const load = runPerf(['--uri', leader.uri, ...queue, '--consumers', '0', ...LOAD])
+  const load = runPerf(['--uri', leader.uri, ...queue, '--consumers', '0', ...LOAD, '--messages', `${MESSAGES[role]}`])
   const reader =
     role === 'consumer' ? runPerf(['--uri', peer.uri, ...queue, '--publishers', '0', '--auto-ack']) : undefined
-  onTestFinished(() => reader?.stop())
-  const readerEnded = reader?.done.catch(() => undefined) // Its node may have been taken for dead.
+  const readerEnded = reader?.done.catch(() => undefined) // It fails if it is stopped before it has connected.
   let isOver = false
-  const gasping = gasp(() => isOver)
-  let [highestMib, confirms] = [0, 0]
-  const confirming = (async () => {
-    for (; !isOver; confirms += 1) {
-      channel.sendToQueue('beside', Buffer.from('x'), { persistent: true })
-      await channel.waitForConfirms()
-      highestMib = Math.max(highestMib, residentMib(leader.processId ?? 0))
-      await sleep(10)
-    }
-  })()
-  const { totals } = await load.done.finally(() => {
+  const loaded = load.done.finally(() => {
     isOver = true
   })
-  await Promise.all([gasping, confirming])
-  reader?.stop()
-  await readerEnded
-  expect(highestMib - beforeMib).toBeLessThan(GROWTH_MIB_MAX)
-  // A mirror in sync is waited for, and so are those who publish to its queue. Consumers hold nobody up.
-  expect(totals.confirmed * 16384).toBeGreaterThan(role === 'mirror' ? 0 : GROWTH_MIB_MAX * 1024 * 1024)
-  expect(confirms).toBeGreaterThan(LOAD_S * 10)
-  await until('the peer is back', async () => (await peer.control('await_startup', [])) !== undefined)
-  await connection.close()
-})
+  onTestFinished(() => {
+    peer.signal('SIGCONT')
+    load.stop()
+    reader?.stop()
+  })
 
-async function gasp(isOver: () => boolean): Promise<void> {
-  const peer = cluster.node(2)
-  while (!isOver()) {
+  let [highestMib, confirms] = [0, 0]
+  while (!isOver) {
     peer.signal('SIGSTOP')
     await sleep(STOPPED_MS)
+    const before = confirms
+    channel.sendToQueue('beside', Buffer.from('x'), { persistent: true }, (error) => {
+      if (error === null) confirms += 1
+    })
+    await until('another queue confirms while the peer is frozen', () => confirms > before)
+    highestMib = Math.max(highestMib, residentMib(leader.processId ?? 0))
     peer.signal('SIGCONT')
     await sleep(RUNNING_MS)
   }
-}
+
+  const { totals } = await loaded
+  reader?.stop()
+  await readerEnded
+  expect(totals.confirmed).toBe(MESSAGES[role])
+  expect(highestMib - beforeMib).toBeLessThan(GROWTH_MIB_MAX)
+  await connection.close()
+})

@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 
 const BACKLOG = 3_000
 const KEYS = 25
+const PREFETCH = 5
 /** Slow enough that one consumer would need a minute. */
 const WORK_MS = 20
 const TEST_MS = 180_000
@@ -43,7 +44,7 @@ class Worker {
     const channel: Channel = await connection.createChannel()
     const worker = new Worker(connection)
     channel.on('error', () => undefined) // What is missing tells.
-    await channel.prefetch(5)
+    await channel.prefetch(PREFETCH)
     await channel.consume('orders', async (message) => {
       if (message === null) return
       const key = String(message.properties.headers?.['customer'])
@@ -86,7 +87,7 @@ test(
     const order = new KeyOrder()
     const workers: Worker[] = []
     for (const { uri } of [second, third, second, third, second, third]) workers.push(await Worker.start(uri, order))
-    await wait(500)
+    await until('a consumer has a message of each key', () => workers.some(({ taken }) => taken >= KEYS))
     expect(workers.filter(({ taken }) => taken > 0)).toHaveLength(1)
     await third.mustCtl('spread_queue', 'orders', '--by', 'header:customer')
     await until('all take part', async () => workers.every(({ taken }) => taken > 5))
@@ -94,11 +95,11 @@ test(
     await publish(KEYS * 10)
     await until('it goes on', async () => order.seen.size > BACKLOG / 2, 60_000)
     await second.mustCtl('join_queue', 'orders')
-    await publish(KEYS)
     const before = workers.map(({ taken }) => taken)
-    await wait(1_000)
-    const active = workers.filter(({ taken }, at) => taken > (before[at] as number) + 5) // As many.
-    expect(active).toHaveLength(1)
+    const takers = (count: number) => workers.filter(({ taken }, at) => taken >= before[at] + count)
+    await publish(KEYS * 4)
+    await until('one consumer continues', () => takers(KEYS * 4).length > 0)
+    expect(takers(PREFETCH + 1), 'the others receive only what was on its way').toHaveLength(1)
     await third.mustCtl('spread_queue', 'orders', '--by', 'header:customer')
     await until('all has come', async () => order.seen.size === published, 60_000)
     expect(order.wrong).toEqual([])

@@ -117,22 +117,29 @@ test('each STOMP frame is one WebSocket message, whatever its size', async () =>
 test('a WebSocket without traffic is closed at the idle timeout', async () => {
   const { urls } = await start({ 'web_stomp.ws_opts.idle_timeout': 1000, handshake_timeout: 600_000 })
   const client = new StompSocket(await openWebSocket(urls['web-stomp']))
-  await client.logIn()
-  await client.closed()
+  // The test does not wait for CONNECTED, because on a busy machine the timeout can precede it.
+  await client.send('CONNECT', { 'accept-version': '1.2' }).closed()
   expect(client.closeCode).toBe(1006)
 })
 
 test('WebSocket pings count as STOMP heartbeats', async () => {
   const { urls } = await start()
-  const socket = await openWebSocket(urls['web-stomp'])
-  const [pinging, silent] = [new StompSocket(socket), new StompSocket(await openWebSocket(urls['web-stomp']))]
-  await pinging.logIn({ 'heart-beat': '1000,0' })
-  await silent.logIn({ 'heart-beat': '1000,0' })
-  await until('the silent client is disconnected', () => {
-    socket.ping()
-    return silent.isClosed
-  })
-  expect(await pinging.send('BEGIN', { transaction: 't', receipt: 1 }).next()).toMatchObject({ command: 'RECEIPT' })
+  const outlivesSilentClient = async () => {
+    const socket = await openWebSocket(urls['web-stomp'])
+    const pinging = new StompSocket(socket)
+    await pinging.logIn({ 'heart-beat': '1000,0' })
+    const silent = new StompSocket(await openWebSocket(urls['web-stomp']))
+    await silent.logIn({ 'heart-beat': '1000,0' })
+    await until('the silent client is disconnected', () => {
+      socket.ping()
+      return silent.isClosed
+    })
+    pinging.send('BEGIN', { transaction: 't', receipt: 1 })
+    await until('the broker answers', () => pinging.isClosed || pinging.binary.length > 1)
+    return !pinging.isClosed && (await pinging.next()).command === 'RECEIPT'
+  }
+  // A stall of this process stops the pings too. If pings did not count, the older connection would always close first.
+  await until('the pinging client has outlived a silent one', outlivesSilentClient, 60_000)
 })
 
 test('a WebSocket message has a size limit, and a smaller one before the login', async () => {

@@ -87,9 +87,9 @@ describe('a run', () => {
     expect(summary?.deliverLatency.count).toBe(20)
   })
 
-  test('keeps a rate', async () => {
-    const { summary, seconds } = await run('--rate 1000 --time 0.5')
-    expect(summary?.published).toBeGreaterThan(400)
+  test('does not exceed its rate', async () => {
+    const { summary, seconds } = await run('--rate 1000 --messages 500')
+    expect(summary?.published).toBe(500)
     expect(summary?.published).toBeLessThanOrEqual(1000 * seconds + 10)
   })
 
