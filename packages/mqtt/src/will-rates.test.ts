@@ -26,7 +26,7 @@ test.each([
   const { world, subscriber, connectMany } = await start(owner, limit, max)
   for (let i = 0; i < 5; i += 1) await (await world.connect({ will: WILL })).vanish()
   const reasonString = expect.stringContaining(`the limit ${limit} (${max}) of ${ownerText} is reached`)
-  expect(await world.attempt({ will: WILL }).next()).toMatchObject({ code: 0x97, properties: { reasonString } })
+  expect(await world.attempt({ will: WILL }).next()).toMatchObject({ code: 0x9f, properties: { reasonString } })
   expect(await subscriber.messages(), 'the wills of the accepted connections').toHaveLength(5)
 
   await world.connect() // A connection without a will is accepted.
@@ -45,6 +45,25 @@ test('wills beyond the rate are all published at once, and a later message waits
   expect(await subscriber.messages()).toEqual([])
   await world.cluster.pass(1_000)
   expect(await subscriber.messages()).toEqual(['status later'])
+})
+
+test('a fleet that loses its connections at once waits for only about ten seconds (METER-4)', async () => {
+  const { world, subscriber, connectMany } = await start(VHOST, 'max-messages-per-second', 1)
+  for (const device of await connectMany(30)) await device.vanish()
+  expect(await subscriber.messages()).toHaveLength(30)
+
+  await world.cluster.pass(11_000)
+  const [device] = await connectMany(1)
+  device.publish('status', 'online')
+  await world.cluster.pass(100)
+  expect(await subscriber.messages()).toEqual(['status online'])
+})
+
+test('MQTT 3 reports the refusal as temporary, and not as a missing authorisation', async () => {
+  const world = await MqttWorld.open(4)
+  await world.cluster.commit({ kind: 'setParameter', ...VHOST, value: '{"max-messages-per-second":1}' })
+  for (let i = 0; i < 2; i += 1) await (await world.connect({ will: WILL })).vanish()
+  expect(await world.attempt({ will: WILL }).next()).toMatchObject({ cmd: 'connack', code: 3 })
 })
 
 test('a will that DISCONNECT discards does not count, and busy publishers refuse no connection', async () => {

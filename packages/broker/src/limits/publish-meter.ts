@@ -7,6 +7,8 @@
  * METER-2 Waiting publishes pass in the order of their arrival, and before any new one.
  * METER-3 An MQTT will is the exception to METER-1: it never waits, so it can add to the debt, and later publishes wait
  * longer. While the wills alone exceed the rate, connections that bring further wills are refused.
+ * METER-4 A will does not count while earlier wills are far ahead of the rate. A network failure ends the connections
+ * of a whole fleet, which would otherwise be locked out for a time that grows with its size.
  */
 import type { Clock, Timer, Timers } from '@warren/kernel'
 import type { LimitOwner } from './limit-table.ts'
@@ -15,6 +17,8 @@ import type { LimitOwner } from './limit-table.ts'
 const BURST_SECONDS = 0.1
 /** Wills may be this far ahead of the rate, in seconds, so that a few lost connections lock nobody out (METER-3). */
 const WILL_BURST_SECONDS = 1
+/** METER-4. The longest time for which wills can refuse connections or delay publishes after the last of them. */
+const WILL_DEBT_SECONDS_MAX = 10
 /** Shorter pauses are not worth a timer. */
 const PAUSE_MS_MIN = 5
 /** A longer pause is taken in steps, which also covers a rate of 0. */
@@ -105,6 +109,12 @@ export class PublishMeter {
   /** METER-3 */
   countWill(bytes: number): void {
     this.#fill()
+    const { messagesPerSecond, bytesPerSecond } = this.#rates
+    const isFarAhead =
+      this.#willMessages > messagesPerSecond * WILL_DEBT_SECONDS_MAX ||
+      this.#willBytes > bytesPerSecond * WILL_DEBT_SECONDS_MAX
+    if (isFarAhead) return // METER-4
+
     this.count(1, bytes)
     this.#willMessages += 1
     this.#willBytes += bytes

@@ -25,6 +25,7 @@ export const Reason = {
   packetTooLarge: 0x95,
   quotaExceeded: 0x97,
   administrativeAction: 0x98,
+  connectionRateExceeded: 0x9f,
 } as const
 
 export type Reason = (typeof Reason)[keyof typeof Reason]

@@ -36,6 +36,7 @@ const RETURN_CODES: ReadonlyMap<Reason, number> = new Map([
   [Reason.badUserNameOrPassword, 4],
   [Reason.notAuthorized, 5],
   [Reason.quotaExceeded, 5],
+  [Reason.connectionRateExceeded, 3], // Many clients stop retrying after code 5, which means "not authorized".
 ])
 
 /** Hot path. Writes PUBACK, PUBREC, PUBREL or PUBCOMP. Before MQTT 5.0 the reason must be 0. */

@@ -38,7 +38,7 @@ export function toMqttError(end: MqttEnd): MqttError {
     case 'retainedBacklogLimit':
       return new MqttError(Reason.quotaExceeded, `more than ${end.max} subscriptions wait for their retained messages`)
     case 'willRateLimit':
-      return new MqttError(Reason.quotaExceeded, `too many wills were published: ${end.limit}; retry later`)
+      return new MqttError(Reason.connectionRateExceeded, `too many wills were published: ${end.limit}; retry later`)
     case 'longTopic':
       return new MqttError(Reason.topicNameInvalid, `a topic above 255 bytes needs the feature flag ${end.flag}`)
     case 'damagedMessage':

@@ -17,6 +17,7 @@ export const LIMIT_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('limits', `${LIMITS}/publish-meter.ts`, 'packages/mqtt/src/will-rates.test.ts', {
     'wills-never-refuse-a-connection': ['this.#willMessages += 1', '', 'METER-3'],
+    'wills-lock-a-fleet-out': ['if (isFarAhead) return', '', 'METER-4'],
     'wills-delay-no-publish': ['this.count(1, bytes)', '', 'METER-3'],
   }),
   ...faultsIn('limits', `${LIMITS}/storage-quotas.ts`, 'packages/amqp/src/connection/storage-quota.test.ts', {
