@@ -46,6 +46,8 @@ export const MEMORY_USES = {
   deduplication: { share: 0.2, text: 'deduplication ids' },
   /** A further definition is refused. A million MQTT sessions fit under a watermark of 8 GiB. */
   definition: { share: 0.35, text: 'definitions', isLasting: true },
+  /** A further definition is refused. The share is enough for all the MQTT sessions that fit into `definition`. */
+  remote: { share: 0.25, text: 'queues on other nodes', isLasting: true },
   /** Idle queues fall asleep early, and a request that must wake a queue is refused. */
   queue: { share: 0.3, text: 'open queues', isLasting: true },
   /** The least recently used are reclaimed. */
@@ -81,6 +83,7 @@ export function byUse<Value>(create: (use: MemoryUse) => Value): Record<MemoryUs
     retained: create('retained'),
     deduplication: create('deduplication'),
     definition: create('definition'),
+    remote: create('remote'),
     queue: create('queue'),
     cache: create('cache'),
   }

@@ -47,15 +47,16 @@ test('a replica opens beyond the share, and its charge ends with its promotion o
 
   await deleteQueue()
   expect(charges('queue', ['b', 'c'])).toEqual([0, 0])
-  expect(charges('definition', ['b', 'c']), 'the handle and the resend buffer').toEqual([0, 0])
+  expect(charges('remote', ['b', 'c']), 'the handle and the resend buffer').toEqual([0, 0])
 })
 
-test('the handle and the resend buffer of a remote queue count as definitions until it is deleted', async () => {
+test('the handle and the resend buffer of a remote queue are charged until it is deleted', async () => {
   const { cluster, client, charges, deleteQueue } = await start()
   client.publish(1, 'q', 'm')
   await cluster.pass(2 * IDLE_MS)
-  expect(charges('definition')).toEqual([0, 1_800, 0])
+  expect(charges('remote')).toEqual([0, 1_800, 0])
+  expect(charges('definition'), 'a broadcast must not use up the share of the definitions').toEqual([0, 0, 0])
 
   await deleteQueue()
-  expect(charges('definition')).toEqual([0, 0, 0])
+  expect(charges('remote')).toEqual([0, 0, 0])
 })

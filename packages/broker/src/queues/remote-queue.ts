@@ -210,8 +210,8 @@ function answered<Value>(
 }
 
 /**
- * The handles of the remote queues that are in use on this node. A handle lasts as long as its queue has that leader, so
- * it is charged to the definitions of its vhost.
+ * The handles of the remote queues that are in use on this node. A handle lasts as long as its queue has that leader,
+ * and is charged to the queue's vhost.
  */
 export class RemoteQueues {
   readonly #links: PeerConnections
@@ -250,7 +250,7 @@ export class RemoteQueues {
   open(record: QueueRecord): RemoteQueue {
     const facts = { record, resendBuffer: this.#resendBufferOf(record) }
     const handle = new RemoteQueue(facts, this.#links.get(record.leader).client)
-    const lease = this.#account.ofVhost(record.vhost).lease('definition')
+    const lease = this.#account.ofVhost(record.vhost).lease('remote')
     lease.resizeAdmitted(HANDLE_BYTES) // The queue was admitted when it was declared.
     this.#queues.set(record.uid, { facts, lease, handle })
     return handle

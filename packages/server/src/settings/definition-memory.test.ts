@@ -86,6 +86,18 @@ test('definitions from other nodes are charged beyond the share, and can be repe
   expect(propose(inTenant(declareQueue('new')))).toBeUndefined()
 })
 
+test('the state for remote queues refuses a definition only once its own share is used up (DEFINITIONS-5)', () => {
+  const { nodeMemory, propose } = node()
+  nodeMemory.setLimit('remote', 2 * SHARE_BYTES)
+  const lease = nodeMemory.vhost('tenant').account.lease('remote')
+  lease.resizeAdmitted(SHARE_BYTES)
+  expect(propose(inTenant(declareQueue('first')))).toBeUndefined()
+
+  lease.resizeAdmitted(2 * SHARE_BYTES)
+  expect(propose(inTenant(declareQueue('second')))).toContain('the memory for queues on other nodes')
+  expect(propose(declareQueue('modest')), 'another vhost').toBeUndefined()
+})
+
 test('a failed proposal and a deleted vhost leave no charge', () => {
   const { replica, memory, share, propose, applyAll } = node()
   propose(inTenant(bind('amq.topic', toQueue('missing'))))

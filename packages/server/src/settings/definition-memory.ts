@@ -7,6 +7,8 @@
  * DEFINITIONS-3 A command that adds no memory is never refused, so deletions and repeated declarations always work.
  * DEFINITIONS-4 Neither the share nor a full heap refuses anything until the node serves clients. A refused entry of the
  *   definitions file would stop the start, and a stopped node cannot delete definitions.
+ * DEFINITIONS-5 The state that a node keeps for the queues of other nodes cannot be refused, and grows only with the
+ *   number of queues. So a vhost that has used up that share may add no definition.
  */
 import { type Account, type Lease, VhostLeases } from '@warren/broker'
 import type { ProposalFilter, ProposeOutcome } from '@warren/cluster'
@@ -80,7 +82,11 @@ export class DefinitionMemory {
     const advice = 'delete definitions, or raise vm_memory_high_watermark'
     if (isHeapFull()) return `a node's memory is used up; close connections, ${advice}`
 
-    const { limitBytes } = account.node.shares.definition
+    const { definition, remote } = account.node.shares
+    const isRemoteFull = owner !== CLUSTER_WIDE && account.ofVhost(owner).isFull('remote') // DEFINITIONS-5
+    if (isRemoteFull) return `the memory for queues on other nodes (${remote.limitBytes} bytes) is used up; ${advice}`
+
+    const { limitBytes } = definition
     const refusal =
       owner === CLUSTER_WIDE
         ? account.check('definition', bytes, limitBytes * CLUSTER_WIDE_RESERVE)

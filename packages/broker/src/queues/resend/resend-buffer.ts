@@ -44,7 +44,7 @@ import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 import type { WakeWindow } from './wake-windows.ts'
 
 const EXIT_CHECK_MS = 100
-/** The heap memory of an empty buffer. It lasts as long as the queue, so it is charged to the vhost's definitions. */
+/** The heap memory of an empty buffer, which lasts as long as the queue. */
 const EMPTY_BUFFER_BYTES = 1_300
 
 /**
@@ -96,7 +96,7 @@ export class ResendBuffer implements GateWaiter {
     this.#resendBuffers = resendBuffers
     this.#unconfirmed = new UnconfirmedPublishes(resendBuffers.slabs)
     this.#vhostPart = resendBuffers.partOf(record.vhost)
-    this.#lease = resendBuffers.account.ofVhost(record.vhost).lease('definition')
+    this.#lease = resendBuffers.account.ofVhost(record.vhost).lease('remote')
     this.#lease.resizeAdmitted(EMPTY_BUFFER_BYTES) // The queue was admitted when it was declared.
     this.retarget()
   }
