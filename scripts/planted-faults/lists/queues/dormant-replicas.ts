@@ -69,6 +69,9 @@ export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
   ...faultsIn(AREA, `${QUEUES}/resend/resend-buffers.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
     'a-second-broadcast-does-not-wait': ['resendBuffer.fellAsleep()', '{}', 'WINDOW-4'],
   }),
+  ...faultsIn(AREA, `${QUEUES}/peers/server/produced-queues.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
+    'a-broadcast-outruns-a-returning-mirror': ['mirrors?.hasLaggingMirror === true', 'false', 'VISIT-7'],
+  }),
   ...faultsIn(AREA, `${QUEUES}/resend/resend-buffers.ts`, `${QUEUES}/resend/resend-buffer.test.ts`, {
     'full-buffers-block-every-vhost': [' && part.bytes > VHOST_RESERVE_BYTES', '', 'RESEND-7'],
   }),

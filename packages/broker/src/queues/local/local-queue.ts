@@ -107,6 +107,8 @@ export interface Visit {
    * Undefined if the queue was declared, promoted or recovered instead. Such a visit delays nobody.
    */
   readonly woken: { count: number; readonly gate: FlowGate } | undefined
+  /** VISIT-7. Each function sends the answers that were withheld from one peer. */
+  whenEnded?: (() => void)[]
 }
 
 export type AdmittedMessage = Admitted<LocalQueue>

@@ -108,6 +108,12 @@ export class MirrorLeader {
     return Array.from(this.#mirrors).every(([node, progress]) => this.#needsNothing(node, progress))
   }
 
+  /** VISIT-7. Whether the queue stays awake for a mirror outside its sync set. */
+  get hasLaggingMirror(): boolean {
+    const { syncSet } = this.#queue.record
+    return Array.from(this.#mirrors).some(([node, each]) => !syncSet.includes(node) && !this.#needsNothing(node, each))
+  }
+
   #needsNothing(node: NodeId, progress: MirrorProgress): boolean {
     const { record, lastIndex } = this.#queue
     if (record.syncSet.includes(node)) return progress.isInSync && progress.acknowledged >= lastIndex

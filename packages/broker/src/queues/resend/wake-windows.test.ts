@@ -61,6 +61,25 @@ test('a queue counts again once it has fallen asleep (WINDOW-4)', async () => {
   expect(COUNT - dormant.size).toBeLessThan(WINDOW + PIECE)
 })
 
+test('a forwarded broadcast waits for a returning mirror that no confirm awaits (VISIT-7)', async () => {
+  const { cluster, publisher, broadcast, receivedOn } = await start()
+  const { dormant } = cluster.node('a').directory
+  dormant.visits.wokenMax = WINDOW
+  cluster.halt('c')
+  await cluster.commit({ kind: 'nodeDown', node: 'c', incarnation: cluster.node('c').incarnation })
+  await cluster.reboot('c', cluster.node('c').disk, { peers: ['a', 'b'] })
+  await cluster.quiet()
+  cluster.network.port('c').hold('a')
+  await broadcast()
+  await cluster.pass(1_000)
+  expect(COUNT - dormant.size).toBeLessThan(2 * WINDOW + PIECE)
+
+  cluster.network.port('c').release('a')
+  await cluster.pass(2_000)
+  expect(await publisher.kinds()).toEqual(['basic.ack'])
+  expect(receivedOn('a')).toBe(COUNT)
+})
+
 describe('while a broadcast waits for queues whose mirror does not respond', () => {
   /** Node `a` leads all queues. The healthy ones have their only mirror on `b`, and the stuck ones have one on `c`. */
   async function startStuck(node: string) {

@@ -14,6 +14,8 @@
  * this, because it publishes for all vhosts: its `WakeWindows` limit the publishes that it has under way.
  * VISIT-5 Only a limited number of queues stays open after a visit merely because of recent use.
  * VISIT-6 A change of leader turns a dormant replica into a dormant queue and the reverse, without opening either.
+ * VISIT-7 A confirm does not wait for a mirror outside the sync set, but the visit does. So while many woken queues
+ * wait, such a queue answers another node only at the end of its visit, and counts in that node's window until then.
  */
 
 import { type Clock, type NodeId, present, type QueueUid, type Timers, type VhostName } from '@warren/kernel'
@@ -135,8 +137,9 @@ export class ReplicaVisits {
 
   /** Ends the queue's visit, if it has one. */
   end(queue: VisitedQueue): void {
-    const woken = queue.visit?.woken
+    const { woken, whenEnded } = queue.visit ?? {}
     queue.visit = undefined
+    for (const sendAnswers of whenEnded ?? []) sendAnswers()
     if (woken === undefined) return
 
     this.#wokenCount -= 1

@@ -11,7 +11,7 @@ import { readU32, readU64 } from '@warren/codec'
 import { MessageRef, type NodeId, type QueueUid } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
 import type { LocalPublisher } from '../../local/local-publisher.ts'
-import type { LocalQueue } from '../../local/local-queue.ts'
+import type { LocalQueue, Visit } from '../../local/local-queue.ts'
 import { admitProducer } from '../../local/views/cluster-views.ts'
 import type { PeerLane } from '../../wire/peer-lane.ts'
 import {
@@ -134,13 +134,29 @@ export class ProducedQueues {
     const answer = (sequence: number, isFailed: boolean): void => {
       if (isFailed) answers.failed.add(sequence)
       else answers.done.add(sequence)
-      this.#list(answers)
+      if (queue.visit === undefined) this.#list(answers)
+      else this.#listDuringVisit(answers, queue, queue.visit)
     }
     const producer = admitProducer(queue, lane.peer, incarnation)
     const intake = new ProducerIntake({ queue, producer, publisher, answer })
     const produced = { intake, epoch: queue.epoch, incarnation }
     this.#queues.set(queue.uid, produced)
     return produced
+  }
+
+  /** VISIT-7 */
+  #listDuringVisit(answers: ProducedAnswers, { mirrors }: LocalQueue, visit: Visit): void {
+    if (answers.isWithheld) return
+
+    const mustWithhold = visit.woken?.gate.isShut === true && mirrors?.hasLaggingMirror === true
+    if (!mustWithhold) {
+      this.#list(answers)
+      return
+    }
+
+    answers.isWithheld = true
+    visit.whenEnded ??= []
+    visit.whenEnded.push(() => this.#list(answers))
   }
 
   #list(answers: ProducedAnswers): void {
@@ -158,6 +174,8 @@ class ProducedAnswers {
   readonly done = new SettleRanges()
   readonly failed = new SettleRanges()
   isListed = false
+  /** VISIT-7. The end of the queue's visit lists the answers. An open queue has only one visit. */
+  isWithheld = false
 
   constructor(uid: QueueUid, epoch: number) {
     this.uid = uid
