@@ -38,7 +38,7 @@ export const STANDBY_DAMAGE_FAULTS: readonly PlantedFault[] = [
   ...faultsOf('storage/src/messages/upkeep/message-verification.ts', MESSAGES_TEST, {
     'trusts-pages-in-memory': ['await this.#pageOut(position)', '', 'READBACK-1'],
     'skips-the-open-page': ['memory.sealDiskPage()', '', 'READBACK-1'],
-    'trusts-the-notes': ['entries.repeatQueueState(id)', '', 'READBACK-2'],
+    'trusts-the-notes': ['repeating.next().done !== true', 'false', 'READBACK-2'],
     'merges-unread-pages': ['compaction.pauseMerging()', '() => {}', 'READBACK-3'],
   }),
   ...faultsOf('storage/src/streams/upkeep/stream-verification.ts', STREAM_TEST, {

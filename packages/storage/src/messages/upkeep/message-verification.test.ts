@@ -71,6 +71,21 @@ test('a restart after a pass recovers a note that was damaged on disk (READBACK-
   expect(recovered.get(QUEUE).notes.get('key')).toBe('the text')
 })
 
+test('many notes are appended again in slices, and each only once (READBACK-2)', async () => {
+  const { log } = await withMessages(1, { segmentBytes: 1024 * 1024 }) // No retirement repeats them.
+  const count = 1_500
+  for (let key = 0; key < count; key += 1) log.appendNote(QUEUE, 0, 0, `key ${key}`, 'text')
+  while (log.durableSequence < log.appendedSequence) await flush(log)
+
+  const before = log.appendedSequence
+  const pass = log.verification().pass()
+  await pass.next()
+  expect(log.appendedSequence - before, 'in the first slice').toBe(1_024)
+
+  await run(log, pass)
+  expect(log.appendedSequence - before, 'the notes and the last index').toBe(count + 1)
+})
+
 test('a message is read although its page becomes sparse during the pass (READBACK-3)', async () => {
   const { log, positions, found, damage } = await withMessages(24, { memorySlackBytes: 0 })
   damage('message 24 ')

@@ -12,17 +12,19 @@ import type { LogVerification } from '../../log-verification.ts'
 import type { Paging } from '../paging/paging.ts'
 import type { MessageMemory } from '../segments/message-memory.ts'
 import type { Page } from '../segments/page.ts'
-import type { Segment } from '../segments/segment.ts'
+import type { BlockQueue } from '../writing/block-queue.ts'
 import type { QueueEntries } from '../writing/queue-entries.ts'
 import type { Compaction } from './compaction.ts'
+
+/** Appending this many entries takes about a millisecond. A node may have a note for each of a million queues. */
+const REPEATED_PER_SLICE = 1_024
 
 interface MessageVerificationOptions {
   readonly memory: MessageMemory
   readonly paging: Paging
+  readonly blocks: BlockQueue
   readonly entries: QueueEntries
   readonly compaction: Compaction
-  /** The segments in use, oldest first. */
-  segments(): readonly Segment[]
   /** Resolves after the next sync, or within about a second. */
   nextStep(): Promise<void>
 }
@@ -64,12 +66,12 @@ export class MessageVerification implements LogVerification {
     }
   }
 
-  /** One segment at a time, as when segments are retired. */
+  /** Includes the notes of the segments that are being retired, which may not have been appended again yet. */
   *#repeatNotes(): Generator<number> {
-    const { entries, segments } = this.#options
-    for (const { id } of [...segments()]) {
-      entries.repeatQueueState(id)
-      yield 0
+    const { entries, blocks } = this.#options
+    const repeating = entries.repeatQueueState(blocks.segment.id)
+    for (let count = 1; repeating.next().done !== true; count += 1) {
+      if (count % REPEATED_PER_SLICE === 0) yield 0
     }
     this.#hasRepeatedNotes = true
   }

@@ -93,13 +93,13 @@ export class Upkeep {
   }
 
   verification(): LogVerification {
-    const { memory, paging, entries, retirement } = this.#options
+    const { memory, paging, blocks, entries } = this.#options
     return new MessageVerification({
       memory,
       paging,
+      blocks,
       entries,
       compaction: this.#compaction,
-      segments: () => retirement.segmentsInUse,
       nextStep: () => new Promise((resolve) => this.#awaitingStep.push(resolve)),
     })
   }
