@@ -5,6 +5,7 @@ import type { LocalNode } from '../nodes/index.ts'
 import { DEFINED_EXCHANGE, type ServiceProbe } from './service-probe.ts'
 
 const DIFFERENCES_SHOWN = 3
+const MERGE_MS = 20_000
 const REMOVAL_MS = 20_000
 const RETRY_MS = 500
 
@@ -23,7 +24,7 @@ interface DefinitionsCheck {
 export async function checkDefinitions(probes: readonly ServiceProbe[], check: DefinitionsCheck): Promise<string[]> {
   const [first] = probes
   if (first === undefined) return []
-  const present = await presentQueues(first.node)
+  const present = check.canFork ? await mergedQueues(first.node, probes) : await presentQueues(first.node)
   const violations: string[] = []
   const lost: string[] = []
   let isAnyComplete = false
@@ -39,6 +40,18 @@ export async function checkDefinitions(probes: readonly ServiceProbe[], check: D
   for (const { answered } of probes) answered.clear()
   await removeAll(probes, present)
   return violations
+}
+
+/** Waits for the declared queues, because the nodes can agree before a losing side's changes are merged. */
+async function mergedQueues(node: LocalNode, probes: readonly ServiceProbe[]): Promise<ReadonlySet<string>> {
+  const declared = probes.flatMap(({ answered }) => [...answered]).filter(([, { isThere }]) => isThere)
+  const deadlineMs = performance.now() + MERGE_MS
+  let present = await presentQueues(node)
+  while (declared.some(([queue]) => !present.has(queue)) && performance.now() < deadlineMs) {
+    await pause(RETRY_MS)
+    present = await presentQueues(node)
+  }
+  return present
 }
 
 /** The queues of the probes that exist and are bound. */
