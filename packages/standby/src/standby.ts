@@ -194,7 +194,7 @@ export class Standby {
     return new RoundRunner({
       ...this.#options,
       onRound: (result) => {
-        this.#tracker.roundEnded(result)
+        this.#tracker.roundEnded({ ...result, obstacle: result.obstacle ?? this.#verifier.obstacle })
         this.#driver.roundEnded(result)
       },
     })

@@ -93,13 +93,14 @@ export function standbyLines(facts: StandbyFacts): readonly string[] {
     `Node: ${name}, site: ${site}, role: ${role}, ${reachable ? 'reachable' : 'unreachable'}`
   const lag = facts.lag_seconds === null ? 'unknown until the first copy is complete' : `${facts.lag_seconds} seconds`
   const bytes = isPrimarySiteUnreachable(facts) ? 'bytes unknown' : `${facts.lag_bytes} bytes`
+  const cause = switchover === null ? 'Cause of the lag' : 'Cause of the delay'
   return [
     `Primary site: ${facts.primary_site}`,
     `Standby site: ${standbySite}`,
     `This node: ${facts.is_standby ? 'standby, serves no clients' : 'primary'}`,
     `Covered virtual hosts: ${vhosts === null ? 'all' : vhosts.join(', ') || '(none)'}`,
     `Lag: ${lag}, ${bytes}`,
-    ...(obstacle === null ? [] : [`Cause of the lag: ${obstacle}`]),
+    ...(obstacle === null ? [] : [`${cause}: ${obstacle}`]),
     ...(switchover === null ? [] : [`Switchover in progress: ${SWITCHOVER_PHASES[switchover]}`]),
     ...(switchover_cancelled === null ? [] : [`Last switchover was cancelled: ${switchover_cancelled}`]),
     ...facts.nodes.map(nodeLine),

@@ -55,6 +55,8 @@ export type Obstacle =
   /** `queues` are those that remain. */
   | { readonly kind: 'firstCopy' | 'catchingUp'; readonly queues: number }
   | { readonly kind: 'linkTooSlow' }
+  /** The lag is short, but a switchover waits until these standby members have verified their copies. */
+  | { readonly kind: 'verifying' | 'repairing'; readonly nodes: readonly NodeName[] }
   /** The rounds succeed, but too few in a row have seen the same nodes and queue leaders. */
   | { readonly kind: 'changing' }
 
@@ -76,6 +78,10 @@ export function obstacleText(obstacle: Obstacle): string {
       return `the standby site is catching up, queues left: ${obstacle.queues}`
     case 'linkTooSlow':
       return 'the link to the standby site, or a standby node, is too slow'
+    case 'verifying':
+      return `standby nodes are still reading their messages back from disk: ${obstacle.nodes.join(', ')}`
+    case 'repairing':
+      return `standby nodes must verify again, because messages were damaged or rewritten: ${obstacle.nodes.join(', ')}`
     case 'changing':
       return 'nodes or queue leaders have just changed'
     default:

@@ -14,6 +14,7 @@ import type { StandbyStore } from '@warren/broker'
 import { answerPeers, askPeer, jsonObject, type RequestType } from '@warren/cluster'
 import { errorMessage, type Incarnation, ok } from '@warren/kernel'
 import type { Dependencies } from '../interfaces/dependencies.ts'
+import type { Obstacle } from '../interfaces/status.ts'
 
 /** A third of the time that the pause may take. It allows one read for each of many thousand active streams. */
 export const PASS_MS_MAX = 10_000
@@ -25,7 +26,13 @@ interface VerifyQuestion {
   readonly incarnation: Incarnation
 }
 
-const VERIFY: RequestType<VerifyQuestion, { readonly isVerified: boolean }> = {
+interface VerifyAnswer {
+  readonly isVerified: boolean
+  /** The member's latest pass has found something to repair, or to read again. */
+  readonly hasFailed: boolean
+}
+
+const VERIFY: RequestType<VerifyQuestion, VerifyAnswer> = {
   name: 'standbyVerify',
   question: jsonObject(({ begunAt, incarnation }) => [begunAt, incarnation].every(Number.isSafeInteger)),
   answer: jsonObject(({ isVerified }) => typeof isVerified === 'boolean'),
@@ -50,13 +57,18 @@ interface Attempt {
 export class CopyVerifier {
   readonly #options: CopyVerifierOptions
   #attempt: Attempt | undefined = undefined
+  /** On the Raft leader: the result of the latest question to the standby members. */
+  #asked: { readonly begunAt: number; readonly obstacle: Obstacle | undefined } | undefined = undefined
   #isReading = false
   #isStopped = false
 
   constructor(options: CopyVerifierOptions) {
     this.#options = options
     answerPeers(options.cluster, VERIFY, (question, respond) => {
-      void this.#answer(question).then((isVerified) => respond(ok({ isVerified })))
+      void this.#answer(question).then((isVerified) => {
+        const hasFailed = this.#attempt?.begunAt === question.begunAt && this.#attempt.isIntact === false
+        respond(ok({ isVerified, hasFailed }))
+      })
     })
   }
 
@@ -67,16 +79,32 @@ export class CopyVerifier {
   /** On the Raft leader. Asks every standby member. */
   async isSiteVerified(begunAt: number): Promise<boolean> {
     const { cluster } = this.#options
-    const answers = Array.from(
-      cluster.metadata.standbyMembers(),
-      ({ id, incarnation }) =>
-        new Promise<boolean>((resolve) =>
-          askPeer(cluster, id, VERIFY, { begunAt, incarnation }, (answer) =>
-            resolve(answer.ok && answer.value.isVerified),
+    const members = [...cluster.metadata.standbyMembers()]
+    const answers = await Promise.all(
+      members.map(
+        ({ id, incarnation }) =>
+          new Promise<VerifyAnswer | undefined>((resolve) =>
+            askPeer(cluster, id, VERIFY, { begunAt, incarnation }, (answer) =>
+              resolve(answer.ok ? answer.value : undefined),
+            ),
           ),
-        ),
+      ),
     )
-    return (await Promise.all(answers)).every((isVerified) => isVerified)
+
+    const names = members.map(({ name }) => name)
+    const unverified = names.filter((_, position) => answers[position]?.isVerified !== true)
+    const failed = names.filter((_, position) => answers[position]?.hasFailed === true)
+    const obstacle: Obstacle =
+      failed.length > 0 ? { kind: 'repairing', nodes: failed } : { kind: 'verifying', nodes: unverified }
+    const isVerified = unverified.length === 0
+    this.#asked = { begunAt, obstacle: isVerified ? undefined : obstacle }
+    return isVerified
+  }
+
+  /** On the Raft leader. The standby members for which the switchover in progress waits. */
+  get obstacle(): Obstacle | undefined {
+    const asked = this.#asked
+    return asked !== undefined && this.#isInProgress(asked.begunAt) ? asked.obstacle : undefined
   }
 
   async #answer({ begunAt, incarnation }: VerifyQuestion): Promise<boolean> {

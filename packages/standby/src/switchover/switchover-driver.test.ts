@@ -93,6 +93,23 @@ test('a standby member that has restarted unknown to the rounds verifies nothing
   expect(outcome()).toEqual({ kind: 'inProgress', phase: 'paused' })
 })
 
+test('every node reports the standby members whose verification delays a switchover', async () => {
+  const sites = await ScriptedSites.start()
+  const nodes = [sites.s.metadata.member('s').name]
+  sites.s.store.unreadCount = 150
+  sites.s.store.isIntact = false
+  await begin(sites)
+  await sites.run(PASS_MS_MAX + 3_000)
+  expect(sites.b.lag.obstacle).toEqual({ kind: 'verifying', nodes })
+
+  await sites.run(5_000)
+  expect(sites.s.lag.obstacle).toEqual({ kind: 'repairing', nodes })
+
+  await sites.time.until(sites.b.standby.cancelSwitchover())
+  await sites.run(2_000)
+  expect(sites.b.lag.obstacle).toBeUndefined()
+})
+
 test('a cancellation ends the verification', async () => {
   const sites = await ScriptedSites.start()
   sites.s.store.unreadCount = 100

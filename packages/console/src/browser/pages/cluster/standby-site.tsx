@@ -62,7 +62,9 @@ export function StandbySite({ facts }: { readonly facts: StandbyFacts }): JSX.El
             {PHASES[switchover]}
           </Notice>
         )}
-        {obstacle === null ? null : <Notice tone="fair" title={`Cause of the lag: ${obstacle}.`} />}
+        {obstacle === null ? null : (
+          <Notice tone="fair" title={`Cause of the ${switchover === null ? 'lag' : 'delay'}: ${obstacle}.`} />
+        )}
         <Facts
           facts={[
             ['Primary site', facts.primary_site],
