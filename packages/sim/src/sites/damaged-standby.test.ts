@@ -45,6 +45,17 @@ test('a switchover replaces the damaged messages of queues first (SWITCH-5, READ
   expect(await scenario.subscribe(west[0], 'reader', '#')).toEqual(['topic retained-text'])
 })
 
+test('a switchover loses nothing if the first sector of the message log was zeroed (READBACK-5)', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west } = scenario
+  const file = await scenario.await(west[0].messageDisk.open('messages-000001.segment', 'existing'))
+  await scenario.await(new Promise((resolve) => file.write([Buffer.alloc(512)], 0, resolve)))
+  await scenario.await(file.close())
+
+  await switchOver(scenario, east, west)
+  for (const queue of QUEUES) expect(await scenario.consume(west[0], queue), queue).toEqual(SHARED)
+})
+
 test("a switchover replaces a stream's damaged chunks first, from a mirror if the leader's are damaged too", async () => {
   const scenario = await Scenario.withSites()
   const { east, west } = scenario

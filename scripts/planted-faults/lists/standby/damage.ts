@@ -39,6 +39,7 @@ export const STANDBY_DAMAGE_FAULTS: readonly PlantedFault[] = [
     'trusts-pages-in-memory': ['await this.#pageOut(position)', '', 'READBACK-1'],
     'skips-the-open-page': ['memory.sealDiskPage()', '', 'READBACK-1'],
     'trusts-the-notes': ['repeating.next().done !== true', 'false', 'READBACK-2'],
+    'trusts-the-headers': ['await retirement.repairHeader(segment)', 'true', 'READBACK-5'],
     'merges-unread-pages': ['compaction.pauseMerging()', '() => {}', 'READBACK-3'],
   }),
   ...faultsOf('storage/src/streams/upkeep/stream-verification.ts', STREAM_TEST, {

@@ -12,7 +12,7 @@ async function segmentOf(disk: MemoryDisk, id: number, content: Buffer): Promise
   const { length: bytes } = content
   const handle = await disk.open(`${id}`, 'create')
   await new Promise((done) => handle.write([content], 0, done))
-  const segment = new Segment(id, bytes, { id, seed: 0, crc32 }, 0)
+  const segment = new Segment({ id, nodeId: '', salt: 0 }, bytes, { id, seed: 0, crc32 }, 0)
   segment.file = { name: `${id}`, bytes, handle }
   return segment
 }

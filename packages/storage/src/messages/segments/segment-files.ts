@@ -213,6 +213,24 @@ export class SegmentFiles {
     return this.#disk.open(file.name, 'existing')
   }
 
+  /** Writes the header again if it has changed on disk. The file must not be retired meanwhile. */
+  async repairHeader({ file, header }: Segment): Promise<void> {
+    if (file === undefined) return
+    const expected = encodeFileHeader('segment', header, this.#crc32)
+    const stored = Buffer.alloc(FILE_HEADER_BYTES)
+    const handle = await this.openAgain(file)
+    try {
+      await handle.read(stored, 0)
+      if (stored.equals(expected)) return
+
+      this.#log.error('message log segment has a damaged header: writing it again', { file: file.name })
+      await write(handle, [expected], 0)
+      await sync(handle)
+    } finally {
+      await handle.close()
+    }
+  }
+
   /** Like `create`, but on a full disk allocates only `neededBytes`. The file then grows with each block. */
   async createWithin(id: number, neededBytes: number, capacity: number): Promise<SegmentFile> {
     try {

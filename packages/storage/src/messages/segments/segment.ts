@@ -35,10 +35,12 @@ export class Segment {
   lastBlockAt = 0
   /** The entry layout on disk. Entries in memory always have the current layout. */
   readonly layout: EntryLayout
+  readonly header: FileHeader
 
-  constructor(id: number, capacity: number, owner: BlockOwner, end: number, layout = ENTRY_LAYOUT) {
+  constructor(header: FileHeader, capacity: number, owner: BlockOwner, end: number, layout = ENTRY_LAYOUT) {
     this.layout = layout
-    this.id = id
+    this.header = header
+    this.id = header.id
     this.capacity = capacity
     this.owner = owner
     this.end = end
@@ -48,8 +50,8 @@ export class Segment {
 /** Returns an empty segment for a file with this header. */
 export function segmentOf(header: FileHeader, capacity: number, crc32: Crc32): Segment {
   const owner = ownerOf('segment', header, crc32)
-  if (header.version === 1) return new Segment(header.id, capacity, owner, FILE_HEADER_BYTES, LAYOUT_1)
+  if (header.version === 1) return new Segment(header, capacity, owner, FILE_HEADER_BYTES, LAYOUT_1)
   const isIntact = (bytes: Buffer, offset: number, blockBytes: number): boolean =>
     isEntryBlockIntact(bytes, offset, blockBytes, owner)
-  return new Segment(header.id, capacity, { ...owner, isIntact }, FILE_HEADER_BYTES)
+  return new Segment(header, capacity, { ...owner, isIntact }, FILE_HEADER_BYTES)
 }

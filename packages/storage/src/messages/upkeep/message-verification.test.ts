@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { nextTurn } from '../../../test-support/messages/recording-disk.ts'
-import { append, flush, maintain, openTestLog, QUEUE } from '../../../test-support/messages/test-log.ts'
+import { append, flush, maintain, openTestLog, QUEUE, segmentName } from '../../../test-support/messages/test-log.ts'
+import { FILE_HEADER_BYTES } from '../../file-header.ts'
 
 /** Eight messages fill a page. */
 async function withMessages(count, overrides = {}) {
@@ -69,6 +70,19 @@ test('a restart after a pass recovers a note that was damaged on disk (READBACK-
 
   const { recovered } = await openTestLog(disk)
   expect(recovered.get(QUEUE).notes.get('key')).toBe('the text')
+})
+
+test.each([
+  ['the only segment', 3],
+  ['the oldest segment', 43],
+])('a restart after a pass recovers %s, whose header was zeroed on disk (READBACK-5)', async (_, count) => {
+  const { log, disk } = await withMessages(count)
+  disk.files.get(segmentName(1)).fill(0, 0, FILE_HEADER_BYTES)
+  await run(log, log.verification().pass())
+  await log.close()
+
+  const { recovered } = await openTestLog(disk)
+  expect(recovered.get(QUEUE)?.indexes.length).toBe(count)
 })
 
 test('many notes are appended again in slices, and each only once (READBACK-2)', async () => {

@@ -6,6 +6,8 @@
  * READBACK-2 The notes and last indexes are appended again instead of being read, because memory has them all.
  * READBACK-3 Sparse pages are not merged during a pass. The merged page would keep the unread bytes on disk, under a number
  * that the pass does not visit.
+ * READBACK-5 A damaged segment header is written again. Reading a page does not need it, but recovery can take a file whose
+ * header was zeroed for an unused one.
  */
 import type { Position } from '@warren/kernel'
 import type { LogVerification } from '../../log-verification.ts'
@@ -15,6 +17,7 @@ import type { Page } from '../segments/page.ts'
 import type { BlockQueue } from '../writing/block-queue.ts'
 import type { QueueEntries } from '../writing/queue-entries.ts'
 import type { Compaction } from './compaction.ts'
+import type { SegmentRetirement } from './segment-retirement.ts'
 
 /** Appending this many entries takes about a millisecond. A node may have a note for each of a million queues. */
 const REPEATED_PER_SLICE = 1_024
@@ -25,6 +28,7 @@ interface MessageVerificationOptions {
   readonly blocks: BlockQueue
   readonly entries: QueueEntries
   readonly compaction: Compaction
+  readonly retirement: SegmentRetirement
   /** Resolves after the next sync, or within about a second. */
   nextStep(): Promise<void>
 }
@@ -33,6 +37,8 @@ export class MessageVerification implements LogVerification {
   readonly #options: MessageVerificationOptions
   /** The pages up to this number have been read. */
   #verifiedNumber = 0
+  /** The headers of the segments up to this id have been read. */
+  #verifiedSegmentId = 0
   #hasRepeatedNotes = false
 
   constructor(options: MessageVerificationOptions) {
@@ -60,7 +66,7 @@ export class MessageVerification implements LogVerification {
         const page = memory.pages.find(position)
         if (page !== undefined) paging.pageOutIfOnDisk(page)
       }
-      return true
+      return yield* this.#repairHeaders() // READBACK-5
     } finally {
       resumeMerging()
     }
@@ -74,6 +80,18 @@ export class MessageVerification implements LogVerification {
       if (count % REPEATED_PER_SLICE === 0) yield 0
     }
     this.#hasRepeatedNotes = true
+  }
+
+  async *#repairHeaders(): AsyncGenerator<number, boolean> {
+    const { retirement } = this.#options
+    const unread = retirement.segmentsInUse.filter(({ id, file }) => id > this.#verifiedSegmentId && file !== undefined)
+    for (const segment of unread) {
+      const isDone = await retirement.repairHeader(segment)
+      if (!isDone) return false
+      this.#verifiedSegmentId = segment.id
+      yield 0
+    }
+    return true
   }
 
   async #pageOut(position: Position): Promise<void> {

@@ -93,6 +93,28 @@ test.each([
   expect(await step()).toEqual(zeroed(...retired))
 })
 
+test('no retirement starts during the repair of a header, and a retired header stays zero (READBACK-5)', async () => {
+  const { disk, segments, retirement, step } = await setUp(0, 1)
+  const proceed = disk.delayOnce(/^read/)
+  const repair = retirement.repairHeader(segments[0])
+  expect(await step()).toEqual([])
+  proceed()
+  await repair
+
+  disk.delayOnce(/^sync/)
+  expect(await step()).toEqual(zeroed(1))
+  await retirement.repairHeader(segments[0])
+  expect(await step()).toEqual([])
+})
+
+test('a failed write of a repaired header stops the node (READBACK-5)', async () => {
+  const { disk, segments, log, retirement } = await setUp(1)
+  disk.files.get(segments[0].file.name).fill(0)
+  disk.failOnce(/^write/, EIO)
+  expect(await retirement.repairHeader(segments[0])).toBe(false)
+  expect(log.failures.map(({ cause }) => cause)).toEqual([EIO])
+})
+
 test('one retirement runs at a time, and the next begins after it', async () => {
   const { disk, segments, log, retirement, step } = await setUp(0, 1, 0)
   const proceed = disk.delayOnce(/^sync/)

@@ -10,7 +10,7 @@
  * With many notes, appending them again could take more space than one segment frees. Retirement then waits until
  * several segments are empty, and appends the notes over several steps.
  */
-import { DiskFullError } from '@warren/kernel'
+import { DiskFullError, UnreadableError } from '@warren/kernel'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 
@@ -39,6 +39,7 @@ export class SegmentRetirement {
   /** The chosen segments may be retired once this append sequence is durable. */
   #barrier = 0
   #running: Promise<void> | undefined = undefined
+  #repairing: Promise<boolean> | undefined = undefined
 
   constructor(options: SegmentRetirementOptions) {
     this.#options = options
@@ -66,12 +67,26 @@ export class SegmentRetirement {
     if (this.#repeating !== undefined) this.#repeat(this.#repeating)
     if (this.#retiring.length === 0 || this.#repeating !== undefined || this.#running !== undefined) return
     if (this.#options.durableSequence() < this.#barrier) return
+    if (this.#repairing !== undefined) return // READBACK-5
     this.#running = this.#retire(this.#retiring)
   }
 
-  /** Resolves when no file is being retired. */
+  /** Resolves when no file is being retired or repaired. */
   async idle(): Promise<void> {
+    await this.#repairing
     await this.#running
+  }
+
+  /**
+   * READBACK-5. Resolves to false if the repair has failed. No retirement starts meanwhile, because its zeroed header
+   * would be taken for damage. Calls must not overlap.
+   */
+  async repairHeader(segment: Segment): Promise<boolean> {
+    if (!this.#segments.includes(segment)) return true
+    this.#repairing = this.#repairHeader(segment)
+    const isDone = await this.#repairing
+    this.#repairing = undefined
+    return isDone
   }
 
   /** Oldest first, without the segments that are being retired. */
@@ -82,6 +97,19 @@ export class SegmentRetirement {
   /** All segments that may have open files. */
   get segments(): readonly Segment[] {
     return [...this.#retiring, ...this.#segments]
+  }
+
+  async #repairHeader(segment: Segment): Promise<boolean> {
+    try {
+      await this.#options.files.repairHeader(segment)
+      return true
+    } catch (error) {
+      // A write to an unreadable header would fail too. Recovery never takes such a file for an unused one.
+      if (error instanceof UnreadableError) return true
+      if (error instanceof DiskFullError) return false
+      this.#options.onFailure(new Error('repairing the header of a log segment failed', { cause: error }))
+      return false
+    }
   }
 
   #choose(): void {

@@ -93,12 +93,13 @@ export class Upkeep {
   }
 
   verification(): LogVerification {
-    const { memory, paging, blocks, entries } = this.#options
+    const { memory, paging, blocks, entries, retirement } = this.#options
     return new MessageVerification({
       memory,
       paging,
       blocks,
       entries,
+      retirement,
       compaction: this.#compaction,
       nextStep: () => new Promise((resolve) => this.#awaitingStep.push(resolve)),
     })
