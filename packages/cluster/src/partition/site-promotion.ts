@@ -242,7 +242,10 @@ function queuesOf(
   site: string,
   unreachable: ReadonlySet<NodeId>,
 ): Pick<PromotionReport, 'downQueueCount' | 'emptyQueueCount' | 'emptyQueues'> {
-  const isPrimary = metadata.sites.primary === site
+  const { primary, vhosts, switchover } = metadata.sites
+  const isPrimary = primary === site
+  // A switchover gives every queue a standby replica at once, but has copied the other vhosts only by its pause.
+  const copiedVhosts = switchover?.phase === 'copying' && vhosts !== undefined ? new Set(vhosts) : undefined
   const emptyQueues: PromotionReport['emptyQueues'][number][] = []
   let downQueueCount = 0
   let emptyQueueCount = 0
@@ -250,10 +253,10 @@ function queuesOf(
   for (const { vhost, name, durable, leader, standby } of metadata.queues()) {
     if (!durable) continue
     const holder = isPrimary ? leader : standby
-    if (holder !== undefined) {
-      if (unreachable.has(holder)) downQueueCount += 1
-      continue
-    }
+    if (holder !== undefined && unreachable.has(holder)) downQueueCount += 1
+
+    const isCopied = holder !== undefined && (copiedVhosts?.has(vhost) ?? true)
+    if (isCopied) continue
     emptyQueueCount += 1
     if (emptyQueues.length < NAMED_QUEUES_MAX) emptyQueues.push({ vhost, name })
   }

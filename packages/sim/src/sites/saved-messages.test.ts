@@ -1,5 +1,6 @@
 /** The messages that only a lost site or side had, as an operator lists, republishes and discards them on whole nodes. */
 import { plainToTable } from '@warren/codec'
+import { promoteSite } from '@warren/server/lifecycle'
 import { expect, test } from 'vitest'
 import { bodies, QUEUES, Scenario, TYPES, WAIT_MS } from '../../test-support/site-scenario.ts'
 import { AUTOHEAL_SETTINGS } from '../cluster/sim-cluster.ts'
@@ -256,4 +257,24 @@ test('the transactions of an exchange keep their messages and decisions', async 
 
   await decide(west[0], 'pending', 'commit')
   expect(await scenario.consume(west[0], 'orders')).toEqual(['pending'])
+})
+
+test('a promotion reports the uncovered queues that a switchover had only begun to copy', async () => {
+  const scenario = await Scenario.withSites(1)
+  const { east, west, cluster } = scenario
+  await scenario.propose(east[0], { kind: 'setStandbyVhosts', vhosts: [] })
+  await cluster.pass(3_000)
+
+  east[0].service.propose({ kind: 'beginSwitchover' }, () => {})
+  await cluster.until('the switchover has begun', WAIT_MS, () => west[0].metadata.sites.switchover !== undefined)
+  east[0].crash()
+
+  const time = { clock: west[0].process, timers: west[0].process }
+  const { value } = await scenario.await(promoteSite(west[0], { isForced: false, isDryRun: true }, time))
+  await scenario.promote(west)
+  expect(await scenario.consume(west[0], 'classic')).toEqual([])
+  expect(value.report.emptyQueues).toContainEqual({ vhost: '/', name: 'classic' })
+
+  await scenario.bringBack(east)
+  expect(await scenario.listed(west[0])).toEqual(['classic 20 kept', 'quorum 20 kept', 'stream 20 kept'])
 })
