@@ -33,6 +33,7 @@ test('a replica counts as an open queue until it falls asleep', async () => {
 
   await cluster.pass(2 * IDLE_MS)
   expect(charges('queue')).toEqual([0, 0, 0])
+  expect(cluster.node('b').broker.memory.vhost('/').replicaBytes).toBe(0)
 })
 
 test('a replica opens beyond the share, and its charge ends with its promotion or deletion', async () => {
@@ -59,4 +60,23 @@ test('the handle and the resend buffer of a remote queue are charged until it is
 
   await deleteQueue()
   expect(charges('remote')).toEqual([0, 0, 0])
+})
+
+test('a replica that opens during an overrun does not prolong it (OPENING-5)', async () => {
+  const { cluster, client, charges } = await start()
+  const declarer = await cluster.open('c')
+  await declarer.channel(1)
+  await declarer.call(1, queueDeclare('r', { durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }) }))
+  await cluster.pass(2 * IDLE_MS)
+  const { memory } = cluster.node('a').broker
+  memory.setLimit('queue', OPEN_REPLICA_BYTES)
+
+  client.publish(1, 'q', 'm')
+  await client.call(1, consumeOf('r', 'worker'))
+  await cluster.quiet()
+  expect(memory.reviewQueueOverruns(), 'while q is open').toEqual(['/'])
+
+  await cluster.pass(2 * IDLE_MS)
+  expect(charges('queue', ['a']), 'only the replica of r is open').toEqual([OPEN_REPLICA_BYTES])
+  expect(memory.reviewQueueOverruns()).toEqual([])
 })

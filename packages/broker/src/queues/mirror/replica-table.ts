@@ -7,6 +7,7 @@ import { type QueueUid, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Account } from '../../memory/account.ts'
 import type { Lease } from '../../memory/lease.ts'
+import type { VhostMemory } from '../../memory/vhost-memory.ts'
 import type { DormantReplica } from './dormant-replica.ts'
 import { Replica, type ReplicaHost } from './replica.ts'
 
@@ -20,7 +21,7 @@ export class ReplicaTable {
   readonly #account: Account
   readonly #open = new Map<QueueUid, Replica>()
   /** One for each open replica. */
-  readonly #leases = new Map<QueueUid, Lease>()
+  readonly #charges = new Map<QueueUid, { readonly lease: Lease; readonly vhost: VhostMemory }>()
   readonly #dormant = new Map<QueueUid, DormantReplica>()
   #dormantIdBytes = 0
 
@@ -74,9 +75,11 @@ export class ReplicaTable {
     this.#open.set(record.uid, replica)
 
     // The leader has admitted the open queue, and its confirms wait for this replica.
-    const lease = this.#account.ofVhost(record.vhost).lease('queue')
+    const vhost = this.#account.node.vhost(record.vhost)
+    const lease = vhost.account.lease('queue')
     lease.resizeAdmitted(OPEN_REPLICA_BYTES)
-    this.#leases.set(record.uid, lease)
+    vhost.replicaBytes += lease.bytes
+    this.#charges.set(record.uid, { lease, vhost })
     return replica
   }
 
@@ -114,7 +117,11 @@ export class ReplicaTable {
 
   #removeOpen(uid: QueueUid): void {
     this.#open.delete(uid)
-    this.#leases.get(uid)?.release()
-    this.#leases.delete(uid)
+    const charge = this.#charges.get(uid)
+    if (charge === undefined) return
+
+    charge.vhost.replicaBytes -= charge.lease.bytes
+    charge.lease.release()
+    this.#charges.delete(uid)
   }
 }
