@@ -50,6 +50,8 @@ export const MEMORY_USES = {
   remote: { share: 0.25, text: 'queues on other nodes', isLasting: true },
   /** Idle queues fall asleep early, and a request that must wake a queue is refused. */
   queue: { share: 0.3, text: 'open queues', isLasting: true },
+  /** A consumer that must wake a replicated queue is refused. */
+  replica: { share: 0.25, text: 'open replicas', isLasting: true },
   /** The least recently used are reclaimed. */
   cache: { share: 0.08, text: 'read caches', isPaced: true },
 } as const satisfies Record<string, UseRule>
@@ -85,6 +87,7 @@ export function byUse<Value>(create: (use: MemoryUse) => Value): Record<MemoryUs
     definition: create('definition'),
     remote: create('remote'),
     queue: create('queue'),
+    replica: create('replica'),
     cache: create('cache'),
   }
 }

@@ -28,12 +28,10 @@ export class VhostMemory {
   readonly bytes = byUse(() => 0)
   /** The sum of all uses. */
   totalBytes = 0
-  /** The part of the use `queue` that open replicas take. */
-  replicaBytes = 0
   /** The vhost has a memory alarm on this node. */
   isUnderPressure = false
   readonly #node: NodeMemory
-  /** The value of `#ledQueueBytes` when the overrun began. Undefined without an overrun. */
+  /** The memory of the vhost's open queues when their overrun began. Undefined without an overrun. */
   #queueBytesBeforeOverrun: number | undefined = undefined
 
   constructor(node: NodeMemory, name: VhostName) {
@@ -53,12 +51,7 @@ export class VhostMemory {
 
   /** OPENING-5. A queue is about to wake beyond the share of the open queues. */
   beginQueueOverrun(): void {
-    this.#queueBytesBeforeOverrun ??= this.#ledQueueBytes
-  }
-
-  /** An overrun ignores replicas, because another node's consumer may open one at any time, and keep it open. */
-  get #ledQueueBytes(): number {
-    return this.bytes.queue - this.replicaBytes
+    this.#queueBytesBeforeOverrun ??= this.bytes.queue
   }
 
   /**
@@ -67,7 +60,7 @@ export class VhostMemory {
    */
   reviewQueueOverrun(): boolean {
     const beforeBytes = this.#queueBytesBeforeOverrun
-    const isOverrun = beforeBytes !== undefined && this.#ledQueueBytes > beforeBytes && this.account.isFull('queue')
+    const isOverrun = beforeBytes !== undefined && this.bytes.queue > beforeBytes && this.account.isFull('queue')
     if (!isOverrun) this.#queueBytesBeforeOverrun = undefined
     return isOverrun
   }

@@ -25,29 +25,32 @@ async function start() {
   return { cluster, client, charges, deleteQueue }
 }
 
-test('a replica counts as an open queue until it falls asleep', async () => {
+test('a replica is charged until it falls asleep', async () => {
   const { cluster, client, charges } = await start()
   client.publish(1, 'q', 'm')
   await cluster.quiet()
-  expect(charges('queue')).toEqual([OPEN_QUEUE_BYTES, OPEN_REPLICA_BYTES, OPEN_REPLICA_BYTES])
+  expect(charges('queue')).toEqual([OPEN_QUEUE_BYTES, 0, 0])
+  expect(charges('replica')).toEqual([0, OPEN_REPLICA_BYTES, OPEN_REPLICA_BYTES])
 
   await cluster.pass(2 * IDLE_MS)
   expect(charges('queue')).toEqual([0, 0, 0])
-  expect(cluster.node('b').broker.memory.vhost('/').replicaBytes).toBe(0)
+  expect(charges('replica')).toEqual([0, 0, 0])
 })
 
 test('a replica opens beyond the share, and its charge ends with its promotion or deletion', async () => {
   const { cluster, client, charges, deleteQueue } = await start()
-  for (const node of ['b', 'c']) cluster.node(node).broker.memory.setLimit('queue', 0)
+  for (const node of ['b', 'c']) cluster.node(node).broker.memory.setLimit('replica', 0)
   await client.call(1, consumeOf('q', 'worker'))
   await cluster.pass(IDLE_MS)
   cluster.halt('a')
   await cluster.commit({ kind: 'nodeDown', node: 'a', incarnation: cluster.node('a').incarnation })
   await cluster.quiet()
-  expect(charges('queue', ['b', 'c'])).toEqual([OPEN_QUEUE_BYTES, OPEN_REPLICA_BYTES])
+  expect(charges('queue', ['b', 'c'])).toEqual([OPEN_QUEUE_BYTES, 0])
+  expect(charges('replica', ['b', 'c'])).toEqual([0, OPEN_REPLICA_BYTES])
 
   await deleteQueue()
   expect(charges('queue', ['b', 'c'])).toEqual([0, 0])
+  expect(charges('replica', ['b', 'c'])).toEqual([0, 0])
   expect(charges('remote', ['b', 'c']), 'the handle and the resend buffer').toEqual([0, 0])
 })
 
@@ -77,6 +80,34 @@ test('a replica that opens during an overrun does not prolong it (OPENING-5)', a
   expect(memory.reviewQueueOverruns(), 'while q is open').toEqual(['/'])
 
   await cluster.pass(2 * IDLE_MS)
-  expect(charges('queue', ['a']), 'only the replica of r is open').toEqual([OPEN_REPLICA_BYTES])
+  expect(charges('replica', ['a']), 'the replica of r is open').toEqual([OPEN_REPLICA_BYTES])
   expect(memory.reviewQueueOverruns()).toEqual([])
+})
+
+/** Node `c` has the open replica of `q`, and leads the dormant quorum queue `r`. The client is on `c`. */
+async function startWithOpenReplica() {
+  const { cluster, client: consumer } = await start()
+  await consumer.call(1, consumeOf('q', 'worker'))
+  const client = await cluster.open('c')
+  await client.channel(1)
+  await client.call(1, queueDeclare('r', { durable: true, arguments: plainToTable({ 'x-queue-type': 'quorum' }) }))
+  await cluster.pass(2 * IDLE_MS)
+  return { cluster, client, memory: cluster.node('c').broker.memory }
+}
+
+test('an open replica keeps no publisher blocked (OPENING-4, OPENING-6)', async () => {
+  const { cluster, client, memory } = await startWithOpenReplica()
+  for (const use of ['queue', 'replica']) memory.setLimit(use, OPEN_REPLICA_BYTES)
+
+  client.publish(1, 'r', 'm')
+  await cluster.pass(2 * IDLE_MS)
+  expect(client.transport.isPaused).toBe(false)
+})
+
+test('a consumer cannot wake a replicated queue while the share of the replicas is used up (OPENING-6)', async () => {
+  const { client, memory } = await startWithOpenReplica()
+  memory.setLimit('replica', OPEN_REPLICA_BYTES)
+
+  const reply = await client.call(1, consumeOf('r', 'worker'))
+  expect(reply.method.replyText).toContain('memory for open replicas')
 })

@@ -41,7 +41,10 @@ export const DORMANT_FAULTS: readonly PlantedFault[] = [
     'compaction-ignores-dormant-queues': [' ?? this.#dormant.find(uid) // DORMANT-7', '', 'DORMANT-7'],
   }),
   ...faultsIn('dormant', `${LOCAL}/dormant/open-queue-memory.ts`, MEMORY, {
-    'no-queue-sleeps-early': ['return bytes > limitBytes / 2', 'return false', 'OPENING-1'],
-    'consumers-take-the-whole-share': ["purpose === 'consume'", 'false', 'OPENING-2'],
+    'no-queue-sleeps-early': ['return queue.bytes + replica.bytes > queue.limitBytes / 2', 'return false', 'OPENING-1'],
+    'consumers-take-the-whole-share': ["purpose === 'consume' ?", 'false ?', 'OPENING-2'],
+  }),
+  ...faultsIn('dormant', `${LOCAL}/dormant/open-queue-memory.ts`, 'packages/broker/src/queues/peer-memory.test.ts', {
+    'consumers-ignore-the-replicas': [' ?? replicaRefusal', '', 'OPENING-6'],
   }),
 ]

@@ -1,13 +1,12 @@
 /**
  * This node's replicas of the queues that other nodes lead. Each replica is either open or dormant. An open one is
- * charged to the open queues of its vhost.
+ * charged to its vhost (OPENING-6).
  */
 
 import { type QueueUid, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Account } from '../../memory/account.ts'
 import type { Lease } from '../../memory/lease.ts'
-import type { VhostMemory } from '../../memory/vhost-memory.ts'
 import type { DormantReplica } from './dormant-replica.ts'
 import { Replica, type ReplicaHost } from './replica.ts'
 
@@ -21,7 +20,7 @@ export class ReplicaTable {
   readonly #account: Account
   readonly #open = new Map<QueueUid, Replica>()
   /** One for each open replica. */
-  readonly #charges = new Map<QueueUid, { readonly lease: Lease; readonly vhost: VhostMemory }>()
+  readonly #leases = new Map<QueueUid, Lease>()
   readonly #dormant = new Map<QueueUid, DormantReplica>()
   #dormantIdBytes = 0
 
@@ -75,11 +74,9 @@ export class ReplicaTable {
     this.#open.set(record.uid, replica)
 
     // The leader has admitted the open queue, and its confirms wait for this replica.
-    const vhost = this.#account.node.vhost(record.vhost)
-    const lease = vhost.account.lease('queue')
+    const lease = this.#account.ofVhost(record.vhost).lease('replica')
     lease.resizeAdmitted(OPEN_REPLICA_BYTES)
-    vhost.replicaBytes += lease.bytes
-    this.#charges.set(record.uid, { lease, vhost })
+    this.#leases.set(record.uid, lease)
     return replica
   }
 
@@ -117,11 +114,7 @@ export class ReplicaTable {
 
   #removeOpen(uid: QueueUid): void {
     this.#open.delete(uid)
-    const charge = this.#charges.get(uid)
-    if (charge === undefined) return
-
-    charge.vhost.replicaBytes -= charge.lease.bytes
-    charge.lease.release()
-    this.#charges.delete(uid)
+    this.#leases.get(uid)?.release()
+    this.#leases.delete(uid)
   }
 }

@@ -2,8 +2,8 @@
  * Decides whether a dormant queue may wake, from the memory of the open queues, which `LocalQueues` charges to their
  * vhosts.
  *
- * OPENING-1 Once the open queues take half of their share, each falls asleep as soon as it can. So a wide publish finds
- * memory for its next slice, and only queues that have work can fill the share.
+ * OPENING-1 Once the open queues and replicas take half of the queues' share, each queue falls asleep as soon as it can.
+ * So a wide publish finds memory for its next slice, and only queues that have work can fill the share.
  * OPENING-2 A publish, a commit, a subscription or a get is refused if its queue cannot be opened. A consumer keeps its
  * queue open, so consumers leave a part of the share to the publishes, which may have no confirm.
  * OPENING-3 The broker's own work and an operator's always wake a queue. That work is sliced, and the queue sleeps again.
@@ -13,6 +13,8 @@
  * is blocked until the share has free memory.
  * OPENING-5 A message from another node or from the broker itself has no connection that this node could block. If it
  * wakes a queue beyond the share, the vhost gets a memory alarm, which blocks its publishers on all nodes (PRESSURE-4).
+ * OPENING-6 Open replicas have a share of their own. This node can neither refuse nor close them, so they must not take
+ * the memory that its publishers wait for. While that share is used up, no consumer may wake a replicated queue here.
  */
 import type { LogFields } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
@@ -41,15 +43,18 @@ export class OpenQueueMemory {
 
   /** OPENING-1 */
   get isPressed(): boolean {
-    const { bytes, limitBytes } = this.#account.node.shares.queue
-    return bytes > limitBytes / 2
+    const { queue, replica } = this.#account.node.shares
+    return queue.bytes + replica.bytes > queue.limitBytes / 2
   }
 
   /** OPENING-2. Undefined if the queue may wake. */
-  refusal({ vhost, name }: QueueRecord, purpose: WakePurpose): MemoryRefusal | undefined {
+  refusal({ vhost, name, mirrors }: QueueRecord, purpose: WakePurpose): MemoryRefusal | undefined {
     const account = this.#account.ofVhost(vhost)
     const reserveBytes = purpose === 'consume' ? account.bytesOf('queue') * PUBLISH_RESERVE_PART : 0
-    const refusal = account.check('queue', OPEN_QUEUE_BYTES + reserveBytes)
+    const keepsReplicasOpen = purpose === 'consume' && mirrors.length > 0
+    const replicaRefusal = keepsReplicasOpen ? account.check('replica', 1) : undefined // OPENING-6
+
+    const refusal = account.check('queue', OPEN_QUEUE_BYTES + reserveBytes) ?? replicaRefusal
     if (refusal !== undefined) this.#refusedLog.add({ vhost, queue: name, purpose, maxBytes: refusal.max })
     return refusal
   }
