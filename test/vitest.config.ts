@@ -51,7 +51,7 @@ const LONG = [
   'packages/kernel/src/collections/number-map.test.ts',
   'packages/model/src/{apply/succession,routing/matchers/topic-matcher}.test.ts',
   'packages/mqtt/src/{backlog,cluster,long-topics,memory,routing}.test.ts',
-  'packages/platform/src/{heap/{heap-limit,young-generation},logging/log-output,tls/outgoing-context}.test.ts',
+  'packages/platform/src/{heap/{growth-allowance,heap-limit,young-generation},logging/log-output,tls/outgoing-context}.test.ts',
   'packages/queue/src/queue-machine.property.test.ts',
   'packages/rpc/src/{client/control-client,lanes/grpc-data-lanes,peer-endpoint,tls/tls-endpoint}.test.ts',
   'packages/server/src/{node/node-runtime,settings/configured-limits}.test.ts',

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { growthPercent } from './growth-allowance.ts'
 
@@ -15,4 +16,23 @@ test('one that has hardly begun may grow to five times its size', () => {
 test('a large heap may grow by 30 %', () => {
   expect(growthPercent(256 * MIB)).toBe(30)
   expect(growthPercent(1024 * MIB)).toBe(30)
+})
+
+/** V8's trace while a process with a heap of this size allocates 100 MiB of buffers. */
+function traceOfBuffers(heapMib) {
+  const program = `
+    import { setFlagsFromString } from 'node:v8'
+    import { GrowthAllowance } from ${JSON.stringify(new URL('./growth-allowance.ts', import.meta.url))}
+    globalThis.heap = Array.from({ length: ${heapMib} }, () => new Array(${MIB / 8}).fill(0.5))
+    gc()
+    new GrowthAllowance()
+    gc()
+    setFlagsFromString('--trace-incremental-marking')
+    globalThis.buffers = Array.from({ length: 100 }, () => Buffer.allocUnsafeSlow(${MIB}))`
+  return execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '-e', program], { encoding: 'utf8' })
+}
+
+test.runIf(process.versions.v8.startsWith('13.'))("V8's limit for buffers applies only to a small heap", () => {
+  expect(traceOfBuffers(20)).toContain('external memory pressure')
+  expect(traceOfBuffers(280)).not.toContain('external memory pressure')
 })

@@ -4,6 +4,9 @@
  * 10,000 messages a second would then mark its whole heap ten times a second. A small heap may therefore grow by 64
  * MiB, which is V8's own limit for buffers alone. V8 would let a large heap grow to four times its size, mostly
  * with the garbage of closed connections, so a large heap is limited to a fixed share.
+ *
+ * V8's limit for buffers does not grow with the heap, so a node with many queues would be marking its heap all the time
+ * under load. The buffers of a large heap therefore count towards its share instead.
  */
 import { setFlagsFromString } from 'node:v8'
 import { oldHeapBytes } from './heap-limit.ts'
@@ -13,6 +16,11 @@ const GROWTH_BYTES = 64 * 1024 * 1024
 /** In percent of the live heap. At the minimum, a collection marks about four bytes for each byte of growth. */
 const PERCENT_MIN = 30
 const PERCENT_MAX = 400
+/** From this size, `PERCENT_MIN` of the heap is more than V8's limit for buffers. */
+const LARGE_HEAP_BYTES = 256 * 1024 * 1024
+const BUFFERS_FLAG = 'external-memory-accounted-in-global-limit'
+/** The flag exists in the V8 of Node.js 24. V8 prints an error for a flag that it does not have. */
+const HAS_BUFFERS_FLAG = process.versions.v8.startsWith('13.')
 
 /** Returns the allowed growth in percent of the live heap. */
 export function growthPercent(liveBytes: number): number {
@@ -23,6 +31,7 @@ export function growthPercent(liveBytes: number): number {
 export class GrowthAllowance {
   readonly #timer: NodeJS.Timeout
   #percent = 0
+  #isLarge = false
 
   constructor() {
     this.#set()
@@ -35,7 +44,18 @@ export class GrowthAllowance {
   }
 
   #set(): void {
-    const percent = growthPercent(oldHeapBytes())
+    const heapBytes = oldHeapBytes()
+    this.#setPercent(growthPercent(heapBytes))
+    if (HAS_BUFFERS_FLAG) this.#setBufferLimit(heapBytes >= LARGE_HEAP_BYTES)
+  }
+
+  #setBufferLimit(isLarge: boolean): void {
+    if (isLarge === this.#isLarge) return
+    this.#isLarge = isLarge
+    setFlagsFromString(isLarge ? `--${BUFFERS_FLAG}` : `--no-${BUFFERS_FLAG}`)
+  }
+
+  #setPercent(percent: number): void {
     if (percent === this.#percent) return
     this.#percent = percent
     setFlagsFromString(`--heap-growing-percent=${percent}`) // V8 reads the flag after each collection.
