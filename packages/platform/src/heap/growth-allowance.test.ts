@@ -19,20 +19,24 @@ test('a large heap may grow by 30 %', () => {
 })
 
 /** V8's trace while a process with a heap of this size allocates 100 MiB of buffers. */
-function traceOfBuffers(heapMib) {
+function traceOfBuffers(heapMib, laterWatermarkMib = 4096) {
   const program = `
     import { setFlagsFromString } from 'node:v8'
     import { GrowthAllowance } from ${JSON.stringify(new URL('./growth-allowance.ts', import.meta.url))}
     globalThis.heap = Array.from({ length: ${heapMib} }, () => new Array(${MIB / 8}).fill(0.5))
     gc()
-    new GrowthAllowance()
+    let watermarkMib = 4096
+    new GrowthAllowance(() => watermarkMib * ${MIB})
     gc()
+    watermarkMib = ${laterWatermarkMib}
+    await new Promise((resolve) => setTimeout(resolve, 1000)) // This timer fires after the next sample.
     setFlagsFromString('--trace-incremental-marking')
     globalThis.buffers = Array.from({ length: 100 }, () => Buffer.allocUnsafeSlow(${MIB}))`
   return execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '-e', program], { encoding: 'utf8' })
 }
 
-test.runIf(process.versions.v8.startsWith('13.'))("V8's limit for buffers applies only to a small heap", () => {
+test.runIf(process.versions.v8.startsWith('13.'))("V8's limit for buffers spares a large heap with headroom", () => {
   expect(traceOfBuffers(20)).toContain('external memory pressure')
   expect(traceOfBuffers(280)).not.toContain('external memory pressure')
+  expect(traceOfBuffers(280, 400), 'near the watermark').toContain('external memory pressure')
 })

@@ -6,9 +6,11 @@
  * with the garbage of closed connections, so a large heap is limited to a fixed share.
  *
  * V8's limit for buffers does not grow with the heap, so a node with many queues would be marking its heap all the time
- * under load. The buffers of a large heap therefore count towards its share instead.
+ * under load. The buffers of a large heap therefore count towards its share instead, unless the node is near its
+ * memory watermark.
  */
 import { setFlagsFromString } from 'node:v8'
+import { residentBytes } from '../resources/process-memory.ts'
 import { oldHeapBytes } from './heap-limit.ts'
 
 const SAMPLE_MS = 1000
@@ -18,6 +20,10 @@ const PERCENT_MIN = 30
 const PERCENT_MAX = 400
 /** From this size, `PERCENT_MIN` of the heap is more than V8's limit for buffers. */
 const LARGE_HEAP_BYTES = 256 * 1024 * 1024
+/** A sample includes garbage, so a heap stays large down to this size. */
+const STILL_LARGE_BYTES = 192 * 1024 * 1024
+/** Garbage counts towards the memory alarms, and a vhost's alarm begins at 85 % of the watermark. */
+const WATERMARK_SHARE_MAX = 2 / 3
 const BUFFERS_FLAG = 'external-memory-accounted-in-global-limit'
 /** The flag exists in the V8 of Node.js 24. V8 prints an error for a flag that it does not have. */
 const HAS_BUFFERS_FLAG = process.versions.v8.startsWith('13.')
@@ -30,10 +36,12 @@ export function growthPercent(liveBytes: number): number {
 
 export class GrowthAllowance {
   readonly #timer: NodeJS.Timeout
+  readonly #watermarkBytes: () => number
   #percent = 0
-  #isLarge = false
+  #areBuffersInShare = false
 
-  constructor() {
+  constructor(watermarkBytes: () => number) {
+    this.#watermarkBytes = watermarkBytes
     this.#set()
     this.#timer = setInterval(() => this.#set(), SAMPLE_MS)
     this.#timer.unref()
@@ -46,13 +54,16 @@ export class GrowthAllowance {
   #set(): void {
     const heapBytes = oldHeapBytes()
     this.#setPercent(growthPercent(heapBytes))
-    if (HAS_BUFFERS_FLAG) this.#setBufferLimit(heapBytes >= LARGE_HEAP_BYTES)
+    if (HAS_BUFFERS_FLAG) this.#setBufferLimit(heapBytes)
   }
 
-  #setBufferLimit(isLarge: boolean): void {
-    if (isLarge === this.#isLarge) return
-    this.#isLarge = isLarge
-    setFlagsFromString(isLarge ? `--${BUFFERS_FLAG}` : `--no-${BUFFERS_FLAG}`)
+  #setBufferLimit(heapBytes: number): void {
+    const isLarge = heapBytes >= (this.#areBuffersInShare ? STILL_LARGE_BYTES : LARGE_HEAP_BYTES)
+    const areInShare = isLarge && residentBytes() < WATERMARK_SHARE_MAX * this.#watermarkBytes()
+    if (areInShare === this.#areBuffersInShare) return
+
+    this.#areBuffersInShare = areInShare
+    setFlagsFromString(areInShare ? `--${BUFFERS_FLAG}` : `--no-${BUFFERS_FLAG}`)
   }
 
   #setPercent(percent: number): void {

@@ -32,7 +32,7 @@ import {
   withPath,
 } from '@warren/platform'
 import { readTlsFiles, type TlsFiles, type TlsIdentity } from '@warren/rpc'
-import { logScarceMemory } from '../application/resource-monitor.ts'
+import { logScarceMemory, memoryLimitBytes } from '../application/resource-monitor.ts'
 import { applyRename, renameWithMachine } from '../membership/rename.ts'
 import { removals } from '../node/data-removal.ts'
 import { openNode } from '../node/open-node.ts'
@@ -123,7 +123,7 @@ async function start(config: Config, log: Log, names: NodeNames, logControl: Log
   }
   process.on('uncaughtException', (error) => crash(log, error))
   process.on('unhandledRejection', (reason) => crash(log, reason))
-  new GrowthAllowance()
+  new GrowthAllowance(() => memoryLimitBytes(node.runtime.settings))
   new IdleCollection()
   reportReachable()
   const started = await node.start()
