@@ -105,8 +105,11 @@ test('an open replica keeps no publisher blocked (OPENING-4, OPENING-6)', async 
 })
 
 test('a consumer cannot wake a replicated queue while the share of the replicas is used up (OPENING-6)', async () => {
-  const { client, memory } = await startWithOpenReplica()
+  const { cluster, client, memory } = await startWithOpenReplica()
+  await client.call(1, queueDeclare('unreplicated', { durable: true }))
+  await cluster.pass(2 * IDLE_MS)
   memory.setLimit('replica', OPEN_REPLICA_BYTES)
+  expect((await client.call(1, consumeOf('unreplicated', 'other'))).method.kind).toBe('basic.consume-ok')
 
   const reply = await client.call(1, consumeOf('r', 'worker'))
   expect(reply.method.replyText).toContain('memory for open replicas')

@@ -2,7 +2,7 @@
  * Decides whether a dormant queue may wake, from the memory of the open queues, which `LocalQueues` charges to their
  * vhosts.
  *
- * OPENING-1 Once the open queues and replicas take half of the queues' share, each queue falls asleep as soon as it can.
+ * OPENING-1 Once the open queues and replicas take half of the queues' share, each queue sleeps as soon as it can.
  * So a wide publish finds memory for its next slice, and only queues that have work can fill the share.
  * OPENING-2 A publish, a commit, a subscription or a get is refused if its queue cannot be opened. A consumer keeps its
  * queue open, so consumers leave a part of the share to the publishes, which may have no confirm.
@@ -55,7 +55,8 @@ export class OpenQueueMemory {
     const replicaRefusal = keepsReplicasOpen ? account.check('replica', 1) : undefined // OPENING-6
 
     const refusal = account.check('queue', OPEN_QUEUE_BYTES + reserveBytes) ?? replicaRefusal
-    if (refusal !== undefined) this.#refusedLog.add({ vhost, queue: name, purpose, maxBytes: refusal.max })
+    if (refusal !== undefined)
+      this.#refusedLog.add({ vhost, queue: name, purpose, use: refusal.use, maxBytes: refusal.max })
     return refusal
   }
 
