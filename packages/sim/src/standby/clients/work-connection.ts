@@ -86,10 +86,11 @@ export class WorkConnection {
     const message = this.#publish(received.message.root, hop, true)
     this.#send({ kind: 'basic.ack', deliveryTag: received.deliveryTag, multiple: false })
     this.#send({ kind: 'tx.commit' })
-    this.#await(message, () => {
+    const committed = (): void => {
       this.#context.deliveries.acknowledged(received, true)
       this.#waitingCommits.shift()?.()
-    })
+    }
+    this.#await(message, committed, received.atMs)
   }
 
   acknowledge(received: Received): void {
@@ -128,9 +129,9 @@ export class WorkConnection {
     return message
   }
 
-  #await(message: WorkMessage, confirmed: () => void): void {
+  #await(message: WorkMessage, confirmed: () => void, deliveredMs?: number): void {
     const { ledger, deliveries, answers } = this.#context
-    const request = answers.sent(message.id, this.tenure)
+    const request = answers.sent(message.id, this.tenure, deliveredMs)
     this.#sequence += 1
     this.#unanswered.set(this.#sequence, (outcome) => {
       request.outcome = outcome === 'refused' ? 'refused' : 'confirmed'
