@@ -26,7 +26,7 @@ const IDLE_CPU_SECONDS = 20
 const SAMPLE_COUNT = 1_000
 const QUEUES_AT_ONCE = 50
 /** A node's failure or start stalls every node, so sizing.md asks for a second of `net_ticktime` for this many sessions. */
-const SESSIONS_PER_TICK_SECOND = 50_000
+const SESSIONS_PER_TICK_SECOND = 20_000
 const DEFAULT_TICK_SECONDS = 5
 /** The check for synchronised replicas visits every queue, so it pauses for a second for this many sessions. */
 const SESSIONS_PER_PAUSE_SECOND = 100_000
