@@ -2,8 +2,8 @@
  * The time that the primary site takes to answer its clients.
  *
  * SIM-STANDBY-9 While the primary site has no fault, it confirms every publish, commit and declaration promptly,
- * whatever happens to the standby site and to the link. A commit may still be rolled back if it acknowledges a delivery
- * from before the end of a fault, because another delivery of that message may have been settled.
+ * whatever happens to the standby site and to the link. It rolls a commit back only if another delivery of the commit's
+ * message has been acknowledged.
  */
 import type { World } from '../../world/world.ts'
 import { promotionsBetween, type SiteHistory, type Tenure } from '../scenario/site-history.ts'
@@ -15,8 +15,6 @@ interface Request {
   readonly name: string
   readonly tenure: Tenure
   readonly sentMs: number
-  /** For a commit, the time of the delivery that it acknowledges. */
-  readonly deliveredMs: number | undefined
   /** Undefined until the broker has answered. */
   outcome: 'confirmed' | 'refused' | undefined
 }
@@ -34,8 +32,8 @@ export class AnswerCheck {
   }
 
   /** The caller sets the request's outcome. A client that leaves before the answer sets `confirmed`. */
-  sent(name: string, tenure: Tenure, deliveredMs?: number): Pick<Request, 'outcome'> {
-    const request = { name, tenure, sentMs: this.#world.nowMs, deliveredMs, outcome: undefined }
+  sent(name: string, tenure: Tenure): Pick<Request, 'outcome'> {
+    const request = { name, tenure, sentMs: this.#world.nowMs, outcome: undefined }
     this.#requests.push(request)
     return request
   }
@@ -45,11 +43,8 @@ export class AnswerCheck {
     const { nowMs } = this.#world
     const history = this.#history
     const dueCount = this.#requests.findLastIndex(({ sentMs }) => sentMs + ANSWER_MS_MAX < nowMs) + 1
-    for (const { name, tenure, sentMs, deliveredMs, outcome } of this.#requests.splice(0, dueCount)) {
+    for (const { name, tenure, sentMs, outcome } of this.#requests.splice(0, dueCount)) {
       if (!history.isSteady(sentMs, nowMs) || promotionsBetween(tenure, history.current).length > 0) continue
-      const mayBeRolledBack = deliveredMs !== undefined && history.failures.overlaps(deliveredMs, sentMs)
-      if (outcome === 'refused' && mayBeRolledBack) continue
-
       if (outcome !== 'confirmed')
         this.#world.fail(`SIM-STANDBY-9: ${name} is ${outcome ?? 'unanswered'}, although the primary site has no fault`)
       this.counts.promptAnswers += 1

@@ -29,6 +29,7 @@ interface Acknowledgement extends Moment {
 interface Passage {
   readonly deliveries: Moment[]
   readonly acknowledgements: Acknowledgement[]
+  sentAcknowledgements: number
 }
 
 export interface Delivery extends Moment {
@@ -76,6 +77,15 @@ export class DeliveryCheck {
   acknowledged(delivery: Delivery, isCommitted: boolean): void {
     const acknowledgement = { ...this.#history.now(delivery.tenure), deliveredMs: delivery.atMs, isCommitted }
     this.#passageOf(delivery).acknowledgements.push(acknowledgement)
+  }
+
+  /** A client has sent an acknowledgement, which may take effect whether or not the client learns of that. */
+  acknowledgementSent(delivery: Delivery): void {
+    this.#passageOf(delivery).sentAcknowledgements += 1
+  }
+
+  isAcknowledgedTwice(delivery: Delivery): boolean {
+    return this.#passageOf(delivery).sentAcknowledgements > 1
   }
 
   consumerLeft(queue: WorkQueue): void {
@@ -165,7 +175,7 @@ export class DeliveryCheck {
 
   #passageOf({ message, queue }: { readonly message: WorkMessage; readonly queue: WorkQueue }): Passage {
     const key = `${message.id} ${queue.name}`
-    const passage = this.#passages.get(key) ?? { deliveries: [], acknowledgements: [] }
+    const passage = this.#passages.get(key) ?? { deliveries: [], acknowledgements: [], sentAcknowledgements: 0 }
     this.#passages.set(key, passage)
     return passage
   }

@@ -38,6 +38,8 @@ export class WorkConnection {
   /** The callbacks of the publishes or commits that have no answer yet, by their sequence numbers. */
   readonly #unanswered = new Map<number, (outcome: 'confirmed' | 'refused' | 'abandoned') => void>()
   readonly #waitingCommits: (() => void)[] = []
+  /** The delivery that the latest commit acknowledges. */
+  #committing: Received | undefined = undefined
   #sequence = 0
   #isClosed = false
 
@@ -83,25 +85,30 @@ export class WorkConnection {
   }
 
   #commit(received: Received, hop: Hop): void {
+    this.#committing = received
     const message = this.#publish(received.message.root, hop, true)
-    this.#send({ kind: 'basic.ack', deliveryTag: received.deliveryTag, multiple: false })
+    this.#sendAcknowledgement(received)
     this.#send({ kind: 'tx.commit' })
-    const committed = (): void => {
+    this.#await(message, () => {
       this.#context.deliveries.acknowledged(received, true)
       this.#waitingCommits.shift()?.()
-    }
-    this.#await(message, committed, received.atMs)
+    })
   }
 
   acknowledge(received: Received): void {
     const { world, deliveries } = this.#context
-    this.#send({ kind: 'basic.ack', deliveryTag: received.deliveryTag, multiple: false })
+    this.#sendAcknowledgement(received)
     if (received.offset !== undefined) return
 
     world.note('ack', received.message.id, received.queue.name)
     this.host.timers.after(ACKNOWLEDGE_MS, () => {
       if (!this.isClosed && this.host.takesRequests) deliveries.acknowledged(received, false)
     })
+  }
+
+  #sendAcknowledgement(received: Received): void {
+    this.#context.deliveries.acknowledgementSent(received)
+    this.#send({ kind: 'basic.ack', deliveryTag: received.deliveryTag, multiple: false })
   }
 
   reject({ deliveryTag, message }: Received): void {
@@ -129,9 +136,9 @@ export class WorkConnection {
     return message
   }
 
-  #await(message: WorkMessage, confirmed: () => void, deliveredMs?: number): void {
+  #await(message: WorkMessage, confirmed: () => void): void {
     const { ledger, deliveries, answers } = this.#context
-    const request = answers.sent(message.id, this.tenure, deliveredMs)
+    const request = answers.sent(message.id, this.tenure)
     this.#sequence += 1
     this.#unanswered.set(this.#sequence, (outcome) => {
       request.outcome = outcome === 'refused' ? 'refused' : 'confirmed'
@@ -189,6 +196,10 @@ export class WorkConnection {
     this.#context.world.note('closed', this.host.id, [...this.#subscriptions.keys()], reason)
     this.#isClosed = true
     for (const { queue } of this.#subscriptions.values()) this.#context.deliveries.consumerLeft(queue)
-    this.#answer(this.#sequence, true, 'refused')
+
+    // SIM-STANDBY-9: the rollback keeps a worker from publishing its result twice.
+    const rolledBack = reason.endsWith('partial tx completion') ? this.#committing : undefined
+    const isRepetition = rolledBack !== undefined && this.#context.deliveries.isAcknowledgedTwice(rolledBack)
+    this.#answer(this.#sequence, true, isRepetition ? 'abandoned' : 'refused')
   }
 }
