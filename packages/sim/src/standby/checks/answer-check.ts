@@ -31,7 +31,7 @@ export class AnswerCheck {
     this.#history = history
   }
 
-  /** The caller sets the request's outcome. A client that leaves before the answer sets `confirmed`. */
+  /** The caller sets the request's outcome. Leaving before the answer and a correct rollback count as `confirmed`. */
   sent(name: string, tenure: Tenure): Pick<Request, 'outcome'> {
     const request = { name, tenure, sentMs: this.#world.nowMs, outcome: undefined }
     this.#requests.push(request)

@@ -84,6 +84,10 @@ export class DeliveryCheck {
     this.#passageOf(delivery).sentAcknowledgements += 1
   }
 
+  acknowledgementRolledBack(delivery: Delivery): void {
+    this.#passageOf(delivery).sentAcknowledgements -= 1
+  }
+
   isAcknowledgedTwice(delivery: Delivery): boolean {
     return this.#passageOf(delivery).sentAcknowledgements > 1
   }

@@ -200,6 +200,7 @@ export class WorkConnection {
     // SIM-STANDBY-9: the rollback keeps a worker from publishing its result twice.
     const rolledBack = reason.endsWith('partial tx completion') ? this.#committing : undefined
     const isRepetition = rolledBack !== undefined && this.#context.deliveries.isAcknowledgedTwice(rolledBack)
+    if (rolledBack !== undefined) this.#context.deliveries.acknowledgementRolledBack(rolledBack)
     this.#answer(this.#sequence, true, isRepetition ? 'abandoned' : 'refused')
   }
 }
