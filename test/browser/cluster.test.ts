@@ -71,11 +71,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const { page, close } = await visit(base)
     try {
       await signIn(page, base, { hash: '#/queues/%2F/late' })
-      // The page's sections load separately and move the button, so a mouse click can end beside it.
-      await Promise.all([
-        page.waitForResponse((response) => response.url().endsWith('/late/actions') && response.ok()),
-        page.getByRole('button', { name: 'Synchronise' }).press('Enter'),
-      ])
+      await page.getByRole('button', { name: 'Synchronise' }).click()
       await page.getByText('in sync').nth(1).waitFor()
       await page.getByRole('button', { name: 'Synchronise' }).waitFor({ state: 'hidden' })
     } finally {
