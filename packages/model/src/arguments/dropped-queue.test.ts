@@ -1,5 +1,7 @@
 import { type FieldTable, longstr, plainToTable } from '@warren/codec'
+import { present } from '@warren/kernel'
 import { beforeEach, expect, test } from 'vitest'
+import { changeQueue, clusterAfter, exchangeWith, guest, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
 import {
   bootstrapped,
   declareQueue,
@@ -88,4 +90,34 @@ test('no limit of a vhost stands in its way', () => {
 test('a cluster with older members has no such policy', () => {
   const policy = setPolicy('p', '', { 'retain-dropped': 5 })
   expect(bootstrapped().refuse(policy)).toEqual({ kind: 'featureFlagDisabled', flag: 'dropped_retention' })
+})
+
+test('the internal queue has the group size and the user of its source', () => {
+  const replica = clusterAfter([
+    queueWith('other', QUORUM_TYPE),
+    { ...queueWith('q', QUORUM_TYPE), user: guest, quorumDefaults: { groupSize: 1 } },
+  ])
+
+  replica.do(declareDroppedQueue(present(replica.queue('q'))))
+
+  expect(replica.queue('amq.dropped.q')).toMatchObject({ declaredBy: guest, mirrors: [] })
+})
+
+test.each([
+  [{ groupSize: 2 }, 2],
+  [undefined, 3],
+])('the internal queue follows a conversion with the defaults %j', (quorumDefaults, groupSize) => {
+  const replica = clusterAfter()
+  const source = replica.declareQueue('q')
+  replica.do(declareDroppedQueue(source))
+
+  replica.do({ ...changeQueue(source, 'q', QUORUM_TYPE), quorumDefaults })
+
+  expect(replica.queue('amq.dropped.q')?.quorumDefaults?.groupSize).toBe(groupSize)
+})
+
+test('an internal queue retains no dropped messages of its own', () => {
+  const replica = clusterAfter([setPolicy('p', '', { 'retain-dropped': 5 }), exchangeWith('x', 'x-recent-history')])
+
+  expect(isRetaining(present(replica.queue('amq.recent-history.x')))).toBe(false)
 })

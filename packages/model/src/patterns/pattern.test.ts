@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { createContext, runInContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { compilePattern, escapePattern, PATTERN_LENGTH_MAX } from './pattern.ts'
+import { compiledPatternBytes, compilePattern, escapePattern, PATTERN_LENGTH_MAX } from './pattern.ts'
 
 function matches(pattern: string, text: string): boolean {
   const compiled = compilePattern(pattern)
@@ -251,4 +251,17 @@ test('it agrees with the JavaScript engine on what both know', () => {
     }),
     { numRuns: 2000 },
   )
+})
+
+test.each([
+  ['a{900}', 'a{100}'],
+  ['(a){900}', '(a){100}'],
+  ['((a){20}){20}', '(a{20})(b{20})'],
+  ['\\pL', 'abc'],
+])('the memory estimate of %s exceeds that of %s', (larger, smaller) => {
+  expect(compiledPatternBytes(larger)).toBeGreaterThan(compiledPatternBytes(smaller))
+})
+
+test('the memory estimate grows with the length of a short pattern', () => {
+  expect(compiledPatternBytes('^orders')).toBeGreaterThan(compiledPatternBytes('^o'))
 })

@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { parsePolicyDefinition, policyDefinitionText } from './policy-definition.ts'
+import {
+  mergedDefinition,
+  parseOperatorPolicyDefinition,
+  parsePolicyDefinition,
+  policyDefinitionText,
+} from './policy-definition.ts'
 import { policyProblemsText } from './policy-problem.ts'
 
 /** What RabbitMQ 3.10.8 says of it, below `Validation failed`. */
@@ -118,4 +123,29 @@ test.each([
 test('keys are put in order, and the last of equal ones counts', () => {
   const parsed = parsePolicyDefinition(' {"max-length":1,"expires":5, "max-length":2}')
   expect(parsed.ok && policyDefinitionText(parsed.value)).toBe('{"expires":5,"max-length":2}')
+})
+
+test.each([
+  ['null', 'noObject'],
+  ['5', 'noObject'],
+  ['{"federation-upstream-pattern":1}', 'invalidValue'],
+  ['{"ha-mode":"nodes","ha-params":"a"}', 'invalidParams'],
+])('the definition %s is refused as %s', (json, kind) => {
+  expect(parsePolicyDefinition(json)).toMatchObject({ error: { kind } })
+})
+
+test('the minimum and maximum retry delays may be equal', () => {
+  expect(parsePolicyDefinition('{"delayed-retry-type":"all","delayed-retry-min":5,"delayed-retry-max":5}').ok).toBe(
+    true,
+  )
+})
+
+test('an operator policy reports an invalid value before an unknown key', () => {
+  expect(parseOperatorPolicyDefinition('{"max-length":-1,"other":1}')).toMatchObject({
+    error: { kind: 'invalidValue' },
+  })
+})
+
+test('the keys of a merged definition are sorted', () => {
+  expect(JSON.stringify(mergedDefinition({ 'max-length': 1 }, { expires: 2 }))).toBe('{"expires":2,"max-length":1}')
 })

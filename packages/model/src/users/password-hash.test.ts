@@ -23,3 +23,11 @@ test('what cannot be a hash is told', () => {
   for (const text of ['', 'abc', '!'.repeat(48), Buffer.alloc(35).toString('base64')])
     expect(isPasswordHash(text)).toBe(false)
 })
+
+test('a hash with characters outside base64 verifies no password', () => {
+  const zeros = () => new Uint8Array(32)
+  const stored = hashPassword('secret', new Uint8Array(4), zeros)
+
+  expect(verifyPassword(stored, 'secret', zeros)).toBe(true)
+  expect(verifyPassword(`${stored}!`, 'secret', zeros)).toBe(false)
+})
