@@ -1,7 +1,20 @@
+import { plainToTable } from '@warren/codec'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { bootstrapped, exchangeName, type Replica, table, toExchange, toQueue, vhost } from '../metadata.arbitrary.ts'
+import { clusterAfter, DELAYED, exchangeWith, TRANSACTIONAL } from '../builders.arbitrary.ts'
+import {
+  bind,
+  bootstrapped,
+  declareQueue,
+  exchangeName,
+  type Replica,
+  table,
+  toExchange,
+  toQueue,
+  vhost,
+} from '../metadata.arbitrary.ts'
 import type { QueueRecord } from '../schema/record.ts'
+import { explained, routedQueues } from './routes.arbitrary.ts'
 
 const NO_MORE = { extraKeys: [], headers: [], properties: [] }
 
@@ -81,3 +94,65 @@ test('what is told is what the router does, binding by binding', () => {
     }),
   )
 })
+
+test.each([
+  [
+    'x-delayed-message',
+    DELAYED,
+    { 'x-delay': 5 },
+    ['the message waits in amq.delayed.x until it is due', 'matches every message'],
+  ],
+  ['x-delayed-message', DELAYED, {}, ['matches every message']],
+  ['fanout', {}, { 'x-delay': 5 }, ['matches every message']],
+  [
+    'x-transactional',
+    TRANSACTIONAL,
+    {},
+    ['the message waits in amq.transactions.x until its transaction commits', 'matches every message'],
+  ],
+  ['x-recent-history', {}, {}, ['matches every message', 'a copy is stored in amq.recent-history.x']],
+])('the route through %s names an internal queue only if it is used (%#)', (type, fields, headers, reasons) => {
+  const replica = clusterAfter([exchangeWith('x', type, fields), declareQueue('q'), bind('x', toQueue('q'))])
+
+  expect(explained(replica, 'x', { headers: plainToTable(headers) }).steps.map(({ why }) => why)).toEqual(reasons)
+})
+
+test.each([toQueue('q'), toExchange('amq.topic')])(
+  'a matching $kind keeps the alternate exchange out of the route',
+  (destination) => {
+    const replica = clusterAfter([
+      exchangeWith('x', 'fanout', { 'alternate-exchange': 'amq.fanout' }),
+      declareQueue('q'),
+      bind('x', destination),
+    ])
+
+    expect(explained(replica, 'x').steps).toMatchObject([{ binding: { destination } }])
+  },
+)
+
+test('near misses are listed nearest first, without unrelated bindings', () => {
+  const replica = clusterAfter([
+    declareQueue('q'),
+    ...['abxx', 'other', 'abcx'].map((key) => bind('amq.direct', toQueue('q'), key)),
+  ])
+
+  const route = explained(replica, 'amq.direct', { routingKey: 'abcd' })
+
+  expect(route.steps.map(({ binding }) => binding?.routingKey)).toEqual(['abcx', 'abxx'])
+})
+
+test.each([{}, { 'hash-property': 'message_id' }])(
+  'the explanation for a hash exchange with %j agrees with the router',
+  (fields) => {
+    const replica = clusterAfter([
+      exchangeWith('x', 'x-consistent-hash', fields),
+      ...['a', 'b'].flatMap((name) => [declareQueue(name), bind('x', toQueue(name), '1')]),
+    ])
+
+    for (const routingKey of ['', ...'abcdefgh']) {
+      const headers = routingKey === '' ? {} : { message_id: routingKey }
+      const route = explained(replica, 'x', { routingKey, extraKeys: ['cc'], properties: plainToTable(headers) })
+      expect(route.queues).toEqual(routedQueues(replica, 'x', routingKey, { headers }))
+    }
+  },
+)

@@ -34,3 +34,13 @@ test.each([
 ])('"%s" is refused', (text) => {
   expect(parseIsoTime(text)).toBeUndefined()
 })
+
+test.each([
+  ['00:00:60Z', 60_000],
+  ['23:59+23:59', 0],
+  ['00:00:61Z', undefined],
+  ['00:60Z', undefined],
+  ['00:00+00:60', undefined],
+])('the time %s on the first day of 1970 is parsed as %s', (time, ms) => {
+  expect(parseIsoTime(`1970-01-01T${time}`)).toBe(ms)
+})

@@ -1,7 +1,22 @@
 import { plainToTable } from '@warren/codec'
-import { expect, test } from 'vitest'
-import { addMember, exchangeName, hare, nodeUp, Replica, toQueue, vhost } from '../../metadata.arbitrary.ts'
+import { describe, expect, test } from 'vitest'
+import { clusterAfter, exchangeWith, queueWith, unbind } from '../../builders.arbitrary.ts'
+import {
+  addMember,
+  bind,
+  declareQueue,
+  exchangeName,
+  hare,
+  nodeUp,
+  Replica,
+  table,
+  toExchange,
+  toQueue,
+  vhost,
+} from '../../metadata.arbitrary.ts'
 import { FEATURE_FLAG_NAMES } from '../../schema/feature-flags.ts'
+import { explained } from '../routes.arbitrary.ts'
+import { hasSuperStreamArgument } from './super-stream-matcher.ts'
 import { murmurHash3 } from './text-hash.ts'
 
 function superStream(given = { 'x-super-stream': true }, featureFlags = FEATURE_FLAG_NAMES) {
@@ -109,4 +124,69 @@ test.each([
   expect(replica.metadata.router.boundStreams(vhost, exchangeName('s'))).toEqual(['a', 'b', 'c'])
   replica.do({ kind: 'enableFeatureFlag', name: flag })
   expect(routes()).toEqual(hashedOver(bound))
+})
+
+describe('a super stream with irregular bindings', () => {
+  const ORDERED = plainToTable({ 'x-stream-partition-order': 0 })
+  const streamNamed = (name: string) => queueWith(name, { 'x-queue-type': 'stream' })
+  const partitionsIn = ({ metadata }: Replica) => metadata.router.partitionsOf(vhost, exchangeName('x'))
+  const withStreams = (names: string, type = 'direct') =>
+    clusterAfter([
+      exchangeWith('x', type),
+      ...[...names].flatMap((name) => [streamNamed(name), bind('x', toQueue(name), name, ORDERED)]),
+    ])
+
+  test('lists each stream once, by name among equal orders, and no other destination', () => {
+    const replica = withStreams('bac')
+    replica.declareQueue('q')
+    for (const destination of [toQueue('q'), toExchange('amq.topic'), toQueue('a')])
+      replica.bind('x', destination, 'z', ORDERED)
+
+    expect(partitionsIn(replica)?.map(({ name }) => name)).toEqual(['a', 'b', 'c'])
+  })
+
+  test('is an ordinary exchange once its last stream is unbound', () => {
+    const replica = withStreams('a')
+
+    replica.do(unbind('x', toQueue('a'), 'a', ORDERED))
+
+    expect(partitionsIn(replica)).toBeUndefined()
+  })
+
+  test('must be a direct exchange', () => {
+    expect(partitionsIn(withStreams('a', 'topic'))).toBeUndefined()
+    expect(hasSuperStreamArgument(exchangeWith('x', 'topic', { 'x-super-stream': true }))).toBe(false)
+  })
+
+  test('is not declared by the text false', () => {
+    expect(hasSuperStreamArgument(exchangeWith('x', 'direct', { 'x-super-stream': 'false' }))).toBe(false)
+  })
+
+  test.each([-1, 4])('gives its first partition no parent if that claims %i earlier partitions', (count) => {
+    const fields = plainToTable({ 'x-stream-partition-order': 0, 'x-stream-partitions-before': count })
+    const replica = clusterAfter([exchangeWith('x', 'direct'), streamNamed('a'), bind('x', toQueue('a'), '', fields)])
+
+    expect(partitionsIn(replica)).toEqual([{ name: 'a', bindingKey: '', parent: undefined }])
+  })
+
+  test.each([
+    [{ 'x-stream-key': { type: 'binary', value: Buffer.from('k') } }, true],
+    [{}, false],
+  ])('ignores the routing key only for a message with a stream key (%#)', (headers, isTaken) => {
+    expect(explained(withStreams('a'), 'x', { routingKey: 'A', headers: table(headers) }).steps).toMatchObject([
+      { isTaken },
+    ])
+  })
+
+  test('ignores the stream key if only queues are bound', () => {
+    const replica = clusterAfter([
+      exchangeWith('x', 'direct'),
+      declareQueue('q'),
+      bind('x', toQueue('q'), 'a', ORDERED),
+    ])
+
+    expect(
+      explained(replica, 'x', { routingKey: 'A', headers: plainToTable({ 'x-stream-key': 'k' }) }).steps,
+    ).toMatchObject([{ isTaken: false }])
+  })
 })

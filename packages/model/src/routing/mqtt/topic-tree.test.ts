@@ -63,3 +63,26 @@ test('entries are found after any additions and deletions, also if one is the pr
     }),
   )
 })
+
+function treeWith(paths: readonly string[]): TopicTree<string> {
+  const filled = new TopicTree<string>()
+  for (const path of paths) filled.set(path, path)
+  return filled
+}
+
+test.each([
+  [['+'], '+', ['+']],
+  [['#'], '#', ['#']],
+  [['$a/+', '$a/c'], '$a/b', ['$a/+']],
+])('of the filters %j, the topic %s matches %j once', (paths, text, found) => {
+  expect(treeWith(paths).matchingTopic(text)).toEqual(found)
+})
+
+test.each([
+  [['a/'], 'a', []],
+  [['a', 'a/'], 'a/', ['a/']],
+  [['a/b', 'a/c'], 'a', []],
+  [['a', 'a/$b'], 'a/+', ['a/$b']],
+])('of the topics %j, the filter %s matches %j', (paths, text, found) => {
+  expect(treeWith(paths).matchingFilter(text)).toEqual(found)
+})
