@@ -1,5 +1,6 @@
 import type { NodeId } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { addStandby, clusterAfter, nodeUnreachable, wren } from '../builders.arbitrary.ts'
 import {
   currentCluster,
   currentNodeUp,
@@ -13,6 +14,7 @@ import {
   toQueue,
   vole,
 } from '../metadata.arbitrary.ts'
+import { setPolicy } from '../policies/policy.arbitrary.ts'
 import { possibleSplitRecord, possibleSplits } from '../possible-splits.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type { Command } from '../schema/command.ts'
@@ -120,4 +122,34 @@ test('each absence is a possible split of its own, which ends with the return', 
   expect(seen.map(({ isOngoing }) => isOngoing)).toEqual([false, true, false, true, false])
   expect(new Set(seen.map(({ version }) => version)).size).toBe(seen.length)
   expect(possibleSplits(replica.metadata), 'a later stop is no split').toEqual(seen.at(-1))
+})
+
+test('an unknown node cannot be declared unreachable', () => {
+  expect(clusterAfter().refuse(nodeUnreachable(wren)).kind).toBe('noSuchMember')
+})
+
+test('the end of an unreachable node deletes only its own transient queues, without a second failover (ABSENCE-3)', () => {
+  const replica = clusterAfter([
+    addStandby(wren),
+    declareQueue('durable'),
+    declareQueue('own', { durable: false }),
+    declareQueue('other', { durable: false, leader: mole }),
+    nodeUnreachable(hare),
+  ])
+
+  const { events } = replica.apply(nodeDown(hare, 1))
+
+  expect(events).toMatchObject([{ kind: 'memberChanged' }, { kind: 'queueDeleted', queue: { name: 'own' } }])
+})
+
+test('removing an unreachable node deletes its transient queue, even with a lagging mirror (ABSENCE-3)', () => {
+  const replica = clusterAfter([
+    declareQueue('q', { durable: false }),
+    setPolicy('p', '', { 'ha-mode': 'all' }),
+    nodeUnreachable(hare),
+  ])
+
+  replica.do({ kind: 'removeMember', id: hare })
+
+  expect(replica.queue('q')).toBeUndefined()
 })

@@ -1,6 +1,10 @@
 import type { Lineage } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
+import { clusterAfter, DELAYED, deleteExchange, exchangeWith, TRANSACTIONAL } from '../builders.arbitrary.ts'
 import {
+  bind,
+  declareExchange,
+  declareQueue,
   hare,
   mirroredCluster,
   mole,
@@ -13,6 +17,7 @@ import {
   vole,
 } from '../metadata.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
+import { COMMIT_QUEUE, servedResource } from '../schema/names.ts'
 
 const AUTO_DELETE = { type: 'x-recent-history', autoDelete: true }
 
@@ -65,4 +70,65 @@ describe('an auto-delete exchange is deleted together with its internal queue', 
     replica.do(deleteQueue('amq.recent-history.x0'))
     expect(queueNames(replica)).toEqual([])
   })
+})
+
+test.each([
+  ['the first of equally loaded nodes', [], hare],
+  ['the node with the fewest replicas', [declareQueue('a'), declareQueue('b', { leader: vole })], mole],
+  ['a running node', [nodeDown(hare, 1)], mole],
+])('an internal queue is led by %s', (_, before, leader) => {
+  expect(clusterAfter([...before, exchangeWith('x', 'x-recent-history')]).queue('amq.recent-history.x')?.leader).toBe(
+    leader,
+  )
+})
+
+test('the queue of a transactional exchange has no dead letter exchange', () => {
+  const replica = clusterAfter([exchangeWith('x', 'x-transactional', TRANSACTIONAL)])
+
+  expect(replica.queue('amq.transactions.x')?.settings).toMatchObject({ deadLetterExchange: undefined })
+})
+
+test('a delay queue cannot be deleted without its exchange', () => {
+  expect(
+    clusterAfter([exchangeWith('x', 'x-delayed-message', DELAYED)]).refuse(deleteQueue('amq.delayed.x')).kind,
+  ).toBe('reservedPrefix')
+})
+
+test('deleting a history queue leaves its exchange', () => {
+  expect(
+    clusterAfter([exchangeWith('x', 'x-recent-history'), deleteQueue('amq.recent-history.x')]).hasExchange('x'),
+  ).toBe(true)
+})
+
+test('an auto-delete exchange is deleted with the internal queue that was bound to it', () => {
+  const replica = clusterAfter([
+    exchangeWith('x', 'x-recent-history'),
+    declareExchange('auto', { autoDelete: true }),
+    bind('auto', toQueue('amq.recent-history.x')),
+  ])
+
+  replica.do(deleteExchange('x'))
+
+  expect(replica.hasExchange('auto')).toBe(false)
+})
+
+test('the commit queue is mirrored to every node', () => {
+  expect(clusterAfter().declareQueue(COMMIT_QUEUE, { serverNamed: true }).mirrors).toEqual([mole, vole])
+})
+
+test('the commit queue is deleted with its only node', () => {
+  const replica = clusterAfter([
+    nodeDown(mole, 1),
+    nodeDown(vole, 1),
+    declareQueue(COMMIT_QUEUE, { serverNamed: true }),
+  ])
+
+  replica.do({ kind: 'removeMember', id: hare })
+
+  expect(replica.queue(COMMIT_QUEUE)).toBeUndefined()
+})
+
+test('only an internal queue serves another resource', () => {
+  expect(servedResource('amq.delayed.x')).toEqual({ kind: 'exchange', name: 'x' })
+  expect(servedResource('q')).toBeUndefined()
 })

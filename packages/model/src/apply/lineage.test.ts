@@ -1,8 +1,21 @@
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import { clusterOf, hare, mole, type Replica, vole } from '../metadata.arbitrary.ts'
+import { changeQueue, clusterAfter, nodeUnreachable, startLineage, wren } from '../builders.arbitrary.ts'
+import {
+  allFlagsExcept,
+  clusterOf,
+  declareExchange,
+  declareQueue,
+  hare,
+  mole,
+  nodeDown,
+  type Replica,
+  vole,
+} from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
+import { setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
+import { WARREN_0_4 } from '../schema/feature-flags.ts'
 
 function start(lineage: number, node: NodeId, forgotten: readonly NodeId[] = []): Command {
   return { kind: 'startLineage', lineage: lineage as Lineage, node, forgotten }
@@ -73,5 +86,64 @@ describe('a forced configuration', () => {
     const restored = Metadata.restore(replica.metadata.snapshot())
     expect(restored.lineage).toBe(7)
     expect(restored.hash()).toBe(replica.metadata.hash())
+  })
+})
+
+describe('a node that continues alone', () => {
+  const APART = [mole, vole].map((node) => ({ node, incarnation: 1 }))
+  const MIRRORED = [setPolicy('p', '', { 'ha-mode': 'all' }), declareQueue('q')]
+
+  test.each([
+    [true, APART, undefined],
+    [false, [], undefined],
+    [false, APART, allFlagsExcept(WARREN_0_4)],
+  ])('lets the others return only if they are apart and support it (%#)', (mayReturn, apart, flags) => {
+    expect(clusterAfter([startLineage(hare, { apart })], flags).metadata.member(mole)?.mayReturn).toBe(mayReturn)
+  })
+
+  test('does not revive an incarnation that has ended', () => {
+    expect(
+      clusterAfter([nodeDown(mole, 1), startLineage(hare, { apart: APART })]).metadata.member(mole)?.mayReturn,
+    ).toBe(false)
+  })
+
+  test('is no longer apart from a node that has returned', () => {
+    const { metadata } = clusterAfter([
+      startLineage(hare, { apart: APART }),
+      { ...nodeUnreachable(mole), kind: 'nodeReturned' },
+    ])
+
+    expect(metadata.apart).toEqual([vole])
+    expect(metadata.lineages).toHaveLength(1)
+  })
+
+  test('can still change a queue', () => {
+    const replica = clusterAfter([startLineage(hare, { apart: APART })])
+
+    expect(replica.do(changeQueue(replica.declareQueue('q'), 'r')).changed).toBe(true)
+  })
+
+  test('removes the others from the sync sets', () => {
+    expect(clusterAfter([...MIRRORED, startLineage(hare)]).queue('q')?.syncSet).toEqual([hare])
+  })
+
+  test('ignores a forgotten node that is not a member', () => {
+    expect([...clusterAfter([startLineage(hare, { forgotten: [wren] })]).metadata.members()]).toHaveLength(3)
+  })
+
+  test('leads the queues that it has in sync after a forced boot', () => {
+    expect(clusterAfter([...MIRRORED, startLineage(mole, { takesOver: true })]).queue('q')?.leader).toBe(mole)
+  })
+
+  test('does not lead with an outdated copy unless it is forced to', () => {
+    expect(clusterAfter([...MIRRORED, nodeDown(mole, 1), startLineage(mole)]).queue('q')?.leader).toBe(hare)
+  })
+
+  test('has no transient exchanges after a forced boot', () => {
+    expect(
+      clusterAfter([declareExchange('x', { durable: false }), startLineage(hare, { takesOver: true })]).hasExchange(
+        'x',
+      ),
+    ).toBe(false)
   })
 })

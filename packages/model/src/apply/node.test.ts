@@ -1,9 +1,11 @@
 import type { NodeId } from '@warren/kernel'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { clusterAfter, wren } from '../builders.arbitrary.ts'
 import {
   addMember,
   clusterOf,
+  currentNodeUp,
   declareQueue,
   hare,
   mirroredCluster,
@@ -11,6 +13,7 @@ import {
   nodeDown,
   nodeUp,
   type Replica,
+  setDraining,
   toExchange,
   toQueue,
   vole,
@@ -19,6 +22,7 @@ import { Metadata } from '../metadata.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
 import type { MetadataEvent } from '../schema/metadata-event.ts'
+import { ALL, placedQueue } from '../state/placement.arbitrary.ts'
 
 function kinds(replica: Replica, command: Command): string[] {
   return replica.apply(command).events.map((event: MetadataEvent) => event.kind)
@@ -273,4 +277,41 @@ test('a queue that lost its policy while it was down has no mirrors when a mirro
   expect(replica.queue('q')).toMatchObject({ leader: mole, state: 'down', mirrors: [hare, vole] })
   replica.do({ kind: 'removeMember', id: mole })
   expect(replica.queue('q')).toMatchObject({ leader: hare, state: 'running', mirrors: [], syncSet: [hare] })
+})
+
+test('a queue that is down keeps its placement when a mirror stops (PLACE-1)', () => {
+  const { replica, queue } = placedQueue({ ...ALL, mirrors: 'b', down: 'a', state: 'down' })
+
+  replica.do(nodeDown('b', 1))
+
+  expect(replica.queue('q')).toEqual(queue)
+})
+
+test('a restart within one command never reports the queue as down', () => {
+  const { replica } = placedQueue(ALL)
+
+  const { events } = replica.apply(currentNodeUp('a', 2))
+
+  expect(events.filter(({ kind }) => kind === 'queueChanged')).toMatchObject([{ queue: { state: 'running' } }])
+})
+
+test('a starting node continues the oldest chain among the running nodes that it reaches', () => {
+  const replica = clusterAfter([addMember(wren), currentNodeUp(wren, 1), nodeDown(mole, 1)])
+
+  replica.do(currentNodeUp(vole, 2, [hare, mole, wren]))
+
+  expect(replica.metadata.member(vole)?.upSince).toBe(replica.metadata.member(hare)?.upSince)
+})
+
+test('all unreplicated queues go down with their node, each in its current epoch', () => {
+  const replica = clusterAfter([declareQueue('old'), currentNodeUp(hare, 2), declareQueue('new')])
+
+  replica.do(nodeDown(hare, 2))
+
+  expect(replica.queue('old')).toMatchObject({ state: 'down', epoch: 2 })
+  expect(replica.queue('new')).toMatchObject({ state: 'down', epoch: 1, epochs: [] })
+})
+
+test('draining a node leaves its unreplicated queues running', () => {
+  expect(clusterAfter([declareQueue('q'), setDraining(hare, 1)]).queue('q')?.state).toBe('running')
 })

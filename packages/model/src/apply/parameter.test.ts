@@ -1,8 +1,12 @@
 import type { UserName, VhostName } from '@warren/kernel'
-import { expect, test } from 'vitest'
-import { bootstrapped, vhost } from '../metadata.arbitrary.ts'
+import { describe, expect, test } from 'vitest'
+import { addVhost, clearParameter, clusterAfter, nodeUnreachable, setParameter } from '../builders.arbitrary.ts'
+import { allFlagsExcept, bind, bootstrapped, declareQueue, hare, mole, toQueue, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import { LIMITS_NAME, limitIn, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
+import { explained } from '../routing/routes.arbitrary.ts'
+import { EXACT_LIMITS, RABBITMQ_4_DEFINITIONS, SHOVEL_PROGRESS_FLAG, WARREN_0_4 } from '../schema/feature-flags.ts'
+import { COMMIT_QUEUE, EVENT_EXCHANGE, MQTT_RETAINED_QUEUE } from '../schema/names.ts'
+import { LIMITS_NAME, limitIn, SHOVEL, SHOVEL_PROGRESS, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
 
 const limits = { component: VHOST_LIMITS, vhost, name: LIMITS_NAME } as const
 const own = { component: USER_LIMITS, vhost: '', name: 'guest' } as const
@@ -52,4 +56,92 @@ test('what is no limit limits nothing', () => {
   for (const value of ['', 'zz', 'null', '5', '{}', '{"max-queues":"x"}', '{"max-queues":-5}']) {
     expect(limitIn(value, 'max-queues')).toBeUndefined()
   }
+})
+
+describe('a shovel', () => {
+  const PROGRESS = setParameter(SHOVEL_PROGRESS, 's')
+  const STARTED = [setParameter(SHOVEL, 's'), PROGRESS]
+
+  test.each([
+    ['is not stored without the shovel', [PROGRESS], undefined, false],
+    ['is deleted with the shovel', [...STARTED, clearParameter(SHOVEL, 's')], undefined, false],
+    ['survives a change of the shovel', [...STARTED, setParameter(SHOVEL, 's', 2)], undefined, true],
+    [
+      'survives another parameter of its name',
+      [...STARTED, setParameter('c', 's'), clearParameter('c', 's')],
+      undefined,
+      true,
+    ],
+    [
+      'is deleted by a change before 0.4.0',
+      [...STARTED, setParameter(SHOVEL, 's', 2)],
+      allFlagsExcept(WARREN_0_4),
+      false,
+    ],
+    [
+      'is an ordinary parameter without its flag',
+      [PROGRESS, setParameter(SHOVEL, 's')],
+      allFlagsExcept(SHOVEL_PROGRESS_FLAG),
+      true,
+    ],
+  ])('the progress %s', (_, commands, flags, isStored) => {
+    expect(clusterAfter(commands, flags).metadata.parameter(PROGRESS) !== undefined).toBe(isStored)
+  })
+})
+
+describe('the limit max-queues', () => {
+  const limitOf = (max: unknown) => setParameter(VHOST_LIMITS, LIMITS_NAME, { 'max-queues': max })
+  const internalNamed = (name: string) => declareQueue(name, { serverNamed: true })
+  const OLDER = allFlagsExcept(EXACT_LIMITS)
+
+  test.each([
+    [MQTT_RETAINED_QUEUE, undefined],
+    [COMMIT_QUEUE, OLDER],
+  ])('neither refuses nor counts %s', (name, flags) => {
+    const replica = clusterAfter([limitOf(0), internalNamed(name), limitOf(1)], flags)
+
+    expect(replica.do(declareQueue('q')).changed).toBe(true)
+  })
+
+  test('applies to MQTT queues while older members may exist', () => {
+    expect(clusterAfter([limitOf(0)], OLDER).refuse(internalNamed(MQTT_RETAINED_QUEUE)).kind).toBe('queueLimitReached')
+  })
+
+  test('is ignored unless it is a number', () => {
+    expect(clusterAfter([limitOf(null)]).do(declareQueue('q')).changed).toBe(true)
+  })
+
+  test('allows replacing a queue of an unreachable node (ABSENCE-4)', () => {
+    const replica = clusterAfter([limitOf(1), declareQueue('q', { durable: false }), nodeUnreachable(hare)])
+
+    const replacement = replica.declareQueue('q', { leader: mole })
+
+    expect([...replica.metadata.queues()]).toEqual([replacement])
+  })
+})
+
+test('the event exchange keeps its bindings while parameters change', () => {
+  const replica = clusterAfter([
+    setParameter('event-exchange', 'e'),
+    declareQueue('q'),
+    bind(EVENT_EXCHANGE, toQueue('q'), '#'),
+  ])
+
+  for (const command of [setParameter('event-exchange', 'e', 2), setParameter('c', 'n'), clearParameter('c', 'n')])
+    replica.do(command)
+
+  expect(explained(replica, EVENT_EXCHANGE).queues).toMatchObject([{ name: 'q' }])
+})
+
+test('without its flag, the parameter of the event exchange is only stored', () => {
+  const replica = clusterAfter([setParameter('event-exchange', 'e')], allFlagsExcept(RABBITMQ_4_DEFINITIONS))
+
+  expect(replica.hasExchange(EVENT_EXCHANGE)).toBe(false)
+  expect(replica.do(clearParameter('event-exchange', 'e')).changed).toBe(true)
+})
+
+test('deleting a vhost leaves the parameters of other vhosts', () => {
+  const { metadata } = clusterAfter([setParameter('c', 'n'), addVhost('v'), { kind: 'deleteVhost', name: 'v' }])
+
+  expect([...metadata.parameters()]).toHaveLength(1)
 })

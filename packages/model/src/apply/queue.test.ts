@@ -1,7 +1,10 @@
 import type { FieldValue } from '@warren/codec'
 import type { Epoch, QueueUid } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
+import { clusterAfter, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
 import {
+  allFlagsExcept,
+  bind,
   bootstrapped,
   clusterOf,
   declareQueue,
@@ -15,6 +18,7 @@ import {
   vhost,
   vole,
 } from '../metadata.arbitrary.ts'
+import { WARREN_0_4 } from '../schema/feature-flags.ts'
 
 const bool = (value: boolean) => ({ type: 'bool', value }) as const
 const byte = (value: number): FieldValue => ({ type: 'byte', value })
@@ -249,4 +253,57 @@ describe('delete', () => {
     replica.do(deleteQueue({ force: true }))
     expect(replica.queue('q')).toBeUndefined()
   })
+})
+
+describe('closing a connection with much to delete', () => {
+  const CLOSED = { kind: 'connectionClosed', connection: 'connection-1' } as const
+  const OWNED = ['a', 'b', 'c'].map((name) => declareQueue(name, { exclusive: true }))
+  const BINDINGS = Array.from({ length: 300 }, (_, i) => bind('amq.fanout', toQueue('b'), `${i}`))
+
+  test('takes several commands, each of which can be repeated', () => {
+    const replica = clusterAfter([...OWNED, ...BINDINGS])
+    const first = replica.metadata.connectionClosedCommand(CLOSED.connection)
+
+    replica.do(first)
+    expect([...replica.metadata.queues()]).toMatchObject([{ name: 'c' }])
+    expect(replica.do(first).changed).toBe(false)
+
+    replica.do(replica.metadata.connectionClosedCommand(CLOSED.connection))
+    expect(replica.metadata.queueCount).toBe(0)
+  })
+
+  test('takes one command while older members may exist', () => {
+    const { metadata } = clusterAfter([...OWNED, ...BINDINGS], allFlagsExcept(WARREN_0_4))
+
+    expect(metadata.connectionClosedCommand(CLOSED.connection)).toEqual(CLOSED)
+  })
+
+  test('deletes the listed queues in the order of their declaration', () => {
+    const replica = clusterAfter(OWNED)
+    const queues = Array.from(replica.metadata.queues(), ({ uid }) => uid).reverse()
+
+    expect(replica.apply({ ...CLOSED, queues }).events).toMatchObject(OWNED.map(({ name }) => ({ queue: { name } })))
+  })
+})
+
+test.each([
+  [{ autoDelete: true }, 'auto-delete'],
+  [{ exclusive: true }, 'exclusive-owner'],
+])('a quorum queue cannot have %j', (facts, property) => {
+  expect(clusterAfter().refuse({ ...queueWith('q', QUORUM_TYPE), ...facts })).toMatchObject({ property })
+})
+
+test.each([{ 'x-consumer-timeout': 5 }, { 'x-max-priority': 5 }, { 'x-stream-compaction-key': 'k' }])(
+  'the redeclare of a quorum queue ignores %j',
+  (fields) => {
+    expect(clusterAfter([queueWith('q', QUORUM_TYPE)]).do(queueWith('q', { ...QUORUM_TYPE, ...fields })).changed).toBe(
+      false,
+    )
+  },
+)
+
+test('a negative delivery limit means no limit for a quorum queue', () => {
+  expect(
+    clusterAfter([queueWith('q', { ...QUORUM_TYPE, 'x-delivery-limit': -1 })]).queue('q')?.settings.deliveryLimit,
+  ).toBeUndefined()
 })

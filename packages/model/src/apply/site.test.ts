@@ -1,6 +1,9 @@
 import type { Lineage, NodeId, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { addStandby, clusterAfter, deleteQueue, merged, nodeUnreachable, startLineage } from '../builders.arbitrary.ts'
+import { domainErrorText } from '../domain-error-text.ts'
 import { readSites, writeSites } from '../encoding/site-encoding.ts'
+import { settle } from '../merge/partition.arbitrary.ts'
 import {
   addMember,
   allFlagsExcept,
@@ -15,6 +18,7 @@ import {
   vole,
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
+import { setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
 import { FEATURE_FLAG_NAMES, WARREN_0_4 } from '../schema/feature-flags.ts'
 
@@ -222,4 +226,146 @@ test('a snapshot keeps the sites', () => {
   const restored = Metadata.restore(replica.metadata.snapshot())
   expect(restored.sites).toEqual(replica.metadata.sites)
   expect(restored.hash()).toBe(replica.metadata.hash())
+})
+
+const BEGIN: Command = { kind: 'beginSwitchover' }
+const REBALANCE: Command = { kind: 'rebalanceStandby' }
+const standbyStarts = (node: NodeId, incarnation = 1): Command => ({
+  ...currentNodeUp(node, incarnation),
+  kind: 'standbyUp',
+})
+
+test.each([
+  [BEGIN, [], 'has no standby site'],
+  [REBALANCE, [], 'has no standby site'],
+  [BEGIN, [addStandby(wren, 'ram')], 'has no disc node'],
+  [REBALANCE, [joins(wren), BEGIN], 'a switchover is in progress'],
+  [selects(), [joins(wren), BEGIN], 'a switchover is in progress'],
+  [standbyStarts(wren), [], 'is not in the cluster'],
+  [{ ...standbyStarts(wren), featureFlags: [] }, [joins(wren)], 'does not support feature flags'],
+  [currentNodeUp(wren, 1), [joins(wren)], 'belongs to the standby site'],
+])('a command that conflicts with the sites is refused with the reason (%#)', (command, before, text) => {
+  expect(domainErrorText(clusterAfter(before).refuse(command)).text).toContain(text)
+})
+
+test.each([BEGIN, selects('a'), standbyStarts(wren), standbyStarts(hare, 2)])(
+  'repeating $kind has no effect (%#)',
+  (command) => {
+    expect(clusterAfter([joins(wren), command]).do(command).changed).toBe(false)
+  },
+)
+
+test('standbyUp is ignored for a member of the primary site', () => {
+  expect(withStandby().do(standbyStarts(hare, 2)).changed).toBe(false)
+})
+
+test('a switchover pauses only once', () => {
+  const replica = clusterAfter([joins(wren), BEGIN])
+  const pause: Command = { kind: 'advanceSwitchover', begunAt: replica.index, step: 'pause' }
+  replica.do(pause)
+
+  expect(replica.do(pause).changed).toBe(false)
+})
+
+test.each([
+  ['a new lineage', 'membership', startLineage(hare)],
+  ['a new role of a standby member', 'membership', { kind: 'setMemberRole', id: wren, role: 'ram' }],
+  ['a new role of a primary member', undefined, { kind: 'setMemberRole', id: mole, role: 'ram' }],
+  ['the removal of a primary member', undefined, { kind: 'removeMember', id: mole }],
+])('after %s, the reason for cancelling the switchover is %s (SITE-6)', (_, reason, command) => {
+  expect(clusterAfter([joins(wren), BEGIN, command]).metadata.sites.cancelled?.reason).toBe(reason)
+})
+
+test.each([
+  [{}, false],
+  [{ promotesSite: true }, true],
+  [{ promotesSite: true, knownPromotions: 3 }, false],
+])('a lineage with %j completes a switchover as a promotion: %s', (facts, isPromoted) => {
+  const replica = withStandby()
+  switchOver(replica)
+
+  replica.do(startLineage(wren, facts))
+
+  expect(replica.metadata.sites.lastChange?.isPromoted).toBe(isPromoted)
+})
+
+test('promoting the first primary site records no change of site', () => {
+  expect(clusterAfter([promotes(hare)]).metadata.sites.lastChange).toBeUndefined()
+})
+
+test('a promotion deletes the transient queues of an unreachable node (SITE-4)', () => {
+  const replica = withStandby()
+  replica.do(nodeUnreachable(hare))
+
+  replica.do(promotes(wren))
+
+  expect(replica.queue('transient')).toBeUndefined()
+})
+
+test.each([
+  [1, 0, 3],
+  [4, 2, undefined],
+])(
+  'in a site of %i nodes, a group of three has %i mirrors and the former size %s',
+  (size, mirrors, formerGroupSize) => {
+    const replica = withStandby()
+    for (let i = 1; i < size; i += 1) replica.do(joins(`standby-${i}` as NodeId))
+
+    switchOver(replica)
+
+    expect(replica.queue('quorum')).toMatchObject({ quorum: [wren], formerGroupSize })
+    expect(replica.queue('quorum')?.mirrors).toHaveLength(mirrors)
+  },
+)
+
+test('a mirrored classic queue has no other replica until its new leader runs (SITE-5)', () => {
+  const replica = clusterAfter([
+    setPolicy('p', '', { 'ha-mode': 'all' }),
+    declareQueue('q'),
+    joins(wren),
+    joins(lark),
+    promotes(wren),
+  ])
+
+  expect(replica.queue('q')).toMatchObject({ mirrors: [], quorum: [] })
+})
+
+test('the measured lag is invalidated by the first standby member, but not by a rebalance without moves', () => {
+  const replica = withStandby()
+  const joinedAt = replica.index
+
+  replica.do(REBALANCE)
+
+  expect(replica.metadata.sites.assignedAt).toBe(joinedAt)
+})
+
+test('a new transient queue has no standby replica (SITE-2)', () => {
+  expect(withStandby().declareQueue('new', { durable: false }).standby).toBeUndefined()
+})
+
+test('a standby member is neither the leader nor a mirror of a merged queue (SITE-1)', () => {
+  const replica = clusterAfter([joins(wren), merged(declareQueue('q', { leader: wren, mirrors: [wren, mole] }))])
+
+  expect(replica.queue('q')).toMatchObject({ leader: hare, mirrors: [mole] })
+})
+
+test('only a join to a cluster with a standby site is remembered permanently', () => {
+  const replica = clusterAfter([joins(wren), joins(lark)])
+  const { index } = replica
+
+  settle(replica)
+
+  expect(replica.metadata.joinOf(lark)).toEqual({ lineage: 0, index })
+  expect(replica.metadata.joinOf(vole)).toBeUndefined()
+})
+
+test('the covered queues that are down are counted', () => {
+  const replica = withStandby()
+
+  replica.do(nodeDown(hare, 1))
+  expect(replica.metadata.coveredDownCount).toBe(1)
+  expect(Metadata.restore(replica.metadata.snapshot()).coveredDownCount).toBe(1)
+
+  replica.do(deleteQueue('classic'))
+  expect(replica.metadata.coveredDownCount).toBe(0)
 })

@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest'
+import { clearParameter, clusterAfter, merged, setParameter } from '../builders.arbitrary.ts'
+import { allFlagsExcept } from '../metadata.arbitrary.ts'
+import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import { SHOVEL, SHOVEL_PROGRESS } from '../schema/parameters.ts'
 import { Partition } from './partition.arbitrary.ts'
+import { withPositionsFirst } from './shovel-positions.ts'
 
 const place = (component: string) => ({ component, vhost: '/', name: 's' })
 const set = (component: string, value = '1') => ({ kind: 'setParameter', ...place(component), value })
@@ -24,4 +28,19 @@ test.each([
   partition.won.do({ kind: 'clearParameter', ...place(SHOVEL) })
   partition.merge()
   expect(partition.won.metadata.parameter(place(SHOVEL_PROGRESS))).toBeUndefined()
+})
+
+test.each([
+  ['this side has the shovel', [setParameter(SHOVEL, 's')], undefined],
+  ['older members may exist', [], allFlagsExcept(WARREN_0_4)],
+])('a position is merged on its own if %s', (_, commands, flags) => {
+  const definitions = [merged(setParameter(SHOVEL_PROGRESS, 's'))]
+
+  expect(withPositionsFirst(clusterAfter(commands, flags).state, definitions)).toEqual(definitions)
+})
+
+test('the removal of a position is merged without its shovel', () => {
+  const definitions = [merged(clearParameter(SHOVEL_PROGRESS, 's'))]
+
+  expect(withPositionsFirst(clusterAfter().state, definitions)).toEqual(definitions)
 })

@@ -1,10 +1,33 @@
 import type { UserName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
+import { changeQueue, clusterAfter, guest, merged } from '../builders.arbitrary.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
-import { addMember, declareExchange, hare, mole, nodeUp, queueName, Replica, vhost } from '../metadata.arbitrary.ts'
+import {
+  addMember,
+  allFlagsExcept,
+  declareExchange,
+  declareQueue,
+  hare,
+  mole,
+  nodeUp,
+  queueName,
+  Replica,
+  vhost,
+} from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
+import { setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command } from './command.ts'
-import { disabledFlagOf, exchangeDeclarer, FEATURE_FLAG_NAMES, missingFeatureFlags } from './feature-flags.ts'
+import {
+  declarer,
+  disabledFlagOf,
+  exchangeDeclarer,
+  FEATURE_FLAG_NAMES,
+  FEDERATION,
+  missingFeatureFlags,
+  PORTABLE_QUEUE_CHANGES,
+  QUEUE_MAINTENANCE,
+  WARREN_0_4,
+} from './feature-flags.ts'
 
 function founded(featureFlags: readonly string[]): Replica {
   const replica = new Replica()
@@ -79,4 +102,41 @@ describe('feature flags', () => {
     expect(disabledFlagOf(enable('one'), new Set())).toBeUndefined()
     expect(missingFeatureFlags(['one', 'two'], ['two'])).toEqual(['one'])
   })
+})
+
+const RENAME = changeQueue({ uid: 1 }, 'q')
+const CLOSED = { kind: 'connectionClosed', connection: 'c' } as const
+
+test.each([
+  [
+    'former names',
+    declareQueue('q', { former: { names: [], declarations: [], original: [], reorderedAt: 0 } }),
+    PORTABLE_QUEUE_CHANGES,
+  ],
+  ['a merged change', merged(RENAME), PORTABLE_QUEUE_CHANGES],
+  ['a delivery burst', changeQueue(RENAME, 'q', { 'x-max-delivery-burst': 1 }), WARREN_0_4],
+  ['quorum defaults', { ...RENAME, quorumDefaults: { groupSize: 5 } }, WARREN_0_4],
+  ['listed exclusive queues', { ...CLOSED, queues: [1] }, WARREN_0_4],
+  ['a merged pause', merged({ kind: 'setQueuePaused', vhost, name: 'q', pausedAtMs: 1 }), QUEUE_MAINTENANCE],
+])('a command with %s needs a flag of its own', (_, command, flag) => {
+  expect(disabledFlagOf(command, new Set(allFlagsExcept(flag)))).toBe(flag.name)
+  expect(disabledFlagOf(command, new Set(FEATURE_FLAG_NAMES))).toBeUndefined()
+})
+
+test.each([declareQueue('q'), RENAME, CLOSED, merged(declareQueue('q'))])(
+  'a plain $kind needs only the flag of its kind',
+  (command) => {
+    expect(disabledFlagOf(command, new Set(['changed_queues', 'merged_definitions']))).toBeUndefined()
+  },
+)
+
+test('the declaring user is omitted while older members may exist', () => {
+  expect(declarer(new Set(), guest)).toEqual({})
+})
+
+test('a policy with an upstream needs the flag federation', () => {
+  const command = setPolicy('p', '', { 'federation-upstream': 'u' })
+
+  expect(clusterAfter([], allFlagsExcept(FEDERATION)).refuse(command).kind).toBe('featureFlagDisabled')
+  expect([...clusterAfter([command]).metadata.policies(vhost)]).toHaveLength(1)
 })

@@ -1,10 +1,13 @@
 import { longstr } from '@warren/codec'
 import type { NodeId, PolicyName } from '@warren/kernel'
 import fc from 'fast-check'
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { queueSettings } from '../arguments/queue-settings.ts'
 import { hare, mirroredCluster, mole, nodeDown, nodeUp, table, vhost, vole } from '../metadata.arbitrary.ts'
-import type { QueueRecord } from '../schema/record.ts'
+import type { QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { AlikeQueues } from './alike-queues.ts'
+import { Change } from './change.ts'
+import { ALL, placedQueue } from './placement.arbitrary.ts'
 
 const NODES = [hare, mole, vole, 'wolf-id' as NodeId]
 const QUORUM = table({ 'x-queue-type': longstr('quorum') })
@@ -74,4 +77,58 @@ test('queues that fail over alike share the lists of their placement', () => {
   replica.do(nodeDown(hare, 1))
   expect(replica.queue('b')).toMatchObject({ leader: mole, syncSet: [mole, vole] })
   expect(replica.queue('b')?.syncSet).toBe(replica.queue('a')?.syncSet)
+})
+
+describe('the placement after a failover from a to b', () => {
+  const EPOCH = { epoch: 2, begunAt: 5, leader: 'a' }
+
+  function afterFailover(result: Partial<QueueRecord> = {}, move?: ReplicaMove) {
+    const { replica, queue } = placedQueue({ ...ALL, mirrors: 'bc', syncSet: 'abc', epochs: [EPOCH], move })
+    const twin = { ...queue, uid: replica.declareQueue('twin', { leader: 'a' }).uid, name: 'twin' }
+    const target = new Change(replica.state, replica.index + 1)
+    const alike = new AlikeQueues(target)
+    target.putQueue({ ...queue, leader: 'b', mirrors: ['c', 'a'], mirrorsChangedAt: target.index, ...result })
+    alike.remember(queue)
+    return { replica, alike, twin }
+  }
+
+  test('is reused for a queue with an equal placement', () => {
+    const { replica, alike, twin } = afterFailover()
+
+    expect(alike.repeat({ ...twin, mirrors: ['b', 'c'], epochs: [{ ...EPOCH }] })).toBe(true)
+    expect(replica.queue('twin')).toMatchObject({ leader: 'b', mirrors: ['c', 'a'] })
+  })
+
+  test.each([
+    ['settings', queueSettings([], undefined, false)],
+    ['leader', 'd'],
+    ['epoch', 9],
+    ['state', 'down'],
+    ['durable', false],
+    ['isForming', true],
+    ['move', { from: 'b', to: 'c' }],
+    ['standby', 'w'],
+    ['mirrors', ['c', 'b']],
+    ['syncSet', ['a', 'c']],
+    ['parted', ['d']],
+    ['quorum', ['a']],
+    ['epochs', [{ ...EPOCH, begunAt: 6 }]],
+    ['epochs', [{ ...EPOCH, leader: 'b' }]],
+  ])('is not reused for a queue that differs in %s (%#)', (field, value) => {
+    const { alike, twin } = afterFailover()
+
+    expect(alike.repeat({ ...twin, [field]: value })).toBe(false)
+  })
+
+  test.each([
+    ['drops a mirror', { mirrors: ['c'] }, undefined],
+    ['has a new mirror', { mirrors: ['c', 'd'] }, undefined],
+    ['has a new replica as its leader', { leader: 'd' }, undefined],
+    ['has an index of an earlier command', { mirrorsChangedAt: 1 }, undefined],
+    ['interrupts a move', {}, { from: 'b', to: 'c' }],
+  ])('is not reused if it %s', (_, result, move) => {
+    const { alike, twin } = afterFailover(result, move)
+
+    expect(alike.repeat(twin)).toBe(false)
+  })
 })

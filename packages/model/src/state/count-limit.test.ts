@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
+import { addVhost, clusterAfter, setParameter } from '../builders.arbitrary.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
-import { declareQueue, Replica, vhost } from '../metadata.arbitrary.ts'
+import { declareExchange, declareQueue, Replica, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { EXACT_LIMITS } from '../schema/feature-flags.ts'
 import { MQTT_RETAINED_QUEUE } from '../schema/names.ts'
@@ -35,3 +36,11 @@ test('without the feature flag, a node decides as an older version does', () => 
 test('without the feature flag, the limit in a proposal is ignored', () => {
   expect(declare(replicaWith([]), 'q', 0)).toBe(true)
 })
+
+test.each([addVhost('v'), declareExchange('x'), declareQueue('q'), setParameter('c', 'n')])(
+  'the limit refuses $kind only for a new object',
+  (command) => {
+    expect(clusterAfter().metadata.countLimitRefusal(command, 0, 0)?.kind).toBe('refusedByConfiguration')
+    expect(clusterAfter([command]).metadata.countLimitRefusal(command, 0, 0)).toBeUndefined()
+  },
+)

@@ -1,7 +1,27 @@
 import { longstr } from '@warren/codec'
 import { expect, test } from 'vitest'
-import { hare, mirroredCluster, mole, nodeDown, nodeUp, table, vhost, vole } from '../metadata.arbitrary.ts'
+import {
+  addStandby,
+  clusterAfter,
+  deleteQueue,
+  QUORUM_TYPE,
+  queueWith,
+  startLineage,
+  wren,
+} from '../builders.arbitrary.ts'
+import {
+  declareQueue,
+  hare,
+  mirroredCluster,
+  mole,
+  nodeDown,
+  nodeUp,
+  table,
+  vhost,
+  vole,
+} from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
+import { setPolicy } from '../policies/policy.arbitrary.ts'
 
 const QUORUM = table({ 'x-queue-type': longstr('quorum') })
 const STREAM = table({ 'x-queue-type': longstr('stream') })
@@ -43,4 +63,34 @@ test('a large state is collected in steps, and its snapshot restores every queue
 
   expect(metadata.beginSnapshot().isCollecting).toBe(true)
   expect(Metadata.restore(metadata.snapshot()).queueCount).toBe(20_500)
+})
+
+test.each([
+  ['a change of a replicated queue', [setPolicy('p', '^quorum', { 'max-length': 1 })]],
+  ['the deletion of a replicated queue', [queueWith('gone', QUORUM_TYPE), deleteQueue('gone')]],
+  ['the deletion of an unreplicated queue', [declareQueue('gone'), deleteQueue('gone')]],
+])('unreplicated queues are listed apart from the others after %s', (_, commands) => {
+  const { metadata } = clusterAfter([declareQueue('alone'), queueWith('quorum', QUORUM_TYPE), ...commands])
+
+  expect(metadata.queuesNotAlone()).toMatchObject([{ name: 'quorum' }])
+  expect(metadata.queuesAlone(() => true)).toMatchObject([{ name: 'alone' }])
+  expect(metadata.queuesAlone(() => false)).toEqual([])
+})
+
+test('the replica counts follow a new mirror', () => {
+  expect(clusterAfter([declareQueue('q'), setPolicy('p', '', { 'ha-mode': 'all' })]).state.replicaCount(mole)).toBe(1)
+})
+
+test('the leader counts follow a change of site', () => {
+  expect(
+    clusterAfter([
+      declareQueue('q'),
+      addStandby(wren),
+      startLineage(wren, { promotesSite: true }),
+    ]).metadata.leaderCount(wren),
+  ).toBe(1)
+})
+
+test('a connection without exclusive queues leaves no entry behind', () => {
+  expect(clusterAfter([declareQueue('q', { exclusive: true }), deleteQueue('q')]).state.queuesByOwner.size).toBe(0)
 })

@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest'
+import { livesAlone } from '../history/node-life.ts'
+import { allFlagsExcept } from '../metadata.arbitrary.ts'
+import { SHOVELS } from '../schema/feature-flags.ts'
+import { withQuorum } from '../schema/quorum.ts'
+import { partedBefore, withParted } from './parted.ts'
+import { ALL, placedQueue, QUORUM } from './placement.arbitrary.ts'
+
+test('a transient queue has no parted replicas, because a stopped node loses its copy', () => {
+  const { replica, queue } = placedQueue({ ...ALL, mirrors: 'b', syncSet: 'ab', down: 'b' })
+  const left = { ...queue, durable: false, syncSet: ['a'] }
+
+  expect(withParted(replica.state, queue, left).parted).toEqual([])
+  expect(partedBefore(replica.state, left).parted).toEqual([])
+})
+
+test('a member of the sync set is never parted', () => {
+  const { replica, queue } = placedQueue({ ...ALL, mirrors: 'b', syncSet: 'ab', down: 'ab', state: 'down' })
+
+  expect(partedBefore(replica.state, queue).parted).toEqual([])
+  expect(withParted(replica.state, queue, { ...queue, parted: ['b'] }).parted).toEqual([])
+})
+
+test('the replica that has left last is listed once, at the end', () => {
+  const { replica, queue } = placedQueue({ ...ALL, mirrors: 'bc', syncSet: 'ab', parted: 'bc' })
+
+  expect(withParted(replica.state, queue, { ...queue, syncSet: ['a'] }).parted).toEqual(['c', 'b'])
+})
+
+test('enabling another flag does not mark a mirror that is down as parted', () => {
+  const { replica } = placedQueue({ ...ALL, mirrors: 'b', down: 'b', featureFlags: allFlagsExcept(SHOVELS) })
+
+  replica.do({ kind: 'enableFeatureFlag', name: SHOVELS.name })
+
+  expect(replica.queue('q')?.parted).toEqual([])
+})
+
+test('a queue with a parted replica does not live alone', () => {
+  expect(livesAlone(placedQueue({ parted: 'b' }).queue)).toBe(false)
+})
+
+test('the quorum follows a sync set of the same size with other members (QUORUM-3)', () => {
+  const { queue } = placedQueue({ ...QUORUM, mirrors: 'bc', syncSet: 'ac', parted: 'b', quorum: 'ab' })
+
+  expect(withQuorum(queue).quorum).toEqual(['a', 'c'])
+})
