@@ -2,11 +2,12 @@ import { ByteWriter, encodeContent, plainToTable } from '@warren/codec'
 import fc from 'fast-check'
 import rhea from 'rhea'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { application, scanned } from '../../test-support/messages.ts'
 import { MessageToContent } from '../conversion/message-to-content.ts'
 import { Sections } from '../message/sections.ts'
 import { appendOriginal } from '../original/original-message.ts'
 import { ContentMatcher } from './content-matcher.ts'
-import { parseJmsSelector, selects } from './jms-selector.ts'
+import { CONVERT_STRINGS_PREFIX, parseJmsSelector, selectorBytes, selects } from './jms-selector.ts'
 
 function fromAmqp10(message) {
   const bytes = rhea.message.encode({ body: 'b', ...message })
@@ -158,4 +159,39 @@ test('the deepest selectors are evaluated, and no text makes the parser throw', 
     }),
     { numRuns: 2_000 },
   )
+})
+
+test.each([
+  ["'a' <> 'b'", true],
+  ["'a' <> 'a'", false],
+  ['1 <> 9007199254740993', true],
+  ["1 <> 'a'", false],
+])('only different values of the same type are unequal: %s', (selector, expected) => {
+  expect(matches(selector, MESSAGE)).toBe(expected)
+})
+
+test.each([
+  ["'1.5' = 1.5", true],
+  ["'9007199254740993' = 9007199254740993", true],
+  ["'01' = '1'", false],
+  ["'nope' = TRUE", false],
+  ['TRUE = FALSE', false],
+])('a string is converted only to a valid value of the other type: %s', (selector, expected) => {
+  expect(matches(CONVERT_STRINGS_PREFIX + selector, MESSAGE)).toBe(expected)
+})
+
+test('the limit of 100 parentheses applies to their depth and not to their number', () => {
+  expect(parseJmsSelector(`${'('.repeat(100)}a${')'.repeat(100)} OR (b)`).ok).toBe(true)
+})
+
+test('comparisons of large strings exceed the step limit, which does not apply to a stream', () => {
+  const filter = parseJmsSelector(Array(100).fill('a = a').join(' AND ')).value
+  const sections = scanned(application({ a: 'v'.repeat(50_000) }))
+
+  expect(selects(filter, sections)).toBeUndefined()
+  expect(filter.matches(sections, 0)).toBe(true)
+})
+
+test('the estimated memory of a selector grows with its cost', () => {
+  expect(selectorBytes('a', { passes: 50 })).toBeGreaterThan(selectorBytes('a', { passes: 1 }))
 })
