@@ -106,3 +106,45 @@ test('a strict short string may hold any character, U+FFFD too', () => {
   expect(reader.shortstr()).toBe('a\u0000\ufffd\u{1f600}')
   expect(reader.error).toBeUndefined()
 })
+
+test.each([
+  ['u16', 0],
+  ['exactU64', 0],
+  ['exactI64', 0],
+  ['float', 0],
+  ['double', 0],
+  ['lenientShortstr', ''],
+  ['acceptedShortstr', ''],
+])('%s returns an empty value for truncated input', (method, expected) => {
+  const reader = new ByteReader(Buffer.of(9))
+
+  expect(reader[method]()).toBe(expected)
+  expect(reader.error).toEqual({ kind: 'truncated' })
+})
+
+test.each([
+  ['exactI64', -2],
+  ['float', 1.5],
+  ['double', 0.1],
+  ['bytes', Buffer.from('ab')],
+])('%s reads a value at the start of a buffer', (method, value) => {
+  const writer = new ByteWriter()
+  writer[method](value)
+
+  expect(new ByteReader(writer.view())[method](writer.length)).toEqual(value)
+})
+
+test('a range that ends before it starts is truncated', () => {
+  expect(new ByteReader(Buffer.alloc(4), 3, 2).error).toEqual({ kind: 'truncated' })
+})
+
+test('trim empties a writer and keeps a small buffer', () => {
+  const writer = new ByteWriter()
+  writer.u32(1)
+  const { buffer } = writer
+
+  writer.trim()
+
+  expect(writer.length).toBe(0)
+  expect(writer.buffer).toBe(buffer)
+})

@@ -1,6 +1,8 @@
 import { crc32 } from 'node:zlib'
 import { expect, test } from 'vitest'
+import { ByteWriter } from '../bytes/byte-writer.ts'
 import {
+  CHUNK_HEADER_BYTES,
   checkChunk,
   chunkBytes,
   chunkDeliveredBytes,
@@ -12,7 +14,7 @@ import {
 import { ChunkBuilder } from './chunk-builder.ts'
 import { cutChunk } from './cut-chunk.ts'
 import { EntryCursor } from './entry-cursor.ts'
-import { chunkTracking, type TrackingEntry } from './tracking-entry.ts'
+import { chunkTracking, readTrackingEntries, type TrackingEntry, writeTrackingEntry } from './tracking-entry.ts'
 
 const LOCATION = { epoch: 7, firstIndex: 105, firstOffset: 100, timeMs: 0x0102030405 }
 const TRACKING: TrackingEntry[] = [
@@ -103,4 +105,93 @@ test('a chunk is cut at the entries that are left out', () => {
   expect(chunkEndOffset(pieces[3])).toBe(106)
   for (const piece of pieces) expect(checkChunk(piece, 0, piece.length, crc32)).toBe('valid')
   expect(cutChunk(chunk, 0, { keeps: () => false }, crc32)).toEqual([])
+})
+
+test.each([
+  ['a wrong magic byte', (chunk) => chunk.writeUInt8(0, 0)],
+  ['a trailer that is too short', (chunk) => chunk.writeUInt32BE(15, 40)],
+])('a header with %s is invalid as soon as it is complete', (_, damage) => {
+  const chunk = chunkOf(['a'])
+  damage(chunk)
+  const file = Buffer.concat([Buffer.alloc(10), chunk])
+
+  expect(checkChunk(file, 10, 10 + CHUNK_HEADER_BYTES - 1, crc32)).toBe('incomplete')
+  expect(checkChunk(file, 10, 10 + CHUNK_HEADER_BYTES, crc32)).toBe('invalid')
+})
+
+test('copying a delivered header does not overwrite the first entry', () => {
+  const target = Buffer.alloc(CHUNK_HEADER_BYTES + 1, 0x80)
+
+  copyDeliveredHeader(chunkOf(['a']), 0, target, 0)
+
+  expect(target.at(-1)).toBe(0x80)
+})
+
+test('a cancelled message leaves only the earlier messages in the builder', () => {
+  const builder = new ChunkBuilder()
+  builder.addMessage(Buffer.from('a'), 0, 1)
+
+  builder.beginMessage().u32(7)
+  builder.cancelMessage()
+
+  expect(builder.isEmpty).toBe(false)
+  expect(chunkOf(['b'], [], builder)).toEqual(chunkOf(['a', 'b']))
+})
+
+test('a chunk is built in a lent buffer even after a larger chunk', () => {
+  const builder = new ChunkBuilder()
+  const lent = Buffer.alloc(10_000)
+  chunkOf(['a'.repeat(20_000)], [], builder)
+
+  builder.useBuffer(lent)
+
+  expect(chunkOf(['b'], [], builder).buffer === lent.buffer).toBe(true)
+})
+
+test('a chunk does not keep the memory of a much larger one', () => {
+  const builder = new ChunkBuilder()
+  chunkOf(['a'.repeat(500_000)], [], builder)
+
+  expect(chunkOf(['b'.repeat(50_000)], [], builder).buffer.byteLength).toBeLessThan(250_000)
+})
+
+test('a builder that was given the size of its entries does not grow while they are added', () => {
+  const builder = new ChunkBuilder()
+  builder.expect(10_004)
+  const writer = builder.beginMessage()
+  const { buffer } = writer
+
+  writer.bytes(Buffer.alloc(10_000))
+
+  expect(writer.buffer === buffer).toBe(true)
+})
+
+test('a cut that keeps every entry gives the same chunk', () => {
+  const chunk = chunkOf(['a', 'b'])
+
+  expect(cutChunk(chunk, 0, { keeps: () => true }, crc32)).toEqual([chunk])
+})
+
+test('a cut that keeps only the start gives one empty chunk', () => {
+  const pieces = cutChunk(chunkOf(['a', 'b', 'c']), 0, { keeps: () => false, keepsStart: true }, crc32)
+
+  expect(pieces.map((piece) => chunkFirstIndex(piece))).toEqual([LOCATION.firstIndex])
+})
+
+test('an entry without a filter value does not inherit the bounds of the previous one', () => {
+  const cursor = new EntryCursor().open(chunkOf(['a=red', 'b']))
+
+  cursor.next()
+  cursor.next()
+
+  expect(cursor).toMatchObject({ filterStart: -1, filterEnd: -1 })
+})
+
+test('tracking entries are read up to the first unknown kind', () => {
+  const entries = TRACKING.toReversed()
+  const writer = new ByteWriter()
+  for (const entry of entries) writeTrackingEntry(writer, entry)
+  writer.bytes(Buffer.of(0x7f, 0, 0))
+
+  expect(readTrackingEntries(writer.view(), 0, writer.length)).toEqual(entries)
 })

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { ByteWriter } from '../bytes/byte-writer.ts'
+import { ReplyCode } from '../errors/reply-code.ts'
 import { encodeProperties } from './basic-properties.ts'
 import { BODY_PAYLOAD_BYTES_MAX, encodeContent } from './content.ts'
 import { ContentAssembler } from './content-assembler.ts'
@@ -97,5 +98,105 @@ describe('a message is refused', () => {
     assembler.begin(ADDRESS, 0, ADDRESS.length - 1)
     assembler.header(headerPayload(3), 0, headerPayload(3).length)
     expect(assembler.body(Buffer.from('abcd'), 0, 4)?.code).toBe(501)
+  })
+})
+
+function beginBody(assembler: ContentAssembler, announcedBytes: number, sentBytes: number): void {
+  const header = headerPayload(announcedBytes)
+  assembler.begin(ADDRESS, 0, ADDRESS.length - 1)
+  assembler.header(header, 0, header.length)
+  assembler.body(Buffer.alloc(sentBytes), 0, sentBytes)
+}
+
+test.each([
+  [1, ReplyCode.syntaxError, 'longer than its frame'],
+  [2, ReplyCode.unexpectedFrame, 'got one for class 50'],
+  [4, ReplyCode.unexpectedFrame, 'got non content header frame'],
+])('the error for a header of %i bytes does not depend on the bytes after it', (bytes, code, text) => {
+  const assembler = new ContentAssembler()
+  assembler.begin(ADDRESS, 0, ADDRESS.length - 1)
+
+  const error = assembler.header(Buffer.of(0, 0, 0, 0, 50, 0, 1), 3, 3 + bytes)
+
+  expect(error.code).toBe(code)
+  expect(error.text).toContain(text)
+})
+
+test('an abandoned message frees its memory and does not affect the next one', () => {
+  const assembler = new ContentAssembler()
+  const body = Buffer.from('next')
+  beginBody(assembler, 100, 10)
+
+  assembler.abandon()
+
+  expect(assembler.length).toBe(0)
+  expect(assembler.buffer.length).toBe(0)
+  expect(assemble(assembler, body, 4)).toEqual(assemble(new ContentAssembler(), body, 4))
+})
+
+test.each([
+  [1000, true],
+  [2_000_000, false],
+])('the buffer of a message of %i bytes is reused: %s', (bytes, expected) => {
+  const assembler = new ContentAssembler()
+  beginBody(assembler, bytes, bytes)
+  const { buffer } = assembler
+
+  beginBody(assembler, 1000, 1000)
+
+  expect(assembler.buffer === buffer).toBe(expected)
+})
+
+describe('a borrowed buffer', () => {
+  function withPool() {
+    const pinned = new Set<Buffer>()
+    const assembler = new ContentAssembler({
+      takeAdoptable(bytes) {
+        const buffer = Buffer.alloc(bytes)
+        pinned.add(buffer)
+        return buffer
+      },
+      unpin: (buffer) => expect(pinned.delete(buffer), 'only a pinned buffer is unpinned').toBe(true),
+    })
+    return { assembler, pinned }
+  }
+
+  test('is not taken for a large size that is only announced', () => {
+    const { assembler, pinned } = withPool()
+
+    beginBody(assembler, 10_000_000, 50_000)
+
+    expect(pinned.size).toBe(0)
+  })
+
+  test('is returned when its message is abandoned', () => {
+    const { assembler, pinned } = withPool()
+    beginBody(assembler, 200_000, 100_000)
+    expect(pinned.size).toBe(1)
+
+    assembler.abandon()
+
+    expect(pinned.size).toBe(0)
+  })
+
+  test('belongs to the caller after it is handed over', () => {
+    const { assembler, pinned } = withPool()
+    beginBody(assembler, 200_000, 200_000)
+
+    expect(assembler.handOver()).toBe(true)
+    expect(assembler.length).toBe(0)
+
+    assembler.abandon()
+    expect(pinned.size).toBe(1)
+  })
+
+  test('is not taken for the header of the next message', () => {
+    const { assembler, pinned } = withPool()
+    beginBody(assembler, 200_000, 0)
+    assembler.abandon()
+
+    beginBody(assembler, 200_000, 0)
+
+    expect(pinned.size).toBe(0)
   })
 })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { AmqpError, replyText } from './amqp-error.ts'
-import { erlangBinary } from './erlang-binary.ts'
+import { erlangBinary, payloadSnippet } from './erlang-binary.ts'
 import {
   decodeErrorToAmqp,
   expectedChannelOpen,
@@ -90,4 +90,27 @@ test('what cannot be decoded is answered with a reason', () => {
   expect(decodeErrorToAmqp({ kind: 'trailingBytes', bytes: 3 }).text).toContain('3 bytes')
   expect(decodeErrorToAmqp({ kind: 'invalidText' }).text).toContain('UTF-8')
   expect(decodeErrorToAmqp({ kind: 'wrongClass', classId: 20 }).code).toBe(505)
+})
+
+test('a reply text of exactly 255 bytes is not cut', () => {
+  const explanation = 'a'.repeat(255 - 'NOT_FOUND - '.length)
+
+  expect(replyText(ReplyCode.notFound, explanation)).toBe(`NOT_FOUND - ${explanation}`)
+})
+
+test.each([
+  [31, '<<31>>'],
+  [32, '<<" ">>'],
+  [126, '<<"~">>'],
+  [127, '<<127>>'],
+])('Erlang prints the byte %i as %s', (byte, text) => {
+  expect(erlangBinary(Buffer.of(byte))).toBe(text)
+})
+
+test('a payload of 16 bytes is shown whole', () => {
+  expect(payloadSnippet(Buffer.from('0123456789abcdef'), 0, 16)).toBe('all octets = <<"0123456789abcdef">>')
+})
+
+test.each([32, 127])('the unknown field type %i, which is not visible, is shown as a number', (tag) => {
+  expect(decodeErrorToAmqp({ kind: 'unknownFieldType', tag }).text).toContain(`type ${tag} in`)
 })

@@ -4,7 +4,7 @@ import { ByteWriter } from '../bytes/byte-writer.ts'
 import { encodeBodyFrames, encodeContentHeader } from '../content/content.ts'
 import { encodeMethodFrame } from '../methods/method-codec.ts'
 import { publishExchangeOffset } from '../methods/publish-reader.ts'
-import { FRAME_METHOD, HEARTBEAT_FRAME } from './frame.ts'
+import { FRAME_BODY, FRAME_HEADER, FRAME_METHOD, HEARTBEAT_FRAME } from './frame.ts'
 import { FrameScanner } from './frame-scanner.ts'
 
 type Seen = { type: number; channel: number; payload: string }
@@ -230,4 +230,99 @@ describe('content of a publish', () => {
       expect(scanner.takeContent()).toBe(taken)
     }
   })
+})
+
+describe('the fast path for the content of a publish', () => {
+  function header(bodyBytes: number, payloadBytes = 14): Buffer {
+    const payload = Buffer.alloc(payloadBytes)
+    payload.writeUInt16BE(60)
+    payload.writeUInt32BE(bodyBytes, 8)
+    return payload
+  }
+
+  /** The last `unreadBytes` are in the buffer, as if from an earlier read, but are not fed. */
+  function takes(frames: Buffer[], unreadBytes = 0): boolean {
+    const chunk = Buffer.concat([frame(FRAME_METHOD, 1, Buffer.alloc(4)), ...frames])
+    const scanner = new FrameScanner(4096)
+    scanner.feed(chunk, chunk.length - unreadBytes)
+    scanner.next()
+    return scanner.takeContent()
+  }
+
+  test.each([
+    ['the smallest header', [frame(FRAME_HEADER, 1, header(0))]],
+    ['a header that fills frame_max', [frame(FRAME_HEADER, 1, header(0, 4088))]],
+    ['a header and a body', [frame(FRAME_HEADER, 1, header(1)), frame(FRAME_BODY, 1, Buffer.of(1))]],
+  ])('takes %s once the last byte has arrived', (_, frames) => {
+    expect(takes(frames, 1)).toBe(false)
+    expect(takes(frames)).toBe(true)
+  })
+
+  test.each([
+    ['a body frame in place of the header', [frame(FRAME_BODY, 1, header(0))]],
+    ['a header of another channel', [frame(FRAME_HEADER, 2, header(0))]],
+    ['a header without complete flags', [frame(FRAME_HEADER, 1, header(0, 13)), HEARTBEAT_FRAME]],
+    ['a header over frame_max', [frame(FRAME_HEADER, 1, header(0, 4089))]],
+    ['a header with a wrong end marker', [frame(FRAME_HEADER, 1, header(0), 0)]],
+    ['a method in place of the body', [frame(FRAME_HEADER, 1, header(1)), frame(FRAME_METHOD, 1, Buffer.of(1))]],
+    [
+      'a longer body that contains an end marker',
+      [frame(FRAME_HEADER, 1, header(1)), frame(FRAME_BODY, 1, Buffer.of(1, 0xce))],
+    ],
+  ])('does not take %s', (_, frames) => {
+    expect(takes(frames)).toBe(false)
+  })
+})
+
+test('trim keeps an incomplete frame', () => {
+  const scanner = new FrameScanner()
+  const bytes = frame(FRAME_BODY, 1, Buffer.from('body'))
+  scan(scanner, [bytes.subarray(0, 9)])
+
+  scanner.trim()
+
+  expect(scan(scanner, [bytes.subarray(9)])).toEqual([{ type: FRAME_BODY, channel: 1, payload: 'body' }])
+})
+
+test('the buffer for split frames is reused until trim frees it', () => {
+  const scanner = new FrameScanner()
+  const bytes = frame(FRAME_BODY, 1, Buffer.alloc(2000))
+  function bufferOfSplitFrame(): Buffer {
+    scan(scanner, [bytes.subarray(0, 9)])
+    scanner.feed(bytes, bytes.length, 9)
+    scanner.next()
+    return scanner.buffer
+  }
+  const first = bufferOfSplitFrame()
+  expect(bufferOfSplitFrame()).toBe(first)
+
+  scanner.trim()
+  expect(bufferOfSplitFrame()).not.toBe(first)
+})
+
+test('frame type 0 is unknown', () => {
+  const scanner = new FrameScanner()
+
+  scan(scanner, [frame(0, 1, Buffer.of(1))])
+
+  expect(scanner.error?.kind).toBe('unknownFrame')
+})
+
+test('an oversized frame with a split head is reported with its channel, and is not buffered', () => {
+  const scanner = new FrameScanner()
+  const bytes = frame(FRAME_BODY, 7, Buffer.alloc(5000))
+
+  scan(scanner, [bytes.subarray(0, 3), bytes.subarray(3)])
+
+  expect(scanner.error).toMatchObject({ kind: 'frameTooLarge', channel: 7 })
+  expect(scanner.pendingBytes).toBe(0)
+})
+
+test('a scanned chunk is no longer referenced as the current frame', () => {
+  const scanner = new FrameScanner()
+
+  scan(scanner, [HEARTBEAT_FRAME])
+
+  expect(scanner.type).toBe(0)
+  expect(scanner.buffer.length).toBe(0)
 })

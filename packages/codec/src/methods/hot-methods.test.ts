@@ -3,6 +3,7 @@ import { ok } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ByteWriter } from '../bytes/byte-writer.ts'
+import { HEARTBEAT_FRAME } from '../frames/frame.ts'
 import { BASIC_PUBLISH } from '../generated/method-ids.ts'
 import { decodeMethod, encodeMethod, encodeMethodFrame } from './method-codec.ts'
 import { PUBLISH_MANDATORY, publishBitsOffset, publishExchangeOffset, readMethodId } from './publish-reader.ts'
@@ -73,4 +74,15 @@ test('ack, nack and reject are written and read as the codec does', () => {
     expect(decodeMethod(target, 7, 20)).toEqual(ok({ kind: 'basic.reject', deliveryTag, requeue: false }))
   }
   expect(isSettlement(7, 19)).toBe(false)
+})
+
+test('a reject with requeue equals the generic encoding, also after another frame', () => {
+  const writer = new ByteWriter()
+  const target = Buffer.alloc(SETTLEMENT_FRAME_BYTES)
+  writer.bytes(HEARTBEAT_FRAME)
+
+  encodeMethodFrame({ kind: 'basic.reject', deliveryTag: 7, requeue: true }, 1, writer)
+  writeReject(target, 0, 1, 7, true)
+
+  expect(target).toEqual(writer.view().subarray(HEARTBEAT_FRAME.length))
 })

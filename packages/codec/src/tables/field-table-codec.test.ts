@@ -1,10 +1,11 @@
 import { ok } from '@warren/kernel'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FIELD_TABLE } from './field-table.arbitrary.ts'
 import { type FieldTable, fieldInteger, tableLookup } from './field-table.ts'
-import { decodeTable, decodeTableBody, encodeTable } from './field-table-codec.ts'
+import { decodeTable, decodeTableBody, encodeTable, readAcceptedHeaders, readHeaders } from './field-table-codec.ts'
 import { TABLE_DEPTH_MAX } from './table-scan.ts'
 
 function encoded(table: FieldTable): Buffer {
@@ -113,4 +114,36 @@ test('the first of equal names wins in a look-up, all integer types count as int
   expect(found === undefined ? undefined : fieldInteger(found)).toBe(1)
   expect(fieldInteger({ type: 'longstr', value: '2' })).toBeUndefined()
   expect(tableLookup(table, 'y')).toBeUndefined()
+})
+
+const hex = (digits: string) => Buffer.from(digits.replaceAll(' ', ''), 'hex')
+
+test.each([
+  ['a byte after its end', '00000000 00', 'trailingBytes'],
+  ['a value that exceeds its array', '00000009 0161 41 00000001 62 07', 'cutValue'],
+  ['an unknown type in the middle of an array', '00000009 0161 41 00000002 3f 56', 'unknownFieldType'],
+])('a table with %s cannot be decoded', (_, digits, kind) => {
+  const bytes = hex(digits)
+
+  expect(decodeTable(bytes, 0, bytes.length)).toMatchObject({ ok: false, error: { kind } })
+})
+
+test('a malformed array in stored headers is read as a byte array', () => {
+  const reader = new ByteReader(hex('00000008 0161 41 00000001 3f'))
+
+  expect(readHeaders(reader)).toEqual([{ name: 'a', value: { type: 'binary', value: hex('3f') } }])
+  expect(reader.error).toBeUndefined()
+})
+
+test.each([
+  ['a value that exceeds the table', '00000007 0161 53 00000001 62'],
+  ['a truncated name', '00000002 0561'],
+])('stored headers with %s are an error', (_, digits) => {
+  for (const read of [readHeaders, readAcceptedHeaders]) {
+    const reader = new ByteReader(hex(digits))
+
+    read(reader)
+
+    expect(reader.error, read.name).toBeDefined()
+  }
 })

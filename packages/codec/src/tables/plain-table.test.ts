@@ -45,3 +45,10 @@ test('an integer beyond 2^53 is rounded, or keeps its digits in JSON', () => {
   expect(JSON.stringify(tableToPlain(table))).toBe('{"id":9007199254740992}')
   expect(JSON.stringify(tableToPlain(table, exactInteger))).toBe('{"id":9007199254740993}')
 })
+
+test('only integers beyond 2^53 pass through the conversion for large integers', () => {
+  expect(tableToPlain(plainToTable({ small: 1, large: 2n ** 53n }), String)).toEqual({
+    small: 1,
+    large: '9007199254740992',
+  })
+})

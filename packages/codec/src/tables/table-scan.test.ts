@@ -4,7 +4,7 @@ import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FIELD_TABLE } from './field-table.arbitrary.ts'
 import type { FieldTable, FieldValue } from './field-table.ts'
 import { decodeTable, encodeTable } from './field-table-codec.ts'
-import { hasMalformedValue, repairTable, TABLE_DEPTH_MAX } from './table-scan.ts'
+import { hasMalformedValue, repairTable, TABLE_DEPTH_MAX, tableEntryEnd } from './table-scan.ts'
 
 /** A table whose only entry has the value. The type of that value is at offset 6. */
 function holding(value: FieldValue): Buffer {
@@ -35,4 +35,8 @@ test.each([TABLE_DEPTH_MAX - 1, TABLE_DEPTH_MAX])('the scan and the decoder agre
     isTooDeep,
     !isTooDeep,
   ])
+})
+
+test.each(['\x01a', '\x01a?', '\x01aS\0\0'])('the malformed entry %j ends beyond its table', (entry) => {
+  expect(tableEntryEnd(Buffer.from(entry), 0, entry.length)).toBeGreaterThan(entry.length)
 })
