@@ -19,3 +19,7 @@ test.each([
 ])('%s is refused as %s', (text, kind) => {
   expect(parseNodeName(text)).toEqual({ ok: false, error: { kind, text } })
 })
+
+test('a valid head without an @ is reported as a missing host', () => {
+  expect(parseNodeName('a')).toEqual({ ok: false, error: { kind: 'invalidHost', text: 'a' } })
+})

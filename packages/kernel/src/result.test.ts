@@ -6,3 +6,8 @@ test('errorMessage describes errors, aggregates without a message, and other val
   expect(errorMessage(new AggregateError([new Error('on IPv6'), new Error('on IPv4')]))).toBe('on IPv6, on IPv4')
   expect(errorMessage(42)).toBe('42')
 })
+
+test('errorMessage uses the own message of an aggregate, and accepts an error without one', () => {
+  expect(errorMessage(new AggregateError([new Error('inner')], 'outer'))).toBe('outer')
+  expect(errorMessage(new Error())).toBe('')
+})

@@ -34,3 +34,26 @@ test('many consecutive keys come and go without slowing to a crawl', () => {
   }
   expect(map.size).toBe(1000)
 })
+
+test('the remaining keys keep their values when most of a large map is deleted', () => {
+  const map = new NumberMap()
+  const squares = Array.from({ length: 3000 }, (_, index) => (index + 1) ** 2)
+  const remaining = squares.slice(-100)
+  for (const key of squares) map.set(key, -key)
+
+  for (const key of squares.slice(0, -100)) map.delete(key)
+
+  expect(map.delete(1), 'a deleted key').toBe(false)
+  expect([...map.sortedKeys()]).toEqual(remaining)
+  expect(remaining.map((key) => -map.get(key))).toEqual(remaining)
+})
+
+test('a cleared map is empty', () => {
+  const map = new NumberMap()
+  map.set(1, 2)
+
+  map.clear()
+
+  expect(map.size).toBe(0)
+  expect(map.has(1)).toBe(false)
+})

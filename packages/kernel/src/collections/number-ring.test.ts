@@ -32,3 +32,17 @@ test('a ring that has drained gives its memory back and still works', () => {
 test('shift from an empty ring is a bug and says so', () => {
   expect(() => new NumberRing().shift()).toThrow('empty ring')
 })
+
+test('a cleared ring keeps the order of a large backlog', () => {
+  const ring = new NumberRing()
+  const values = Array.from({ length: 5000 }, (_, index) => index)
+  ring.push(-1)
+  ring.clear()
+
+  for (const value of values) ring.push(value)
+
+  expect(
+    values.findIndex((value) => ring.shift() !== value),
+    'the first value out of order',
+  ).toBe(-1)
+})

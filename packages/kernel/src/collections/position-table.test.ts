@@ -61,3 +61,79 @@ test('runs and batches of a large table have each message once', () => {
   expect([table.size, other.size, [...other.sortedIndexes()]]).toEqual([0, indexes.length, indexes])
   expect([other.find(2 ** 33 + 1), other.takenPosition, other.takenMeta]).toEqual([true, 2, 3])
 })
+
+function tableOf(all: readonly number[]): PositionTable {
+  const table = new PositionTable()
+  for (const index of all) table.set(index, 2 * index, 3 * index)
+  return table
+}
+
+test.each([
+  [5, false, 9, [5, 127, 128, 130, 300]],
+  [6, false, 2, [127, 128]],
+  [128, true, 9, [128, 127, 5, 1]],
+  [1000, true, 3, [300, 130, 128]],
+  [301, false, 9, []],
+])('near(%i, backwards: %s, max: %i) returns %j', (from, isBackwards, max, expected) => {
+  expect(tableOf([1, 5, 127, 128, 130, 300]).near(from, isBackwards, max)).toEqual(expected)
+})
+
+test('messages that are moved in batches keep their positions and metadata', () => {
+  const [source, target] = [tableOf([1, 200, 201]), new PositionTable()]
+
+  for (const batch of source.takeAll()) target.setAll(batch)
+
+  expect(source.has(200)).toBe(false)
+  expect([...source.takeAll()], 'an emptied table has no batches').toEqual([])
+  expect(target.take(201)).toBe(true)
+  expect(target).toMatchObject({ takenPosition: 402, takenMeta: 603 })
+  expect(Array.from(target.takeAll(), (batch) => [...batch.indexes]).flat()).toEqual([1, 200])
+  expect(target.size).toBe(0)
+})
+
+test('a batch sets the metadata of its messages', () => {
+  const table = new PositionTable()
+
+  table.setAll({ indexes: Float64Array.of(77), positions: Float64Array.of(1), metas: Uint32Array.of(0xffffffff) })
+
+  table.find(77)
+  expect(table.takenMeta).toBe(0xffffffff)
+})
+
+test('a table whose last message was taken has no batches, and can be filled again', () => {
+  const table = tableOf([1])
+
+  table.take(1)
+  expect([...table.takeAll()]).toEqual([])
+
+  table.set(2, 0, 0)
+  expect(table.has(2)).toBe(true)
+})
+
+test('swapped tables can be read and extended independently', () => {
+  const [left, right] = [tableOf([1000, 1]), tableOf([2])]
+  left.take(1000)
+  left.find(1)
+
+  left.swapWith(right)
+
+  expect(left.has(2)).toBe(true)
+  left.set(500, 0, 0)
+  expect([...left.sortedIndexes()]).toEqual([2, 500])
+  expect([...right.sortedIndexes()]).toEqual([1])
+})
+
+test('consecutive indexes are visited in runs, not one by one', () => {
+  const counts: number[] = []
+
+  tableOf(Array.from({ length: 1000 }, (_, index) => index + 1)).forEachRun((_, count) => counts.push(count))
+
+  expect(counts.reduce((sum, count) => sum + count)).toBe(1000)
+  expect(counts.length).toBeLessThan(500)
+})
+
+test('a table holds many indexes that are far apart', () => {
+  const sparse = Array.from({ length: 400 }, (_, index) => 1 + 1000 * index)
+
+  expect([...tableOf(sparse).sortedIndexes()]).toEqual(sparse)
+})

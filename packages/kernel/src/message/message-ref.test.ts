@@ -1,14 +1,15 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-
 import {
   contentStartOf,
   headHiddenKeys,
+  headPriority,
   isLongHead,
   isRecord,
   keysOfShortHead,
   MESSAGE_HEAD_BYTES_MIN,
   NO_TTL,
+  writeHead,
   ZERO_PRIORITY,
 } from './message-head.ts'
 
@@ -188,4 +189,54 @@ test('priority 0 makes no head long that an older version must read', () => {
   message.begin(Buffer.from('text'), 0, 4, true, 4, ZERO_PRIORITY, NO_TTL)
   message.hideKeys(['k'.repeat(200)])
   expect(isLongHead(arrived(message, 5000).source, 0)).toBe(false)
+})
+
+test.each([
+  ['a publish', (message) => message],
+  ['a record', (message) => arrived(message, 1000)],
+])('a copy of %s writes the same record', (_, prepare) => {
+  const published = publishOf('text')
+  published.hideKeys(['bcc'])
+  published.waited(5)
+  const original = prepare(published)
+  const copy = new MessageRef()
+
+  copy.copyFrom(original)
+
+  expect(delayed(copy, 0).source).toEqual(delayed(original, 0).source)
+})
+
+test('hidden keys that are added to a record survive a change of its TTL', () => {
+  const message = arrived(publishOf('text'), 1000)
+
+  message.hideKeys(['bcc'])
+  message.limitTo(50)
+
+  expect(headHiddenKeys(delayed(message, 0).source, 0)).toEqual(['bcc'])
+})
+
+test('a message that has not arrived keeps its age when it is forwarded', () => {
+  const message = delayed(publishOf('text'), 30)
+
+  message.depart(1000)
+
+  expect(message.arrivalAt(5000)).toBe(4970)
+})
+
+test('dropSource releases the buffer of the message', () => {
+  const message = publishOf('text')
+
+  message.dropSource()
+
+  expect(message.source.length).toBe(0)
+})
+
+test('neither the content nor an unknown flag is mistaken for an explicit priority of 0', () => {
+  const record = Buffer.alloc(20, 0xff)
+  writeHead(record, 0, 0, 0, 0, 0, NO_TTL)
+  expect(headPriority(record, 0)).toBe(0)
+
+  record[0] = MESSAGE_HEAD_BYTES_MIN + 1
+  record[MESSAGE_HEAD_BYTES_MIN] = 0b10
+  expect(headPriority(record, 0)).toBe(0)
 })

@@ -1,8 +1,8 @@
 import { ManualTime } from '@warren/testkit/fakes'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { Scheduler } from './scheduler.ts'
 import { WorkSource } from './work-source.ts'
-import { SLICE_UNITS, UNITS_PER_MS } from './work-units.ts'
+import { inputUnits, SLICE_UNITS, UNITS_PER_MS } from './work-units.ts'
 
 const STEP_UNITS = SLICE_UNITS / 4
 
@@ -121,4 +121,209 @@ test('the usage of a source fades, and the total of its vhost stays', () => {
   for (let second = 0; second < 10; second += 1) scheduler.usage.sample()
   expect(scheduler.usage.recentBySource.size).toBe(0)
   expect(scheduler.usage.totalByVhost.get('/')).toBe(2 * SLICE_UNITS)
+})
+
+/** Returns whether the source may be read again. */
+function handleInput(scheduler: Scheduler, source: WorkSource, units: number): boolean {
+  scheduler.beginInput(source)
+  scheduler.charge(units)
+  return scheduler.endInput(source)
+}
+
+function usageOf(scheduler: Scheduler, source: WorkSource): number {
+  scheduler.usage.collect()
+  return scheduler.usage.recentBySource.get(source) ?? 0
+}
+
+test.each([
+  [SLICE_UNITS / 4 - 1, true],
+  [SLICE_UNITS / 4, false],
+])('in a busy turn, a source that has used %i units continues: %s (SCHEDULER-2)', (units, expected) => {
+  const { scheduler, client, runTurns } = start()
+  const { source } = client('c')
+  handleInput(scheduler, source, SLICE_UNITS) // Work in an earlier turn does not count.
+  runTurns(1)
+  handleInput(scheduler, client('heavy').source, 3 * SLICE_UNITS)
+
+  expect(handleInput(scheduler, source, units), 'it is read').toBe(expected)
+  expect(scheduler.mayRun(source), 'it runs').toBe(expected)
+})
+
+test('in each turn, a source is read until the input has taken one slice', () => {
+  const { scheduler, client, runTurns, turns } = start()
+  const { source } = client('c')
+
+  for (let turn = 0; turn < 2; turn += 1) {
+    expect(handleInput(scheduler, source, SLICE_UNITS - 1)).toBe(true)
+    expect(handleInput(scheduler, source, 1)).toBe(false)
+    runTurns(1)
+  }
+  expect(turns).toEqual([SLICE_UNITS, SLICE_UNITS])
+})
+
+test('a heavy source with deferred tasks is not read', () => {
+  const { scheduler, client } = start()
+  const { source } = client('c')
+  scheduler.defer(source, () => {})
+
+  expect(handleInput(scheduler, source, SLICE_UNITS / 2)).toBe(false)
+})
+
+test('deferred tasks do not use the budget for input', () => {
+  const { scheduler, client, runTurns } = start()
+  const { source } = client('c')
+  scheduler.defer(source, () => scheduler.charge(10 * SLICE_UNITS))
+
+  runTurns(1)
+
+  expect(scheduler.mayRun(source)).toBe(true)
+})
+
+test('a reserved slice postpones other tasks by one turn', () => {
+  const { scheduler, client, runTurns, done } = start()
+  scheduler.defer(client('a').source, () => scheduler.reserve(SLICE_UNITS))
+  scheduler.defer(client('b').source, () => done.push('b'))
+
+  runTurns(1)
+  expect(done).toEqual([])
+
+  runTurns(1)
+  expect(done).toEqual(['b'])
+})
+
+test('a task that is deferred by a task waits for the next turn', () => {
+  const { scheduler, client, runTurns, done } = start()
+  const { source } = client('c')
+  scheduler.defer(source, () => scheduler.defer(source, () => done.push('second')))
+
+  runTurns(1)
+  expect(done).toEqual([])
+
+  runTurns(1)
+  expect(done).toEqual(['second'])
+})
+
+test('deliveries are charged to their source, but not as its input', () => {
+  const { scheduler, client } = start()
+  const { source } = client('c')
+
+  scheduler.beginInput(source)
+  scheduler.beginDeliveries(source)
+  scheduler.charge(100)
+  scheduler.mayRun(source)
+  scheduler.charge(7)
+  scheduler.end()
+
+  expect(usageOf(scheduler, source)).toBe(107)
+  expect(source.inputUnits).toBe(7)
+})
+
+test('the time of deliveries is charged to each source that has caused them', () => {
+  const { time, scheduler, client } = start()
+  const [first, second] = [client('a').source, client('b').source]
+  scheduler.charge(100)
+
+  for (const source of [first, first, second]) {
+    scheduler.beginDeliveries(source)
+    time.skip(1)
+  }
+  scheduler.end()
+
+  expect(usageOf(scheduler, first)).toBe(2 * UNITS_PER_MS)
+  expect(usageOf(scheduler, second)).toBe(UNITS_PER_MS)
+})
+
+test('the time after a nested continuation is charged to the outer source', () => {
+  const { time, scheduler, client } = start()
+  const [outer, inner] = [client('outer').source, client('inner').source]
+
+  scheduler.beginInput(outer)
+  scheduler.runAs(inner, () => time.skip(1))
+  time.skip(2)
+  scheduler.endInput(outer)
+
+  expect(usageOf(scheduler, inner)).toBe(UNITS_PER_MS)
+  expect(usageOf(scheduler, outer)).toBe(2 * UNITS_PER_MS)
+})
+
+test.each([
+  ['input', (scheduler, source) => handleInput(scheduler, source, 0)],
+  ['a continuation', (scheduler, source) => scheduler.runAs(source, () => {})],
+])('idle time after %s is not charged', (_, work) => {
+  const { time, scheduler, client } = start()
+  const { source } = client('c')
+  work(scheduler, source)
+
+  time.skip(100)
+  handleInput(scheduler, source, 0)
+
+  scheduler.usage.collect()
+  expect(scheduler.usage.recentBySource.size).toBe(0)
+})
+
+test('input that never ends is not charged the time until the next turn', () => {
+  const { time, scheduler, client, runTurns, turns } = start()
+  scheduler.beginInput(client('c').source)
+  scheduler.charge(STEP_UNITS)
+
+  time.skip(100)
+  runTurns(1)
+
+  expect(turns).toEqual([STEP_UNITS])
+})
+
+test('a turn with only uncounted work ends too', () => {
+  const { time, scheduler, client, runTurns, turns } = start()
+
+  scheduler.runAs(client('c').source, () => time.skip(5))
+  runTurns(1)
+
+  expect(turns).toEqual([5 * UNITS_PER_MS])
+})
+
+test('a slow step stops its source before the input ends (SCHEDULER-1)', () => {
+  const { time, scheduler, client } = start()
+  const { source } = client('c')
+  scheduler.beginInput(source)
+
+  time.skip(10)
+  scheduler.charge(STEP_UNITS)
+
+  expect(scheduler.mayRun(source)).toBe(false)
+})
+
+test('small charges rarely read the clock', () => {
+  const nowMs = vi.fn(() => 0)
+  const scheduler = new Scheduler(new ManualTime(), { nowMs })
+  const source = new WorkSource('connection', 'c')
+  scheduler.beginInput(source)
+
+  for (let count = 0; count < 1000 && scheduler.mayRun(source); count += 1) scheduler.charge(1)
+  for (let count = 0; count < 1000; count += 1) scheduler.beginDeliveries(source)
+
+  expect(nowMs.mock.calls.length).toBeLessThan(100)
+})
+
+test('a vhost has one source of its own, which is forgotten with its usage', () => {
+  const { scheduler } = start()
+  const source = scheduler.ofVhost('a')
+  expect(scheduler.ofVhost('a')).toBe(source)
+  handleInput(scheduler, source, 10)
+
+  scheduler.forgetVhost('a')
+
+  scheduler.usage.collect()
+  expect(scheduler.usage.totalByVhost.has('a')).toBe(false)
+  expect(scheduler.ofVhost('a')).not.toBe(source)
+})
+
+test("a vhost's queues share the group of its connections, and each peer has its own", () => {
+  const { scheduler, client } = start()
+
+  expect(scheduler.ofVhost('a').group).toBe(client('c', 'a').source.group)
+  expect(new WorkSource('peer', 'a').group).not.toBe(new WorkSource('peer', 'b').group)
+})
+
+test('a larger read costs more', () => {
+  expect(inputUnits(65_536)).toBeGreaterThan(inputUnits(1))
 })

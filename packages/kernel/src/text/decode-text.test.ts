@@ -25,3 +25,16 @@ test('UTF-16 with an unpaired surrogate or half a character is refused with its 
   expect(decodeText(Buffer.from('\uFEFFa\nb\ud800c\n', 'utf16le').swap16())).toMatchObject({ error: { line: 2 } })
   expect(decodeText(Buffer.from('\uFEFFa\n\nb', 'utf16le').subarray(0, -1))).toMatchObject({ error: { line: 3 } })
 })
+
+test.each([
+  ['3100', '1'],
+  ['0031', '1'],
+  ['00', '\0'],
+  ['0000', '\0\0'],
+])('the short input %s is UTF-16 only if one of its two bytes is zero', (digits, value) => {
+  expect(decodeText(Buffer.from(digits, 'hex'))).toEqual({ ok: true, value })
+})
+
+test.each(['ff61', 'fe61', '61ff', '61fe'])('half a byte order mark (%s) is invalid UTF-8', (digits) => {
+  expect(decodeText(Buffer.from(digits, 'hex')).error?.message).toContain('invalid UTF-8')
+})

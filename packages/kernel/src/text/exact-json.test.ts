@@ -101,3 +101,43 @@ test('the 64-bit range ends exactly at its limits', () => {
   for (const text of ['9223372036854775808', '-9223372036854775809'])
     expect(parseJson(text)).toMatchObject({ error: { kind: 'badNumber' } })
 })
+
+test('literals and escapes are parsed beside a large integer', () => {
+  expect(parseJson('[9007199254740993,null,true,false,"a\\"b"]').value).toEqual([
+    9007199254740993n,
+    null,
+    true,
+    false,
+    'a"b',
+  ])
+})
+
+test.each([
+  ['"\\ud83d\\udc07"', '\u{1f407}'],
+  ['1.0E30', 1e30],
+  ['-0', -0],
+])('%s is valid JSON', (text, value) => {
+  expect(parseJson(text)).toEqual({ ok: true, value })
+})
+
+test('the largest safe integer does not count towards the limit for large integers', () => {
+  expect(parseJson('9007199254740991', { costlyMax: 0 }).ok).toBe(true)
+})
+
+test.each([
+  ['```json', 'a value at line 1, column 1: remove the Markdown code fence'],
+  ['[NaN]', 'a value at line 1, column 2: JSON has only finite numbers'],
+  ['[1,x]', 'a value at line 1, column 4'],
+  ['{"a":}', 'a value at line 1, column 6'],
+  ['[\rx]', 'a value at line 2, column 1'],
+  ['"\\x"', 'a valid escape sequence at line 1, column 2'],
+  ['"a\n"', 'a closing quote at line 1, column 3'],
+])('the error for %j names the position, and a cause only if one is likely', (text, expected) => {
+  expect(parseJson(text).error?.message).toBe(`invalid JSON: expected ${expected}`)
+})
+
+test('an exceeded limit is reported without a hint about syntax', () => {
+  expect(parseJson('[1,]', { valuesMax: 2 }).error?.message).toBe(
+    'JSON exceeds the limit of 2 values at line 1, column 4',
+  )
+})
