@@ -31,3 +31,14 @@ test('the validation of a list ends at its first invalid item', () => {
   expect(list.safeParse([0, 1]).data).toEqual([0, 1])
   expect(list.safeParse('01').success).toBe(false)
 })
+
+test('arrays, objects and the values after an escaped quote all count towards the limit', () => {
+  const depth = JSON_VALUES_MAX - 2
+  const text = `["a\\"",{"k":${'['.repeat(depth)}${']'.repeat(depth)}}]`
+
+  expect(typeof parseBoundedJson(text)).toBe('undefined')
+})
+
+test('white space does not count towards the limit', () => {
+  expect(parseBoundedJson(`[${' '.repeat(JSON_VALUES_MAX)}1]`)).toEqual([1])
+})

@@ -107,3 +107,13 @@ test('closing releases all messages and removes only its own listener, however o
   snapshot.close()
   expect([retained(), snapshot.queue(1), directory.departureListeners]).toEqual([[], undefined, [otherListener]])
 })
+
+test('a queue that has become idle since the opening still has its acknowledged messages (SNAPSHOT-1)', () => {
+  const queue = queueOf(1, 0)
+  const { snapshot, directory, acknowledge } = setUp(queue)
+
+  acknowledge(queue, 1)
+  directory.isBlank = () => true
+
+  expect(snapshot.seal(queue.record, 3).messages).toBe(1)
+})

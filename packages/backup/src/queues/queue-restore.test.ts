@@ -1,5 +1,5 @@
 import { contentRoutingKey } from '@warren/codec'
-import { type MessageRef, NO_TTL } from '@warren/kernel'
+import { headHiddenKeys, type MessageRef, NO_TTL } from '@warren/kernel'
 import { COMMIT_QUEUE } from '@warren/model'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
 import { ManualTime } from '@warren/testkit/fakes'
@@ -23,7 +23,13 @@ function entry(name: string | undefined, fields: Partial<MessageEntry> = {}): Me
 }
 
 /** A queue whose next index is 10. `events` has the calls that change it, in order. */
-function setUp({ name = 'q', settings = {}, transactions = undefined, retained = undefined } = {}) {
+function setUp({
+  name = 'q',
+  settings = {},
+  transactions = undefined,
+  retained = undefined,
+  allowsLongHeads = true,
+} = {}) {
   const events: string[] = []
   const messages: { ttlMs: number; ageMs: number; isPersistent: boolean; isMarked: boolean; meta: number }[] = []
   const ids: object[] = []
@@ -70,9 +76,9 @@ function setUp({ name = 'q', settings = {}, transactions = undefined, retained =
     clock: CLOCK,
     transactions,
     retained: index,
-    allowsLongHeads: true,
+    allowsLongHeads,
   })
-  return { restore, queue, notes, events, messages, ids, sync }
+  return { restore, queue, notes, events, messages, ids, sync, directory }
 }
 
 const only = (events: readonly string[], pattern: RegExp): string[] => events.filter((event) => pattern.test(event))
@@ -250,4 +256,20 @@ test('a message with an arrival time instead of an age keeps it under a shorter 
   messageOf('a').writeArrived(record, 0, WALL_MS - 600)
   await restore.write(0, [entry('a', { record, queueTtlMs: 1000 })])
   expect(messages).toMatchObject([{ ageMs: 600 }])
+})
+
+test.each([
+  [true, 3],
+  [false, 2],
+])('a message keeps all its BCC keys only if every node can read a long head: %s', async (allowsLongHeads, count) => {
+  const { restore, directory } = setUp({ allowsLongHeads })
+  const keys = [...'abc'].map((letter) => letter.repeat(100))
+  const message = messageOf('key')
+  message.hideKeys(keys, true)
+  const restored: string[] = []
+  directory.enqueueRestored = (_, each) => restored.push(...headHiddenKeys(headAndContent(each), 0))
+
+  await restore.write(0, [entry('key', { record: headAndContent(message) })])
+
+  expect(restored).toEqual(keys.slice(0, count))
 })

@@ -272,3 +272,24 @@ test.each([
   const offsets = Array(count).fill(['consumer', '1'])
   expect((await restore(streamOf({ ...STATE, offsets }))).value.warnings).toEqual(warnings)
 })
+
+test('a history that has newer messages is skipped without --append, and the next queue is restored', async () => {
+  const { cluster, restore, changes } = setUp()
+  const history = cluster.declare('amq.recent-history.x')
+  cluster.answers.inspect = ({ uid }) => answered({ messages: uid === history.uid ? 1 : 0, bytes: 0 })
+
+  const { value } = await restore([queue(history.name, 2), queue('q', 1), entries(0, 2), entries(1, 1), end(3)])
+
+  expect(value).toMatchObject({ messages: 1, warnings: [expect.stringContaining('has a newer history')] })
+  expect(changes()).toEqual(['claim 2', 'write 2'])
+})
+
+test.each([
+  ['a message is malformed', [queue('q'), chunks(chunkOf(0, 1))]],
+  ['a chunk is malformed', [queue('s', 0, true), entries(0, 1)]],
+])('data for the other kind of queue is not sent to a leader: %s', async (reason, records) => {
+  const { restore, changes } = setUp()
+
+  expect((await restore(records)).error).toContain(reason)
+  expect(changes().filter((change) => change.startsWith('write'))).toEqual([])
+})
