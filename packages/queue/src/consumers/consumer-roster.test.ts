@@ -65,3 +65,10 @@ test.each([
   const successors = others.toSorted((one, other) => other.priority - one.priority)
   expect(active).toEqual([first, ...successors].map(({ serial }) => serial))
 })
+
+test('a sum of credit asks no further consumer once it has reached its cap', () => {
+  const { roster, consumers } = fill(false, [1, 1, 0])
+  for (const { sink } of consumers.slice(1)) sink.hasCredit = () => expect.fail('the cap was reached')
+
+  expect(roster.groups.totalCredit(1)).toBe(1)
+})

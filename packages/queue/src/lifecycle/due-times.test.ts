@@ -26,3 +26,14 @@ test('what is due comes out in the order of its times, whatever was changed befo
     }),
   )
 })
+
+test('keys are due by time, and the lowest key wins a tie', () => {
+  const times = new DueTimes()
+  for (const key of [5, 2, 7, 4, 1, 6, 3, 8]) times.set(key, key % 2)
+
+  expect(Array.from({ length: 8 }, () => times.takeDue(1))).toEqual([2, 4, 6, 8, 1, 3, 5, 7])
+})
+
+test('an unknown key is never due', () => {
+  expect(new DueTimes().timeOf(1)).toBe(Infinity)
+})

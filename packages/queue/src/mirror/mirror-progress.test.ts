@@ -192,3 +192,99 @@ test('marks tell the index that a sync has reached', () => {
   expect(marks.reached).toBe(105)
   expect(marks.isEmpty).toBe(true)
 })
+
+describe('the sessions of a mirror', () => {
+  function compare(missing: number[], progress = new MirrorProgress()): MirrorProgress {
+    progress.opened(10)
+    progress.compared(IndexRuns.of(missing))
+    return progress
+  }
+
+  function finish(progress: MirrorProgress): MirrorProgress {
+    progress.allSent()
+    progress.confirmedFill(0)
+    return progress
+  }
+
+  test('a sync request carries over unless the node has restarted', () => {
+    const before = new MirrorProgress(3)
+    before.setFilling(true)
+
+    expect(new MirrorProgress(3, before).isWanted).toBe(true)
+    expect(new MirrorProgress(4, before).isWanted).toBeUndefined()
+  })
+
+  test('a new session starts its fill and its acknowledgements from the beginning', () => {
+    const progress = compare([1, 3, 4])
+    progress.nextMissing()
+    progress.nextMissing()
+    progress.acknowledge(15)
+
+    compare([1, 3, 4], progress)
+
+    expect(missingOf(progress)).toEqual([1, 3, 4])
+    expect(progress.syncedCount).toBe(3)
+    expect(finish(progress).acknowledged).toBe(10)
+  })
+
+  test.each(['opened', 'closed'])('the mirror is known to lack its missing messages until a session is %s', (event) => {
+    const progress = compare([2, 11])
+    expect([2, 3, 11].filter((index) => progress.reportOn(index) === 'lacks')).toEqual([2])
+
+    progress[event](10)
+
+    expect(progress.reportOn(2)).toBe('untold')
+  })
+
+  test('a message that could not be sent is not counted as synchronised', () => {
+    const progress = compare([2])
+    progress.nextMissing()
+
+    progress.undoNextMissing()
+
+    expect(progress.syncedCount).toBe(0)
+  })
+
+  test('a fill after a partial drain starts at the first message that is still stored', () => {
+    const progress = compare([2, 3, 4])
+    progress.setFilling(false)
+    progress.drain((index) => index >= 3)
+
+    progress.setFilling(true)
+
+    expect(missingOf(progress)).toEqual([3, 4])
+  })
+
+  test('a cancelled fill neither pauses nor completes (PROGRESS-2)', () => {
+    const progress = compare([2])
+    progress.sliceSent(0)
+
+    progress.setFilling(false)
+
+    expect(progress.confirmedFill(5)).toBe(0)
+    expect(finish(progress).isInSync).toBe(false)
+  })
+
+  test('a confirmation without a slice causes no pause', () => {
+    expect(compare([2]).confirmedFill(5)).toBe(0)
+  })
+
+  test('a repeated acknowledgement does not postpone the timeout', () => {
+    const progress = finish(compare([]))
+    progress.isOverdue(11, 0, 100)
+
+    progress.acknowledge(10)
+
+    expect(progress.isOverdue(11, 100, 100)).toBe(true)
+  })
+
+  test('the timeout starts again after the mirror has been back in sync', () => {
+    const progress = finish(compare([]))
+    progress.closed()
+    progress.isOverdue(10, 0, 100)
+
+    finish(compare([], progress)).isOverdue(10, 50, 100)
+
+    expect(progress.isOverdue(11, 100, 100)).toBe(false)
+  })
+})

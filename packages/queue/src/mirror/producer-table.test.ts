@@ -93,3 +93,71 @@ describe('a table of producers', () => {
     expect(shared.admit('owl', 1).number).toBe(3)
   })
 })
+
+describe('a copy of a table of producers', () => {
+  function tableOf(...sequences: readonly number[]): ProducerTable {
+    const table = new ProducerTable(1)
+    for (const sequence of sequences) table.admit('hare', 1).take(sequence, true)
+    return table
+  }
+
+  test('an unpacked table knows the same sequences, inheritance and recovered producers', () => {
+    const table = tableOf(1, 3)
+    table.inherited = { epoch: 2, lastIndex: 7 }
+    table.recover({ ...taken(2).takeChangedNote(), node: 'mole' })
+
+    const copy = ProducerTable.unpack(table.pack())
+
+    expect(fates(copy.find('hare', 1), 4)).toBe('tutn')
+    expect(fates(copy.admit('mole', 1), 3)).toBe('utn')
+    expect(copy.fateOfIndex(2, 7)).toBe('taken')
+  })
+
+  describe.each([
+    ['an unpacked table', (table) => ProducerTable.unpack(table.pack())],
+    ['a shared table', (table) => table.sharedWith(table)],
+  ])('%s', (_, copyOf) => {
+    test('continues the logged sequences', () => {
+      const producer = copyOf(tableOf(1, 1, 2)).find('hare', 1)
+
+      producer.take(3, true)
+
+      expect(producer.takeChangedNote()).toMatchObject({ firsts: [1], lasts: [3] })
+    })
+
+    test('does not reuse the number of a removed producer', () => {
+      const table = tableOf(1)
+      table.prune(
+        () => true,
+        () => {},
+      )
+
+      expect(copyOf(table).admit('mole', 1).number).toBe(2)
+    })
+  })
+
+  test('a shared table has only the runs that both tables have (SEQUENCE-1)', () => {
+    const producer = tableOf(1, 5, 6)
+      .sharedWith(tableOf(3, 6, 7))
+      .find('hare', 1)
+
+    expect(producer.firsts).toEqual([6])
+    expect(producer.lasts).toEqual([6])
+  })
+})
+
+test('a recovered producer whose incarnation has ended is reported once', () => {
+  const table = new ProducerTable(1)
+  const forgotten: string[] = []
+  const prune = () =>
+    table.prune(
+      () => true,
+      ({ node }) => forgotten.push(node),
+    )
+  table.recover(taken(1).takeChangedNote())
+
+  prune()
+  prune()
+
+  expect(forgotten).toEqual(['hare'])
+})

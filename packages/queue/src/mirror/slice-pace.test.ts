@@ -32,3 +32,9 @@ test('a stall of the first slice does not hide the time that later slices take',
 test('the stream has the disk to itself for three times as long as a slice took, but not for long after a stall', () => {
   expect(paced([3, 9, 2000]).map(([delayMs]) => delayMs)).toEqual([9, 27, 50])
 })
+
+test.each([4, 8])('a slice that adds %i ms to the latency keeps its size', (addedMs) => {
+  const [before, after] = paced([1, 1 + addedMs]).map(([, bytes]) => bytes)
+
+  expect(after).toBe(before)
+})
