@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import type { ConfirmParts } from '@warren/broker'
-import type { QueueRecord } from '@warren/model'
-import { expect, test } from 'vitest'
+import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import { expect, test, vi } from 'vitest'
 import { SalvageNode } from '../test-support/salvage-node.ts'
 import { SalvageStore } from './files/salvage-store.ts'
 import { type PublishOutcome, republishFile } from './republish-file.ts'
@@ -199,3 +199,19 @@ test.each([
   await attempt.answer(true)
   expect([attempt.outcome, await attempt.left()]).toEqual([waiting('the queue does not answer'), 1])
 })
+
+test.each([
+  [MQTT_RETAINED_QUEUE, 'oldSite', true],
+  [MQTT_RETAINED_QUEUE, undefined, false],
+  ['q', 'oldSite', false],
+])(
+  'only retained messages from before a promotion are marked (RETAINED-4): %s, %s',
+  async (name, promotion, isMarked) => {
+    const attempt = Object.assign(confirming(), { target: { name } })
+    const publish = vi.spyOn(attempt.port, 'publish')
+
+    await attempt.begin(bodies(1), { promotion })
+
+    expect(publish.mock.calls[0][1].isDeadLetter).toBe(isMarked)
+  },
+)

@@ -2,7 +2,15 @@ import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import type { Runs } from './copies/runs.ts'
 import type { SalvagePort } from './salvage-port.ts'
-import { answerStored, askPublished, askStored, SALVAGE_REQUEST, type SalvagePeers } from './salvage-question.ts'
+import {
+  answerPromoted,
+  answerStored,
+  askPromotedIndexes,
+  askPublished,
+  askStored,
+  SALVAGE_REQUEST,
+  type SalvagePeers,
+} from './salvage-question.ts'
 
 const UID = 9 as QueueUid
 const NODE = 'one' as NodeId
@@ -124,4 +132,48 @@ test('a question is refused that is none, or asks for too much', () => {
     expect(parseQuestion(json(wrong))).toBeUndefined()
   }
   expect(parseQuestion(Buffer.from([0xff, 0x00]))).toBeUndefined()
+})
+
+const PROMOTED = { kind: 'promoted', lineage: 5, promotions: 0, uids: [1, 2, 3] }
+
+test.each([
+  ['no number of promotions', { promotions: undefined }],
+  ['no list of queues', { uids: null }],
+  ['an invalid uid', { uids: ['1'] }],
+  ['too many queues', { uids: new Array(101).fill(1) }],
+  ['an unknown kind', { kind: 'other', uid: 1, runs: [] }],
+])('a question about promoted indexes with %s is refused', (_, fields) => {
+  expect(parseQuestion(json({ ...PROMOTED, ...fields }))).toBeUndefined()
+})
+
+test('the promoted indexes of many queues are requested in questions that the leader accepts', async () => {
+  const uids = Array.from({ length: 250 }, (_, at) => at + 1)
+  const peers = { ask: async (_node, question) => ({ promoted: parseQuestion(json(question))?.uids }) }
+
+  const queues = await askPromotedIndexes(peers, NODE, { ...PROMOTED, uids })
+
+  expect(Array.from(queues.values(), ({ index }) => index)).toEqual(uids)
+})
+
+test('a queue without a promoted index is reported, but one that the node does not lead is not', async () => {
+  const peers = answering(json({ promoted: [7, 0, null], damaged: [[[4, 1]]] }))
+
+  const queues = await askPromotedIndexes(peers, NODE, PROMOTED)
+
+  expect(Object.fromEntries(queues)).toEqual({
+    1: { index: 7, damaged: [[4, 1]] },
+    2: { index: undefined, damaged: [] },
+  })
+})
+
+test('a leader reports no promoted index after a later switchover (PLAN-6)', () => {
+  const port = { promotedIndex: () => 7, damagedRuns: () => [] }
+
+  expect(answerPromoted(PROMOTED, port, { promotions: 1, lastChange: { isPromoted: false } }).promoted).toEqual([
+    0, 0, 0,
+  ])
+})
+
+test('a comparison of no messages needs no answer', async () => {
+  expect(await ask(answering(undefined), [])).toEqual([])
 })

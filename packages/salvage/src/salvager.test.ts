@@ -499,3 +499,12 @@ test('the file that has been due for longest is tried first', async () => {
   await node.pass(2_000)
   expect(node.taken).toEqual(['b', 'a'])
 })
+
+test('a message file without facts is removed at startup', async () => {
+  const node = new SalvageNode()
+  await (await (await SalvageStore.open(node.disk)).create('1')).close()
+
+  await node.start()
+
+  expect(await node.files()).toEqual([])
+})

@@ -166,6 +166,8 @@ class LosingNode {
   promotions = 0
   /** The new leader's answer, if there was a promotion. */
   promotedIndex: number | undefined = undefined
+  damaged: number[][] = []
+  readonly ask = vi.fn(async () => ({ promoted: [this.promotedIndex], damaged: [this.damaged] }))
   /** Prepares the log of the next start. */
   opened: (log: MessageLog) => void = () => {}
 
@@ -196,7 +198,7 @@ class LosingNode {
       includes: () => false,
     }
     const options = { disk, crc32, metadata, self: SELF, messageLog: log, recovered, isThere: () => true }
-    const peers = { ask: async () => ({ promoted: [this.promotedIndex] }) }
+    const peers = { ask: this.ask }
     try {
       const queue = (await saveForSalvage({ ...options, peers, log: SILENT_LOG })).get(MADE)
       this.notes = queue?.notes
@@ -449,4 +451,96 @@ test.each([
   const node = await LosingNode.with(indexes, { wasStandby: true }, { standby: '0 0' })
   await node.start()
   expect(node.notes.get('standby')).toBe(text)
+})
+
+const COMMITS = { ...PROMOTED, name: 'amq.transactions.amq.commits' }
+const WITH_TTL = { ...PROMOTED, settings: { messageTtlMs: 1 } }
+const AFTER_PROMOTION = { promotions: 1, promotedIndex: SHARED + 1 }
+const DAMAGED = { ...AFTER_PROMOTION, damaged: [[SHARED, 1]] }
+
+test.each([
+  ['a damaged one is saved (PLAN-7)', DAMAGED, [[SHARED, 1]]],
+  ['none is saved from a commit queue without a later decision', { ...DAMAGED, found: COMMITS }, []],
+  ['both are saved if the new site lacks the queue', { ...AFTER_PROMOTION, found: undefined }, [[SHARED, 2]]],
+  ["none is saved for the new site's stricter limit", { ...AFTER_PROMOTION, found: WITH_TTL }, []],
+  [
+    'both are saved for a stricter limit on this node',
+    { ...AFTER_PROMOTION, found: { settings: WITH_TTL.settings } },
+    [[SHARED, 2]],
+  ],
+  ['both are saved for a stricter limit after a partition', { found: WITH_TTL }, [[SHARED, 2]]],
+  ['a commit queue saves only the missing one after a partition', { found: COMMITS }, [[SHARED + 1, 1]]],
+])('of two messages of the shared epoch, %s', async (_, winner, expected) => {
+  const node = await LosingNode.with([SHARED, SHARED + 1], { queues: [{ ...LOST_QUEUE, limits: {} }] })
+
+  await Object.assign(node, winner).start()
+
+  expect((await node.saved()).flatMap(({ runs }) => runs)).toEqual(expected)
+})
+
+test.each([
+  ['has deleted saves nothing', true, []],
+  ['may have had saves the messages above the promoted index', false, [{ runs: [[SHARED + 2, 1]], lost: undefined }]],
+])('after a promotion, a queue that the old site %s', async (_, isComplete, files) => {
+  const node = await LosingNode.with([SHARED + 1, SHARED + 2], { queues: [], isComplete })
+
+  await Object.assign(node, AFTER_PROMOTION).start()
+
+  expect((await node.saved()).map(({ runs, lost }) => ({ runs, lost }))).toEqual(files)
+})
+
+test("a saved file records the queue's state at the end of the lost history", async () => {
+  const node = await LosingNode.with([LATER], { appliedIndex: 70 })
+
+  await node.start()
+
+  expect(await node.saved()).toMatchObject([{ lost: { leader: SELF, epoch: 2, lineage: 4, appliedIndex: 70 } }])
+})
+
+/** Saves a queue with two messages, and a commit whose two messages have been given these indexes. */
+async function saveCommit(indexes: number[], promotions: number) {
+  const message = new MessageRef()
+  message.begin(Buffer.of(7), 0, 1, true, 1, 0, NO_TTL)
+  const notes = {
+    'transaction commit id': JSON.stringify({ attempt: 1, chunks: 1, coordinator: 99, indexes }),
+    'transaction chunk id 0': JSON.stringify({
+      records: indexes.map(() => headAndContent(message).toString('base64')),
+    }),
+  }
+  const node = Object.assign(await LosingNode.with([LATER + 1, LATER + 2], {}, notes), { promotions })
+  await node.start()
+  return node.saved()
+}
+
+test('a commit whose messages are all enqueued gets no file of its own (SAVED-5)', async () => {
+  const enqueuedParts = [{ commit: 'id', firstIndex: LATER + 1, count: 2 }]
+
+  expect(await saveCommit([LATER + 1, LATER + 2], 1)).toMatchObject([{ enqueuedParts }])
+})
+
+test('a commit with an index gap is no enqueued part, and its missing message is saved by ordinal', async () => {
+  const [queue, commit] = await saveCommit([LATER + 1, LATER + 5], 1)
+
+  expect(queue.enqueuedParts).toBeUndefined()
+  expect(commit.contents).toEqual([[1, 7]])
+})
+
+test('without a promotion, nothing is saved about a prepared commit', async () => {
+  const files = await saveCommit([LATER + 2, LATER + 3], 0)
+
+  expect(files).toHaveLength(1)
+  expect(files[0].enqueuedParts).toBeUndefined()
+})
+
+test.each([
+  ['without a promotion', [SHARED], {}],
+  ['for a queue without messages', [], AFTER_PROMOTION],
+  ['for a queue that the new site lacks', [SHARED], { ...AFTER_PROMOTION, found: undefined }],
+  ['for a queue that this node leads', [SHARED], { ...AFTER_PROMOTION, found: {} }],
+])('the startup waits for no promoted index %s', async (_, indexes, winner) => {
+  const node = Object.assign(await LosingNode.with(indexes), winner)
+
+  await node.start()
+
+  expect(node.ask).not.toHaveBeenCalled()
 })

@@ -131,3 +131,35 @@ test('a disk that fails is an error of the writer', async () => {
     await expect(writer.end()).rejects.toThrow('no space')
   }
 })
+
+test('a message before a very large one is written only once', async () => {
+  const disk = await written([ONE, { ...TWO, content: new Uint8Array(300_000) }])
+
+  expect(bytesOf(disk).length).toBe(ONE_BYTES + HEAD_BYTES + 300_000)
+})
+
+test.each([0, 15, ONE_BYTES + 1])('an entry with the impossible length %i is reported as no record', async (bytes) => {
+  const disk = await written([ONE])
+  bytesOf(disk).writeUInt32BE(bytes)
+
+  await expect(readAll(disk)).rejects.toThrow('has no record at 0')
+})
+
+test('an entry with a valid checksum and no head is reported as damaged', async () => {
+  const disk = new MemoryDisk()
+  const writer = new SalvageFileWriter(await disk.open(FILE, 'create'), crc32)
+  await writer.add(1, Buffer.alloc(0), 0, 0)
+  await writer.end()
+
+  await expect(readAll(disk)).rejects.toThrow('has a message without a head')
+})
+
+test('small entries are read from the disk together', async () => {
+  const file = await (await written([ONE, TWO])).open(FILE, 'existing')
+  const reader = new SalvageFileReader(file, crc32, 0, await file.size(), 2)
+  await reader.read(0)
+
+  file.read = () => expect.fail('the entry is already in memory')
+
+  expect((await reader.read(ONE_BYTES))?.index).toBe(TWO.index)
+})

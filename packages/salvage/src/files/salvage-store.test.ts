@@ -1,6 +1,6 @@
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { isRuns } from '../copies/runs.ts'
 import { parseSalvageFileFacts, type SalvageFileFacts } from './salvage-file-facts.ts'
 import { SalvageStore } from './salvage-store.ts'
@@ -144,3 +144,55 @@ test('runs ascend and do not touch', () => {
     expect(isRuns(wrong)).toBe(false)
   }
 })
+
+test.each([
+  { limits: null },
+  { limits: 7 },
+  { limits: { expires: 'never' } },
+  { runs: [1] },
+  { bytes: -1 },
+  { declaration: 'text' },
+  { lost: {} },
+  { enqueuedParts: [{}] },
+])('facts with the malformed optional field %j are unreadable', (field) => {
+  expect(parseSalvageFileFacts(Buffer.from(JSON.stringify({ ...FACTS, ...field })))).toBeUndefined()
+})
+
+test.each([{ lineage: -1 }, { uids: 9 }, { uids: ['9'] }, { mayHaveMore: 7 }, { mayHaveMore: { 9: 'two' } }])(
+  'a list of led queues with %j is ignored',
+  async (field) => {
+    const { disk, store } = await opened()
+    const text = JSON.stringify({ histories: [{ lineage: 4, uids: [9], ...field }] })
+    await (await disk.subdirectory('kept-aside')).replaceFile('led.queues', Buffer.from(text))
+
+    expect(await store.led()).toEqual([])
+  },
+)
+
+test.each([
+  ['is measured if the facts lack it', 'a', undefined, 0],
+  ['is taken from the facts if they have it', 'a', 70, 70],
+  ['stays unknown if the file is missing', 'b', undefined, undefined],
+])('the size of a message file %s', async (_, title, bytes, expected) => {
+  const { store } = await opened()
+  await keep(store, 'a')
+
+  expect((await store.withSize({ title, facts: { ...FACTS, bytes } })).facts.bytes).toBe(expected)
+})
+
+test.each(['remove', 'clear'])(
+  '%s deletes the facts durably before the messages, and can be repeated',
+  async (method) => {
+    const { disk, store, names } = await opened()
+    await keep(store, 'a')
+    const durable: (readonly string[])[] = []
+    vi.spyOn(await disk.subdirectory('kept-aside'), 'syncDirectory').mockImplementation(async () => {
+      durable.push(await names())
+    })
+
+    await store[method]('a')
+    await store[method]('a')
+
+    expect(durable).toEqual([['a.messages'], []])
+  },
+)

@@ -125,3 +125,19 @@ test('the removal of a history is synced, so that a power loss does not bring it
   await forgetHistory(disk)
   expect(synced).toEqual([0])
 })
+
+test.each(['null', '7'])('a history file with the JSON value %s is reported as unreadable', async (text) => {
+  const disk = new MemoryDisk()
+  await disk.replaceFile('lost-history.json', Buffer.from(text))
+
+  await expect(readLostHistory(disk)).rejects.toThrow('cannot be read')
+})
+
+test('a node without metadata remembers the sites as it last knew them', async () => {
+  const disk = new MemoryDisk()
+  const sites = { promotions: 2, wasStandby: true }
+
+  await rememberHistory(disk, { self: 'self', lineage: 4, incarnation: 1, metadata: undefined, sites })
+
+  expect(await readLostHistory(disk)).toMatchObject(sites)
+})

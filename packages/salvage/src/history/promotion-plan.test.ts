@@ -16,7 +16,7 @@ import { FEATURE_FLAG_NAMES } from '../../../model/src/schema/feature-flags.ts'
 import { answerPromoted } from '../salvage-question.ts'
 import { promotionRole, readLostHistory, rememberHistory } from './lost-history.ts'
 import { planAfterPromotion } from './promotion-plan.ts'
-import { endAtPromotion } from './standby-history.ts'
+import { endAtPromotion, lostQueuesOf } from './standby-history.ts'
 
 const EPOCH = 2 ** 32
 const wren = 'wren-id'
@@ -184,4 +184,69 @@ test('the promoted index applies to a node without metadata, if the promotion ha
   expect(keepFrom).toBe(epoch * EPOCH + 11)
   expect(dropFrom).toBe((epoch + 1) * EPOCH)
   expect(endOf(5), 'a lineage that the new site never had').toBeUndefined()
+})
+
+test('only durable queues are remembered with their limits and their declaration', async () => {
+  const lost = history()
+  lost.do(declareQueue('transient', { durable: false }))
+
+  const { queues, allQueues } = await remembered(lost, hare)
+
+  expect(allQueues).toMatchObject([{ name: 'q' }])
+  expect(queues.filter(({ declaration }) => declaration !== undefined)).toMatchObject([{ name: 'q' }])
+})
+
+test.each([
+  [{ promotions: 2, wasStandby: true }, undefined],
+  [{ promotions: 1, wasStandby: true }, 'newSite'],
+  [{ promotions: 1, wasStandby: false }, 'oldSite'],
+  [{ promotions: 0, wasStandby: true }, 'oldSite'],
+])('after the second promotion, a primary node that has lost the history %j has the role %s', (lost, role) => {
+  expect(promotionRole(lost, promote(promote(history()), hare, 8).metadata, hare)).toBe(role)
+})
+
+test('a standby member without metadata finds its queues in the winning history, up to the fork', () => {
+  const winner = history({}, 1)
+  const { epoch } = winner.queue('q')
+  const { metadata } = promote(winner)
+  const lost = { lineage: 0, isComplete: false, wasStandby: true, queues: [] }
+
+  expect(lostQueuesOf(lost, metadata, wren)).toMatchObject([{ name: 'q', leader: hare, epoch }])
+  expect(lostQueuesOf(lost, metadata, 'other'), 'a node without a replica').toEqual([])
+  expect(lostQueuesOf({ ...lost, lineage: 5 }, metadata, wren), 'an unknown fork').toEqual([])
+})
+
+test.each([
+  ['the lost history is complete', true, () => promote(history())],
+  ['a switchover has followed the promotion', false, () => switchOver(promote(history()))],
+  ['a second promotion has followed', false, () => promote(promote(history()), hare, 8)],
+  ['no site was promoted', false, () => history()],
+])('the end of a queue is not reconstructed if %s', (_, isComplete, create) => {
+  const winner = create()
+
+  expect(endAtPromotion({ lineage: 0, isComplete }, winner.metadata, winner.queue('q'), mole)).toBeUndefined()
+})
+
+const SECOND_EPOCH = { epoch: 2, begunAt: 50, leader: vole }
+const THIRD_EPOCH = { epoch: 3, begunAt: 60, leader: mole }
+const LOST_END = { epoch: 2, epochs: [], syncSet: [mole], parted: [], lineage: 0, appliedIndex: 50 }
+
+test.each([
+  ['has applied its beginning', LOST_END, 2 * EPOCH + 6],
+  ['has ended before it', { ...LOST_END, appliedIndex: 49 }, 0],
+  ['has another lineage', { ...LOST_END, lineage: 3 }, 0],
+  ['is unknown', undefined, 0],
+])('the promoted index applies only to a shared epoch: the lost history %s', (_, lost, keepFrom) => {
+  const found = { ...SECOND_EPOCH, epochs: [SECOND_EPOCH] }
+
+  expect(planAfterPromotion(lost, found, 2 * EPOCH + 5, hare).keepFrom).toBe(keepFrom)
+})
+
+test.each([
+  ['all are known and were in sync', [SECOND_EPOCH, THIRD_EPOCH], 3 * EPOCH],
+  ['one is forgotten', [THIRD_EPOCH], 0],
+])('the leaders after the shared epoch decide which messages are saved (PLAN-5): %s', (_, epochs, keepFrom) => {
+  const lost = { ...LOST_END, epochs: [SECOND_EPOCH] }
+
+  expect(planAfterPromotion(lost, { ...THIRD_EPOCH, epochs }, 3 * EPOCH + 5, hare).keepFrom).toBe(keepFrom)
 })
