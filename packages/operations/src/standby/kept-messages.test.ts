@@ -1,0 +1,129 @@
+import { fail, ok } from '@warren/kernel'
+import { expect, test, vi } from 'vitest'
+import { failure, NO_QUORUM, OperatorCluster } from '../../test-support/operator-cluster.ts'
+import { discardKeptMessages, listKeptMessages, republishKeptMessages } from './kept-messages.ts'
+
+const ENTRY = { vhost: '/', queue: 'q', kind: 'queue', node: 'rabbit@b', messages: 2, reason: '' }
+
+function saved(changes = {}) {
+  return ok({ entries: [ENTRY], unanswered: [], isRepublishing: false, ...changes })
+}
+
+function clusterWith(outcome) {
+  const cluster = new OperatorCluster('a')
+  const respond = () => vi.fn(async () => outcome)
+  cluster.app.savedMessages = { list: respond(), republish: respond(), discard: respond() }
+  return cluster
+}
+
+test('the list warns about a node that did not respond', async () => {
+  const list = await clusterWith(saved({ unanswered: ['rabbit@c'] })).result(listKeptMessages)
+
+  expect(list).toEqual({ entries: [ENTRY], warnings: [expect.stringContaining('rabbit@c did not respond')] })
+})
+
+test.each([listKeptMessages, republishKeptMessages, discardKeptMessages])(
+  '$name fails without a quorum',
+  async (action) => {
+    expect(await clusterWith(fail(NO_QUORUM)).run(action, { all: true })).toEqual(fail(NO_QUORUM))
+  },
+)
+
+test.each([{}, { all: true, vhost: '/' }, { all: true, queue: 'q' }])(
+  'the ambiguous selection %j discards nothing',
+  async (input) => {
+    const cluster = clusterWith(saved())
+
+    expect(await cluster.run(discardKeptMessages, input)).toMatchObject(failure('invalid'))
+    expect(cluster.app.savedMessages.discard).not.toHaveBeenCalled()
+  },
+)
+
+test.each([
+  [{ all: true }, {}],
+  [{ vhost: 'v' }, { vhost: 'v' }],
+  [{ queue: 'q' }, { vhost: '/', queue: 'q' }],
+])('%j discards the messages of %j', async (input, selection) => {
+  const cluster = clusterWith(saved())
+
+  const { message } = await cluster.result(discardKeptMessages, input)
+
+  expect(cluster.app.savedMessages.discard).toHaveBeenCalledWith(selection, { isDryRun: false })
+  expect(message).toBe("2 kept messages discarded:\n  queue 'q' in vhost '/', on node rabbit@b: 2")
+})
+
+test.each([
+  ['discard', discardKeptMessages],
+  ['republish', republishKeptMessages],
+])('a dry run does not %s messages', async (method, action) => {
+  const cluster = clusterWith(saved())
+
+  const { message } = await cluster.result(action, { all: true, dry_run: true })
+
+  expect(cluster.app.savedMessages[method]).toHaveBeenCalledWith({}, { isDryRun: true })
+  expect(message).toContain('nothing was changed')
+})
+
+test.each([
+  [0, /^No kept messages were found.$/],
+  [20, /rabbit@b: 2$/],
+  [23, /and 3 more$/],
+])('the report on %i queues matches %s', async (count, text) => {
+  const cluster = clusterWith(saved({ entries: Array(count).fill(ENTRY) }))
+
+  expect((await cluster.result(discardKeptMessages, { all: true })).message).toMatch(text)
+})
+
+test.each([
+  ['that has ended', false, false, undefined, 'republished'],
+  ['without --wait', true, false, { timeoutMs: 0 }, 'republishing'],
+  ['for a caller that cannot wait', true, true, undefined, 'republishing'],
+])('republishing %s returns at once', async (_, isRepublishing, wait, waiter, outcome) => {
+  expect(
+    await clusterWith(saved({ isRepublishing })).result(republishKeptMessages, { all: true, wait }, { waiter }),
+  ).toMatchObject({ outcome })
+})
+
+test('a wait that times out is no success', async () => {
+  const outcome = await clusterWith(saved({ isRepublishing: true })).run(
+    republishKeptMessages,
+    { all: true, wait: true },
+    { waiter: { timeoutMs: 0 } },
+  )
+
+  expect(outcome).toMatchObject(failure('unavailable', 'has not finished yet'))
+})
+
+test('a wait reports each state once, and ends when the nodes that have messages have finished', async () => {
+  const running = saved({ isRepublishing: true })
+  const blocked = saved({ isRepublishing: true, entries: [{ ...ENTRY, reason: 'queue is full' }] })
+  const states = [
+    running,
+    running,
+    blocked,
+    fail(NO_QUORUM),
+    saved({ unanswered: ['rabbit@b'] }),
+    saved({ unanswered: ['rabbit@c'] }),
+  ]
+  const cluster = clusterWith(running)
+  cluster.app.savedMessages.list = async () => states.shift() ?? expect.unreachable()
+  const progress = []
+  const waiter = { timeoutMs: Infinity, report: (text) => progress.push(text) }
+
+  const { outcome } = await cluster.result(republishKeptMessages, { all: true, wait: true }, { waiter })
+
+  expect(outcome).toBe('republished')
+  expect(progress).toEqual([
+    'Messages left: 2 ...',
+    'Messages left: 2 (queue is full) ...',
+    'Waiting for the application on node rabbit@a to start ...',
+    'Waiting for rabbit@b to respond ...',
+  ])
+})
+
+test('kept messages can be republished through a standby node', async () => {
+  const cluster = clusterWith(saved())
+  cluster.app.isStandby = true
+
+  expect(await cluster.result(republishKeptMessages, { all: true })).toMatchObject({ outcome: 'republished' })
+})
