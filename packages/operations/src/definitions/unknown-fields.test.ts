@@ -36,3 +36,39 @@ test('a mistake that many objects share gets one warning', () => {
   const bindings = Array.from({ length: 500 }, () => ({ source: 'in', destination: 'q', routingKey: 'a' }))
   expect(unknownFieldWarnings({ bindings })).toEqual([expect.stringMatching(/^binding from 'in'.*also in 499 more/)])
 })
+
+test.each([
+  { tags: ['t'] },
+  { extras: [] },
+  { extras: null },
+  { user: 'amy' },
+  { parameters: [{ component: 'shovel', value: { 'src-queue': 'q' } }] },
+  { bindings: [{ arguments: { 'x-marsh': 1 } }] },
+])('%j gets no warning', (document) => {
+  expect(unknownFieldWarnings(document)).toEqual([])
+})
+
+test.each([
+  [{ extras: [1] }, '"extras" is skipped: unknown section'],
+  [{ users: [{ name: 'u', arguments: { a: 1 } }] }, `user 'u': unknown field "arguments" is ignored`],
+  [{ users: [{ name: 'u', metadata: { a: 1 } }] }, `user 'u': unknown field "metadata" is ignored`],
+  [
+    { vhosts: [{ name: 'v', metadata: { tag: 1 } }] },
+    `vhost 'v': unknown field "tag" in "metadata" is ignored. Did you mean "tags"?`,
+  ],
+  [
+    { queues: [{ name: 'q', arguments: { 'x-mesage-tl': 1 } }] },
+    `queue 'q': unknown argument "x-mesage-tl" has no effect. Did you mean "x-message-ttl"?`,
+  ],
+])('%j gets one warning', (document, warning) => {
+  expect(unknownFieldWarnings(document)).toEqual([warning])
+})
+
+test('generated keys cause a limited number of short warnings', () => {
+  const keys = Array.from({ length: 1001 }, (_, at) => [String(at).padEnd(200, 'k'), 1])
+
+  const warnings = unknownFieldWarnings({ users: [Object.fromEntries(keys)] })
+
+  expect(warnings).toHaveLength(1000)
+  expect(warnings[0].length).toBeLessThan(200)
+})

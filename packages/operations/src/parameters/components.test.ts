@@ -1,0 +1,87 @@
+import { fail } from '@warren/kernel'
+import { AMQP10_SHOVELS } from '@warren/model'
+import { expect, test } from 'vitest'
+import { actingUser, failure, NO_QUORUM, OperatorCluster } from '../../test-support/operator-cluster.ts'
+import { MUTE_PREFIX } from '../findings/finding.ts'
+import { clearParameter, setGlobalParameter, setParameter } from './components.ts'
+
+/** Parameters are only validated and stored, so no test connects to this address. */
+const REMOTE = 'amqp://broker.invalid'
+const SHOVEL = { 'src-uri': 'amqp://', 'src-queue': 'p', 'dest-uri': 'amqp://', 'dest-queue': 'q' }
+const AS_BOB = { 'dest-publish-properties': { user_id: 'bob' } }
+
+function set(component: string, value: unknown, { tag = 'policymaker', disabledFlag = '' } = {}) {
+  const cluster = new OperatorCluster('a', { disabledFlag })
+  cluster.addVhost('v')
+  cluster.addUser('amy')
+  return cluster.run(setParameter, { component, vhost: '/', name: 'p', value }, actingUser('amy', tag))
+}
+
+test.each([
+  ['shovel', SHOVEL],
+  ['federation-upstream', { uri: REMOTE }],
+  ['federation-upstream-set', [{ upstream: 'u' }]],
+])('a %s needs no support for AMQP 1.0 shovels', async (component, value) => {
+  expect(await set(component, value, { disabledFlag: AMQP10_SHOVELS.name })).toMatchObject({ ok: true })
+})
+
+test.each(['src-protocol', 'dest-protocol'])('AMQP 1.0 as the %s needs its feature flag', async (key) => {
+  expect(await set('shovel', { ...SHOVEL, [key]: 'amqp10' }, { disabledFlag: AMQP10_SHOVELS.name })).toMatchObject(
+    failure('rejected', AMQP10_SHOVELS.name),
+  )
+})
+
+test('a property of every object is no component', async () => {
+  expect(await set('constructor', {})).toMatchObject(failure('rejected', 'not found'))
+})
+
+test.each(['v', 'unknown'])('a shovel cannot use the vhost %s, to which its author has no access', async (vhost) => {
+  expect(await set('shovel', { ...SHOVEL, 'src-uri': `amqp:///${vhost}` })).toMatchObject(
+    failure('rejected', 'may not connect'),
+  )
+})
+
+test.each([
+  { ...SHOVEL, ...AS_BOB },
+  {
+    'src-uri': 'amqp://',
+    'src-queue': 'p',
+    'dest-uri': 'amqp://',
+    'dest-protocol': 'amqp10',
+    'dest-address': '/queues/q',
+    'dest-properties': { user_id: 'bob' },
+  },
+])("a policymaker's local shovel cannot publish as another user: %j", async (shovel) => {
+  expect(await set('shovel', shovel)).toMatchObject(failure('rejected', 'impersonator'))
+})
+
+test.each([
+  ['impersonator', AS_BOB],
+  ['administrator', AS_BOB],
+  ['policymaker', { 'dest-publish-properties': { user_id: 'amy' } }],
+  ['policymaker', { ...AS_BOB, 'dest-uri': REMOTE }],
+  ['policymaker', { ...AS_BOB, 'dest-uri': 'amqp://bob:secret@' }],
+])('a user with the tag %s may set %j', async (tag, fields) => {
+  expect(await set('shovel', { ...SHOVEL, ...fields }, { tag })).toMatchObject({ ok: true })
+})
+
+test('ctl may set a mute directly', async () => {
+  expect(await new OperatorCluster('a').run(setGlobalParameter, { name: MUTE_PREFIX, value: 'stuck' })).toMatchObject({
+    ok: true,
+  })
+})
+
+test('a shovel that is named like a mute is deleted like any other', async () => {
+  const parameter = { component: 'shovel', vhost: '/', name: MUTE_PREFIX }
+  const cluster = new OperatorCluster('a')
+  await cluster.result(setParameter, { ...parameter, value: SHOVEL })
+
+  expect(await cluster.run(clearParameter, parameter, actingUser('amy', 'policymaker'))).toMatchObject({ ok: true })
+})
+
+test('a deletion that fails is reported', async () => {
+  const cluster = new OperatorCluster('a')
+  cluster.failures.set('clearParameter', NO_QUORUM)
+
+  expect(await cluster.run(clearParameter, { component: '', vhost: '', name: 'g' })).toEqual(fail(NO_QUORUM))
+})
