@@ -1,6 +1,6 @@
 import { IDLE_STATISTICS, type LostMessages, type QueueStatistics, type QueueTrend } from '@warren/broker'
 import type { LogIndex } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { COMMIT_QUEUE, type QueueRecord } from '@warren/model'
 import { expect, test } from 'vitest'
 import { flowFindings } from './queue-findings.ts'
 
@@ -168,4 +168,93 @@ test.each([0, 2])('the rate limit alone explains the backlog of a queue with %i 
   }
   expect(findingsAt(1)).toMatchObject([{ type: 'rate_limited', facts: { limit_per_second: 2, empty_in_seconds: 30 } }])
   expect(findingsAt(5)).toMatchObject([{ type: 'rate_limited', facts: { empty_in_seconds: null } }])
+})
+
+/** The findings of a queue with 30 ready messages, no consumers and no trend, unless `state` has one. */
+function findingsOfBacklog(record: object, state: object = {}) {
+  const numbers = { ...IDLE_STATISTICS, messagesReady: 30 }
+  const context = { wallMs: 0, isDeadLetterTarget: () => false, hasExpiringHead: () => false }
+  return flowFindings(
+    { record: { vhost: '/', name: 'q', settings: {}, ...record }, numbers, lost: [], ...state },
+    context,
+  )
+}
+
+test.each([
+  ['amq.transactions.x', { isBlocked: true }, 'commits_blocked'],
+  ['amq.transactions.x', { isOverdue: true }, 'old_transaction'],
+  [COMMIT_QUEUE, { isOverdue: true }, 'steady'],
+])('%s with the transactions %j is diagnosed as %s', (name, transactions, type) => {
+  expect(findingsOfBacklog({ name }, { transactions })).toMatchObject([{ type }])
+})
+
+test.each([{ deliveryRate: { perSecond: 2 } }, { deadLetterExchange: 'dlx' }])(
+  'the setting %j alone does not explain a backlog',
+  (settings) => {
+    expect(findingsOfBacklog({ settings })).toMatchObject([{ type: 'no_consumers', severity: 'warning' }])
+  },
+)
+
+test.each([
+  [{ published_per_second: null, empty_in_seconds: 15 }, undefined],
+  [
+    { published_per_second: 2, empty_in_seconds: null },
+    { ...TREND, published: 2 },
+  ],
+])('a queue that is limited to 2 messages a second reports %j', (facts, trend) => {
+  expect(
+    findingsOfBacklog({ settings: { deliveryRate: { perSecond: 2 } } }, { isRateLimited: true, trend }),
+  ).toMatchObject([{ facts }])
+})
+
+const LOOPING = { delivered: 0.1, redelivered: 0.1 }
+const BURST = { published: 30, publishedHourly: 10, growth: 1 }
+
+test.each([
+  [{ stuckMs: 60_000 }, 'stuck'],
+  [LOOPING, 'redelivery_loop'],
+  [{ ...LOOPING, latest: { delivered: 0 } }, 'steady'],
+  [{ latest: LOOPING }, 'steady'],
+  [{ ...BURST, watchedMs: 600_000 }, 'burst'],
+  [{ ...BURST, watchedMs: 599_999 }, 'slow_consumers'],
+  [{ ...BURST, latest: { ...BURST, published: 29 } }, 'slow_consumers'],
+  [{ growth: 1, watchedMs: 30_000 }, 'slow_consumers'],
+  [{ growth: 1, watchedMs: 29_999 }, 'steady'],
+  [{ growth: 0.1 }, 'steady'],
+  [{ growth: 1, latest: { ...TREND, growth: 0 } }, 'steady'],
+])('the main finding for the trend %j is %s', (trend, type) => {
+  expect(findings({ consumers: 1 }, trend, { lacksConsumerCredit: true })[0].type).toBe(type)
+})
+
+test.each([
+  [2, 1, 'single_active_consumer'],
+  [1, 1, 'steady'],
+  [2, 0, 'steady'],
+])('one active of %i consumers with %i ready messages is diagnosed as %s', (consumers, messagesReady, type) => {
+  expect(findings({ consumers, messagesReady }, {}, { isOneServed: true })).toMatchObject([{ type }])
+})
+
+test('figures that cannot be estimated are null', () => {
+  expect(findings({ consumers: 1 }, BURST, { lacksConsumerCredit: true })).toMatchObject([
+    { type: 'burst', since: null },
+    { facts: { consumers_needed: null, ms_per_message: null } },
+  ])
+})
+
+test('a queue without consumers has no slow consumers', () => {
+  expect(findings({ messagesReady: 1 }, { growth: 1 }, { lacksConsumerCredit: true })).toMatchObject([
+    { type: 'no_consumers' },
+  ])
+})
+
+test.each([
+  [0, { growth: -1 }, 10],
+  [5, { growth: -0.1 }, 10],
+  [5, { growth: 1 }, undefined],
+  [5, { growth: 0.1, latest: { ...TREND, growth: 5 } }, 10],
+  [5, { growth: 1, latest: { ...TREND, growth: 0.1 } }, 10],
+])('%i messages with the trend %j and the limit %s give no forecast', (messagesReady, trend, messagesMax) => {
+  expect(findings({ consumers: 1, messagesReady }, trend, { messagesMax })).toMatchObject([
+    { facts: { empty_in_seconds: null, full_in_seconds: null } },
+  ])
 })
