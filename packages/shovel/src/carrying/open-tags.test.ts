@@ -34,3 +34,38 @@ test('it counts as a set does, in whatever order they are settled', () => {
     }),
   )
 })
+
+test.each([true, false])('a tag that was settled out of order is not counted again, with multiple %s', (multiple) => {
+  const tags = new OpenTags()
+  for (let tag = 1; tag <= 3; tag += 1) tags.open()
+  tags.settle(2, false)
+
+  expect(tags.settle(2, true)).toBe(1)
+  expect(tags.settle(2, multiple)).toBe(0)
+  expect(tags.size).toBe(1)
+})
+
+test('thousands of publishes that are confirmed in swapped pairs are all settled', () => {
+  const tags = new OpenTags()
+  for (let tag = 2; tag <= 3000; tag += 2) {
+    tags.open()
+    tags.open()
+    tags.settle(tag, false)
+    tags.settle(tag - 1, false)
+  }
+  expect(tags.size).toBe(0)
+  expect(tags.low).toBe(3000)
+})
+
+test('thousands of confirms are remembered behind one that is late', () => {
+  const tags = new OpenTags()
+  tags.open()
+  for (let tag = 2; tag <= 3000; tag += 1) {
+    tags.open()
+    tags.settle(tag, false)
+  }
+
+  tags.settle(1, false)
+  expect(tags.size).toBe(0)
+  expect(tags.low).toBe(3000)
+})

@@ -1,5 +1,13 @@
-import { type BasicProperties, ByteWriter, encodeContentHeader, FRAME_BYTES_DEFAULT, longstr } from '@warren/codec'
-import { expect, test } from 'vitest'
+import {
+  type BasicProperties,
+  ByteWriter,
+  encodeContentHeader,
+  FRAME_BYTES_DEFAULT,
+  longstr,
+  plainToTable,
+} from '@warren/codec'
+import { describe, expect, test } from 'vitest'
+import { connectedCarrier, FRAME_MAX, OVERSIZED } from '../../test-support/peers/carrier-setup.ts'
 import { CARRYING } from '../client/client-connection.ts'
 import { withField } from '../shovels/forward-headers.ts'
 import { type PublishRules, ShovelPublisher } from './publisher.ts'
@@ -57,4 +65,51 @@ test.each([undefined, addHeader])('CC and BCC headers that are not arrays are re
       headerFrame({ headers: [{ name: renamed, value: text }, ...added] }),
     )
   expect(published(headerFrame({ headers: [keys] }), rewrite)).toEqual(headerFrame({ headers: [keys, ...added] }))
+})
+
+describe.each([
+  ['copied', undefined],
+  ['rewritten', (properties: BasicProperties) => properties],
+])('with %s properties', (_, rewrite) => {
+  test.each([0, 1, FRAME_MAX - 8, FRAME_MAX - 7, 25_000])(
+    'a body of %i bytes arrives on the message channel, within frame_max',
+    async (bytes) => {
+      const { source, destination } = await connectedCarrier({}, { rewrite })
+      const body = '0123456789'.repeat(2500).slice(0, bytes)
+      const handshakeCount = destination.frames.length
+      source.socket.send(source.deliveryFrames({ body }, 7))
+
+      expect(destination.bodies).toEqual([body])
+      for (const frame of destination.frames.slice(handshakeCount)) {
+        expect(frame.channel).toBe(CARRYING)
+        expect(frame.bytes).toBeLessThanOrEqual(FRAME_MAX)
+      }
+    },
+  )
+
+  test('a header frame of exactly frame_max is published', async () => {
+    const { source, destination } = await connectedCarrier({}, { rewrite })
+    const padded = (bytes: number) => ({ headers: plainToTable({ padding: 'x'.repeat(bytes) }) })
+    source.deliver({ properties: padded(FRAME_MAX - headerFrame(padded(0)).length) })
+    expect(destination.bodies).toEqual(['m1'])
+  })
+
+  test('an oversized message takes a sequence number, and the next one keeps its address (SHOVEL-6)', async () => {
+    const { source, destination } = await connectedCarrier({}, { rewrite, exchange: undefined })
+    source.deliver(OVERSIZED, {})
+    expect(destination.published).toMatchObject([
+      { exchange: '', routingKey: '', body: '' },
+      { exchange: 'origin', routingKey: 'key', body: 'm2' },
+    ])
+  })
+})
+
+test('a property with the value CC is not mistaken for a header', () => {
+  const frame = headerFrame({ type: 'CC', appId: 'app' })
+  expect(published(frame, undefined)).toEqual(frame)
+})
+
+test('valid headers keep their names when an invalid one is renamed', () => {
+  const withHeader = (name: string) => headerFrame({ headers: plainToTable({ own: 1, CC: ['key'], [name]: 'text' }) })
+  expect(published(withHeader('BCC'), undefined)).toEqual(withHeader('x-original-bcc'))
 })

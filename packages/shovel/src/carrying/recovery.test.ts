@@ -1,5 +1,6 @@
 import { ManualTime } from '@warren/testkit/fakes'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import type { StreamStart } from '../client/channel-calls.ts'
 import type { Source } from './ends.ts'
 import { Recovery, Subscription } from './recovery.ts'
 
@@ -52,4 +53,69 @@ test('a stream continues at its next offset, although it has refused an offset b
   await subscription.set(true)
   await subscription.widen(7)
   expect(starts).toEqual([{ offset: 7 }, { offset: 8 }])
+})
+
+function subscribing(state: Partial<Recovery>, options: object = {}) {
+  const recovery = Object.assign(new Recovery(), state)
+  const clock = new ManualTime({ startMs: 100_000 })
+  const consume = vi.fn(async (_tag: string, _prefetch: number, _start?: StreamStart) => {})
+  const subscription = new Subscription({
+    source: { wasInterrupted: true } as Source,
+    consumers: { consume, cancel: async () => {} },
+    consumerTag: '',
+    prefetch: 10,
+    ackMode: 'on-confirm',
+    mayHaveBacklog: true,
+    recovery,
+    clock,
+    ...options,
+  })
+  return { recovery, subscription, consume }
+}
+
+test.each([
+  ['before a consumer', {}, false, 0, { isSingleMessage: false, failedAttempts: 3 }],
+  ['after a cancelled consumer with deliveries', {}, false, 1, { isSingleMessage: true, failedAttempts: 0 }],
+  ['without acknowledgements', { ackMode: 'no-ack' }, true, 0, { isSingleMessage: false, failedAttempts: 3 }],
+  ['of the destination', { source: { wasInterrupted: false } }, true, 0, { isSingleMessage: true, failedAttempts: 3 }],
+])('a failure %s is not attributed to the first message', async (_, options, isActive, deliveries, state) => {
+  const { recovery, subscription } = subscribing({ failedAttempts: 3 }, options)
+  await subscription.set(isActive)
+  subscription.failed(deliveries)
+  expect(recovery).toMatchObject(state)
+})
+
+test.each([
+  [true, 7, { offset: 8 }],
+  [true, undefined, undefined],
+  [false, 7, undefined],
+])('with mayBeStream %s and the last offset %s, the next consumer starts at %j', async (mayBeStream, offset, start) => {
+  const { subscription, consume } = subscribing({ isSingleMessage: true, mayBeStream })
+  await subscription.set(true)
+  await subscription.widen(offset)
+  expect(consume).toHaveBeenLastCalledWith('', 10, start)
+})
+
+test('an offset applies to one consumer only', async () => {
+  const { subscription, consume } = subscribing({ isSingleMessage: true }, { start: { offset: 7 } })
+  await subscription.set(true)
+  await subscription.widen(7)
+
+  await subscription.set(false)
+  await subscription.set(true)
+  expect(consume).toHaveBeenLastCalledWith('', 10, undefined)
+})
+
+test.each([
+  ['a refusal of the offset', true, true, false],
+  ['a broken connection', false, true, true],
+  ['a later refusal', true, false, true],
+])('%s decides whether offsets are tried again (RECONNECT-4)', async (_, wasRefused, failsToConsume, mayBeStream) => {
+  const { recovery, subscription, consume } = subscribing({ isSingleMessage: true }, { source: { wasRefused } })
+  await subscription.set(true)
+  if (failsToConsume) consume.mockRejectedValue(new Error('closed'))
+
+  await Promise.allSettled([subscription.widen(7)])
+  subscription.failed(1)
+  expect(recovery.mayBeStream).toBe(mayBeStream)
 })

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Repeats } from './repeats.ts'
+import { ONE_QUEUE, Repeats } from './repeats.ts'
 
 test('each publish is known by its delivery, however often and in whatever order others are refused', () => {
   const step = fc.tuple(fc.constantFrom('plain', 'kept', 'confirm', 'refuse', 'repeat', 'restart'), fc.nat())
@@ -35,4 +35,52 @@ test('each publish is known by its delivery, however often and in whatever order
     }
   })
   fc.assert(property)
+})
+
+function withCopies(...addresses: readonly string[]): Repeats {
+  const repeats = new Repeats()
+  for (const [index, address] of addresses.entries()) repeats.keep(index + 1, Buffer.from(`m${index + 1}`), address)
+  return repeats
+}
+
+test('a nack withdraws the repetitions that a confirm has allowed', () => {
+  const repeats = withCopies('x', 'x', 'x')
+  repeats.refuse(1)
+  repeats.confirm(2)
+  repeats.refuse(3)
+  expect(repeats.repeat(3)).toEqual([])
+})
+
+test('a confirm allows repetitions only of the copies that wait at that time', () => {
+  const repeats = withCopies('x', 'x', 'x')
+  repeats.confirm(1)
+  expect(repeats.hasRations).toBe(false)
+
+  repeats.refuse(2)
+  repeats.confirm(3)
+  expect(repeats.repeat(3).map(String)).toEqual(['m2'])
+  expect(repeats.hasRations).toBe(false)
+})
+
+test('a probe leaves the copies for the default exchange waiting', () => {
+  const repeats = withCopies(ONE_QUEUE, 'x')
+  repeats.refuse(1)
+  repeats.refuse(2)
+  repeats.probe()
+  expect(repeats.repeat(2, true).map(String)).toEqual(['m2'])
+})
+
+test.each([
+  [false, 2],
+  [true, 1],
+])('cumulative confirms apply again once a held delivery is confirmed (new channel: %s)', (isRestarted, number) => {
+  const repeats = new Repeats()
+  repeats.hold({ tag: isRestarted ? 9 : 2, frames: Buffer.from('held'), address: 'x' })
+  if (isRestarted) repeats.restart(9)
+  repeats.probe()
+  repeats.repeat(isRestarted ? 9 : 2)
+
+  repeats.confirm(number)
+  repeats.forget(number)
+  expect(repeats.isIdle).toBe(true)
 })

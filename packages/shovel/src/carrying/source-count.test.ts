@@ -25,3 +25,29 @@ test('other consumers and a TTL explain a shortfall, but not a later one', () =>
   expect(counted([100, 0, others], [40, 0], [40, 0], [0, 30], [0, 30])).toEqual([60, 0, 10])
   expect(counted([100, 0], [0, 0, { mayExpire: true }], [0, 0, { mayExpire: true }])).toEqual([0, 100, 0])
 })
+
+test('a shortfall that grows is counted as far as two readings agree', () => {
+  expect(counted([100, 10], [90, 10], [70, 10])).toEqual([0, 0, 10])
+  expect(counted([100, 10], [90, 10], [70, 10], [0, 10])).toEqual([0, 0, 30])
+})
+
+test('a consumer that only one reading has seen explains the whole shortfall', () => {
+  expect(counted([100, 0], [90, 0, { hasOtherConsumers: true }], [70, 0], [70, 0])).toEqual([30, 0, 0])
+})
+
+test('an unchanged reading leaves no doubt', () => {
+  const count = new SourceCount()
+  for (const ready of [5, 5]) count.observe({ ready, taken: 0, hasOtherConsumers: false, mayExpire: false })
+  expect(count.isInDoubt).toBe(false)
+})
+
+test('a restart forgets a shortfall', () => {
+  const count = new SourceCount()
+  for (const ready of [5, 0]) count.observe({ ready, taken: 0, hasOtherConsumers: false, mayExpire: false })
+  count.restart()
+  expect(count.isInDoubt).toBe(false)
+})
+
+test('two low readings with a delivery between them are not a loss', () => {
+  expect(counted([100, 0], [89, 10], [79, 20], [0, 100])).toEqual([0, 0, 0])
+})
