@@ -52,3 +52,22 @@ test('a message that goes to and fro between queues is counted, and makes no cop
     'x-received-from': [{ ...station, redelivered: true, 'visit-count': 2 }],
   })
 })
+
+test('visits are counted for each upstream and queue, and entries that are not tables are dropped', () => {
+  const station = { uri: 'amqp://a', queue: 'q' }
+  const others = [{ ...station, uri: 'amqp://b' }, { ...station, queue: 'other' }, {}]
+  const headers = plainToTable({ 'x-received-from': ['text', ...others, { ...station, 'visit-count': 4 }] })
+
+  const received = receivedFromQueue({ headers }, station, { exchange: '', routingKey: 'q' }, false)
+  expect(tableToPlain(received.headers ?? [])).toEqual({
+    'x-received-from': [{ ...station, redelivered: false, 'visit-count': 5 }, ...others],
+  })
+})
+
+test.each([
+  [{ hops: 3, vhost: '/' }, true],
+  [{}, false],
+])('a binding from %j reaches an unnamed cluster: %s', (entry, isPassedOn) => {
+  const way = { ...STATION, from: { name: undefined, vhost: '/' } }
+  expect(boundFrom(plainToTable({ 'x-bound-from': [entry] }), way) !== undefined).toBe(isPassedOn)
+})

@@ -1,5 +1,5 @@
 import { ManualTime } from '@warren/testkit/fakes'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { RecurringRun, type RunEvents } from './recurring-run.ts'
 
 test('a failure stays visible during automatic retries, until one succeeds or an operator restarts the run', () => {
@@ -63,4 +63,22 @@ test('the time of a failure stays until a retry has run for a while, or an opera
   recurring.restart()
   events.interrupted('refused')
   expect(recurring.sinceMs, 'after a restart').toBe(time.wallMs())
+})
+
+test('a restart by an operator restores the usual reconnect delay (RECONNECT-3)', () => {
+  const time = new ManualTime()
+  const attempts: RunEvents<string>[] = []
+  const failed = vi.fn()
+  const begin = (events: RunEvents<string>) => {
+    attempts.push(events)
+    return { stop() {} }
+  }
+  const recurring = new RecurringRun({ timers: time, clock: time, pauseMs: 5000, failed, begin })
+  attempts[0].recovery.failedAttempts = 2
+  attempts[0].interrupted('lost')
+  expect(failed).toHaveBeenLastCalledWith(expect.stringContaining('retries in 20 s'), 20_000)
+
+  recurring.restart()
+  attempts[1].interrupted('lost')
+  expect(failed).toHaveBeenLastCalledWith('lost', 5000)
 })

@@ -78,3 +78,49 @@ test('a position counts as released only after a release that was awaited since 
   releases += 1
   expect(next(3)).toBe(3)
 })
+
+test('a new offset is stored although its time is the same', () => {
+  const before = encodeProgress(undefined, D, { stream: { offset: 1, timeMs: 5 } }, history(1))
+  const after = encodeProgress(before, D, { stream: { offset: 2, timeMs: 5 } }, history(2))
+  expect(decodeProgress(after, D, history(2)).stream).toEqual({ offset: 2, timeMs: 5 })
+})
+
+test.each([
+  [[{ timeMs: 5 }], { timeMs: 5 }],
+  [[{ offset: 1, timeMs: 5 }], undefined],
+  [[{ timeMs: 5 }, { timeMs: 9 }], { timeMs: 5 }],
+])('of the positions %j, a lost partition or a forced promotion leaves %j', (positions, remaining) => {
+  let stored: string | undefined
+  for (const stream of positions) stored = encodeProgress(stored, D, { stream }, history(3))
+
+  expect(decodeProgress(stored, D, history(4, 1)).stream).toEqual(remaining)
+  expect(decodeProgress(stored, D, history(4, Infinity, 1)).stream).toEqual(remaining)
+})
+
+test('a count survives a forced promotion, and is stored again after it', () => {
+  const stored = encodeProgress(undefined, D, { left: 4 }, history(1))
+  const promoted = history(2, Infinity, 1)
+  expect(decodeProgress(stored, D, promoted)).toEqual({ left: 4 })
+  expect(encodeProgress(stored, D, { left: 4 }, promoted)).toBeDefined()
+})
+
+test('a changed definition replaces the stored value even without new progress', () => {
+  const stored = encodeProgress(undefined, D, { left: 4 }, history(1))
+  expect(encodeProgress(stored, { ...D, text: 'changed' }, {}, history(2))).toBeDefined()
+})
+
+test('checkpoints after a known start are thinned out by age (SHOVEL-11)', () => {
+  const start = { timeMs: 1_000_000 }
+  let stored: string | undefined
+  for (let at = 1; at <= 40; at += 1)
+    stored = encodeProgress(stored, D, { start, stream: { offset: at, timeMs: start.timeMs + at * 5000 } }, history(at))
+
+  expect(JSON.parse(stored ?? '').earlier.length).toBeLessThan(10)
+  expect(decodeProgress(stored, D, history(40, 37)).stream?.offset).toBeGreaterThanOrEqual(40 - 4 * 4)
+})
+
+test('a position without an offset is never reported as released', () => {
+  const released = new ReleasedPosition(() => () => true)
+  released.next({ timeMs: 1 })
+  expect(released.next({ timeMs: 1 })).toBeUndefined()
+})
