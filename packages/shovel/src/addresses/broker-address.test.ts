@@ -65,3 +65,32 @@ test.each([
 ])('the password of %s defaults as in RabbitMQ', (text, expected) => {
   expect(parsed(text)).toMatchObject(expected)
 })
+
+test.each([
+  ['amqps://', 'tls_requires_host'],
+  ['amqp://?hostname=vhost:other', 'hostname_requires_host'],
+  ['amqp://h:0', '{port_out_of_range,0}'],
+  ['amqp://h:1e3', '{port_out_of_range,1e3}'],
+  ['amqp://h:', '{port_out_of_range,""}'],
+  ['amqp://h/%4', "{unterminated_entity,['%',52]}"],
+  ['amqp://h?port=1', '{parameter_unconfigurable_in_query,port,"1"}'],
+  ['amqp://h?auth_mechanism=other', '{unknown_mechanism,"other"}'],
+  ['amqps://h?verify=maybe', '{invalid_atom_parameter,"maybe"}'],
+  ['amqps://h?fail_if_no_peer_cert=1', '{require_boolean,"1"}'],
+])('the address %s is invalid because of %s', (text, reason) => {
+  expect(() => parsed(text)).toThrow(reason)
+})
+
+test.each([
+  ['amqp://h', { port: 5672 }],
+  ['amqp://h:65535', { port: 65_535 }],
+  ['amqps://h?fail_if_no_peer_cert=true', { port: 5671 }],
+  ['amqp://h?connection_timeout=0', { timeoutMs: 30_000 }],
+  ['amqp://h?hostname', { amqp10: { hostname: 'h' } }],
+])('the address %s has the settings %j', (text, settings) => {
+  expect(parsed(text)).toMatchObject(settings)
+})
+
+test('a valid address is shown in its normal form', () => {
+  expect(shownAddress('AMQP://ann:secret@h/shop#fragment')).toBe('amqp://h/shop')
+})

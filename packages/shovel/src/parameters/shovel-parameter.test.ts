@@ -1,7 +1,8 @@
 import { ByteWriter, encodeProperties } from '@warren/codec'
 import type { Json } from '@warren/model'
 import { expect, test } from 'vitest'
-import { readShovel, shovelFaults } from './shovel-parameter.ts'
+import { FROM_ADDRESS, FROM_EXCHANGE, shovelSettings, TO_ADDRESS } from '../../test-support/peers/shovel-setup.ts'
+import { KEEP_PROTOCOL, readShovel, shovelFaults } from './shovel-parameter.ts'
 
 const GOOD = { 'src-uri': 'amqp://', 'src-queue': 'a', 'dest-uri': 'amqp://h', 'dest-queue': 'b' }
 const ENDING = 'src-delete-after should be a number greater than or equal to 0, "never" or "queue-length", actually was'
@@ -81,4 +82,54 @@ test('a timestamp that cannot be encoded is refused, and rounded down if it was 
 test.each(['dest-exchange', 'dest-exchange-key'])('a %s that does not fit into a publish is refused', (key) => {
   const value = { 'src-uri': 'amqp://', 'src-queue': 'a', 'dest-uri': 'amqp://h', [key]: 'x'.repeat(256) }
   expect(faults(value)).toEqual([`${key} should be less than 255 bytes, actually was 256`])
+})
+
+test.each([
+  FROM_EXCHANGE,
+  { ...FROM_ADDRESS, 'src-delete-after': 5 },
+  { 'src-delete-after': 0 },
+  { 'src-delete-after': 'never' },
+  { 'src-delete-after': 'queue-length', 'ack-mode': 'no-ack' },
+  { 'reconnect-delay': 1, 'src-predeclared': true },
+  { 'dest-queue': 'q'.repeat(255) },
+  { 'dest-publish-properties': [] },
+  { 'dest-publish-properties': { timestamp: 5 } },
+  { 'dest-uri': 'amqp://h/closed' },
+])('a shovel with %j passes validation', (changes) => {
+  expect(faults(JSON.parse(JSON.stringify({ ...GOOD, ...changes })))).toEqual([])
+})
+
+test.each<[string, Json, string]>([
+  ['src-protocol', 'mqtt', 'should be one of'],
+  ['src-delete-after', 1.5, ENDING],
+  ['dest-queue', 5, 'should be binary'],
+  ['ack-mode', 5, 'should be binary'],
+  ['src-uri', [], 'has no address'],
+  ['src-uri', '', 'not a valid URI'],
+  ['src-queue-args', '', 'not a list'],
+  ['src-queue-args', [1], 'not a list'],
+  ['dest-publish-properties', '', 'not a list'],
+  ['dest-publish-properties', [1], 'not a list'],
+  ['dest-publish-properties', { timestamp: 'now' }, 'should be a number'],
+  ['src-queue-args', { a: 1, b: 2 }, '[{<<"a">>,1},{<<"b">>,2}]'],
+])('%s with the value %j fails validation', (key, value, text) => {
+  expect(faults({ ...GOOD, [key]: value })).toEqual([expect.stringContaining(text)])
+})
+
+test('null is refused as a shovel definition', () => {
+  expect(faults(null)).toEqual([expect.stringContaining('mine not a list')])
+})
+
+test('an AMQP 1.0 destination always uses confirms', () => {
+  expect(shovelSettings({ ...TO_ADDRESS, 'ack-mode': 'no-ack' }).ackMode).toBe('on-confirm')
+})
+
+test.each([
+  [20, 20],
+  [null, undefined],
+])('the delivery limit %s of a migration is read as %s', (limit, deliveryLimit) => {
+  expect(shovelSettings({ [KEEP_PROTOCOL]: { 'delivery-limit': limit } }).keepsProtocol).toEqual({
+    inspects: false,
+    deliveryLimit,
+  })
 })
