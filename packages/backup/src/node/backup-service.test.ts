@@ -54,6 +54,8 @@ async function setUp(table = {}) {
       time.advance(500)
       await cluster.pass(10)
     }
+    if (answer === undefined) throw new Error(`the service did not answer ${kind}`)
+    await asked // An exception fails the test, even if the test ignores the answer.
     return answer
   }
   const purge = () => {
@@ -132,7 +134,7 @@ test("a read for another node is not answered from this node's snapshot", async 
   expect((await ask('read', {}, undefined, 'b')).kind).toBe('unavailable')
 })
 
-test('a deleted queue is not sealed', async () => {
+test('a queue that does not exist is not sealed', async () => {
   const { ask } = await sealed()
 
   expect((await ask('seal', { queues: [[999, 1]] })).value).toEqual([null])
@@ -168,8 +170,9 @@ test('the wait ends as soon as the part is applied', async () => {
   const { ask, time } = await committing(100)
   const startMs = time.nowMs()
 
-  await ask('seal')
+  const { value } = await ask('seal')
 
+  expect(value).toMatchObject([{ isEmpty: true }])
   expect(time.nowMs() - startMs).toBeLessThan(2_000)
 })
 
@@ -241,7 +244,7 @@ test('a restored delivery count is in the next backup', async () => {
 
 test.each([
   ['write', {}, Buffer.from('not an entry')],
-  ['writeStream', STREAM, chunkOf(0, 1).fill(0, 32, 36)],
+  ['writeStream', STREAM, chunkOf(0, 1).fill(0, 32, 36)], // These bytes are the CRC.
 ])('the leader validates the data of %s itself', async (kind, table, data) => {
   const { ask } = await setUp(table)
 

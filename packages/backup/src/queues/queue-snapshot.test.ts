@@ -48,6 +48,7 @@ class FakeMessageLog {
   }
 
   release(position: number): void {
+    if (!this.retained.includes(position)) throw new Error('the message is not retained')
     this.retained.splice(this.retained.indexOf(position), 1)
   }
 
@@ -226,8 +227,10 @@ test('a read waits for the messages of a queue that leaves the node meanwhile', 
 })
 
 test('a repeated request does not corrupt the page of one that waits for the disk', async () => {
-  const { read, reading } = waitingForDisk()
-  await reading
+  const { seal, read, log } = setUp(2)
+  seal()
+  await read() // Later reads may reuse the memory of this page.
+  log.pagedOut.add(2)
 
   const pages = await Promise.all([read(), read()])
 
@@ -259,8 +262,9 @@ test.each([
   expect(entry.isRedelivered).toBe(true)
 })
 
-test('a waiting dead letter keeps its reason and annotations, and is not ready', async () => {
+test('a message that waits to be dead-lettered keeps its reason and annotations, and is not ready', async () => {
   const { notes, source, seal, read } = setUp(2)
+  // The AMQP 1.0 map { 'x-a': true }.
   const annotations = Buffer.from('\xc1\x07\x02\xa3\x03x-a\x41', 'latin1').toString('base64')
   notes.set(`${NOTES.annotations}1`, annotations)
   Object.assign(source, { deadLetterCount: 1, forEachDeadLetter: (take) => take(1, 'rejected') })
@@ -312,6 +316,7 @@ test.each([
   ['is completed before the seal', ['plan', 'release', 'forget', 'seal']],
 ])('a transactional message names the targets that lack it if its plan %s', async (_, steps) => {
   const { notes, seal, leave, read } = setUp(2, 'amq.transactions.x')
+  // Lineage 2 sends the messages 1 and 2, with the sequences 20 and 21, to the queues 5 and 6.
   const plan = () => notes.set(`${NOTES.releasePlan}20 2`, '[[1,5,6],[2,5,6]]')
   const actions = { plan, seal, forget: () => notes.clear(), release: () => leave(1) }
   for (const step of steps) actions[step]()
@@ -352,7 +357,7 @@ test('a message without details takes no bytes for them', async () => {
   const { seal, read } = setUp(1)
   seal()
 
-  expect((await read()).bytes.readUInt32BE(4)).toBe(0)
+  expect((await read()).bytes.readUInt32BE(4), 'the length of the details').toBe(0)
 })
 
 test('the commit queue keeps the id of a message that is gone', async () => {
@@ -397,7 +402,6 @@ test('a page of small messages has a limited number of entries', async () => {
   const first = await read()
   const second = await read(first.last)
 
-  expect(first.messages).toBeLessThanOrEqual(1_024)
-  expect(second.messages).toBeLessThanOrEqual(1_024)
+  expect(first.messages + second.messages).toBeLessThan(1_500)
   expect(second.indexes[0]).toBe(first.last + 1)
 })
