@@ -5,6 +5,7 @@ import { FakeAmqp10Connection, FakeBasicConnection } from '../../test-support/fa
 import { addressOf, ONE_QUEUE } from '../carrying/repeats.ts'
 import { Amqp10Destination } from './amqp10-destination.ts'
 
+/** A record of `Amqp10Publisher`: its length in 4 bytes, that of the address in 2, the address and the message. */
 function record(address: string, text: string): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(6), Buffer.from(address + text)])
   bytes.writeUInt32BE(bytes.length - 4)
@@ -256,6 +257,7 @@ test.each(['amqp10', 'basic'])('a refusal on the %s connection is a refusal of t
   expect(destination.wasRefused).toBe(true)
 })
 
+/** The exchange and the routing key follow the frame header, the method id and a reserved field. */
 const PUBLISH_FRAME = `${'\0'.repeat(13)}\x01x\x03key`
 
 test.each([

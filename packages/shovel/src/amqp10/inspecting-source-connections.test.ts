@@ -324,13 +324,15 @@ test('returned messages of a quorum queue are inspected singly, even after a lar
 
 test('a rotation ends when another consumer has emptied the queue (INSPECT-4)', async () => {
   const { queue, source, rotation } = await consuming([plain('a', 1)], { deliveryLimit: 20 })
+  let wasHolding = false
   queue.onGet = () => {
-    expect(source.isHolding).toBe(true)
+    wasHolding = source.isHolding
     queue.ready.shift()
   }
 
   await queue.run()
 
+  expect(wasHolding).toBe(true)
   expect(rotation.isActive).toBe(false)
 })
 
@@ -383,6 +385,7 @@ test.each([
   ['read again', 0, 1],
   ['moved at once near its delivery limit', 4, 4],
 ])('a message behind 32 MiB of its batch is %s (INSPECT-3)', async (_, count, expected) => {
+  // A data section of 32 MiB.
   const bytes = Buffer.concat([hex('00 53 75 b0 02 00 00 00')], 8 + 32 * 1024 ** 2)
   const last = native('e', count)
   const { queue, bodies } = await consuming([...[...'abcd'].map((body) => native(body)), { bytes, count: 0 }, last], {

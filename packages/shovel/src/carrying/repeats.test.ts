@@ -71,16 +71,19 @@ test('a probe leaves the copies for the default exchange waiting', () => {
 })
 
 test.each([
-  [false, 2],
-  [true, 1],
-])('cumulative confirms apply again once a held delivery is confirmed (new channel: %s)', (isRestarted, number) => {
-  const repeats = new Repeats()
-  repeats.hold({ tag: isRestarted ? 9 : 2, frames: Buffer.from('held'), address: 'x' })
-  if (isRestarted) repeats.restart(9)
-  repeats.probe()
-  repeats.repeat(isRestarted ? 9 : 2)
+  [false, 2, 2],
+  [true, 9, 1],
+])(
+  'cumulative confirms apply again once a held delivery is confirmed (new channel: %s)',
+  (isRestarted, tag, number) => {
+    const repeats = new Repeats()
+    repeats.hold({ tag, frames: Buffer.from('held'), address: 'x' })
+    if (isRestarted) repeats.restart(tag)
+    repeats.probe()
+    repeats.repeat(tag)
 
-  repeats.confirm(number)
-  repeats.forget(number)
-  expect(repeats.isIdle).toBe(true)
-})
+    repeats.confirm(number)
+    repeats.forget(number)
+    expect(repeats.isIdle).toBe(true)
+  },
+)

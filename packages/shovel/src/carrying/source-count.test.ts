@@ -35,7 +35,7 @@ test('a consumer that only one reading has seen explains the whole shortfall', (
   expect(counted([100, 0], [90, 0, { hasOtherConsumers: true }], [70, 0], [70, 0])).toEqual([30, 0, 0])
 })
 
-test('an unchanged reading leaves no doubt', () => {
+test('an unchanged reading shows no shortfall', () => {
   const count = new SourceCount()
   for (const ready of [5, 5]) count.observe({ ready, taken: 0, hasOtherConsumers: false, mayExpire: false })
   expect(count.isInDoubt).toBe(false)

@@ -274,7 +274,7 @@ describe('ending', () => {
   test.each([
     [undefined, 0],
     ['hold', 5000],
-  ] as const)('a close with the response %s takes %i ms and reports no events', async (response, ms) => {
+  ] as const)('a close with the response %s ends within %i ms and reports no events', async (response, ms) => {
     const { network, connection, peer, owner, deliveries } = await connected({ 'connection.close': () => response })
     connection.pause()
     connection.close()

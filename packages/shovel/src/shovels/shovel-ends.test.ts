@@ -134,7 +134,7 @@ describe('a shovel that keeps the protocol of each message', () => {
   })
 
   test.each([
-    ['amqp:///from', { value: true }],
+    ['amqp:///from', true],
     ['amqp://broker/from', undefined],
   ])('%s is asked for stored content only if it is local', async (uri, expected) => {
     const { network } = await startedRun({
@@ -142,7 +142,7 @@ describe('a shovel that keeps the protocol of each message', () => {
       past: { rotation: new Rotation() },
     })
     const [{ properties }] = network.amqp10[0].received('attach')
-    expect(mapLookup(properties, STORED_CONTENT)?.value).toBe(expected?.value)
+    expect(mapLookup(properties, STORED_CONTENT)?.value).toBe(expected)
   })
 
   test('an AMQP 0-9-1 message is published with AMQP 0-9-1', async () => {

@@ -227,8 +227,12 @@ test('demand is polled on the new destination after a message has closed the old
   destination.send(refusal(406))
   await network.pass(5000)
 
-  network.openTo('to')[0].ack(1)
+  const [next] = network.openTo('to')
+  const earlierQueries = next.received('queue.declare').length
+  next.ack(1)
   await network.pass(1000)
+
+  expect(next.received('queue.declare').length).toBeGreaterThan(earlierQueries)
   expect(owner.ended).not.toHaveBeenCalled()
 })
 

@@ -232,8 +232,11 @@ describe('starting and stopping', () => {
       expect(node.shovels.restart('/', 's')).toBe(true)
       expect(node.shovels.list()).toMatchObject([{ state: 'starting' }])
 
+      await node.network.pass()
+      expect(node.shovels.list()).toMatchObject([{ state: 'running' }])
+
       await node.network.pass(1000)
-      expect(node.network.openTo('to')).toHaveLength(1)
+      expect(node.network.openTo('to'), 'the previous run has closed its connection').toHaveLength(1)
     },
   )
 
@@ -415,12 +418,15 @@ describe('static shovels', () => {
     expect(startsOf(after.source)).toEqual([start])
   })
 
-  test('a position does not apply to another AMQP 1.0 address', async () => {
+  test.each([
+    ['/queues/in', 1],
+    ['/queues/other', 0],
+  ])('a position applies only to its own AMQP 1.0 address: %s gets %i filters', async (address, filters) => {
     const file = new Map<string, string>()
     await staticNode(FROM_ADDRESS, file).follow()
 
-    const { network } = await staticNode({ ...FROM_ADDRESS, 'src-address': '/queues/other' }, file).follow()
+    const { network } = await staticNode({ ...FROM_ADDRESS, 'src-address': address }, file).follow()
     const [{ source }] = network.amqp10[0].received('attach')
-    expect(fieldsOf(source, Code.source)?.map(7), 'filter').toEqual([])
+    expect(fieldsOf(source, Code.source)?.map(7), 'filter').toHaveLength(filters)
   })
 })
