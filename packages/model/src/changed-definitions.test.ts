@@ -74,7 +74,7 @@ test('a recreated exchange that this side refuses is merged as its deletion', ()
   expect(won.hasExchange('x')).toBe(false)
 })
 
-test('a recreated vhost is merged without deleting a user of its name', () => {
+test('a recreated vhost is merged as one definition, without a separate deletion', () => {
   const { metadata } = clusterAfter([{ kind: 'deleteVhost', name: vhost }, addVhost(vhost)])
 
   expect(metadata.recentDefinitions()).toMatchObject([{ command: { kind: 'addVhost' }, isRecreated: true }])

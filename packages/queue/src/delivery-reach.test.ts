@@ -38,6 +38,7 @@ test('new priorities start at the highest watermark, and stay limited', () => {
 test.each(['closeGaps', 'reshape', 'coverAll'])('no gap remains after %s', (method) => {
   const reach = reachOf(5)
   reach.openGap()
+  expect(reach.hasGaps).toBe(true)
 
   reach[method](1)
 

@@ -100,6 +100,8 @@ class KeepingNode extends SalvageNode {
 
 const withFile = (facts = {}, bodies?: string[]) => new KeepingNode().save('1', facts, bodies)
 const keeping = async (facts = {}, bodies?: string[]) => (await withFile(facts, bodies)).run()
+/** Covers the shortest retry delay of 1 s, and the salvager's next tick, at most 500 ms later. */
+const RETRY_MS = 1_600
 const UNKNOWN_QUEUE = { uid: 999, queue: 'lost' }
 
 test.each([
@@ -204,10 +206,10 @@ describe('a file whose other replica has not answered for a while', () => {
   test('is deleted soon after that node returns and reports its messages as resolved', async () => {
     const node = await unanswered()
     node.announce({ kind: 'memberChanged' })
-    await node.pass(1_600)
+    await node.pass(RETRY_MS)
 
     node.resolveElsewhere(3)
-    await node.pass(1_600)
+    await node.pass(RETRY_MS)
 
     expect(await node.files()).toEqual([])
   })
@@ -217,15 +219,17 @@ describe('a file whose other replica has not answered for a while', () => {
     await node.decide('republish')
 
     node.answer = { copies: [], held: [[1, 1]] }
-    await node.pass(1_600)
+    await node.pass(RETRY_MS)
 
     expect(node.taken).toEqual(['b', 'c'])
   })
 })
 
 describe('a long file that is being republished', () => {
+  const MESSAGES = 200
+
   async function publishing(): Promise<KeepingNode> {
-    const node = await keeping({}, new Array(200).fill('m'))
+    const node = await keeping({}, new Array(MESSAGES).fill('m'))
     await node.decide('republish')
     return node
   }
@@ -240,6 +244,7 @@ describe('a long file that is being republished', () => {
   ])('publishes no more once %s', async (_, interrupt, isFileLeft) => {
     const node = await publishing()
     const sent = node.taken.length
+    expect(sent, 'messages remain').toBeLessThan(MESSAGES)
 
     await interrupt(node)
     await node.pass(100)
@@ -259,7 +264,7 @@ test('while one file is republished, others are discarded and checked, but not r
   await node.decide('republish', '1003')
   node.resolveElsewhere(3)
   node.announce({ kind: 'nodeUp' })
-  await node.pass(1_600)
+  await node.pass(RETRY_MS)
 
   expect(node.copies).toMatchObject([
     { id: '1001', state: 'publishing' },
@@ -307,6 +312,7 @@ test('only some of many kept files are checked at once', async () => {
 
   await node.run()
 
+  expect(node.asked.length).toBeGreaterThan(0)
   expect(node.asked.length).toBeLessThan(50)
 })
 

@@ -33,10 +33,13 @@ test('damaged messages are reported only for the queues of this node', () => {
   expect(open().damagedRuns(10)).toEqual([])
 })
 
-test('a message for an ordinary queue is not marked as dead-lettered', () => {
+test.each([
+  ['q', false],
+  ['amq.transactions.x', true],
+])('a message for the queue %s is marked as dead-lettered: %s', (name, isMarked) => {
   const message = new MessageRef()
 
-  open().publish({ name: 'q' }, message, undefined, 1)
+  open().publish({ name }, message, undefined, 1)
 
-  expect(message.isDeadLetter).toBe(false)
+  expect(message.isDeadLetter).toBe(isMarked)
 })

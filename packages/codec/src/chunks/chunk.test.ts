@@ -10,12 +10,14 @@ import {
   chunkEndOffset,
   chunkFirstIndex,
   copyDeliveredHeader,
+  TRAILER_FIXED_BYTES,
 } from './chunk.ts'
 import { ChunkBuilder } from './chunk-builder.ts'
 import { cutChunk } from './cut-chunk.ts'
 import { EntryCursor } from './entry-cursor.ts'
 import { chunkTracking, readTrackingEntries, type TrackingEntry, writeTrackingEntry } from './tracking-entry.ts'
 
+const TRAILER_LENGTH_OFFSET = 40
 const LOCATION = { epoch: 7, firstIndex: 105, firstOffset: 100, timeMs: 0x0102030405 }
 const TRACKING: TrackingEntry[] = [
   { kind: 'sequence', name: 'größe', value: 2n ** 64n - 1n },
@@ -109,7 +111,7 @@ test('a chunk is cut at the entries that are left out', () => {
 
 test.each([
   ['a wrong magic byte', (chunk) => chunk.writeUInt8(0, 0)],
-  ['a trailer that is too short', (chunk) => chunk.writeUInt32BE(15, 40)],
+  ['a trailer that is too short', (chunk) => chunk.writeUInt32BE(TRAILER_FIXED_BYTES - 1, TRAILER_LENGTH_OFFSET)],
 ])('a header with %s is invalid as soon as it is complete', (_, damage) => {
   const chunk = chunkOf(['a'])
   damage(chunk)
@@ -157,7 +159,7 @@ test('a chunk does not keep the memory of a much larger one', () => {
 
 test('a builder that was given the size of its entries does not grow while they are added', () => {
   const builder = new ChunkBuilder()
-  builder.expect(10_004)
+  builder.expect(4 + 10_000) // An entry begins with its length.
   const writer = builder.beginMessage()
   const { buffer } = writer
 

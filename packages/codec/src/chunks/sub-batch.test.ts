@@ -10,8 +10,8 @@ const PLAIN = Buffer.of(0, 0, 0, 1, 0x61)
 
 function gzipBatch(plainBytes: number): Buffer {
   const writer = new ByteWriter()
-  writer.u8(0x90)
-  writer.u16(1)
+  writer.u8(0x90) // The sub-batch flag, and compression 1 (gzip).
+  writer.u16(1) // The number of messages.
   writer.u32(plainBytes)
   writer.longstr('compressed')
   return writer.toBuffer()

@@ -298,7 +298,10 @@ test('small charges rarely read the clock', () => {
   const source = new WorkSource('connection', 'c')
   scheduler.beginInput(source)
 
-  for (let count = 0; count < 1000 && scheduler.mayRun(source); count += 1) scheduler.charge(1)
+  for (let count = 0; count < 1000; count += 1) {
+    scheduler.mayRun(source)
+    scheduler.charge(1)
+  }
   for (let count = 0; count < 1000; count += 1) scheduler.beginDeliveries(source)
 
   expect(nowMs.mock.calls.length).toBeLessThan(100)

@@ -258,6 +258,7 @@ describe('delete', () => {
 describe('closing a connection with much to delete', () => {
   const CLOSED = { kind: 'connectionClosed', connection: 'connection-1' } as const
   const OWNED = ['a', 'b', 'c'].map((name) => declareQueue(name, { exclusive: true }))
+  // One command deletes about 256 queues and bindings, so the first command ends after b.
   const BINDINGS = Array.from({ length: 300 }, (_, i) => bind('amq.fanout', toQueue('b'), `${i}`))
 
   test('takes several commands, each of which can be repeated', () => {

@@ -248,12 +248,9 @@ test.each([
   expect(domainErrorText(clusterAfter(before).refuse(command)).text).toContain(text)
 })
 
-test.each([BEGIN, selects('a'), standbyStarts(wren), standbyStarts(hare, 2)])(
-  'repeating $kind has no effect (%#)',
-  (command) => {
-    expect(clusterAfter([joins(wren), command]).do(command).changed).toBe(false)
-  },
-)
+test.each([BEGIN, selects('a'), standbyStarts(wren)])('repeating $kind has no effect', (command) => {
+  expect(clusterAfter([joins(wren), command]).do(command).changed).toBe(false)
+})
 
 test('standbyUp is ignored for a member of the primary site', () => {
   expect(withStandby().do(standbyStarts(hare, 2)).changed).toBe(false)

@@ -66,8 +66,9 @@ test.each([
 test('a large snapshot is restored in several steps of many records', () => {
   const users = Array.from({ length: 2000 }, (_, i) => ({ name: `u${i}` }))
 
-  const { steps } = restoreInSteps(snapshotWith({ users }))
+  const { result, steps } = restoreInSteps(snapshotWith({ users }))
 
+  expect(result.ok).toBe(true)
   expect(steps).toBeGreaterThan(3)
   expect(steps).toBeLessThan(100)
 })
@@ -104,6 +105,7 @@ test('a restored node merges the same definitions', () => {
   const { result } = restoreInSteps(metadata.snapshot())
   const restored = new Metadata(result.value)
 
+  expect(restored.recentDefinitions()).not.toEqual([])
   expect(restored.recentDefinitions()).toEqual(metadata.recentDefinitions())
   expect(restored.mergeOrigin()).toEqual(metadata.mergeOrigin())
 })

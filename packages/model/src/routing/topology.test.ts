@@ -233,13 +233,16 @@ test.each(['route', 'routeInternally'] as const)('%s replaces the result of the 
   expect(queues).toEqual([])
 })
 
-test.each(['x-random', 'x-local-random'])('%s tells the caller that a route is valid for one message', (type) => {
-  const headers = vi.fn()
+test.each(['x-random', 'x-local-random'])(
+  '%s reads the headers, so that the caller does not cache the route',
+  (type) => {
+    const headers = vi.fn()
 
-  withBound(type, '').metadata.router.route(vhost, exchangeName('x'), '', headers, [])
+    withBound(type, '').metadata.router.route(vhost, exchangeName('x'), '', headers, [])
 
-  expect(headers).toHaveBeenCalled()
-})
+    expect(headers).toHaveBeenCalled()
+  },
+)
 
 test('a committed message without a matching binding reaches the alternate exchange', () => {
   const { metadata } = clusterAfter([

@@ -46,6 +46,7 @@ test('nothing is delivered between the slices of an expiry (QUEUE-6)', () => {
   while (queue.pump(100));
 
   expect(sink.received).toEqual([])
+  expect(queue.ended).toHaveLength(5000)
 })
 
 test('a requeue drops nothing while a consumer can take the ready messages (QUEUE-7)', () => {

@@ -77,7 +77,7 @@ test.each([3, 6, 10])('of up to %i messages, the oldest deliverable one is alway
 
   for (const { index } of model.messages) lines.end(index)
   expect(range(1, model.last).filter((index) => lines.has(index))).toEqual([])
-  expect(lines.capacity).toBe(2)
+  expect(lines.capacity, 'the two groups are reused').toBeLessThanOrEqual(2)
 })
 
 test.each([

@@ -191,15 +191,18 @@ describe('sticky groups (ORDER-5)', () => {
     ['the same selector', ALL, []],
     ['no selector', undefined, []],
     ['another selector', selecting(() => true), [2]],
-  ])('a group is taken over only if its last consumer has a different selector: %s', (_, selector, expected) => {
-    const queue = new TestQueue(STICKY).publish(2)
-    queue.consume(1, { selector, noAck: true })
-    const other = queue.consume(9, { selector: ALL })
+  ])(
+    'a group is taken over only from a consumer with a different selector: the last one has %s',
+    (_, selector, expected) => {
+      const queue = new TestQueue(STICKY).publish(2)
+      queue.consume(1, { selector, noAck: true })
+      const other = queue.consume(9, { selector: ALL })
 
-    queue.pump()
+      queue.pump()
 
-    expect(other.sink.received).toEqual(expected)
-  })
+      expect(other.sink.received).toEqual(expected)
+    },
+  )
 
   test('a waiting consumer can proceed when the last consumer of the group leaves', () => {
     const queue = new TestQueue(STICKY).publish(2)

@@ -237,7 +237,10 @@ describe('a long backlog', () => {
     for (const index of range(1, 5000)) order.giveBack(index, index, META, 0, 100)
 
     expect(moveAtOnce(order, new ArrivalOrder(), false)).toBe(false)
-    expect(expire(order, 100).length).toBeLessThan(5000)
+
+    const expired = expire(order, 100)
+    expect(expired.length).toBeGreaterThan(0)
+    expect(expired.length).toBeLessThan(5000)
   })
 })
 
@@ -258,7 +261,9 @@ describe('priorities', () => {
   })
 
   test('among strict priorities, a message without one ranks between 3 and 5', () => {
-    expect(drain(withLevels(new PriorityOrder(31, true), [4, 3, 0, 5]))).toEqual([4, 3, 2, 1])
+    const [explicitZero, absent] = [4, 0] // The levels of priority-levels.ts.
+
+    expect(drain(withLevels(new PriorityOrder(31, true), [explicitZero, 3, absent, 5]))).toEqual([4, 3, 2, 1])
   })
 
   test.each([

@@ -8,6 +8,7 @@ import { SavedMessages } from './saved-messages.ts'
 
 const REPUBLISH = { action: 'republish', atMs: 1, nodes: ['a', 'b'] }
 const DISCARD = { ...REPUBLISH, action: 'discard' }
+const PRUNE_INTERVAL_MS = 60_000
 const json = (value: unknown) => Buffer.from(JSON.stringify(value))
 
 /** The registry of node b, which has `copies`. Node a gives `peer.answer`, and times out without one. */
@@ -115,11 +116,20 @@ describe('the record of a copy that is gone', () => {
     expect(registry.ownCopies({})).toMatchObject(expected)
   })
 
+  test('is removed once all members have reported no copy', async () => {
+    const { registry, time } = await withRecord(DISCARD)
+
+    time.advance(PRUNE_INTERVAL_MS)
+    await settle()
+
+    expect(registry.decisionOn('file')).toBeUndefined()
+  })
+
   test('stays while a reachable member does not answer (DECISION-2)', async () => {
     const { registry, peer, time } = await withRecord(DISCARD)
     peer.answer = undefined
 
-    time.advance(60_000)
+    time.advance(PRUNE_INTERVAL_MS)
     await settle()
 
     expect(registry.decisionOn('file')).toEqual(DISCARD)
@@ -128,7 +138,7 @@ describe('the record of a copy that is gone', () => {
   test('stays if the node stops while it checks the other members', async () => {
     const { registry, time } = await withRecord(DISCARD)
 
-    time.advance(60_000)
+    time.advance(PRUNE_INTERVAL_MS)
     await registry.stop()
     await settle()
 
@@ -172,7 +182,7 @@ describe('the duty for a copy', () => {
     ]) {
       peer.answer = answer
       expect((await registry.dutyFor(copies[0])).kind).toBe(kind)
-      time.advance(40_000)
+      time.advance(40_000) // Two such steps exceed the takeover wait of 60 s.
     }
   })
 })
@@ -230,7 +240,7 @@ test('a node without decisions sends no periodic question', async () => {
   const { metadata, time } = await open()
   const request = vi.spyOn(metadata, 'request')
 
-  time.advance(60_000)
+  time.advance(PRUNE_INTERVAL_MS)
 
   expect(request).not.toHaveBeenCalled()
 })

@@ -50,10 +50,13 @@ test('the permissions of an unknown user cannot be cleared', () => {
 })
 
 test.each([
-  ['is missing', undefined],
-  ['makes the pattern too long', 'c'.repeat(3000)],
-])('a topic permission allows nothing if the client id %s', (_, clientId) => {
+  ['is short', true, 'c'],
+  ['is missing', false, undefined],
+  ['makes the pattern too long', false, 'c'.repeat(3000)],
+])('a topic permission applies to a client id that %s: %s', (_, isAllowed, clientId) => {
   const { access } = clusterAfter([setTopicPermissions(guest, '^{client_id}')]).metadata
 
-  expect(access.mayAccessTopic(guest, vhost, exchangeName('amq.topic'), 'read', String(clientId), clientId)).toBe(false)
+  expect(access.mayAccessTopic(guest, vhost, exchangeName('amq.topic'), 'read', String(clientId), clientId)).toBe(
+    isAllowed,
+  )
 })

@@ -54,6 +54,7 @@ test.each([
   exchangeWith('x', 'direct', { 'x-super-stream': true }),
 ])('deleting a $type exchange removes the members of its groups', (exchange) => {
   const replica = subscribed(GROUP, exchange)
+  expect(replica.metadata.hasMqttGroupMember(vhost, GROUP)).toBe(true)
 
   replica.do(deleteExchange('x'))
 
