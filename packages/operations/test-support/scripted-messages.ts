@@ -5,13 +5,16 @@ import { ok } from '@warren/kernel'
 import { onTestFinished, vi } from 'vitest'
 import { simpleEntry } from '../../streams/test-support/stream-fakes.ts'
 
-export const START_MS = Date.UTC(2030, 0, 1)
-
-/** Actions read the system's clocks for their time limits. Until the test ends, only `elapsedMs` advances them. */
+/**
+ * Actions read the system's clocks for their time limits. Until the test ends, only `elapsedMs` advances them. They stop
+ * at the current time, because timers of other test files in this process may read them too.
+ */
 export function stopClocks() {
+  const monotonicMs = Math.ceil(performance.now()) // Sums of integers are exact.
+  const wallMs = Date.now()
   const clock = { elapsedMs: 0 }
-  const monotonic = vi.spyOn(performance, 'now').mockImplementation(() => clock.elapsedMs)
-  const wall = vi.spyOn(Date, 'now').mockImplementation(() => START_MS + clock.elapsedMs)
+  const monotonic = vi.spyOn(performance, 'now').mockImplementation(() => monotonicMs + clock.elapsedMs)
+  const wall = vi.spyOn(Date, 'now').mockImplementation(() => wallMs + clock.elapsedMs)
   onTestFinished(() => {
     monotonic.mockRestore()
     wall.mockRestore()

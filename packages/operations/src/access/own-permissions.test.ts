@@ -28,7 +28,10 @@ test.each([
   })
 })
 
-test('the permissions of an authentication backend are reported once it has responded', async () => {
+test.each([
+  { action: listOwnPermissions, input: {}, result: [{ read: true }] },
+  { action: showQueuePermissions, input: { vhost: '/', name: 'q' }, result: { read: true } },
+])('$action.name waits for the response of an authentication backend', async ({ action, input, result }) => {
   const cluster = new OperatorCluster('a')
   const context = actingUser('external')
   let isKnown = false
@@ -38,6 +41,5 @@ test('the permissions of an authentication backend are reported once it has resp
   }
   context.user.principal.permissions = { mayEnter: () => true, mayAccess: () => isKnown, settle }
 
-  expect(await cluster.result(listOwnPermissions, {}, context)).toMatchObject([{ read: true }])
-  expect(await cluster.result(showQueuePermissions, { vhost: '/', name: 'q' }, context)).toMatchObject({ read: true })
+  expect(await cluster.result(action, input, context)).toMatchObject(result)
 })

@@ -74,5 +74,6 @@ test('an operator policy with a delivery limit for classic queues still applies 
     true,
   )
 
+  // A policy with a delivery limit matches no stream.
   expect(policies).toMatchObject([{ 'apply-to': 'streams' }])
 })

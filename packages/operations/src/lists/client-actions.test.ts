@@ -124,6 +124,7 @@ test.each([
 })
 
 test('the delay between connections does not precede the first one', async () => {
+  // The delay exceeds the test's timeout.
   expect(await connected().cluster.result(closeConnections, { name: 'amy', reason: 'test', delayMs: 60_000 })).toEqual({
     closed: 1,
   })

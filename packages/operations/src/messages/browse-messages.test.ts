@@ -21,11 +21,11 @@ import { runAction, runOnQueue } from '../registry/run-action.ts'
 import { browseMessages, findHolders, pageRows, peekMessage, readMessageBody, showMessage } from './browse-messages.ts'
 import { PAGE_BYTES_MAX, SEARCH_MS } from './message-page.ts'
 
-const LETTERS = ['#a', '#b', '#c', '#d', '#e'].map((body) => ({ body }))
+const MESSAGES = ['#a', '#b', '#c', '#d', '#e'].map((body) => ({ body }))
 const iso = (ms) => new Date(ms).toISOString()
 const indexesOf = ({ items }) => items.map(({ index }) => index)
 
-function setUp(type, messages = LETTERS) {
+function setUp(type, messages = MESSAGES) {
   const place = definedNode({ queues: [queue('q', { 'x-queue-type': type })] })
   const record = recordOf(place, 'q')
   const source = type === 'stream' ? new ScriptedStream(place.app, messages) : new ScriptedQueue(place.app, messages)

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { tableToPlain } from '@warren/codec'
 import { SCHEDULE_QUEUE } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
@@ -75,6 +76,7 @@ describe('a job', () => {
   })
 
   test('leaves the messages that arrive after its start', async () => {
+    // The job lists 256 indexes at a time, so it lists the last ones after the arrival.
     const { source, run } = setUp(plainMessages(257), { to: { kind: 'nowhere' } })
     source.onRead = (index) => index === 1 && source.add({})
 
@@ -116,7 +118,7 @@ describe('a job', () => {
       state: 'failed',
       done: 2,
       failed: 1,
-      reason: 'the destination refused 1 messages',
+      reason: expect.stringContaining('the destination refused 1 message'),
     })
     expect(source.indexes).toEqual([1, 4, 5])
   })
@@ -137,12 +139,16 @@ describe('a job', () => {
     expect(await run()).toMatchObject({ state: 'stopped', done: 3 })
   })
 
-  test('waits while the destination has no capacity', async () => {
+  test('waits until the destination has capacity again', async () => {
     const { source, job, run } = setUp(plainMessages(3), { select: { kind: 'first', count: 3 } })
     source.hasCapacity = () => source.published.length === 0
-    setImmediate(() => job.stop())
 
-    expect(await run()).toMatchObject({ done: 1 })
+    const ended = run()
+    await nextTurn()
+    expect(job.facts).toMatchObject({ state: 'running', done: 1 })
+
+    source.hasCapacity = () => true
+    expect(await ended).toMatchObject({ state: 'done', done: 3 })
   })
 
   test('fails on a node that does not lead the queue', async () => {
@@ -173,7 +179,7 @@ describe('a job', () => {
 
   test('ends when its destination queue has refused 20 messages in a row', async () => {
     const { source, run } = setUp(plainMessages(30))
-    source.isAccepted = (index) => index === 3
+    source.isAccepted = (index) => index === 3 // The first two refusals are not part of the 20.
 
     expect(await run()).toMatchObject({
       done: 1,

@@ -56,7 +56,9 @@ test('a batch that expires during its settlement is released once', async () => 
 test('at most 1,000 batches can be unsettled', () => {
   const { taken } = takenBatch(async () => 0)
 
-  for (let count = 1; count < 1000; count += 1) taken.add('rabbit@a', {}, 1000)
+  for (let count = 1; count < 999; count += 1) taken.add('rabbit@a', {}, 1000)
+  expect(taken.hasCapacity).toBe(true)
 
+  taken.add('rabbit@a', {}, 1000)
   expect(taken.hasCapacity).toBe(false)
 })

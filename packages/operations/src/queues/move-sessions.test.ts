@@ -45,6 +45,7 @@ test('a session whose synchronisation was cancelled is reported with the remedy'
 test('sessions that end during a drain are skipped', async () => {
   const cluster = new OperatorCluster('ab')
   cluster.declare(SESSION)
+  // More sessions than move at once, so that some end before their move starts.
   const ending = Array.from({ length: 80 }, (_, at) => cluster.declare(SESSION + at).name)
   cluster.drain('a')
   cluster.afterProposal = () => {
@@ -53,4 +54,5 @@ test('sessions that end during a drain are skipped', async () => {
   }
 
   expect(await moveSessionsAway(cluster)).toEqual(ok(undefined))
+  expect(cluster.queue(SESSION).leader).toBe('b')
 })

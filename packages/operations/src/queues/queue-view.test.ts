@@ -17,9 +17,9 @@ import {
 const NUMBERS = { messagesReady: 10, messageBytesReady: 100, messagesUnacknowledged: 3, messageBytesUnacknowledged: 30 }
 
 test.each([
-  ['down', true],
-  ['running', false],
-])('a queue in the state %s is down if its leader has running = %s', (state, running) => {
+  ['its state says so', 'down', true],
+  ['its leader has stopped', 'running', false],
+])('a queue is down if %s', (_, state, running) => {
   expect(isQueueDown({ state, leader: 'a' }, new Map([['a', { running }]]))).toBe(true)
 })
 

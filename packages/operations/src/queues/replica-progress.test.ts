@@ -37,11 +37,12 @@ test.each([ok([{}]), fail(NO_QUORUM)])('the wait for a move continues after the 
   const { cluster, uid } = laggingQueue()
   cluster.apply({ kind: 'moveQueue', uid, node: 'c' })
   cluster.app.askPeer = async () => {
-    cluster.synchronise('q')
+    setImmediate(() => cluster.synchronise('q'))
     return response
   }
 
   expect(await moveEnded(cluster, uid, 'move_queue')).toEqual(ok(undefined))
+  expect(cluster.queue('q').leader).toBe('c')
 })
 
 test('the waits end when the application stops', async () => {
@@ -98,8 +99,9 @@ test("the wait for a stream's replica sends no request to the leader", async () 
   const { cluster, uid } = laggingQueue(STREAM)
   cluster.app.askPeer = () => expect.unreachable()
 
-  const waiting = synchronise(cluster, uid, Infinity)
-  cluster.synchronise('q')
+  setImmediate(() => cluster.synchronise('q'))
 
-  await expect(waiting).resolves.toBeUndefined()
+  await synchronise(cluster, uid, Infinity)
+
+  expect(cluster.queue('q').syncSet).toContain('c')
 })

@@ -12,7 +12,7 @@ import {
   stream,
   succeeded,
 } from '../../test-support/defined-node.ts'
-import { START_MS, stopClocks } from '../../test-support/scripted-messages.ts'
+import { stopClocks } from '../../test-support/scripted-messages.ts'
 import { scriptStreams } from '../../test-support/scripted-streams.ts'
 import { runAction } from '../registry/run-action.ts'
 import {
@@ -55,10 +55,11 @@ const listedStreams = async (context, input) =>
 test('a group is listed with its last processed offset, its lag and its active member', async () => {
   const { leaderOf, run } = setUp()
   stopClocks()
+  const ageSeconds = Math.floor(Date.now() / 1000) - 40 // Offset 40 was written at 40 seconds.
   leaderOf('s-0').groups.g.members = MEMBERS
 
   expect(succeeded(await run(listStreamGroups))).toMatchObject([
-    { super_stream: 's', stream: 's-0', offset: 39, lag: 60, lag_seconds: START_MS / 1000 - 40, active_member: 'busy' },
+    { super_stream: 's', stream: 's-0', offset: 39, lag: 60, lag_seconds: ageSeconds, active_member: 'busy' },
     { super_stream: 's', stream: 's-1', offset: null, lag: 0, lag_seconds: 0, active_member: null },
   ])
 })

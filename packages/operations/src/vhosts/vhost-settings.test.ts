@@ -109,7 +109,7 @@ test.each([
   expect(parserOf(updateVhost, flag)(text)).toMatchObject(outcome)
 })
 
-test('an update with an invalid setting applies none of the others', async () => {
+test('an update with an oversized setting applies none of the others', async () => {
   const cluster = new OperatorCluster('a')
 
   const outcome = await cluster.run(updateVhost, { name: '/', description: 'new', tags: ['t'.repeat(2 ** 21)] })
