@@ -1,0 +1,246 @@
+/**
+ * A real `ClusterHost` over a scripted replica and scripted peers, for testing one decision without a cluster. By default
+ * the node is `a`, and it leads the running disc nodes `a`, `b` and `c`, which reach each other and are at index 10.
+ */
+import { fail, ok, SILENT_LOG } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { ManualTime } from '@warren/testkit/fakes'
+import { vi } from 'vitest'
+import { makeClusterHost } from '../src/host/cluster-host.ts'
+import { PromotionCount } from '../src/peers/promotion-count.ts'
+import { encodeJson } from '../src/protocol/request-type.ts'
+
+export const UNAVAILABLE = fail({ kind: 'unavailable', text: 'no majority' })
+export const CHANGED = ok({ changed: true })
+
+/** The state of a peer that has missed its heartbeats. */
+export const DOWN = { isUp: false }
+export const FULL = { alarms: ['diskFull'] }
+export const STANDBY = { isStandby: true, running: false, site: 'west' }
+
+export const FOLLOWER = { raft: { role: 'follower', leader: 'b' } }
+export const LEADERLESS = { raft: { role: 'follower', leader: undefined } }
+export const ISOLATED = { ...LEADERLESS, peers: { b: DOWN, c: DOWN } }
+export const NO_FLAGS = { metadata: { featureFlags: new Set() } }
+export const OUTRANKED = { knownPromotions: 1 }
+export const APPLYING_MEMBERS = { raft: { configurationIndex: 10 }, replica: { appliedIndex: 9 } }
+
+/** Each letter is a node. */
+export function voters(ids, learners = '') {
+  return { raft: { configuration: { voters: [...ids], learners: [...learners] } } }
+}
+
+export function peerOf(id) {
+  return { id, name: `rabbit@${id}`, host: id, clusterPort: 25_672 }
+}
+
+/** `matching` returns the fields of the lines that contain a text. */
+export function recordedLog() {
+  const lines = []
+  const record = (text, fields = {}) => lines.push({ text, fields })
+  const matching = (part) => lines.filter(({ text }) => text.includes(part)).map(({ fields }) => fields)
+  const log = { ...SILENT_LOG, info: record, warn: record, error: record, scope: () => log, lines, matching }
+  return log
+}
+
+const MEMBER = {
+  role: 'disc',
+  running: true,
+  mayReturn: false,
+  isStandby: false,
+  incarnation: 1,
+  returns: 0,
+  site: 'default',
+}
+const VITALS = { lineage: 5, generation: 1, isRunning: true, reachableNodes: [], connections: 0, alarms: [] }
+const PEER = { ...VITALS, isUp: true, incarnation: 1, isActive: true, matchIndex: 10, appliedIndex: 10 }
+
+export class ScriptedNode {
+  time = new ManualTime({ startMs: 100_000, soonIsTimer: true })
+  log = recordedLog()
+  self = { ...peerOf('a'), role: 'disc', incarnation: 1 }
+  vitals = { ...VITALS, reachableNodes: ['b', 'c'] }
+  members = {}
+  peers = {}
+  /** Facts that other parts of the service report. */
+  facts = { isYielding: false, isPartitioned: false, acceptsChanges: true, stopping: [] }
+  proposals = []
+  voterChanges = []
+  barriers = []
+  #requests = []
+  #handlers = new Map()
+
+  raft = {
+    id: 'a',
+    role: 'leader',
+    leader: 'a',
+    term: 2,
+    lastIndex: 10,
+    commitIndex: 10,
+    configurationIndex: 3,
+    configuration: { voters: ['a', 'b', 'c'], learners: [] },
+    termAt: () => 2,
+    progress: (id) => (this.raft.role === 'leader' ? this.peers[id] : undefined),
+    transferLeadership: vi.fn(),
+  }
+
+  metadata = {
+    lineage: 5,
+    lineages: [{ lineage: 5, since: 4 }],
+    appliedIndex: 10,
+    forgottenUpTo: 0,
+    featureFlags: new Set(FEATURE_FLAG_NAMES),
+    sites: { primary: 'default', promotions: 0, assignedAt: 1 },
+    recentChanges: { count: 0, since: 1 },
+    member: (id) => this.members[id],
+    allMembers: () => Object.values(this.members),
+    members: () => Object.values(this.members).filter(({ isStandby }) => !isStandby),
+    standbyMembers: () => Object.values(this.members).filter(({ isStandby }) => isStandby),
+    queues: () => [],
+    queuesNotAlone: () => this.metadata.queues(),
+    includes: ({ lineage }) => lineage === 0 || lineage === this.metadata.lineage,
+    parameter: () => undefined,
+    joinOf: () => undefined,
+    recentJoinOf: () => undefined,
+  }
+
+  replica = {
+    node: this.raft,
+    metadata: this.metadata,
+    lineage: 5,
+    appliedIndex: 10,
+    isWhole: true,
+    visibility: { isLeased: (id) => this.peers[id].isLeased === true, appliedBy: (id) => this.peers[id].appliedIndex },
+    propose: (command, done) => this.proposals.push({ command, done }),
+    proposeConfiguration: (change, command, done) => {
+      if (this.facts.acceptsChanges) this.replica.propose(command, done)
+      return this.replica.changeVoters(change)
+    },
+    changeVoters: (change) => {
+      if (this.facts.acceptsChanges) this.voterChanges.push(change)
+      return this.facts.acceptsChanges
+    },
+    followLineage: (lineage) => this.set({ replica: { lineage } }),
+    barrier: (done) => this.barriers.push(done),
+    wake: vi.fn(),
+  }
+
+  watch = {
+    requests: {
+      handle: (name, handler) => this.#handlers.set(name, handler),
+      request: (to, name, payload, done) => this.#record(to, { name, payload }, done, (bytes) => bytes),
+    },
+    detector: {
+      isUp: (id) => this.peers[id]?.isUp === true,
+      isSuspected: (id) => this.peers[id]?.isUp === false,
+      isGone: (id) => this.peers[id]?.isGone === true,
+      isRefusing: (id) => this.peers[id]?.isRefusing === true,
+      incarnation: (id) => this.peers[id]?.incarnation ?? 0,
+    },
+    peers: () => Object.keys(this.peers).map(peerOf),
+    vitals: (id) => (this.peers[id]?.isUp ? this.peers[id] : undefined),
+    isReachable: (id) => id === 'a' || this.watch.vitals(id)?.lineage === this.replica.lineage,
+    isOfOtherVersion: (id) => this.peers[id]?.isOfOtherVersion === true,
+    learned: vi.fn(),
+    beat: vi.fn(),
+  }
+
+  constructor(...changes) {
+    const { self, time, log, replica, watch, facts, metadata } = this
+    this.host = makeClusterHost({
+      self,
+      log,
+      replica,
+      watch,
+      clock: time,
+      timers: time,
+      random: { below: (count) => count - 1 },
+      lanes: {
+        ask: ({ id }, question, done) => this.#record(id, question, done, (payload, from) => ({ payload, from })),
+      },
+      promotions: new PromotionCount({
+        stored: {},
+        lineage: () => replica.lineage,
+        metadata: () => metadata,
+        onOutranked() {},
+      }),
+      ownVitals: () => this.vitals,
+      isDiskFull: (id) => (id === 'a' ? this.vitals : watch.vitals(id))?.alarms.includes('diskFull') === true,
+      isStopping: (id) => facts.stopping.includes(id),
+      isYielding: () => facts.isYielding,
+      isPartitioned: () => facts.isPartitioned,
+      isSeparate: () => false,
+      startOwnLineage: vi.fn(),
+      promoteSite: vi.fn(),
+    })
+    this.set({ members: { a: {}, b: {}, c: {} }, peers: { b: {}, c: {} } }, ...changes)
+  }
+
+  get commands() {
+    return this.proposals.map(({ command }) => command)
+  }
+
+  /** Overwrites fields of the node's parts. A member or peer is added if it is unknown, and removed by `null`. */
+  set(...changes) {
+    for (const { members = {}, peers = {}, sites, knownPromotions, ...parts } of changes) {
+      update(this.members, members, MEMBER)
+      update(this.peers, peers, PEER)
+      Object.assign(this.metadata.sites, sites)
+      for (const [part, fields] of Object.entries(parts)) Object.assign(this[part], fields)
+      this.host.promotions.learn({ knownPromotions })
+    }
+  }
+
+  /** Lets time pass, and returns the new time. */
+  after(ms) {
+    this.time.advance(ms)
+    return this.time.nowMs()
+  }
+
+  /** The unanswered requests of a type. */
+  pending({ name }) {
+    return this.#requests.filter((request) => request.name === name)
+  }
+
+  /** The nodes to which those requests were sent. */
+  asked(type) {
+    return this.pending(type).map(({ to }) => to)
+  }
+
+  /** Answers the oldest request of a type, optionally as another node. Without a value, the request times out. */
+  answer(type, value, from) {
+    const [{ wrap, to }] = this.pending(type)
+    if (value === undefined) this.respond(type, fail({ kind: 'timeout', text: 'no response' }))
+    else this.respond(type, ok(wrap(encodeJson(value), peerOf(from ?? to))))
+  }
+
+  respond(type, response) {
+    const [request] = this.pending(type)
+    this.#requests.splice(this.#requests.indexOf(request), 1)
+    request.done(response)
+  }
+
+  /** Delivers a peer's request. Returns a list to which the response is added, as `{ error }` if it is a refusal. */
+  receive(type, question, from = 'b') {
+    const responses = []
+    this.#handlers.get(type.name)(from, type.question.encode(question), (response) => {
+      responses.push(response.ok ? parse(response.value) : { error: response.error })
+    })
+    return responses
+  }
+
+  #record(to, { name, payload }, done, wrap) {
+    this.#requests.push({ to, name, question: parse(payload), done, wrap })
+  }
+}
+
+function parse(bytes) {
+  return bytes.length === 0 ? undefined : JSON.parse(Buffer.from(bytes).toString())
+}
+
+function update(records, changes, defaults) {
+  for (const [id, fields] of Object.entries(changes)) {
+    if (fields === null) delete records[id]
+    else records[id] = { ...peerOf(id), ...defaults, ...records[id], ...fields }
+  }
+}
