@@ -142,3 +142,42 @@ test('an overrun of the open queues blocks only its vhost, until the excess is r
   queues.resizeAdmitted(1000)
   expect(blockedAt(500), 'although the share is still full').toEqual([])
 })
+
+test('a memory sample reports whether it has changed the alarms', () => {
+  const { pressure } = open({ smallest: 16, modest: 1 })
+
+  expect([1, 1, 500].map((mib) => pressure.sampleMemory(mib * MIB, WATERMARK))).toEqual([true, false, true])
+})
+
+test('an overrun that replaces that of another vhost is a change (PRESSURE-4)', () => {
+  const { pressure, memory } = open({})
+
+  for (const vhost of ['first', 'second']) {
+    memory.reviewQueueOverruns = () => [vhost]
+    expect(pressure.sampleMemory(WATERMARK, WATERMARK)).toBe(true)
+  }
+})
+
+test.each([
+  [true, 64],
+  [false, 0],
+])('with the feature flag set to %s, a shortage and 100 overruns raise %i alarms', (isEnabled, count) => {
+  const { memory, metadata, blockedAt } = open({ large: 600, modest: 1 })
+  memory.reviewQueueOverruns = () => Array.from({ length: 100 }, (_, n) => `vhost ${n}`)
+  if (!isEnabled) metadata.featureFlags.clear()
+
+  expect(blockedAt(1)).toHaveLength(count)
+})
+
+test('each alarm is logged once while it lasts', () => {
+  const { time, memory, metadata } = open({ large: 600, modest: 1 })
+  const logged: string[] = []
+  const log = { warn: (_text, { vhost }) => logged.push(vhost) }
+  const broker = { memory, listVhostUse: () => [{ vhost: 'large', memoryBytes: 600 * MIB }] }
+  const pressure = new VhostPressure({ broker, metadata: { metadata }, clock: time, log })
+  memory.reviewQueueOverruns = () => ['modest']
+
+  for (let sample = 0; sample < 2; sample += 1) pressure.sampleMemory(MIB, WATERMARK)
+
+  expect(logged.sort()).toEqual(['large', 'modest'])
+})

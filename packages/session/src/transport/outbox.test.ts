@@ -310,3 +310,89 @@ test('slow clients hold at most four buffers of the bulk size', () => {
   pool.giveBack(taken[0], lease)
   expect(pool.hasBulkBuffer).toBe(true)
 })
+
+describe('the memory of large bodies', () => {
+  test('a gathered write is charged with its parts, and its end resumes the outboxes that wait for memory', () => {
+    const pending: (() => void)[] = []
+    const { outbox, pool, heldBytes } = start({ writeAll: (_parts, _bytes, done) => pending.push(done) })
+    const body = bytesOf(LARGE)
+    const resumed: number[] = []
+    pool.waiters.add({ resume: () => resumed.push(heldBytes()) })
+
+    outbox.appendView(body.subarray(0, SMALL))
+    outbox.appendView(body.subarray(SMALL))
+    outbox.flush()
+    expect(heldBytes()).toBeGreaterThan(LARGE)
+
+    pending[0]()
+    expect(resumed).toEqual([0])
+  })
+
+  test('releasing a held body frees its memory and counts as progress', () => {
+    const { outbox, heldBytes } = start()
+    const bodies = [bytesOf(LARGE), bytesOf(LARGE)]
+    for (const body of bodies) outbox.holdBody(body)
+    outbox.stalledMs(0)
+
+    outbox.releaseBody(bodies[0])
+
+    expect(heldBytes()).toBe(LARGE)
+    expect(outbox.stalledMs(1_000)).toBe(0)
+  })
+
+  test.each([
+    [LARGE - 1, true],
+    [LARGE + 1, false],
+  ])("under pressure, a delivery of %i bytes fits its vhost's reserve: %s", (bytes, fits) => {
+    const { outbox, pool, setPressure } = start()
+    outbox.chargeTo({ lease: (use) => pool.account.lease(use), vhost: { unusedReserveBytes: () => LARGE } })
+    setPressure('overdrawn')
+
+    expect(outbox.hasCapacity({ estimateNextBytes: () => bytes })).toBe(fits)
+  })
+})
+
+describe('a consumer at full speed', () => {
+  test('it can still reserve more than a bulk buffer', () => {
+    const { outbox, send } = start()
+    send(LARGE)
+
+    outbox.reserve(BULK + 1)
+
+    expect(outbox.buffer.length).toBeGreaterThan(BULK)
+  })
+
+  test('it gets no bulk buffer while the share is used up', () => {
+    const { outbox, send, setPressure } = start()
+    send(LARGE)
+    setPressure('full')
+
+    outbox.reserve(1)
+
+    expect(outbox.buffer.length).toBeLessThan(BULK)
+  })
+
+  test('bulk buffers are reused, and never confused with buffers of other sizes', () => {
+    const { pool } = start()
+    const lease = pool.account.lease('output')
+    const bulk = pool.take(BULK, lease)
+    pool.giveBack(bulk, lease)
+
+    const larger = pool.take(BULK + 1, lease)
+    pool.giveBack(larger, lease)
+
+    expect(larger.length).toBeGreaterThan(BULK)
+    expect(pool.take(BULK, lease) === bulk).toBe(true)
+  })
+})
+
+test("buffered output moves to the account of the client's vhost", () => {
+  const { outbox, pool, heldBytes } = start()
+  const account = pool.account.node.open()
+  outbox.append(bytesOf(1))
+
+  outbox.chargeTo(account)
+
+  expect(heldBytes()).toBe(0)
+  expect(account.bytesOf('output')).toBe(SMALL)
+})
