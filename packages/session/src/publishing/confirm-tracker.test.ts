@@ -103,3 +103,51 @@ test('the publisher waits while 500,000 publishes follow the oldest unsettled on
   tracker.close()
   expect(shut()).toEqual([false, false])
 })
+
+test('publishes are announced up to the oldest unsettled one', () => {
+  const { tracker, endTurn, gates } = start(4)
+
+  for (const seqNo of [1, 2, 4]) tracker.partDone(seqNo)
+  endTurn()
+
+  expect(tracker.announcedUpTo).toBe(2)
+  expect(gates).toEqual([])
+})
+
+test('a publisher waits each time that its unsettled span is full, until the span shrinks or the channel closes', () => {
+  const { tracker, gates, publish, endTurn } = start(SPAN_MAX)
+  tracker.partDone(3)
+  endTurn()
+  expect(gates.map(({ isShut }) => isShut)).toEqual([true])
+
+  tracker.partDone(1)
+  endTurn()
+  publish(2)
+  expect(gates.map(({ isShut }) => isShut)).toEqual([false, true])
+
+  tracker.close()
+  expect(gates[1].isShut).toBe(false)
+})
+
+test.each([
+  [
+    'in any order',
+    [[[3, 'quota'], [2, 'quota'], [4, 'quota'], [1], [5]]],
+    [undefined, 'quota', 'quota', 'quota', undefined],
+  ],
+  ['in separate turns', [[[1, 'quota']], [[3, 'quota'], [2]]], ['quota', undefined, 'quota']],
+])('a nack names a limit only if its publish has exceeded it, for failures %s', (_, turns, expected) => {
+  const limits: unknown[] = []
+  const rejected = (seqNo: number, limit?: string) => {
+    limits[seqNo - 1] = limit
+  }
+  const tracker = new ConfirmTracker(new Turn(new ManualTime()), { rejected }, {})
+  for (let seqNo = 1; seqNo <= 5; seqNo += 1) tracker.expect(seqNo, 1)
+
+  for (const failures of turns) {
+    for (const [seqNo, limit] of failures) tracker.partFailed(seqNo, limit)
+    tracker.flush()
+  }
+
+  expect(limits).toEqual(expected)
+})

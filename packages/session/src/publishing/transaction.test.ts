@@ -184,3 +184,83 @@ describe('publishes', () => {
     expect(commits[0].publishes).toEqual([...split, ...split, ...whole, ...whole])
   })
 })
+
+describe('the resources of a commit', () => {
+  test('its messages stay charged until it ends, although its channel closes', () => {
+    const { node, client, channel, bytes } = start()
+    client.publish()
+    const held = bytes()
+    channel.endTransaction('commit', () => {})
+
+    channel.abort()
+    expect(node.memory.shares.transaction.bytes).toBe(held)
+
+    node.run()
+    expect(node.memory.shares.transaction.bytes).toBe(0)
+  })
+
+  test('CC keys are charged beyond their size in the message', () => {
+    const keys = ['k'.repeat(200)]
+    const [ordinary, copied] = [{ DD: keys }, { CC: keys }].map((headers) => {
+      const { client, bytes } = start()
+      client.publish({ headers })
+      return bytes()
+    })
+
+    expect(copied - ordinary).toBeGreaterThan(2 * 200)
+  })
+
+  test('a message that the protocol has admitted is charged without being refused', () => {
+    const { node, client, channel, bytes } = start({}, { unfinishedBytesMax: 10 })
+    channel.publisher.transaction.isAdmitted = true
+
+    client.publish({ body: 'x'.repeat(100) })
+
+    expect(node.run()).toEqual([])
+    expect(bytes()).toBeGreaterThan(100)
+  })
+
+  test.each([[true], [false]])(
+    'a rollback names the limit that the messages exceed together (pinned: %s)',
+    (isPinned) => {
+      const { node, client, committer, commit } = start()
+      const { directory } = node.context
+      directory.messageLog.buffers.pin = () => isPinned
+      directory.lengthLimits = {
+        isOn: true,
+        firstRefusing: ([[, bytes]]) => (bytes > 2_000 ? { reason: 'quota' } : undefined),
+      }
+      committer.outcome = { kind: 'rolledBack', reason: 'refused' }
+
+      for (let n = 0; n < 2; n += 1) client.publish({ body: 'x'.repeat(1_000) })
+
+      expect(commit()).toMatchObject([{ kind: 'commitRolledBack', limit: 'quota' }])
+    },
+  )
+
+  test.each([
+    [
+      'a stream',
+      STREAM,
+      [
+        [11, 'ack'],
+        [12, 'ack'],
+      ],
+    ],
+    ['a queue', {}, undefined],
+  ])(
+    'acknowledgements for %s that are repeated after a rollback reach consumer groups only for a stream',
+    (_, table, groups) => {
+      const { node, channel, committer, commit } = start(table)
+      node.context.streamConsumers.settlementsOf = (settled) => [...settled]
+      committer.commit = vi.fn()
+      channel.settle(2, true, 'ack')
+      channel.endTransaction('rollback', () => {})
+
+      channel.settle(2, true, 'ack')
+      commit()
+
+      expect(committer.commit.mock.calls[0][0].groups).toEqual(groups)
+    },
+  )
+})

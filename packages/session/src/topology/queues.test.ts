@@ -125,3 +125,94 @@ test("the channel is busy while it purges, and reports the leader's error", () =
   channel.purgeQueue('q', done)
   expect([channel.isBusy, node.run()]).toMatchObject([true, ['q: purge', { kind: 'inUse' }]])
 })
+
+test.each([[{ durable: false }], [{ durable: true, exclusive: true }]])(
+  'a queue declared with %j is transient',
+  (flags) => {
+    const { node, declare } = start()
+
+    declare('new', flags)
+    node.run()
+
+    expect(node.queue('new').record.durable).toBe(false)
+  },
+)
+
+test('each server-named queue of a channel has its own name', () => {
+  const { node, declare } = start()
+
+  const [first, second] = [1, 2].map(() => {
+    declare('')
+    return node.run().at(-1).done[0].queue
+  })
+
+  expect(second).not.toBe(first)
+})
+
+describe('the queue of an unreachable node', () => {
+  function unreachable(durable = false) {
+    const started = start()
+    const { node } = started
+    node.service.addNode('b')
+    node.declare('far', {}, { leader: 'b', durable })
+    node.service.commit({ kind: 'nodeUnreachable', node: 'b', incarnation: 1, returns: 0 })
+    return started
+  }
+
+  test('a transient one can be deleted, and the channel is busy until then', () => {
+    const { node, channel, remove } = unreachable()
+
+    remove('far')
+    while (channel.isBusy && node.time.step());
+
+    expect(node.take().at(-1)).toEqual({ done: [0] })
+    expect(node.service.metadata.queue('/', 'far')).toBeUndefined()
+  })
+
+  test.each([
+    [false, { ifUnused: true }],
+    [false, { ifEmpty: true }],
+    [true, {}],
+  ])('its deletion (durable: %s) with %j needs its leader', (durable, conditions) => {
+    const { node, remove } = unreachable(durable)
+
+    remove('far', conditions)
+
+    expect(node.run().at(-1)).toMatchObject({ kind: 'leaderDown' })
+  })
+
+  test('its deletion times out without a quorum', () => {
+    const { node, remove } = unreachable()
+    node.service.unavailable = 'no quorum'
+
+    remove('far')
+
+    expect(node.run().at(-1)).toMatchObject({ kind: 'timedOut' })
+  })
+
+  test('a request waits for the leader before the queue is marked down', () => {
+    const { node, queue, remove } = start()
+    queue.isDown = true
+
+    remove('q')
+    expect(node.run(500)).toEqual([])
+
+    queue.isDown = false
+    expect(node.run(500)).toContain('q: delete')
+  })
+})
+
+test('balanced streams spread over the nodes, however the other queues are placed', () => {
+  const { node, declare } = start()
+  const table = plainToTable({ 'x-queue-type': 'stream', 'x-queue-leader-locator': 'balanced' })
+  node.service.addNode('b')
+  for (const name of ['r', 's']) node.declare(name)
+
+  const leaders = ['first', 'second'].map((name) => {
+    declare(name, { arguments: table })
+    node.run()
+    return node.queue(name).record.leader
+  })
+
+  expect(leaders.sort()).toEqual(['a', 'b'])
+})
