@@ -1,3 +1,4 @@
+import { FlowGate } from '@warren/broker'
 import { subBatch as subBatchOf } from '@warren/testkit/streams'
 import { expect, test } from 'vitest'
 import { ScriptedNode, STREAM } from '../../test-support/scripted-node.ts'
@@ -112,4 +113,33 @@ test('after 4 MiB of sub-batches, the channel is busy until the next turn', () =
   expect(channel.isBusy).toBe(true)
   node.run()
   expect([channel.isBusy, publisher.check(entry)]).toEqual([false, undefined])
+})
+
+test('the entries that are refused at the close count as nacked', () => {
+  const { channel, publisher, publish } = start()
+  publish(3)
+
+  publisher.close(3)
+
+  expect(channel.facts().nacked).toBe(3)
+})
+
+test('the connection is not read while its stream is overloaded', () => {
+  const { node, stream, publish } = start()
+  const [connection] = node.guarded
+  stream.shutGate = new FlowGate()
+  stream.shutGate.shut()
+
+  publish(1)
+
+  expect(connection.reading.isPaused).toBe(true)
+})
+
+test('a large batch uses up the turn of its connection', () => {
+  const { node, publisher, publish } = start()
+  node.context.turn.scheduler.sliceUnits = 50
+
+  publish(500)
+
+  expect(publisher.admit(true)).toBe(false)
 })

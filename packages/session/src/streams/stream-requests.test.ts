@@ -172,3 +172,82 @@ describe('storing an offset', () => {
     expect(client.connection.reading.isPaused).toBe(true)
   })
 })
+
+describe('the name of a publisher', () => {
+  const STALE = expect.objectContaining({ kind: 'invalidCommand', field: 'the sequence of the publisher' })
+
+  function afterQuery(kind = 'sequence', name = 'p', stream = 'q') {
+    const started = start()
+    started.node.declare('other', STREAM)
+    started.node.queue(stream).value = 5n
+    started.streams.tracked(kind, { name, stream }, () => {})
+    started.node.run()
+    return started
+  }
+
+  function claiming() {
+    const started = start()
+    const claim = { isHeld: true }
+    started.queue.claimPublisher = (_name, callbacks) => {
+      Object.assign(claim, callbacks)
+      return () => Object.assign(claim, { isHeld: false })
+    }
+    started.openPublisher('p')
+    return { ...started, claim }
+  }
+
+  test('it is refused once if its sequence has advanced since the client queried it', () => {
+    const { node, queue, openPublisher } = afterQuery()
+    queue.value = 6n
+
+    openPublisher('p')
+    expect(node.run().at(-1)).toEqual(STALE)
+
+    openPublisher('p')
+    expect(node.run()).toEqual(['q: claim p', 'done'])
+  })
+
+  test.each([
+    ['its unchanged sequence', [], 5n],
+    ['an offset of that name', ['offset'], 6n],
+    ['the sequence of another name', ['sequence', 'other'], 6n],
+    ['its sequence in another stream', ['sequence', 'p', 'other'], 6n],
+  ])('it is accepted after a query of %s', (_, query, sequence) => {
+    const { node, queue, openPublisher } = afterQuery(...query)
+    queue.value = sequence
+
+    openPublisher('p')
+
+    expect(node.run().at(-1)).toBe('done')
+  })
+
+  test('it is held from the claim until the publisher closes', () => {
+    const { channel, claim, users } = claiming()
+    expect(channel.isBusy).toBe(true)
+
+    claim.claimed({ ok: true })
+    expect(claim.isHeld).toBe(true)
+
+    users[0].close()
+    expect(claim.isHeld).toBe(false)
+  })
+
+  test('a claim that is fenced before its answer is released, and opens no publisher', () => {
+    const { claim, users } = claiming()
+
+    claim.fenced()
+    claim.claimed({ ok: true })
+
+    expect(users).toEqual([])
+    expect(claim.isHeld).toBe(false)
+  })
+
+  test('a claim opens no publisher if the stream is deleted meanwhile', () => {
+    const { queue, claim, users } = claiming()
+
+    queue.isDeleted = true
+    claim.claimed({ ok: true })
+
+    expect(users).toEqual([])
+  })
+})

@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest'
+import { openScripted } from '../../test-support/scripted-node.ts'
+
+/** A consumer of the queue `far`, which node b leads. */
+function start(table = {}) {
+  const opened = openScripted()
+  const { node, consume } = opened
+  node.service.addNode('b')
+  const queue = node.declare('far', {}, { leader: 'b' })
+  consume('far', { arguments: table })
+  return { ...opened, queue, next: node.replace(queue, 'next'), loseLeader: () => queue.sink().cancelled('leaderDown') }
+}
+
+test('a consumer with x-cancel-on-ha-failover set to false follows its queue', () => {
+  const { node, loseLeader } = start({ 'x-cancel-on-ha-failover': false })
+
+  loseLeader()
+
+  expect(node.run()).toEqual(['next: consume t'])
+})
+
+test('a consumer is cancelled after 30 seconds without a leader', () => {
+  const { node, next, loseLeader } = start()
+  next.isDown = true
+
+  loseLeader()
+
+  expect(node.run(29_990)).toEqual([])
+  expect(node.run(10)).toEqual(['cancelled t'])
+})
+
+test.each([
+  ['deleted', { kind: 'deleteQueue', vhost: '/', name: 'far' }],
+  ['marked down', { kind: 'nodeDown', node: 'b', incarnation: 1 }],
+])('a consumer is cancelled at once if its queue is %s', (_, command) => {
+  const { node, loseLeader } = start()
+  node.service.commit(command)
+
+  loseLeader()
+
+  expect(node.run()).toEqual(['cancelled t'])
+})
+
+test("settling a delivery of the former leader does not release the consumer's memory", () => {
+  const { node, queue, channel, account, loseLeader } = start()
+  const bytes = account.bytesOf('subscription')
+  queue.deliver(1)
+  loseLeader()
+  node.run()
+
+  channel.settle(1, false, 'ack')
+
+  expect(account.bytesOf('subscription')).toBe(bytes)
+})
