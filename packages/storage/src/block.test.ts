@@ -5,6 +5,9 @@ import {
   type BlockFile,
   type BlockOwner,
   findLaterBlock,
+  isBlockHeader,
+  isCutOff,
+  ownersNamedIn,
   sealBlock,
   validBlockBytes,
   validLargeBlockBytes,
@@ -55,4 +58,57 @@ test('a large block is checked in steps, to its last byte', async () => {
     bytes[at] = 'x'.charCodeAt(0)
   }
   expect(await validLargeBlockBytes(bytes.subarray(0, -51), 0, OWNER, NO_PAUSE)).toBe(0)
+})
+
+/** Ten bytes of padding, and a block with the given payload size. */
+function paddedBlock(payloadBytes = 8, id = OWNER.id): Buffer {
+  const bytes = Buffer.alloc(10 + BLOCK_HEADER_BYTES + payloadBytes)
+  sealBlock(bytes.subarray(10), [Buffer.alloc(payloadBytes)], bytes.length - 10, 1, { ...OWNER, id })
+  return bytes
+}
+
+test('a block with a wrong magic is invalid, although the checksum does not cover the magic', () => {
+  const bytes = paddedBlock().fill(0, 10, 11)
+
+  expect(validBlockBytes(bytes, 10, bytes.length, OWNER)).toBe(0)
+  expect(isBlockHeader(bytes, 10, OWNER)).toBe(false)
+})
+
+test('a block of another owner is invalid even if the seeds are equal', () => {
+  expect(validBlockBytes(paddedBlock(8, 4), 10, 42, OWNER)).toBe(0)
+})
+
+test('a block that ends beyond the given range is invalid', () => {
+  expect(validBlockBytes(paddedBlock(), 10, 41, OWNER)).toBe(0)
+})
+
+test('a block that claims to be shorter than its header is invalid', () => {
+  const bytes = paddedBlock()
+  bytes.writeUInt32BE(BLOCK_HEADER_BYTES - 1, 14)
+
+  expect(validBlockBytes(bytes, 10, 42, { ...OWNER, isIntact: () => true })).toBe(0)
+})
+
+test.each([
+  [8, 0, false],
+  [0, 0, false],
+  [8, 1, true],
+  [0, 18, true],
+])('a block with a payload of %i bytes that lacks %i bytes is cut off: %s', (payloadBytes, missing, expected) => {
+  const bytes = paddedBlock(payloadBytes)
+
+  expect(isCutOff(bytes.subarray(0, bytes.length - missing))).toBe(expected)
+})
+
+test('an owner id is taken only from a complete block header', () => {
+  const header = paddedBlock(0).subarray(10)
+
+  expect([...ownersNamedIn(header)]).toEqual([OWNER.id])
+  expect([...ownersNamedIn(header.subarray(0, -1))]).toEqual([])
+})
+
+test('a file full of block headers yields only the first few owner ids', () => {
+  const bytes = Buffer.concat(Array.from({ length: 50 }, (_, id) => paddedBlock(0, id)))
+
+  expect(ownersNamedIn(bytes).size).toBeLessThan(10)
 })
