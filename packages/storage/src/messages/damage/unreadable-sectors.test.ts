@@ -1,9 +1,11 @@
 import { crc32 } from 'node:zlib'
 import { type Log, type Position, type QueueUid, SILENT_LOG } from '@warren/kernel'
 import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
-import { expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
 import { MessageLog } from '../message-log.ts'
 import type { DamagedMessage } from './damaged-messages.ts'
+import { readAround } from './unreadable-sectors.ts'
 
 const QUEUE = 7 as QueueUid
 const COUNT = 300
@@ -156,3 +158,36 @@ test.each([0, Number.POSITIVE_INFINITY])(
     await log.close()
   },
 )
+
+describe('readAround', () => {
+  /** A file of 22,000 bytes whose second, third and fifth OS pages are unreadable. */
+  async function badFile() {
+    const disk = new RecordingDisk()
+    const content = Buffer.alloc(22_000, 'abcdefg')
+    disk.files.set('file', Buffer.from(content))
+    disk.isUnreadable = (_, from, to) => [1, 2, 4].some((page) => from < (page + 1) * 4096 && to > page * 4096)
+    return { disk, content, file: await disk.open('file', 'existing') }
+  }
+
+  test('an unaligned read returns all readable bytes, and reports adjacent bad OS pages as one range', async () => {
+    const { file, content } = await badFile()
+    const target = Buffer.alloc(30_000, 0xff)
+    const gaps = []
+
+    const length = await readAround(file, target, 1000, (offset, bytes) => gaps.push({ offset, bytes }))
+
+    const expected = content.fill(0, 4096, 12_288).fill(0, 16_384, 20_480).subarray(1000)
+    expect(target.subarray(0, length).equals(expected)).toBe(true)
+    expect(gaps).toEqual([
+      { offset: 4096, bytes: 8192 },
+      { offset: 16_384, bytes: 4096 },
+    ])
+  })
+
+  test.each([0, 4096])('another kind of error at offset %i is not taken for a bad sector', async (offset) => {
+    const { disk, file } = await badFile()
+    disk.failOnce(new RegExp(`at ${offset}$`), new Error('bad descriptor'))
+
+    await expect(readAround(file, Buffer.alloc(8192), 0, () => {})).rejects.toThrow('bad descriptor')
+  })
+})

@@ -110,3 +110,31 @@ test('spares that were replaced do not make the next periodic call free a spare 
   pool.releaseUnused()
   expect(other.buffer.detached).toBe(false)
 })
+
+test.each([
+  ['is not adoptable', (pool) => pool.take(100)],
+  ['has a second pin', (pool) => pool.hold(pool.takeAdoptable(100), 0, 100)],
+  ['is not from the pool', () => Buffer.alloc(100)],
+])('the front of a buffer that %s is not replaced (POOL-2)', (_, take) => {
+  const pool = new BufferPool()
+  const source = take(pool).fill('x')
+
+  expect(pool.replaceFront(source, 10, 100, Buffer.from('new'))).toBeUndefined()
+  expect(source.toString()).toBe('x'.repeat(100))
+})
+
+test('a new front may use all of the headroom, but no more', () => {
+  const pool = new BufferPool()
+  const source = pool.takeAdoptable(4).fill('body')
+  const front = 'f'.repeat(source.byteOffset)
+
+  expect(pool.replaceFront(source, 0, 4, Buffer.from(`${front}f`))).toBeUndefined()
+  expect(pool.replaceFront(source, 0, 4, Buffer.from(front)).toString()).toBe(`${front}body`)
+})
+
+test('holding a range of a pooled buffer does not copy it', () => {
+  const pool = new BufferPool()
+  const source = pool.take(100)
+
+  expect(pool.hold(source, 10, 20).buffer === source.buffer).toBe(true)
+})

@@ -66,3 +66,58 @@ test.each(Object.keys(KINDS))('messages %s are what they were', (kind) => {
   messages.mark(10, MARK_LIVE | MARK_SHARED)
   expect([8, 9, 10].map((i) => messages.markAt(i) & MARK_LIVE)).toEqual([1, 0, 1])
 })
+
+function messagesWith(all: readonly { offset?: number; arrivalMs?: number; ttlMs?: number; recordBytes?: number }[]) {
+  const messages = new EvictedMessages(all.length)
+  const head = Buffer.alloc(32)
+  for (const [i, { offset = i * 100, arrivalMs = NOW_MS, ttlMs = NO_TTL, recordBytes = 40 }] of all.entries()) {
+    writeHead(head, 0, HEAD_ARRIVED, 0, 0, arrivalMs, ttlMs)
+    messages.add(offset, false, 0, head, 0, recordBytes)
+  }
+  return messages.end()
+}
+
+function headsOf(messages: EvictedMessages) {
+  return Array.from({ length: messages.size }, (_, i) => {
+    const head = { arrivalMs: 0, ttlMs: 0, priority: 0, flags: 0 }
+    messages.read(i, head)
+    return head
+  })
+}
+
+test.each([1, 2 ** 16 - 1, 2 ** 16, 2 ** 32 - 1, 2 ** 32])('arrival times that span %i ms are preserved', (spanMs) => {
+  const all = [NOW_MS + 1, NOW_MS + spanMs, NOW_MS].map((arrivalMs) => ({ arrivalMs }))
+
+  expect(headsOf(messagesWith(all))).toMatchObject(all)
+})
+
+test('each message keeps its own TTL, or the lack of one', () => {
+  const all = [NO_TTL, 0, 2 ** 40, NO_TTL].map((ttlMs) => ({ ttlMs }))
+
+  expect(headsOf(messagesWith(all))).toMatchObject(all)
+})
+
+test.each([65_535, 65_536])('a record size of %i bytes is preserved among smaller ones', (bytes) => {
+  const messages = messagesWith([40, bytes, 50].map((recordBytes) => ({ recordBytes })))
+
+  expect([0, 1, 2].map((i) => messages.recordBytesAt(i))).toEqual([40, bytes, 50])
+})
+
+test.each([[[300]], [[300, 400, 500]], [[300, 340, 500, 720, 800, 990]]])(
+  'messages at the offsets %j are found in reverse order, and nothing is found elsewhere',
+  (offsets) => {
+    const messages = messagesWith(offsets.map((offset) => ({ offset })))
+
+    for (const offset of offsets.toReversed()) expect(messages.find(offset)).toBe(offsets.indexOf(offset))
+    for (const offset of [0, 350, 1000]) expect(messages.find(offset)).toBe(-1)
+  },
+)
+
+test('a new mark replaces the earlier mark of a message', () => {
+  const messages = messagesWith([{}])
+
+  messages.mark(0, MARK_LIVE | MARK_SHARED)
+  messages.mark(0, MARK_LIVE)
+
+  expect(messages.markAt(0)).toBe(MARK_LIVE)
+})

@@ -133,3 +133,23 @@ test('the head of a message in memory has its arrival time, TTL and priority', a
   })
   expect(heads).toEqual([5000, NO_TTL].map((ttlMs) => ({ arrivalMs: 77, ttlMs, priority: 3, flags: 0 })))
 })
+
+test('after the page for the disk is sealed, the next message goes to a new page', () => {
+  const stored = new TestMemory()
+  const segment = testSegment()
+  stored.add(segment)
+
+  stored.memory.sealDiskPage()
+  stored.add(segment)
+
+  expect(stored.pages.size).toBe(2)
+})
+
+test('sealing frees a page for the disk that has no live message', () => {
+  const stored = new TestMemory()
+  stored.memory.release(stored.add(testSegment()))
+
+  stored.memory.sealDiskPage()
+
+  expect(stored.pages.usedBytes).toBe(0)
+})

@@ -1,7 +1,8 @@
 import type { Position } from '@warren/kernel'
+import { writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
-import { PAGE_BYTES, testFiles } from '../../../test-support/messages/test-log.ts'
+import { openTestLog, PAGE_BYTES, testFiles } from '../../../test-support/messages/test-log.ts'
 import { type Target, TestMemory, testSegment } from '../../../test-support/messages/test-memory.ts'
 import { targetsAt } from '../damage/damaged-target.ts'
 import { HUGE_ENTRY_BYTES, isEntryIntact } from '../entries/entry.ts'
@@ -305,4 +306,23 @@ test('a step merges 1 MiB of messages', () => {
   for (let i = 0; i < 17; i += 1) held.addPage(undefined, 1, 64 * KIB)
   compaction.step(0)
   expect(sizesOf(held)).toEqual([256 * KIB, MIB])
+})
+
+test('a huge message that gets another target is copied with its content unchanged', async () => {
+  const { log } = await openTestLog()
+  const content = Buffer.alloc(HUGE_ENTRY_BYTES, 'content')
+  const { position } = writeMessage(log, content, [
+    [7, 1],
+    [8, 1],
+  ])
+  log.retain(position, 1)
+  log.isSettled = (uid) => uid === 8
+  const original = log.recordBuffer
+
+  log.addTarget(position, 9, 1, 1)
+  log.locate(position)
+
+  const { buffer, contentStart, contentEnd } = log.located
+  expect(buffer.buffer === original.buffer, 'the first entry is still to be written (LOG-2)').toBe(false)
+  expect(buffer.subarray(contentStart, contentEnd).equals(content)).toBe(true)
 })

@@ -1,6 +1,15 @@
+import { DiskFullError, UnreadableError } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { nextTurn } from '../../../test-support/messages/recording-disk.ts'
-import { append, flush, maintain, openTestLog, QUEUE, segmentName } from '../../../test-support/messages/test-log.ts'
+import { isPending, nextTurn } from '../../../test-support/messages/recording-disk.ts'
+import {
+  append,
+  flush,
+  maintain,
+  openTestLog,
+  PAGE_BYTES,
+  QUEUE,
+  segmentName,
+} from '../../../test-support/messages/test-log.ts'
 import { FILE_HEADER_BYTES } from '../../file-header.ts'
 
 /** Eight messages fill a page. */
@@ -110,4 +119,113 @@ test('a message is read although its page becomes sparse during the pass (READBA
   }
   await run(log, log.verification().pass(), thinOut)
   expect(found).toEqual([24])
+})
+
+async function outcomeOf(pass): Promise<boolean> {
+  for (;;) {
+    const { done, value } = await pass.next()
+    if (done) return value
+  }
+}
+
+test('an intact header is read by the first pass only, and is not written', async () => {
+  const { log, disk } = await withMessages(1)
+  const verification = log.verification()
+  disk.takeCalls()
+
+  await run(log, verification.pass())
+  await run(log, verification.pass())
+
+  expect(disk.takeCalls(/1.segment at 0$/)).toEqual(['read 1.segment at 0'])
+})
+
+test('a repaired header is synced before its file is closed', async () => {
+  const { log, disk } = await withMessages(0)
+  disk.files.get(segmentName(1)).fill(0)
+  disk.takeCalls()
+
+  await outcomeOf(log.verification().pass())
+
+  expect(disk.takeCalls(/^(write|sync|close)/)).toEqual(['write 1.segment at 0', 'sync 1.segment', 'close 1.segment'])
+})
+
+test.each([
+  ['an unreadable header', true, /^read/, new UnreadableError('EIO')],
+  ['a full disk', false, /^write/, new DiskFullError('full')],
+])('with %s, the log does not fail and the pass returns %s', async (_, expected, call, error) => {
+  const { log, disk, failures } = await openTestLog()
+  disk.files.get(segmentName(1)).fill(0)
+  disk.failOnce(call, error)
+
+  expect(await outcomeOf(log.verification().pass())).toBe(expected)
+  expect(failures).toEqual([])
+})
+
+test('closing waits for the repair of a header', async () => {
+  const { log, disk } = await withMessages(0)
+  disk.delayOnce(/^read/)
+  void outcomeOf(log.verification().pass())
+  await nextTurn()
+
+  expect(await isPending(log.close())).toBe(true)
+})
+
+test('segments are retired again after a pass', async () => {
+  const { log, disk, positions } = await withMessages(32)
+  await run(log, log.verification().pass())
+  disk.takeCalls()
+
+  for (const position of positions) log.release(position)
+  await flush(log)
+
+  expect(disk.takeCalls()).toContain('write 1.segment at 0')
+})
+
+test('sparse pages are merged again after a pass (READBACK-3)', async () => {
+  const { log } = await withMessages(0, { memorySlackBytes: 0 })
+  await outcomeOf(log.verification().pass())
+  const positions = Array.from({ length: 9 }, (_, at) => append(log, at + 1))
+
+  for (const position of positions.slice(1)) log.release(position)
+  await flush(log)
+
+  expect(log.contentBytes).toBe(PAGE_BYTES + 256)
+})
+
+test('a new verification does not find known damage again', async () => {
+  const { log, found, damage } = await withMessages(3)
+  damage('message 2 ')
+
+  await run(log, log.verification().pass())
+  await run(log, log.verification().pass())
+
+  expect(found).toEqual([2])
+})
+
+test('a pass waits for a page that another reader has fetched, and then reads it from disk (READBACK-1)', async () => {
+  const { log, positions, found, damage } = await withMessages(3)
+  await run(log, log.verification().pass())
+  await maintain(log, 3)
+  await new Promise<void>((resolve) => log.fetch(positions[0], resolve))
+  damage('message 2 ')
+
+  void outcomeOf(log.verification().pass())
+  await maintain(log, 4)
+
+  expect(found).toEqual([2])
+})
+
+test('a pass skips the header of a segment that has no file yet, and the next pass repairs it', async () => {
+  const { log, disk } = await withMessages(1)
+  const verification = log.verification()
+  const pass = verification.pass()
+  await Promise.all([pass.next(), nextTurn().then(() => flush(log))])
+  append(log, 2, 7500)
+  await outcomeOf(pass)
+  await flush(log)
+
+  disk.files.get(segmentName(2)).fill(0, 0, FILE_HEADER_BYTES)
+  await run(log, verification.pass())
+
+  expect(disk.files.get(segmentName(2)).toString('latin1', 0, 4)).toBe('WSEG')
 })

@@ -1,0 +1,52 @@
+import { HEAD_ARRIVED, NO_TTL, PositionTable, writeHead } from '@warren/kernel'
+import { expect, test, vi } from 'vitest'
+import { NO_PAUSE } from '../../pause.ts'
+import { bodyOf, LiveRuns } from './live-runs.ts'
+import { RecoveryScan } from './recovery-scan.ts'
+
+/** A scan that has found one queue, with a message at each location. */
+function scanWith(locations: readonly number[]): RecoveryScan {
+  const scan = new RecoveryScan()
+  const table = new PositionTable()
+  for (const [i, location] of locations.entries()) table.set(i + 1, location, 0)
+  scan.queues.recordEntry(7, 1, locations.length, 1)
+  scan.live.set(7, table)
+  return scan
+}
+
+test('segments are listed oldest first, although compaction has moved the oldest message to the newest', async () => {
+  const runs = await LiveRuns.of(scanWith([2, 0, 1].map((segment) => segment * 2 ** 32 + 536)), NO_PAUSE)
+
+  expect(runs.segments()).toEqual([0, 1, 2])
+})
+
+test('a long queue is taken out of the scan in order, with a pause after 100,000 messages', async () => {
+  const scan = scanWith(Array.from({ length: 100_000 }, (_, i) => 536 + i * 100))
+  const pause = vi.fn(NO_PAUSE)
+
+  const runs = await LiveRuns.of(scan, pause)
+
+  expect(runs.recovered.get(7).indexes.every((index, i) => index === i + 1)).toBe(true)
+  expect(scan.live.size).toBe(0)
+  expect(pause).toHaveBeenCalledTimes(1)
+})
+
+test.each([
+  [NO_TTL, 50],
+  [0, -51],
+])('a body of 50 bytes with the TTL %i is encoded as %i', (ttlMs, expected) => {
+  const head = Buffer.alloc(32)
+  writeHead(head, 0, HEAD_ARRIVED, 0, 50, 1, ttlMs)
+
+  expect(bodyOf(head, 0)).toBe(expected)
+})
+
+test('many empty queues cause a pause too', async () => {
+  const scan = new RecoveryScan()
+  for (let uid = 1; uid <= 10_000; uid += 1) scan.queues.recordEntry(uid, 1, 1, 1)
+  const pause = vi.fn(NO_PAUSE)
+
+  await LiveRuns.of(scan, pause)
+
+  expect(pause).toHaveBeenCalled()
+})
