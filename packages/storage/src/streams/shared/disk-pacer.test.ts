@@ -14,3 +14,15 @@ test('operations are spaced out only while queues write', async () => {
   time.advance(250)
   expect([pacer.reserveTime(5), pacer.reserveTime(5)]).toEqual([undefined, undefined])
 })
+
+test('a wait of less than a millisecond is added to the next one', () => {
+  const time = new ManualTime()
+  let queueWrites = 0
+  const pacer = new DiskPacer(time, { timers: time, queueWrites: () => queueWrites })
+  void pacer.reserveTime(0.5)
+  queueWrites += 1
+
+  const waits = [0.5, 0.5, 0.5].map((costMs) => pacer.reserveTime(costMs) !== undefined)
+
+  expect(waits).toEqual([false, false, true])
+})

@@ -226,3 +226,14 @@ test.each([
   expect((await stream.log.trackingAt(2)).offsets.get('c')).toBe(value)
   expect((await stream.log.trackingAt(8)).offsets.get('c'), 'at the end').toBe(7n)
 })
+
+test('an outdated tracking entry is removed if its successor ends at the kept index (KEYS-4)', async () => {
+  const stream = await TestStream.of(0, { compaction })
+  for (const value of ['outdated', 'current']) stream.append('m', [{ kind: 'state', name: 'n', value }])
+  await commit(stream.log)
+
+  stream.log.keepTrackingAt(2)
+  await stream.log.compact()
+
+  expect(stream.bytesOf('0.segment').includes('outdated')).toBe(false)
+})

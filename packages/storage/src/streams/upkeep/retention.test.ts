@@ -1,7 +1,9 @@
 import { DiskFullError } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
+import { reopenAsCore } from '../../../test-support/streams/test-core.ts'
 import { append, commit, keyOf, settled } from '../../../test-support/streams/test-store.ts'
 import { CHANGES, ONE_SEGMENT, TestStream } from '../../../test-support/streams/test-stream.ts'
+import { Retention } from './retention.ts'
 
 describe('the size limit', () => {
   test.each([
@@ -220,4 +222,39 @@ describe('a head truncation', () => {
     log.commit(log.endIndex)
     expect(log.firstOffset).toBe(3)
   })
+})
+
+test('an age check that a truncation overtakes does not remove the new messages', async () => {
+  const stream = await TestStream.of(9, { maxAgeMs: 1500 }, { threads: 8 })
+  const proceed = stream.disk.delayOnce(/^read 5/)
+  await commit(stream.log)
+  await stream.log.truncate(5)
+  for (const message of ['a', 'b', 'c', 'd']) stream.append(message)
+  await stream.flush()
+
+  proceed()
+  await settled()
+
+  expect(await stream.read(5)).toBe('a b c d')
+})
+
+test('an age check that ends during a truncation removes no unexpired message', async () => {
+  const stream = await TestStream.of(9, { maxAgeMs: 60_000 })
+  const core = await reopenAsCore(stream)
+  core.cuts = 1
+
+  await new Retention(core).run()
+
+  expect(core.firstOffset).toBe(0)
+})
+
+test('retention has nothing more to do once all messages have expired', async () => {
+  const stream = await TestStream.of(3, { maxAgeMs: 1000 })
+  const retention = new Retention(await reopenAsCore(stream))
+  stream.site.nowMs += 10_000
+  await retention.run()
+
+  stream.site.nowMs += 10_000
+
+  expect(retention.isDue).toBe(false)
 })

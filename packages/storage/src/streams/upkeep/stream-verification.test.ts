@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { isPending } from '../../../test-support/messages/recording-disk.ts'
 import { TestStream } from '../../../test-support/streams/test-stream.ts'
 
 async function run(pass, afterRead = async () => {}) {
@@ -47,4 +48,39 @@ test('the chunks that replace a truncated end are read (READBACK-4)', async () =
 
   await run(verification.pass())
   expect(damagedIn(stream)).toEqual([2])
+})
+
+test('a pass ends where the log ended at its start, although the log keeps growing', async () => {
+  const stream = await TestStream.of(2)
+  const pass = stream.log.verification().pass()
+  await pass.next()
+
+  await stream.add(2)
+
+  expect(await pass.next()).toEqual({ done: true, value: true })
+})
+
+test.each([
+  ['a truncation before its last read', 8, ({ log }) => log.truncate(7)],
+  ['a truncation after its last read', 4, ({ log }) => log.truncate(3)],
+  ['closing', 4, ({ store }) => store.close()],
+])('a pass ends as incomplete after %s', async (_, count, interrupt) => {
+  const stream = await TestStream.of(count)
+  const pass = stream.log.verification().pass()
+  await pass.next()
+
+  await interrupt(stream)
+
+  expect(await pass.next()).toEqual({ done: true, value: false })
+})
+
+test('a pass waits for its share of the disk while queues write', async () => {
+  const timers = { after: vi.fn() }
+  let writes = 0
+  const stream = await TestStream.of(0, {}, { sharing: { timers, queueWrites: () => (writes += 1) } })
+  for (const bytes of [1, 300_000, 300_000, 1000, 1]) stream.append('x'.repeat(bytes))
+  await stream.flush()
+
+  expect(await isPending(run(stream.log.verification().pass()))).toBe(true)
+  expect(timers.after).toHaveBeenCalled()
 })
