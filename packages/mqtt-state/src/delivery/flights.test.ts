@@ -168,3 +168,35 @@ test('a claim moves only the deliveries of its shared queue, and a close returns
   flights.close()
   expect([take(), [...flights.awaited()]]).toEqual([['own return 5', 'next return 7', 'other return 8'], []])
 })
+
+test('only the acknowledgement of a later delivery ends overdue exchanges, and it ends no others (FLIGHT-4)', () => {
+  const { flights, take } = open()
+  flights.resume([[POOL[0], 0]])
+  const [earlier, unanswered] = [flights.begin(1, undefined), flights.begin(1, undefined)]
+  flights.watchReleases()()
+  take()
+
+  flights.acknowledged(earlier, false)
+  expect(take()).toEqual([])
+
+  flights.acknowledged(flights.begin(1, undefined), false)
+  expect(take()).toEqual([`write completed ${POOL[0]}`])
+  expect([...flights.awaited()]).toEqual([[unanswered, 'PUBACK']])
+})
+
+test('a cancelled QoS 1 delivery is settled without a write to the session', () => {
+  const { flights, own, take } = open()
+
+  flights.cancel(flights.begin(1, own(5)), 'discard')
+
+  expect(take()).toEqual(['own discard 5'])
+})
+
+test('a message that was acknowledged is not mistaken for a later one with the same packet id', () => {
+  const { flights, own } = open()
+  flights.acknowledged(flights.begin(1, own(5)), false)
+
+  flights.begin(1, own(5 + 32_768))
+
+  expect(flights.adopt(own(5))).toBe(false)
+})

@@ -269,3 +269,13 @@ describe('without a metadata quorum', () => {
     expect([local(), node.broker.directory.closeUnlisted.mock.calls.length]).toEqual([undefined, 1])
   })
 })
+
+test('a megabyte of filters is bound and unbound completely, in commands of less than 600 kB', () => {
+  const { node, bind, unbind } = open()
+  const filters = Array.from({ length: 16 }, (_, i) => `${i}`.padEnd(65_000, 'x'))
+
+  expect(bind(...filters)).toEqual(['bound'])
+  expect(unbind(...filters)).toEqual([[]])
+
+  for (const command of node.proposals) expect(JSON.stringify(command).length).toBeLessThan(600_000)
+})

@@ -288,3 +288,71 @@ describe('in a persistent session', () => {
     expect([take(), waiting.bytes]).toEqual([['write sent 32769 1', 'return 1', 'return 2'], 0])
   })
 })
+
+test('a waiting message counts against the quotas until it is sent, unless a queue holds it', () => {
+  const { receiver, offer, drain } = open()
+  drain(0)
+
+  offer(1, 1, { bytes: 10 })
+  offer(2, 1, { bytes: 20, ...QUEUED })
+  drain()
+
+  expect(receiver.countBacklog.mock.calls.flat()).toEqual([10, -10])
+})
+
+test("while its user's quota is used up, a client is closed once its backlog has 64 KiB", () => {
+  const { totals, offer, take, drain } = open({ exhaustedUserLimit: 500 })
+  drain(0)
+
+  offer(1, 1, { bytes: 65_536 - OVERHEAD_BYTES })
+  expect(take()).toEqual([])
+
+  offer(2, 1)
+  expect(take()).toEqual([{ kind: 'backlogLimit', max: 500 }])
+  expect(totals.slowClientsClosed).toBe(1)
+})
+
+test('the smaller window for QoS 2 in a persistent session does not limit QoS 1', () => {
+  const { offer, take } = open({ isPersistent: true })
+
+  for (let number = 1; number <= 300; number += 1) offer(number, 1)
+
+  expect(take()).toHaveLength(300)
+})
+
+test('messages that are paged out while their ids are recorded are read back one after the other', () => {
+  const { log, writes, offer, take, drain } = open({ isPersistent: true })
+  drain(0)
+  for (const number of [1, 2]) offer(number, 2, QUEUED)
+  drain()
+
+  log.pagedOut.add(1).add(2)
+  writes.shift()([])
+  expect(take()).toEqual([])
+
+  for (const number of [1, 2]) {
+    log.pagedOut.delete(number)
+    log.fetches.shift()()
+    expect(take()).toEqual([`PUBLISH ${number}`])
+  }
+})
+
+test('a waiting QoS 1 message does not release unknown packet ids (FLIGHT-3)', () => {
+  const { outbound, offer, drain } = open({ isPersistent: true })
+  outbound.resume({ outgoing: [], hasUnknownIds: true }, [{ qos: 1 }])
+  drain(0)
+
+  offer(1, 1)
+
+  expect(drain()).toEqual(['PUBLISH 1'])
+})
+
+test('a connection that closes with an unanswered PUBREL leaves no timer', () => {
+  const timers = new ManualTime()
+  const { outbound } = open({ isPersistent: true, broker: { timers } })
+  outbound.resume({ outgoing: [[7, 0]] }, [])
+
+  outbound.close()
+
+  expect(timers.pendingTimers).toBe(0)
+})

@@ -1,3 +1,5 @@
+import { takeContent } from '@warren/broker'
+import { MessageRef } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { fakeRetainedQueue } from '../../test-support/fake-retained-queue.ts'
 import { RetainedIndex } from './retained-index.ts'
@@ -94,4 +96,41 @@ test('a small result does not list a message that has expired since the last loo
   add('a', 'x', 100)
   catchUp()
   expect([99, 100].map((wallMs) => [...index.indexesOf('#', 1, wallMs)])).toEqual([[1], []])
+})
+
+/** Gives the message the head of a record in the message log. */
+function addHead(message, isRepublished: boolean, arrivedMs: number): void {
+  const reference = new MessageRef()
+  takeContent(reference, message.source, 0, message.contentEnd)
+  if (isRepublished) reference.markAsDeadLetter(0)
+  const source = Buffer.concat([message.source, Buffer.alloc(reference.recordBytes)])
+  reference.write(source, message.contentEnd)
+  Object.assign(message, { source, recordStart: message.contentEnd, arrivedMs })
+}
+
+test.each([
+  ['a republished message does not replace a later one', 'a', true, -1, [1]],
+  ['a republished message replaces an earlier one', 'a', true, 1, [2]],
+  ['a republished message of a new topic is kept', 'b', true, -1, [1, 2]],
+  ['any other message replaces one with a later arrival time', 'a', false, -1, [2]],
+])('after a promotion, %s (RETAINED-4)', (_, topic, isRepublished, laterMs, kept) => {
+  const { add, catchUp, messages } = open()
+  const { arrivedMs } = add('a')
+  addHead(add(topic), isRepublished, arrivedMs + laterMs)
+
+  catchUp()
+
+  expect([...messages.keys()]).toEqual(kept)
+})
+
+test('a republished message is kept if the later one has been purged (RETAINED-4)', () => {
+  const { index, add, catchUp, messages } = open()
+  add('a')
+  catchUp()
+  messages.clear()
+
+  addHead(add('a'), true, 0)
+  catchUp()
+
+  expect(index.lastIndexOf('a')).toBe(2)
 })

@@ -183,3 +183,17 @@ test('while the memory is used up, topics can only be replaced or cleared, and t
   tick()
   expect([...logged, memory.totalBytes]).toEqual([[false, 1], [false, 2], TOPIC_BYTES])
 })
+
+test('a continued lookup returns exactly the matches within its range', () => {
+  const { add, match } = open()
+  for (const topic of ['a', 'b', 'c', 'd', 'e']) add(topic)
+
+  expect(match({ after: 2, upTo: 4 })).toEqual({ indexes: [3, 4] })
+})
+
+test('a fetch of large messages returns only the first ones', () => {
+  const { add, fetch } = open()
+  for (const topic of ['a', 'b', 'c']) add(topic, 'x'.repeat(70_000))
+
+  expect(fetch(1, 2, 3)).toHaveLength(2)
+})

@@ -154,3 +154,19 @@ describe('after a possible split (SESSION-5)', () => {
     expect((await ask({ kind: 'claim', owner: 'next', generation: 1 })).state).toEqual({ incoming: [], outgoing: [] })
   })
 })
+
+test.each([
+  [true, { incoming: [[7, 'id']], outgoing: [] }],
+  [false, { incoming: [], outgoing: [], hasUnknownIds: true }],
+])(
+  'a claim keeps open exchanges only if the other members confirm their lineage: %s (SESSION-6)',
+  async (isConfirmed, state) => {
+    const { cluster, ask } = await open()
+    await ask({ kind: 'claim', generation: 0 })
+    await ask({ kind: 'write', sequence: 1, changes: [{ kind: 'incoming', packetId: 7, text: 'id' }] })
+    const { metadata } = cluster.node('a')
+    vi.spyOn(metadata, 'confirmLineage').mockImplementation((_nodes, done) => done(isConfirmed))
+
+    expect(await ask({ kind: 'claim', owner: 'next', generation: 1 })).toEqual({ kind: 'claimed', state })
+  },
+)
