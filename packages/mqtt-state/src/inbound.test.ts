@@ -7,7 +7,7 @@ import {
   readMqttPublishId,
   tableToPlain,
 } from '@warren/codec'
-import { EXPIRY_MS_MAX, MQTT_EXACT_ROUTING } from '@warren/model'
+import { EXPIRY_MS_MAX, MQTT_EXACT_ROUTING, MQTT_RETAINED_QUEUE } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { FakeNode, mqttContent, SPACE } from '../test-support/fake-node.ts'
 import { Inbound } from './inbound.ts'
@@ -351,4 +351,130 @@ describe('after the connection has closed', () => {
     publish('large', 0, { body: 'xxx' })
     expect(unsent()).toEqual([expected])
   })
+})
+
+describe('under a rate limit, a retained message (METER-1)', () => {
+  function openLimited(passes: boolean) {
+    const opened = open()
+    const waiting = []
+    opened.node.broker.meters.isOn = true
+    opened.client.session.throttle = { tryPass: () => passes, wait: (_count, _bytes, done) => waiting.push(done) }
+    opened.publish('a', 1, RETAIN)
+    return { ...opened, waiting }
+  }
+
+  test('is stored at once within the limit', () => {
+    expect(openLimited(true).take()).toEqual(['retain a'])
+  })
+
+  test('holds the input above the limit, and is stored after its wait', () => {
+    const { state, waiting, take } = openLimited(false)
+    expect(take()).toEqual([])
+    expect(state.holds).toBe(1)
+
+    waiting.shift()()
+
+    expect(take()).toEqual(['retain a'])
+    expect(state.holds).toBe(0)
+  })
+
+  test('cannot evade the limit by a disconnect', () => {
+    expect(openLimited(false).unsent()).toEqual([[]])
+  })
+})
+
+describe('an alarm (ALARM-1)', () => {
+  /** Returns the function that ends the alarm. */
+  function raiseAlarm({ session }) {
+    session.holdsPublishes = () => true
+    session.whenAlarmsEnd = vi.fn()
+    return () => {
+      session.holdsPublishes = () => false
+      for (const [done] of session.whenAlarmsEnd.mock.calls) done()
+    }
+  }
+
+  test('delays a new message, whose size counts towards the blocked input', () => {
+    const { client, state, publish, take } = open()
+    publish('a', 1)
+    const endAlarm = raiseAlarm(client)
+
+    publish('b', 2)
+    expect(take()).toEqual(['route a'])
+    expect(state.holds, 'acknowledgements are still read').toBe(0)
+    expect(client.session.whenAlarmsEnd).toHaveBeenCalledWith(expect.any(Function), mqttContent('b').length)
+
+    endAlarm()
+    expect(take()).toEqual(['route b'])
+  })
+
+  test('delays the routing of a message that was being retained, each time', () => {
+    const { client, publish, take, stored } = open()
+
+    for (const packetId of [1, 2]) {
+      publish('a', packetId, RETAIN)
+      const endAlarm = raiseAlarm(client)
+      expect(stored()).toEqual(['retain a'])
+
+      endAlarm()
+      expect(take()).toEqual(['route a'])
+    }
+  })
+})
+
+test('a retained message that exceeds a storage limit is answered with that limit', () => {
+  const { node, client, publish, stored } = open()
+  const published = vi.spyOn(client.sink, 'published')
+  node.declare(MQTT_RETAINED_QUEUE)
+  node.broker.directory.lengthLimits = { isOn: true, firstRefusing: () => ({ reason: 'vhost is full' }) }
+
+  publish('a', 1, RETAIN)
+  stored(false)
+
+  expect(published).toHaveBeenCalledWith(1, { kind: 'overQuota', limit: 'vhost is full' })
+})
+
+test('a later request waits while the channel is busy with a publish', () => {
+  const { inbound, channel, state, publish } = open()
+  const done = vi.fn()
+  state.onPublish = () => (channel.isBusy = true)
+  publish('a', 1)
+
+  inbound.whenIdle(done)
+  expect(done).not.toHaveBeenCalled()
+
+  channel.isBusy = false
+  inbound.ready()
+  expect(done).toHaveBeenCalled()
+})
+
+test("the channel's confirm answers a publish", () => {
+  const { channel, publish, take } = open()
+  const enableConfirms = vi.spyOn(channel, 'enableConfirms')
+  publish('a', 7)
+
+  enableConfirms.mock.lastCall[0].confirmed(1, false)
+
+  expect(take()).toEqual(['route a', 'accepted 7'])
+})
+
+test('the first message of a connection is routed even if it has to be retained first', () => {
+  const { client, channel, publish, take, stored } = open()
+  const { admitChannel } = client.session
+  admitChannel.mockImplementation(() => {})
+  publish('a', 1, RETAIN)
+  stored()
+
+  admitChannel.mock.lastCall[0](() => channel)
+
+  expect(take()).toEqual(['route a'])
+})
+
+test('a publish that the channel accepts at once does not hold the input', () => {
+  const { state, publish } = open()
+
+  publish('a', 1)
+  publish('b', 2)
+
+  expect(state.holds).toBe(0)
 })

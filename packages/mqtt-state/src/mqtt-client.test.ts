@@ -1,8 +1,19 @@
 import { readMqttOrigin } from '@warren/codec'
+import { MQTT_LONG_TOPICS } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
-import { attempt, connect, PERSISTENT, SESSION, subscription } from '../test-support/fake-connection.ts'
+import {
+  attempt,
+  connect,
+  fakeProtocol,
+  OPTIONS,
+  PERSISTENT,
+  SESSION,
+  subscription,
+} from '../test-support/fake-connection.ts'
 import { FakeNode, mqttContent } from '../test-support/fake-node.ts'
+import { retainedMessage } from '../test-support/fake-retained-queue.ts'
 import { expirySecondsOf } from './cluster/durable-queues.ts'
+import { MqttService } from './mqtt-service.ts'
 import { sharedQueueName } from './rules/names.ts'
 
 const IMPORTED = 'mqtt-subscription-deviceqos0'
@@ -278,4 +289,115 @@ describe('a close', () => {
     node.settle()
     expect(node.proposals).toEqual([])
   })
+})
+
+describe('without the feature flag for long topics', () => {
+  const long = retainedMessage('x'.repeat(256)).source
+
+  test('a will with a long topic refuses the connection', () => {
+    const { node, take } = attempt({ will: { ...WILL, content: long } })
+    node.flags.delete(MQTT_LONG_TOPICS.name)
+
+    expect(take()).toEqual(['ended longTopic'])
+  })
+
+  test('only a publish with a long topic ends the connection', () => {
+    const { node, client, routed, take } = connect()
+    node.flags.delete(MQTT_LONG_TOPICS.name)
+
+    publish(client, mqttContent('short'))
+    publish(client, long)
+
+    expect(routed).toHaveLength(1)
+    expect(take()).toEqual(['ended longTopic'])
+  })
+})
+
+test('a connection cannot discard the will of its successor', () => {
+  const { client, services } = connect({ will: WILL })
+  const later = { ...WILL }
+  services.wills.connected(client.key, later)
+
+  client.discardWill()
+
+  expect(services.wills.of(client.key)).toBe(later)
+})
+
+test("a client's backlog is subject to the quota of its user", () => {
+  const { node, client } = connect()
+  const { directory } = node.broker
+  const counted = vi.spyOn(directory.stored, 'addOutsideQueues')
+  directory.lengthLimits = { isOn: true, exhaustedLimitOf: (user) => ({ guest: 500 })[user] }
+
+  client.countBacklog(10)
+
+  expect(counted).toHaveBeenCalledWith('/', 'guest', 10)
+  expect(client.exhaustedUserLimit).toBe(500)
+})
+
+test('the first SUBSCRIBE declares a deferred queue, and the input resumes afterwards', () => {
+  const { node, session, subscribe } = connect({ ...PERSISTENT, defersQueue: true })
+  const resume = vi.fn()
+  session.holdInput = (start) => start(resume)
+  expect(node.metadata.queue('/', SESSION)).toBeUndefined()
+
+  subscribe('t')
+
+  expect(node.metadata.queue('/', SESSION)).toBeDefined()
+  expect(resume).toHaveBeenCalled()
+})
+
+test('the input is held from CONNECT until the session is open', () => {
+  const node = new FakeNode()
+  const { session, sink, take } = fakeProtocol(node)
+  const resume = vi.fn()
+  session.holdInput = (start) => start(resume)
+
+  new MqttService(node.broker).open(session, OPTIONS, sink)
+  expect(resume).not.toHaveBeenCalled()
+
+  expect(take()).toEqual(['opened'])
+  expect(resume).toHaveBeenCalledTimes(1)
+})
+
+test("a clean session that closes does not delete the queue of its client's next session", () => {
+  const { node, client } = connect()
+  node.declare(SESSION)
+
+  client.close(false)
+  node.settle()
+
+  expect(node.metadata.queue('/', SESSION)).toBeDefined()
+})
+
+test("a connection that closes does not undo the expiry of its client's next connection", () => {
+  const { node, client } = connect(PERSISTENT)
+  connect({ node, ...PERSISTENT, expirySeconds: 600 })
+
+  client.close(false)
+  node.settle()
+
+  expect(expirySecondsOf(node.metadata.queue('/', SESSION))).toBe(600)
+})
+
+test('a closed connection releases its subscriptions, and sends no waiting message', () => {
+  const { client, session, subscribe, deliver, take } = connect(PERSISTENT)
+  subscribe('t')
+  session.output.hasCapacity = () => false
+  deliver(SESSION, 1)
+
+  client.close(false)
+  session.output.hasCapacity = () => true
+  client.outputDrained()
+
+  expect(take()).toEqual([])
+  expect(client.subscriptionCount).toBe(0)
+})
+
+test('a classic session queue has one queue type in its arguments', () => {
+  const { node } = connect(PERSISTENT)
+
+  const types = node.proposals[0].arguments.filter(({ name }) => name === 'x-queue-type')
+
+  expect(types).toMatchObject([{ value: { value: 'classic' } }])
 })

@@ -176,3 +176,44 @@ test('the periodic work runs every second until a stop, which also stores the la
   service.publisher.prepareRetained('/', () => {})
   expect(node.proposals).toEqual([])
 })
+
+test('a node that closes all connections closes its hubs', () => {
+  const { service } = open()
+  const hub = service.hubOf(SPACE)
+
+  service.closingAllConnections()
+
+  expect(hub.isOpen).toBe(false)
+})
+
+test('a node that is declared unreachable forgets the wills of its clients (WILL-7)', () => {
+  const { service, connect } = open()
+  connect({ will: WILL })
+
+  service.declaredUnreachable()
+
+  expect(service.wills.of(KEY)).toBeUndefined()
+})
+
+test('a completed takeover leaves no timer', () => {
+  const { node, connect } = open()
+  const { pendingTimers } = node.time
+
+  connect()
+  connect()
+
+  expect(node.time.pendingTimers).toBe(pendingTimers)
+})
+
+test('the copy of a will is not published if its client has connected again since (WILL-1)', () => {
+  const { node, service } = open(['a', 'b', 'c'])
+  const published = vi.spyOn(service.publisher, 'publish').mockImplementation(() => {})
+  const will = { space: SPACE, content: WILL.content.toString('base64'), delayMs: 0, connectedMs: 7 }
+  node.receive('mqtt.fence', { key: KEY, connectedMs: 8 })
+  node.receive('mqtt.will', { from: { id: 'b', incarnation: 1 }, version: 1, key: KEY, will })
+
+  node.member('b').running = false
+  node.pass(2_000)
+
+  expect(published).not.toHaveBeenCalled()
+})

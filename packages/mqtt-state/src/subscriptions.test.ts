@@ -353,3 +353,112 @@ describe('retained messages', () => {
     expect(lookups({ space: { ...SPACE, discardsRetained: true } }, ['a'])).toEqual([])
   })
 })
+
+test.each([
+  [0, true, 1],
+  [1, false, 1],
+  [1, true, 0],
+  [2, false, 0],
+])(
+  'Retain Handling %i, for a filter that exists (%s), causes %i lookups (MQTT-3.3.1-9 to 11)',
+  (retainHandling, exists, count) => {
+    const { node, services, subscribe } = connect()
+    if (exists) subscribe('t')
+    node.declare(MQTT_RETAINED_QUEUE)
+
+    subscribe(subscription('t', { retainHandling }))
+
+    expect(services.retained.match.askLeader).toHaveBeenCalledTimes(count)
+  },
+)
+
+test.each([
+  [0, 0],
+  [2, 1],
+])('a shared subscription of QoS %i is granted QoS %i', (qos, granted) => {
+  expect(connect().subscribe(subscription(SHARED, { qos }))).toEqual([granted])
+})
+
+test('a filter that is repeated or renewed needs no further memory', () => {
+  const { node, session, subscribe, deliver } = connect(PERSISTENT)
+  node.account.freeBytes = subscriptionBytes('t') + subscriptionBindingBytes('t')
+  expect(subscribe('t', 't')).toEqual([1, 1])
+
+  node.account.freeBytes = 0
+  expect(subscribe(subscription('t', { qos: 0 }), 'u')).toEqual([0, 'quotaExceeded'])
+
+  expect(session.account.bytes).toBe(subscriptionBytes('t'))
+  expect(deliver(SESSION, 1)).toEqual(['PUBLISH 0 at QoS 0', 'ack 1'])
+})
+
+test.each([
+  [PERSISTENT, 'quotaExceeded'],
+  [{}, 1],
+])('only a persistent session is limited to 256 KiB of long filters in one SUBSCRIBE (%j)', (options, last) => {
+  const outcomes = connect(options).subscribe('short', ...numbered(9, 't/', 32_768))
+
+  expect(outcomes).toEqual([...Array(9).fill(1), last])
+})
+
+test('the limit of shared subscriptions counts earlier and requested ones, even if their queues cannot be declared', () => {
+  const { node, subscribe } = connect()
+  subscribe(SHARED, 'a')
+  node.refusal = { kind: 'notFound' }
+
+  const outcomes = subscribe('b', ...numbered(100, '$share/g/'), 'c')
+
+  expect(outcomes.slice(-3)).toEqual(['failed', 'quotaExceeded', 'failed'])
+})
+
+test('a subscription that the configuration refuses is logged with the reason', () => {
+  const { node, subscribe } = connect(PERSISTENT)
+  node.refusal = { kind: 'refusedByConfiguration', text: 'too many bindings' }
+
+  subscribe('t')
+
+  expect(node.broker.log.warn.mock.lastCall[1]).toMatchObject({ reason: 'too many bindings' })
+})
+
+test('an UNSUBSCRIBE removes the binding of a failed SUBSCRIBE that was committed after all', () => {
+  const { node, subscribe, unsubscribe } = connect(PERSISTENT)
+  node.refusal = { kind: 'outcomeUnknown' }
+  subscribe('t')
+  node.pass(21_000)
+  node.refusal = undefined
+  node.commit(node.proposals.at(-1))
+
+  unsubscribe('t')
+
+  expect(node.bindingKeys).toEqual([])
+})
+
+test('a resumed subscription is not removed by a filter with dots in place of its slashes', () => {
+  const { node, subscribe } = connect(PERSISTENT)
+  subscribe('a/b')
+
+  expect(connect({ node, ...PERSISTENT }).unsubscribe('a.b')).toEqual(['notSubscribed'])
+})
+
+test('a binding is charged to the connection only until the hub reports its failure', () => {
+  const { services, session, subscribe } = connect()
+  const { whenBound } = services.hub.bindings
+  whenBound.mockImplementation(() => {})
+
+  subscribe('t')
+  expect(session.account.bytes).toBe(subscriptionBytes('t') + subscriptionBindingBytes('t'))
+
+  whenBound.mock.lastCall[1]({ kind: 'timedOut' })
+  expect(session.account.bytes).toBe(0)
+})
+
+test('a resumed shared subscription is served until its user may no longer read the exchange', () => {
+  const { node, subscribe } = connect(PERSISTENT)
+  subscribe(SHARED)
+  const { session, deliver, take } = connect({ node, ...PERSISTENT })
+  expect(deliver(GROUP, 1, mqttContent('t', { qos: 0 }))).toEqual(['PUBLISH 0 at QoS 0', 'ack 1'])
+
+  node.permit({ read: 'mqtt' })
+  session.grants.recheck()
+
+  expect(take()).toEqual(['ended accessRevoked'])
+})

@@ -341,3 +341,55 @@ describe('in a cluster of one node (WILL-3)', () => {
     expect([stored(node), takeCopies()]).toEqual([[], ['b keep']])
   })
 })
+
+test('a node that was declared unreachable forgets all wills, and its backup keeps its copies (WILL-7)', () => {
+  const { node, wills, connect, receive, tick, takeCopies } = open()
+  connect()
+  receive(1, COPIED, { key: OTHER })
+  takeCopies()
+
+  wills.abandon()
+  tick()
+
+  expect(wills.of(KEY)).toBeUndefined()
+  expect(node.account.bytes).toBe(0)
+  expect(takeCopies()).toEqual([])
+})
+
+test('the will of a new connection is not published at the end of the delay of the will that it replaces', () => {
+  const { published, connect, disconnect, tick } = open()
+  connect({ delayMs: 1_000 })
+  disconnect()
+
+  connect()
+  tick(2_000)
+
+  expect(published).toEqual([])
+})
+
+test("the publish rate counts the will of a connection, but not that of a failed node's client (METER-3)", () => {
+  const { node, wills, published, disconnect, receive, tick } = open()
+  node.broker.meters = { isOn: true, countWill: vi.fn() }
+  wills.connected(KEY, WILL, new Grants(node.broker.metadata, { principal: GUEST, vhost: '/' }))
+  receive(1, COPIED, { key: OTHER })
+
+  disconnect()
+  node.member('b').running = false
+  tick()
+
+  expect(published).toHaveLength(2)
+  expect(node.broker.meters.countWill.mock.calls).toEqual([['/', 'guest', CONTENT.length]])
+})
+
+test('the backup loses its copy as soon as the permission for the will is revoked (WILL-4)', () => {
+  const { node, wills, takeCopies } = open()
+  const grants = new Grants(node.broker.metadata, { principal: GUEST, vhost: '/' })
+  wills.connected(KEY, WILL, grants)
+  node.settle()
+
+  node.permit({ write: '' })
+  grants.recheck()
+  node.settle()
+
+  expect(takeCopies()).toEqual(['b keep', 'b discard'])
+})
