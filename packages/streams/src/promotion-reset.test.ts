@@ -1,6 +1,7 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { streamRecord } from '../test-support/stream-fakes.ts'
 import { StreamSites } from '../test-support/stream-sites.ts'
-import { resetEntries } from './promotion-reset.ts'
+import { isResetDue, resetEntries, resetPositions } from './promotion-reset.ts'
 
 const offset = (name: string, value: number) => ({ kind: 'offset', name, value: BigInt(value) })
 const state = (name: string, value: string) => ({ kind: 'state', name, value })
@@ -167,5 +168,57 @@ describe('a group', () => {
   ])('that is newer than the released mark returns to its start at %i (PROMOTED-4)', (start, expected) => {
     const current = tracking(30, { generation: 1, holder, missed: 0, deliveredEnd: 0, start })
     expect(reset(tracking(undefined), current)).toEqual(expected)
+  })
+})
+
+describe('the reset', () => {
+  const trackingOf = (offsets = {}, states = {}) => ({
+    offsets: new Map(Object.entries(offsets)),
+    states: new Map(Object.entries(states).map(([name, value]) => [name, JSON.stringify(value)])),
+  })
+  const RETAINED = { firstOffset: 5, endOffset: 50 }
+
+  test.each([
+    ['an offset', trackingOf({ g: 9n }, { 'group:g': {} }), 9n],
+    ['the start of the stream', trackingOf({}, { 'group:g': { isAtStart: true } }), undefined],
+    ['absent, with a start at 0', trackingOf(), undefined, 0],
+  ])("keeps a group's released position that is %s", (_, released, value, start = 20) => {
+    const current = trackingOf({ g: 30n }, { 'group:g': { start } })
+    expect(resetEntries(released, current, RETAINED)).toContainEqual({ kind: 'offset', name: 'g', value })
+  })
+
+  test('writes only the values that differ, including the end of the parent partition (PROMOTED-1)', () => {
+    const released = trackingOf({ c: 9n }, { 'amq.commit.x 1': {} })
+    const current = trackingOf({ c: 9n }, { 'amq.commit.x 1': {}, 'parent-end': 8 })
+    expect(resetEntries(released, current, RETAINED)).toEqual([{ kind: 'state', name: 'parent-end', value: undefined }])
+  })
+
+  async function resetFrom(tracking: object, isWanted = true) {
+    const node = { released: { indexIn: () => 0 }, log: { info: vi.fn(), warn: vi.fn() } }
+    const log = { firstOffset: 0, endOffset: 50, tracking, trackingAt: async () => trackingOf(), append: vi.fn() }
+    await resetPositions(node, streamRecord(), log, () => isWanted)
+    return { ...node.log, append: log.append }
+  }
+
+  test('appends nothing if the epoch has ended meanwhile', async () => {
+    const { append } = await resetFrom(trackingOf({ c: 1n }), false)
+    expect(append).not.toHaveBeenCalled()
+  })
+
+  test.each([
+    ['a group', 1, trackingOf({ g: 3n }, { 'group:g': { start: 0 } })],
+    ['only a state', 0, trackingOf({}, { 'parent-end': 8 })],
+  ])('of %s logs %i notices and no warning (PROMOTED-5)', async (_, notices, tracking) => {
+    const { info, warn } = await resetFrom(tracking)
+    expect(info).toHaveBeenCalledTimes(notices)
+    expect(warn).not.toHaveBeenCalled()
+  })
+
+  test.each([
+    ['an empty log', false, { endIndex: 0, epochs: [] }],
+    ['a log with a later epoch of the lost history', true, { endIndex: 1, epochs: [{ epoch: 200 }] }],
+  ])('of %s is due: %s (PROMOTED-2)', (_, isDue, log) => {
+    const metadata = { sites: { lastChange: { begunAt: 100, isPlanned: false } }, includes: () => false }
+    expect(isResetDue(metadata, log)).toBe(isDue)
   })
 })

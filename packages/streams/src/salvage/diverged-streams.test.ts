@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import { rememberHistory } from '@warren/salvage'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
@@ -87,4 +88,35 @@ test.each(['{"formatVersion":2}\n', '{"formatVersion":1}x', ''])('the file %j is
   const { diverged, disk } = await marked()
   await disk.replaceFile('7-0-1.chunks', Buffer.from(text))
   await expect(diverged.read('7-0-1.chunks')).rejects.toThrow('is damaged, or was written by a newer version')
+})
+
+async function startedWith(header: object, chunks: Buffer): Promise<DivergedStreams> {
+  const { data, disk } = await marked()
+  const line = `${JSON.stringify({ formatVersion: 1, ...NAME, ...header })}\n`
+  await disk.replaceFile('7-0-1.chunks', Buffer.from(line), chunks)
+  return DivergedStreams.open(data, [], crc32)
+}
+
+test.each([
+  ['has no summary', {}],
+  ['has an invalid summary', { summary: { contents: 5, messages: 9 } }],
+  ['is very long', { declaration: ['x'.repeat(20_000)] }],
+])('a file whose header %s is indexed by its chunks', async (_, header) => {
+  const { sets } = await startedWith(header, chunkOf(4, ['x', 'y']))
+  expect(sets.all()).toMatchObject([{ messages: 2, contents: { 1: [[4, 2]] } }])
+  expect(sets.hasUnreadable).toBe(false)
+})
+
+test('a file with a damaged chunk and without a summary counts as unreadable', async () => {
+  const chunk = chunkOf(4, ['text'])
+  chunk[chunk.indexOf('text')] ^= 1
+  const { sets } = await startedWith({}, chunk)
+  expect(sets.all()).toEqual([])
+  expect(sets.hasUnreadable).toBe(true)
+})
+
+test('a saved file records its fork, which all replicas of the lost history share', async () => {
+  const { diverged } = await marked()
+  await diverged.save(NAME, { offset: 4, checksum: 9 }, chunkOf(4, ['x']))
+  expect(diverged.sets.all()[0].stream.fork).toEqual({ offset: 4, checksum: 9 })
 })

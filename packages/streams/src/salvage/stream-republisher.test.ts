@@ -10,7 +10,7 @@ const FORK = { offset: 4, checksum: 99 }
 const named = (offset: number, ...ids: number[]) =>
   chunkOf(offset, ids.map(String), [idRunsEntry([idRun('p', offset, idsOf(...ids))])])
 
-function setUp() {
+function setUp(gate = undefined) {
   const node = fakeNode()
   const files = new Map()
   const diverged = {
@@ -29,7 +29,7 @@ function setUp() {
     confirm: vi.fn((tracker) => tracker.partDone()),
   })
   const metadata = { featureFlags: new Set([SALVAGE_DEDUPLICATION.name]), includes: () => false }
-  const republisher = new StreamRepublisher({ ...node, diverged, metadata: () => metadata, find: () => stream })
+  const republisher = new StreamRepublisher({ ...node, gate, diverged, metadata: () => metadata, find: () => stream })
   return {
     node,
     files,
@@ -166,4 +166,43 @@ describe('a file stays on disk (DIVERGED-3)', () => {
       expect(files.size).toBe(left)
     },
   )
+})
+
+describe('the gate', () => {
+  const gateOf = (permit) => ({ permitFor: () => permit, report: vi.fn() })
+
+  test('selects the offsets to republish, and receives their number', async () => {
+    const gate = gateOf({ 1: [[5, 2]] })
+    const { save, tick } = setUp(gate)
+    save('7-a', chunkOf(4, [...'wxyz']))
+    expect(await tick()).toEqual(['1.99 5', '1.99 6'])
+    expect(gate.report).toHaveBeenCalledWith('7-a', '', 2)
+  })
+
+  test.each([
+    [['the stream does not exist or has no leader'], ({ stream }) => Object.assign(stream, { takesPublishes: false })],
+    [['the stream refuses them'], ({ stream }) => Object.assign(stream, { confirm: (parts) => parts.partFailed() })],
+    [['EIO', 'damaged'], ({ diverged }) => diverged.read.mockRejectedValue(new Error('EIO'))],
+  ])('receives the reason %j', async (report, prepare) => {
+    const gate = gateOf('all')
+    const parts = setUp(gate)
+    parts.save('7-a', chunkOf(4, ['x']))
+    prepare(parts)
+
+    await parts.tick()
+
+    expect(gate.report).toHaveBeenCalledWith('7-a', ...report)
+  })
+
+  test('may discard a file while it is being read', async () => {
+    const { save, tick, diverged, files, node } = setUp(gateOf('all'))
+    save('7-a', chunkOf(4, ['x']))
+    diverged.read.mockRejectedValue(new Error('no such file'))
+
+    const ticked = tick()
+    files.clear()
+    await ticked
+
+    expect(node.log.error).not.toHaveBeenCalled()
+  })
 })
