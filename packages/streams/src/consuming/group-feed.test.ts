@@ -15,6 +15,7 @@ function setUp(batches: Buffer[], { start = {}, noAck = false, deadLetterExchang
   const published = []
   const claim = {
     mayDeliver: true,
+    report: () => ({ group: 'g', id: 1, generation: 1 }),
     commit: ({ position, missed, deliveredEnd }) => commits.push(`${position} of ${deliveredEnd}, ${missed} missed`),
   }
   const subscription = {
@@ -31,6 +32,7 @@ function setUp(batches: Buffer[], { start = {}, noAck = false, deadLetterExchang
     contents: { formatOf() {} },
     rejected: { publish: ({ offset }, _format, _group, _reached, ended) => published.push({ offset, ended }) },
     register: vi.fn(),
+    groups: { memberId: (id) => ({ id }) },
   }
   const feed = new GroupFeed(
     stream,
@@ -235,5 +237,48 @@ describe('a stopping feed (GROUPFEED-3)', () => {
     feed.stop(() => {})
     published[0].ended(false)
     expect(commitsAfter(0)).toEqual(['0 of 1, 0 missed'])
+  })
+})
+
+describe('a transaction', () => {
+  test.each([
+    ['aaaaa', { position: 5, finished: [], rejected: [] }],
+    ['aa...', { position: 2, finished: [], rejected: [] }],
+    ['..a..', { position: 0, finished: [[2, 3]], rejected: [] }],
+    [
+      '.a.aa',
+      {
+        position: 0,
+        finished: [
+          [1, 2],
+          [3, 5],
+        ],
+        rejected: [],
+      },
+    ],
+    ['adda.', { position: 1, finished: [[3, 4]], rejected: [[1, 3]] }],
+  ])('that acknowledges (a) and discards (d) the deliveries %s stores %j', (pattern, settlement) => {
+    const { read, feed } = setUp([messages(0, 5)], DEAD_LETTERING)
+    const outcomes = [...pattern].map((letter, offset) => [offset, { a: 'ack', d: 'discard' }[letter]])
+    read()
+    expect(feed.settlementOf(new Map(outcomes.filter(([, outcome]) => outcome)))).toMatchObject(settlement)
+  })
+
+  test('counts as missed only the removed messages that its position passes', () => {
+    const { read, feed } = setUp([messages(0, 1), messages(3, 1), messages(9, 1)])
+    read()
+    expect(feed.settlementOf(new Map([[0, 'ack']]))).toMatchObject({ position: 3, missed: 2 })
+  })
+
+  test('of an earlier member is not repeated, but its rejections are dead-lettered (GROUPFEED-5)', () => {
+    const start = { finished: [[1, 2]], rejected: [[2, 3]] }
+    const { read, settle, published, feed } = setUp([messages(0, 4)], { ...DEAD_LETTERING, start })
+    const stopped = vi.fn()
+    expect(read()).toBe('0 3')
+
+    settle('ack', 0, 3)
+    feed.stop(stopped)
+    expect(published).toMatchObject([{ offset: 2 }])
+    expect(stopped, 'before the dead-letter queue has the message').not.toHaveBeenCalled()
   })
 })

@@ -171,3 +171,10 @@ test.each([0, 1])('a sub-batch that cannot be unpacked is one message with its b
   expect([sections.scan(cursor.source, cursor.start, cursor.end), sections.dataBytes]).toEqual([true, 15])
   expect([cursor.workBytes, read()]).toEqual([SUB_BATCH_PLAIN_BYTES_MAX, '3:d'])
 })
+
+test('a cursor passes the removed messages of a stream that has no later ones', () => {
+  const { stream, read, cursor } = setUp([])
+  stream.firstOffset = 4
+  expect(read()).toBe('(4)')
+  expect(cursor.position).toBe(4)
+})

@@ -4,6 +4,7 @@ import { Turn } from '@warren/broker'
 import { fail, ok } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { chunkOf, FakeStream, fakeNode, streamRecord } from '../../test-support/stream-fakes.ts'
+import { JOINED_PARTITION_BYTES } from './group-partition.ts'
 import { StreamConsumers } from './stream-consumers.ts'
 
 const TIMEOUT = fail({ kind: 'timeout' })
@@ -24,7 +25,8 @@ function setUp() {
   }
   const partitions = [...'pqr'].map((name) => ({ name }))
   const router = { partitionsOf: vi.fn(() => partitions) }
-  const metadata = { router, queueByUid: () => ({}), queue: (_vhost, name) => streams[name].record }
+  const featureFlags = { has: () => true }
+  const metadata = { router, featureFlags, queueByUid: () => ({}), queue: (_vhost, name) => streams[name].record }
   const requests = []
   const claims = []
   const groups = {
@@ -186,4 +188,17 @@ describe('a group', () => {
     consumers.close()
     expect(listeners.size).toBe(0)
   })
+})
+
+test('a member without partitions is charged less than one joined partition costs', () => {
+  const { consume, answer, charged } = setUp()
+  consume(groupOf('x'))
+  answer({ p: ok({ position: 0 }) })
+  expect(charged()).toBeLessThan(JOINED_PARTITION_BYTES)
+})
+
+test('a commit has no part for the deliveries of a consumer without a group', () => {
+  const { consume, consumers, delivered } = setUp()
+  consume()
+  expect(consumers.settlementsOf(new Map([[delivered[0].index, 'ack']])).size).toBe(0)
 })

@@ -20,3 +20,7 @@ test('every partition gets one member, the shares are even, and a change moves o
     }),
   )
 })
+
+test('the member with the most partitions keeps the larger share, although it is not the oldest', () => {
+  expect(assignPartitions([...'pqr'], [['p'], ['q', 'r']])).toEqual([['p'], ['q', 'r']])
+})

@@ -427,3 +427,65 @@ describe('requests', () => {
     ])
   })
 })
+
+describe('a prepared settlement of a member that has left', () => {
+  const ATTEMPT = { id: 'c', attempt: 1, coordinator: 7 }
+
+  function prepared(): Leader {
+    const leader = new Leader()
+    const holder = { node: 'a', incarnation: 5, id: 1 }
+    const settlement = {
+      group: 'g',
+      member: holder,
+      generation: 1,
+      position: 40,
+      missed: 0,
+      finished: [],
+      rejected: [],
+    }
+    leader.hello('a', member(1))
+    leader.request('prepare', { ...ATTEMPT, text: JSON.stringify([settlement]) })
+    leader.report('a', member(1, { generation: 1, isLeaving: true }))
+    return leader
+  }
+
+  test('delays the next grant until it is applied, also at a later leader (SETTLE-2)', () => {
+    const leader = prepared()
+    leader.restart()
+    expect(leader.hello('b', member(2))).toEqual([])
+
+    leader.request('apply', ATTEMPT)
+    expect(leader.commit()).toEqual(['b2 grant 2 at 40/0/0'])
+  })
+
+  test.each([
+    ['rewind', 10],
+    ['delete', undefined],
+  ])('is cancelled by `%s`, also for a later leader (SETTLE-4)', (kind, position) => {
+    const leader = prepared()
+    leader.request(kind, { position })
+    leader.restart()
+    leader.request('apply', ATTEMPT)
+    expect(leader.request('position').position).toBe(position)
+  })
+
+  test('leaves no timer when the coordinator closes', () => {
+    const { coordinator, time } = prepared()
+    coordinator.close()
+    expect(time.pendingTimers).toBe(0)
+  })
+})
+
+test.each([
+  ['s', 20],
+  [undefined, undefined],
+])('with the standby replica %s, a new group stores the start %s (PROMOTED-4)', (standby, start) => {
+  const leader = new Leader()
+  leader.host.record.standby = standby
+  leader.request('position', { start: 20 })
+  expect(JSON.parse(leader.states.get('group:g')).start).toBe(start)
+})
+
+test('the oldest member gets the stream although it is reported last', () => {
+  expect(new Leader().hello('a', member(2), member(1))).toEqual(['a1 grant 1 at 0/0/0'])
+})

@@ -110,3 +110,26 @@ test('a commit that leaves more than 4,096 ranges is refused', () => {
   const finished = Array.from({ length: 4_096 }, (_, at) => [10 + 2 * at, 11 + 2 * at])
   expect([prepare({ finished }), prepare({ finished, rejected: [[4, 5]] })]).toEqual([{}, { obstacle: 'scattered' }])
 })
+
+test('aborting an unknown part succeeds', () => {
+  expect(setUp().end('abort')).toEqual({})
+})
+
+test('a part that was prepared twice leaves no inquiry behind', () => {
+  const { prepare, end, time } = setUp()
+  prepare()
+  prepare()
+  end('apply')
+  expect(time.pendingTimers).toBe(0)
+})
+
+test('a leader that has resigned does not repeat an open inquiry', () => {
+  const { prepare, prepared, time, commits } = setUp()
+  prepare()
+  time.advance(1_000)
+  prepared.close()
+
+  commits.inquire.mock.calls[0][1](false)
+
+  expect(time.pendingTimers).toBe(0)
+})
