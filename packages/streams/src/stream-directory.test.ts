@@ -1,119 +1,11 @@
 /** The streams of node a, with real logs. The test plays the metadata and the other nodes. */
 
-import { Turn } from '@warren/broker'
 import { fail, ok } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
-import { chunkOf, fakeNode, promisesSettled, simpleEntry, streamRecord, textsOf } from '../test-support/stream-fakes.ts'
-import { readEnvelope, writeEnvelope } from './protocol/stream-messages.ts'
-import { StreamDirectory } from './stream-directory.ts'
-import { openStreamStorage } from './stream-storage.ts'
+import { ALONE, ELSEWHERE, FOLLOWING, OPEN, SHAPE, directoryNode as setUp } from '../test-support/directory-node.ts'
+import { chunkOf, streamRecord, textsOf } from '../test-support/stream-fakes.ts'
 
-const ALONE = { mirrors: [], syncSet: ['a'] }
-const FOLLOWING = { leader: 'b', mirrors: ['a', 'c'] }
-const ELSEWHERE = { leader: 'b', mirrors: [], syncSet: ['b'] }
-const SHAPE = { epochs: [], firstIndex: 0, commitIndex: 0, endIndex: 0 }
-const OPEN = { kind: 'open', session: 1, mirrorsChangedAt: 1, confirmableIndex: 0, ...SHAPE }
 const unavailable = (text: string) => fail({ kind: 'unavailable', text })
-
-/** Passes each record to `written`. */
-function recordWriter(written: (record: Buffer) => void) {
-  const writer = {
-    offset: 0,
-    begin: (_kind, bytes) => Object.assign(writer, { buffer: Buffer.alloc(bytes) }),
-    end: () => written(writer.buffer),
-  }
-  return writer
-}
-
-async function setUp(placement: object | undefined, options = {}) {
-  const node = fakeNode()
-  const { time } = node
-  const disk = new MemoryDisk()
-  const storage = await openStreamStorage({ ...node, disk, onFailure: (error) => Promise.reject(error) })
-  const metadata = Object.assign(node.metadata.metadata, {
-    record: undefined,
-    appliedIndex: 10,
-    sites: {},
-    featureFlags: new Set(),
-    queueByUid: (uid) => (uid === metadata.record?.uid ? metadata.record : undefined),
-    queue: () => metadata.record,
-    streams: () => (metadata.record === undefined ? [] : [metadata.record]),
-    queuesNotAlone: () => (metadata.record === undefined ? [] : [metadata.record]),
-    mayBeDeclaredLater: (uid) => uid > metadata.appliedIndex,
-  })
-  const sent = []
-  const writer = recordWriter((record) => {
-    const { envelope, bytesStart } = readEnvelope(record, 0, record.length).value
-    sent.push({ ...envelope.body, bytes: record.subarray(bytesStart) })
-  })
-  const closedLanes = new Set<string>()
-  const leadership = { isAnnounced: true, covers: ({ leader }) => leader === 'a' }
-  const host = {
-    ...node,
-    leadership,
-    turn: new Turn(time),
-    random: { below: () => 1 },
-    dispatcher: {},
-    lengthLimits: {},
-    openLane: (peer) => (closedLanes.has(peer) ? undefined : { writer, mark() {} }),
-  }
-  const directory = new StreamDirectory(host, { ...storage, ...options })
-  const settle = async (): Promise<void> => {
-    for (let idle = 0; idle < 2; idle = time.step() ? 0 : idle + 1) await promisesSettled()
-  }
-  const place = (more: object | undefined, event = {}): void => {
-    const queue = streamRecord(more)
-    metadata.record = more && queue
-    directory.onEvents([{ kind: more ? 'queueChanged' : 'queueDeleted', queue, ...event }])
-  }
-  const receive = (body: object, { from = 'b', uid = 7, epoch = 2, bytes = Buffer.alloc(0) } = {}): string => {
-    let record: Buffer
-    writeEnvelope(
-      recordWriter((written) => (record = written)),
-      { uid, epoch, body },
-      bytes,
-    )
-    const outcome = directory.record(from, record, 0, record.length, false)
-    record.fill(0) // A lane reuses its buffer.
-    return outcome
-  }
-  const answers: string[] = []
-  if (placement !== undefined) place(placement)
-  await settle()
-  return {
-    ...node,
-    ...storage,
-    metadata,
-    leadership,
-    closedLanes,
-    directory,
-    sent,
-    answers,
-    settle,
-    place,
-    receive,
-    stream: () => directory.get(metadata.record ?? streamRecord()),
-    hasLog: () => [...storage.store.names].includes('7'),
-    async tick(ms = 0): Promise<void> {
-      time.advance(ms)
-      directory.tick()
-      await settle()
-    },
-    async publish(text: string): Promise<void> {
-      const stream = directory.get(metadata.record)
-      stream.append('', simpleEntry(text), 0, 4 + text.length, 0, -1, -1)
-      stream.confirm({ partDone: () => answers.push('ack'), partFailed: () => answers.push('nack') }, 0)
-      await settle()
-    },
-    async ask(question: object, epoch = 0, meanwhile = () => {}) {
-      receive({ kind: 'askNode', id: 1, question }, { epoch })
-      meanwhile()
-      await settle()
-      return sent.findLast(({ kind }) => kind === 'reply')?.result
-    },
-  }
-}
 
 describe('handles', () => {
   test.each([
@@ -364,6 +256,36 @@ describe('messages of other nodes', () => {
       const { ask, place } = await setUp(FOLLOWING)
       const summary = await ask({ kind: 'logSummary' }, 2, () => place(placement))
       expect(summary).toMatchObject(isAnswered ? ok({ endIndex: 0 }) : unavailable('the stream has changed'))
+    },
+  )
+})
+
+describe('a message from a node whose state is not known yet', () => {
+  test.each([
+    [{ incarnation: 1, returns: 5, running: true }, 'wait'],
+    [{ incarnation: 3, returns: 0, running: true }, 'taken'],
+    [{ incarnation: 2, returns: 0, running: true }, 'wait'],
+    [{ incarnation: 2, returns: 0, running: false, mayReturn: true }, 'wait'],
+    [{ incarnation: 2, returns: 0, running: false, mayReturn: false }, 'taken'],
+    [{ incarnation: 2, returns: 1, running: true }, 'taken'],
+    [undefined, 'taken'],
+  ])('after the first return of incarnation 2, with the member %j: %s (GROUP-7)', async (member, outcome) => {
+    const { metadata, receive } = await setUp(ELSEWHERE)
+    metadata.member = () => member
+    expect(receive({ kind: 'toCoordinator', message: {}, sender: { incarnation: 2, returns: 1 } })).toBe(outcome)
+  })
+
+  test.each([
+    ['batch', 3, 'taken'],
+    ['batch', 4, 'wait'],
+    ['committed', 4, 'taken'],
+  ])(
+    '%s of incarnation %i, after the removal of incarnation 3: %s (PRODUCER-4)',
+    async (kind, incarnation, outcome) => {
+      const { metadata, directory, receive } = await setUp(ELSEWHERE)
+      metadata.member = () => undefined
+      directory.onEvents([{ kind: 'memberRemoved', member: { id: 'b', incarnation: 3 } }])
+      expect(receive({ kind, incarnation })).toBe(outcome)
     },
   )
 })

@@ -1,6 +1,6 @@
 import { ByteWriter, chunkEntries, chunkTracking, contentBodyBytes, encodeContent, plainToTable } from '@warren/codec'
 import { fail, MessageRef, NO_TTL, ok } from '@warren/kernel'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { fakeNode, idsOf, simpleEntry, streamRecord, subBatch, textsOf } from '../../test-support/stream-fakes.ts'
 import { ProducerPool } from './producer-pool.ts'
 import { StreamProducer } from './stream-producer.ts'
@@ -322,4 +322,82 @@ describe('memory', () => {
       expect(node.account.node.shares.input.bytes).toBeLessThan(1000)
     }
   })
+})
+
+describe("a claim of a publisher's name", () => {
+  function claiming(hasFeatureFlag = true) {
+    const parts = setUp()
+    parts.node.metadata.metadata.featureFlags = { has: () => hasFeatureFlag }
+    const claim = () => {
+      const claimant = { claimed: vi.fn(), fenced: vi.fn() }
+      return { ...claimant, release: parts.producer.claim('p', claimant) }
+    }
+    /** The batch that has the message. */
+    const batchOf = (text: string) => {
+      parts.node.network.endTurn()
+      return parts.sent.find(({ chunk }) => textsOf(chunk).includes(text))
+    }
+    return { ...parts, claim, batchOf }
+  }
+
+  test.each([true, false])('covers only the entries until its release (feature flag: %s)', (hasFeatureFlag) => {
+    const { append, claim, batchOf, sent } = claiming(hasFeatureFlag)
+    append('before', 'p', 1)
+    const { release } = claim()
+    append('during', 'p', 2)
+    release()
+    append('after', 'p', 3)
+
+    expect(batchOf('before').claim).toBeUndefined()
+    expect(batchOf('during').claim).toBeDefined()
+    expect(batchOf('during').isClaimUnstored, 'PUBLISHER-3').toBe(hasFeatureFlag ? undefined : true)
+    expect(batchOf('after').claim).toBeUndefined()
+    expect(sent.flatMap(({ chunk }) => chunkTracking(chunk))).toHaveLength(hasFeatureFlag ? 1 : 0)
+  })
+
+  test('fences the earlier claim of this node, whose release and answer then have no effect', () => {
+    const { append, claim, batchOf, producer } = claiming()
+    const earlier = claim()
+    append('earlier', 'p', 1)
+    claim()
+    earlier.release()
+    append('later', 'p', 2)
+    producer.committed(batchOf('later').sequence)
+
+    expect(earlier.fenced).toHaveBeenCalledOnce()
+    expect(earlier.claimed).not.toHaveBeenCalled()
+    expect(batchOf('later').claim).toBeDefined()
+    expect(batchOf('later').claim).not.toBe(batchOf('earlier').claim)
+  })
+
+  test('fails after 15 s without an answer, and ignores a later one', () => {
+    const { claim, producer, node } = claiming()
+    const { claimed } = claim()
+    producer.check(node.time.nowMs() + 14_999)
+    expect(claimed).not.toHaveBeenCalled()
+
+    producer.check(node.time.nowMs() + 15_000)
+    producer.committed(1)
+    expect(claimed.mock.calls).toEqual([[fail({ kind: 'timeout' })]])
+  })
+})
+
+test('a batch is charged as input until it is committed', () => {
+  const parts = setUp()
+  const { input } = parts.node.account.node.shares
+  sendCounting(parts, 1_000)
+  expect(input.bytes).toBe(1_000)
+
+  parts.producer.committed(1)
+  expect(input.bytes).toBe(0)
+})
+
+test('a dead-lettered message counts as in transit for the length limits', () => {
+  const { node, producer } = setUp()
+  node.lengthLimits = { isOn: true, takes: (_record, _bytes, isInTransit) => isInTransit }
+  const message = messageOf()
+  expect(producer.publish(message)).toBe(false)
+
+  message.markAsDeadLetter()
+  expect(producer.publish(message)).toBe(true)
 })

@@ -25,3 +25,28 @@ test('beyond the limit, the least recently used claim is deleted', () => {
     { kind: 'state', name: 'amq.claim.idle', value: undefined },
   ])
 })
+
+test.each([
+  [{}, { claim: 'own', isClaimUnstored: true }, true],
+  [{ p: 'later' }, { claim: 'own', isClaimUnstored: true }, false],
+  [{}, { claim: 'evicted' }, false],
+  [{ p: 'later' }, {}, true],
+])('with the claims %j, a batch with %j is admitted: %s (PUBLISHER-1, PUBLISHER-3)', (claims, more, isAdmitted) => {
+  expect(fenceWith(claims).admits('b', batch(1, 1, { publisher: 'p', ...more }))).toBe(isAdmitted)
+})
+
+test('the fenced claims of a node are forgotten when it has restarted', () => {
+  const fence = fenceWith({ p: 'later' })
+  fence.admits('b', batch(5, 5, { publisher: 'p', claim: 'earlier' }))
+  fence.admits('b', batch(1, 1, { incarnation: 2 }))
+  expect(fence.fencedClaims('b')).toBeUndefined()
+})
+
+test('the limit deletes nothing but claims', () => {
+  const fence = new PublisherFence({ names: () => ['group:g'], get() {} }, 0)
+  const entries = [
+    { kind: 'state', name: 'group:h', value: '{}' },
+    { kind: 'offset', name: 'amq.claim.p', value: 1n },
+  ]
+  expect(fence.evictionsFor(entries)).toEqual([])
+})

@@ -371,3 +371,60 @@ describe('chunks for the repair of another replica', () => {
     }
   })
 })
+
+describe('a marked log (DIVERGED-4)', () => {
+  test.each([
+    ['s', []],
+    ['other', ['reset', 'unmark 7']],
+  ])('of the stream %s is opened as the stream s after %j', async (name, changes) => {
+    const { node, replica, calls } = setUp()
+    node.diverged.nameOf = () => ({ uid: 7, vhost: '/', name, isUnchanged: true })
+    await replica.open()
+    expect(calls).toEqual(changes)
+  })
+
+  test('of another stream stays hidden if it cannot be saved', async () => {
+    const { node, replica } = setUp()
+    node.diverged.nameOf = () => ({ uid: 7, vhost: '/', name: 'other', isUnchanged: true })
+    node.diverged.save = () => Promise.reject(new Error('the disk is full'))
+
+    await expect(replica.open()).rejects.toThrow('the disk is full')
+    expect(replica.log).toBeUndefined()
+  })
+
+  test('counts as compared once it is current', async () => {
+    const { node, replica, log } = await opened()
+    Object.assign(node.diverged, { marked: true, compared: vi.fn() })
+    replica.becomeCurrent(log, 0)
+    expect(node.diverged.compared).toHaveBeenCalledWith(7)
+  })
+})
+
+test.each(['while', 'after'])('a policy that changes %s the log is opened applies to it', async (when) => {
+  const { replica, log } = setUp()
+  const opening = replica.open()
+  if (when === 'after') await opening
+
+  replica.update(streamRecord({ settings: { stream: { segmentBytes: 5_000, bytesMax: 9_000 } } }))
+  await opening
+
+  expect(log.settings).toMatchObject({ segmentBytes: 5_000, maxBytes: 9_000 })
+})
+
+test('a failure to open the log outlasts a leader change, and ends when the log opens', async () => {
+  const { node, replica } = setUp()
+  node.store.openLog.mockRejectedValueOnce(new Error('EIO'))
+  await expect(replica.open()).rejects.toThrow('EIO')
+  replica.update(streamRecord({ leader: 'b' }))
+  expect(replica.failure).toBe('EIO')
+
+  await replica.open()
+  expect(replica.failure).toBeUndefined()
+})
+
+test('the released index is forgotten with the log', async () => {
+  const { node, replica } = await opened()
+  const forget = vi.spyOn(node.released, 'forget')
+  await replica.remove()
+  expect(forget).toHaveBeenCalledWith(7)
+})
