@@ -96,3 +96,59 @@ test('a link that ends within a large message returns its memory', async () => {
   expect(unpin.mock.calls.filter(([buffer]) => buffer === take.mock.results[0]?.value).length).toBe(1)
   expect(cluster.node().broker.memory.shares.input.bytes).toBe(0)
 })
+
+const LARGE = { data: bodyOf(300_000) }
+
+test.each([
+  ['sections in the wrong order', [{ properties: [] }, { header: [] }, LARGE]],
+  ['a repeated section', [{ header: [] }, { header: [] }, LARGE]],
+  ['a section after its footer', [LARGE, { footer: {} }, { footer: {} }]],
+  ['a short body before a large footer', [{ data: bodyOf(300), footer: { f: LARGE.data } }]],
+  ['only a large footer', [{ footer: { f: LARGE.data } }]],
+  ['a large number as its body', [{ value: 300_000, footer: { f: LARGE.data } }]],
+  ['a string in its data section', [messageOf(LARGE).fill(0xb1, 3, 4)]],
+])('a large message with %s is joined as it is', (_, sections) => {
+  const message = Buffer.concat(sections.map(messageOf))
+
+  expect(joined(message, 100_000).finish().message.equals(message)).toBe(true)
+})
+
+test('a body of the maximum size is separated although its header arrives in small frames', () => {
+  const message = messageOf({ header: [true], ...LARGE })
+  const incoming = new IncomingMessage(2, { buffers: new BufferPool(), bytesMax: LARGE.data.length })
+
+  incoming.append(message, 0, 2)
+  incoming.append(message, 2, message.length)
+
+  expect(incoming.finish().body.bytes).toBe(LARGE.data.length)
+})
+
+test('a target that takes no large bodies gets the whole message', () => {
+  const message = messageOf(LARGE)
+  const incoming = new IncomingMessage(message.length, undefined)
+
+  incoming.append(message, 0, message.length)
+
+  expect(incoming.finish().message.equals(message)).toBe(true)
+})
+
+test('a message that ends before its body got memory is joined as it is', () => {
+  const message = messageOf(LARGE)
+  message.writeUInt32BE(8_000_000, 4)
+
+  expect(joined(message, 100_000).finish().message.equals(message)).toBe(true)
+})
+
+test('each buffer of a body that had to move is returned once', () => {
+  const buffers = new BufferPool()
+  const take = vi.spyOn(buffers, 'takeAdoptable')
+  const unpin = vi.spyOn(buffers, 'unpin')
+  const incoming = joined(messageOf({ ...LARGE, footer: { f: bodyOf(100_000) } }), 100_000, buffers)
+  const { message, body } = incoming.finish()
+  contentOf(message, body)
+
+  incoming.release()
+  incoming.release()
+
+  expect(unpin).toHaveBeenCalledTimes(take.mock.calls.length)
+})

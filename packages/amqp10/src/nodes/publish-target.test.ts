@@ -1,0 +1,304 @@
+import { describe, expect, test } from 'vitest'
+import { connect } from '../../test-support/connect.ts'
+import { attached, declareTransaction, fieldList, framesNamed, Q, singleNode } from '../../test-support/single-node.ts'
+import { messageOf, symbols, typed } from '../../test-support/test-client.ts'
+
+const TOPIC = fieldList({ 6: symbols('topic') })
+const jms = (kind) => ({ 'x-opt-jms-dest': typed('byte', kind) })
+const to = (address) => [null, null, address]
+
+/** Sends a message on a new link, and returns the events that follow. */
+async function publish(client, target, message, more = {}) {
+  client.send(await attached(client, client.sender(target)), message, more)
+  return client.events()
+}
+
+/** The properties of the next message of `q`, as an AMQP 0-9-1 client sees them. */
+async function nextProperties(cluster) {
+  const consumer = await cluster.open()
+  await consumer.channel()
+  return (await consumer.call(1, { kind: 'basic.get', queue: 'q', noAck: true })).properties
+}
+
+describe('the anonymous relay', () => {
+  test.each([
+    ['a bare name', '', 'new', {}, 'released 0', 0],
+    ['a JMS queue', null, 'new', jms(0), 'accepted 0', 1],
+    ['a JMS queue with a path', null, '/queues/new', jms(0), 'released 0', 0],
+    ['a JMS topic', null, 'new', jms(1), 'accepted 0', 0],
+    ['a temporary JMS topic', null, 'new', jms(3), 'accepted 0', 0],
+    ['a bare name on a link for topics', TOPIC, 'new', {}, 'accepted 0', 0],
+    ['an address that is no text', null, Buffer.from('q'), {}, 'rejected amqp:precondition-failed 0', 0],
+  ])('handles a message for %s that does not exist', async (_, target, address, annotations, outcome, created) => {
+    const { client, queues } = await singleNode()
+
+    expect(await publish(client, target, { annotations, properties: to(address), data: 'm' })).toEqual([outcome])
+    expect(queues()).toHaveLength(1 + created)
+  })
+
+  test('tells a topic from the queue of the same name', async () => {
+    const { client, readyCount } = await singleNode()
+    const relay = client.sender(null)
+
+    for (const kind of [0, 1]) client.send(relay, { annotations: jms(kind), properties: to('q'), data: 'm' })
+    await client.read()
+
+    expect(await readyCount()).toBe(1)
+  })
+
+  test.each([
+    ['its queue', 10, jms(0), 'new'],
+    ['its queue', 300_000, jms(0), 'new'],
+    ['the schedule', 10, { 'x-opt-delivery-delay': 100 }, 'topic://t'],
+  ])(
+    'keeps a message intact while %s is declared and another client publishes (%i bytes)',
+    async (_, bytes, annotations, address) => {
+      const { cluster, client, admin, queues } = await singleNode()
+      const other = await attached(admin, admin.sender(Q))
+      const relay = await attached(client, client.sender(null))
+      const data = 'a'.repeat(bytes)
+
+      client.send(relay, { annotations, properties: to(address), data })
+      admin.send(other, 'b'.repeat(bytes))
+      client.flow(client.receiver(address), 1)
+      await client.read()
+      await cluster.pass(1_000)
+      await client.read()
+
+      expect(client.messages).toMatchObject([{ data }])
+      expect(queues().map(({ name }) => name)).not.toContain('t')
+    },
+  )
+})
+
+test.each([
+  ['the annotation key x-', { annotations: { 'x-': 1 } }, 'accepted 0'],
+  ['the annotation key xy', { annotations: { xy: 1 } }, 'rejected amqp:not-implemented 0'],
+  ['the annotation key y-', { annotations: { 'y-': 1 } }, 'rejected amqp:not-implemented 0'],
+  ['its own user-id as a string', { properties: [null, 'guest'] }, 'accepted 0'],
+  ['a number as its user-id', { properties: [null, 1] }, 'rejected amqp:invalid-field 0'],
+  ['a large value as its body', { value: 'x'.repeat(140_000) }, 'accepted 0'],
+  [
+    'a large footer',
+    { header: [true], value: 'm', footer: { a: 'x'.repeat(131_072) } },
+    'rejected amqp:resource-limit-exceeded 0',
+  ],
+])('a message with %s gets its outcome', async (_, message, outcome) => {
+  const { client } = await singleNode()
+
+  expect(await publish(client, Q, message)).toEqual([outcome])
+})
+
+test.each([
+  [131_072, 'accepted 0'],
+  [131_073, 'rejected amqp:resource-limit-exceeded 0'],
+])('a message with %i bytes besides its data is %s', async (bytes, outcome) => {
+  const { client } = await singleNode({ config: { frameMax: 200_000 } })
+  const withFooter = (length) => messageOf({ data: '', footer: { a: 'x'.repeat(length) } })
+  const sender = await attached(client, client.sender(Q))
+
+  client.send(sender, withFooter(1_000 + bytes - withFooter(1_000).length), {}, 200_000)
+
+  expect(await client.events()).toEqual([outcome])
+})
+
+describe('a refusal', () => {
+  test.each([
+    ['unauthorized-access', { properties: [null, Buffer.alloc(255, 'u'), Q], data: 'm' }],
+    ['link:message-size-exceeded', { properties: to(Q), data: 'x'.repeat(1_001) }],
+  ])('with %s for the message itself ends even the anonymous relay', async (condition, message) => {
+    const { client } = await singleNode({ config: { messageBytesMax: 1_000 } })
+
+    expect(await publish(client, null, message)).toEqual([`rejected amqp:${condition} 0`, `detached amqp:${condition}`])
+  })
+
+  test.each([
+    ['/exchanges/amq.direct', ['detached amqp:unauthorized-access']],
+    [null, []],
+  ])('of the write permission ends the link to %s only if that is a fixed address', async (target, more) => {
+    const { cluster, client } = await singleNode()
+    const sender = await attached(client, client.sender(target))
+    await cluster.commit({
+      kind: 'setPermissions',
+      user: 'guest',
+      vhost: '/',
+      configure: '',
+      write: 'default|q$',
+      read: '',
+    })
+
+    client.send(sender, { properties: to('/exchanges/amq.direct'), data: 'm' })
+
+    expect(await client.events()).toEqual(['rejected amqp:unauthorized-access 0', ...more])
+    expect(await publish(client, Q, 'next')).toEqual(['accepted 1'])
+  })
+
+  test('for a deleted exchange ends the link and fails the transaction', async () => {
+    const { client, admin } = await singleNode()
+    await admin.manage('PUT', '/exchanges/x', {})
+    const sender = client.sender('/exchanges/x')
+    const transaction = await declareTransaction(client)
+    await admin.manage('DELETE', '/exchanges/x')
+
+    client.send(sender, 'm', { 7: transaction.state() })
+    transaction.commit()
+
+    expect(await client.events()).toEqual([
+      'provisionally rejected amqp:resource-deleted 1',
+      'detached amqp:resource-deleted',
+      'rejected amqp:transaction:rollback 2',
+    ])
+  })
+})
+
+test('a message that an exchange cannot route is released, but does not fail a transaction', async () => {
+  const { client } = await singleNode()
+  const target = '/exchanges/amq.direct/nowhere'
+  expect(await publish(client, target, { annotations: jms(1), data: 'm' })).toEqual(['released 0'])
+
+  const transaction = await declareTransaction(client)
+  await publish(client, target, 'm', { 7: transaction.state() })
+  const discharge = transaction.commit()
+
+  expect(await client.events()).toEqual([`accepted ${discharge}`])
+})
+
+test('the deletion of a queue ends only the links that name it', async () => {
+  const { cluster, client, admin } = await singleNode()
+  for (const target of ['other', '/exchanges/amq.direct/q']) client.sender(target)
+  const sender = await attached(client, client.sender(Q))
+
+  await admin.manage('DELETE', Q)
+  await cluster.pass(1_000)
+  await client.read()
+
+  expect(framesNamed(client, 'detach').map(({ fields }) => fields[0])).toEqual([sender])
+})
+
+test.each([
+  ['temporary-queue', '/queues/'],
+  ['temporary-topic', '/topic/'],
+])('a dynamic target with the capability %s gets an address below %s', async (capability, prefix) => {
+  const { client } = await singleNode()
+
+  const sender = await attached(client, client.sender(fieldList({ 0: '', 4: true, 6: symbols(capability) })))
+
+  expect(client.attached[sender][0]).toContain(prefix)
+})
+
+test.each([
+  [{}, false],
+  [{ 1: 1 }, true],
+  [{ 6: symbols('queue') }, true],
+])('a bare name with the terminus fields %j declares a queue with durable=%s', async (fields, durable) => {
+  const { client, queues } = await singleNode()
+
+  await attached(client, client.sender(fieldList({ 0: 'new', ...fields })))
+
+  expect(queues().find(({ name }) => name === 'new').durable).toBe(durable)
+})
+
+test('two links that declare a queue at once may disagree about its durability', async () => {
+  const { client, admin } = await singleNode()
+
+  admin.sender(['new', 1])
+  client.sender(['new', 0])
+
+  expect(await client.events()).toEqual(['attached'])
+  expect(await admin.events()).toEqual(['attached'])
+})
+
+test('a link is refused if its user may not declare the missing queue', async () => {
+  const { cluster } = await singleNode()
+  await cluster.addUser('ann', { configure: '', write: '.*', read: '.*' })
+  const client = await connect(cluster, 'a', { user: 'ann' })
+
+  client.sender('new')
+
+  expect(await client.events()).toEqual(['refused', 'detached amqp:unauthorized-access'])
+})
+
+test("a message's delivery time, expiry time and JMS priority do not apply to the next one of its link", async () => {
+  const { cluster, fill } = await singleNode()
+  const later = typed('timestamp', cluster.time.wallMs() + 60_000)
+
+  await fill(
+    { annotations: { 'x-opt-delivery-time': later }, data: 'delayed' },
+    { annotations: jms(0), properties: fieldList({ 8: later }), data: 'expiring' },
+    'plain',
+  )
+
+  expect(await nextProperties(cluster)).toMatchObject({ priority: 4, expiration: '60000' })
+  const plain = await nextProperties(cluster)
+  expect(plain.priority).toBeUndefined()
+  expect(plain.expiration).toBeUndefined()
+})
+
+test.each([
+  ['has a ttl of its own', 'q', { header: [true, null, 60_000] }],
+  ["has an address of RabbitMQ's", Q, {}],
+])('a message with a past expiry time reaches a waiting consumer if it %s', async (_, target, sections) => {
+  const { client } = await singleNode()
+  client.flow(client.receiver(Q), 1)
+
+  const events = await publish(client, target, {
+    ...sections,
+    properties: fieldList({ 8: typed('timestamp', 1) }),
+    data: 'm',
+  })
+
+  expect(events).toContain('message m')
+})
+
+describe('a message group', () => {
+  const GROUP_ID = { properties: fieldList({ 10: 'group' }), data: 'm' }
+
+  test.each([
+    ['group-id with a bare name', 'q', GROUP_ID, true],
+    ['group-id from JMS', Q, { ...GROUP_ID, annotations: jms(0) }, true],
+    ['a group-id that is no text', 'q', { properties: fieldList({ 10: 1 }), data: 'm' }, false],
+  ])('is decided for %s', async (_, target, message, isGrouped) => {
+    const { cluster, client } = await singleNode()
+
+    await publish(client, target, message)
+
+    const { headers = [] } = await nextProperties(cluster)
+    expect(headers.some(({ name }) => name === 'JMSXGroupID')).toBe(isGrouped)
+  })
+
+  test.each([
+    { ...GROUP_ID, annotations: jms(0) },
+    { application: { JMSXGroupID: 'group' }, data: 'm' },
+  ])('that is explicit is rejected by a priority queue with a bare name (%#)', async (message) => {
+    const { client } = await singleNode({ queueArguments: { 'x-max-priority': 5 } })
+
+    expect(await publish(client, 'q', message)).toEqual([expect.stringContaining('rejected')])
+  })
+})
+
+test.each([
+  ['a topic', 'topic://t', 255, true],
+  ['a topic', 'topic://t', 256, false],
+  ['an exchange', '/exchanges/amq.topic/t', 4, false],
+  ['a queue', fieldList({ 0: Q, 6: symbols('topic') }), 4, false],
+])(
+  'only a message for a topic carries its container id, if that fits a name: %s (%#)',
+  async (_, target, bytes, isCarried) => {
+    const containerId = 'c'.repeat(bytes)
+    const { cluster, client, admin } = await singleNode({ login: { open: { 0: containerId } } })
+    await admin.manage('POST', '/bindings', { source: 'amq.topic', destination_queue: 'q', binding_key: 't' })
+
+    await publish(client, target, 'm')
+
+    const { headers = [] } = await nextProperties(cluster)
+    expect(headers.some(({ value }) => value.value === containerId)).toBe(isCarried)
+  },
+)
+
+test('application properties are rejected if they exceed the limit only as AMQP 0-9-1 headers', async () => {
+  const { client } = await singleNode()
+  const numbers = Array.from({ length: 500 }, (_, at) => [`k${at}`, typed('long', 1)])
+  const application = { ...Object.fromEntries(numbers), text: 'x'.repeat(126_000) }
+
+  expect(await publish(client, Q, { application, data: 'm' })).toEqual(['rejected amqp:resource-limit-exceeded 0'])
+})
