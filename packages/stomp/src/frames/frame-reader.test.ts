@@ -83,3 +83,48 @@ test.each<[string, string | Buffer]>([
 ])('%s (%#)', (summary, input) => {
   expect(read(input, { max: 100_000, sizes: [1000] })).toEqual([summary])
 })
+
+test.each([
+  ['a header without a colon before another header', 'SEND\nno colon\na:b\n\n\0', 'Malformed frame'],
+  ['a content-length that is no number', 'SEND\ncontent-length:many\n\n\0', 'Malformed frame'],
+  ['a frame one byte above the limit', `${'SEND\n\n'.padEnd(40, 'x')}\0`, 'Frame too large'],
+  ['an incomplete head that fills the limit', 'x'.repeat(40), 'Frame too large'],
+])('%s is refused', (_, input, summary) => {
+  expect(read(input, { max: 40 })).toEqual([summary])
+})
+
+test('the size limit applies to each frame alone, without the padding between frames', () => {
+  const frame = ['SEND', [], 'abc']
+
+  expect(read('SEND\n\nabc\0\0\r\nSEND\n\nabc\0', { max: 10 })).toEqual([frame, frame])
+})
+
+test('a frame may have the maximum number of headers', () => {
+  const lines = Array.from({ length: HEADERS_MAX }, (_, at) => `${at}:\n`)
+
+  expect(read(`SEND\n${lines.join('')}\n\0`)[0][1]).toHaveLength(HEADERS_MAX)
+})
+
+test.each([
+  ['SEND', '1.2'],
+  ['CONNECT', '1.0'],
+  ['STOMP', '1.0'],
+])('%s of STOMP %s keeps white space in a header, but not the CR of a line end', (command, version) => {
+  expect(read(`${command}\r\n\ta: b\r\n\r\n\0`, { version })).toEqual([[command, [['\ta', ' b']], '']])
+})
+
+test('content-length has no effect on a frame that cannot have a body', () => {
+  expect(read('ACK\ncontent-length:5\n\n\0')).toEqual([['ACK', [['content-length', '5']], '']])
+})
+
+test('clear discards an incomplete frame', () => {
+  const reader = new StompFrameReader(100, new InputBuffer(new NodeMemory().open()))
+  reader.feed(Buffer.from('\nSEND\n\nincomplete'))
+  reader.next()
+
+  reader.clear()
+  expect(reader.bufferedBytes).toBe(0)
+
+  reader.feed(Buffer.from('ACK\n\n\0'))
+  expect(reader.next().command).toBe('ACK')
+})
