@@ -180,9 +180,10 @@ test.each([
   expect(log.matching('cannot be forced')).toEqual([{ reason: 'this node has no metadata to start from' }])
 })
 
-test('a forced start sends its new lineage to the peers at once', () => {
+test('a forced start sends its new lineage to the peers at once, and makes no snapshot', () => {
   const { service, heartbeats } = started({ contacts: [peerOf('b')], forced: { forget: [] } })
 
+  expect(service.status().lineage).not.toBe(0)
   expect(heartbeats()).toMatchObject([{ lineage: service.status().lineage }])
   expect(service.status().snapshotIndex).toBe(0)
 })

@@ -1,6 +1,7 @@
 /**
- * A real `ClusterHost` over a scripted replica and scripted peers, for testing one decision without a cluster. By default
- * the node is `a`, and it leads the running disc nodes `a`, `b` and `c`, which reach each other and are at index 10.
+ * A real `ClusterHost` over a scripted replica and scripted peers, for testing one decision without a cluster. By
+ * default the node is `a`, and it leads the running disc nodes `a`, `b` and `c`. They are at index 10 of term 2, in
+ * lineage 5, which began at index 4. `a` reaches both peers, and their heartbeats list no reachable nodes.
  */
 import { fail, ok, SILENT_LOG } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'

@@ -1,4 +1,7 @@
-/** The server `a`, whose peers the test plays. By default it is one of three voters in term 2, with the entries 1 to 3. */
+/**
+ * The server `a`, whose peers the test plays. By default it is one of three voters in term 2, with the entries 1 to 3
+ * of term 1, and its election timeout is exactly 10 ticks.
+ */
 import { RaftNode } from '../src/raft-node.ts'
 
 export const NO_DATA = new Uint8Array(0)

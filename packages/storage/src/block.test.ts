@@ -60,7 +60,7 @@ test('a large block is checked in steps, to its last byte', async () => {
   expect(await validLargeBlockBytes(bytes.subarray(0, -51), 0, OWNER, NO_PAUSE)).toBe(0)
 })
 
-/** Ten bytes of padding, and a block with the given payload size. */
+/** Ten bytes of padding, and a block with the given payload size. By default the block ends at byte 42. */
 function paddedBlock(payloadBytes = 8, id = OWNER.id): Buffer {
   const bytes = Buffer.alloc(10 + BLOCK_HEADER_BYTES + payloadBytes)
   sealBlock(bytes.subarray(10), [Buffer.alloc(payloadBytes)], bytes.length - 10, 1, { ...OWNER, id })
@@ -110,5 +110,6 @@ test('an owner id is taken only from a complete block header', () => {
 test('a file full of block headers yields only the first few owner ids', () => {
   const bytes = Buffer.concat(Array.from({ length: 50 }, (_, id) => paddedBlock(0, id)))
 
+  expect([...ownersNamedIn(bytes)].slice(0, 2)).toEqual([0, 1])
   expect(ownersNamedIn(bytes).size).toBeLessThan(10)
 })

@@ -2,6 +2,9 @@ import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { SnapshotMaker } from './snapshot-maker.ts'
 
+/** More applied changes than this cause a snapshot, however short the log is. */
+const CHANGES_MAX = 250_000
+
 /** The state has 200 bytes, and the log may grow by 100. */
 function making(state = {}) {
   const time = new ManualTime({ soonIsTimer: true })
@@ -67,7 +70,7 @@ test.each([
   [201, 1],
 ])('after a snapshot of 200 bytes, %i more bytes of log cause %i snapshots', (bytes, count) => {
   const { maker, consider, writes, node } = making()
-  maker.applied(1_000_000)
+  maker.applied(4 * CHANGES_MAX)
   consider()
   writes.pop()()
   node.logBytes += bytes
@@ -78,7 +81,7 @@ test.each([
 
 test('a snapshot for a peer is supplied once, and does not count as a stored one', () => {
   const { maker, consider, writes, node, made } = making({ logBytes: 0 })
-  maker.applied(250_000)
+  maker.applied(CHANGES_MAX)
   consider(true)
   expect(writes).toEqual([])
 

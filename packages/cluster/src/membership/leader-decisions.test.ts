@@ -99,8 +99,10 @@ describe('an absent member', () => {
     tick(1000)
     node.set({ members: { c } })
     tick(1000, 1000)
-
     expect(node.commands).toEqual([])
+
+    tick(1000)
+    expect(node.commands).toMatchObject([{ kind: 'nodeDown', node: 'c' }])
   })
 })
 
@@ -144,8 +146,10 @@ describe('in a partial partition', () => {
     for (const { done } of node.proposals) done(UNAVAILABLE)
     node.set(PARTIAL, { raft: { role: 'leader', leader: 'a' } })
     tick(1000)
-
     expect(transfers()).toEqual([])
+
+    tick(500)
+    expect(transfers()).toEqual(['b'])
   })
 })
 

@@ -107,7 +107,7 @@ test.each([
 ])('a node that %s cannot be forgotten', (_, change) => {
   const { node, tick } = coordinating({ members: { c: { running: false } } }, change)
   const responses = node.receive(LEAVE, { id: 'c', isForget: true })
-  tick(6500)
+  tick(6500) // Until then, the reports of a reachable node may be stale.
 
   expect(responses).toEqual([{ kind: 'refused', refusal: { kind: 'running', node: 'rabbit@c' } }])
 })

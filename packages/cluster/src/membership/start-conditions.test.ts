@@ -13,6 +13,8 @@ import {
 import { MEMBERSHIP } from '../protocol/membership-messages.ts'
 import { StartUp } from './start-up.ts'
 
+/** A starting node asks its peers after this delay. */
+const ASK_DELAY_MS = 10
 const LISTED = { kind: 'member', members: [peerOf('d')] }
 const NOT_LISTED = { kind: 'stranger', members: [] }
 const STARTED = [ok(undefined)]
@@ -27,7 +29,7 @@ function starting(changes = [], options = {}) {
     { newContacts: new Set(), timeoutMs: 60_000, needsLeader: false, ...options },
     (result) => results.push(result),
   )
-  node.after(10)
+  node.after(ASK_DELAY_MS)
   return { node, startUp, results }
 }
 
@@ -54,8 +56,10 @@ test.each(['unknown', 'malformed'])('after the answer "%s", the start waits for 
 test('unresponsive peers delay a start for two seconds', () => {
   const { node, results } = starting()
   node.barriers.pop()()
-  node.after(2000)
+  node.after(1999)
+  expect(results).toEqual([])
 
+  node.after(1)
   expect(results).toEqual(STARTED)
   expect(node.time.pendingTimers).toBe(0)
 })
@@ -101,9 +105,11 @@ test('a primary node waits two seconds for the heartbeat of a standby member (PR
   const { node, startUp, results } = starting([{ members: { s: STANDBY } }])
   node.answer(MEMBERSHIP, LISTED)
   node.barriers.pop()()
+  node.after(1999 - ASK_DELAY_MS)
+  startUp.tick()
   expect(results).toEqual([])
 
-  node.after(1990)
+  node.after(1)
   startUp.tick()
   expect(results).toEqual(STARTED)
 })

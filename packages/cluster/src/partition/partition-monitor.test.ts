@@ -12,14 +12,17 @@ import {
 import { POSITION } from '../protocol/partition-messages.ts'
 import { PartitionMonitor } from './partition-monitor.ts'
 
-/** The node has been in the given situation for 300 ms. */
+/** Long enough for a node to conclude that it is cut off. */
+const ELAPSED_MS = 300
+
+/** The node has been in the given situation for `ELAPSED_MS`. */
 function monitored(handling, ...changes) {
   const node = new ScriptedNode(...changes)
   const events = { paused: vi.fn(), resumed: vi.fn(), refusing: vi.fn() }
   const monitor = new PartitionMonitor(node.host, { kind: handling }, events)
   const tick = (ms) => monitor.tick(node.after(ms), node.vitals.isRunning)
   tick(0)
-  tick(300)
+  tick(ELAPSED_MS)
   return { node, events, monitor, tick }
 }
 
@@ -107,7 +110,7 @@ describe('the advice on a lost quorum', () => {
 
   test('appears after five seconds without a leader, and is logged once', () => {
     const { node, monitor, tick } = monitored('ignore', ISOLATED)
-    tick(4699)
+    tick(4999 - ELAPSED_MS)
     expect(monitor.quorumAdvice).toBeUndefined()
 
     tick(1)

@@ -54,9 +54,15 @@ function watching() {
 
 test('numbered heartbeats are sent at their interval, and at once after a suspicion', () => {
   const { tick, sent, node } = watching()
-  for (const ms of [0, 499, 1, 500, 500, 500, 1]) tick(ms)
+  const sequences = () => sent.filter(({ to }) => to === 'b').map(({ sequence }) => sequence)
+  for (const ms of [0, 499]) tick(ms)
+  expect(sequences()).toEqual([1])
 
-  expect(sent.filter(({ to }) => to === 'b').map(({ sequence }) => sequence)).toEqual([1, 2, 3, 4, 5, 6])
+  for (const ms of [1, 500, 500, 500]) tick(ms)
+  expect(sequences()).toEqual([1, 2, 3, 4, 5])
+
+  tick(1) // The peers have now missed four heartbeats.
+  expect(sequences()).toEqual([1, 2, 3, 4, 5, 6])
   expect(node.log.matching('node unreachable')).toMatchObject([{ node: 'rabbit@b' }, { node: 'rabbit@c' }])
 })
 

@@ -40,9 +40,9 @@ test('a snapshot from before the compaction is not sent, and the host is asked a
 })
 
 test.each([
-  ['progress', 1, []],
-  ['no progress', 0, [0, 1]],
-])('a reply with %s decides whether pieces are resent after half an election timeout', (_, receivedBytes, resent) => {
+  [1, []],
+  [0, [0, 1]],
+])('if a peer acknowledges %i bytes in half an election timeout, the pieces %j are resent', (receivedBytes, resent) => {
   const { supply, reply, tick } = transferring()
   supply()
   tick(4)

@@ -55,6 +55,7 @@ test('a stop writes the latest lag after the pending write', async () => {
   await promisesSettled()
   writes[1].resolve()
   await stopped
+  expect(writes).toMatchObject([lagAt(1), lagAt(2)])
   expect(time.pendingTimers).toBe(0)
 })
 

@@ -45,7 +45,7 @@ describe('usage', () => {
     expect(log.liveMessages).toBe(0)
   })
 
-  test.each([true, false])('the head of a message tells whether it is numbered: %s', async (isNumbered) => {
+  test.each([true, false])('the head of a message records whether it is numbered: %s', async (isNumbered) => {
     const { log } = await openTestLog()
 
     const { position } = writeMessage(log, CONTENT, [], isNumbered)
@@ -126,7 +126,7 @@ describe('added targets', () => {
   })
 })
 
-test('a group that exceeds its segment becomes durable at once', async () => {
+test('a group that exceeds its segment becomes durable atomically', async () => {
   const { log } = await openTestLog()
   log.onDurable = vi.fn()
 

@@ -284,7 +284,7 @@ describe('open files', () => {
     expect(disk.openFiles).toBe(0)
   })
 
-  test('a closed reader calls nobody back and starts no read', async () => {
+  test('a closed reader invokes no callback and starts no read', async () => {
     const { reader, disk, fetch, readSingle } = setUp(2)
     const arrived = fetch()
     await reader.close()

@@ -77,7 +77,7 @@ describe('damage', () => {
     expect([...recovered.get(QUEUE).indexes]).toEqual([1, 3])
   })
 
-  test('a segment without any block before a used one is corruption if nothing shows its extent', async () => {
+  test('a format 1 segment without any block is corruption if a later segment is in use', async () => {
     const old = testSegment(1, SEGMENT_BYTES, 1)
     const disk = diskWith(fileOf(old), fileOf(SECOND, blockOf(SECOND, 2, message(1))))
 

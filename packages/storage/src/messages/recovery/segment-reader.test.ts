@@ -117,9 +117,9 @@ test('a failed read of another file does not corrupt the next read of the first'
   const reader = new SegmentReader(SILENT_LOG)
   const [first, second] = await Promise.all([1, 2].map((id) => segmentOf(disk, id, Buffer.alloc(100 * id, id))))
   await reader.read(first)
-  disk.delayOnce(/^read 2/)()
+  disk.delayOnce(/^read 2/)() // Lets the first read of the file succeed.
   disk.failOnce(/^read 2/, new Error('bad descriptor'))
-  await reader.read(second).catch(() => undefined)
+  await expect(reader.read(second)).rejects.toThrow('bad descriptor')
 
   expect((await reader.read(first)).bytes).toEqual(Buffer.alloc(100, 1))
 })

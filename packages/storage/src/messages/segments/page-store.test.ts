@@ -104,6 +104,7 @@ test('a large pool is returned over several periods', () => {
 
   for (let second = 0; second < 60 && store.bytes === 20 * store.slabBytes; second += 1) store.releaseUnused()
 
+  expect(store.bytes).toBeLessThan(20 * store.slabBytes)
   expect(store.bytes).toBeGreaterThan(5 * store.slabBytes)
 })
 

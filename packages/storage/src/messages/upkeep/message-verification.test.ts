@@ -161,13 +161,17 @@ test.each([
   expect(failures).toEqual([])
 })
 
-test('closing waits for the repair of a header', async () => {
+test('closing waits for the check of a header', async () => {
   const { log, disk } = await withMessages(0)
-  disk.delayOnce(/^read/)
+  const proceed = disk.delayOnce(/^read/)
   void outcomeOf(log.verification().pass())
   await nextTurn()
 
-  expect(await isPending(log.close())).toBe(true)
+  const closed = log.close()
+  expect(await isPending(closed)).toBe(true)
+
+  proceed()
+  expect(await isPending(closed)).toBe(false)
 })
 
 test('segments are retired again after a pass', async () => {

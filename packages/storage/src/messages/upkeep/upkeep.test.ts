@@ -23,6 +23,7 @@ async function withMessages(count: number, overrides = {}) {
   return { ...opened, positions }
 }
 
+/** Whether the first file is gone, or its header no longer has the segment id 1. */
 const isRetired = (disk: RecordingDisk) => disk.files.get(segmentName(1))?.readUInt32BE(12) !== 1
 
 describe('the last block', () => {
@@ -184,9 +185,12 @@ test('a summary that waits for a sync is written after that sync (SUMMARY-1)', a
 
 test('closing waits for a change of the lag marker', async () => {
   const { log, disk } = await openTestLog()
-  disk.delayOnce(/^create log/)
-
+  const proceed = disk.delayOnce(/^create log/)
   log.lag.mark(0)
 
-  expect(await isPending(log.close())).toBe(true)
+  const closed = log.close()
+  expect(await isPending(closed)).toBe(true)
+
+  proceed()
+  expect(await isPending(closed)).toBe(false)
 })

@@ -35,5 +35,6 @@ test('only a few of many returned buffers are kept', () => {
 
   for (let i = 0; i < 100; i += 1) buffers.give(Buffer.alloc(100))
 
+  expect(buffers.spareBytes).toBeGreaterThan(0)
   expect(buffers.spareBytes).toBeLessThan(20 * 100)
 })

@@ -65,7 +65,7 @@ test.each([
 test('no second pass is scheduled while one is running', async () => {
   const stream = await compacted('a=1', 10)
   const proceed = stream.disk.delayOnce(/^replace compacted/)
-  await passesAfter(stream, INTERVAL_MS)
+  expect(await passesAfter(stream, INTERVAL_MS)).toBe(1)
 
   proceed()
   await settled()
@@ -101,7 +101,9 @@ test.each([
 
   await log.compact()
 
-  expect(disk.takeCalls(/^replace compacted/).length).toBeLessThanOrEqual(passes)
+  const { length } = disk.takeCalls(/^replace compacted/)
+  expect(length).toBeGreaterThan(0)
+  expect(length).toBeLessThanOrEqual(passes)
 })
 
 test.each([

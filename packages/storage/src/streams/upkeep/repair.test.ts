@@ -7,6 +7,9 @@ import { CHANGES, TestStream } from '../../../test-support/streams/test-stream.t
 import { SEGMENT_HEADER_BYTES } from '../files/segment.ts'
 import { rebuildIndex } from './repair.ts'
 
+/** The file position after a number of test chunks, which have 100 bytes each. */
+const endOfChunks = (count: number) => SEGMENT_HEADER_BYTES + count * 100
+
 /** Seven chunks in two segments. A read has found the damaged ones. */
 async function withDamage(indexes: readonly number[], settings = {}): Promise<TestStream> {
   const stream = await TestStream.of(5, settings)
@@ -51,11 +54,11 @@ describe('damaged chunks', () => {
   test('other damage in the segment is carried over unchanged', async () => {
     const stream = await withDamage([0, 3])
     const { log } = stream
-    const rest = stream.bytesOf('0.segment').toString('hex', 112)
+    const rest = stream.bytesOf('0.segment').toString('hex', endOfChunks(1))
 
     await log.repair(log.damaged[0], stream.chunks[0])
 
-    expect(stream.bytesOf('0.segment').toString('hex', 112)).toBe(rest)
+    expect(stream.bytesOf('0.segment').toString('hex', endOfChunks(1))).toBe(rest)
     expect(stream.marks('0.index')).toEqual([2, 3, 4, 5])
     expect(await stream.read()).toBe('0 1 2 3-4 4 5 6')
   })
@@ -66,7 +69,7 @@ describe('damaged chunks', () => {
     await stream.log.repair(stream.log.damaged[0], Buffer.alloc(0))
 
     expect(await stream.read()).toBe('0 1 3 4 5 6')
-    expect(stream.bytesOf('0.segment').length).toBe(412)
+    expect(stream.bytesOf('0.segment').length).toBe(endOfChunks(4))
   })
 
   test('at the end of a segment, such a chunk becomes an empty chunk of its epoch', async () => {
@@ -75,7 +78,7 @@ describe('damaged chunks', () => {
     await stream.log.repair(stream.log.damaged[0], Buffer.alloc(0))
 
     expect(await stream.read()).toBe('0 1 2 3 5 6')
-    expect(chunkEpoch(stream.bytesOf('0.segment'), 412)).toBe(1)
+    expect(chunkEpoch(stream.bytesOf('0.segment'), endOfChunks(4))).toBe(1)
   })
 
   test.each([/^replace 7/, /^write repair/])('a full disk at %s postpones the repair', async (call) => {

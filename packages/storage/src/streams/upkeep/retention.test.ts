@@ -241,7 +241,7 @@ test('an age check that a truncation overtakes does not remove the new messages'
 test('an age check that ends during a truncation removes no unexpired message', async () => {
   const stream = await TestStream.of(9, { maxAgeMs: 60_000 })
   const core = await reopenAsCore(stream)
-  core.cuts = 1
+  core.cuts = 1 // One truncation is in progress.
 
   await new Retention(core).run()
 
