@@ -205,15 +205,18 @@ test('a completed takeover leaves no timer', () => {
   expect(node.time.pendingTimers).toBe(pendingTimers)
 })
 
-test('the copy of a will is not published if its client has connected again since (WILL-1)', () => {
+test.each([
+  ['is published if its client has only an earlier connection', 6, 1],
+  ['is not published if its client has connected again since', 8, 0],
+])('the copy of a will %s (WILL-1)', (_, connectedMs, count) => {
   const { node, service } = open(['a', 'b', 'c'])
   const published = vi.spyOn(service.publisher, 'publish').mockImplementation(() => {})
   const will = { space: SPACE, content: WILL.content.toString('base64'), delayMs: 0, connectedMs: 7 }
-  node.receive('mqtt.fence', { key: KEY, connectedMs: 8 })
+  node.receive('mqtt.fence', { key: KEY, connectedMs })
   node.receive('mqtt.will', { from: { id: 'b', incarnation: 1 }, version: 1, key: KEY, will })
 
   node.member('b').running = false
   node.pass(2_000)
 
-  expect(published).not.toHaveBeenCalled()
+  expect(published).toHaveBeenCalledTimes(count)
 })

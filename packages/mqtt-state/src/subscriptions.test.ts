@@ -426,6 +426,7 @@ test('an UNSUBSCRIBE removes the binding of a failed SUBSCRIBE that was committe
   node.pass(21_000)
   node.refusal = undefined
   node.commit(node.proposals.at(-1))
+  expect(node.bindingKeys).toHaveLength(1)
 
   unsubscribe('t')
 

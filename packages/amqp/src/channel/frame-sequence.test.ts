@@ -12,12 +12,14 @@ import {
 } from '../../test-support/test-client.ts'
 
 const ACK = { kind: 'basic.ack', deliveryTag: 1, multiple: false }
+/** A method frame begins with the ids of its class and its method. */
+const [QOS_ID, PUBLISH_ID, GET_ID, ACK_ID] = [10, 40, 70, 80].map((method) => [0, 60, 0, method])
 const TAG_1 = [0, 0, 0, 0, 0, 0, 0, 1]
 const PUBLISH = { kind: 'basic.publish', exchange: '', routingKey: 'q', mandatory: false, immediate: false }
 const GET = { kind: 'basic.get', queue: 'q', noAck: true }
 const ABSENT = queueDeclare('absent', { passive: true })
-const BODY_FRAME = publishFrames(1, 'q', 'body').subarray(-12)
-const METHOD_AND_HEADER = publishFrames(1, 'q', 'body').subarray(0, -12)
+const BODY_FRAME = rawFrame(FRAME_BODY, 1, [...Buffer.from('body')])
+const METHOD_AND_HEADER = publishFrames(1, 'q', 'body').subarray(0, -BODY_FRAME.length)
 
 describe('waiting frames (CHANNEL-1)', () => {
   test('the connection is not read while the backlog exceeds its limit', async () => {
@@ -104,9 +106,9 @@ test.each([
     Buffer.concat([methodFrame(1, PUBLISH), BODY_FRAME]),
     /505 .*expected content header/,
   ],
-  ['a truncated publish', rawFrame(FRAME_METHOD, 1, [0, 60, 0, 40, 0, 0, 9]), /^connection 60\/40: 501/],
-  ['a truncated ack', rawFrame(FRAME_METHOD, 1, [0, 60, 0, 80, ...TAG_1]), /^connection 60\/80: 501/],
-  ['a name that is not UTF-8', rawFrame(FRAME_METHOD, 1, [0, 60, 0, 70, 0, 0, 1, 0xff, 0]), /^connection 0\/0: 501/],
+  ['a truncated publish', rawFrame(FRAME_METHOD, 1, [...PUBLISH_ID, 0, 0, 9]), /^connection 60\/40: 501/],
+  ['a truncated ack', rawFrame(FRAME_METHOD, 1, [...ACK_ID, ...TAG_1]), /^connection 60\/80: 501/],
+  ['a name that is not UTF-8', rawFrame(FRAME_METHOD, 1, [...GET_ID, 0, 0, 1, 0xff, 0]), /^connection 0\/0: 501/],
 ])('%s closes the connection', async (_, bytes, text) => {
   const { client } = await openScriptedChannel()
   await client.call(1, QOS)
@@ -123,9 +125,9 @@ describe('a settlement behind a blocked publish with confirms (ALARM-2)', () => 
     ['an ack passes', [ack], 1],
     ['an ack passes further publishes', [publish, ack], 1],
     ['an ack does not pass another method', [qos, publish, ack], 0],
-    ['a truncated ack waits', [rawFrame(FRAME_METHOD, 1, [0, 60, 0, 80, ...TAG_1])], 0],
-    ['a body with the bytes of an ack waits', [rawFrame(FRAME_BODY, 1, [0, 60, 0, 80, ...TAG_1, 0])], 0],
-    ['another method with the fields of an ack waits', [rawFrame(FRAME_METHOD, 1, [0, 60, 0, 10, ...TAG_1, 0])], 0],
+    ['a truncated ack waits', [rawFrame(FRAME_METHOD, 1, [...ACK_ID, ...TAG_1])], 0],
+    ['a body with the bytes of an ack waits', [rawFrame(FRAME_BODY, 1, [...ACK_ID, ...TAG_1, 0])], 0],
+    ['another method with the fields of an ack waits', [rawFrame(FRAME_METHOD, 1, [...QOS_ID, ...TAG_1, 0])], 0],
   ])('%s', async (_, frames, acknowledged) => {
     const { client, broker } = await openScriptedChannel()
     client.publish(1, 'q', 'm')

@@ -1,5 +1,5 @@
 import { copyBody, FrameScanner } from '@warren/codec'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { openScripted } from '../../../session/test-support/scripted-node.ts'
 import { publishFrames } from '../../test-support/test-client.ts'
 import { PublishReader } from './publish-reader.ts'
@@ -40,13 +40,14 @@ test('the assembly buffer is charged as a cache until the channel closes, also a
   const { reader, account, receiveInTwoReads } = start()
   receiveInTwoReads('body')
   reader.reclaim()
-  const hold = vi.spyOn(account, 'hold')
+  account.hold(reader, 0) // The node ends the charge of a cache that it reclaims.
+  const otherBytes = account.bytesOf('cache')
 
   receiveInTwoReads('body')
-  expect(hold.mock.calls.at(-1)[1]).toBeGreaterThan(0)
+  expect(account.bytesOf('cache')).toBeGreaterThan(otherBytes)
 
   reader.abandon()
-  expect(hold.mock.calls.at(-1)[1]).toBe(0)
+  expect(account.bytesOf('cache')).toBe(otherBytes)
 })
 
 test('the memory of a large message returns to the pool after its publish', () => {

@@ -21,6 +21,7 @@ const TUNE_OK = { kind: 'connection.tune-ok', channelMax: 10, frameMax: 131_072,
 const OPEN = { kind: 'connection.open', virtualHost: '/' }
 const CLOSE = { kind: 'connection.close', ...CLOSE_FIELDS }
 const CLOSE_OK = { kind: 'connection.close-ok' }
+const BODY_FRAME_BYTES = rawFrame(FRAME_BODY, 1, [...Buffer.from('body')]).length
 const HANDSHAKE = [PROTOCOL_HEADER, ...[startOk(), TUNE_OK, OPEN].map((method) => methodFrame(0, method))]
 
 async function afterHandshakeSteps(count: number) {
@@ -80,7 +81,7 @@ describe('the handshake', () => {
     expect(transport.isDestroyed).toBe(true)
   })
 
-  test('frames that follow a foreign protocol header are not answered', async () => {
+  test('the bytes that follow a foreign protocol header are not parsed as frames', async () => {
     const { client, logged } = await connectScripted()
 
     client.bytes(Buffer.from('GET / HTTP/1.1\r\nHost: example\r\n\r\n'))
@@ -189,7 +190,7 @@ describe('after the broker has sent connection.close (AMQP-2)', () => {
   test('incomplete messages and waiting frames are freed at once', async () => {
     const { client, broker, inputBytes } = await openScriptedChannel()
     await client.channel(2)
-    client.bytes(publishFrames(1, 'q', 'body').subarray(0, -12))
+    client.bytes(publishFrames(1, 'q', 'body').subarray(0, -BODY_FRAME_BYTES))
     client.send(2, queueDeclare('new'), QOS)
 
     broker.closeConnections('maintenance')
@@ -269,7 +270,7 @@ describe('a close by the client (AMQP-3)', () => {
 test('a blocked publisher that disconnects leaks no input', async () => {
   const { client, broker, run } = await openScriptedChannel()
   await client.channel(2)
-  client.bytes(publishFrames(2, 'q', 'body').subarray(0, -12))
+  client.bytes(publishFrames(2, 'q', 'body').subarray(0, -BODY_FRAME_BYTES))
   broker.setAlarm('disk', true)
   client.publish(1, 'q', 'first')
   client.bytes(publishFrames(1, 'q', 'second').subarray(0, -3))

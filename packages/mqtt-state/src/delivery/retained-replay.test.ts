@@ -150,7 +150,7 @@ test('a closed connection stops waiting for the quorum', () => {
 test('a client is disconnected above 20,000 waiting filters, and a long filter counts several times', () => {
   const { client, add } = open()
 
-  add(...Array(200).fill('x'.repeat(99 * 256)))
+  add(...Array(200).fill('x'.repeat(99 * 256))) // Each counts once, and once more for every 256 characters.
   expect(client.end).not.toHaveBeenCalled()
 
   add('t')

@@ -10,6 +10,7 @@ test('an operation that keeps failing is repeated less often, and then times out
   node.pass(21_000)
 
   expect(failed.mock.calls).toEqual([[{ kind: 'timedOut', subject: 'queue' }]])
+  expect(attempt.mock.calls.length).toBeGreaterThan(1)
   expect(attempt.mock.calls.length).toBeLessThan(100)
 })
 

@@ -1,6 +1,7 @@
 import { NodeMemory } from '@warren/broker'
 import { describe, expect, test, vi } from 'vitest'
 import { RecordedOutput, readerOf, reasonOf } from '../../test-support/packet-fields.ts'
+import { Reason } from '../codec/mqtt-error.ts'
 import {
   DISCONNECT,
   PINGREQ,
@@ -43,7 +44,7 @@ test.each([
   ['a PUBREL of MQTT 3.1.1 with the DUP flag', 4, [PUBREL | 8, 0, 1]],
   ['a packet of MQTT 3.1 with a reserved type', 3, [0]],
 ])('%s is malformed', (_, version, packet) => {
-  expect(open({ version }).receive(...packet)).toBe(0x81)
+  expect(open({ version }).receive(...packet)).toBe(Reason.malformedPacket)
 })
 
 test.each([
@@ -89,7 +90,7 @@ describe('a client of MQTT 3.1.1', () => {
 
     client.published(7, { kind: 'overQuota', limit: 'full' })
 
-    expect(failures).toEqual([0x97])
+    expect(failures).toEqual([Reason.quotaExceeded])
     expect(output.bytes).toEqual([])
   })
 
@@ -106,13 +107,13 @@ describe('a client of MQTT 3.1.1', () => {
 
     receive(UNSUBSCRIBE, 0, 1, 't')
 
-    expect(failures).toEqual([0x80])
+    expect(failures).toEqual([Reason.unspecifiedError])
   })
 })
 
 test.each([
   [{ kind: 'internalExchange', name: 'x', exchange: 'x', vhost: '/' }, []],
-  [{ kind: 'messageTooLarge', bytes: 2, max: 1 }, [0x95]],
+  [{ kind: 'messageTooLarge', bytes: 2, max: 1 }, [Reason.packetTooLarge]],
 ])(
   'without disconnect_on_unauthorized, only other refusals of a QoS 0 message end the connection: %j',
   (error, reasons) => {
@@ -129,20 +130,20 @@ test('an UNSUBACK of MQTT 5.0 reports a failure', () => {
 
   receive(UNSUBSCRIBE, 0, 1, 0, 't')
 
-  expect(output.packets()).toMatchObject([{ cmd: 'unsuback', granted: [0x80] }])
+  expect(output.packets()).toMatchObject([{ cmd: 'unsuback', granted: [Reason.unspecifiedError] }])
 })
 
 test('a PUBREC with an error gets no PUBREL', () => {
   const { output, receive } = open()
 
-  receive(PUBREC, 0, 7, 0x80)
+  receive(PUBREC, 0, 7, Reason.unspecifiedError)
 
   expect(output.bytes).toEqual([])
 })
 
 test.each([
   [6, []],
-  [5, [0x95]],
+  [5, [Reason.packetTooLarge]],
 ])('a SUBACK of 6 bytes under a Maximum Packet Size of %i causes the failures %j', (packetBytesMax, reasons) => {
   const { failures, receive } = open({ packetBytesMax })
 
@@ -152,8 +153,8 @@ test.each([
 })
 
 test.each([
-  [true, 0],
-  [false, 0x82],
+  [true, Reason.success],
+  [false, Reason.protocolError],
 ])('DISCONNECT may set a session expiry only if CONNECT has set one (%s)', (hasAskedForExpiry, reason) => {
   expect(open({ hasAskedForExpiry }).receive(DISCONNECT, 0, 5, 0x11, 0, 0, 0, 60)).toBe(reason)
 })
@@ -183,5 +184,5 @@ test('an alias that exceeds the memory limit is refused', () => {
   const { account, receive } = open()
   account.node.setLimit('subscription', 1)
 
-  expect(receive(PUBLISH, 't'.repeat(60_000), 3, 0x23, 0, 1)).toBe(0x97)
+  expect(receive(PUBLISH, 't'.repeat(60_000), 3, 0x23, 0, 1)).toBe(Reason.quotaExceeded)
 })

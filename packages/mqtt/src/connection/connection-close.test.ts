@@ -111,11 +111,15 @@ test('the size limit for unauthenticated clients ends with the login', async () 
 
 test('a client is disconnected one and a half keep-alive periods after its last packet', async () => {
   const { client, tickAfter } = await connect({}, { keepalive: 10 })
+  tickAfter(0)
+  tickAfter(9_000)
+
   client.send({ cmd: 'pingreq' })
   await client.all()
+  tickAfter(10_000) // A packet counts from the tick that follows it.
 
-  tickAfter(10_000)
   tickAfter(24_000)
+  expect(await client.all()).toEqual([])
   expect(client.isClosed).toBe(false)
 
   tickAfter(26_000)

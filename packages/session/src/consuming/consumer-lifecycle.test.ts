@@ -212,7 +212,8 @@ test('the selector of a stream consumer is charged beyond its text', () => {
 test('the messages of a closing channel are not requeued while one of its queues may still deliver (DEPARTURE-1)', () => {
   const { node, queue, channel, consume, done } = openScripted()
   const slow = node.declare('slow')
-  slow.consume = (_options, accepted) => accepted({ ok: true, value: { widen() {}, cancel() {} } })
+  const cancel = vi.fn()
+  slow.consume = (_options, accepted) => accepted({ ok: true, value: { widen() {}, handOver() {}, cancel } })
   consume('slow', { consumerTag: 'u' })
   consume()
   queue.deliver(1)
@@ -220,6 +221,10 @@ test('the messages of a closing channel are not requeued while one of its queues
   channel.close(done)
 
   expect(node.run()).not.toContain('q: take back 1')
+
+  const [cancelled] = cancel.mock.lastCall
+  cancelled()
+  expect(node.run()).toContain('q: take back 1')
 })
 
 test("a periodic check refreshes a backend's permissions, even without a consumer", () => {

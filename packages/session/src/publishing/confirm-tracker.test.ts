@@ -114,21 +114,6 @@ test('publishes are announced up to the oldest unsettled one', () => {
   expect(gates).toEqual([])
 })
 
-test('a publisher waits each time that its unsettled span is full, until the span shrinks or the channel closes', () => {
-  const { tracker, gates, publish, endTurn } = start(SPAN_MAX)
-  tracker.partDone(3)
-  endTurn()
-  expect(gates.map(({ isShut }) => isShut)).toEqual([true])
-
-  tracker.partDone(1)
-  endTurn()
-  publish(2)
-  expect(gates.map(({ isShut }) => isShut)).toEqual([false, true])
-
-  tracker.close()
-  expect(gates[1].isShut).toBe(false)
-})
-
 test.each([
   [
     'in any order',

@@ -63,7 +63,10 @@ test('a batch ends after 4 MiB of sub-batches', () => {
 })
 
 test.each([[true], [false]])('an MQTT client id is refused only while the broker sets it: %s', (stampsClientId) => {
+  // An AMQP 1.0 message with one message annotation and a data section.
   const entry = sized(Buffer.from('\0Sr\xc1\x1a\x02\xa3\x14x-opt-mqtt-client-id\xa1\x01c\0Su\xa0\x01m', 'latin1'))
 
-  expect(start({ incomingInterceptors: { stampsClientId } }).check(entry) !== undefined).toBe(stampsClientId)
+  const problem = start({ incomingInterceptors: { stampsClientId } }).check(entry)
+
+  expect(problem?.text).toEqual(stampsClientId ? expect.stringContaining('x-opt-mqtt-client-id') : undefined)
 })

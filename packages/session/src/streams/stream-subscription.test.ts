@@ -48,6 +48,7 @@ test('a chunk is delivered with the committed offset, and its messages are count
 
 test('closing the channel closes the reader and stops watching for deletions', () => {
   const { node, channel, reader } = start()
+  expect(node.streamListeners.size).toBe(1)
 
   channel.abort()
 

@@ -41,5 +41,6 @@ test('a gate that stays shut keeps no reference to a closed connection', () => {
 
   reading.releaseAll()
 
+  expect(gate.wait).toHaveBeenCalled()
   expect(gate.forget.mock.calls).toEqual(gate.wait.mock.calls)
 })

@@ -194,6 +194,7 @@ test('a member without partitions is charged less than one joined partition cost
   const { consume, answer, charged } = setUp()
   consume(groupOf('x'))
   answer({ p: ok({ position: 0 }) })
+  expect(charged()).toBeGreaterThan(0)
   expect(charged()).toBeLessThan(JOINED_PARTITION_BYTES)
 })
 

@@ -471,6 +471,8 @@ describe('a prepared settlement of a member that has left', () => {
 
   test('leaves no timer when the coordinator closes', () => {
     const { coordinator, time } = prepared()
+    expect(time.pendingTimers).toBeGreaterThan(0)
+
     coordinator.close()
     expect(time.pendingTimers).toBe(0)
   })

@@ -26,7 +26,7 @@ test('a file that is saved again counts once', () => {
   expect(sets.all()).toMatchObject([{ messages: 5, bytes: 50, isStarted: false }])
 })
 
-test('a removed file leaves the amounts of its set, but stays in its contents', () => {
+test('a removed file is subtracted from the totals of its set, but its offsets stay in the contents', () => {
   const sets = twoFiles()
   sets.remove('first')
   expect(sets.all()).toMatchObject([{ messages: 3, bytes: 30, isStarted: true, contents: { 1: [[0, 5]] } }])

@@ -185,8 +185,12 @@ describe('settling with the other nodes', () => {
   test('is repeated at intervals that double, until the node stops', async () => {
     const { saved, registry, seconds, time } = await setUp({ duty: WAITING })
     saved.start()
-    await seconds(8)
-    expect(registry.dutyFor, 'after 1, 2, 4 and 8 s').toHaveBeenCalledTimes(4)
+    const attemptsBySecond = []
+    for (let second = 1; second <= 8; second += 1) {
+      await seconds(1)
+      attemptsBySecond.push(registry.dutyFor.mock.calls.length)
+    }
+    expect(attemptsBySecond, 'after 1, 2, 4 and 8 s').toEqual([1, 2, 2, 3, 3, 3, 3, 4])
 
     await saved.stop()
     expect(time.pendingTimers).toBe(0)
