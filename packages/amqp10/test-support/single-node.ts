@@ -4,6 +4,8 @@ import { connect } from './connect.ts'
 import { described, type TestClient } from './test-client.ts'
 
 export const Q = '/queues/q'
+/** A frame with this handle is a session error, because no test attaches that many links. */
+export const UNATTACHED_HANDLE = 9
 const FLOW_FIELDS = [
   'nextIncomingId',
   'window',

@@ -26,7 +26,7 @@ test('a missing default vhost is refused even if its name is an address', async 
   expect(await client.send('CONNECT').summary()).toEqual(['ERROR Bad CONNECT'])
 })
 
-test('an operator disconnects a client that has not logged in without a frame', async () => {
+test('a forced close sends no frame to a client that has not logged in', async () => {
   const cluster = await BrokerCluster.open()
   const client = new StompClient(cluster)
 

@@ -62,7 +62,7 @@ describe('ALARM-2: behind a blocked SEND', () => {
 test.each([
   ['SEND', true],
   ['SUBSCRIBE', false],
-])('during an alarm, an incomplete %s has the effect blocked=%s', async (command, isBlocked) => {
+])('during an alarm, an incomplete %s blocks the connection: %s', async (command, isBlocked) => {
   const { client, broker } = await singleNode()
   broker.setAlarm('memory', true)
 
@@ -71,7 +71,7 @@ test.each([
   expect(broker.listConnections()[0].state === 'blocked').toBe(isBlocked)
 })
 
-test('STOMP-4: an incomplete frame is no backlog, whatever its size', async () => {
+test('STOMP-4: an incomplete frame does not count as backlog, whatever its size', async () => {
   const { client } = await singleNode({ config: { channelBacklogBytesMax: 100 } })
 
   client.bytes(`SEND\ndestination:q\n\n${'x'.repeat(200)}`)
@@ -100,7 +100,7 @@ test('while the output is full no frame is executed, and frames and deliveries c
   broker.memory.setLimit('output', 100_000_000)
   client.transport.isStuck = false
   client.transport.unstick()
-  expect((await client.summary()).slice(1)).toEqual(['MESSAGE next', 'RECEIPT 1'])
+  expect((await client.summary()).slice(1).sort()).toEqual(['MESSAGE next', 'RECEIPT 1'])
 })
 
 test('empty transactions are refused when the memory for transactions is used up', async () => {
@@ -109,12 +109,13 @@ test('empty transactions are refused when the memory for transactions is used up
 
   for (let count = 0; count < 30; count += 1) client.send('BEGIN', { transaction: String(count).padEnd(50_000, 't') })
 
-  expect(await client.frames()).toMatchObject([{ command: 'ERROR' }])
+  expect(await client.frames()).toMatchObject([{ command: 'ERROR', body: expect.stringContaining('transaction') }])
 })
 
 test('a forced close discards the backlog and reads the socket again', async () => {
   const { client, broker } = await singleNode({ config: { channelBacklogBytesMax: 100 } })
   client.send('SEND', { destination: 'q' }).send('SEND', { destination: 'q' }, 'x'.repeat(200))
+  expect(client.transport.isPaused).toBe(true)
 
   broker.closeConnections('maintenance')
   expect(client.transport.isPaused).toBe(false)

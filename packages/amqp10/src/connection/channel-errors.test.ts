@@ -77,7 +77,7 @@ test('an aborted channel is released instead of closed, and its session ends onc
 test('a session that has failed closes its channel once, and sends no second end', () => {
   const { session, channel, sent, receive } = start()
 
-  receive(encode(described('flow', [0, 1, 0, 1, 9])))
+  receive(encode(described('flow', [0, 1, 0, 1, 9]))) // Handle 9 is not attached.
   receive(END)
   session.aborted(ABORT)
 

@@ -1,10 +1,10 @@
-import { CachedPermissions } from '@warren/auth'
 import { InvariantError } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { connect, connectRaw } from '../../test-support/connect.ts'
-import { attached, fieldList, lastFields, Q, singleNode } from '../../test-support/single-node.ts'
+import { attached, fieldList, lastFields, Q, singleNode, UNATTACHED_HANDLE } from '../../test-support/single-node.ts'
 import { described, symbol, symbolMap, symbols, typed } from '../../test-support/test-client.ts'
+import { withTokenUser } from '../../test-support/token-user.ts'
 
 const BEGIN = [null, 0, 100, 100]
 const PADDING = { 13: symbolMap({ padding: 'x'.repeat(100_000) }) }
@@ -34,16 +34,8 @@ describe('a bug', () => {
 describe('a user with a token', () => {
   async function start() {
     const renewals = []
-    const logIn = (_attempt, done) => done({ kind: 'accepted', name: 'ann', tags: [], permissions })
-    const cluster = await BrokerCluster.open(['a'], {}, [{ authn: { logIn }, authz: [] }])
-    const permissions = new CachedPermissions({
-      ask: (_question, answer) => queueMicrotask(() => answer(true)),
-      clock: cluster.time,
-      holdsMs: 4_000,
-      changed() {},
-    })
-    permissions.renew = (_secret, renewed) => renewals.push(renewed)
-    return { cluster, permissions, renewals, client: await connect(cluster, 'a', { user: 'ann' }) }
+    const node = await withTokenUser((_secret, renewed) => renewals.push(renewed))
+    return { ...node, renewals }
   }
 
   test('is disconnected when the token has expired', async () => {
@@ -123,7 +115,7 @@ test('an invalid frame that is processed after the socket has closed removes the
   client.disconnect()
   await client.read()
 
-  expect(broker.connectionCount).toBe(1)
+  expect(broker.connectionCount, "only the admin's connection").toBe(1)
 })
 
 test('a link that fails returns its messages without waiting for the client, and counts them as failed', async () => {
@@ -136,7 +128,7 @@ test('a link that fails returns its messages without waiting for the client, and
   await admin.read()
 
   expect(admin.messages).toHaveLength(2)
-  expect(admin.messages.find(({ data }) => data === 'small').header[4]).toBe(1)
+  expect(admin.messages.find(({ data }) => data === 'small').header[4], 'delivery-count').toBe(1)
 })
 
 test('a detach is answered without an error although the dynamic node cannot be deleted', async () => {
@@ -152,7 +144,7 @@ test('a detach is answered without an error although the dynamic node cannot be 
 test.each([
   ['an end', (client) => client.frame('end', [])],
   ['an end with an error', (client) => client.frame('end', [described('error', [symbol('amqp:internal-error')])])],
-  ['a session error', (client) => client.flow(9, 1)],
+  ['a session error', (client) => client.flow(UNATTACHED_HANDLE, 1)],
   ['a close', (client) => client.frame('close', [])],
 ])('after %s, no link receives the messages that another link returns', async (_, act) => {
   const { client, fill, readyCount } = await singleNode()

@@ -1,5 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import { attached, declareTransaction, fieldList, flowsOf, Q, singleNode } from '../../test-support/single-node.ts'
+import {
+  attached,
+  declareTransaction,
+  fieldList,
+  flowsOf,
+  Q,
+  singleNode,
+  UNATTACHED_HANDLE,
+} from '../../test-support/single-node.ts'
 import { frameOf } from '../../test-support/test-client.ts'
 
 test('the incoming window is renewed when half is used, also within one message', async () => {
@@ -77,7 +85,7 @@ describe('AMQPCONN-2: during an alarm', () => {
     const { client, broker } = await singleNode()
     await attached(client, client.sender(Q))
     broker.setAlarm('memory', true)
-    client.flow(9, 1)
+    client.flow(UNATTACHED_HANDLE, 1)
     await client.read()
 
     broker.setAlarm('memory', false)

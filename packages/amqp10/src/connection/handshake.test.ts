@@ -21,7 +21,7 @@ async function afterInput(frames, config = undefined) {
 test.each([
   [{}, true],
   [{ anonymousLogin: undefined }, false],
-])('with %o, the offer of ANONYMOUS is %s', async (config, isOffered) => {
+])('with %o, ANONYMOUS is offered: %s', async (config, isOffered) => {
   const { client } = await afterInput([], config)
 
   expect(lastFields(client, 'saslMechanisms')[0].includes('ANONYMOUS')).toBe(isOffered)
@@ -71,15 +71,16 @@ test.each([
 })
 
 test.each([
-  ['/', []],
-  [undefined, ['closed amqp:unauthorized-access']],
-])('a user without permissions who names the vhost %s gets %j', async (vhost, events) => {
+  ['a named vhost closes the socket, as in RabbitMQ', '/', [], true],
+  ['the default vhost is a close frame', undefined, ['closed amqp:unauthorized-access'], false],
+])('the refusal of %s', async (_, vhost, events, isSocketClosed) => {
   const cluster = await BrokerCluster.open()
   await cluster.addUser('ann')
 
   const client = await connect(cluster, 'a', { user: 'ann', vhost })
 
   expect(await client.events()).toEqual(events)
+  expect(client.transport.isEnded || client.transport.isDestroyed).toBe(isSocketClosed)
 })
 
 test('an operator disconnects a client that has not logged in', async () => {

@@ -1,5 +1,14 @@
 import { describe, expect, test } from 'vitest'
-import { attached, fieldList, flowsOf, framesNamed, lastFields, Q, singleNode } from '../../test-support/single-node.ts'
+import {
+  attached,
+  fieldList,
+  flowsOf,
+  framesNamed,
+  lastFields,
+  Q,
+  singleNode,
+  UNATTACHED_HANDLE,
+} from '../../test-support/single-node.ts'
 import { symbolMap } from '../../test-support/test-client.ts'
 
 const BEGIN = [null, 0, 100, 100]
@@ -69,7 +78,7 @@ test('all frames of a session use its channel', async () => {
 test.each([
   [0, false],
   [10, true],
-])('with %i messages behind a pending attach, the pause of the socket is %s', async (count, isPaused) => {
+])('with %i messages behind a pending attach, the socket is paused: %s', async (count, isPaused) => {
   const { client, broker } = await singleNode({ config: { channelBacklogBytesMax: 1_000 } })
   const inputBytes = broker.memory.shares.input.bytes
 
@@ -102,7 +111,7 @@ describe('a session that has failed', () => {
 
   test("ignores frames until the client's end, which frees the channel", async () => {
     const { client } = await singleNode()
-    client.flow(9, 1)
+    client.flow(UNATTACHED_HANDLE, 1)
     await client.events()
 
     client.sender(Q)
@@ -187,7 +196,7 @@ test.each([true, false])(
     await admin.read()
 
     expect(await readyCount()).toBe(1)
-    expect(broker.connectionCount).toBe(1)
+    expect(broker.connectionCount, "only the admin's connection").toBe(1)
   },
 )
 
@@ -236,7 +245,7 @@ describe('AMQPCONN-2: during an alarm', () => {
       client.disconnect()
       await client.read()
 
-      expect(broker.connectionCount).toBe(1)
+      expect(broker.connectionCount, "only the admin's connection").toBe(1)
     },
   )
 

@@ -106,7 +106,7 @@ test.each([
   ['a short body before a large footer', [{ data: bodyOf(300), footer: { f: LARGE.data } }]],
   ['only a large footer', [{ footer: { f: LARGE.data } }]],
   ['a large number as its body', [{ value: 300_000, footer: { f: LARGE.data } }]],
-  ['a string in its data section', [messageOf(LARGE).fill(0xb1, 3, 4)]],
+  ['a string in its data section', [messageOf(LARGE).fill(0xb1, 3, 4)]], // The constructor becomes str32-utf8.
 ])('a large message with %s is joined as it is', (_, sections) => {
   const message = Buffer.concat(sections.map(messageOf))
 
@@ -134,7 +134,7 @@ test('a target that takes no large bodies gets the whole message', () => {
 
 test('a message that ends before its body got memory is joined as it is', () => {
   const message = messageOf(LARGE)
-  message.writeUInt32BE(8_000_000, 4)
+  message.writeUInt32BE(8_000_000, 4) // The size of the data section.
 
   expect(joined(message, 100_000).finish().message.equals(message)).toBe(true)
 })
@@ -150,5 +150,9 @@ test('each buffer of a body that had to move is returned once', () => {
   incoming.release()
   incoming.release()
 
-  expect(unpin).toHaveBeenCalledTimes(take.mock.calls.length)
+  const returnCounts = take.mock.results.map(
+    ({ value }) => unpin.mock.calls.filter(([view]) => view.buffer === value.buffer).length,
+  )
+  expect(returnCounts, 'the first buffer and its replacement').toEqual([1, 1])
+  expect(unpin).toHaveBeenCalledTimes(2)
 })

@@ -84,7 +84,7 @@ test.each([
 })
 
 test('a session may have 64 open transactions', async () => {
-  const { client, transaction } = await withDeliveries()
+  const { client, transaction } = await withDeliveries() // This declares the first transaction.
 
   for (let count = 0; count < 64; count += 1) client.send(transaction.coordinator, { value: described('declare') })
 
@@ -94,6 +94,8 @@ test('a session may have 64 open transactions', async () => {
 test('the end of a session releases the messages of its open transactions', async () => {
   const { client, transaction, broker } = await withDeliveries()
   client.send(client.sender(Q), 'm', { 7: transaction.state() })
+  await client.read()
+  expect(broker.memory.shares.transaction.bytes).toBeGreaterThan(0)
 
   client.frame('end', [])
   await client.read()

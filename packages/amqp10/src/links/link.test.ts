@@ -16,16 +16,16 @@ describe('an attach', () => {
 
     expect(lastFields(client, 'attach')).toEqual([
       'link-0',
-      0,
-      true,
-      1,
-      0,
+      0, // handle
+      true, // role: receiver
+      1, // snd-settle-mode: settled
+      0, // rcv-settle-mode: first
       { source: [] },
       { target: [Q] },
       null,
       null,
       null,
-      5_000,
+      5_000, // max-message-size
     ])
   })
 
@@ -36,15 +36,15 @@ describe('an attach', () => {
 
     expect(lastFields(client, 'attach')).toEqual([
       'link-0',
-      0,
-      false,
-      0,
-      0,
+      0, // handle
+      false, // role: sender
+      0, // snd-settle-mode: unsettled
+      0, // rcv-settle-mode: first
       { source: [Q] },
       { target: [] },
       null,
       null,
-      0,
+      0, // initial-delivery-count
     ])
   })
 
@@ -121,6 +121,7 @@ describe('a link on which the client receives', () => {
     client.flow(receiver, 3)
     await client.read()
 
+    // The client counts 1 of 3 transfers against a window of 10, and none of the deliveries against a credit of 5.
     client.frame('flow', [1, 10, 0, 10, receiver, null, 5])
     client.frame('flow', [1, 10, 0, 10, receiver])
 

@@ -1,9 +1,9 @@
-import { CachedPermissions } from '@warren/auth'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { connect } from '../../test-support/connect.ts'
 import { attached, lastFields, Q } from '../../test-support/single-node.ts'
 import { symbol, symbolMap } from '../../test-support/test-client.ts'
+import { withTokenUser } from '../../test-support/token-user.ts'
 
 const start = async () => connect(await BrokerCluster.open())
 
@@ -66,18 +66,9 @@ test('a management link cannot have two receivers', async () => {
 })
 
 test("each new token goes to the user's backend, which may refuse it", async () => {
-  const logIn = (_attempt, done) => {
-    const permissions = new CachedPermissions({
-      ask: (_question, answer) => queueMicrotask(() => answer(true)),
-      clock: cluster.time,
-      holdsMs: 4_000,
-      changed() {},
-    })
-    permissions.renew = (secret, renewed) => queueMicrotask(() => renewed(secret === 'valid' ? undefined : 'expired'))
-    done({ kind: 'accepted', name: 'ann', tags: [], permissions })
-  }
-  const cluster = await BrokerCluster.open(['a'], {}, [{ authn: { logIn }, authz: [] }])
-  const client = await connect(cluster, 'a', { user: 'ann' })
+  const { client } = await withTokenUser((secret, renewed) =>
+    queueMicrotask(() => renewed(secret === 'valid' ? undefined : 'expired')),
+  )
   const renew = async (token) => (await client.manage('PUT', '/auth/tokens', token))[0]
 
   expect(await renew('valid')).toBe(204)

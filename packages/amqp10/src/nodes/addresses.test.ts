@@ -13,7 +13,7 @@ test.each([
   '/other/q',
   '/exchanges/x/k/more',
   '/exchanges//k',
-])('%s is no address', (text) => {
+])('%s is an invalid address', (text) => {
   expect(() => parseAddress(text, false, NO_QUEUES)).toThrow('invalid address')
 })
 

@@ -4,6 +4,7 @@ import { attached, declareTransaction, fieldList, framesNamed, Q, singleNode } f
 import { messageOf, symbols, typed } from '../../test-support/test-client.ts'
 
 const TOPIC = fieldList({ 6: symbols('topic') })
+const [JMS_QUEUE, JMS_TOPIC, JMS_TEMPORARY_TOPIC] = [0, 1, 3]
 const jms = (kind) => ({ 'x-opt-jms-dest': typed('byte', kind) })
 const to = (address) => [null, null, address]
 
@@ -23,32 +24,36 @@ async function nextProperties(cluster) {
 describe('the anonymous relay', () => {
   test.each([
     ['a bare name', '', 'new', {}, 'released 0', 0],
-    ['a JMS queue', null, 'new', jms(0), 'accepted 0', 1],
-    ['a JMS queue with a path', null, '/queues/new', jms(0), 'released 0', 0],
-    ['a JMS topic', null, 'new', jms(1), 'accepted 0', 0],
-    ['a temporary JMS topic', null, 'new', jms(3), 'accepted 0', 0],
+    ['a JMS queue', null, 'new', jms(JMS_QUEUE), 'accepted 0', 1],
+    ['a JMS queue with a path', null, '/queues/new', jms(JMS_QUEUE), 'released 0', 0],
+    ['a JMS topic', null, 'new', jms(JMS_TOPIC), 'accepted 0', 0],
+    ['a temporary JMS topic', null, 'new', jms(JMS_TEMPORARY_TOPIC), 'accepted 0', 0],
     ['a bare name on a link for topics', TOPIC, 'new', {}, 'accepted 0', 0],
-    ['an address that is no text', null, Buffer.from('q'), {}, 'rejected amqp:precondition-failed 0', 0],
-  ])('handles a message for %s that does not exist', async (_, target, address, annotations, outcome, created) => {
-    const { client, queues } = await singleNode()
+    ['an address that is not a string', null, Buffer.from('q'), {}, 'rejected amqp:precondition-failed 0', 0],
+  ])(
+    'declares a missing destination only for a bare JMS queue: %s',
+    async (_, target, address, annotations, outcome, created) => {
+      const { client, queues } = await singleNode()
 
-    expect(await publish(client, target, { annotations, properties: to(address), data: 'm' })).toEqual([outcome])
-    expect(queues()).toHaveLength(1 + created)
-  })
+      expect(await publish(client, target, { annotations, properties: to(address), data: 'm' })).toEqual([outcome])
+      expect(queues()).toHaveLength(1 + created)
+    },
+  )
 
-  test('tells a topic from the queue of the same name', async () => {
+  test('distinguishes a topic from the queue of the same name', async () => {
     const { client, readyCount } = await singleNode()
     const relay = client.sender(null)
 
-    for (const kind of [0, 1]) client.send(relay, { annotations: jms(kind), properties: to('q'), data: 'm' })
+    for (const kind of [JMS_QUEUE, JMS_TOPIC])
+      client.send(relay, { annotations: jms(kind), properties: to('q'), data: 'm' })
     await client.read()
 
     expect(await readyCount()).toBe(1)
   })
 
   test.each([
-    ['its queue', 10, jms(0), 'new'],
-    ['its queue', 300_000, jms(0), 'new'],
+    ['its queue', 10, jms(JMS_QUEUE), 'new'],
+    ['its queue', 300_000, jms(JMS_QUEUE), 'new'],
     ['the schedule', 10, { 'x-opt-delivery-delay': 100 }, 'topic://t'],
   ])(
     'keeps a message intact while %s is declared and another client publishes (%i bytes)',
@@ -154,7 +159,7 @@ describe('a refusal', () => {
 test('a message that an exchange cannot route is released, but does not fail a transaction', async () => {
   const { client } = await singleNode()
   const target = '/exchanges/amq.direct/nowhere'
-  expect(await publish(client, target, { annotations: jms(1), data: 'm' })).toEqual(['released 0'])
+  expect(await publish(client, target, { annotations: jms(JMS_TOPIC), data: 'm' })).toEqual(['released 0'])
 
   const transaction = await declareTransaction(client)
   await publish(client, target, 'm', { 7: transaction.state() })
@@ -224,7 +229,7 @@ test("a message's delivery time, expiry time and JMS priority do not apply to th
 
   await fill(
     { annotations: { 'x-opt-delivery-time': later }, data: 'delayed' },
-    { annotations: jms(0), properties: fieldList({ 8: later }), data: 'expiring' },
+    { annotations: jms(JMS_QUEUE), properties: fieldList({ 8: later }), data: 'expiring' },
     'plain',
   )
 
@@ -255,9 +260,9 @@ describe('a message group', () => {
 
   test.each([
     ['group-id with a bare name', 'q', GROUP_ID, true],
-    ['group-id from JMS', Q, { ...GROUP_ID, annotations: jms(0) }, true],
-    ['a group-id that is no text', 'q', { properties: fieldList({ 10: 1 }), data: 'm' }, false],
-  ])('is decided for %s', async (_, target, message, isGrouped) => {
+    ['group-id from JMS', Q, { ...GROUP_ID, annotations: jms(JMS_QUEUE) }, true],
+    ['a group-id that is not a string', 'q', { properties: fieldList({ 10: 1 }), data: 'm' }, false],
+  ])('is taken only from a string: %s', async (_, target, message, isGrouped) => {
     const { cluster, client } = await singleNode()
 
     await publish(client, target, message)
@@ -267,7 +272,7 @@ describe('a message group', () => {
   })
 
   test.each([
-    { ...GROUP_ID, annotations: jms(0) },
+    { ...GROUP_ID, annotations: jms(JMS_QUEUE) },
     { application: { JMSXGroupID: 'group' }, data: 'm' },
   ])('that is explicit is rejected by a priority queue with a bare name (%#)', async (message) => {
     const { client } = await singleNode({ queueArguments: { 'x-max-priority': 5 } })

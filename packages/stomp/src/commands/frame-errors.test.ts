@@ -34,7 +34,8 @@ test('a transaction and its ACK frames are charged until a refused COMMIT', asyn
   client.send('ACK', { transaction: 't', id: headers.ack })
   expect(share.bytes).toBeGreaterThan(emptyBytes)
 
-  await client.send('SEND', { transaction: 't' }).send('COMMIT', { transaction: 't' }).frames()
+  await client.send('SEND', { transaction: 't' }).frames() // A SEND without a destination fails the transaction.
+  expect(await client.send('COMMIT', { transaction: 't' }).frames()).toMatchObject([{ command: 'ERROR' }])
   expect(share.bytes).toBe(0)
 })
 

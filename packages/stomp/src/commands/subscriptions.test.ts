@@ -125,7 +125,7 @@ test.each([
 
   const frames = await client.send('SUBSCRIBE', { destination: 'q', browser: true, ack: 'client' }).frames()
 
-  expect(new Set(frames.map(({ headers }) => headers['message-id'])).size).toBe(3)
+  expect(new Set(frames.map(({ headers }) => headers['message-id'])).size, 'two messages and the end marker').toBe(3)
   for (const { headers } of frames) {
     const id = headers['message-id']
     expect(headers.destination).toBe('q')

@@ -51,10 +51,11 @@ test('an alarm blocks a connection only once a Publish frame has begun', async (
 test('Close releases publishers and ignores later frames, although the socket stays open', async () => {
   const { cluster, client } = await withStream()
   await client.publish(0, entries(1))
+  expect(cluster.node().broker.memory.shares.subscription.bytes).toBeGreaterThan(0)
   client.transport.end = () => {}
 
   client.send('close', u32(1))
-  client.send(99, u32(2))
+  client.send(99, u32(2)) // An unknown command would be counted as an error.
   await client.drain()
 
   expect(cluster.node().broker.memory.shares.subscription.bytes).toBe(0)

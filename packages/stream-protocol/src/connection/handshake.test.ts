@@ -95,7 +95,7 @@ test.each([
 test('a response to Close is ignored, and a client without heartbeats gets none', async () => {
   const { cluster, client } = await inState('running')
 
-  client.send(0x8016, u32(1), u16(Code.ok))
+  client.send(0x8016, u32(1), u16(Code.ok)) // The key of Close, with the response bit.
   await cluster.pass(1_000)
 
   expect(await client.drain()).toEqual([])
@@ -112,7 +112,7 @@ test('a handshake that times out is logged as such', async () => {
 test.each([
   ['starting', false],
   ['running', true],
-])('the loss of a connection that is %s has warning=%s', async (state, isWarned) => {
+])('the loss of a connection that is %s is logged as unexpected: %s', async (state, isWarned) => {
   const { client, log } = await inState(state)
 
   client.destroy()
@@ -136,7 +136,7 @@ test('a client that keeps its socket open after Close is disconnected without an
 test.each([
   ['starting', 'isDestroyed'],
   ['running', 'isEnded'],
-])('an operator closes a connection that is %s without a frame', async (state, flag) => {
+])('a forced close sends no frame to a connection that is %s', async (state, flag) => {
   const { client, broker } = await inState(state)
 
   broker.closeConnections('maintenance')
@@ -156,5 +156,6 @@ test('after many failed logins, a refusal is a delayed close without a response'
 
   await cluster.pass(4_000)
   expect(client.isClosed).toBe(true)
+  expect(await client.drain()).toEqual([])
   expect(log()).toContain('handshake failed')
 })

@@ -39,7 +39,7 @@ function start() {
   return { publishers, host, account, stream, declare, publish }
 }
 
-test('a paused connection resumes at three quarters of its credits, as in RabbitMQ', () => {
+test('a paused connection resumes when a quarter of its credits is free, as in RabbitMQ', () => {
   const { host, stream, publish } = start()
   publish(8)
 

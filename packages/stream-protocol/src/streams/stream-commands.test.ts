@@ -133,7 +133,7 @@ describe('a subscription', () => {
     const { cluster, client } = await withStream()
     for (const id of [0, 1, 2, 3]) await client.subscribe(id, 's', 'first', 1, groupOf(`g${id}`))
     const { correlation } = await client.take(({ command }) => command === 'consumerUpdate')
-    client.send(0x801a, u32(correlation), u16(Code.ok))
+    client.send(0x801a, u32(correlation), u16(Code.ok)) // The response to ConsumerUpdate for subscription 0.
     await client.request('unsubscribe', u8(1))
 
     await cluster.pass(59_000)

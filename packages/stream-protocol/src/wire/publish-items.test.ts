@@ -4,6 +4,9 @@ import { describe, expect, test } from 'vitest'
 import { PublishItems } from './publish-items.ts'
 
 const MESSAGE_BYTES_MAX = 2_000_000
+/** A publishing id and a message size. Version 2 adds the length of a filter value. */
+const V1_HEAD_BYTES = 8 + 4
+const V2_HEAD_BYTES = V1_HEAD_BYTES + 2
 
 /** The frame has `moreBytes` after the fields. */
 function itemsOf(fields, { version = 1, moreBytes = 0, items = new PublishItems(MESSAGE_BYTES_MAX) } = {}) {
@@ -44,8 +47,8 @@ test('an item that is put back belongs to the next part', () => {
   expect(items.next()).toBe(true)
   expect(items.next()).toBe(false)
   expect(items.count).toBe(1)
-  expect(items.endPart()).toBe(13)
-  expect(items.partBytes).toBe(14)
+  expect(items.endPart()).toBe(V1_HEAD_BYTES + 'a'.length)
+  expect(items.partBytes).toBe(V1_HEAD_BYTES + 'bc'.length)
 })
 
 describe.each([
@@ -76,7 +79,7 @@ test.each([
   const items = new PublishItems(10)
   items.open(0, 2, 1_100_000)
   const tail = encodeFields(...fields)
-  const head = encodeFields(u64(1), '', u32(items.partBytes - 14 - tail.length))
+  const head = encodeFields(u64(1), '', u32(items.partBytes - V2_HEAD_BYTES - tail.length))
   items.beginPart(
     Buffer.concat([Buffer.concat([head], items.partBytes - tail.length), tail, Buffer.alloc(20, 0x7f)]),
     0,
