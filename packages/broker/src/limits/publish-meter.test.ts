@@ -54,3 +54,30 @@ test('publishers that always have more get even parts of the rate', () => {
   pass(3_000)
   expect(Math.min(...counts)).toBeGreaterThan(9_000)
 })
+
+test('with both rates set, the reached limit is the one whose tokens are used up', () => {
+  const { meter } = open(1_000, 1_000)
+
+  meter.count(1, 100)
+
+  expect(meter.reachedLimit).toEqual(['max-bytes-per-second', 1_000])
+})
+
+test('a higher rate ends a long pause early', () => {
+  const { meter, pass } = open(0)
+  meter.wait({ messages: 1, bytes: 0, passed() {} })
+
+  meter.setRates({ messagesPerSecond: 1_000, bytesPerSecond: 1_000 })
+  pass(20)
+
+  expect(meter.hasWaiters).toBe(false)
+})
+
+test('the time before a change of the rate counts at the old rate', () => {
+  const { meter, pass } = open(0)
+  pass(100)
+
+  meter.setRates({ messagesPerSecond: 1_000, bytesPerSecond: 1_000 })
+
+  expect(meter.isOpen()).toBe(false)
+})
