@@ -334,3 +334,22 @@ test("the coordinator's own acknowledgements wait for the next tick to be stored
   own.stored()
   expect(own.head()).toMatchObject({ chunks: 0 })
 })
+
+test('a repeated commit of a single queue is not answered before its decision is safe (DECIDE-2)', () => {
+  const { answers, send } = begun({ others: [] })
+
+  send()
+
+  expect(answers).toEqual([])
+})
+
+test('a part that is absent after an unanswered apply counts as applied (DECIDE-4)', () => {
+  const { own, two, answers, respond, tick } = decided()
+  own.stored()
+  respond(UNKNOWN, DONE)
+
+  tick()
+  two.respond(ABSENT)
+
+  expect(answers).toEqual([DONE])
+})

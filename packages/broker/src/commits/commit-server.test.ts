@@ -1,6 +1,7 @@
 import type { QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { CommitNode, partText, refused } from '../../test-support/fake-nodes/commit-node.ts'
+import { REMEMBERED_TICKS } from './commit-coordinator.ts'
 import { ABSENT, type Answer, DELETED, DONE, UNKNOWN, UNSENT } from './commit-protocol.ts'
 import { CommitServer } from './commit-server.ts'
 
@@ -345,4 +346,51 @@ test('a prepared commit does not begin after an inquiry about it, but its next a
 
   send({ ...COMMIT, attempt: 2 })
   expect(server.size).toBe(1)
+})
+
+test.each([
+  [REMEMBERED_TICKS, 0],
+  [REMEMBERED_TICKS + 1, 1],
+])('%i ticks after a refused inquiry, %i prepared commits begin (SERVE-5)', (ticks, count) => {
+  const { server, send, tick } = serving()
+  send({ ...INQUIRY, epoch: 1 })
+
+  tick(ticks)
+  send({ ...COMMIT, isPrepared: true })
+
+  expect(server.size).toBe(count)
+})
+
+test('a tick stores a deferred acknowledgement', () => {
+  const { queue, answers, send, tick } = serving()
+  send({ ...PREPARE, text: partText([], { acks: [5] }) })
+  queue.stored()
+  send({ ...APPLY, isDeferred: true })
+
+  tick()
+  queue.stored()
+
+  expect(answers).toEqual([DONE, DONE])
+})
+
+test.each([PREPARE, COMMIT])('a $kind that an earlier leadership has lost can be repeated', (request) => {
+  const { queue, send } = serving()
+  send(request)
+  queue.notes.clear()
+  const next = queue.reopen()
+
+  send({ ...request, attempt: 2, epoch: next.epoch })
+
+  expect(next.head()).toMatchObject({ attempt: 2 })
+})
+
+test('a stream receives the text and the coordinator of its part', () => {
+  const { node, groups, send } = serving()
+  const requests = []
+  node.add(3, 'stream')
+  groups.request = (_, request) => requests.push(request)
+
+  send(PREPARE, 3)
+
+  expect(requests).toMatchObject([PREPARE])
 })

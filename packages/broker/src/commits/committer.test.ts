@@ -1,4 +1,4 @@
-import { COMMIT_QUEUE } from '@warren/model'
+import { COMMIT_QUEUE, FEATURE_FLAG_NAMES } from '@warren/model'
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { expect, test } from 'vitest'
 import { CommitNode, commitOf, publishOf, rolledBack } from '../../test-support/fake-nodes/commit-node.ts'
@@ -272,4 +272,44 @@ test('a commit of more than 500,000 messages, counted for each queue, is refused
   commit(commitOf([...new Array(500).fill(wide), publishOf('m', [queue])]))
   expect(outcomes).toEqual([rolledBack(expect.stringContaining('more than 500000 messages'))])
   expect([node.published, node.asked]).toEqual([[], []])
+})
+
+test.each([[{ acks: [5, 5], discards: [] }], [{ acks: [5], discards: [[5, '']] }]])(
+  'settling one message twice with %j fails only a commit that publishes (COMMIT-4)',
+  (removed) => {
+    const { queue, outcomes, commit } = committing()
+    const removals = new Map([[1, removed]])
+
+    commit(commitOf([], {}, { removals }))
+    expect(outcomes).toEqual([])
+
+    commit(commitOf([publishOf('m', [queue])], {}, { removals }))
+    expect(outcomes).toMatchObject([{ kind: 'rolledBack' }])
+  },
+)
+
+test('a single message that its mirrored queue refuses is rolled back (COMMIT-1)', () => {
+  const { node, outcomes, commit } = committing()
+  const queue = node.add(2, 'local', MIRRORED)
+  queue.refusal = 'refused'
+
+  commit(commitOf([publishOf('m', [queue])]))
+
+  expect(outcomes).toMatchObject([{ kind: 'rolledBack' }])
+  expect(node.published).toEqual([])
+})
+
+test.each([
+  ['nothing else', false, () => commitOf([], { 2: [5] })],
+  ['those of another queue', true, () => commitOf([], { 1: [5], 2: [5] })],
+  ['a publish', true, (queue) => commitOf([publishOf('m', [queue])], { 2: [5] })],
+  ['a rejection', true, () => commitOf([], {}, { removals: new Map([[2, { acks: [5], discards: [[6, '']] }]]) })],
+])('acknowledgements of a remote queue with %s need two phases: %s (COMMIT-5)', (_, isTwoPhase, create) => {
+  const { node, queue, commit } = committing()
+  for (const flag of FEATURE_FLAG_NAMES) node.featureFlags.add(flag)
+  node.add(2, 'remote')
+
+  commit(create(queue))
+
+  expect(node.asked[0].request.kind === 'commit').toBe(isTwoPhase)
 })

@@ -178,3 +178,48 @@ test.each([
     expect(admit(text).isInvisibleUntilSafe).toBe(may)
   },
 )
+
+test('a part without messages is pending only until it begins to be applied', () => {
+  const { queue, store } = queueWithMessages()
+  const part = store(partText([], { acks: [5] }))
+  expect(part.isPending).toBe(true)
+
+  const results = apply(part)
+  expect(part.isPending).toBe(false)
+  expect(part.isApplying).toBe(true)
+
+  queue.stored()
+  expect(results).toEqual([true])
+})
+
+test('the messages of a part are concealed until they are safe, and their sync is never deferred (PART-3)', () => {
+  const { queue, store } = queueWithMessages()
+  const concealed = new Set()
+  queue.conceal = (indexes) => {
+    concealed.add(indexes)
+    return { release: () => concealed.delete(indexes) }
+  }
+
+  store(partText(['m'])).apply(() => {}, true)
+  expect([...concealed]).toEqual([[10]])
+
+  queue.stored()
+  expect([...concealed]).toEqual([])
+})
+
+test('messages are not written with the decision while the queue is not ready', () => {
+  const { queue, admit } = queueWithMessages()
+
+  queue.isReady = false
+
+  expect(admit(partText(['m'])).isInvisibleUntilSafe).toBe(false)
+})
+
+test('the next leader recovers a part that was written along with its decision (PART-2)', () => {
+  const { queue, admit, recall } = queueWithMessages()
+  const text = partText(['m'])
+
+  admit(text, { others: [] }).storeAndApply(text, () => {})
+
+  expect(recall(queue.reopen())[0].hasWork).toBe(true)
+})

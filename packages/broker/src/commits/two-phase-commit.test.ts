@@ -288,3 +288,77 @@ test.each([
   expect(node.asked, 'no queue has seen the commit').toEqual([])
   expect(node.chargedBytes).toBe(0)
 })
+
+/** One message goes to a queue on each of these nodes. This node is `a`. */
+function sentToLeaders(...leaders: string[]) {
+  const node = new CommitNode()
+  node.featureFlags.add(WARREN_0_4.name)
+  const queues = leaders.map((leader, at) => node.add(at + 1, leader === 'a' ? 'local' : 'remote', { leader }))
+  return send(node, commitOf([publishOf('m', queues)]))
+}
+
+test.each([[['b']], [['a', 'a']], [['b', 'a', 'c']]])(
+  'the coordinator prepares all parts if the leaders are %j',
+  (leaders) => {
+    const { request } = sentToLeaders(...leaders)
+
+    expect(request()).toMatchObject({ kind: 'commit', id: 'c' })
+    expect(request().isPrepared).toBeUndefined()
+  },
+)
+
+test.each([
+  ['no answer', 'unknown', []],
+  ['a refusal', 'rolledBack', [refused(1, 'busy')]],
+])('after %s from the coordinator, a commit that was prepared here times out as %s (COMMIT-2)', (_, kind, answers) => {
+  const { node, outcomes } = sentToLeaders('b', 'a')
+  for (const answer of [DONE, ...answers]) node.answer(answer)
+
+  node.time.advance(DEADLINE_MS)
+
+  expect(outcomes).toMatchObject([{ kind }])
+})
+
+test.each([
+  [{ ...UNKNOWN, isIncomplete: true }, 'unknown'],
+  [refused(1, 'reassigned'), 'unknown'],
+  [refused(2, 'reassigned'), 'rolledBack'],
+])('the answer %j ends the commit as %s', (answer, kind) => {
+  const { node, outcomes } = sent()
+
+  node.answer(answer)
+
+  expect(outcomes).toMatchObject([{ kind }])
+})
+
+test.each([
+  [{}, [1]],
+  [{ durable: false }, []],
+  [{ autoDelete: true }, []],
+])('a coordinator with %j need not await the acknowledgements of %j (DECIDE-5)', (fields, uids) => {
+  const node = new CommitNode()
+  node.add(1, 'local', fields)
+
+  const { request } = send(node, commitOf([publishOf('m', [node.add(2, 'local', fields)])], { 1: [5] }))
+
+  expect(request().acknowledging).toEqual(uids)
+})
+
+test('a small commit is charged to its vhost, and is sent although the memory is used up', () => {
+  const node = new CommitNode()
+  node.memory.setLimit('transaction', 0)
+
+  const { outcomes } = send(node, commitOf([publishOf('m', [node.add(1), node.add(2)])]))
+
+  expect(outcomes).toEqual([])
+  expect(node.memory.bytesOfVhost('/')).toBeGreaterThan(0)
+})
+
+test('a commit of which only several streams are left is rolled back (COMMIT-6)', () => {
+  const node = new CommitNode()
+  const groups = new Map([1, 2].map((uid) => [node.add(uid, 'stream', { settings: { stream: {} } }).uid, []]))
+
+  const { outcomes } = send(node, commitOf([], { 40: [1] }, { groups }))
+
+  expect(outcomes).toEqual([rolledBack('its queues were deleted')])
+})

@@ -216,3 +216,14 @@ test('an abandoned commit is rolled back without a check, but a restored one wai
   const decisions = ['abandoned', 'restored'].map((id) => entryMessage(decisionEntry(id, 'commit')))
   expect([node.sent, node.publish(...decisions)]).toEqual([[], ['refused', 'taken']])
 })
+
+test('a new leader accepts nothing until it has read its queue', () => {
+  const node = withTransactions()
+  const peek = node.queue.peek()
+  node.queue.peek = () => ({ ...peek, read() {} })
+
+  node.lead()
+
+  expect(node.publish(transactional('new', 'm'))).toEqual(['unsafe'])
+  expect(node.transactions.acceptsAll([{ id: 'new' }])).toBe(false)
+})

@@ -32,3 +32,27 @@ test('transactions stay intact when the slots of decided ones are reused or free
     expect(pending.size).toBe(0)
   }
 })
+
+test('an id that is used again begins a new transaction, which can grow after its check', () => {
+  const pending = new PendingTransactions()
+  pending.add('a', 1, 10)
+  pending.add('a', 2, 10)
+  pending.take('a')
+
+  pending.add('a', 3, 20)
+  expect(pending.get('a')).toMatchObject({ first: 3, more: undefined, sinceMs: 20 })
+
+  pending.takeDue(200, 10, SETTINGS)
+  pending.add('a', 4, 200)
+  expect(pending.get('a')).toMatchObject({ first: 3, more: [4], sinceMs: 20 })
+})
+
+test('first checks take at most half of a batch, and repeated checks take turns', () => {
+  const pending = new PendingTransactions()
+  for (const [at, id] of ['a', 'b', 'c'].entries()) pending.add(id, at + 1, 0)
+  const dueAt = (wallMs: number) => pending.takeDue(wallMs, 2, SETTINGS).map(({ id }) => id)
+
+  for (const id of ['a', 'b', 'c']) expect(dueAt(100)).toEqual([id])
+  expect(dueAt(150)).toEqual(['a', 'b'])
+  expect(dueAt(150)).toEqual(['c'])
+})

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest'
+import { TransactionNode, transactional } from '../../test-support/fake-nodes/transaction-node.ts'
+
+function withPending(count: number) {
+  const node = new TransactionNode({ checkAfterMs: 100, checkIntervalMs: 100 })
+  node.declare('checks', 3)
+  for (let at = 0; at < count; at += 1) node.publish(transactional(`t${at}`, 'm'))
+  return node
+}
+
+test('refused checks do not count, and each outage is logged once', () => {
+  const node = withPending(1)
+
+  for (const isAccepted of [false, false, true, false]) {
+    node.tick(100)
+    node.sent.shift().answer(isAccepted)
+  }
+
+  expect(node.counts.checks).toBe(1)
+  expect(node.warnings).toHaveLength(2)
+})
+
+test('one tick checks all due transactions, except those whose first message is gone', () => {
+  const node = withPending(150)
+  node.entries.delete(1)
+
+  node.tick(100)
+
+  expect(node.confirm()).toHaveLength(149)
+})
