@@ -75,3 +75,94 @@ test('the latest rates follow a change at once, while the means lag behind', () 
   expect(trend?.latest).toMatchObject({ published: 50, acknowledged: 80 })
   expect(trend?.acknowledged).toBeLessThan(50)
 })
+
+/** A queue that was first sampled at second 100 with the given numbers. */
+function sampledQueue(first: Partial<QueueStatistics>) {
+  const trends = new QueueTrends()
+  const numbers = { ...IDLE_STATISTICS, ...first }
+  const value = [{ channelName: 'c (1)', user: 'anna' }]
+  const queue = { uid: 1, numbers: () => ({ ...numbers }), consumers: (done) => done({ ok: true, value }) }
+  let nowMs = 99_000
+  const pass = (seconds: number, awake = [queue]) => {
+    for (let second = 0; second < seconds; second += 1) {
+      nowMs += 1_000
+      trends.sample(awake, nowMs)
+    }
+  }
+  pass(1)
+  return { trends, numbers, queue, pass }
+}
+
+test('deliveries include gets, and growth includes unacknowledged and delayed messages', () => {
+  const { trends, numbers, pass } = sampledQueue({
+    consumers: 1,
+    delivered: 10,
+    got: 10,
+    redelivered: 10,
+    messagesReady: 10,
+  })
+
+  Object.assign(numbers, { delivered: 30, got: 40, redelivered: 20, messagesUnacknowledged: 20, messagesDelayed: 40 })
+  pass(10)
+
+  expect(trends.of(1).latest).toMatchObject({ delivered: 5, redelivered: 1, growth: 6 })
+  expect(trends.of(1)).toMatchObject({ watchedMs: 10_000, stuckMs: 0, burstMs: undefined, deserted: undefined })
+})
+
+test('a queue is sampled when it becomes dormant', () => {
+  const { trends, numbers, queue, pass } = sampledQueue({ consumers: 1 })
+  Object.assign(numbers, { consumers: 0, published: 10 })
+  pass(5)
+
+  trends.suspend(queue)
+
+  expect(trends.of(1)).toMatchObject({
+    latest: { published: 2 },
+    watchedMs: 5_000,
+    burstMs: undefined,
+    deserted: { user: 'anna' },
+  })
+})
+
+test('a dormant queue is sampled every ten seconds, and its bursts are detected', () => {
+  const { trends, queue, pass } = sampledQueue({ published: 5 })
+  trends.suspend(queue)
+  pass(9, [])
+  expect(trends.of(1).latest).toBeUndefined()
+  pass(591, [])
+
+  for (let count = 0; count < 20; count += 1) trends.appended(1)
+  pass(10, [])
+
+  expect(trends.of(1)).toMatchObject({ latest: { published: 2, growth: 2 }, burstMs: 10_000 })
+})
+
+test('the first sample after waking includes the messages that arrived while the queue was dormant', () => {
+  const { trends, numbers, queue, pass } = sampledQueue({ published: 5 })
+  trends.suspend(queue)
+  for (let count = 0; count < 20; count += 1) trends.appended(1)
+  Object.assign(numbers, { published: 25, messagesReady: 20 })
+
+  trends.resume(queue)
+  Object.assign(numbers, { published: 35, messagesReady: 30 })
+  pass(10)
+
+  expect(trends.of(1).latest).toMatchObject({ published: 3, growth: 3 })
+})
+
+test('the first message of a dormant queue starts its trend', () => {
+  const { trends } = sampledQueue({})
+
+  trends.appended(1)
+
+  expect(trends.of(1)?.watchedMs).toBe(0)
+})
+
+test.each(['awake', 'dormant'])('a queue that is forgotten while %s has no trend', (state) => {
+  const { trends, queue } = sampledQueue({ published: 5 })
+  if (state === 'dormant') trends.suspend(queue)
+
+  trends.forget(1)
+
+  expect(trends.of(1)).toBeUndefined()
+})
