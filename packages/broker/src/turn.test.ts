@@ -251,3 +251,126 @@ test('a stop does the deliveries that wait, but no background work', () => {
   expect(done).toEqual(['queue'])
   expect(slices()).toBe(2)
 })
+
+test.each([
+  ['logDirty', 'log'],
+  ['trackerDirty', 'late'],
+  ['outboxDirty', 'late'],
+])('%s in the last phase of a turn causes another turn', (mark, name) => {
+  const { time, turn, done, member } = open()
+  turn.outboxDirty(member('outbox', () => turn[mark](member('late'))))
+
+  time.step()
+  time.step()
+
+  expect(done).toEqual(['outbox', name])
+})
+
+test.each([['log'], ['link']])(
+  'deferred output of the %s is sent once within 10 ms, however often it is deferred',
+  (name) => {
+    const { time, turn, done, member } = open()
+    const link = member('link')
+    const deferAndWait = () => {
+      turn[`${name}Later`](link)
+      time.advance(5)
+      time.step()
+    }
+
+    deferAndWait()
+    expect(done).toEqual([])
+    deferAndWait()
+    expect(done).toEqual([name])
+    expect(time.pendingTimers).toBe(0)
+  },
+)
+
+test.each(['log', 'link'])('deferred output of the %s goes with urgent output that is already marked', (name) => {
+  const { time, turn, done, member } = open()
+  const link = member('link')
+
+  turn[`${name}Dirty`](link)
+  turn[`${name}Later`](link)
+  time.step()
+  time.advance(20)
+  time.step()
+
+  expect(done).toEqual([name])
+})
+
+test('a run that is demanded during a run does not start the log early (TURN-1)', () => {
+  const { turn, done, member } = open()
+  turn.logDirty()
+  turn.queueDirty(member('first', () => turn.run()))
+  turn.queueDirty(member('second'))
+
+  turn.run()
+
+  expect(done).toEqual(['first', 'second', 'log'])
+})
+
+test('members that are marked during a flush displace no waiting member', () => {
+  const { turn, done, member } = open()
+
+  for (let round = 0; round < 2; round += 1) {
+    turn.queueDirty(
+      member('a', () => {
+        for (const name of ['c', 'd']) turn.queueDirty(member(name))
+      }),
+    )
+    turn.queueDirty(member('b'))
+    turn.run()
+    turn.run()
+    expect(done.splice(0)).toEqual(['a', 'b', 'c', 'd'])
+  }
+})
+
+test.each(['handled', 'run'])('%s begins a new round', (method) => {
+  const { turn } = open()
+  const { round } = turn
+
+  turn[method](1)
+
+  expect(turn.round).toBeGreaterThan(round)
+})
+
+test('deliveries that no connection has caused are charged to their vhost', () => {
+  const { turn, member } = open()
+  const sources = []
+  turn.deliveriesDue(
+    member('queue', () => sources.push(turn.scheduler.current)),
+    '/',
+  )
+
+  turn.run()
+
+  expect(sources[0]).toBe(turn.scheduler.ofVhost('/'))
+  expect(turn.scheduler.current).not.toBe(sources[0])
+})
+
+test('an outbox is charged once, however often it is marked', () => {
+  const { turn, member } = open()
+  const outbox = member('outbox')
+  turn.outboxDirty(outbox)
+  const { units } = turn.scheduler
+
+  turn.outboxDirty(outbox)
+
+  expect(units).toBeGreaterThan(0)
+  expect(turn.scheduler.units).toBe(units)
+})
+
+test('each turn has a new share for background work', () => {
+  const { time, turn } = open()
+
+  for (let round = 0; round < 2; round += 1) {
+    let started = 0
+    for (let job = 0; job < 3; job += 1)
+      turn.inBackground(turn.sliceMessages, () => {
+        started += 1
+        return false
+      })
+    expect(started).toBe(2)
+    for (let step = 0; step < 5; step += 1) time.step()
+  }
+})

@@ -449,3 +449,73 @@ test('a blocked message stays recorded on its way to the retention queue (DEADLE
   source.queues.delete('q')
   expect(source.pass(1_000).waiting).toEqual({ blocked: 1, recorded: [1] })
 })
+
+test('an unresponsive target is reported as blocking only after a second, also after an idle time (DEADLETTER-4)', () => {
+  const source = new Source().expire('q:a').pass()
+  source.confirm()
+
+  source.pass(5_000).expire('q:b').pass()
+  expect(source.writer.blockingQueues).toEqual([])
+
+  source.pass(2_000)
+  expect(source.writer.blockingQueues).toEqual([2])
+  expect(source.waiting).toEqual({ blocked: 1, recorded: [2] })
+})
+
+test('a target that fills the window holds up others until it has not answered for a second (DEADLETTER-5)', () => {
+  const large = messageOf(Buffer.alloc(60_000), { routingKey: 'q' })
+  const source = new Source().expire(...new Array(150).fill(large), 'r:a').pass()
+  source.sent.splice(0)[0].answer(true)
+
+  source.pass(1_000)
+  expect(source.sent.splice(0).map(({ text }) => text)).not.toContain('r:a')
+
+  expect(source.pass(1_000).confirm()).toEqual(['r:a'])
+})
+
+test('after a failed barrier, all messages wait a second and keep their order', () => {
+  const source = new Source().expire('new:a')
+  source.run()
+
+  source.endBarrier({ kind: 'unavailable' })
+  expect(source.waiting).toEqual({ blocked: 1, recorded: [1] })
+
+  source.declare('new', 4)
+  expect(source.expire('q:b').pass(999).confirm()).toEqual([])
+  expect(source.pass(1).confirm()).toEqual(['new:a', 'q:b'])
+})
+
+test('a retry whose barrier fails is repeated, and still skips the targets that have the message', () => {
+  const source = new Source().expire('q,r:a').pass()
+  source.confirm('q:a')
+  source.queues.clear()
+  source.time.advance(1_000)
+  source.run()
+
+  source.declare('q', 2)
+  source.declare('r', 3)
+  source.endBarrier({ kind: 'unavailable' })
+
+  expect(source.confirm()).toEqual([])
+  expect(source.pass(1_000).confirm()).toEqual(['q:a'])
+  expect(source.gone).toEqual([1])
+})
+
+test('a target that appears between retries gets the message once (DEADLETTER-5)', () => {
+  const source = new Source().expire('q,new:a').pass()
+  source.confirm('q:a')
+
+  source.declare('new', 4)
+
+  expect(source.pass(1_000).confirm('q:a')).toEqual(['q:a', 'new:a'])
+  expect(source.pass(1_000).confirm()).toEqual(['q:a'])
+})
+
+test('no more waiting messages are recorded than the notes can take', () => {
+  const source = new Source().expire('q:a', 'q:b', 'q:c').pass()
+  source.notes.capacity = 2
+
+  source.confirm('q:a', 'q:b', 'q:c')
+
+  expect(source.waiting).toEqual({ blocked: 3, recorded: [1, 2] })
+})

@@ -2,7 +2,9 @@ import { readContentProperties, tableToPlain } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import { droppedQueueName } from '@warren/model'
 import { expect, test } from 'vitest'
+import { PublishingNode } from '../../test-support/fake-nodes/publishing-node.ts'
 import { QueueCluster, VHOST } from '../../test-support/queue-cluster.ts'
+import { DroppedStore } from './dropped-store.ts'
 
 const KEPT = droppedQueueName('q' as QueueName)
 
@@ -104,4 +106,41 @@ test('each node has it, by the same name', async () => {
   const { publish, keptTexts } = await open({ 'x-max-length': 0, 'x-retain-dropped': 10_000 }, ['a', 'b'])
   await publish('one')
   expect(await keptTexts()).toEqual(['one'])
+})
+
+function storeOf(fields = {}) {
+  const node = new PublishingNode()
+  const record = Object.assign(node.declare('q', 1, { keepDropped: { ms: 700 } }), fields)
+  const proposals = []
+  node.dependencies.metadata.propose = (command) => proposals.push(command)
+  return { node, proposals, store: new DroppedStore({ record, mark() {} }, node.dependencies) }
+}
+
+test.each([
+  [{}, 1],
+  [{ durable: false }, 0],
+  [{ name: KEPT }, 0],
+])('a queue with %j declares %i retention queues', (fields, count) => {
+  const { store, proposals } = storeOf(fields)
+
+  store.isReady()
+  store.isReady()
+
+  expect(proposals).toHaveLength(count)
+})
+
+test('nothing is retained until the feature flag is enabled', () => {
+  const { node, store } = storeOf()
+
+  node.metadata.featureFlags.clear()
+
+  expect(store.settings).toBeUndefined()
+})
+
+test('an exchange policy with only a size limit retains messages without a time limit', () => {
+  const { node, store } = storeOf({ name: 'amq.delayed.x' })
+
+  node.policy = { 'retain-dropped-bytes': 5 }
+
+  expect(store.settings).toEqual({ ms: undefined, bytesMax: 5 })
 })

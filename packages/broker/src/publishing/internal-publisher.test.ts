@@ -208,3 +208,17 @@ test('the window counts only the content, and reopens when a publish is confirme
     publisher.publishTo([queue], { ended: () => {} }, source, MIB, source.length)
   expect([node.confirm().length, reopened]).toEqual([3, 1])
 })
+
+test.each([
+  [{ ttlLeftMs: 40 }, 'ttlMs', 40],
+  [{ ttlLeftMs: 400 }, 'ttlMs', 100],
+  [{ isPersistent: true }, 'isPersistent', true],
+])('with %j, a transient message with an expiration of 100 has %s %s', (publication, field, value) => {
+  const node = new PublishingNode()
+  const publisher = new InternalPublisher(node.dependencies)
+  const { source } = messageOf('m', { deliveryMode: 1, expiration: '100' })
+
+  publisher.publishTo([node.declare('q', 2)], { ...publication, ended() {} }, source, 0, source.length)
+
+  expect(node.sent[0].message[field]).toBe(value)
+})

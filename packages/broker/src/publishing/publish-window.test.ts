@@ -83,3 +83,46 @@ test('outcomes are reported after the end, but not after the window is abandoned
   window.partDone(2)
   expect(events).toEqual(['a safe'])
 })
+
+test('exempt publishes take no capacity, and their outcomes free none', () => {
+  const { window, send } = open()
+  send('a', { bytes: 40 })
+  window.exemptUnconfirmed()
+  send('b', { bytes: 40 })
+  window.exemptUnconfirmed()
+  send('c')
+  expect(window.hasCapacity(90)).toBe(true)
+
+  window.partDone(1)
+  window.partDone(2)
+
+  expect(window.hasCapacity(90)).toBe(true)
+  expect(window.hasCapacity(91)).toBe(false)
+})
+
+test.each([
+  ['unconfirmed', 1, true],
+  ['confirmed', 0, false],
+])('an exemption after a publish that is %s (%i parts) lifts its gate: %s', (_, parts, isLifted) => {
+  const { window, send } = open()
+  const gate = new FlowGate()
+  gate.shut()
+  send('a', { parts, gate })
+
+  window.exemptUnconfirmed()
+
+  expect(window.hasCapacity()).toBe(isLifted)
+})
+
+test('a confirm and the end of a reservation return their capacity', () => {
+  const { window, send } = open()
+  send('a')
+  send('b')
+  const release = window.reserve(10)
+
+  window.partDone(1)
+  release()
+
+  expect(window.size).toBe(1)
+  expect(window.hasCapacity(90)).toBe(true)
+})

@@ -181,3 +181,52 @@ describe('a large body', () => {
     expect(counts()).toEqual([0, 0])
   })
 })
+
+describe('a body that is copied in steps', () => {
+  function publishLarge(publication = {}, keepsCopy = true) {
+    const node = new PublishingNode()
+    const queues = [node.declare('p', 2), node.declare('q', 3)]
+    const publisher = new InternalPublisher({ ...node.dependencies, keepsCopy: () => keepsCopy })
+    const { source } = messageOf(Buffer.alloc(4_300_000, 'abc'))
+    publisher.publishTo(queues, { ...publication, ended() {} }, source, 0, source.length)
+    return { node, queues, publisher, source, copies: node.dependencies.account.node.shares.copies }
+  }
+  const number = { sender: 's', sequence: 1 }
+
+  test('reaches each queue whole and numbered, and is charged until then', () => {
+    const { node, source, copies } = publishLarge({ number })
+    expect(copies.bytes).toBe(source.length)
+    node.time.step()
+    expect(node.sent.length).toBe(0)
+
+    for (let turn = 0; turn < 20; turn += 1) node.time.step()
+
+    expect(node.sent.length).toBe(2)
+    for (const { message, headers } of node.sent) {
+      expect(message.source.subarray(-100)).toEqual(source.subarray(-100))
+      expect(Object.keys(headers)).toHaveLength(1)
+    }
+    expect(copies.bytes).toBe(0)
+  })
+
+  test('is freed if the publisher closes between two steps', () => {
+    const { node, publisher, copies } = publishLarge()
+    node.time.step()
+
+    publisher.close()
+    node.run()
+
+    expect(node.sent.length).toBe(1)
+    expect(copies.bytes).toBe(0)
+    expect(publisher.pending()).toEqual([])
+    expect([...publisher.awaitedQueues]).toEqual([])
+  })
+
+  test('takes no steps for queues that keep no copy', () => {
+    const { node } = publishLarge({ number }, false)
+
+    node.time.step()
+
+    expect(node.sent.length).toBe(2)
+  })
+})

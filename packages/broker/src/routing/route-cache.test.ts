@@ -1,0 +1,84 @@
+import { UNRESTRICTED } from '@warren/auth'
+import { ManualTime } from '@warren/testkit/fakes'
+import { expect, test } from 'vitest'
+import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
+import { metadataWithQueue } from '../../test-support/queue-fakes.ts'
+import { NodeMemory } from '../memory/node-memory.ts'
+import { RouteCache, UnopenedQueues } from './route-cache.ts'
+
+function open(isShared = false) {
+  const access = metadataWithQueue()
+  const account = new NodeMemory(new ManualTime()).open()
+  const directory = { generation: 0, remoteCount: 0, get: (record) => ({ record }) }
+  const user = { name: 'guest', tags: [], permissions: UNRESTRICTED }
+  const cache = new RouteCache({ metadata: access, directory, account }, '/', user, isShared)
+  const find = (routingKey = 'q', topic = undefined) => {
+    const { source } = messageOf('', { routingKey })
+    return cache.find(source, 0, source.length, topic)
+  }
+  const routeTo = (records) => {
+    access.metadata.router.route = (_vhost, _exchange, _key, _headers, out) => {
+      out.push(...records)
+      return 'routed'
+    }
+  }
+  return { access, account, directory, cache, find, routeTo }
+}
+
+test('a route is cached until a snapshot replaces the metadata', () => {
+  const { access, find } = open()
+  const route = find()
+  expect(find()).toBe(route)
+
+  access.metadata = metadataWithQueue().metadata
+
+  expect(find()).not.toBe(route)
+})
+
+test('MQTT topics with the same routing key have separate routes', () => {
+  const { find } = open()
+  find('a.b', 'a/b')
+
+  expect(find('a.b', 'a.b').mqttTopic).toBe('a.b')
+})
+
+test.each([true, false])('routes outlive a connection only in a shared cache: %s', (isShared) => {
+  const { cache, find } = open(isShared)
+  const route = find()
+
+  cache.connectionClosed()
+
+  expect(find() === route).toBe(isShared)
+})
+
+test('one cache takes at most a quarter of the memory for caches', () => {
+  const { account, find } = open()
+  account.node.setLimit('cache', 100_000)
+  find()
+  expect(account.bytesOf('cache'), 'a small cache is not charged').toBe(0)
+
+  for (let at = 0; at < 150; at += 1) find(`key${at}`)
+
+  expect(account.bytesOf('cache')).toBeLessThanOrEqual(25_000)
+})
+
+test('a route to a transactional exchange leaves the fast path', () => {
+  const { access, find, routeTo } = open()
+  routeTo([{ ...access.record, name: 'amq.transactions.x' }])
+
+  expect(find()).toMatchObject({ isTransactional: true, isSpecial: true })
+})
+
+test.each([
+  ['idle', 'generation'],
+  ['remote', 'remoteCount'],
+])('very many %s queues are not opened at once', (_, counter) => {
+  const { access, directory, find, routeTo } = open()
+  routeTo(new Array(20_000).fill(access.record))
+  directory.get = (record) => {
+    directory[counter] += 1
+    return { record }
+  }
+
+  expect(() => find()).toThrow(UnopenedQueues)
+})
