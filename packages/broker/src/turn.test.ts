@@ -374,3 +374,35 @@ test('each turn has a new share for background work', () => {
     for (let step = 0; step < 5; step += 1) time.step()
   }
 })
+
+test('an interrupted member that is marked again is flushed only once more', () => {
+  const { turn, done, member } = open()
+  const queue = member('queue', () => {
+    if (done.length > 1) return
+    turn.deliveriesInterrupted(queue, '/')
+    turn.deliveriesInterrupted(queue, '/')
+  })
+  turn.deliveriesDue(queue, '/')
+
+  turn.run()
+  turn.run()
+
+  expect(done).toEqual(['queue', 'queue'])
+})
+
+test('all deferred output shares one timer', () => {
+  const { time, turn, member } = open()
+
+  turn.logLater()
+  turn.linkLater(member('link'))
+
+  expect(time.pendingTimers).toBe(1)
+})
+
+test('unfinished bulk work is charged a whole slice', () => {
+  const { turn } = open()
+
+  turn.inSlices(() => true)
+
+  expect(turn.scheduler.units).toBe(SLICE_UNITS)
+})

@@ -313,3 +313,33 @@ test.each([
 
   expect(node.asked[0].request.kind === 'commit').toBe(isTwoPhase)
 })
+
+test.each([
+  [1, 'publishing'],
+  [2, 'staging'],
+])('%i messages for a stream are committed by %s (COMMIT-5)', (count, expected) => {
+  const { node, commit, method } = committing()
+  const publish = publishOf('m', [node.add(2, 'stream')])
+
+  commit(commitOf(new Array(count).fill(publish)))
+
+  expect(method()).toBe(expected)
+})
+
+test('an empty map of consumer groups does not keep a commit from being one block (COMMIT-3)', () => {
+  const { queue, commit, method } = committing()
+
+  commit(commitOf([publishOf('m', [queue])], { 1: [5] }, { groups: new Map() }))
+
+  expect(method()).toBe('one block')
+})
+
+test('a message with acknowledgements in a queue and a consumer group takes two phases (COMMIT-6)', () => {
+  const { node, queue, commit, method } = committing()
+  for (const flag of FEATURE_FLAG_NAMES) node.featureFlags.add(flag)
+  const groups = new Map([[node.add(2, 'stream').uid, []]])
+
+  commit(commitOf([publishOf('m', [queue])], { 1: [5] }, { groups }))
+
+  expect(method()).toBe('two phases')
+})

@@ -362,3 +362,18 @@ test('a commit of which only several streams are left is rolled back (COMMIT-6)'
 
   expect(outcomes).toEqual([rolledBack('its queues were deleted')])
 })
+
+test('a transient message for classic queues stays transient', () => {
+  const node = new CommitNode()
+  const message = messageOf('m', { deliveryMode: 1 })
+  const expected = partText([message])
+
+  expect(send(node, commitOf([publishOf(message, [node.add(1)])])).request().own).toBe(expected)
+})
+
+test('the answer waits for a part with staged messages (DECIDE-5)', () => {
+  const node = new CommitNode()
+  const staged = new Map([[node.add(1), { count: 1, bodyBytes: 1 }]])
+
+  expect(send(node, commitOf([], {}, { staged })).request().acknowledging).toEqual([])
+})

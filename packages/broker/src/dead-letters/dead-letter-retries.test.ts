@@ -519,3 +519,42 @@ test('no more waiting messages are recorded than the notes can take', () => {
 
   expect(source.waiting).toEqual({ blocked: 3, recorded: [1, 2] })
 })
+
+test('many messages are dead-lettered over several turns', () => {
+  const source = new Source().expire(...many(300, 'q:a'))
+
+  source.time.step()
+
+  expect(source.sent.length).toBeLessThan(300)
+  expect(source.pass().confirm()).toHaveLength(300)
+})
+
+test('a refusal after earlier confirms blocks dead-lettering, and only the refusing target is reported', () => {
+  const source = new Source().expire('q:a', 'q:b', 'r:c').pass()
+
+  source.sent.shift().answer(true)
+  source.sent.shift().answer(false)
+
+  expect(source.writer.blockedCount).toBe(2)
+  expect(source.pass(2_000).writer.blockingQueues).toEqual([2])
+})
+
+test('a message that is lost during a failed barrier does not block later ones', () => {
+  const source = new Source().expire('new:a')
+  source.run()
+
+  source.lose(1)
+  source.endBarrier({ kind: 'unavailable' })
+
+  expect(source.pass(2_000).expire('q:b').pass().waiting).toEqual(FLOWING)
+})
+
+test('a message is routed through the dead-letter exchange, not its original one', () => {
+  const source = new Source().expire('q:a').pass()
+
+  expect(source.routed[0]).toContain('dead')
+})
+
+test('an expired message is not dead-lettered to its own queue', () => {
+  expect(new Source().expire('source,q:a').pass().confirm()).toEqual(['q:a'])
+})

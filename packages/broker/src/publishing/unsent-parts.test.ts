@@ -230,3 +230,36 @@ describe('a body that is copied in steps', () => {
     expect(node.sent.length).toBe(2)
   })
 })
+
+describe('a publisher with unsent parts', () => {
+  function sending(refused = (_publisher) => {}) {
+    const node = new PublishingNode()
+    node.dependencies.scheduler.sliceUnits = SLICE_UNITS
+    const queues = NAMES.map((name, offset) => node.declare(name, offset + 2))
+    const onCapacity = vi.fn()
+    const publisher = new InternalPublisher({ ...node.dependencies, onCapacity })
+    const { source } = messageOf('m')
+    const publish = (targets) =>
+      publisher.publishTo(targets, { refused: () => refused(publisher), ended() {} }, source, 0, source.length)
+    publish(queues)
+    return { node, queues, publisher, publish, onCapacity }
+  }
+
+  test('reports capacity after a caller that did not wait has flushed them', () => {
+    const { queues, publisher, publish, onCapacity } = sending()
+    expect(publisher.hasCapacity()).toBe(false)
+
+    publish(queues.slice(0, 1))
+
+    expect(onCapacity).toHaveBeenCalledOnce()
+  })
+
+  test('sends no further part once a refusal has closed it', () => {
+    const { node } = sending((publisher) => publisher.close())
+    node.refusing.add('r')
+
+    node.run()
+
+    expect(node.confirm()).toEqual(['p:m', 'q:m', 'r:m'])
+  })
+})

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { TransactionNode, transactional } from '../../test-support/fake-nodes/transaction-node.ts'
+import { decisionOf, TransactionNode, transactional } from '../../test-support/fake-nodes/transaction-node.ts'
 
 function withPending(count: number) {
   const node = new TransactionNode({ checkAfterMs: 100, checkIntervalMs: 100 })
@@ -27,4 +27,21 @@ test('one tick checks all due transactions, except those whose first message is 
   node.tick(100)
 
   expect(node.confirm()).toHaveLength(149)
+})
+
+test.each([
+  ['pending', 1],
+  ['decided', 0],
+])('a transaction that is %s after a slow read gets %i checks', (state, count) => {
+  const node = withPending(1)
+  const peek = node.queue.peek()
+  node.queue.peek = () => ({ ...peek, read: (index, take) => node.time.after(150, () => peek.read(index, take)) })
+  node.tick(100)
+  node.queue.peek = () => peek
+  node.tick(100)
+
+  if (state === 'decided') node.publish(decisionOf('t0', 'rollback'))
+  node.time.advance(50)
+
+  expect(node.sent).toHaveLength(count)
 })

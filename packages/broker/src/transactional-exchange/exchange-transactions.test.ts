@@ -227,3 +227,15 @@ test('a new leader accepts nothing until it has read its queue', () => {
   expect(node.publish(transactional('new', 'm'))).toEqual(['unsafe'])
   expect(node.transactions.acceptsAll([{ id: 'new' }])).toBe(false)
 })
+
+test('a new leader loads a long queue in several steps, each message once', () => {
+  const node = new TransactionNode()
+  const entry = node.entries.get(node.append(transactional('t', 'm')))
+  for (let index = 2; index <= 8_200; index += 1) node.entries.set(index, { ...entry, index })
+
+  node.lead()
+  expect(node.transactions.isLoaded).toBe(false)
+  node.run()
+
+  expect(node.transactions.pendingIndexes()).toHaveLength(8_200)
+})
