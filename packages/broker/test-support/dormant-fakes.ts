@@ -1,0 +1,32 @@
+/** The services of a node for tests of one `DormantQueue`, without a cluster. */
+
+import type { Note } from '../src/queues/notes/note-kinds.ts'
+import { NodeCounts } from '../src/statistics/node-counts.ts'
+import { NotedQueue } from './queue-fakes.ts'
+
+/** `logged` has the notes in the message log, and `deadlines` the times at which the queues will wake. */
+export function dormantServices() {
+  const logged = new NotedQueue()
+  const deadlines = new Map<number, number>()
+  const standbyNotes: Note[] = []
+  return {
+    logged,
+    deadlines,
+    standbyNotes,
+    messageLog: {
+      notesOf: () => logged.notes,
+      appendNote: (_uid: number, _epoch: number, _index: number, key: string, text: string) => logged.note(key, text),
+      countFor() {},
+    },
+    turn: { logLater() {} },
+    time: { nowMs: 1_000, wallMs: 50_000 },
+    times: { setDeadline: (uid: number, timeMs: number) => deadlines.set(uid, timeMs) },
+    counts: new NodeCounts(),
+    dormantTotals: { messages: 0, bytes: 0, idBytes: 0 },
+    standby: { copiesAll: false, note: (_record: unknown, note: Note) => standbyNotes.push(note) },
+    lengthLimits: { isOn: false, takes: () => false },
+    extensionHook: { discards: () => false },
+    deduplicating: { isOn: false },
+    isStored: () => true,
+  }
+}
