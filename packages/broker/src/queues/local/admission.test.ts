@@ -1,6 +1,6 @@
 import type { PlainTable } from '@warren/codec'
 import type { ExchangeName, LogIndex, MessageRef, Position } from '@warren/kernel'
-import { COMMIT_QUEUE, type TransactionHeaders, transactionQueueName } from '@warren/model'
+import { COMMIT_QUEUE, MQTT_RETAINED_QUEUE, type TransactionHeaders, transactionQueueName } from '@warren/model'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import {
@@ -295,4 +295,37 @@ test('a transaction queue checks a numbered message too', () => {
   state.ownerAllows = false
   transactions.decision = COMMIT
   expect(publish(committed(1))).toBe('taken')
+})
+
+describe('when its vhost is full', () => {
+  test.each([
+    [0, false],
+    [1, true],
+  ])('the queue of retained messages accepts only a deletion (%i bytes)', (bodyBytes, isRefused) => {
+    const { admission, state } = open({ name: MQTT_RETAINED_QUEUE })
+    state.ownerAllows = false
+
+    expect(admission.ask(messageOf(contentOf({}, '', bodyBytes)), true) === 'refused').toBe(isRefused)
+  })
+
+  test.each([
+    [1, true],
+    [0, false],
+  ])('a queue refuses a commit only if it adds messages (%i)', (count, isRefused) => {
+    const { admission, state } = open()
+    state.ownerAllows = false
+
+    expect(admission.askAll({ count, bodyBytes: count }, true) === 'refused').toBe(isRefused)
+  })
+
+  test.each([
+    ['dead-lettered', () => deadLettered()],
+    ['committed', () => committed(1)],
+  ])('a refusal that the broker retries is not counted (%s)', (_, create) => {
+    const { admission, state } = open()
+    state.ownerAllows = false
+
+    expect(admission.ask(create(), true)).toBe('refused')
+    expect(admission.refusedCount).toBe(0)
+  })
 })

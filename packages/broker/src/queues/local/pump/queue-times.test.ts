@@ -26,3 +26,45 @@ test('leases that end together are spread over time, and delay no deadline', () 
   time.advance(500)
   expect(new Set(leases).size).toBe(1_200)
 })
+
+test.each([
+  ['its queue is forgotten', (times) => times.forget(1)],
+  ['the node has stopped', (times) => times.stop()],
+])('no time comes after %s', (_, end) => {
+  const time = new ManualTime({ startMs: 0 })
+  const due = []
+  const came = (uid) => due.push(uid)
+  const times = new QueueTimes(
+    time,
+    time,
+    { units: 0, sliceUnits: 1 },
+    { deadlineCame: came, leaseEnded: came, idleCheckCame: came },
+  )
+  times.setDeadline(1, 30)
+  times.setLease(1, 20)
+  times.setIdleCheck(1, 10)
+
+  end(times)
+  time.advance(100)
+
+  expect(due).toEqual([])
+})
+
+test('a deadline that uses up the slice leaves the next one to a later timer', () => {
+  const [pending, due] = [[], []]
+  const scheduler = { units: 0, sliceUnits: 1 }
+  const timers = { after: (_ms, act) => void pending.push(act) }
+  const times = new QueueTimes({ nowMs: () => 0 }, timers, scheduler, {
+    deadlineCame(uid) {
+      due.push(uid)
+      scheduler.units += 1
+    },
+  })
+  for (const uid of [1, 2]) times.setDeadline(uid, 0)
+
+  pending.pop()()
+  expect(due).toHaveLength(1)
+
+  pending.pop()()
+  expect(due).toHaveLength(2)
+})

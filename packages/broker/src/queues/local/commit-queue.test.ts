@@ -1,0 +1,115 @@
+import { describe, expect, test, vi } from 'vitest'
+import { ledQueue } from '../../../test-support/led-queue.ts'
+import { answer } from '../../../test-support/queue-cluster.ts'
+import { messageOf, withId } from '../../../test-support/queue-fakes.ts'
+
+test.each([
+  ['queueDeleted', true],
+  ['leaderDown', false],
+])('a queue that was closed with %s stores nothing', async (reason, isDeleted) => {
+  const { queue } = await ledQueue()
+  const done = vi.fn()
+
+  queue.close(reason)
+  queue.commits.whenStored(done)
+
+  expect(done.mock.calls).toEqual([[false]])
+  expect(queue.commits.isDeleted).toBe(isDeleted)
+})
+
+test('a deferred wait ends once, with the next sync that is asked for', async () => {
+  const {
+    queue: { commits },
+    cluster,
+    uid,
+    node,
+  } = await ledQueue()
+  const done = vi.fn()
+  commits.note('key', 'text')
+  commits.whenNextStored(done)
+  await cluster.quiet()
+  expect(done).not.toHaveBeenCalled()
+
+  commits.storeDeferred()
+  commits.storeDeferred()
+  await cluster.quiet()
+  expect(done.mock.calls).toEqual([[true]])
+  expect(commits.uid).toBe(uid)
+  expect(node.messageLog.notesOf(uid).get('key')).toBe('text')
+})
+
+test('an ordinary queue has released no transaction', async () => {
+  const { queue } = await ledQueue()
+  const done = vi.fn()
+
+  queue.commits.whenReleased('id', done)
+
+  expect(done.mock.calls).toEqual([[false]])
+})
+
+test.each([
+  ['ack', 0],
+  [undefined, 1],
+])('a locked message keeps the queue open and is not delivered, until the outcome %s', async (outcome, readyCount) => {
+  const { queue, publish, cluster } = await ledQueue()
+  await publish('m')
+  queue.commits.lock(queue.lastIndex)
+  expect(await cluster.texts(queue, 1)).toEqual([''])
+  expect(queue.isAtRest).toBe(false)
+
+  queue.commits.unlock(queue.lastIndex, outcome)
+  await cluster.quiet()
+  expect(queue.readyCount).toBe(readyCount)
+  expect(queue.isAtRest).toBe(true)
+})
+
+test('an acknowledged message does not return after a restart', async () => {
+  const { queue, publish, restart } = await ledQueue()
+  await publish('kept', 'acknowledged')
+
+  queue.commits.acknowledge([queue.lastIndex])
+
+  expect((await restart()).readyCount).toBe(1)
+})
+
+test('a concealed message is not browsed until its release', async () => {
+  const { queue, publish } = await ledQueue()
+  const [page, done] = answer()
+  await publish('visible', 'concealed')
+
+  const hold = queue.commits.conceal([queue.lastIndex])
+  queue.browse(0, 10, done)
+  expect(page.value.messages).toHaveLength(1)
+
+  hold.release()
+  queue.browse(0, 10, done)
+  expect(page.value.messages).toHaveLength(2)
+})
+
+describe('a message of a commit', () => {
+  test('takes an index even if it is a duplicate', async () => {
+    const { queue } = await ledQueue({ arguments: { 'x-message-deduplication': true } })
+    const { nextIndex } = queue
+
+    queue.commits.write(withId('one'), false)
+    queue.commits.write(withId('one'), false)
+
+    expect(queue.readyCount).toBe(1)
+    expect(queue.nextIndex).toBe(nextIndex + 2)
+    expect(queue.operator.refusedCount).toBe(0)
+  })
+
+  test.each([true, false])('has the redelivered flag %s before and after a restart', async (isRedelivered) => {
+    const { queue, cluster, restart } = await ledQueue()
+    const [page, done] = answer()
+
+    queue.commits.write(messageOf(), isRedelivered)
+    await cluster.quiet()
+    queue.browse(0, 1, done)
+    expect(page.value.messages[0].redelivered).toBe(isRedelivered)
+
+    const recovered = await restart()
+    recovered.browse(0, 1, done)
+    expect(page.value.messages[0].redelivered).toBe(isRedelivered)
+  })
+})

@@ -1,0 +1,97 @@
+import { describe, expect, test, vi } from 'vitest'
+import { ledQueue } from '../../../../test-support/led-queue.ts'
+import { TestTracker } from '../../../../test-support/queue-cluster.ts'
+import { A, B } from '../../../../test-support/queue-fakes.ts'
+import { NOTES } from '../../notes/note-kinds.ts'
+import { ClaimsView } from '../views/cluster-views.ts'
+
+test('after an interim leader, every message counts as delivered', async () => {
+  const { queue, publish, change } = await ledQueue()
+  await publish('m')
+
+  change({
+    epoch: 3,
+    epochs: [
+      { epoch: 2, leader: B },
+      { epoch: 3, leader: A },
+    ],
+  })
+
+  expect(queue.notes.get(NOTES.delivered)).toBeUndefined()
+  expect(queue.machine.reach.reached(0)).toBeGreaterThanOrEqual(queue.machine.firstIndex)
+})
+
+test('a mirrored queue that has had another leader refuses publishes without an epoch', async () => {
+  const { queue, change } = await ledQueue({ mirrors: [B] })
+  expect(queue.takesUnfenced).toBe(true)
+
+  change({
+    epoch: 3,
+    epochs: [
+      { epoch: 2, leader: B },
+      { epoch: 3, leader: A },
+    ],
+  })
+  expect(queue.takesUnfenced).toBe(false)
+
+  change({ mirrors: [], syncSet: [A] })
+  expect(queue.takesUnfenced, 'without mirrors').toBe(true)
+})
+
+test.each([
+  ['queueDeleted', 'a'],
+  ['leaderDown', 'n'],
+])('a publish that waits for a mirror is answered when the queue closes with %s', async (reason, state) => {
+  const { queue, cluster } = await ledQueue({ mirrors: [B] })
+  const tracker = new TestTracker()
+  cluster.publish(A, [queue], 'm', { tracker, persistent: false })
+
+  queue.close(reason)
+
+  expect(tracker.state).toBe(state)
+})
+
+test('a move leaves the notes on the new leader and on the former one', async () => {
+  const { queue, cluster, uid, publish, node } = await ledQueue({ mirrors: [B] })
+  queue.note('key', 'text')
+  await publish('m')
+
+  await cluster.commit({ kind: 'moveQueue', uid, node: B })
+  await cluster.pass(200)
+
+  expect(queue.closedWith).toEqual({ kind: 'leaderDown' })
+  expect(cluster.node(B).directory.localQueue(uid).notes.get('key')).toBe('text')
+  expect(node.messageLog.notesOf(uid).get('key')).toBe('text')
+  expect(await cluster.texts(cluster.handle(B, uid), 1)).toEqual(['m'])
+})
+
+test('a wait for the log keeps the queue from resting', async () => {
+  const { queue, cluster } = await ledQueue()
+  queue.note('key', 'text')
+
+  queue.commits.whenStored(vi.fn())
+  expect(queue.isAtRest).toBe(false)
+
+  await cluster.quiet()
+  expect(queue.isAtRest).toBe(true)
+})
+
+describe('a claim from an earlier leader', () => {
+  const HOLDER = { consumerTag: 'tag', connectionId: 'connection', channelName: 'channel' }
+
+  test.each([
+    ['its holder subscribes again', ({ subscribe }) => subscribe(1)],
+    ['its message is settled', ({ queue }) => queue.settle(queue.lastIndex, 'ack')],
+  ])('ends when %s', async (_, end) => {
+    const led = await ledQueue()
+    const { queue } = led
+    const claims = new ClaimsView(queue)
+    await led.publish('m')
+    claims.claim(queue.lastIndex)
+    claims.add({ ...HOLDER, indexes: [queue.lastIndex] })
+    expect(queue.consumerRegistry.hasHolders).toBe(true)
+
+    end(led)
+    expect(queue.consumerRegistry.hasHolders).toBe(false)
+  })
+})
