@@ -4,6 +4,7 @@ import { LineLog, NotedQueue } from '../../../test-support/queue-fakes.ts'
 import { NodeMemory } from '../../memory/node-memory.ts'
 import type { Note } from '../notes/note-kinds.ts'
 import {
+  durableNote,
   FOR_EVER,
   IdBudget,
   idNotes,
@@ -252,4 +253,12 @@ describe('the memory for ids', () => {
     for (count = 1; count <= 2_500; count += 1) ids.isSpent()
     expect(measuredAt).toEqual([1_024, 2_048])
   })
+})
+
+test.each([
+  ['id 0 ', '+~12 - a', '+12 - a'],
+  ['id 0 ', '12 - a', '12 - a'],
+  ['other', '~text', '~text'],
+])('a replica that logs transient messages stores the note %j with %j as %j', (key, text, stored) => {
+  expect(durableNote([key, text])).toEqual([key, stored])
 })

@@ -1,7 +1,7 @@
 import { MessageRef, NO_TTL } from '@warren/kernel'
 import { BufferPool } from '@warren/storage'
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { SlabPool, UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
@@ -99,3 +99,81 @@ function check(kept: UnconfirmedPublishes, known: Map<number, Known>, sequence: 
   expect(source.subarray(contentStart, contentEnd).equals(one.content)).toBe(true)
   expect(kept.found.arrivalAt(20_000)).toBe(10_000 + sequence) // It waited since it was added.
 }
+
+test('a reused slot has neither the origin nor the epoch of a forwarded message', () => {
+  const kept = new UnconfirmedPublishes(new SlabPool(new BufferPool()))
+  const known = new Map<number, Known>()
+  add(kept, known, 20, 0)
+  kept.setOrigin(77, 3)
+  take(kept, known, 1)
+
+  add(kept, known, 20, 0)
+
+  check(kept, known, 2)
+  expect(kept.foundOrigin).toBe(0)
+  expect(kept.sent(2, 4)).toBe(4)
+})
+
+test('an origin belongs to the last publish, and answers out of order leave the others intact', () => {
+  const kept = new UnconfirmedPublishes(new SlabPool(new BufferPool()))
+  const known = new Map<number, Known>()
+  for (let count = 0; count < 4; count += 1) add(kept, known, 20, 0)
+  kept.setOrigin(77, 3)
+
+  for (const sequence of [2, 2, 5]) take(kept, known, sequence)
+  for (const bytes of [20, 300]) add(kept, known, bytes, 0)
+
+  for (const sequence of known.keys()) check(kept, known, sequence)
+  expect(kept.sent(4, 9)).toBe(3)
+})
+
+test('content that is read after its publish has settled does not fill the next publish', () => {
+  const kept = new UnconfirmedPublishes(new SlabPool(new BufferPool()))
+  kept.addPagedOut(500, 0, TRACKER, 1, 0)
+  kept.take(1)
+  kept.addPagedOut(500, 0, TRACKER, 2, 0)
+
+  expect(kept.fill(1, new MessageRef())).toBe(0)
+  expect(kept.isPagedOut(2)).toBe(true)
+})
+
+test('a spare slab is reused only for a record that fits', () => {
+  const pool = new SlabPool(new BufferPool())
+  const slab = pool.take(10, undefined)
+
+  pool.keepSpare(slab)
+  expect(pool.take(slab.buffer.length, undefined)).toBe(slab)
+
+  pool.keepSpare(slab)
+  expect(pool.take(slab.buffer.length + 1, undefined)).not.toBe(slab)
+})
+
+test('a large record is pinned only until its publish has settled', () => {
+  const buffers = new BufferPool()
+  const unpin = vi.spyOn(buffers, 'unpin')
+  const kept = new UnconfirmedPublishes(new SlabPool(buffers))
+  const known = new Map<number, Known>()
+  add(kept, known, 300_000, 0)
+  check(kept, known, 1)
+  const { source } = kept.found
+  const isUnpinned = () => unpin.mock.calls.some(([buffer]) => buffer === source)
+  expect(isUnpinned()).toBe(false)
+
+  take(kept, known, 1)
+  expect(isUnpinned()).toBe(true)
+})
+
+test('two buffers never write to the same spare slab', () => {
+  const pool = new SlabPool(new BufferPool())
+  const [first, second] = [new UnconfirmedPublishes(pool), new UnconfirmedPublishes(pool)]
+  const [ofFirst, ofSecond] = [new Map<number, Known>(), new Map<number, Known>()]
+  add(first, ofFirst, 20, 0)
+  take(first, ofFirst, 1)
+
+  add(second, ofSecond, 20, 0)
+  add(first, ofFirst, 20, 0)
+
+  check(first, ofFirst, 2)
+  check(second, ofSecond, 1)
+  expect(first.found.source).not.toBe(second.found.source)
+})
