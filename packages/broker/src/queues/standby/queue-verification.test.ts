@@ -1,6 +1,7 @@
 /** Damage on a standby member's disk, on whole brokers in memory. */
 import { expect, test } from 'vitest'
 import { STANDBY, StandbyCluster } from '../../../test-support/standby-cluster.ts'
+import { QueueVerification } from './queue-verification.ts'
 
 /** A message's body, and the byte that ends its frame. */
 const BODY_FRAME_BYTES = 33
@@ -68,4 +69,35 @@ test('passes fail from the finding of damage until its repair (COPYCHECK-3)', as
   await cluster.reconnect()
   await cluster.pass(1_000)
   expect(await run(verification.pass()), 'repaired').toBe(true)
+})
+
+/** One pass over a log with known damage, and replicas of 60,000 messages with these numbers of damaged ones. */
+async function passOver(damagedCounts, isRead = true) {
+  const repaired = []
+  async function* readLog() {
+    yield 100
+    return isRead
+  }
+  const pass = new QueueVerification({
+    messageLog: { damage: { hasAny: true }, verification: () => ({ pass: readLog }) },
+    turn: { sliceMessages: 100_000 },
+    damageCount: 1,
+    copies: () => damagedCounts.map((_, uid) => ({ uid })),
+    replicaOf: ({ uid }) => ({ size: 60_000, undamagedRuns: () => ({ total: 60_000 - damagedCounts[uid] }) }),
+    repair: (uid) => repaired.push(uid),
+  }).pass()
+
+  const steps = []
+  let step = await pass.next()
+  for (; !step.done; step = await pass.next()) steps.push(step.value)
+  return { isIntact: step.value, repaired, steps }
+}
+
+test.each([
+  ['succeeds despite damage outside the replicas', [0, 0], true, { isIntact: true, repaired: [] }],
+  ['fails and repairs a damaged replica', [0, 1], true, { isIntact: false, repaired: [1] }],
+  ['fails if the log was not read completely', [0], false, { isIntact: false }],
+  ['pauses after each slice of replicas', [0, 0, 0, 0], true, { steps: [0, 0, 100] }],
+])('a pass %s (COPYCHECK-3)', async (_, damagedCounts, isRead, expected) => {
+  expect(await passOver(damagedCounts, isRead)).toMatchObject(expected)
 })
