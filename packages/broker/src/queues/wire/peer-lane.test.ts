@@ -413,3 +413,84 @@ describe('parking', () => {
     expect([take(), lane.hasParked, time.pendingTimers]).toEqual([['closed', 'send 3>77 greeting'], false, 0])
   })
 })
+
+describe('a new session', () => {
+  test('of the peer closes the current one first (PEERLANE-3)', () => {
+    const { lane, take } = opened()
+    lane.batch(batchOf(PEER + 1, 1, HISTORY))
+
+    expect(take()).toEqual(['closed', 'send 1>78 greeting', 'opened'])
+  })
+
+  test('does not open for a greeting of another lineage (PEERLANE-5)', () => {
+    const { lane, receive } = scripted()
+    receive(record(KIND_HISTORY, u64(6)))
+
+    expect(lane.isOpen).toBe(false)
+  })
+
+  test('inherits neither congestion nor waiting batches', () => {
+    const { lane, control, send, take } = opened()
+    control.window = 1
+    send('sent')
+    send('waiting')
+    take()
+
+    lane.reset('a test')
+    expect(lane.waitingBytes).toBe(0)
+    expect(take()).toEqual(RESET)
+
+    lane.writable()
+    expect(take()).toEqual(['writable'])
+  })
+
+  test('inherits no unsent record', () => {
+    const { lane, write, take } = opened()
+    write('unsent')
+    lane.reset('a test')
+
+    expect(take()).toEqual(RESET)
+  })
+
+  test('has its own deadline for parked records', () => {
+    const { lane, control, receive, time } = opened()
+    control.refused = ['parked']
+    receive(text('parked'))
+    time.advance(9_000)
+    lane.reset('a test')
+    receive(HISTORY, text('parked'))
+
+    time.advance(9_000)
+    expect(lane.isOpen).toBe(true)
+    time.advance(1_000)
+    expect(lane.isOpen).toBe(false)
+  })
+})
+
+describe('a record in slices (PEERLANE-6)', () => {
+  function slicing(...later: WireRecord[]) {
+    const end = opened()
+    const slice = vi.fn(() => slice.mock.calls.length < 3)
+    end.control.onEvent = (event) => event === 'sliced' && end.lane.continueRecord(slice)
+    end.receive(text('sliced'), ...later)
+    end.take()
+    return { ...end, slice }
+  }
+
+  test('is completed without further input', () => {
+    const { time, slice } = slicing()
+    for (let turn = 0; turn < 10; turn += 1) time.step()
+
+    expect(slice).toHaveBeenCalledTimes(3)
+  })
+
+  test('and the records behind it are handled at once if the peer stops as planned', () => {
+    const { lane, control, receive, slice, take } = slicing(text('second'))
+    receive(text('third'))
+    expect(take()).toEqual([])
+
+    control.onEvent = () => expect(slice).toHaveBeenCalledTimes(3)
+    lane.batch(batchOf(0, 1, HISTORY))
+    expect(take()).toEqual(['second', 'third', 'closed'])
+  })
+})

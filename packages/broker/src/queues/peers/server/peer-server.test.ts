@@ -109,7 +109,19 @@ function serve() {
     return present(sinks.at(-1))
   }
   const complete = (result?: unknown) => present(pending.shift())(result)
-  return { server, lane, gate, publisher, queue, receive, sent, subscribe, complete, take: () => events.splice(0) }
+  return {
+    server,
+    served,
+    lane,
+    gate,
+    publisher,
+    queue,
+    receive,
+    sent,
+    subscribe,
+    complete,
+    take: () => events.splice(0),
+  }
 }
 
 describe('publishes', () => {
@@ -316,4 +328,38 @@ describe('the end of the session', () => {
     gate.open()
     expect(gateOpened).not.toHaveBeenCalled()
   })
+})
+
+test('a consumer is refused if its queue cannot wake', () => {
+  const { served, receive, sent } = serve()
+  served.localHandle = () => ({ awakeFor: () => fail({ kind: 'leaderDown' }) })
+  receive(request(wire.KIND_CONSUME, Q, Buffer.alloc(33)))
+
+  expect(sent()).toEqual([reply(LEADER_DOWN)])
+})
+
+test('a dormant replicated queue that has had another leader refuses a publish without an epoch (PEERSERVER-6)', () => {
+  const { served, receive, sent } = serve()
+  served.localHandle = () => ({ dormant: { isReplicated: true }, awakeForPeer: () => ({ takesUnfenced: false }) })
+  receive(publish(1, Q))
+
+  expect(sent()).toEqual([settled(true)])
+})
+
+test('a publish without a confirm is enqueued although its node has a producer (PEERSERVER-6)', () => {
+  const { served, receive, take } = serve()
+  served.hasProducer = () => true
+  receive(publish(0, Q))
+
+  expect(take()).toEqual(['m'])
+})
+
+test('a publish whose parts fail in different turns is nacked once', () => {
+  const { publisher, receive, sent } = serve()
+  receive(publish(1, Q))
+  publisher.report('partFailed', 1)
+  expect(sent()).toEqual([settled(true)])
+
+  publisher.report('partFailed', 1)
+  expect(sent()).toEqual([])
 })

@@ -104,3 +104,40 @@ test.each([true, false])('no answer follows the end of the session (the publish 
   publisher.report()
   expect(sent()).toEqual([])
 })
+
+test('dormancy is reported after the last answers (WINDOW-4)', () => {
+  const { publisher, queues, receive, sent } = open()
+  receive(1)
+  publisher.report()
+  queues.queueFellAsleep(7)
+
+  expect(sent()).toEqual([answer(false, 1), record(KIND_PRODUCED, u64(7), u32(3), u8(0), ranges())])
+})
+
+test('dormancy is reported in a turn without answers too', () => {
+  const { publisher, queues, receive, sent } = open()
+  receive(1)
+  publisher.report()
+  sent()
+  queues.queueFellAsleep(7)
+
+  expect(sent()).toHaveLength(1)
+})
+
+test.each([
+  [true, [], [answer(false, 1, 2)]],
+  [false, [answer(false, 1, 2)], []],
+])('the answers wait for the end of a visit only if a mirror lags: %s (VISIT-7)', (hasLaggingMirror, during, after) => {
+  const { publisher, served, receive, sent } = open()
+  const visit = { woken: { gate: { isShut: true } } }
+  Object.assign(served.queue, { visit, mirrors: { hasLaggingMirror, noted() {} } })
+  receive(1)
+  publisher.report()
+  visit.woken.gate.isShut = false
+  receive(2)
+  publisher.report()
+  expect(sent()).toEqual(during)
+
+  for (const ended of visit.whenEnded ?? []) ended()
+  expect(sent()).toEqual(after)
+})

@@ -82,3 +82,22 @@ test.each(['partDone', 'partFailed'] as const)('a replaced leader answers nothin
   publisher.report(outcome)
   expect(events).toEqual(['m'])
 })
+
+test.each([
+  ['partDone', false, ['m', 'ack 4']],
+  ['partFailed', false, ['m', 'nack 4']],
+  ['partFailed', true, ['m']],
+])(
+  'a publish keeps its queue open until %s, with a closed intake: %s (VISIT-1, MIRROR-7)',
+  (outcome, isClosed, expected) => {
+    const { events, queue, publisher, intake, take } = open()
+    Object.assign(queue, { pins: 0, mirrors: { cannotForm: true } })
+    take()
+    expect(queue.pins).toBe(1)
+
+    if (isClosed) intake.close()
+    publisher.report(outcome)
+    expect(queue.pins).toBe(0)
+    expect(events).toEqual(expected)
+  },
+)
