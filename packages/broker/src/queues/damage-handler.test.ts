@@ -216,3 +216,24 @@ test('a mirror gets from its leader what is damaged on its own disk (REPAIR-4)',
   await pass(cluster, 3)
   expect(sink.seen).toEqual(names)
 })
+
+test.each([
+  ['its own standby replica when it is found', 'found', [{ uid: 7, index: 1 }], [[7]]],
+  ['all standby replicas if it names no queue (REPAIR-6)', 'found', [], ['all']],
+  ['no standby replica when it is reported again (REPAIR-5)', 'wanted', [{ uid: 7, index: 1 }], []],
+])('a damaged message renews the session of %s', (_, occasion, targets, expected) => {
+  const messageLog = { damage: {} }
+  const renewed = []
+  const replica = () => ({ uid: 7, positionOf: () => 100, reportDamaged() {} })
+  new DamageHandler({
+    messageLog,
+    replica,
+    localQueue() {},
+    dormantQueue() {},
+    localQueues: () => [],
+    standbyDamaged: (uids) => renewed.push(uids),
+  })
+  messageLog.damage.onFound([{ position: 100, targets }], occasion)
+
+  expect(renewed).toEqual(expected)
+})

@@ -31,3 +31,17 @@ test('a flush logs the unfinished burst at once, and only once', () => {
   time.advance(20_000)
   expect(info).toHaveBeenCalledOnce()
 })
+
+test('a burst that does not end is logged after ten seconds, and flushing leaves no timer', () => {
+  const time = new ManualTime()
+  const info = vi.fn()
+  const log = new SummaryLog({ ...SILENT_LOG, info }, 'info', 'moved', time)
+  for (let i = 0; i < 102; i += 1) {
+    log.add({ queue: `q${i}` })
+    time.advance(100)
+  }
+  expect(info).toHaveBeenCalledOnce()
+
+  log.flush()
+  expect(time.pendingTimers).toBe(0)
+})
