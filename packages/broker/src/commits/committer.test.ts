@@ -277,14 +277,15 @@ test('a commit of more than 500,000 messages, counted for each queue, is refused
 test.each([[{ acks: [5, 5], discards: [] }], [{ acks: [5], discards: [[5, '']] }]])(
   'settling one message twice with %j fails only a commit that publishes (COMMIT-4)',
   (removed) => {
-    const { queue, outcomes, commit } = committing()
+    const { node, queue, outcomes, commit } = committing()
     const removals = new Map([[1, removed]])
 
-    commit(commitOf([], {}, { removals }))
-    expect(outcomes).toEqual([])
-
     commit(commitOf([publishOf('m', [queue])], {}, { removals }))
-    expect(outcomes).toMatchObject([{ kind: 'rolledBack' }])
+    expect(outcomes.splice(0)).toMatchObject([{ kind: 'rolledBack' }])
+    expect(node.published).toEqual([])
+
+    commit(commitOf([], {}, { removals }))
+    expect(outcomes, 'the commit without a publish is in progress').toEqual([])
   },
 )
 

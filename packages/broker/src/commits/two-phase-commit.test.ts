@@ -354,11 +354,11 @@ test('a small commit is charged to its vhost, and is sent although the memory is
   expect(node.memory.bytesOfVhost('/')).toBeGreaterThan(0)
 })
 
-test('a commit of which only several streams are left is rolled back (COMMIT-6)', () => {
+test('a commit for several streams is rolled back if its only queue was deleted (COMMIT-6)', () => {
   const node = new CommitNode()
   const groups = new Map([1, 2].map((uid) => [node.add(uid, 'stream', { settings: { stream: {} } }).uid, []]))
 
-  const { outcomes } = send(node, commitOf([], { 40: [1] }, { groups }))
+  const { outcomes } = send(node, commitOf([], { 40: [1] }, { groups })) // Queue 40 has been deleted.
 
   expect(outcomes).toEqual([rolledBack('its queues were deleted')])
 })

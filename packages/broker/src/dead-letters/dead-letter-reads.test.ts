@@ -6,6 +6,7 @@ import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
 import { NodeMemory } from '../memory/node-memory.ts'
 import { DeadLetterContents } from './dead-letter-contents.ts'
 
+/** Messages that are this many bytes apart in the log are read individually. */
 const FAR = 10_000_000
 
 /** Paged-out messages with the indexes from 1 on. The test decides when each read ends. */
@@ -94,6 +95,7 @@ test('reading ahead stops early for large messages', () => {
 
   contents.ensureFirstLoaded()
 
+  expect(reads.length).toBeGreaterThan(0)
   expect(reads.length).toBeLessThan(10)
 })
 
@@ -162,9 +164,10 @@ function withBodyCopy() {
 test.each([
   ['the writer closes', (contents) => contents.close()],
   ['another message is taken', (contents) => contents.takeBodyCopy(2)],
-  ['its taker releases it', (contents) => contents.takeBodyCopy(1).release()],
+  ['the caller releases it', (contents) => contents.takeBodyCopy(1).release()],
 ])('the copy of a large body is gone once %s', (_, end) => {
   const { contents, account } = withBodyCopy()
+  expect(account.bytesOf('copies')).toBeGreaterThan(0)
 
   end(contents)
 
@@ -180,4 +183,5 @@ test('the copy of a large body is replaced when another message becomes the firs
   contents.ensureFirstLoaded()
 
   expect(account.bytesOf('copies')).toBe(bytes)
+  expect(contents.takeBodyCopy(2)).toBeDefined()
 })

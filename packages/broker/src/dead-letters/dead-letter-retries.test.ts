@@ -462,7 +462,7 @@ test('an unresponsive target is reported as blocking only after a second, also a
   expect(source.waiting).toEqual({ blocked: 1, recorded: [2] })
 })
 
-test('a target that fills the window holds up others until it has not answered for a second (DEADLETTER-5)', () => {
+test('a target that fills the window blocks others until it has not answered for a second (DEADLETTER-5)', () => {
   const large = messageOf(Buffer.alloc(60_000), { routingKey: 'q' })
   const source = new Source().expire(...new Array(150).fill(large), 'r:a').pass()
   source.sent.splice(0)[0].answer(true)

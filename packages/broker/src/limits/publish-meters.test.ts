@@ -5,7 +5,7 @@ import { PublishMeters } from './publish-meters.ts'
 const BYTES = 10
 const meterOf = (meters) => meters.of('/', 'anna')[0]
 
-/** Publishes as fast as the meter allows. */
+/** Publishes as fast as the meter allows, until the returned function is called. */
 function flood(meters) {
   const meter = meterOf(meters)
   const waiter = {
@@ -66,7 +66,7 @@ describe.each([
 
   test.each([
     [60, 140],
-    [200, 10],
+    [200, 10], // Every node keeps 5 % of the rate.
   ])('a node that uses %i per second unthrottled leaves %i', (used, left) => {
     const { a, b, time, rateOf } = open()
     flood(a)
@@ -82,11 +82,13 @@ describe.each([
 
   test('a node that has been idle starts again with the burst of an even share (RATES-1)', () => {
     const { a, time } = open()
-    flood(a)()
+    const stop = flood(a)
+    stop()
     time.advance(4_000)
     const meter = meterOf(a)
     expect(meter.isOpen()).toBe(true)
 
+    // The burst is a tenth of a second at half of the rate: 10 messages.
     meter.countWill(BYTES)
     meter.count(9, 9 * BYTES)
 

@@ -55,6 +55,7 @@ describe.each([VHOST, USER])('the totals of a $kind', (owner) => {
     expect(totals.of(owner)).toBeUndefined()
   })
 
+  // Besides its body, each of the four messages has 10 of the queue's 100 bytes.
   test.each([
     [{ count: 1, bodyBytes: 10 }, { count: 3, bodyBytes: 50 }, 20],
     [{ count: 4, bodyBytes: 60 }, NONE, 100],

@@ -11,5 +11,6 @@ test('the log is divided by the bytes in queues and replicas, without streams an
 
   const use = vhostUse([{ name: 'a' }], { stored, messageLog, memory: { bytesOfVhost: () => 7 } })
 
-  expect(use).toEqual([{ vhost: 'a', backlogBytes: 50, memoryBytes: 57, diskBytes: 140 }])
+  // The vhost has 100 of the 400 queued bytes: a quarter of the 200 bytes in memory, and of the 400 live bytes on disk.
+  expect(use).toEqual([{ vhost: 'a', backlogBytes: 50, memoryBytes: 50 + 7, diskBytes: 100 + 40 }])
 })

@@ -10,7 +10,7 @@ test.each([
   [{ noLocal: 'bob' }, true],
   [{ selector: 'size = 1' }, true],
   [{ selector: 'size = 2' }, false],
-  [{ selector: '((' }, true],
+  [{ selector: '((' }, true], // A queue ignores an invalid selector.
 ])('a queue with %j stores a message of size 1 from anna: %s', (settings, isSelected) => {
   expect(new TargetSelectors().isSelectedByAny([{ settings }], source, 0, source.length)).toBe(isSelected)
 })

@@ -4,7 +4,9 @@ import { describe, expect, test, vi } from 'vitest'
 import { PublishingNode } from '../../test-support/fake-nodes/publishing-node.ts'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
 import { QueueCluster, VHOST } from '../../test-support/queue-cluster.ts'
+import { COPY_STEP_BYTES } from './body-copy.ts'
 import { InternalPublisher } from './internal-publisher.ts'
+import { SEQUENCE_HEADER } from './sequence-header.ts'
 
 /** Two small publishes. */
 const SLICE_UNITS = 18
@@ -183,11 +185,13 @@ describe('a large body', () => {
 })
 
 describe('a body that is copied in steps', () => {
+  const bodyBytes = COPY_STEP_BYTES + 100_000
+
   function publishLarge(publication = {}, keepsCopy = true) {
     const node = new PublishingNode()
     const queues = [node.declare('p', 2), node.declare('q', 3)]
     const publisher = new InternalPublisher({ ...node.dependencies, keepsCopy: () => keepsCopy })
-    const { source } = messageOf(Buffer.alloc(4_300_000, 'abc'))
+    const { source } = messageOf(Buffer.alloc(bodyBytes, 'abc'))
     publisher.publishTo(queues, { ...publication, ended() {} }, source, 0, source.length)
     return { node, queues, publisher, source, copies: node.dependencies.account.node.shares.copies }
   }
@@ -203,8 +207,8 @@ describe('a body that is copied in steps', () => {
 
     expect(node.sent.length).toBe(2)
     for (const { message, headers } of node.sent) {
-      expect(message.source.subarray(-100)).toEqual(source.subarray(-100))
-      expect(Object.keys(headers)).toHaveLength(1)
+      expect(message.source.subarray(-bodyBytes).equals(source.subarray(-bodyBytes)), 'the body').toBe(true)
+      expect(Object.keys(headers)).toEqual([SEQUENCE_HEADER])
     }
     expect(copies.bytes).toBe(0)
   })

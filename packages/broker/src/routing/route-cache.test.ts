@@ -57,9 +57,14 @@ test('one cache takes at most a quarter of the memory for caches', () => {
   find()
   expect(account.bytesOf('cache'), 'a small cache is not charged').toBe(0)
 
-  for (let at = 0; at < 150; at += 1) find(`key${at}`)
+  let peakBytes = 0
+  for (let at = 0; at < 150; at += 1) {
+    find(`key${at}`)
+    peakBytes = Math.max(peakBytes, account.bytesOf('cache'))
+  }
 
-  expect(account.bytesOf('cache')).toBeLessThanOrEqual(25_000)
+  expect(peakBytes).toBeGreaterThan(0)
+  expect(peakBytes).toBeLessThanOrEqual(25_000)
 })
 
 test('a route to a transactional exchange leaves the fast path', () => {

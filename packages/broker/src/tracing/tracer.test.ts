@@ -110,6 +110,7 @@ describe('the spans of a queue', () => {
     traces.ended(1, 0, 'acknowledged')
 
     expect(spans.map(({ name }) => name)).toEqual(['wait q', 'deliver q', 'wait q', 'deliver q'])
+    // The stored arrival time is rounded down, so the first wait starts a millisecond after it.
     expect(spans.map(({ startMs }) => startMs - arrivalMs)).toEqual([1, 10, 20, 30])
     expect(spans.map(({ endMs }) => endMs - arrivalMs)).toEqual([10, 20, 30, 40])
     expect(spans.map(({ attributes }) => attributes.to)).toEqual([undefined, 'first', undefined, 'second'])

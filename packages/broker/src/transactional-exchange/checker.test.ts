@@ -21,7 +21,7 @@ test('refused checks do not count, and each outage is logged once', () => {
 })
 
 test('one tick checks all due transactions, except those whose first message is gone', () => {
-  const node = withPending(150)
+  const node = withPending(150) // More first checks than one batch takes.
   node.entries.delete(1)
 
   node.tick(100)

@@ -231,11 +231,12 @@ test('a new leader accepts nothing until it has read its queue', () => {
 test('a new leader loads a long queue in several steps, each message once', () => {
   const node = new TransactionNode()
   const entry = node.entries.get(node.append(transactional('t', 'm')))
-  for (let index = 2; index <= 8_200; index += 1) node.entries.set(index, { ...entry, index })
+  const count = 8_200 // A leader loads up to 8,192 messages at once.
+  for (let index = 2; index <= count; index += 1) node.entries.set(index, { ...entry, index })
 
   node.lead()
   expect(node.transactions.isLoaded).toBe(false)
   node.run()
 
-  expect(node.transactions.pendingIndexes()).toHaveLength(8_200)
+  expect(node.transactions.pendingIndexes()).toHaveLength(count)
 })

@@ -59,10 +59,12 @@ test('a message without a sequence is accepted and not recorded', () => {
 test('a new exchange makes the queue forget only the deleted ones', () => {
   const { publish, queue, deleted } = open()
   for (const source of ['7.0', '8.0']) publish({ source, sequence: 1 })
+  const keysOfDeleted = () => [...queue.notes.keys()].filter((key) => key.endsWith('7.0'))
+  expect(keysOfDeleted()).not.toEqual([])
   deleted.add(7)
 
   publish({ source: '9.0', sequence: 1 })
 
-  expect([...queue.notes.keys()].filter((key) => key.endsWith('7.0'))).toEqual([])
+  expect(keysOfDeleted()).toEqual([])
   expect(publish({ source: '8.0', sequence: 1 })).toBe('duplicate')
 })

@@ -11,7 +11,7 @@ test('long ids are shortened, and stay distinct', () => {
   expect(idFor(`${prefix}a`)).not.toBe(idFor(`${prefix}b`))
 })
 
-test.each([[[1]], [{ a: 1 }], [null]])('the header value %j is no id', (value) => {
+test.each([[[1]], [{ a: 1 }], [null]])('the header value %j is not an id', (value) => {
   expect(idFor(value)).toBeUndefined()
 })
 
@@ -21,7 +21,7 @@ test.each([
   [{ 'x-death': [{ queue: 'other' }] }, true],
   [{ 'x-death': [null, {}] }, true],
   [{ 'x-death': 'q' }, true],
-])('a dead letter with %j is foreign to the queue q: %s', (headers, isForeign) => {
+])('a dead-lettered message with %j is foreign to the queue q: %s', (headers, isForeign) => {
   expect(isDeadLetteredOrMoved(plainToTable(headers))).toBe(true)
   expect(isForeignDeadLetter(plainToTable(headers), 'q')).toBe(isForeign)
 })

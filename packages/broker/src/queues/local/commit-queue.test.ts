@@ -18,12 +18,8 @@ test.each([
 })
 
 test('a deferred wait ends once, with the next sync that is asked for', async () => {
-  const {
-    queue: { commits },
-    cluster,
-    uid,
-    node,
-  } = await ledQueue()
+  const { queue, cluster, uid, node } = await ledQueue()
+  const { commits } = queue
   const done = vi.fn()
   commits.note('key', 'text')
   commits.whenNextStored(done)
@@ -64,12 +60,12 @@ test.each([
 })
 
 test('an acknowledged message does not return after a restart', async () => {
-  const { queue, publish, restart } = await ledQueue()
+  const { cluster, queue, publish, restart } = await ledQueue()
   await publish('kept', 'acknowledged')
 
   queue.commits.acknowledge([queue.lastIndex])
 
-  expect((await restart()).readyCount).toBe(1)
+  expect(await cluster.texts(await restart(), 2)).toEqual(['kept', ''])
 })
 
 test('a concealed message is not browsed until its release', async () => {
@@ -109,7 +105,8 @@ describe('a message of a commit', () => {
     expect(page.value.messages[0].redelivered).toBe(isRedelivered)
 
     const recovered = await restart()
-    recovered.browse(0, 1, done)
-    expect(page.value.messages[0].redelivered).toBe(isRedelivered)
+    const [recoveredPage, recoveredDone] = answer()
+    recovered.browse(0, 1, recoveredDone)
+    expect(recoveredPage.value.messages[0].redelivered).toBe(isRedelivered)
   })
 })

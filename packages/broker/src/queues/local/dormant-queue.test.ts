@@ -33,7 +33,7 @@ describe('DORMANT-3: a dormant queue', () => {
     ['mustWake', 'its TTL is 0', { settings: { messageTtlMs: 0 } }],
     ['mustWake', 'the message is committed', { message: { isCommitted: true } }],
     ['mustWake', 'an exchange may know the id', { hasId: true, services: { deduplicating: { isOn: true } } }],
-    ['mustWake', 'it would refuse a dead letter', { message: { isDeadLetter: true }, services: UNSTORED }],
+    ['mustWake', 'it would refuse a dead-lettered message', { message: { isDeadLetter: true }, services: UNSTORED }],
     ['taken', 'the message fits exactly', { settings: { messageBytesMax: 10 } }],
     ['taken', 'nothing deduplicates the id', { hasId: true }],
     ['taken', 'it deduplicates, and the message has no id', { settings: { deduplication: {} } }],

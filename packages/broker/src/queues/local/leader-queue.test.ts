@@ -4,6 +4,7 @@ import { A, B } from '../../../test-support/queue-fakes.ts'
 import { lostNote } from '../notes/damage-notes.ts'
 import { addToSums } from './leader-queue.ts'
 
+const BODY_BYTES = 32
 const RETRYING = { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 1_000 }
 
 test('the sums of a node include every state of a message', async () => {
@@ -16,8 +17,8 @@ test('the sums of a node include every state of a message', async () => {
     messagesUnacknowledged: 2,
     messagesDelayed: 1,
     messagesDeadLettered: 0,
-    messageBytesReady: 128,
-    messageBytesUnacknowledged: 64,
+    messageBytesReady: 4 * BODY_BYTES, // This includes the delayed message.
+    messageBytesUnacknowledged: 2 * BODY_BYTES,
     queueConsumers: 1,
     enqueued: 6,
     diskWrites: 6,
@@ -27,7 +28,7 @@ test('the sums of a node include every state of a message', async () => {
   addToSums(sums, queue)
 
   expect(sums).toEqual(expected)
-  expect(queue.operator.numbers().messageBytesReady).toBe(128)
+  expect(queue.operator.numbers().messageBytesReady).toBe(expected.messageBytesReady)
 })
 
 test('a queue lacks credit only while no consumer can take its ready message', async () => {
@@ -40,7 +41,7 @@ test('a queue lacks credit only while no consumer can take its ready message', a
   expect(queue.operator.lacksConsumerCredit).toBe(false)
 })
 
-test('an index is reported as safe only once the mirror has it', async () => {
+test('a message in transit is reported as neither safe nor replicated', async () => {
   const { queue, publish, cluster } = await ledQueue({ mirrors: [B] })
   await publish('safe')
   const safe = queue.lastIndex

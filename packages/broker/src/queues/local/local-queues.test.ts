@@ -36,7 +36,7 @@ describe('a message of a transactional exchange', () => {
 
     const recovered = await restart()
 
-    for (const sender of senders) expect(recovered.admit(committed(sender, 1), true) === 'duplicate').toBe(true)
+    for (const sender of senders) expect(recovered.admit(committed(sender, 1), true)).toBe('duplicate')
   })
 })
 
@@ -185,6 +185,7 @@ test('cancelling a consumer again does not postpone the expiry of its queue', as
   const { handle } = subscribe(1)
   handle.cancel(() => {})
   await pass(60)
+  expect(queue.isClosed).toBe(false)
 
   handle.cancel(() => {})
   await pass(40)

@@ -26,7 +26,7 @@ test.each([
   ['a move to nowhere', 'moved', { targetOf: () => 'nowhere' }, '', ''],
   ['a move without a target', 'skipped', { targetOf: () => undefined }, 'm', ''],
   ['an unroutable move', 'refused', { targetOf: () => ({ ...TARGET, routingKey: 'none' }) }, 'm*', ''],
-  ['a move of an unknown index', 'absent', { index: 1, targetOf: ({ state }) => state && TARGET }, 'm', ''],
+  ['a move of an unknown index', 'absent', { index: 1, targetOf: () => expect.unreachable() }, 'm', ''],
 ])('%s ends as %s', async (_, outcome, request, inSource, inTarget) => {
   const { cluster, queue, target, publish, move, outcomes } = await open()
   await publish('m')

@@ -10,6 +10,7 @@ import { DORMANT_MESSAGES_MAX, DormantQueue } from '../dormant-queue.ts'
 import { dormantAfterDemotion, dormantAfterPromotion, dormantAfterRestart, mayOweTokens } from './dormant-state.ts'
 
 const DEDUPLICATING = { deduplication: {} }
+const WALL_MS = dormantServices().time.wallMs
 
 /** The messages have the indexes 1 to `count`, and 10 bytes each. */
 function restart({ count = 2, notes = {}, ...changes }) {
@@ -31,14 +32,14 @@ describe('DORMANT-6: a start', () => {
     ['grouped messages', { settings: { groupKey: 'group' } }],
     ['too many messages', { settings: { messagesMax: 1 } }],
     ['too many bytes', { settings: { messageBytesMax: 19 } }],
-    ['pending dead letters', { notes: { 'dead 1': '1 0 r1' } }],
+    ['pending dead-lettered messages', { notes: { 'dead 1': '1 0 r1' } }],
     ['an id, although it no longer deduplicates', { notes: { 'id 0 ': '1 - a' } }],
     ['an id of an exchange', { settings: DEDUPLICATING, notes: { 'id 0 7': '1 - a' } }],
     ['the id of a transient message', { settings: DEDUPLICATING, notes: { 'id 0 ': '~1 - a' } }],
     ['the id of a lost message', { settings: DEDUPLICATING, notes: { 'id 0 ': '3 - a' } }],
     ['purged ids', { notes: { 'ids-void': '1' } }],
     ['the requeues of a message that is gone', { notes: { 'returns 3': '1' } }],
-    ['a running retry delay', { notes: { 'returns 1': '1 50001 0' } }],
+    ['a running retry delay', { notes: { 'returns 1': `1 ${WALL_MS + 1} 0` } }],
     ['a message above the delivery limit', { settings: { deliveryLimit: 1 }, notes: { 'returns 1': '2' } }],
     ['an unsafe batch of a restore', { notes: { 'restore r': '0 1 2' } }],
   ])('opens a queue with %s', (_, state) => {
@@ -49,7 +50,7 @@ describe('DORMANT-6: a start', () => {
     ['the longest dormant backlog', { count: DORMANT_MESSAGES_MAX }],
     ['groups, but no messages', { count: 0, settings: { groupKey: 'group' } }],
     ['a backlog at its limits', { settings: { messagesMax: 2, messageBytesMax: 20 } }],
-    ['a retry delay that has just ended', { notes: { 'returns 1': '1 50000 0' } }],
+    ['a retry delay that has just ended', { notes: { 'returns 1': `1 ${WALL_MS} 0` } }],
     ['a message at the delivery limit', { settings: { deliveryLimit: 2 }, notes: { 'returns 1': '2' } }],
     ['a completed restore', { notes: { 'restore r': '2 0 0' } }],
   ])('leaves a queue dormant that has %s', (_, state) => {

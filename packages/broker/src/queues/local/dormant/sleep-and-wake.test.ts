@@ -126,7 +126,7 @@ describe('DORMANT-2', () => {
   })
 
   test('a woken queue reuses no index, and still counts failed deliveries', async () => {
-    const { handle, publish, idle } = await sleepingQueue()
+    const { handle, publish, idle, isDormant } = await sleepingQueue()
     const sink = new TestSink()
     consume(handle, sink, { noAck: true, usesCredit: true })
     await publish('m')
@@ -134,6 +134,7 @@ describe('DORMANT-2', () => {
 
     await idle()
 
+    expect(isDormant()).toBe(true)
     expect(handle.awake().nextIndex).toBeGreaterThan(sink.indexes[0])
     expect(handle.awake().machine.returns.countsFailures).toBe(true)
   })

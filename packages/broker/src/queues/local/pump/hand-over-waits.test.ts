@@ -18,7 +18,7 @@ describe('a queue is ready for a new leader', () => {
     expect(ready).toHaveBeenCalledTimes(1)
   })
 
-  test('as soon as its mirror has answered, and says so once (HANDOVER-1)', async () => {
+  test('as soon as its mirror has answered, and reports that once (HANDOVER-1)', async () => {
     const { queue, subscribe, ready, pass } = await open({ mirrors: [B] })
     subscribe(1, { noAck: true })
 
@@ -53,8 +53,10 @@ describe('a queue is ready for a new leader', () => {
     subscribe(1, { noAck: true })
 
     prepareHandOver(queue, { timers: cluster.time, whenSafe() {} }, ready)
-    await pass(1_000)
+    await pass(999)
+    expect(ready).not.toHaveBeenCalled()
 
+    await pass(1)
     expect(ready).toHaveBeenCalledTimes(1)
   })
 })

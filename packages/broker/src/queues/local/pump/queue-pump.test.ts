@@ -151,10 +151,10 @@ describe('with a paged-out backlog', () => {
   test.each([
     ['a plain consumer', {}],
     ['a selector', SELECTIVE],
-  ])('the disk reads for %s are counted', async (_, wishes) => {
+  ])('the disk reads for %s are counted', async (_, options) => {
     const { cluster, queue, paging } = await open()
 
-    consume(queue, new TestSink(), wishes)
+    consume(queue, new TestSink(), options)
     await cluster.quiet()
 
     expect(paging.readCount).toBeGreaterThan(1)
@@ -177,7 +177,7 @@ describe('with a paged-out backlog', () => {
     expect(seenAtDrains).toEqual([seen])
   })
 
-  test('the queue can rest again after a get', async () => {
+  test('the queue is idle again after a get', async () => {
     const { cluster, queue } = await open()
 
     await cluster.take(queue, true)
@@ -248,7 +248,7 @@ test.each([
   ['a deletion is pending', (queue) => queue.delete({ ifUnused: false, ifEmpty: false }, () => {})],
   ['its node stops', (queue) => queue.stop()],
   ['a restore withholds a batch', (queue) => queue.pump.notes.withholdRestoredBatch()],
-])('a queue is not at rest while %s', async (_, begin) => {
+])('a queue is not idle while %s', async (_, begin) => {
   const { queue, cluster } = await ledQueue()
   await cluster.quiet()
   expect(queue.isAtRest).toBe(true)
@@ -271,7 +271,7 @@ test.each(['queueDeleted', 'leaderDown'])(
   },
 )
 
-describe('a queue with a blocked dead letter', () => {
+describe('a queue with a blocked dead-lettered message', () => {
   async function open() {
     const table = {
       'x-queue-type': 'quorum',

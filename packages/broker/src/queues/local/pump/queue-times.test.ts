@@ -30,7 +30,7 @@ test('leases that end together are spread over time, and delay no deadline', () 
 test.each([
   ['its queue is forgotten', (times) => times.forget(1)],
   ['the node has stopped', (times) => times.stop()],
-])('no time comes after %s', (_, end) => {
+])('no deadline, lease or idle check fires after %s', (_, end) => {
   const time = new ManualTime({ startMs: 0 })
   const due = []
   const came = (uid) => due.push(uid)

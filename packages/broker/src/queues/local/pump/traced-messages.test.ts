@@ -46,6 +46,7 @@ async function deliveredUnder(record) {
   machine.pump(10, 0)
   return {
     host,
+    spans,
     endings,
     acknowledge: () => machine.settle(machine.lastIndex, 'ack', 0),
     outcomes: () => spans.flatMap(({ attributes }) => attributes['warren.outcome'] ?? []),
@@ -67,9 +68,9 @@ test.each([
 })
 
 test('a queue without a sampling rate creates no span', async () => {
-  const { acknowledge, outcomes } = await deliveredUnder(recordWith())
+  const { acknowledge, spans } = await deliveredUnder(recordWith())
 
   acknowledge()
 
-  expect(outcomes()).toEqual([])
+  expect(spans).toEqual([])
 })

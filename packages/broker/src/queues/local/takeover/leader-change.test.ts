@@ -5,17 +5,19 @@ import { A, B } from '../../../../test-support/queue-fakes.ts'
 import { NOTES } from '../../notes/note-kinds.ts'
 import { ClaimsView } from '../views/cluster-views.ts'
 
-test('after an interim leader, every message counts as delivered', async () => {
+const AFTER_INTERIM_LEADER = {
+  epoch: 3,
+  epochs: [
+    { epoch: 2, leader: B },
+    { epoch: 3, leader: A },
+  ],
+}
+
+test('after an interim leader, the watermark is deleted, and the next one covers the backlog', async () => {
   const { queue, publish, change } = await ledQueue()
   await publish('m')
 
-  change({
-    epoch: 3,
-    epochs: [
-      { epoch: 2, leader: B },
-      { epoch: 3, leader: A },
-    ],
-  })
+  change(AFTER_INTERIM_LEADER)
 
   expect(queue.notes.get(NOTES.delivered)).toBeUndefined()
   expect(queue.machine.reach.reached(0)).toBeGreaterThanOrEqual(queue.machine.firstIndex)
@@ -25,13 +27,7 @@ test('a mirrored queue that has had another leader refuses publishes without an 
   const { queue, change } = await ledQueue({ mirrors: [B] })
   expect(queue.takesUnfenced).toBe(true)
 
-  change({
-    epoch: 3,
-    epochs: [
-      { epoch: 2, leader: B },
-      { epoch: 3, leader: A },
-    ],
-  })
+  change(AFTER_INTERIM_LEADER)
   expect(queue.takesUnfenced).toBe(false)
 
   change({ mirrors: [], syncSet: [A] })
@@ -39,9 +35,9 @@ test('a mirrored queue that has had another leader refuses publishes without an 
 })
 
 test.each([
-  ['queueDeleted', 'a'],
-  ['leaderDown', 'n'],
-])('a publish that waits for a mirror is answered when the queue closes with %s', async (reason, state) => {
+  ['acked', 'queueDeleted', 'a'],
+  ['nacked', 'leaderDown', 'n'],
+])('a publish that waits for a mirror is %s when the queue closes with %s', async (_, reason, state) => {
   const { queue, cluster } = await ledQueue({ mirrors: [B] })
   const tracker = new TestTracker()
   cluster.publish(A, [queue], 'm', { tracker, persistent: false })
@@ -65,7 +61,7 @@ test('a move leaves the notes on the new leader and on the former one', async ()
   expect(await cluster.texts(cluster.handle(B, uid), 1)).toEqual(['m'])
 })
 
-test('a wait for the log keeps the queue from resting', async () => {
+test('a queue is not idle while a commit waits for the log', async () => {
   const { queue, cluster } = await ledQueue()
   queue.note('key', 'text')
 

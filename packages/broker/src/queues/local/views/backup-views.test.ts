@@ -115,7 +115,7 @@ describe('a backup', () => {
     expect(source.isUndelivered(queue.nextIndex), 'absent').toBe(false)
   })
 
-  test('finds the reason of a dead letter whose target is full', async () => {
+  test('finds the reason of a dead-lettered message whose target is full', async () => {
     const { source, publish, cluster, queue } = await open({
       ...DEAD_LETTERING,
       'x-queue-type': 'quorum',
