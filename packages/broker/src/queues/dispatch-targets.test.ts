@@ -173,7 +173,7 @@ test('an internal publish is charged for its routing, and for each remote target
   expect(scheduler.units).toBe(WORK.internalPublish + 50 * WORK.binding + 2 * perTarget)
 })
 
-test('a publish without a confirm is split too', () => {
+test('a publish without a confirm is split if its targets exceed one record', () => {
   const target = remote()
   node().dispatcher.publish(Array(65_536).fill(target), 65_536, messageOf(), undefined, 0)
 

@@ -76,8 +76,9 @@ test('a peer holds no message that it has taken without acknowledgement', async 
 test('a peer holds no message of a deleted queue', async () => {
   const { cluster, uid, a } = await withQueue()
   await cluster.take(cluster.handle('b', uid))
-  await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', uid, force: false })
+  expect(a.links.get('b').server.unackedCount).toBe(1)
 
+  await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', uid, force: false })
   expect(a.links.get('b').server.unackedCount).toBe(0)
 })
 
@@ -110,6 +111,7 @@ test('a standby member answers a mark after its sync, and forgets the copy of a 
   const uid = await cluster.declare('q', 'a')
   cluster.publish('a', [cluster.handle('a', uid)], 'one')
   expect(await cluster.mark()).toMatchObject({ isClean: true })
+  expect([...cluster.standby.copies()]).toHaveLength(1)
 
   await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', uid, force: false })
   expect([...cluster.standby.copies()]).toEqual([])

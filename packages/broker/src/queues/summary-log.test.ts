@@ -37,6 +37,7 @@ test('a burst that does not end is logged after ten seconds, and flushing leaves
   const info = vi.fn()
   const log = new SummaryLog({ ...SILENT_LOG, info }, 'info', 'moved', time)
   for (let i = 0; i < 102; i += 1) {
+    if (i === 99) expect(info, 'after 9.9 seconds').not.toHaveBeenCalled()
     log.add({ queue: `q${i}` })
     time.advance(100)
   }

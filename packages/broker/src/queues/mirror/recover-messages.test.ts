@@ -11,7 +11,7 @@ function feedOf(bodies) {
 
 test.each([
   [10, MESSAGE_LOGGED],
-  [-11, MESSAGE_LOGGED | MESSAGE_TIMED],
+  [-11, MESSAGE_LOGGED | MESSAGE_TIMED], // With a TTL, the log stores -1 - size.
 ])('the recovered body %i gives the size and the flags of its message', (body, flags) => {
   const feed = feedOf([5, body])
   feed.find(2)

@@ -171,6 +171,7 @@ describe.each(['open', 'dormant', 'woken'])('a replica that is %s (SLEEP-2)', (s
     expect([...table.uids()]).toEqual([UID])
     expect(table.counts).toEqual({ sleeps: state === 'open' ? 0 : 1, wakes: state === 'woken' ? 1 : 0 })
     expect(leasedBytes).toBe(state === 'dormant' ? 0 : OPEN_REPLICA_BYTES)
+    expect(table.idBytes).toBeGreaterThan(0)
     expect(table.idBytes).toBe(synchronised({}, notes).replica.notes.idBytes)
   })
 
@@ -347,10 +348,11 @@ describe('requeue notes ahead of a session (REQUEUES-3)', () => {
 
 test('falling asleep and waking are charged to the turn', () => {
   const mirror = synchronised()
+  const { units } = mirror.turn.scheduler
   mirror.sleep()
   mirror.table.awake(UID)
 
-  expect(mirror.turn.scheduler.units).toBeGreaterThanOrEqual(2 * (WORK.dormantQueue + 3))
+  expect(mirror.turn.scheduler.units - units).toBeGreaterThanOrEqual(2 * (WORK.dormantQueue + mirror.replica.size))
 })
 
 test('a standby replica logs a transient message, with an arrival time by its own clock (STANDBYCOPY-1)', () => {
@@ -390,6 +392,7 @@ test('the stale messages of two sessions are gone at once, and compaction resume
 
   mirror.open(3, [], ranges())
   mirror.sent()
+  expect(mirror.log.pauseCompaction).toHaveBeenCalled()
   expect(resume).toHaveBeenCalledTimes(mirror.log.pauseCompaction.mock.calls.length)
   expect(mirror.log.releaseFrom).toHaveBeenCalledTimes(4)
 })

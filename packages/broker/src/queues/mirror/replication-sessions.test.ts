@@ -83,7 +83,7 @@ describe('requeue notes', () => {
     leader.noted(['other', 'text'])
 
     const [{ body }] = endTurn()
-    expect(wire.readMirrorRequeues(body, 20, body.length).notes).toEqual([
+    expect(wire.readMirrorRequeues(body, wire.MIRROR_HEADER_BYTES + 8, body.length).notes).toEqual([
       [`${NOTES.returns}0`, '2'],
       [`${NOTES.returns}1`, '1'],
     ])

@@ -203,8 +203,10 @@ describe('a release that exceeds a slice', () => {
     member.note('x', 'text')
     member.note('y', 'text')
     member.release()
-
     expect(member.replica.notes.get('y')).toBeUndefined()
+
+    member.time.advance(1)
+    expect(member.replica.notes.get('y')).toBe('text')
   })
 })
 

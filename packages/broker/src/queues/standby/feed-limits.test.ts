@@ -95,7 +95,9 @@ test('thousands of queues are not all compared at once', () => {
   feed.fallBehindWithAll()
   time.advance(0)
 
-  expect(lane.sent().filter(({ kind }) => kind === KIND_MIRROR_OPEN).length).toBeLessThan(2_500)
+  const openings = lane.sent().filter(({ kind }) => kind === KIND_MIRROR_OPEN)
+  expect(openings.length).toBeGreaterThan(0)
+  expect(openings.length).toBeLessThan(2_500)
   expect(feed.behindCount).toBe(2_500)
 })
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { StandbyCapacity } from './standby-capacity.ts'
 
+/** The member withholds 100 bytes, and has 500 bytes of spare disk space. */
 function capacityWith(logState, hasDiskAlarm) {
   const log = { isDiskFull: false, unsyncedBytes: 0, liveBytes: 1_000, ...logState }
   const capacity = new StandbyCapacity(log)
@@ -29,7 +30,7 @@ test.each([
 })
 
 test.each([
-  [false, false, 300],
+  [false, false, (500 + 100) / 2],
   [true, false, 0],
   [false, true, 0],
 ])('with a full disk (%s) and a disk alarm (%s), %i bytes may be withheld', (isDiskFull, hasAlarm, bytes) => {

@@ -270,6 +270,8 @@ describe('a catch-up', () => {
     primary.reopen(3)
     primary.log.isInMemory = (position) => position === 1
     primary.have()
+    expect(primary.sent()).toEqual([1])
+
     primary.answer()
     expect(primary.sent()).toEqual([])
     expect(primary.log.fetch).toHaveBeenCalledOnce()
@@ -301,7 +303,7 @@ describe('a catch-up', () => {
     const primary = new Primary(BYTES)
     primary.reopen(5)
     primary.have()
-    primary.sent(1_000)
+    primary.sent(1_000) // The five messages use up the rate for five seconds.
     primary.reopen(5)
     primary.reopen(5)
 
@@ -313,7 +315,7 @@ describe('a catch-up', () => {
   test('waits for an answer once its window is full (QUEUEFEED-4)', () => {
     const primary = new Primary()
     primary.log.located.contentEnd = 60_000
-    primary.reopen(80)
+    primary.reopen(80) // 4.8 MB, for a window of 4 MiB.
     primary.have()
     expect(primary.sent()).not.toContain('filled')
 
@@ -439,7 +441,7 @@ test('a mark that still waits for a commit part at the next round is written onc
   expect(primary.marks).toMatchObject([{ round: 1, mayRelease: false }, { round: 2, mayRelease: true }, { round: 3 }])
 })
 
-test('stopped feeds write nothing and leave no timer', () => {
+test('stopped feeds write nothing, and no longer wait for a commit part', () => {
   const primary = new Primary()
   primary.parts = [{ isPending: true, queue: { isClosed: false, record: QUEUE } }]
   primary.mark()

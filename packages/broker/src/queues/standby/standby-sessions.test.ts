@@ -9,6 +9,8 @@ import { NOTES } from '../notes/note-kinds.ts'
 import * as mirror from '../wire/mirror-codec.ts'
 
 const HEADER = [u64(COPIED.uid), u32(COPIED.epoch)]
+/** A sender at this applied index is behind the member, so it may still feed the queue (ANSWER-2). */
+const OLDER_METADATA = 9
 const WAKE = record(mirror.KIND_MIRROR_WAKE, ...HEADER)
 
 describe('the opening of a session', () => {
@@ -41,7 +43,7 @@ describe('the opening of a session', () => {
     member.open()
 
     expect(member.lane.sent()).toEqual([])
-    expect(member.askLacking(9)).toBe(1)
+    expect(member.askLacking(OLDER_METADATA)).toBe(1)
   })
 
   test("makes the notes equal to the leader's, except for the watermark and the received index", () => {
@@ -73,18 +75,21 @@ describe('the opening of a session', () => {
   test.each([
     [false, { index: 9, hasHole: false }],
     [true, { index: 4, hasHole: true }],
-  ])('leaves a hole until all missing messages are stored (RECEIVED-1), with an alarm: %s', (hasAlarm, expected) => {
-    const member = StandbyMember.with(1, 2)
-    member.open(ranges([1, 2], [5, 5]))
-    member.receive(mirror.KIND_MIRROR_SLEEP)
-    expect(member.received).toEqual({ index: 4, hasHole: true })
+  ])(
+    'leaves a hole until the copy ends without a discarded message (RECEIVED-1), with an alarm: %s',
+    (hasAlarm, expected) => {
+      const member = StandbyMember.with(1, 2)
+      member.open(ranges([1, 2], [5, 5]))
+      member.receive(mirror.KIND_MIRROR_SLEEP)
+      expect(member.received).toEqual({ index: 4, hasHole: true })
 
-    member.resources.hasMemoryAlarm = hasAlarm
-    member.replicas.tick()
-    member.messages(5, 6)
-    member.filled()
-    expect(member.received).toEqual(expected)
-  })
+      member.resources.hasMemoryAlarm = hasAlarm
+      member.replicas.tick()
+      member.messages(5, 6) // The others have been consumed since the opening.
+      member.filled()
+      expect(member.received).toEqual(expected)
+    },
+  )
 })
 
 describe('a discarded record (STANDBYCOPY-2, ANSWER-2)', () => {
@@ -98,12 +103,12 @@ describe('a discarded record (STANDBYCOPY-2, ANSWER-2)', () => {
     member.messages(1)
 
     expect(member.replica.indexes).toEqual([])
-    expect(member.askLacking(9)).toBe(1)
+    expect(member.askLacking(OLDER_METADATA)).toBe(1)
   })
 
   test('makes the member discard all later messages of the session', () => {
     const member = StandbyMember.with()
-    member.receive(mirror.KIND_MIRROR_MESSAGE, u64(1), u8(mirror.MIRROR_NUMBERED))
+    member.receive(mirror.KIND_MIRROR_MESSAGE, u64(1), u8(mirror.MIRROR_NUMBERED)) // Only mirrors accept these.
     member.messages(2)
 
     expect(member.replica.indexes).toEqual([])
@@ -111,12 +116,12 @@ describe('a discarded record (STANDBYCOPY-2, ANSWER-2)', () => {
   })
 
   test.each([
-    ['KIND_MIRROR_NOTE', 1],
-    ['KIND_MIRROR_SLICE_END', 1],
-    ['KIND_MIRROR_SLEEP', 0],
-  ])('of %s makes %i queues lack something', (kind, count) => {
+    ['a note', 1, mirror.KIND_MIRROR_NOTE],
+    ['the end of a slice', 1, mirror.KIND_MIRROR_SLICE_END],
+    ['dormancy', 0, mirror.KIND_MIRROR_SLEEP],
+  ])('of %s makes %i replicas incomplete', (_, count, kind) => {
     const member = new StandbyMember()
-    member.receive({ ...mirror }[kind])
+    member.receive(kind)
 
     expect(member.askLacking()).toBe(count)
   })
@@ -130,7 +135,7 @@ describe('a discarded record (STANDBYCOPY-2, ANSWER-2)', () => {
     member.metadata.mayBeDeclaredLater = () => isLater
     member.messages(1)
 
-    expect(member.askLacking(9)).toBe(count)
+    expect(member.askLacking(OLDER_METADATA)).toBe(count)
   })
 
   test('is reported until the sender knows that it no longer feeds the queue', () => {
@@ -178,7 +183,7 @@ test.each([
   ['all', 1],
   [[COPIED.uid], 1],
   [[999], 0],
-])('damage in the queues %j makes %i queues lack something', (uids, count) => {
+])('damage in the queues %j makes %i replicas incomplete', (uids, count) => {
   const member = StandbyMember.with(1)
   member.replicas.damaged(uids)
 

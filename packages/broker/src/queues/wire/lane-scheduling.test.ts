@@ -1,5 +1,5 @@
 /** How a `PeerLane` shares the turns with other work. */
-import { Scheduler, SILENT_LOG } from '@warren/kernel'
+import { inputUnits, Scheduler, SILENT_LOG } from '@warren/kernel'
 import { BufferPool } from '@warren/storage'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
@@ -48,9 +48,10 @@ test("records beyond the peer's share wait for later turns, while the window sto
 
 test('a large record is charged by its size', () => {
   const { scheduler, receive } = opened()
+  const { units } = scheduler
   receive(record(99, Buffer.alloc(60_000)))
 
-  expect(scheduler.units).toBeGreaterThan(10)
+  expect(scheduler.units - units).toBeGreaterThanOrEqual(inputUnits(60_000))
 })
 
 test('a record in slices is spread over several turns (PEERLANE-6)', () => {
@@ -65,6 +66,8 @@ test('a record in slices is spread over several turns (PEERLANE-6)', () => {
 test.each(['resume', 'reset'])('parked records no longer count towards the limit after a %s', (method) => {
   const { lane, time, listener, receive } = opened()
   const batch = batchOf(77, 1, record(99, Buffer.alloc(1_048_576)))
+
+  // Together the batches exceed the limit of 32 MiB, at which a reset would drop the parked records.
   for (let i = 0; i < 33; i += 1) {
     listener.record = () => false
     lane.batch(batch)

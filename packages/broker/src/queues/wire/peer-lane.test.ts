@@ -440,7 +440,7 @@ describe('a new session', () => {
     expect(lane.waitingBytes).toBe(0)
     expect(take()).toEqual(RESET)
 
-    lane.writable()
+    lane.writable() // The greeting has congested the lane again.
     expect(take()).toEqual(['writable'])
   })
 

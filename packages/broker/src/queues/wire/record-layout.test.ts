@@ -9,7 +9,8 @@ import { KIND_PRODUCE, KIND_PRODUCED } from './resend-codec.ts'
 const HEADER = Buffer.concat([u64(7), u32(2)])
 const CONTENT = contentOf()
 const MESSAGE = headAndContent(messageOf(CONTENT))
-const UNSAFE = Number.MAX_SAFE_INTEGER
+/** The lowest index whose successor is not a safe integer. */
+const TOO_HIGH = Number.MAX_SAFE_INTEGER
 
 const publish = (message) => record(peer.KIND_PUBLISH, u64(1), u16(1), u64(7), message)
 const deliver = (flags, ...rest) => record(peer.KIND_DELIVER, u32(1), u64(5), u8(flags), ...rest)
@@ -43,9 +44,9 @@ test.each([
 })
 
 test.each([
-  ['an index that is no safe integer', replicated(UNSAFE, u8(0))],
-  ['a sequence that is no safe integer', produce(UNSAFE)],
-  ['a range that ends beyond the safe integers', settle([UNSAFE - 5, 5])],
+  ['an index that is too high', replicated(TOO_HIGH, u8(0))],
+  ['a sequence that is too high', produce(TOO_HIGH)],
+  ['a range that ends too high', settle([TOO_HIGH - 5, 5])],
   ['more settlements than a node can hold', settle([1, 2 ** 24], [2 ** 25, 1])],
   [
     'a head that announces more than the record has',

@@ -3,7 +3,7 @@ import { NO_TTL } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { contentOf } from '../../../../test-support/queue-fakes.ts'
 import { RecordedLane, record, u8, u32, u64 } from '../../../../test-support/wire-records.ts'
-import { KIND_DELIVER } from '../../wire/peer-codec.ts'
+import { DELIVER_FROM_REPLICA, DELIVER_HAS_FAILURES, DELIVER_HAS_TTL, KIND_DELIVER } from '../../wire/peer-codec.ts'
 import { WINDOW_BYTES } from '../client/remote-consumer.ts'
 import { PeerConsumer } from './peer-consumer.ts'
 import { UnackedMessages } from './unacked-messages.ts'
@@ -39,7 +39,13 @@ test.each([
 
 describe('a delivery', () => {
   test.each([
-    ['has its TTL and failures', READS_ALL, 900, 3, delivery(12, u64(900), u32(3), CONTENT)],
+    [
+      'has its TTL and failures',
+      READS_ALL,
+      900,
+      3,
+      delivery(DELIVER_HAS_TTL | DELIVER_HAS_FAILURES, u64(900), u32(3), CONTENT),
+    ],
     ['omits the fields that its message lacks', READS_ALL, NO_TTL, undefined, delivery(0, CONTENT)],
     ['omits the fields that an older node cannot read', {}, 900, 3, delivery(0, CONTENT)],
   ])('%s', (_, fields, ttlMs, failures, expected) => {
@@ -53,7 +59,7 @@ describe('a delivery', () => {
     const { lane, deliverFromReplica } = subscribe()
     deliverFromReplica(300)
 
-    expect(lane.sent()).toEqual([delivery(2, u32(300))])
+    expect(lane.sent()).toEqual([delivery(DELIVER_FROM_REPLICA, u32(300))])
   })
 
   test('with changed headers has them in place of the stored ones', () => {
@@ -97,6 +103,8 @@ test('only the bytes beyond the window count as excess (PEERSERVER-5)', () => {
 
   consumer.credit(0, 500)
   consumer.credit(0, 500)
+  expect(excess.bytes).toBe(0)
+
   consumer.removed()
   expect(excess.bytes).toBe(0)
 })

@@ -333,7 +333,7 @@ describe('the end of the session', () => {
 test('a consumer is refused if its queue cannot wake', () => {
   const { served, receive, sent } = serve()
   served.localHandle = () => ({ awakeFor: () => fail({ kind: 'leaderDown' }) })
-  receive(request(wire.KIND_CONSUME, Q, Buffer.alloc(33)))
+  receive(request(wire.KIND_CONSUME, Q, Buffer.alloc(33))) // Every field of the consumer is zero or empty.
 
   expect(sent()).toEqual([reply(LEADER_DOWN)])
 })

@@ -6,7 +6,7 @@ import { takeSettles, UnackedMessages } from './unacked-messages.ts'
 
 /** Settles the first `count` messages. `holders` has the consumer of each message. */
 function settle(holders, code, count) {
-  const queue = { deliverNow() {}, settle() {}, takeBack: vi.fn() }
+  const queue = { deliverNow() {}, settledCount: 0, settle: () => queue.settledCount++, takeBack: vi.fn() }
   const unacked = new UnackedMessages(queue)
   for (const [i, holder] of holders.entries()) unacked.add(i + 1, holder)
 
@@ -22,10 +22,11 @@ test('each consumer is credited with its own settled messages', () => {
 })
 
 test('an unknown outcome settles nothing', () => {
-  const { unacked } = settle([1, 1], 99, 2)
+  const { queue, unacked } = settle([1, 1], 99, 2)
 
+  expect(queue.settledCount).toBe(0)
   expect([...unacked.takeAll()]).toEqual([1, 2])
-  expect(unacked.count).toBe(0)
+  expect(unacked.count, 'after all were taken').toBe(0)
 })
 
 test('a large requeue is left to the queue, which does it in slices', () => {
@@ -42,5 +43,8 @@ test.each([
   ['requeue', RETURNED_MAX + 1, RETURNED_MAX],
   ['requeue', 1, RETURNED_MAX + 1],
 ])('%s with %i held and %i named messages is applied at once', (outcome, held, named) => {
-  expect(settle(Array(held).fill(1), outcomeCode(outcome), named).queue.takeBack).not.toHaveBeenCalled()
+  const { queue } = settle(Array(held).fill(1), outcomeCode(outcome), named)
+
+  expect(queue.settledCount).toBe(Math.min(held, named))
+  expect(queue.takeBack).not.toHaveBeenCalled()
 })
