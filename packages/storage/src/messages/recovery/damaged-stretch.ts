@@ -71,11 +71,34 @@ function nextIntact(view: DataView, { bytes, owner, to }: Stretch, at: number): 
   // The next entry may be damaged too, and should be reported separately.
   const isNext = (next: number): boolean =>
     isWhole(next) || (next + ENTRY_PREFIX_BYTES <= to && mayBeEntry(view, at, to) && mayBeEntry(view, next, to))
-  if (claimed === to || (claimed > at && claimed < to && isNext(claimed))) return claimed
+  const isPlausible = claimed === to || (claimed > at && claimed < to && isNext(claimed))
+  if (isPlausible) {
+    // A damaged length can lead to a later entry by chance, and would then skip the intact entries before that one.
+    const isTrueEnd = (end: number): boolean =>
+      end + ENTRY_PREFIX_BYTES <= to &&
+      (isBlockHeader(bytes, end, owner) || mayBeEntry(view, end, to)) &&
+      isEntryIntact(view, at, end, owner.seed)
+    const earlierEnds = shorterLengths(claimed - at).map((length) => at + length)
+    return earlierEnds.find(isTrueEnd) ?? claimed
+  }
+
   for (let next = at + 1; next + ENTRY_PREFIX_BYTES <= to; next += 1) {
     if (isBlockHeader(bytes, next, owner) || (mayBeEntry(view, next, to) && isWhole(next))) return next
   }
   return to
+}
+
+/**
+ * The shorter lengths that differ from `length` in one byte. Wider damage hardly ever leads to an entry, and a search of
+ * every offset can take quadratic time in a large body.
+ */
+function shorterLengths(length: number): readonly number[] {
+  const lengths: number[] = []
+  for (let weight = 1; weight <= length; weight *= 256) {
+    const byte = Math.floor(length / weight) % 256
+    for (let less = 1; less <= byte; less += 1) lengths.push(length - less * weight)
+  }
+  return lengths.filter((shorter) => shorter >= ENTRY_PREFIX_BYTES)
 }
 
 /** A cheap filter that rejects nearly every offset at which no entry begins. */
