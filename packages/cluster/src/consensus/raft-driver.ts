@@ -171,7 +171,8 @@ export class RaftDriver {
     const firstIndex = ready.snapshot?.index ?? ready.entries[0]?.index ?? Number.POSITIVE_INFINITY
     this.#unstoredIndex = Math.min(this.#unstoredIndex, firstIndex)
     this.#node.setWriteBehind(true)
-    if (ready.snapshot !== undefined) this.#host.setAheadOfStore(true)
+    // A deferred Ready is now applied without its commit index being durable (DRIVER-10).
+    if (ready.snapshot !== undefined || ready === this.#deferred) this.#host.setAheadOfStore(true)
     this.#written(ready)
   }
 

@@ -242,3 +242,12 @@ describe('the load', () => {
     },
   )
 })
+
+test('a standby member whose disk is full is ahead of its store once it applies a stored entry (DRIVER-10)', () => {
+  const { handle, host } = driven({ storesCommitFirst: true, isBlocked: true })
+
+  handle({ hardState: HARD_STATE, committed: [ENTRY] })
+
+  expect(host.apply).toHaveBeenCalledWith(ENTRY)
+  expect(host.setAheadOfStore).toHaveBeenLastCalledWith(true)
+})
