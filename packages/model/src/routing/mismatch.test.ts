@@ -64,3 +64,8 @@ test('two missing headers are further from a binding that needs all than from on
 
   expect(distance('all')).toBeGreaterThan(distance('any'))
 })
+
+test('a 64-bit header is shown exactly', () => {
+  const headers = plainToTable({ a: 2n ** 60n })
+  expect(mismatch('amq.headers', '', { headers }, { a: 1 })?.why).toBe('header "a" is 1152921504606846976, not 1')
+})

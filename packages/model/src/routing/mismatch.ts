@@ -1,5 +1,5 @@
 /** Explains why a binding does not match a message, and how close it is. */
-import { type FieldTable, type FieldValue, fieldToPlain, tableLookup } from '@warren/codec'
+import { exactInteger, type FieldTable, type FieldValue, fieldToPlain, tableLookup } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import { routingType } from '../arguments/exchange-arguments.ts'
 import type { BindingNode } from './graph/node.ts'
@@ -147,8 +147,7 @@ function headersMismatch(binding: BindingNode, message: ExplainedMessage): Misma
 }
 
 function shown(value: FieldValue): string {
-  const plain = fieldToPlain(value)
-  return typeof plain === 'bigint' ? String(plain) : JSON.stringify(plain)
+  return JSON.stringify(fieldToPlain(value, exactInteger))
 }
 
 function quoted(text: string): string {
