@@ -84,3 +84,10 @@ test.each([
 ])('the CC header %j has the routing keys %j', (value, keys) => {
   expect(stringsIn(plainToTable({ CC: value }), 'CC')).toEqual(keys)
 })
+
+test.each([
+  ['9007199254740993', true],
+  ['9007199254740992', false],
+])('a 64-bit header is compared exactly with %s', (id, matches) => {
+  expect(matchesFilter(peeked({ headers: { id: 2n ** 53n + 1n } }), { headers: { id } })).toBe(matches)
+})

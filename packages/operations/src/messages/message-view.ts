@@ -124,7 +124,7 @@ function hasHeaders(source: Buffer, start: number, wanted: { readonly [name: str
 function hasHeader(headers: FieldTable, name: string, text: string): boolean {
   const value = tableLookup(headers, name)
   if (value === undefined || text === '') return value !== undefined
-  const plain = fieldToPlain(value)
+  const plain = fieldToPlain(value, exactInteger)
   return text === (typeof plain === 'object' ? JSON.stringify(plain) : String(plain))
 }
 
