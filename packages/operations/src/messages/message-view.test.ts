@@ -11,6 +11,10 @@ test.each([
   ['empty', '', {}, '', 'string'],
   ['truncated within a character', 'a😀', { bytesMax: 4 }, 'a', 'string'],
   ['binary', [0xff, 0, 0, 0], {}, '/wAAAA==', 'base64'],
+  ['short and binary', [0x08, 0x96, 0x01], {}, 'CJYB', 'base64'],
+  ['complete, but ends within a character', [0x61, 0xc3], {}, 'YcM=', 'base64'],
+  ['binary and truncated', [0x08, 0x96, 0x01, 0], { bytesMax: 3 }, 'CJYB', 'base64'],
+  ['text with a byte order mark', '\ufeffa', {}, '\ufeffa', 'string'],
   ['requested in base64', 'abc', { isBase64: true }, 'YWJj', 'base64'],
 ])('a payload that is %s is shown in a suitable encoding', (_what, body, form, payload, encoding) => {
   expect(viewOf({ body }, form)).toMatchObject({ payload, payload_encoding: encoding })

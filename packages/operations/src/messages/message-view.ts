@@ -81,6 +81,9 @@ const SEARCHED_BYTES_MAX = 4 * 1024 ** 2
 export function messageView(message: PeekedMessage, { bytesMax, isBase64 }: PayloadForm): MessageView {
   const { source, contentStart: start, contentEnd: end } = message
   const properties = readContentProperties(source, start)
+  const bodyBytes = contentBodyBytes(source, start)
+  const body = copyBodyPart(source, start, end, { from: 0, bytesMax })
+  const text = isBase64 ? undefined : payloadText(body, body.length < bodyBytes)
   return {
     index: message.index,
     state: message.state,
@@ -93,19 +96,19 @@ export function messageView(message: PeekedMessage, { bytesMax, isBase64 }: Payl
     exchange: contentExchange(source, start),
     routing_key: contentRoutingKey(source, start),
     properties: properties.ok ? propertiesJson(properties.value) : [],
-    payload_bytes: contentBodyBytes(source, start),
-    ...payloadJson(copyBodyPart(source, start, end, { from: 0, bytesMax }), isBase64),
+    payload_bytes: bodyBytes,
+    payload: text ?? body.toString('base64'),
+    payload_encoding: text === undefined ? 'base64' : 'string',
   }
 }
 
-/** The payload is shown as text if it is valid UTF-8, apart from a truncated last character. */
-function payloadJson(body: Buffer, isBase64: boolean): Pick<MessageView, 'payload' | 'payload_encoding'> {
-  for (let cut = 0; !isBase64 && cut < 4 && cut <= body.length; cut += 1) {
-    const shown = body.subarray(0, body.length - cut)
-    const text = shown.toString()
-    if (Buffer.from(text).equals(shown)) return { payload: text, payload_encoding: 'string' }
+/** Undefined unless the body is UTF-8. A last character that the truncation has split is omitted. */
+function payloadText(body: Buffer, isTruncated: boolean): string | undefined {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(body, { stream: isTruncated })
+  } catch {
+    return undefined
   }
-  return { payload: body.toString('base64'), payload_encoding: 'base64' }
 }
 
 export function matchesFilter({ source, contentStart, contentEnd }: PeekedMessage, filter: MessageFilter): boolean {
