@@ -98,3 +98,11 @@ test.each([
 ])('the policy %j warns of discarded messages in classic queues: %s', (definition, warns) => {
   expect(deliveryLimitWarning({ applyTo: 'queues', definition: JSON.stringify(definition) }) !== undefined).toBe(warns)
 })
+
+test.each(['x', ''])('no alternate exchange is announced for exchange "%s", which would not use it', async (name) => {
+  const place = definedNode({ exchanges: [exchange('x', 'direct', { 'alternate-exchange': 'own' })] })
+
+  const { items } = succeeded(await preview(place, `^${name}$`, SPARE))
+
+  expect(items).toMatchObject([{ object: { name }, effects: [] }])
+})

@@ -1,6 +1,7 @@
 /** Previews the effects of a policy on each queue and exchange, without setting it. */
 
 import { isDeepStrictEqual } from 'node:util'
+import { tableLookup } from '@warren/codec'
 import { grouped, ok, parseJson, type Result } from '@warren/kernel'
 import {
   type Command,
@@ -157,7 +158,9 @@ async function policyEffects(
 function exchangeEffect({ before, policyAfter }: PolicyPreview['exchanges'][number]): PolicyEffect {
   const { vhost, name, policy, alternateExchange } = before
   const next = policyAfter?.definition['alternate-exchange']
-  const isNew = next !== undefined && next !== alternateExchange
+  // The exchange's own argument overrides a policy, and the default exchange has no alternate exchange.
+  const followsPolicy = name !== '' && tableLookup(before.arguments, 'alternate-exchange') === undefined
+  const isNew = followsPolicy && next !== undefined && next !== alternateExchange
   return {
     object: { kind: 'exchange', vhost, name },
     before: {
