@@ -1,5 +1,6 @@
 import { COMMIT_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
+import { containing, definedNode, policy, queue } from '../../test-support/defined-node.ts'
 import { restoreSelection } from './restore-selection.ts'
 
 test.each([
@@ -17,4 +18,34 @@ test.each([
   const warnings: string[] = []
   restoreSelection({}, catalog, filters).value.warnOfWaitingMessages((text) => warnings.push(text))
   expect(warnings).toEqual(expected)
+})
+
+function selectionOfQueue() {
+  const catalog = { vhosts: ['/'], queues: [queue('q')], partitions: [], routes: [] }
+  return restoreSelection(definedNode().app.metadata, catalog, { queue: 'q' }).value
+}
+
+const EXISTING = { 'dead-letter-exchange': 'amq.direct' }
+
+test.each([
+  ['a lower priority', EXISTING, { priority: 0 }, ["exchange 'absent'"]],
+  ['a later name', EXISTING, { priority: 1 }, ["exchange 'absent'"]],
+  ['another queue type', EXISTING, { priority: 2, 'apply-to': 'quorum_queues' }, ["exchange 'absent'"]],
+  ['a higher priority', { 'max-length': 1 }, { priority: 2 }, []],
+  [
+    'a missing target queue',
+    { 'dead-letter-exchange': '', 'dead-letter-routing-key': 'k' },
+    { priority: 2 },
+    ["queue 'k'"],
+  ],
+])('the dead-letter warning follows the winning policy if a second one has %s', (_, definition, fields, expected) => {
+  const selection = selectionOfQueue()
+  const warnings: string[] = []
+  const warn = (text: string) => warnings.push(text)
+
+  selection.select('policies', policy('a', 'q', { 'dead-letter-exchange': 'absent' }, { priority: 1 }), warn)
+  selection.select('policies', policy('b', 'q', definition, fields), warn)
+  selection.select('queues', queue('q'), warn)
+
+  expect(warnings).toEqual(containing(expected))
 })

@@ -13,9 +13,11 @@ import {
   COMMIT_QUEUE,
   compilePattern,
   droppedQueueName,
+  isForQueueType,
   isReservedName,
   type Metadata,
   NAME_BYTES_MAX,
+  type PolicyDefinition,
   retainedFrom,
   roleOf,
   SCHEDULE_QUEUE,
@@ -59,6 +61,19 @@ export function restoreSelection(
   return problem === undefined ? ok(selection) : fail(problem)
 }
 
+/** Of the policies for the queue's type, the highest priority wins, and then the first name. */
+function winningDefinition(queue: JsonObject, policies: readonly JsonObject[]): JsonObject {
+  const declared = argumentOf(queue, 'x-queue-type')
+  const type = declared === 'quorum' || declared === 'stream' ? declared : 'classic'
+  const targets = ['all', 'queues', type === 'stream' ? 'streams' : `${type}_queues`]
+  const priorityOf = (policy: JsonObject): number => Number(policy['priority'] ?? 0)
+
+  const ranked = policies
+    .filter((policy) => targets.includes(String(policy['apply-to'] ?? 'all')))
+    .sort((one, other) => priorityOf(other) - priorityOf(one) || (String(one['name']) < String(other['name']) ? -1 : 1))
+  return ranked.map(definitionOf).find((definition) => isForQueueType(type, definition as PolicyDefinition)) ?? {}
+}
+
 export class RestoreSelection {
   /** The keys of the target queues. Undefined if whole vhosts are restored. */
   readonly targets: ReadonlySet<string> | undefined
@@ -72,8 +87,8 @@ export class RestoreSelection {
   readonly #exchanges = new Set<string>()
   /** The keys of the exchanges that have a binding which is not selected. */
   readonly #partlyBound = new Set<string>()
-  /** By the key of a selected queue: the dead-letter exchange of a policy that matches it. */
-  readonly #deadLetterExchanges = new Map<string, string>()
+  /** By the key of a selected queue: the policies whose pattern matches it, without operator policies. */
+  readonly #policies = new Map<string, readonly JsonObject[]>()
 
   constructor(metadata: Metadata, catalog: BackupCatalog, selection: BackupSelection, filters: RestoreFilters) {
     const { queue: from, toQueue: to, toVhost } = filters
@@ -178,9 +193,10 @@ export class RestoreSelection {
     const { matches } = pattern.value
     const applyTo = rule['apply-to']
     const queues = this.#queues.filter((queue) => queue.vhost === vhost && applyTo !== 'exchanges')
-    const exchange = definitionOf(rule)['dead-letter-exchange']
     const matched = queues.filter((queue) => matches(this.#moved(queue).name))
-    if (typeof exchange === 'string') for (const queue of matched) this.#deadLetterExchanges.set(keyOf(queue), exchange)
+    if (item['component'] !== OPERATOR_POLICY) {
+      for (const key of matched.map(keyOf)) this.#policies.set(key, [...(this.#policies.get(key) ?? []), rule])
+    }
     if (matched.length > 0) return true
     if (queues.some((queue) => matches(queue.name)))
       warn(`policy '${name}' matches '${this.#renaming?.from}', but not the new name '${this.#renaming?.to}'`)
@@ -194,9 +210,11 @@ export class RestoreSelection {
     const queue = addressOf(item)
     const target = this.targetOf(queue)
     if (target === undefined) return undefined
-    const exchange = argumentOf(item, 'x-dead-letter-exchange') ?? this.#deadLetterExchanges.get(keyOf(queue))
+    const definition = winningDefinition(item, this.#policies.get(keyOf(queue)) ?? [])
+    const setting = (name: string) => argumentOf(item, `x-${name}`) ?? definition[name]
+    const exchange = setting('dead-letter-exchange')
     if (typeof exchange === 'string') {
-      const key = exchange === '' ? argumentOf(item, 'x-dead-letter-routing-key') : undefined
+      const key = exchange === '' ? setting('dead-letter-routing-key') : undefined
       const route = typeof key === 'string' ? `queue '${key}'` : `exchange '${exchange}'`
       const start = `queue '${target.name}' in vhost '${target.vhost}' dead-letters to ${route}`
       const exists =
