@@ -49,3 +49,8 @@ test.each([
 
   expect(warnings).toEqual(containing(expected))
 })
+
+test('a policy with an empty pattern is restored with a queue', () => {
+  const forAll = policy('p', '', EXISTING)
+  expect(selectionOfQueue().select('policies', forAll, () => undefined)).toEqual(forAll)
+})

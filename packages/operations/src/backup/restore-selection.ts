@@ -11,7 +11,7 @@ import type { QueueAddress } from '@warren/backup'
 import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import {
   COMMIT_QUEUE,
-  compilePattern,
+  compilePolicyPattern,
   droppedQueueName,
   isForQueueType,
   isReservedName,
@@ -188,7 +188,7 @@ export class RestoreSelection {
   /** `item` has the name and the vhost of a policy, and `rule` has its other fields. */
   #matches(item: JsonObject, rule: JsonObject, warn: Warn): boolean {
     const { vhost, name } = addressOf(item)
-    const pattern = compilePattern(String(rule['pattern']))
+    const pattern = compilePolicyPattern(String(rule['pattern']))
     if (!pattern.ok) return false
     const { matches } = pattern.value
     const applyTo = rule['apply-to']
