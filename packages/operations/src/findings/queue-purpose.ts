@@ -26,9 +26,9 @@ export function deadLetterTargets(metadata: Metadata): QueueTest {
   /** By vhost and exchange. Thousands of queues may be bound to the same exchange. */
   const known = new Map<string, boolean>()
   return (queue) => {
-    const { vhost, name } = queue
+    const { vhost, name, former } = queue
     const targets = metadata.deadLetterTargets(vhost)
-    if (targets?.queues.has(name) === true) return true
+    if ([name, ...(former?.names ?? [])].some((each) => targets?.queues.has(each))) return true
     if (targets === undefined || targets.exchanges.size === 0) return false
 
     return metadata.bindingsTo(queue).some(({ source }) => {

@@ -1,6 +1,7 @@
 import { ok } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { actingUser, namesOf, OperatorCluster, unwrap } from '../../test-support/operator-cluster.ts'
+import { changeQueue } from './change-queue.ts'
 import { listDeadLetterSources, listHolders, listPublishers } from './queue-clients.ts'
 
 function boundQueue() {
@@ -71,4 +72,15 @@ test('at most 500 dead-letter sources are listed', async () => {
   for (let at = 0; at < 501; at += 1) cluster.declare(`q${at}`, { 'x-dead-letter-exchange': 'amq.direct' })
 
   expect(unwrap(await cluster.runOn('q', listDeadLetterSources))).toHaveLength(500)
+})
+
+test.each([listPublishers, listDeadLetterSources])('$name follows a former name', async (action) => {
+  const cluster = new OperatorCluster('a')
+  cluster.declare('old')
+  cluster.declare('source', { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'old' })
+  cluster.app.clients.eachChannel = () => [{ name: 'c', vhost: '/', lastAddress: { exchange: '', routingKey: 'old' } }]
+
+  await cluster.runOn('old', changeQueue, { name: 'new' })
+
+  expect(unwrap(await cluster.runOn('new', action))).toHaveLength(1)
 })

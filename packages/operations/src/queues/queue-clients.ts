@@ -57,6 +57,11 @@ function mostFirst(holders: LocalHolder[]): readonly LocalHolder[] {
   return holders.sort((one, other) => other.messages - one.messages)
 }
 
+/** The default exchange also routes by the former names of a renamed queue. */
+function hasName({ name, former }: QueueRecord, routingKey: string | undefined): boolean {
+  return name === routingKey || former?.names.some((each) => each === routingKey) === true
+}
+
 const COLUMNS = ['pid', 'name', 'user', 'vhost', 'published', 'last_exchange', 'last_routing_key']
 
 /** The channels whose last exchange and routing key route to the queue, those that published most first. */
@@ -66,7 +71,7 @@ async function publishersOf(place: Place, record: QueueRecord): Promise<readonly
   const sources = metadata.router.sourcesOf(record.vhost, record.name)
   const known = new Map<string, boolean>()
   const routesToQueue = (exchange: ExchangeName, routingKey: string): boolean => {
-    if (exchange === '') return routingKey === record.name
+    if (exchange === '') return hasName(record, routingKey)
     if (!sources.has(exchange)) return false
     const address = `${exchange.length} ${exchange}${routingKey}`
     const isKnown = known.get(address)
@@ -163,13 +168,14 @@ export const listDeadLetterSources = defineQueueAction({
  * Includes every queue whose dead letter exchange has a route to this queue, whatever the routing key. O(queues of the
  * vhost).
  */
-function deadLetterSources(metadata: Metadata, { vhost, name }: QueueRecord): readonly QueueName[] {
+function deadLetterSources(metadata: Metadata, record: QueueRecord): readonly QueueName[] {
+  const { vhost, name } = record
   const exchanges = metadata.router.sourcesOf(vhost, name)
   const found: QueueName[] = []
   for (const { name: source, settings } of metadata.queues(vhost)) {
     const { deadLetterExchange: exchange, deadLetterRoutingKey: key } = settings
     if (exchange === undefined) continue
-    if (exchange === '' ? String(key) === name : exchanges.has(exchange)) found.push(source)
+    if (exchange === '' ? hasName(record, key) : exchanges.has(exchange)) found.push(source)
     if (found.length === SOURCES_MAX) break
   }
   return found
