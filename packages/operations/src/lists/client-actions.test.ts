@@ -90,7 +90,7 @@ test('a node that does not respond fails the closing, unless failures are only l
   const input = { pid: '<rabbit@b.1.7.0>', reason: 'test' }
 
   expect(await cluster.run(closeConnections, input)).toMatchObject(failure('unavailable'))
-  await cluster.result(closeConnections, { ...input, skipsFailures: true })
+  expect(await cluster.result(closeConnections, { ...input, skipsFailures: true })).toEqual({ closed: 0 })
   expect(cluster.logged).toMatchObject([{ text: 'connection not closed', node: 'rabbit@b' }])
 })
 

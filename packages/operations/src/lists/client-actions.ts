@@ -133,9 +133,8 @@ export const closeConnections = defineAction({
       const outcome = await closeClientConnection(context, parsed.id, reason)
       if (!outcome.ok && !skipsFailures) return outcome
       const { node, serial } = parsed.id
-      if (!outcome.ok)
-        context.log?.warn('connection not closed', { node, serial, reason: actionErrorText(outcome.error) })
-      closed += 1
+      if (outcome.ok) closed += 1
+      else context.log?.warn('connection not closed', { node, serial, reason: actionErrorText(outcome.error) })
     }
     return ok({ closed })
   },
