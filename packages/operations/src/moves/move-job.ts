@@ -198,7 +198,7 @@ export class MoveJob implements Job {
   #refusalText(): string {
     const names = [...this.#refusals.keys()].flatMap((uid) => this.#app.metadata.queueByUid(uid)?.name ?? [])
     const queues = names.length === 0 ? '' : `; full or unavailable: ${names.slice(0, NAMED_QUEUES_MAX).join(', ')}`
-    return `the destination refused ${this.#failed} messages${queues}`
+    return `the destination refused ${this.#failed} ${this.#failed === 1 ? 'message' : 'messages'}${queues}`
   }
 
   #ended(outcome: MoveOutcome, reason: SkipReason | undefined): void {

@@ -118,7 +118,7 @@ describe('a job', () => {
       state: 'failed',
       done: 2,
       failed: 1,
-      reason: expect.stringContaining('the destination refused 1 message'),
+      reason: expect.stringMatching(/the destination refused 1 message\b/),
     })
     expect(source.indexes).toEqual([1, 4, 5])
   })
