@@ -94,3 +94,22 @@ test.each([
 test('a valid address is shown in its normal form', () => {
   expect(shownAddress('AMQP://ann:secret@h/shop#fragment')).toBe('amqp://h/shop')
 })
+
+test.each([
+  ['amqp://ann:p@secret@h/v', 'amqp://h/v'],
+  ['amqp://ann:12/secret@h', 'amqp://...@h'],
+  ['amqp://ann:p/secret@h/v', 'amqp://h/v'],
+  ['amqp://ann:secret?p@h', 'amqp://...'],
+  ['amqps://h:5671/v?password=p@secret', 'amqps://h:5671/v'],
+  ['amqp://h/team@shop', 'amqp://h/team@shop'],
+])('%s is shown as %s', (text, shown) => {
+  expect(shownAddress(text)).toBe(shown)
+})
+
+test('an unencoded @ is part of the password', () => {
+  expect(parsed('amqp://ann:p@secret@h')).toMatchObject({ password: 'p@secret', host: 'h' })
+})
+
+test('a second @ does not make a stored address local, because access to its vhost was never checked', () => {
+  expect(parsed('amqp://ann@h@/v').host).toBeDefined()
+})

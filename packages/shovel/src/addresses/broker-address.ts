@@ -35,8 +35,9 @@ const PORT = 5672
 const TLS_PORT = 5671
 export const DEFAULT_PORTS: readonly number[] = [PORT, TLS_PORT]
 const PORT_MAX = 65_535
+/** The credentials end at the last `@` before a host, so that connection errors show no part of them as the host. */
 const PARTS =
-  /^(?<userInfo>[^@/?#]*@)?(?<host>\[[^\]]*\]|[^:/?#]*)(?::(?<port>[^/?#]*))?(?<path>\/[^?#]*)?(?:\?(?<query>[^#]*))?/
+  /^(?<userInfo>[^/?#]*@(?=[^:/?#])|[^@/?#]*@)?(?<host>\[[^\]]*\]|[^:/?#]*)(?::(?<port>[^/?#]*))?(?<path>\/[^?#]*)?(?:\?(?<query>[^#]*))?/
 const HEX_BYTE = /^[0-9a-fA-F]{2}$/
 
 /** A parse error. Its message is the Erlang term in RabbitMQ's error text. */
@@ -55,7 +56,12 @@ export function parseBrokerAddress(text: string, vhostWithout = '/'): Result<Bro
 /** The address without credentials and options, even if it is invalid. */
 export function shownAddress(text: string): string {
   const parsed = parseBrokerAddress(text)
-  return parsed.ok ? parsed.value.shown : text.replace(/:\/\/[^@/]*@/, '://').replace(/\?.*$/s, '')
+  const address = text.replace(/\?.*$/s, '')
+
+  // An unencoded `?`, `/` or `#` in a password ends the host early, so all text before a later `@` may be secret.
+  if (!parsed.ok && text.includes('@', address.length)) return address.replace(/:(\/\/)?.*/s, ':$1...')
+  if (parsed.ok && !/^[^:]*:(?:\/\/)?[^:/]*:[^/#]*[/#].*@/s.test(address)) return parsed.value.shown
+  return address.replace(/^([^:/]*:\/\/)?.*@/s, parsed.ok ? '$1...@' : '$1')
 }
 
 function parse(text: string, vhostWithout: string): BrokerAddress {
