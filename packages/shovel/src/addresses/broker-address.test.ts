@@ -113,3 +113,7 @@ test('an unencoded @ is part of the password', () => {
 test('a second @ does not make a stored address local, because access to its vhost was never checked', () => {
   expect(parsed('amqp://ann@h@/v').host).toBeDefined()
 })
+
+test('auth_mechanism=constructor is unknown', () => {
+  expect(() => parsed('amqp://h?auth_mechanism=constructor')).toThrow('unknown_mechanism')
+})

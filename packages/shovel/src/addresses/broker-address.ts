@@ -171,7 +171,11 @@ const TIMEOUT_MS = 30_000
 const NUMBERS = ['channel_max', 'frame_max', 'heartbeat', 'connection_timeout']
 /** Connection fields that RabbitMQ does not allow in a query. */
 const FIXED = ['username', 'virtual_host', 'host', 'port', 'node', 'ssl_options', 'client_properties', 'socket_options']
-const MECHANISMS: Readonly<Record<string, Mechanism>> = { plain: 'PLAIN', amqplain: 'AMQPLAIN', external: 'EXTERNAL' }
+const MECHANISMS = new Map<string, Mechanism>([
+  ['plain', 'PLAIN'],
+  ['amqplain', 'AMQPLAIN'],
+  ['external', 'EXTERNAL'],
+])
 const VERIFICATIONS = ['verify_peer', 'verify_none']
 
 /** Parses the query of an address (RabbitMQ: URI Query Parameters). */
@@ -193,7 +197,7 @@ function readOptions(query: string, hasTls: boolean): AddressOptions {
     if (value !== undefined) throw wrong(name, `{parameter_unconfigurable_in_query,${name},"${value}"}`)
   }
   const asked = options.get('auth_mechanism')?.split(':').at(-1)
-  const mechanism = asked === undefined ? 'PLAIN' : MECHANISMS[asked]
+  const mechanism = asked === undefined ? 'PLAIN' : MECHANISMS.get(asked)
   if (mechanism === undefined) throw new Refusal(`{unknown_mechanism,"${asked}"}`)
   return {
     given: options,
