@@ -39,3 +39,11 @@ test('the password in a URI is masked for display', () => {
     '{"src-uri":["amqp://mover:...@old-1/shop","amqp://old-2"]}',
   )
 })
+
+test.each([
+  ['amqp://u:12/secret@h', 'amqp://u:...@h'],
+  ['AMQP://u@home:secret@h/a@b', 'AMQP://u@home:...@h/a@b'],
+  ['amqps://h?password=secret&heartbeat=5', 'amqps://h?password=...&heartbeat=5'],
+])('%s is displayed as %s', (uri, shown) => {
+  expect(shownJson(uri)).toBe(JSON.stringify(shown))
+})

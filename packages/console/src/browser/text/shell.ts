@@ -11,8 +11,11 @@ export interface ApiRequest {
 /** Options by name, without dashes. `true` is a flag; `false` and undefined are omitted. */
 export type CtlOptions = Readonly<Record<string, string | boolean | undefined>>
 
-/** The password in an AMQP URI inside JSON text. */
-const URI_PASSWORD = /(?<=amqps?:\/\/[^:@/"]*:)(?:[^/"\\]|\\.)*(?=@)/g
+/** The second alternative is a password with an unencoded slash. */
+const USER_PASSWORD = /(?<=amqps?:\/\/[^:/"]*:)(?:(?:[^/"\\]|\\.)*|(?:[^?"\\]|\\.)*)(?=@)/
+const TLS_KEY_PASSWORD = /(?<=amqps:\/\/[^"]*[?&]password=)(?:[^&"\\]|\\.)+/
+/** A password in an AMQP URI inside JSON text. */
+const URI_PASSWORD = new RegExp(`${USER_PASSWORD.source}|${TLS_KEY_PASSWORD.source}`, 'gi')
 
 /** The words of a `ctl` command, arranged so that a name that starts with a dash is not read as an option. */
 export function ctlWords(command: string, values: readonly string[], { vhost, ...others }: CtlOptions = {}): string[] {
