@@ -88,6 +88,7 @@ function inGroups(groups: string, keys: Readonly<Record<string, string>>): Recor
 }
 
 export function isTaken(key: string, value: string): boolean {
-  const values = TAKEN_KEYS[key] ?? TAKEN_KEYS[key.replace(/\.[^.]+$/, '.$')]
+  const known = [key, key.replace(/\.[^.]+$/, '.$')].find((each) => Object.hasOwn(TAKEN_KEYS, each))
+  const values = known === undefined ? undefined : TAKEN_KEYS[known]
   return values !== undefined && (values === '*' || values.toLowerCase().split(' ').includes(value.toLowerCase()))
 }
