@@ -23,3 +23,7 @@ test('timestamps of clients that count in milliseconds are understood', () => {
   expect(stampMs(1_766_325_790)).toBe(1_766_325_790_000)
   expect(stampMs(1_766_325_790_000)).toBe(1_766_325_790_000)
 })
+
+test('an inherited property name is not a unit', () => {
+  expect(parseDuration('1 constructor')).toBeUndefined()
+})

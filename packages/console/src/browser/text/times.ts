@@ -53,8 +53,8 @@ export function parseDuration(text: string): number | undefined {
   const parts = [...typed.matchAll(/(\d+(?:\.\d+)?)\s*([a-z]+)\s*/g)]
   if (parts.length === 0 || parts.map(([whole]) => whole).join('') !== typed) return undefined
   let sum = 0
-  for (const [, amount, unit] of parts) {
-    const size = UNITS[unit ?? '']
+  for (const [, amount, unit = ''] of parts) {
+    const size = Object.hasOwn(UNITS, unit) ? UNITS[unit] : undefined
     if (size === undefined) return undefined
     sum += Number(amount) * size
   }

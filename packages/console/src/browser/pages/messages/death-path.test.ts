@@ -14,3 +14,7 @@ test('the dead-letter history is listed oldest first', () => {
 test('a malformed x-death header is ignored', () => {
   for (const header of [undefined, 'x', 5, ['a', null], {}]) expect(deathsOf({ 'x-death': header })).toEqual([])
 })
+
+test('an inherited property name is an unknown reason', () => {
+  expect(deathsOf({ 'x-death': [{ reason: '__proto__' }] })[0]?.how).toBe('dead-lettered (__proto__)')
+})

@@ -29,9 +29,10 @@ export function deathsOf(headers: Table): readonly Death[] {
     .map((entry) => {
       const { queue, reason, count, time, exchange } = entry
       const keys = entry['routing-keys']
+      const how = Object.hasOwn(REASONS, word(reason)) ? REASONS[word(reason)] : undefined
       return {
         queue: word(queue),
-        how: REASONS[word(reason)] ?? `dead-lettered (${word(reason)})`,
+        how: how ?? `dead-lettered (${word(reason)})`,
         count: typeof count === 'number' ? count : 1,
         atMs: typeof time === 'number' ? stampMs(time) : undefined,
         exchange: word(exchange),
