@@ -8,3 +8,7 @@ test("the plan names the plugins that Warren still needs, and MQTT's state", () 
     { name: 'rabbitmq_web_stomp', means: expect.stringContaining('not on this Warren node') },
   ])
 })
+
+test('an inherited property name is an unknown protocol', () => {
+  expect(protocolWarnings(['constructor'], [])).toEqual([])
+})

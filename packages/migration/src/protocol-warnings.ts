@@ -92,7 +92,10 @@ export function amqp10Warnings(
 
 /** `listeners` are the protocols of RabbitMQ's listeners, such as `mqtt/ssl` and `http/web-stomp`. */
 export function protocolWarnings(listeners: readonly string[], enabled: readonly string[]): readonly ClientWarning[] {
-  const plugins = new Set(listeners.flatMap((name) => PLUGINS[name.replace(/^https?\/|\/ssl$/, '')] ?? []))
+  const protocols = listeners.map((name) => name.replace(/^https?\/|\/ssl$/, ''))
+  const plugins = new Set(
+    protocols.filter((name) => Object.hasOwn(PLUGINS, name)).flatMap((name) => PLUGINS[name] ?? []),
+  )
   return [...plugins].flatMap((name) => {
     const texts = [...(enabled.includes(name) ? [] : [NOT_ENABLED]), ...(name === 'rabbitmq_mqtt' ? [MQTT_STATE] : [])]
     return texts.map((means) => ({ kind: 'plugin', vhost: '', name, means }))
