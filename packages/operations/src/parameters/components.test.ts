@@ -1,6 +1,7 @@
 import { fail } from '@warren/kernel'
 import { AMQP10_SHOVELS } from '@warren/model'
 import { expect, test } from 'vitest'
+import { definedNode } from '../../test-support/defined-node.ts'
 import { actingUser, failure, NO_QUORUM, OperatorCluster } from '../../test-support/operator-cluster.ts'
 import { MUTE_PREFIX } from '../findings/finding.ts'
 import { clearParameter, setGlobalParameter, setParameter } from './components.ts'
@@ -85,3 +86,13 @@ test('a deletion that fails is reported', async () => {
 
   expect(await cluster.run(clearParameter, { component: '', vhost: '', name: 'g' })).toEqual(fail(NO_QUORUM))
 })
+
+test.each([{ priority: 256 }, { priority: 1.5 }, { delivery_mode: -1 }])(
+  'a shovel with %j can be imported, but not set',
+  async (properties) => {
+    const value = { ...SHOVEL, 'dest-publish-properties': properties }
+
+    expect(await set('shovel', value)).toMatchObject(failure('rejected', 'from 0 to 255'))
+    expect(() => definedNode({ parameters: [{ component: 'shovel', vhost: '/', name: 'p', value }] })).not.toThrow()
+  },
+)

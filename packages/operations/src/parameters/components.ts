@@ -90,6 +90,15 @@ function forgesUserId(shovel: Json, { name: user, tags }: Principal): boolean {
   })
 }
 
+/** Not checked on import or restore, because released versions stored and ran shovels with any number. */
+function bytePropertyFaults(shovel: Json): readonly string[] {
+  if (!isJsonObject(shovel)) return []
+  const { priority = 0, deliveryMode = 0 } = readShovel(shovel).destination.properties
+  return Object.entries({ priority, delivery_mode: deliveryMode })
+    .filter(([, value]) => !Number.isInteger(value) || value < 0 || value > 255)
+    .map(([name, value]) => `${name} should be an integer from 0 to 255, actually was ${value}`)
+}
+
 function invalid(faults: readonly string[]): Result<never, string> {
   return fail(`Validation failed\n\n${faults.join('\n')}\n`)
 }
@@ -102,7 +111,9 @@ export const setParameter = defineAction({
   input: z.object({ ...PARAMETER, value: JSON_VALUE }),
   permission: { tag: 'policymaker' },
   run({ app, user }, parameter) {
-    const command = componentCommand(app.metadata, parameter, user?.principal)
+    const valid = componentCommand(app.metadata, parameter, user?.principal)
+    const faults = valid.ok && parameter.component === SHOVEL ? bytePropertyFaults(parameter.value) : []
+    const command = faults.length > 0 ? invalid(faults) : valid
     return command.ok ? app.propose(command.value) : refusal('rejected', command.error)
   },
   commands: [
