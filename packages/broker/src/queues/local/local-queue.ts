@@ -270,7 +270,8 @@ export class LocalQueue {
     this.machine.isPaused = record.pausedAtMs !== undefined
     if (isTakeover) this.#inheritRate(true)
     if (isPauseChanged) this.pump.mark() // Also answers the drains that wait for a selector's search.
-    if (isReordered) this.pump.reorder()
+    if (isTakeover) this.pump.reloadAsRedelivered()
+    else if (isReordered) this.pump.reorder()
     this.admission.update(record)
     if (isNew) this.#beginEpoch()
     this.#updateMirrors()

@@ -23,6 +23,19 @@ test('after an interim leader, the watermark is deleted, and the next one covers
   expect(queue.machine.reach.reached(0)).toBeGreaterThanOrEqual(queue.machine.firstIndex)
 })
 
+test.each([{}, { 'x-max-priority': 3 }])(
+  'after an interim leader, only the backlog of a queue with the arguments %j is marked as redelivered',
+  async (declared) => {
+    const { cluster, queue, publish, change } = await ledQueue({ arguments: declared })
+    await publish('first', 'second')
+
+    change(AFTER_INTERIM_LEADER)
+    await publish('new')
+
+    expect(await cluster.texts(queue, 3)).toEqual(['first*', 'second*', 'new'])
+  },
+)
+
 test('a mirrored queue that has had another leader refuses publishes without an epoch', async () => {
   const { queue, change } = await ledQueue({ mirrors: [B] })
   expect(queue.takesUnfenced).toBe(true)
