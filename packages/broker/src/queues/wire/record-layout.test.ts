@@ -69,3 +69,10 @@ test('the message of a get must be complete', () => {
   expect(accepts(record(kind, body))).toBe(true)
   expect(accepts(record(kind, body.subarray(0, -1)))).toBe(false)
 })
+
+test('the reply to a get from an empty queue must include its flags', () => {
+  const { kind, body } = record(peer.KIND_GOT_REPLY, HEADER, u8(peer.STATUS_OK), u8(0))
+
+  expect(isWellFormed(kind, body, 0, body.length)).toBe(true)
+  expect(isWellFormed(kind, body, 0, body.length - 1), 'the flags lie beyond the record').toBe(false)
+})

@@ -49,8 +49,9 @@ export function isWellFormed(kind: number, buffer: Buffer, start: number, end: n
     }
     case peer.KIND_GOT_REPLY: {
       const status = start + REQUEST_HEADER_BYTES
-      const hasMessage = buffer[status] === peer.STATUS_OK && hasFlag(buffer, status + 1, peer.GOT_MESSAGE)
-      return hasMessage ? isContent(buffer, start + peer.GOT_REPLY_HEADER_BYTES, end) : status < end
+      if (buffer[status] !== peer.STATUS_OK) return status < end
+      const hasMessage = hasFlag(buffer, status + 1, peer.GOT_MESSAGE)
+      return hasMessage ? isContent(buffer, start + peer.GOT_REPLY_HEADER_BYTES, end) : status + 1 < end
     }
     case peer.KIND_SETTLE:
       return countIndexes(buffer, start + peer.UID_BYTES + 1, end) <= SETTLED_INDEXES_MAX
