@@ -522,6 +522,7 @@ export class LocalQueue {
   #beginEpoch(): void {
     this.machine.skipTo((this.#record.epoch * EPOCH_INDEXES) as LogIndex)
     this.pump.notes.writeForNewEpoch()
+    // A delayed publish can be overtaken only if the leadership has left this node and returned: two later epochs.
     this.takesUnfenced = this.#record.epochs.length <= 1
   }
 
