@@ -124,8 +124,8 @@ export class LocalQueue {
   readonly admission: Admission<LocalQueue>
   readonly consumerRegistry: ConsumerRegistry
   /**
-   * Publishes without an epoch are accepted (`PeerServer`, PEERSERVER-6): no other node has led the queue, or it has
-   * had no mirrors.
+   * Publishes without an epoch are accepted (`PeerServer`, PEERSERVER-6): the queue is in its first or second epoch, or
+   * it has had no mirrors.
    */
   takesUnfenced = false
   mirrors: MirrorLeader | undefined = undefined
@@ -522,7 +522,7 @@ export class LocalQueue {
   #beginEpoch(): void {
     this.machine.skipTo((this.#record.epoch * EPOCH_INDEXES) as LogIndex)
     this.pump.notes.writeForNewEpoch()
-    // A delayed publish can be overtaken only if the leadership has left this node and returned: two later epochs.
+    // A delayed publish is overtaken only if the leadership leaves and returns, which takes two epochs after the first.
     this.takesUnfenced = this.#record.epochs.length <= 1
   }
 
