@@ -96,8 +96,8 @@ export class SimBroker {
   }
 
   /** Passes a client's input through the fence, as the server's listeners do. */
-  input(receive: () => void): void {
-    if (this.fence?.holdsInput === true) this.fence.waitWithInput(receive, () => {})
+  input(receive: () => void, dropped: () => void = () => {}): void {
+    if (this.fence?.holdsInput === true) this.fence.waitWithInput(receive, dropped)
     else receive()
   }
 

@@ -78,6 +78,8 @@ export class MqttLink implements Transport {
   readonly #unread: Buffer[] = []
   #received = Buffer.alloc(0)
   #isPaused = false
+  /** As in the server's listeners, a connection is not read while the fence holds a chunk of its input. */
+  #isHeld = false
   #isClosed = false
   /** When the last packet arrives at each end. Later ones must not overtake it. */
   readonly #arrivalMs = { device: 0, broker: 0 }
@@ -180,13 +182,20 @@ export class MqttLink implements Transport {
   }
 
   #feed(): void {
-    if (this.#isPaused || this.#isClosed || this.#unread.length === 0) return
+    if (this.#isPaused || this.#isHeld || this.#isClosed || this.#unread.length === 0) return
     const bytes = Buffer.concat(this.#unread.splice(0))
+    const release = (): void => {
+      this.#isHeld = false
+      if (this.#unread.length > 0) this.#toBroker(() => this.#feed())
+    }
+
+    this.#isHeld = true
     this.#site.host.input(() => {
+      release()
       if (this.#isClosed) return
       if (bytes[0] === CONNECT << 4) this.#connecting()
       this.#connection?.receive(bytes, bytes.length)
-    })
+    }, release)
   }
 
   #read(bytes: Buffer): void {
