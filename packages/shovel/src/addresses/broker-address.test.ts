@@ -117,3 +117,17 @@ test('a second @ does not make a stored address local, because access to its vho
 test('auth_mechanism=constructor is unknown', () => {
   expect(() => parsed('amqp://h?auth_mechanism=constructor')).toThrow('unknown_mechanism')
 })
+
+test.each(['amqp://ann:12/secret@h', 'amqp://ann:p@ss/word@h', 'amqp://ann:12#secret@h'])(
+  'the parsed address %s shows no part of its password',
+  (text) => {
+    expect(parsed(text).shown).toBe('amqp://...@h')
+  },
+)
+
+test.each([
+  ['amqp://h:5672/team@shop', 'amqp://h:5672/team@shop'],
+  ['amqp://ann:secret@h/team@shop?heartbeat=5', 'amqp://h/team@shop'],
+])('%s is identified as %s in message headers', (text, uri) => {
+  expect(parsed(text).uri).toBe(uri)
+})

@@ -7,6 +7,11 @@ import { fail, ok, type Result } from '@warren/kernel'
 export interface BrokerAddress {
   /** The address without credentials and options, safe to display. */
   readonly shown: string
+  /**
+   * Identifies the broker in message headers and in the status of a running link. Unlike `shown`, it is never masked,
+   * so use it only after connecting, which proves that the host and vhost are not parts of a password.
+   */
+  readonly uri: string
   /** Undefined for the local cluster. */
   readonly host: string | undefined
   readonly port: number
@@ -38,6 +43,8 @@ const PORT_MAX = 65_535
 /** The credentials end at the last `@` before a host, so that connection errors show no part of them as the host. */
 const PARTS =
   /^(?<userInfo>[^/?#]*@(?=[^:/?#])|[^@/?#]*@)?(?<host>\[[^\]]*\]|[^:/?#]*)(?::(?<port>[^/?#]*))?(?<path>\/[^?#]*)?(?:\?(?<query>[^#]*))?/
+/** An unencoded `/` or `#` in a password ends the host early, so only the text after the last `@` is safe to show. */
+const AMBIGUOUS_PASSWORD = /^[^:/?]*:[^/#?]*[/#][^?]*@([^?]*)/
 const HEX_BYTE = /^[0-9a-fA-F]{2}$/
 
 /** A parse error. Its message is the Erlang term in RabbitMQ's error text. */
@@ -56,12 +63,12 @@ export function parseBrokerAddress(text: string, vhostWithout = '/'): Result<Bro
 /** The address without credentials and options, even if it is invalid. */
 export function shownAddress(text: string): string {
   const parsed = parseBrokerAddress(text)
-  const address = text.replace(/\?.*$/s, '')
+  if (parsed.ok) return parsed.value.shown
 
-  // An unencoded `?`, `/` or `#` in a password ends the host early, so all text before a later `@` may be secret.
-  if (!parsed.ok && text.includes('@', address.length)) return address.replace(/:(\/\/)?.*/s, ':$1...')
-  if (parsed.ok && !/^[^:]*:(?:\/\/)?[^:/]*:[^/#]*[/#].*@/s.test(address)) return parsed.value.shown
-  return address.replace(/^([^:/]*:\/\/)?.*@/s, parsed.ok ? '$1...@' : '$1')
+  // An unencoded `?` in a password ends the host early, so all text before a later `@` may be secret.
+  const address = text.replace(/\?.*$/s, '')
+  if (text.includes('@', address.length)) return address.replace(/:(\/\/)?.*/s, ':$1...')
+  return address.replace(/^([^:/]*:\/\/)?.*@/s, '$1')
 }
 
 function parse(text: string, vhostWithout: string): BrokerAddress {
@@ -83,6 +90,8 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
   const vhost = named ?? vhostWithout
   const isExternal = given.get('sasl') === 'external' || options.mechanism === 'EXTERNAL'
   const isAnonymous = host !== '' && (user === undefined || given.get('sasl') === 'anon')
+  const uri = `${scheme}://${host}${port === undefined ? '' : `:${number}`}${path ?? ''}`
+  const afterPassword = AMBIGUOUS_PASSWORD.exec(rest)?.[1]
   return {
     ...options,
     amqp10: {
@@ -92,7 +101,8 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
       containerId: text10('container_id'),
       idleMs: /^\d{1,9}$/.test(given.get('idle_time_out') ?? '') ? Number(given.get('idle_time_out')) : undefined,
     },
-    shown: `${scheme}://${host}${port === undefined ? '' : `:${number}`}${path ?? ''}`,
+    shown: afterPassword === undefined ? uri : `${scheme}://...@${afterPassword}`,
+    uri,
     host: host === '' ? undefined : decoded(host).replace(/^\[|\]$/g, ''), // Strips the brackets of an IPv6 address.
     port: number,
     vhost,

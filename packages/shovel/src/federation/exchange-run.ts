@@ -188,7 +188,7 @@ export class ExchangeRun implements Run {
   #carry(ends: LinkEnds, exchange: string, queue: string, ready: number): Subscription {
     const { name, upstream } = this.#subject
     const { source } = ends
-    const station = { ...this.#clusters(source), uri: source.address.shown, exchange, maxHops: upstream.maxHops }
+    const station = { ...this.#clusters(source), uri: source.address.uri, exchange, maxHops: upstream.maxHops }
     const consumer = { queue, ready, consumerTag: '', arguments: [] }
     return this.#link.carry(ends, consumer, {
       exchange: name,

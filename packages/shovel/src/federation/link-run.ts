@@ -155,7 +155,7 @@ export class LinkRun {
   }
 
   reportRunning(source: ClientConnection): void {
-    if (!this.#isOver) this.#events.running(source.address.shown)
+    if (!this.#isOver) this.#events.running(source.address.uri)
   }
 
   /** The run ends if `work` fails. */

@@ -48,7 +48,7 @@ export class QueueRun implements Run {
     const queue = upstreamNameOf(this.#subject)
     const ready = await ensureQueue(source, queue, record.arguments)
     if (this.#link.isOver) return
-    const station = { uri: source.address.shown, queue }
+    const station = { uri: source.address.uri, queue }
     const consumer = { queue, ready, consumerTag: upstream.consumerTag, arguments: LAST }
     const subscription = this.#link.carry(ends, consumer, {
       exchange: '',

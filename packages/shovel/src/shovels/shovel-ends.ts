@@ -25,7 +25,7 @@ import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 
 interface OpenEnd {
   /** The address without credentials. */
-  readonly shown: string
+  readonly uri: string
   /** Undefined for an end with the protocol `amqp10`. */
   readonly basic: ClientConnection | undefined
 }
@@ -54,14 +54,14 @@ export async function openSource(
   if (origin.kind === 'address') {
     const connection = await connections.connectAmqp10(from.addresses)
     const source = new Amqp10Source(connection, { address: origin.address, isSettled: ackMode === 'no-ack' })
-    const { shown } = connection.address
-    return { shown, basic: undefined, source, consumers: source, queue: origin.address, ready: undefined }
+    const { uri } = connection.address
+    return { uri, basic: undefined, source, consumers: source, queue: origin.address, ready: undefined }
   }
   const basic = await connections.connect(from.addresses)
   const lastDeclared = await declareAll(basic, settings.static?.sourceDeclarations)
   const queue = origin.kind === 'queue' ? origin.queue || lastDeclared : await declareBound(basic, origin)
   const ready = origin.kind === 'queue' ? await openQueue(basic, { ...origin, queue }) : 0
-  const end = { shown: basic.address.shown, basic, queue, ready }
+  const end = { uri: basic.address.uri, basic, queue, ready }
   const isLocal = basic.address.host === undefined
   if (keepsProtocol === undefined || (!isLocal && rotation === undefined)) {
     const table = settings.static?.consumerArguments ?? plainToTable(from.consumerArguments)
@@ -96,7 +96,7 @@ export async function openDestination(
     const connection = await connections.connectAmqp10(addresses)
     const destination = new Amqp10Destination({ connect: async () => connection, basic: undefined, accepted })
     await destination.attach(target.address)
-    return { shown: connection.address.shown, basic: undefined, destination, close: () => connections.drop(connection) }
+    return { uri: connection.address.uri, basic: undefined, destination, close: () => connections.drop(connection) }
   }
   const basic = await connections.connect(addresses)
   await prepareTarget(basic, settings)
@@ -107,7 +107,7 @@ export async function openDestination(
     return connection
   }
   return {
-    shown: basic.address.shown,
+    uri: basic.address.uri,
     basic,
     destination: settings.keepsProtocol === undefined ? basic : new Amqp10Destination({ connect, basic, accepted }),
     close: () => {

@@ -162,7 +162,7 @@ export class ShovelRun {
     else this.#followDemand(onDemand, subscription, from.basic, from.queue)
     await named('source', this.#storeStart(from.queue))
     this.#closeProbe?.()
-    if (!this.#isOver) this.#owner.running(from.shown, to.shown)
+    if (!this.#isOver) this.#owner.running(from.uri, to.uri)
   }
 
   /** Creates the cursor. Resolves to undefined if the consumer starts as it is configured. */
@@ -300,7 +300,7 @@ export class ShovelRun {
     const to = await named('destination', openDestination(this.#connections, this.#settings, this.#past.tally))
     if (this.#isOver) return
     this.#destination = to
-    this.#owner.running(from.shown, to.shown)
+    this.#owner.running(from.uri, to.uri)
     this.#carrier?.resumeOn(to.destination)
   }
 
@@ -336,12 +336,12 @@ export class ShovelRun {
     })
   }
 
-  #publisher({ source, shown }: OpenSource, to: OpenDestination): CarrierOptions['publisher'] {
+  #publisher({ source, uri }: OpenSource, to: OpenDestination): CarrierOptions['publisher'] {
     const settings = this.#settings
     const { exchange, routingKey, queue, amqp10 } = settings.destination
     const wallMs = (): number => this.#parts.clock.wallMs()
     const clusterName = this.#parts.clusterName()
-    const hop = { ...this.#identity, clusterName, sourceAddress: shown, destinationAddress: to.shown }
+    const hop = { ...this.#identity, clusterName, sourceAddress: uri, destinationAddress: to.uri }
     if (amqp10 !== undefined)
       return new Amqp10Publisher({ source, target: amqp10Changes(settings, amqp10, hop, wallMs) })
     const rewrite = source instanceof InspectingSource ? source.restore : propertiesRewriter(settings, hop, wallMs)
