@@ -47,3 +47,20 @@ test.each([
 ])('%s is displayed as %s', (uri, shown) => {
   expect(shownJson(uri)).toBe(JSON.stringify(shown))
 })
+
+test.each([
+  ['amqps://h:5671?password=p@secret', 'amqps://h:5671?password=...'],
+  ['amqps://u:p@h?password=p@secret', 'amqps://u:...@h?password=...'],
+  ['amqp://u:a/b?c@h', 'amqp://u:...@h'],
+  ['amqp://u:1234?c@h', 'amqp://u:...@h'],
+  ['amqp://u:p@h/team@shop', 'amqp://u:...@h/team@shop'],
+  ['amqp://h:5672/team@shop', 'amqp://h:5672/team@shop'],
+  ['amqp://[::1]:5672/team@shop', 'amqp://[::1]:5672/team@shop'],
+  ['amqps://h:443?cacertfile=/a@b', 'amqps://h:443?cacertfile=/a@b'],
+])('only the passwords of %s are replaced, for display and in a command', (uri, shown) => {
+  const expected = JSON.stringify({ uri: shown })
+  const line = shellLine([JSON.stringify({ uri })])
+
+  expect(shownJson({ uri })).toBe(expected)
+  expect(line.replace(/'"\$\{URI_PASSWORD_\d:\?\}"'/g, '...')).toBe(`'${expected}'`)
+})

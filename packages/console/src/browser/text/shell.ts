@@ -11,8 +11,14 @@ export interface ApiRequest {
 /** Options by name, without dashes. `true` is a flag; `false` and undefined are omitted. */
 export type CtlOptions = Readonly<Record<string, string | boolean | undefined>>
 
-/** The second alternative is a password with an unencoded slash. */
-const USER_PASSWORD = /(?<=amqps?:\/\/[^:/"]*:)(?:(?:[^/"\\]|\\.)*|(?:[^?"\\]|\\.)*)(?=@)/
+/** The first colon starts a password, unless it is in an IPv6 address or precedes a port of three to five digits. */
+const PASSWORD_START = /(?<=amqps?:\/\/(?!\[)[^:/"]*:)(?!\d{3,5}(?:\/|\?\w+=))/.source
+const PASSWORD_CHARACTER = /(?![?&]password=)(?:[^"\\]|\\.)/.source
+/**
+ * A password ends at the last `@` before a slash, or else at the last `@`. In `u:p@ss/word@h` it is therefore only `p`,
+ * because that text has the same form as the valid `u:p@h/team@shop`.
+ */
+const USER_PASSWORD = new RegExp(`${PASSWORD_START}(?:(?:(?!/)${PASSWORD_CHARACTER})*|(?:${PASSWORD_CHARACTER})*)(?=@)`)
 const TLS_KEY_PASSWORD = /(?<=amqps:\/\/[^"]*[?&]password=)(?:[^&"\\]|\\.)+/
 /** A password in an AMQP URI inside JSON text. */
 const URI_PASSWORD = new RegExp(`${USER_PASSWORD.source}|${TLS_KEY_PASSWORD.source}`, 'gi')
