@@ -1,5 +1,5 @@
 /** Reads an exported definitions file of RabbitMQ 3.8 to 4.x in place of a running broker. It has no message counts. */
-import { compilePattern, type Json } from '@warren/model'
+import { compilePolicyPattern, type Json } from '@warren/model'
 import { isJsonObject, type JsonObject, SECTIONS, sectionOf } from '@warren/operations'
 import type { RabbitmqQueue, SourceState } from '../rabbitmq/rabbitmq-api.ts'
 
@@ -35,7 +35,7 @@ function withVhost(file: JsonObject, vhost: string): JsonObject {
 function queuesOf(definitions: JsonObject): readonly RabbitmqQueue[] {
   const policies = sectionOf(definitions, 'policies').flatMap((policy) => {
     const { vhost, priority, definition } = policy
-    const pattern = compilePattern(text(policy['pattern'], ''))
+    const pattern = compilePolicyPattern(text(policy['pattern'], ''))
     const isForQueues = !['exchanges', 'quorum_queues', 'streams'].includes(String(policy['apply-to']))
     const isMirroring = isJsonObject(definition) && definition['ha-mode'] !== undefined
     return pattern.ok && isForQueues
