@@ -104,6 +104,18 @@ test('the publisher waits while 500,000 publishes follow the oldest unsettled on
   expect(shut()).toEqual([false, false])
 })
 
+test('publishes that settle out of order leave the publisher waiting for the oldest one', () => {
+  const { tracker, gates, endTurn } = start(SPAN_MAX)
+
+  for (const seqNo of [2, 3]) tracker.partDone(seqNo)
+  expect(endTurn()).toEqual(['ack 2', 'ack 3'])
+  expect(gates.map(({ isShut }) => isShut)).toEqual([true])
+
+  tracker.partDone(1)
+  endTurn()
+  expect(gates.map(({ isShut }) => isShut)).toEqual([false])
+})
+
 test('publishes are announced up to the oldest unsettled one', () => {
   const { tracker, endTurn, gates } = start(4)
 
