@@ -405,3 +405,13 @@ test('a page of small messages has a limited number of entries', async () => {
   expect(first.messages + second.messages).toBeLessThan(1_500)
   expect(second.indexes[0]).toBe(first.last + 1)
 })
+
+test('pages of small messages grow to 1,024 entries and no further', async () => {
+  const { seal, read } = setUp(8_000)
+  seal()
+
+  const sizes: number[] = []
+  for (let page = await read(); page.messages > 0; page = await read(page.last)) sizes.push(page.messages)
+
+  expect(Math.max(...sizes)).toBe(1_024)
+})
