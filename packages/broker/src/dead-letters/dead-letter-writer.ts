@@ -1,5 +1,5 @@
 /**
- * Dead-letters the messages of one queue, on its leader.
+ * Dead-letters the messages of one queue, on its leader. `DeadLetterBuilder` builds their content and route.
  *
  * DEADLETTER-1 A message stays in its queue until every target queue has confirmed it. It is published again, to the
  * targets that lack it, for as long as that takes. So a target may get it twice, but not one that dead-letters it on
@@ -13,43 +13,19 @@
  * DEADLETTER-5 A target that is full or does not respond holds up only its own messages (`BlockedTargets`). They are
  * routed again at each retry, so that a new binding takes effect, but skip the targets that they have been given to.
  */
-import {
-  ByteWriter,
-  contentBodyBytes,
-  contentExchange,
-  contentFrontEnd,
-  type FieldValue,
-  tableLookup,
-} from '@warren/codec'
-import {
-  type ExchangeName,
-  headRecentDeaths,
-  type Position,
-  type QueueName,
-  type QueueUid,
-  type Timer,
-} from '@warren/kernel'
-import {
-  droppedQueueName,
-  isDelayQueue,
-  isTransactionQueue,
-  type QueueRecord,
-  type QueueSettings,
-  readTransactionHeaders,
-  SCHEDULE_QUEUE,
-  transactionOrigin,
-} from '@warren/model'
+import { contentBodyBytes } from '@warren/codec'
+import type { Position, QueueUid, Timer } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import type { DeadMessage, Endings } from '@warren/queue'
-import { forwardedFrom } from '../publishing/forwarded-message.ts'
 import {
   InternalPublisher,
   type OutgoingMessage,
   type PublishingDependencies,
 } from '../publishing/internal-publisher.ts'
 import { type BlockedTarget, BlockedTargets, RETRY_MS } from './blocked-targets.ts'
-import { type DeadLetter, type DeadLetterSource, writeDeadLetter, writeDueMessage } from './dead-letter.ts'
+import type { DeadLetterSource } from './dead-letter.ts'
+import { DeadLetterBuilder, type RoutedDeadLetter } from './dead-letter-builder.ts'
 import { DeadLetterContents } from './dead-letter-contents.ts'
-import { isCycle } from './death-record.ts'
 import { DroppedStore } from './dropped-store.ts'
 
 /** A confirm takes milliseconds. Without one for this long, the messages count as waiting for their target. */
@@ -67,10 +43,6 @@ const BLOCKED_SLOTS_MAX = 16_000_000
 const SHARED_LISTS_MAX = 1_024
 const NO_QUEUES: readonly QueueUid[] = []
 const NO_TARGETS: readonly BlockedTarget<Leaving>[] = []
-const DEFAULT_EXCHANGE = '' as ExchangeName
-
-/** The routing of a dead-lettered message, which may differ from the address in its content. */
-type DeadLetterRoute = Pick<OutgoingMessage, 'exchange' | 'routingKey' | 'extraKeys' | 'ttlMs'>
 
 /** A message from its first attempt until none of its targets lacks it. */
 interface Leaving extends DeadMessage {
@@ -107,7 +79,7 @@ export class DeadLetterWriter {
   readonly #dependencies: PublishingDependencies
   readonly #notes: WaitingNotes
   readonly #publisher: InternalPublisher<OutgoingDeadLetter>
-  readonly #content = new ByteWriter()
+  readonly #builder: DeadLetterBuilder
   readonly #keepDropped: DroppedStore
   readonly #contents: DeadLetterContents
   readonly #blocked: BlockedTargets<Leaving>
@@ -130,8 +102,6 @@ export class DeadLetterWriter {
   #answerCount = 0
   #isPausing = false
   #isClosed = false
-  /** The warnings that have been logged, each of which is logged only once. */
-  readonly #loggedWarnings = new Set<string>()
 
   constructor(source: DeadLetterSource, endings: Endings, notes: WaitingNotes, dependencies: PublishingDependencies) {
     this.#source = source
@@ -139,6 +109,7 @@ export class DeadLetterWriter {
     this.#notes = notes
     this.#dependencies = dependencies
     this.#publisher = new InternalPublisher({ ...dependencies, onCapacity: () => source.mark() })
+    this.#builder = new DeadLetterBuilder(source, dependencies)
     this.#keepDropped = new DroppedStore(source, dependencies)
     const account = dependencies.account.ofVhost(source.record.vhost)
     this.#contents = new DeadLetterContents(endings, dependencies.messageLog, account, () => source.mark())
@@ -180,7 +151,7 @@ export class DeadLetterWriter {
       }
       this.#writeNext()
     }
-    this.#content.trim()
+    this.#builder.trim()
     this.#recordIfBlocked()
   }
 
@@ -274,8 +245,7 @@ export class DeadLetterWriter {
   #publish(attempt: Attempt): void {
     const endings = this.#endings
     const { dead } = attempt
-    const { index, ending } = dead
-    const { settings, name } = this.#source.record
+    const { index } = dead
     const isRetained = this.#isForDroppedStore(index)
     const bodyCopy = this.#contents.takeBodyCopy(index)
     const keepDropped = isRetained ? this.#keepDropped.settings : undefined
@@ -285,45 +255,20 @@ export class DeadLetterWriter {
       this.#release(dead)
       return
     }
+
     const position = endings.table.takenPosition as Position
     const stored = this.#contents.take(index, position)
-    const { buffer, contentStart, contentEnd } = this.#source.annotated(index, stored)
-    this.#content.reset()
-    // The exchange of a scheduled message is only looked up.
-    const own = name === SCHEDULE_QUEUE ? (contentExchange(buffer, contentStart) as ExchangeName) : undefined
-    const facts = {
-      queue: name,
-      ending,
-      timeSeconds: Math.floor(this.#dependencies.clock.wallMs() / 1000),
-      exchange: isRetained ? undefined : (own ?? settings.deadLetterExchange),
-      routingKey: isRetained ? undefined : settings.deadLetterRoutingKey,
-      ...forwardedFrom(this.#source.record, stored.buffer, stored.recordStart),
-      recentDeaths: headRecentDeaths(stored.buffer, stored.recordStart),
-    }
-    const write = isDelayQueue(name) ? writeDueMessage : writeDeadLetter
-    // Annotating an AMQP 1.0 message may change what follows its body.
-    const body = buffer === stored.buffer ? bodyCopy : undefined
-    const end = body === undefined ? contentEnd : contentFrontEnd(buffer, contentStart)
-    const deadLetter = write(buffer, contentStart, end, facts, this.#content)
-    const content = body?.withFront(this.#content.view()) ?? this.#content.view()
-    const bodyBytes = contentBodyBytes(content, 0)
-    const route =
-      facts.exchange === undefined
-        ? routeToDroppedQueue(name, keepDropped?.ms)
-        : { ...deadLetter, exchange: facts.exchange }
-    this.#publisher.publish(
-      this.#outgoing(attempt, deadLetter, route, bodyBytes, isRetained),
-      content,
-      0,
-      content.length,
-    )
+    const deadLetter = this.#builder.build(dead, stored, bodyCopy, keepDropped)
+    const content = this.#builder.takeContent()
+
+    const outgoing = this.#outgoing(attempt, deadLetter, contentBodyBytes(content, 0), isRetained)
+    this.#publisher.publish(outgoing, content, 0, content.length)
     bodyCopy?.release()
   }
 
   #outgoing(
     attempt: Attempt,
-    deadLetter: DeadLetter,
-    route: DeadLetterRoute,
+    deadLetter: RoutedDeadLetter,
     bodyBytes: number,
     isRetained: boolean,
   ): OutgoingDeadLetter {
@@ -331,7 +276,6 @@ export class DeadLetterWriter {
     let isRouted = false
     return {
       ...deadLetter,
-      ...route,
       dead,
       vhost: this.#source.record.vhost,
       isDeadLetter: true,
@@ -340,7 +284,7 @@ export class DeadLetterWriter {
         dead.isTaken ||= isRetained
         return this.#choose(
           attempt,
-          routed.filter((queue) => !this.#isSkipped(deadLetter, route, bodyBytes, queue)),
+          routed.filter((queue) => !this.#builder.isSkipped(deadLetter, bodyBytes, queue)),
         )
       },
       refused: (target) => this.#blocked.pause(target),
@@ -482,48 +426,4 @@ export class DeadLetterWriter {
       this.#source.mark()
     })
   }
-
-  /** Whether to skip a target with which the message would cycle, or wait in this queue, forever. */
-  #isSkipped(
-    deadLetter: DeadLetter,
-    route: DeadLetterRoute,
-    bodyBytes: number,
-    { name, settings }: QueueRecord,
-  ): boolean {
-    const source = this.#source.record.name
-    const header = (key: string): FieldValue | undefined => tableLookup(deadLetter.headers, key)
-    // Only a scheduled message still has the address for which its publisher's permissions were checked.
-    const origin = source === SCHEDULE_QUEUE ? transactionOrigin(name, route.exchange) : 'indirect'
-    if (isDelayQueue(source) ? source === SCHEDULE_QUEUE && name === source : isCycle(deadLetter, name)) {
-      this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)
-    } else if (neverTakes(settings, bodyBytes)) {
-      this.#warnOnce('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
-    } else if (isTransactionQueue(name) && !readTransactionHeaders(header, bodyBytes, origin).ok) {
-      this.#warnOnce(
-        'dead-lettered messages are decisions or lack valid transaction headers, and are not sent to this target',
-        name,
-      )
-    } else return false
-    return true
-  }
-
-  #warnOnce(what: string, to: QueueName): void {
-    if (this.#loggedWarnings.has(what)) return
-    this.#loggedWarnings.add(what)
-    const { vhost, name: queue } = this.#source.record
-    this.#dependencies.log.warn(what, { vhost, queue, to })
-  }
-}
-
-/** The route to the retention queue of `source`. */
-function routeToDroppedQueue(source: QueueName, ttlMs: number | undefined): DeadLetterRoute {
-  const route = { exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(source), extraKeys: [] }
-  return ttlMs === undefined ? route : { ...route, ttlMs }
-}
-
-/** Whether the target would refuse the message even when empty. A target that dead-letters its overflow accepts it. */
-function neverTakes(settings: QueueSettings, bodyBytes: number): boolean {
-  const { overflow, messagesMax, messageBytesMax, deadLetterExchange } = settings
-  if (overflow === 'drop-head' || (overflow === 'reject-publish-dlx' && deadLetterExchange !== undefined)) return false
-  return messagesMax === 0 || (messageBytesMax !== undefined && bodyBytes > messageBytesMax)
 }

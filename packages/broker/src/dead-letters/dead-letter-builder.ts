@@ -1,0 +1,136 @@
+/**
+ * Builds the dead-lettered messages of one queue: their content, their route, and the targets that they must skip.
+ * `DeadLetterWriter` decides when they are published.
+ */
+import { ByteWriter, contentExchange, contentFrontEnd, type FieldValue, tableLookup } from '@warren/codec'
+import { assert, type ExchangeName, headRecentDeaths, type QueueName } from '@warren/kernel'
+import {
+  droppedQueueName,
+  isDelayQueue,
+  isTransactionQueue,
+  type KeepDroppedSettings,
+  type QueueRecord,
+  type QueueSettings,
+  readTransactionHeaders,
+  SCHEDULE_QUEUE,
+  transactionOrigin,
+} from '@warren/model'
+import type { DeadMessage } from '@warren/queue'
+import type { LocatedMessage } from '@warren/storage'
+import type { BodyCopy } from '../publishing/body-copy.ts'
+import { forwardedFrom } from '../publishing/forwarded-message.ts'
+import type { OutgoingMessage, PublishingDependencies } from '../publishing/internal-publisher.ts'
+import { type DeadLetter, type DeadLetterSource, writeDeadLetter, writeDueMessage } from './dead-letter.ts'
+import { isCycle } from './death-record.ts'
+
+const DEFAULT_EXCHANGE = '' as ExchangeName
+
+/** A dead-lettered message with its route, which may differ from the address in its content. */
+export type RoutedDeadLetter = DeadLetter & Pick<OutgoingMessage, 'exchange' | 'ttlMs'>
+
+type BuilderDependencies = Pick<PublishingDependencies, 'clock' | 'log'>
+
+export class DeadLetterBuilder {
+  readonly #source: DeadLetterSource
+  readonly #dependencies: BuilderDependencies
+  readonly #writer = new ByteWriter()
+  /** Set from `build` until `takeContent`. It is not part of the result, which outlives this buffer's contents. */
+  #content: Buffer | undefined = undefined
+  /** The warnings that have been logged, each of which is logged only once. */
+  readonly #loggedWarnings = new Set<string>()
+
+  constructor(source: DeadLetterSource, dependencies: BuilderDependencies) {
+    this.#source = source
+    this.#dependencies = dependencies
+  }
+
+  /**
+   * Rewrites a stored message for the dead-letter exchange, or for the retention queue if `keepDropped` is given.
+   * The caller must call `takeContent` next.
+   */
+  build(
+    { index, ending }: DeadMessage,
+    stored: LocatedMessage,
+    bodyCopy: BodyCopy | undefined,
+    keepDropped: KeepDroppedSettings | undefined,
+  ): RoutedDeadLetter {
+    const { settings, name } = this.#source.record
+    const isRetained = keepDropped !== undefined
+    const { buffer, contentStart, contentEnd } = this.#source.annotated(index, stored)
+
+    // The exchange of a scheduled message is only looked up.
+    const own = name === SCHEDULE_QUEUE ? (contentExchange(buffer, contentStart) as ExchangeName) : undefined
+    const facts = {
+      queue: name,
+      ending,
+      timeSeconds: Math.floor(this.#dependencies.clock.wallMs() / 1000),
+      exchange: isRetained ? undefined : (own ?? settings.deadLetterExchange),
+      routingKey: isRetained ? undefined : settings.deadLetterRoutingKey,
+      ...forwardedFrom(this.#source.record, stored.buffer, stored.recordStart),
+      recentDeaths: headRecentDeaths(stored.buffer, stored.recordStart),
+    }
+
+    this.#writer.reset()
+    const write = isDelayQueue(name) ? writeDueMessage : writeDeadLetter
+    // Annotating an AMQP 1.0 message may change what follows its body.
+    const body = buffer === stored.buffer ? bodyCopy : undefined
+    const end = body === undefined ? contentEnd : contentFrontEnd(buffer, contentStart)
+    const deadLetter = write(buffer, contentStart, end, facts, this.#writer)
+    this.#content = body?.withFront(this.#writer.view()) ?? this.#writer.view()
+
+    if (facts.exchange === undefined) return routeToDroppedQueue(deadLetter, name, keepDropped?.ms)
+    return { ...deadLetter, exchange: facts.exchange }
+  }
+
+  /** The content of the message just built. It is valid until `build`, `trim` or the release of its body copy. */
+  takeContent(): Buffer {
+    const content = this.#content
+    assert(content !== undefined, 'a message is built before its content is taken')
+    this.#content = undefined
+    return content
+  }
+
+  /** Frees the buffer if a large message has made it grow. */
+  trim(): void {
+    this.#writer.trim()
+  }
+
+  /** Whether to skip a target with which the message would cycle, or wait in this queue, forever. */
+  isSkipped(deadLetter: RoutedDeadLetter, bodyBytes: number, { name, settings }: QueueRecord): boolean {
+    const source = this.#source.record.name
+    const header = (key: string): FieldValue | undefined => tableLookup(deadLetter.headers, key)
+    // Only a scheduled message still has the address for which its publisher's permissions were checked.
+    const origin = source === SCHEDULE_QUEUE ? transactionOrigin(name, deadLetter.exchange) : 'indirect'
+    if (isDelayQueue(source) ? source === SCHEDULE_QUEUE && name === source : isCycle(deadLetter, name)) {
+      this.#warnOnce('dead-letter cycle detected: messages are not sent to this target', name)
+    } else if (neverTakes(settings, bodyBytes)) {
+      this.#warnOnce('dead-lettered messages exceed the length limit of the target queue and are not sent to it', name)
+    } else if (isTransactionQueue(name) && !readTransactionHeaders(header, bodyBytes, origin).ok) {
+      this.#warnOnce(
+        'dead-lettered messages are decisions or lack valid transaction headers, and are not sent to this target',
+        name,
+      )
+    } else return false
+    return true
+  }
+
+  #warnOnce(what: string, to: QueueName): void {
+    if (this.#loggedWarnings.has(what)) return
+    this.#loggedWarnings.add(what)
+    const { vhost, name: queue } = this.#source.record
+    this.#dependencies.log.warn(what, { vhost, queue, to })
+  }
+}
+
+/** Routes the message to the retention queue of `source`. */
+function routeToDroppedQueue(deadLetter: DeadLetter, source: QueueName, ttlMs: number | undefined): RoutedDeadLetter {
+  const routed = { ...deadLetter, exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(source), extraKeys: [] }
+  return ttlMs === undefined ? routed : { ...routed, ttlMs }
+}
+
+/** Whether the target would refuse the message even when empty. A target that dead-letters its overflow accepts it. */
+function neverTakes(settings: QueueSettings, bodyBytes: number): boolean {
+  const { overflow, messagesMax, messageBytesMax, deadLetterExchange } = settings
+  if (overflow === 'drop-head' || (overflow === 'reject-publish-dlx' && deadLetterExchange !== undefined)) return false
+  return messagesMax === 0 || (messageBytesMax !== undefined && bodyBytes > messageBytesMax)
+}
