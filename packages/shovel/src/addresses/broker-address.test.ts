@@ -47,7 +47,7 @@ test("faults have RabbitMQ's words", () => {
     junk: '{unable_to_parse_uri,no_scheme}',
     'amqp://h/a/b': '{invalid_vhost,"a/b"}',
     'amqp://h/%zz': "{invalid_entitiy,['%',122,122]}",
-    'amqp://a:b%@h': "{unterminated_entity,['%']}",
+    'amqp://h/b%': "{unterminated_entity,['%']}",
     'amqp://:5672': 'port_requires_host',
     'amqp://h?heartbeat=x': '{invalid_amqp_params_parameter,heartbeat,"x",[{"heartbeat","x"}],{not_an_integer,"x"}}',
   }
@@ -100,7 +100,10 @@ test.each([
   ['amqp://ann:12/secret@h', 'amqp://...@h'],
   ['amqp://ann:p/secret@h/v', 'amqp://h/v'],
   ['amqp://ann:secret?p@h', 'amqp://...'],
-  ['amqps://h:5671/v?password=p@secret', 'amqps://h:5671/v'],
+  ['amqps://h:5671/v?password=p@secret', 'amqps://...'],
+  ['amqp://ann:12?secret@h', 'amqp://...'],
+  ['amqp://ann:p@secret?p@h', 'amqp://...'],
+  ['amqp://ann:12/p@secret?p@h', 'amqp://...'],
   ['amqp://h/team@shop', 'amqp://h/team@shop'],
 ])('%s is shown as %s', (text, shown) => {
   expect(shownAddress(text)).toBe(shown)
@@ -130,4 +133,18 @@ test.each([
   ['amqp://ann:secret@h/team@shop?heartbeat=5', 'amqp://h/team@shop'],
 ])('%s is identified as %s in message headers', (text, uri) => {
   expect(parsed(text).uri).toBe(uri)
+})
+
+test.each([
+  ['amqp://ann:secret@h:0', 'amqp://h:0', 'port_out_of_range'],
+  ['amqp://ann:secret/p@h', 'amqp://h', 'port_out_of_range'],
+  ['amqp://ann:secret#p@h', 'amqp://h', 'port_out_of_range'],
+  ['amqp://ann:secret?p@h', 'amqp://...', 'port_out_of_range'],
+  ['amqp://ann:12/a "secret"@h/v', 'amqp://h/v', 'invalid_vhost'],
+  ['amqp://ann:%secret@h', 'amqp://h', 'invalid_entitiy'],
+  ['amqps://h?password=secret&heartbeat=x', 'amqps://h', 'invalid_amqp_params_parameter'],
+  ['amqps://h:5671&password=secret', 'amqps://h:5671', 'port_out_of_range'],
+  ['ann:secret@h', 'h', 'unexpected_uri_scheme'],
+])('the error for %s repeats no part of its password', (text, shown, kind) => {
+  expect(parseBrokerAddress(text)).toEqual({ ok: false, error: `"${shown}" not a valid URI: {${kind},"${shown}"}` })
 })

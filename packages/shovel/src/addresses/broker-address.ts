@@ -43,32 +43,42 @@ const PORT_MAX = 65_535
 /** The credentials end at the last `@` before a host, so that connection errors show no part of them as the host. */
 const PARTS =
   /^(?<userInfo>[^/?#]*@(?=[^:/?#])|[^@/?#]*@)?(?<host>\[[^\]]*\]|[^:/?#]*)(?::(?<port>[^/?#]*))?(?<path>\/[^?#]*)?(?:\?(?<query>[^#]*))?/
-/** An unencoded `/` or `#` in a password ends the host early, so only the text after the last `@` is safe to show. */
-const AMBIGUOUS_PASSWORD = /^[^:/?]*:[^/#?]*[/#][^?]*@([^?]*)/
+/** An unencoded `/`, `?` or `#` in a password ends the host early, so all text before a later `@` may be secret. */
+const AMBIGUOUS_PASSWORD = /^[^:]*:[^/?#]*[/?#].*@/s
+const CREDENTIALS = /@|password/i
 const HEX_BYTE = /^[0-9a-fA-F]{2}$/
 
 /** A parse error. Its message is the Erlang term in RabbitMQ's error text. */
 class Refusal extends Error {}
 
-/** Fails with the text of RabbitMQ's validation error. */
+/**
+ * Fails with the text of RabbitMQ's validation error. If the address may contain a password, the error has only the
+ * masked address and the kind of error, because the details quote parts of the address.
+ */
 export function parseBrokerAddress(text: string, vhostWithout = '/'): Result<BrokerAddress, string> {
   try {
     return ok(parse(text, vhostWithout))
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
-    return fail(`"${text}" not a valid URI: {${error.message},"${text}"}`)
+    const [address, reason] = CREDENTIALS.test(text)
+      ? [maskedAddress(text), /\w+/.exec(error.message)?.[0] ?? 'malformed']
+      : [text, error.message]
+    return fail(`"${address}" not a valid URI: {${reason},"${address}"}`)
   }
 }
 
 /** The address without credentials and options, even if it is invalid. */
 export function shownAddress(text: string): string {
   const parsed = parseBrokerAddress(text)
-  if (parsed.ok) return parsed.value.shown
+  return parsed.ok ? parsed.value.shown : maskedAddress(text)
+}
 
-  // An unencoded `?` in a password ends the host early, so all text before a later `@` may be secret.
-  const address = text.replace(/\?.*$/s, '')
-  if (text.includes('@', address.length)) return address.replace(/:(\/\/)?.*/s, ':$1...')
-  return address.replace(/^([^:/]*:\/\/)?.*@/s, '$1')
+/** Keeps only the scheme and the text between the last `@` and the options. `marker` replaces the credentials. */
+function maskedAddress(text: string, marker = ''): string {
+  const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(text)?.[0] ?? ''
+  const address = text.slice(scheme.length).replace(/[?&].*$/s, '')
+  if (text.includes('@', scheme.length + address.length)) return `${scheme}...`
+  return scheme + address.replace(/^.*@/s, marker)
 }
 
 function parse(text: string, vhostWithout: string): BrokerAddress {
@@ -91,7 +101,6 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
   const isExternal = given.get('sasl') === 'external' || options.mechanism === 'EXTERNAL'
   const isAnonymous = host !== '' && (user === undefined || given.get('sasl') === 'anon')
   const uri = `${scheme}://${host}${port === undefined ? '' : `:${number}`}${path ?? ''}`
-  const afterPassword = AMBIGUOUS_PASSWORD.exec(rest)?.[1]
   return {
     ...options,
     amqp10: {
@@ -101,7 +110,7 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
       containerId: text10('container_id'),
       idleMs: /^\d{1,9}$/.test(given.get('idle_time_out') ?? '') ? Number(given.get('idle_time_out')) : undefined,
     },
-    shown: afterPassword === undefined ? uri : `${scheme}://...@${afterPassword}`,
+    shown: AMBIGUOUS_PASSWORD.test(rest) ? maskedAddress(`${scheme}://${rest}`, '...@') : uri,
     uri,
     host: host === '' ? undefined : decoded(host).replace(/^\[|\]$/g, ''), // Strips the brackets of an IPv6 address.
     port: number,
