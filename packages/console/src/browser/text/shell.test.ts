@@ -41,26 +41,41 @@ test('the password in a URI is masked for display', () => {
 })
 
 test.each([
-  ['amqp://u:12/secret@h', 'amqp://u:...@h'],
-  ['AMQP://u@home:secret@h/a@b', 'AMQP://u@home:...@h/a@b'],
+  ['amqp:u:secret@h', 'amqp:u:...@h'],
+  ['AMQP://u@home:secret@h/a', 'AMQP://u@home:...@h/a'],
   ['amqps://h?password=secret&heartbeat=5', 'amqps://h?password=...&heartbeat=5'],
 ])('%s is displayed as %s', (uri, shown) => {
   expect(shownJson(uri)).toBe(JSON.stringify(shown))
 })
 
 test.each([
-  ['amqps://h:5671?password=p@secret', 'amqps://h:5671?password=...'],
-  ['amqps://u:p@h?password=p@secret', 'amqps://u:...@h?password=...'],
-  ['amqp://u:a/b?c@h', 'amqp://u:...@h'],
-  ['amqp://u:1234?c@h', 'amqp://u:...@h'],
-  ['amqp://u:p@h/team@shop', 'amqp://u:...@h/team@shop'],
-  ['amqp://h:5672/team@shop', 'amqp://h:5672/team@shop'],
-  ['amqp://[::1]:5672/team@shop', 'amqp://[::1]:5672/team@shop'],
-  ['amqps://h:443?cacertfile=/a@b', 'amqps://h:443?cacertfile=/a@b'],
+  ['amqps://h?password=p@secret', 'amqps://h?password=...'],
+  ['amqps://u:p@h?password=secret', 'amqps://u:...@h?password=...'],
+  ['amqp://u:p@"secret@h:5672/team%40shop', 'amqp://u:...@h:5672/team%40shop'],
+  ['amqp://h/team@shop', 'amqp://h/team@shop'],
+  ['amqp://[::1]:5672/shop', 'amqp://[::1]:5672/shop'],
 ])('only the passwords of %s are replaced, for display and in a command', (uri, shown) => {
   const expected = JSON.stringify({ uri: shown })
   const line = shellLine([JSON.stringify({ uri })])
 
   expect(shownJson({ uri })).toBe(expected)
   expect(line.replace(/'"\$\{URI_PASSWORD_\d:\?\}"'/g, '...')).toBe(`'${expected}'`)
+})
+
+test.each([
+  'amqp://u:p@ss/word@h',
+  'amqp://u:1234/secret@h',
+  'amqp://u:1234?a=secret@h',
+  'amqp://u:a/b?c@h',
+  'amqp://u:secret?password=a@h',
+  `amqp://u:'p"#secret@h`,
+  'amqp://u:p@h?password=p@secret',
+  'amqp://h:5672/team@shop',
+])('the ambiguous URI %s is replaced as a whole, for display and in a command', (uri) => {
+  const value = { uri, other: 'amqp://u:secret@b' }
+
+  expect(shownJson(value)).toBe('{"uri":"amqp://...","other":"amqp://u:...@b"}')
+  expect(shellLine([JSON.stringify(value)])).toBe(
+    `'{"uri":"'"\${URI_1:?}"'","other":"amqp://u:'"\${URI_PASSWORD_2:?}"'@b"}'`,
+  )
 })

@@ -11,17 +11,18 @@ export interface ApiRequest {
 /** Options by name, without dashes. `true` is a flag; `false` and undefined are omitted. */
 export type CtlOptions = Readonly<Record<string, string | boolean | undefined>>
 
-/** The first colon starts a password, unless it is in an IPv6 address or precedes a port of three to five digits. */
-const PASSWORD_START = /(?<=amqps?:\/\/(?!\[)[^:/"]*:)(?!\d{3,5}(?:\/|\?\w+=))/.source
-const PASSWORD_CHARACTER = /(?![?&]password=)(?:[^"\\]|\\.)/.source
+/** One character of a JSON string. */
+const CHARACTER = /(?:[^"\\]|\\.)/.source
+const TO_FIRST_COLON = `(?:(?!:)${CHARACTER})*:`
 /**
- * A password ends at the last `@` before a slash, or else at the last `@`. In `u:p@ss/word@h` it is therefore only `p`,
- * because that text has the same form as the valid `u:p@h/team@shop`.
+ * A URI in which a colon is followed by `/`, `?` or `#` and then by `@` is hidden as a whole. The end of its password is
+ * unknown, because `u:p@ss/word@h` has the same form as `u:p@h/team@shop`. The only capture group is the scheme.
  */
-const USER_PASSWORD = new RegExp(`${PASSWORD_START}(?:(?:(?!/)${PASSWORD_CHARACTER})*|(?:${PASSWORD_CHARACTER})*)(?=@)`)
-const TLS_KEY_PASSWORD = /(?<=amqps:\/\/[^"]*[?&]password=)(?:[^&"\\]|\\.)+/
-/** A password in an AMQP URI inside JSON text. */
-const URI_PASSWORD = new RegExp(`${USER_PASSWORD.source}|${TLS_KEY_PASSWORD.source}`, 'gi')
+const AMBIGUOUS_URI = `(amqps?):${TO_FIRST_COLON}(?:(?![/?#])${CHARACTER})*[/?#]${CHARACTER}*@${CHARACTER}*`
+const USER_PASSWORD = `(?<=amqps?:${TO_FIRST_COLON})${CHARACTER}*(?=@)`
+const TLS_KEY_PASSWORD = /(?<=amqps:\/\/[^"]*[?&]password=)(?:[^&"\\]|\\.)+/.source
+/** The secret part of an AMQP URI inside JSON text. */
+const URI_SECRET = new RegExp(`${AMBIGUOUS_URI}|${USER_PASSWORD}|${TLS_KEY_PASSWORD}`, 'gi')
 
 /** The words of a `ctl` command, arranged so that a name that starts with a dash is not read as an option. */
 export function ctlWords(command: string, values: readonly string[], { vhost, ...others }: CtlOptions = {}): string[] {
@@ -39,17 +40,17 @@ function optionWords(name: string, value: CtlOptions[string]): readonly string[]
 
 /**
  * Quotes words for `sh`. Passwords in URIs become the variables URI_PASSWORD_1, URI_PASSWORD_2 and so on, and the shell
- * refuses to run the command if one is unset.
+ * refuses to run the command if one is unset. An ambiguous URI becomes a variable such as URI_1.
  */
 export function shellLine(words: readonly string[]): string {
-  let passwords = 0
-  const variable = (): string => {
-    passwords += 1
-    return `'"\${URI_PASSWORD_${passwords}:?}"'`
+  let variables = 0
+  const variable = (_: string, scheme: string | undefined): string => {
+    variables += 1
+    return `'"\${${scheme === undefined ? 'URI_PASSWORD' : 'URI'}_${variables}:?}"'`
   }
   const quote = (word: string): string => {
     const quoted = `'${word.replaceAll("'", `'\\''`)}'`
-    return word.startsWith('{"') ? quoted.replace(URI_PASSWORD, variable) : quoted
+    return word.startsWith('{"') ? quoted.replace(URI_SECRET, variable) : quoted
   }
   return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : quote(word))).join(' ')
 }
@@ -67,5 +68,6 @@ export function hasCredentials({ body }: ApiRequest): boolean {
 
 /** JSON for display, with the passwords in AMQP URIs masked. */
 export function shownJson(value: unknown): string {
-  return exactText(value).replace(URI_PASSWORD, '...')
+  const mask = (_: string, scheme: string | undefined): string => (scheme === undefined ? '...' : `${scheme}://...`)
+  return exactText(value).replace(URI_SECRET, mask)
 }
