@@ -1,4 +1,4 @@
-import { longstr } from '@warren/codec'
+import { longstr, plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { headersOf } from '../../test-support/single-node.ts'
 import { propertiesOf, propertyLines } from './message-properties.ts'
@@ -27,4 +27,10 @@ test.each([
   { name: 'not-utf8', value: { type: 'longstr', value: '\uFFFD', bytes: Buffer.of(0xff) } },
 ])('the header $name is not delivered', (header) => {
   expect(propertyLines({ headers: [header] }, '1.2')).toBe('')
+})
+
+test('64-bit integers in an array or a table are delivered exactly', () => {
+  const headers = plainToTable({ ids: [2n ** 53n + 1n, { id: -(2n ** 63n) }] })
+
+  expect(propertyLines({ headers }, '1.0')).toBe('ids:[9007199254740993,{"id":-9223372036854775808}]\n')
 })

@@ -1,5 +1,12 @@
 /** Converts between the headers of SEND and MESSAGE frames and the properties of a message, as RabbitMQ does. */
-import { type BasicProperties, type FieldEntry, type FieldValue, fieldToPlain, longstr } from '@warren/codec'
+import {
+  type BasicProperties,
+  exactInteger,
+  type FieldEntry,
+  type FieldValue,
+  fieldToPlain,
+  longstr,
+} from '@warren/codec'
 import {
   durabilityHeader,
   escapeValue,
@@ -112,7 +119,7 @@ function headerText(field: FieldValue): string | undefined {
       return field.bytes === undefined ? field.value : undefined
     case 'array':
     case 'table':
-      return JSON.stringify(fieldToPlain(field))
+      return JSON.stringify(fieldToPlain(field, exactInteger))
     default:
       return String(fieldToPlain(field, String))
   }
