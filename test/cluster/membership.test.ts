@@ -62,9 +62,9 @@ test('report is status, cluster_status, environment and the lists', async () => 
     'amq.topic\ttopic\ttrue',
     'guest\t.*\t.*\t.*',
   ]
-  const places = parts.map((part) => report.indexOf(part))
-  expect(places).not.toContain(-1)
-  expect(places).toEqual([...places].sort((a, b) => a - b))
+  const indexes = parts.map((part) => report.indexOf(part))
+  expect(indexes).not.toContain(-1)
+  expect(indexes).toEqual([...indexes].sort((a, b) => a - b))
 })
 
 test('a node becomes a ram node and a disc node again, and is told when it is one already', async () => {

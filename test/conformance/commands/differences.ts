@@ -26,9 +26,9 @@ export function commandDifferences(
   warren: readonly WalkedLine[],
 ): readonly CommandDifference[] {
   const release = releaseOf(rabbitmq)
-  const theirs = new Map(linesFor(release, rabbitmq).map((one, place) => [`${place} ${one.line}`, one]))
-  return linesFor(release, warren).flatMap((ours, place) => {
-    const known = theirs.get(`${place} ${ours.line}`)
+  const theirs = new Map(linesFor(release, rabbitmq).map((one, index) => [`${index} ${one.line}`, one]))
+  return linesFor(release, warren).flatMap((ours, index) => {
+    const known = theirs.get(`${index} ${ours.line}`)
     if (known === undefined)
       throw new Error(`'${ours.line}' is not recorded: npm run soak -- compare-commands --record`)
     return differencesOf(release, known, ours)

@@ -28,11 +28,11 @@ async function conversation() {
     { 4: true, 10: symbols('rabbitmq:volatile-queue') },
     { 0: 'q', 7: symbolMap({ f: described(0x120, 'n = 1') }) },
   ]
-  for (const [place, source] of sources.entries()) {
+  for (const [index, source] of sources.entries()) {
     const handle = client.receiver(typeof source === 'string' ? source : Object.assign([], source), {
-      3: typed('ubyte', place === 4 ? 1 : 0),
+      3: typed('ubyte', index === 4 ? 1 : 0),
     })
-    client.flow(handle, 3, { drain: place === 2 })
+    client.flow(handle, 3, { drain: index === 2 })
   }
   client.send(sender, message, {}, 60)
   client.send(relay, message)
@@ -67,11 +67,11 @@ test('no input crashes a connection, leaks, or disturbs another client', async (
     fc.asyncProperty(fc.array(CHANGE, { maxLength: 6 }), async (changes) => {
       const frames = original.map((frame) => Buffer.from(frame))
       for (const { kind, frame, at, byte } of changes) {
-        const place = frame % frames.length
-        if (kind === 'drop') frames.splice(place, 1)
-        else if (kind === 'copy') frames.splice(at % frames.length, 0, frames[place])
-        else if (kind === 'wait') frames.splice(place, 0, Buffer.alloc(0))
-        else if (frames[place].length > 0) frames[place][at % frames[place].length] = byte
+        const index = frame % frames.length
+        if (kind === 'drop') frames.splice(index, 1)
+        else if (kind === 'copy') frames.splice(at % frames.length, 0, frames[index])
+        else if (kind === 'wait') frames.splice(index, 0, Buffer.alloc(0))
+        else if (frames[index].length > 0) frames[index][at % frames[index].length] = byte
       }
       const client = connectRaw(cluster)
       for (const frame of frames) {

@@ -143,7 +143,7 @@ test('rhea reads the transfers of a message, whose id wraps', () => {
           new InputBuffer(new NodeMemory().open()),
         )
         expect(Buffer.concat(frames.map(({ payload }) => payload)).equals(message)).toBe(true)
-        for (const [place, { performative: read, ...frame }] of frames.entries()) {
+        for (const [index, { performative: read, ...frame }] of frames.entries()) {
           const fields = [frame.channel, read.handle, read.delivery_id, read.message_format, read.settled, read.more]
           expect([...fields, frame.bytes <= 512]).toEqual([
             channel,
@@ -151,7 +151,7 @@ test('rhea reads the transfers of a message, whose id wraps', () => {
             id,
             0,
             settled,
-            place < frames.length - 1,
+            index < frames.length - 1,
             true,
           ])
         }

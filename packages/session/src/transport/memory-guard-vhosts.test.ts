@@ -34,7 +34,7 @@ test("a vhost's lasting alarm closes the stalled clients of other vhosts only on
   const { node, connect } = start()
   const output = node.memory.open().lease('output')
   output.resize(9 * MIB)
-  for (const vhost of ['calm', 'alarmed'])
+  for (const vhost of ['unaffected', 'alarmed'])
     connect(vhost, { sink: { output: { unsentBytes: MIB, stalledMs: () => 60_000 } } })
   node.memory.setVhostsUnderPressure(new Set(['alarmed']))
 
@@ -42,7 +42,7 @@ test("a vhost's lasting alarm closes the stalled clients of other vhosts only on
   expect(node.run(500)).toEqual(['alarmed'])
 
   output.resize(20 * MIB)
-  expect(node.run(500)).toEqual(['calm'])
+  expect(node.run(500)).toEqual(['unaffected'])
 })
 
 test.each([

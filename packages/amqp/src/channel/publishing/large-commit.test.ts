@@ -33,7 +33,7 @@ async function open(nodes: readonly string[], settings = {}) {
         undefined,
         refusing.map((queue) => [queue, '']),
       )
-      for (const place of [0, 1, 2]) publish(client, `${place}${LARGE}`)
+      for (const index of [0, 1, 2]) publish(client, `${index}${LARGE}`)
       return client
     },
     async drain(queue = 'out'): Promise<string[]> {

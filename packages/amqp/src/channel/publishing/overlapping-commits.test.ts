@@ -55,9 +55,9 @@ test("a transactional exchange's message can be consumed while a full disk canno
   const { cluster, consumeAfter } = await open()
   const { broker, metadata } = cluster.node('a')
   const target = broker.directory.get(metadata.metadata.queue('/', 'q'))
-  const commits = ['safe', LARGE].map((body, place) => () => {
+  const commits = ['safe', LARGE].map((body, index) => () => {
     const content = new ByteWriter()
-    const properties = { ...PERSISTENT, headers: plainToTable({ 'x-transaction-sequence': `7.0 ${place + 1} 1` }) }
+    const properties = { ...PERSISTENT, headers: plainToTable({ 'x-transaction-sequence': `7.0 ${index + 1} 1` }) }
     encodeContent({ exchange: 'tx', routingKey: '', properties, body: Buffer.from(body) }, content)
     const message = new MessageRef()
     takeContent(message, content.buffer, 0, content.length)

@@ -40,7 +40,7 @@ async function open(nodes = ['a', 'b', 'c']) {
       beginTransaction(
         cluster,
         'in',
-        targets.map((queue, place) => [queue, `${place}${padding}`]),
+        targets.map((queue, index) => [queue, `${index}${padding}`]),
       ),
     drain: (...queues: string[]) => drainQueues(own, queues),
     read: async (stream: string) =>
@@ -223,6 +223,6 @@ test.each(['stream', 'queue'])(
     await cluster.pass(2_000)
     expect(await client.kinds()).toEqual(['tx.commit-ok'])
     if (type === 'stream') expect([await read('renamed'), await read(name)]).toEqual(['0 1 2', ''])
-    else expect(await drain('renamed', name)).toEqual([0, 1, 2].map((place) => `renamed: ${place} large`))
+    else expect(await drain('renamed', name)).toEqual([0, 1, 2].map((index) => `renamed: ${index} large`))
   },
 )

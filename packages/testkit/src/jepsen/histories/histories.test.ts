@@ -150,7 +150,7 @@ describe('a confirmed order with results in the queues a and b', () => {
     const history = new TransactionHistory(['a'])
     const orders = [history.publish().id, history.publish().id]
     const batch: Transaction[] = []
-    for (const place of handled) history.begin(orders[place] ?? '', 'worker', false, batch).outcome = outcome
+    for (const index of handled) history.begin(orders[index] ?? '', 'worker', false, batch).outcome = outcome
     for (const { id } of batch.slice(0, withResults)) history.resultDelivered(id, 'a', false)
     expect(kinds(history)).toEqual(expected)
   })
