@@ -88,8 +88,6 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   #lastIndex = 0
   #lastLoggedIndex = 0
   #adoptedIndex = 0
-  /** `adopt` and `reorder` mark the messages up to this index, because another leader may have delivered them. */
-  redeliveredIndex = 0
   /** Set by a reorder. It overrides the priorities that `adopt` is given, which are those of an earlier order. */
   #priorityOf: PriorityOf | undefined = undefined
   /**
@@ -228,8 +226,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   reorder(options: OrderOptions, priorityOf: PriorityOf, loadedMax = Number.POSITIVE_INFINITY): void {
     const { groups, levels, ready } = chooseOrder(options, this.#contents)
     this.#priorityOf = priorityOf
-    const mayNeedMarks = this.redeliveredIndex > 0
-    if (mayNeedMarks || !moveAtOnce(this.#ready, ready, options.hasHighPriorities === true)) {
+    if (!moveAtOnce(this.#ready, ready, options.hasHighPriorities === true)) {
       this.#adoptedIndex = 0
       this.stored.unload(adoptFromOrder(this.#ready, this))
     }
@@ -262,8 +259,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
   }
 
   /** Adds an inherited message. Call in index order. `meta` carries the redelivered flag. */
-  adopt(index: LogIndex, position: Position, givenMeta: number, givenPriority = 0, deadlineMs = NO_DEADLINE): void {
-    const meta = index <= this.redeliveredIndex ? (givenMeta | MESSAGE_REDELIVERED) >>> 0 : givenMeta
+  adopt(index: LogIndex, position: Position, meta: number, givenPriority = 0, deadlineMs = NO_DEADLINE): void {
     const priority = this.#priorityOf?.(position) ?? givenPriority
     if ((meta & MESSAGE_LOGGED) !== 0 && index > this.#lastLoggedIndex) this.#lastLoggedIndex = index
     if (this.stored.unloaded?.isLoadingAlone === true) {

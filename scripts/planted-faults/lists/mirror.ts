@@ -193,10 +193,10 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/returning-leader-trusts-its-delivery-marks',
-    file: 'packages/broker/src/queues/local/local-queue.ts',
-    original: '!hasLedSince(this.epoch, record)',
-    faulty: 'false',
-    test: 'packages/broker/src/queues/local/pump/delivery-notes.test.ts',
+    file: 'packages/broker/src/queues/queue-roles.ts',
+    original: 'hasLedSince(queue.epoch, record)',
+    faulty: 'true',
+    test: 'packages/broker/src/queues/local/takeover/interim-leader.test.ts',
   },
   {
     name: 'mirror/logs-a-replacement-before-the-removal',

@@ -91,7 +91,7 @@ test.each(['b', 'c'])('a replaced leader activates no consumer for one that has 
   cluster.node('a').metadata.isLagging = true
   await commit({ kind: 'transferLeader', uid, to })
   expect([active.seen, waiting.seen]).toEqual([['1'], []])
-  // The wait ends, because a leader that skips the change by a snapshot may keep the queue open.
+  // The wait ends, because a leader that lags behind the metadata keeps the queue open.
   const { machine } = cluster.node('a').directory.localQueue(uid)
   const activity = () => machine.consumers().map(({ isActive }) => isActive)
   expect(activity()).toEqual([false])

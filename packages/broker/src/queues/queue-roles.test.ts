@@ -32,6 +32,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
   const members = new Map([A, B].map((id) => [id, { id, incarnation: 3 }]))
   const localQueue = (uid: number) => ({
     uid,
+    epoch: 1,
     handle: { uid },
     record: records.find((record) => record.uid === uid),
     update: call('update'),

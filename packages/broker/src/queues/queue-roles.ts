@@ -12,6 +12,7 @@ import { isStream, type MetadataEvent, QUEUE_TYPES, type QueueRecord } from '@wa
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../turn.ts'
 import type { DormantQueues } from './local/dormant/dormant-queues.ts'
+import { hasLedSince } from './local/inheritance.ts'
 import type { LocalHandle } from './local/local-handle.ts'
 import type { LocalPublisher } from './local/local-publisher.ts'
 import type { LocalQueue } from './local/local-queue.ts'
@@ -266,8 +267,9 @@ export class QueueRoles {
     if (dormant.find(record.uid) !== undefined) return
 
     const isLedHere = record.leader === nodeId
-    const local = this.#parts.local.find(record.uid)
     if (QUEUE_TYPES[record.settings.type].isAlwaysDurable) this.#backlogs.converting(record.uid)
+    if (isRestored && isLedHere) this.#demoteIfInterrupted(record)
+    const local = this.#parts.local.find(record.uid)
     if (isRestored) mirrors.replica(record.uid)?.markPossiblyOutOfSync()
     if (local !== undefined && isLedHere) {
       local.update(record)
@@ -289,6 +291,22 @@ export class QueueRoles {
     }
     remote.update(record)
     if (leadership.isAnnounced) unclaimed.releaseIfStray(record, nodeId)
+    changed()
+  }
+
+  /**
+   * A snapshot can skip the epoch of another leader, which may have delivered any message. The open queue then becomes a
+   * replica, as that epoch's event would have made it, so that its promotion marks the messages as redelivered and
+   * collects the claims (CLAIM-1).
+   */
+  #demoteIfInterrupted(record: QueueRecord): void {
+    const { leadership, local, changed } = this.#parts
+    const queue = local.find(record.uid)
+    if (queue === undefined || hasLedSince(queue.epoch, record)) return
+
+    local.release(queue)
+    this.#demote(queue, record)
+    if (leadership.covers(record)) local.renew(record) // The release has ended the `x-expires` lease.
     changed()
   }
 

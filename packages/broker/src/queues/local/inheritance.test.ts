@@ -1,7 +1,7 @@
 import { EPOCH_INDEXES } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
 import { ledQueue } from '../../../test-support/led-queue.ts'
-import { A, B, metadataWithQueue, NotedQueue, recordWith } from '../../../test-support/queue-fakes.ts'
+import { A, metadataWithQueue, NotedQueue, recordWith } from '../../../test-support/queue-fakes.ts'
 import { NOTES } from '../notes/note-kinds.ts'
 import { erasOf, mayHavePriorities, notePriority } from './inheritance.ts'
 
@@ -86,22 +86,19 @@ describe('a restarted queue', () => {
   })
 })
 
-test.each([
-  [A, 1],
-  [B, 0],
-])('RATE-3: after an interim epoch of node %s, a limited queue delivers %i messages at once', async (leader, count) => {
+test('RATE-3: a limited queue keeps its tokens in further epochs of the same leader', async () => {
   const { change, publish, subscribe } = await ledQueue({ durable: false })
   change({ settings: { deliveryRate: { perSecond: 1, burst: 1 } } })
 
   change({
     epoch: 3,
     epochs: [
-      { epoch: 2, leader },
+      { epoch: 2, leader: A },
       { epoch: 3, leader: A },
     ],
   })
   const sink = subscribe(1)
   await publish('m')
 
-  expect(sink.seen).toHaveLength(count)
+  expect(sink.seen).toHaveLength(1)
 })

@@ -64,7 +64,7 @@ import { MessagePeek } from './browsing/message-peek.ts'
 import type { CommitQueue } from './commit-queue.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
 import type { DormantQueue } from './dormant-queue.ts'
-import { hasLedSince, Inheritance, notePriority } from './inheritance.ts'
+import { Inheritance, notePriority } from './inheritance.ts'
 import { LeaderQueue } from './leader-queue.ts'
 import type { LocalHandle } from './local-handle.ts'
 import type { LocalPublisher } from './local-publisher.ts'
@@ -186,7 +186,9 @@ export class LocalQueue {
     this.#annotations.recall()
     this.admission.recall({ lastIndex: this.lastIndex, isRestart: recovered !== undefined })
     this.#beginEpoch()
-    this.#inheritRate(replica !== undefined || (dormant === undefined && record.mirrors.length > 0))
+    const isTakeover = replica !== undefined || (dormant === undefined && record.mirrors.length > 0)
+    const { clock, times } = dependencies
+    inheritRate(this.machine.rate, record, { isTakeover, nowMs: clock.nowMs(), startedAtMs: times.startedAtMs })
     this.#updateMirrors(formerMembers)
     this.pump.notes.update()
     if (this.mirrors !== undefined) this.pump.notes.holdUntilMirrorsHaveWatermark()
@@ -255,23 +257,19 @@ export class LocalQueue {
     return !isUsed && hasOnlyReady && !isEnding && this.pump.isAtRest && this.admission.isAtRest
   }
 
-  /** The metadata of the queue changed. */
+  /** The metadata of the queue changed, and no other node has led it meanwhile. */
   update(record: QueueRecord): void {
     const isNew = record.epoch !== this.#record.epoch
     const before = this.#record.settings
     const isReordered = !areOrderedAlike(record.settings, before) || record.settings.type !== before.type
     const isSyncedFromNow = isSyncedAutomatically(record) && !isSyncedAutomatically(this.#record)
-    const isTakeover = isNew && !hasLedSince(this.epoch, record)
-    if (isTakeover) this.pump.notes.assumeAllDelivered()
     if (record.settings !== this.#record.settings) this.#host.applyRules(record)
     const isPauseChanged = record.pausedAtMs !== this.#record.pausedAtMs
     this.#record = record
     this.handle.record = record
     this.machine.isPaused = record.pausedAtMs !== undefined
-    if (isTakeover) this.#inheritRate(true)
     if (isPauseChanged) this.pump.mark() // Also answers the drains that wait for a selector's search.
-    if (isTakeover) this.pump.reloadAsRedelivered()
-    else if (isReordered) this.pump.reorder()
+    if (isReordered) this.pump.reorder()
     this.admission.update(record)
     if (isNew) this.#beginEpoch()
     this.#updateMirrors()
@@ -524,11 +522,6 @@ export class LocalQueue {
     this.pump.notes.writeForNewEpoch()
     // A delayed publish is overtaken only if the leadership leaves and returns, which takes two epochs after the first.
     this.takesUnfenced = this.#record.epochs.length <= 1
-  }
-
-  #inheritRate(isTakeover: boolean): void {
-    const { clock, times } = this.#dependencies
-    inheritRate(this.machine.rate, this.#record, { isTakeover, nowMs: clock.nowMs(), startedAtMs: times.startedAtMs })
   }
 
   #updateMirrors(formerMembers?: FormerMembers): void {

@@ -1,10 +1,9 @@
 /** What is marked redelivered after a restart and after a failover: all that somebody may have seen, and nothing else. */
 
-import type { Epoch, Incarnation, NodeId, PolicyName, QueueUid } from '@warren/kernel'
+import type { Incarnation, NodeId, PolicyName, QueueUid } from '@warren/kernel'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { consume, get, QueueCluster, TestSink, VHOST } from '../../../../test-support/queue-cluster.ts'
-import { NOTES } from '../../notes/note-kinds.ts'
 
 const [a, b, c] = ['a' as NodeId, 'b' as NodeId, 'c' as NodeId]
 
@@ -97,17 +96,6 @@ describe.each(Object.entries(ENDS))('a node that is %s', (_name, end) => {
     await restart(cluster, await end(cluster))
     expect(await cluster.texts(cluster.handle(a, uid), 4)).toEqual(['m0*', 'm1*', 'm2', 'm3'])
   })
-})
-
-test('a leader that was replaced, and hears of it only when it leads again, takes all that it has for seen', async () => {
-  const { cluster, uid } = await open()
-  await publish(cluster, uid, 3)
-  const queue = cluster.node(a).directory.localQueue(uid)
-  const second = { epoch: 2 as Epoch, begunAt: 98, leader: b }
-  const third = { epoch: 3 as Epoch, begunAt: 99, leader: a }
-  queue?.update({ ...queue.record, epoch: third.epoch, epochs: [second, third] })
-  await pass(cluster, 20)
-  expect(queue?.notes.get(NOTES.delivered)).toBeUndefined() // DELIVERY-2
 })
 
 test('whenever the process dies, what has gone out is marked (DELIVERY-1)', async () => {

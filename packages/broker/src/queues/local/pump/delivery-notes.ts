@@ -171,14 +171,6 @@ export class DeliveryNotes implements ConfirmParts {
     this.#watermarkText = reach.exactText()
   }
 
-  /** Another node has led the queue meanwhile, and may have delivered any message. */
-  assumeAllDelivered(): void {
-    const { reach, lastIndex } = this.#machine
-    reach.coverAll(lastIndex)
-    reach.free()
-    this.#watermarkText = undefined
-  }
-
   /** Writes the watermark again for a new epoch. */
   writeForNewEpoch(): void {
     this.#write(undefined)

@@ -383,16 +383,6 @@ describe('a queue that opens', () => {
     queue.machine.purge()
     expect(queue.pump().enqueue(5).pump().subscribe(1).delivered).toEqual([])
   })
-
-  test('after another leader counts every message as delivered', () => {
-    const queue = backlog(3)
-    queue.notes.assumeAllDelivered()
-    queue.notes.writeForNewEpoch()
-    expect([queue.enqueue(1).subscribe(4).written, queue.delivered]).toEqual([
-      ['1 ', ''],
-      [1, 2, 3, 4],
-    ])
-  })
 })
 
 describe('a full disk (DELIVERY-5)', () => {

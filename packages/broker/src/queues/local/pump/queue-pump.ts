@@ -164,18 +164,8 @@ export class QueuePump implements TurnMember {
 
   /** Puts the messages in the order that the queue's settings now ask for, a slice per turn. */
   reorder(): void {
-    this.deliverNow()
-    this.#reload()
-  }
-
-  /** As `reorder`, and marks the backlog as redelivered before any of it is delivered. */
-  reloadAsRedelivered(): void {
-    this.#machine.redeliveredIndex = this.#machine.lastIndex
-    this.#reload()
-  }
-
-  #reload(): void {
     const { messageLog, turn } = this.#dependencies
+    this.deliverNow()
     if (this.#host.end !== undefined) return
     const hasHighPriorities = this.#queue.notes.get(NOTES.priorities) !== undefined
     const order = { ...orderOf(this.#queue.record, messageLog), hasHighPriorities }

@@ -2,7 +2,6 @@ import { describe, expect, test, vi } from 'vitest'
 import { ledQueue } from '../../../../test-support/led-queue.ts'
 import { TestTracker } from '../../../../test-support/queue-cluster.ts'
 import { A, B } from '../../../../test-support/queue-fakes.ts'
-import { NOTES } from '../../notes/note-kinds.ts'
 import { ClaimsView } from '../views/cluster-views.ts'
 
 const AFTER_INTERIM_LEADER = {
@@ -12,29 +11,6 @@ const AFTER_INTERIM_LEADER = {
     { epoch: 3, leader: A },
   ],
 }
-
-test('after an interim leader, the watermark is deleted, and the next one covers the backlog', async () => {
-  const { queue, publish, change } = await ledQueue()
-  await publish('m')
-
-  change(AFTER_INTERIM_LEADER)
-
-  expect(queue.notes.get(NOTES.delivered)).toBeUndefined()
-  expect(queue.machine.reach.reached(0)).toBeGreaterThanOrEqual(queue.machine.firstIndex)
-})
-
-test.each([{}, { 'x-max-priority': 3 }])(
-  'after an interim leader, only the backlog of a queue with the arguments %j is marked as redelivered',
-  async (declared) => {
-    const { cluster, queue, publish, change } = await ledQueue({ arguments: declared })
-    await publish('first', 'second')
-
-    change(AFTER_INTERIM_LEADER)
-    await publish('new')
-
-    expect(await cluster.texts(queue, 3)).toEqual(['first*', 'second*', 'new'])
-  },
-)
 
 test('a mirrored queue that has had another leader refuses publishes without an epoch', async () => {
   const { queue, change } = await ledQueue({ mirrors: [B] })

@@ -209,7 +209,7 @@ export class PeerClient implements ConsumerPeer {
       consumer.ended('leaderDown')
     }
     if (!isReplaced || consumers.length === 0) return
-    // The delay needs an end: a leader that skips the change by a snapshot, and leads again, never closes the queue.
+    // The delay needs an end: a leader that lags behind the metadata keeps the queue open until it catches up.
     this.#timers.after(REQUEST_TIMEOUT_MS, () => {
       for (const consumer of consumers) if (this.#lane.isOpen) this.#sendCancel(consumer, () => {})
     })
