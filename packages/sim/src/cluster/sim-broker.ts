@@ -95,12 +95,6 @@ export class SimBroker {
     this.listeners.close('stopped')
   }
 
-  /** Passes a client's input through the fence, as the server's listeners do. */
-  input(receive: () => void, dropped: () => void = () => {}): void {
-    if (this.fence?.holdsInput === true) this.fence.waitWithInput(receive, dropped)
-    else receive()
-  }
-
   /** Passes output for a client through the fence, as the server's sockets do. */
   output(connection: FencedConnection, send: () => void, dropped?: () => void): void {
     if (this.fence?.isShut === true) this.fence.wait(connection, send, dropped)

@@ -21,6 +21,7 @@ import {
 import { assert, type Timers } from '@warren/kernel'
 import type { ProtocolConnection, Transport } from '@warren/session'
 import type { SimBroker } from '../cluster/sim-broker.ts'
+import { SimReader } from '../cluster/sim-reader.ts'
 
 const FRAME_BYTES_MAX = 131_072
 /** A content header starts with the class (2 bytes), the weight (2) and the body size (8); the properties follow. */
@@ -56,7 +57,7 @@ export class AmqpClient implements Transport {
   readonly #listener: ClientListener
   readonly #connection: ProtocolConnection | undefined
   readonly #scanner = new FrameScanner(FRAME_BYTES_MAX)
-  readonly #unsent: Buffer[] = []
+  readonly #reader: SimReader
   #content: PartialContent | undefined = undefined
   #isPaused = false
   #isFlushScheduled = false
@@ -67,6 +68,7 @@ export class AmqpClient implements Transport {
     this.#vhost = vhost
     this.#timers = host.timers
     this.#listener = listener
+    this.#reader = new SimReader(host, () => this.#scheduleFlush())
     if (host.listeners.isClosed) this.#timers.soon(() => this.#close('connection refused'))
     else this.#connection = AMQP_0_9_1.accept(this, host.broker)
     this.#enqueue(Buffer.from('AMQP\0\0\x09\x01', 'latin1'))
@@ -128,7 +130,7 @@ export class AmqpClient implements Transport {
   }
 
   #enqueue(bytes: Buffer): void {
-    this.#unsent.push(bytes)
+    this.#reader.push(bytes)
     this.#scheduleFlush()
   }
 
@@ -137,9 +139,8 @@ export class AmqpClient implements Transport {
     this.#isFlushScheduled = true
     this.#timers.soon(() => {
       this.#isFlushScheduled = false
-      if (this.#isPaused || this.#isDestroyed || this.#unsent.length === 0) return
-      const bytes = Buffer.concat(this.#unsent.splice(0))
-      this.#host.input(() => this.#isDestroyed || this.#connection?.receive(bytes, bytes.length))
+      if (this.#isPaused || this.#isDestroyed) return
+      this.#reader.read((bytes) => this.#isDestroyed || this.#connection?.receive(bytes, bytes.length))
     })
   }
 

@@ -5,6 +5,7 @@ import { DEFAULT_MQTT_CONFIG, mqttProtocol } from '@warren/mqtt'
 import type { ProtocolConnection, Transport } from '@warren/session'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { ClusterHooks } from '../cluster/sim-cluster.ts'
+import { SimReader } from '../cluster/sim-reader.ts'
 import type { World } from '../world/world.ts'
 
 const CONNECT = 1
@@ -75,11 +76,9 @@ export class MqttLink implements Transport {
   readonly #connecting: () => void
   #listener: LinkListener | undefined
   #connection: ProtocolConnection | undefined = undefined
-  readonly #unread: Buffer[] = []
+  readonly #reader: SimReader
   #received = Buffer.alloc(0)
   #isPaused = false
-  /** As in the server's listeners, a connection is not read while the fence holds a chunk of its input. */
-  #isHeld = false
   #isClosed = false
   /** When the last packet arrives at each end. Later ones must not overtake it. */
   readonly #arrivalMs = { device: 0, broker: 0 }
@@ -89,6 +88,7 @@ export class MqttLink implements Transport {
     this.#site = site
     this.#listener = listener
     this.#connecting = listener.connecting
+    this.#reader = new SimReader(site.host, () => this.#toBroker(() => this.#feed()))
     site.links.add(this)
     this.#toBroker(() => {
       if (site.host.listeners.isClosed) this.destroy()
@@ -176,26 +176,18 @@ export class MqttLink implements Transport {
     writeBody(writer)
     const packet = Buffer.concat([Uint8Array.of(first, writer.length), writer.toBuffer()])
     this.#toBroker(() => {
-      this.#unread.push(packet)
+      this.#reader.push(packet)
       this.#feed()
     })
   }
 
   #feed(): void {
-    if (this.#isPaused || this.#isHeld || this.#isClosed || this.#unread.length === 0) return
-    const bytes = Buffer.concat(this.#unread.splice(0))
-    const release = (): void => {
-      this.#isHeld = false
-      if (this.#unread.length > 0) this.#toBroker(() => this.#feed())
-    }
-
-    this.#isHeld = true
-    this.#site.host.input(() => {
-      release()
+    if (this.#isPaused || this.#isClosed) return
+    this.#reader.read((bytes) => {
       if (this.#isClosed) return
       if (bytes[0] === CONNECT << 4) this.#connecting()
       this.#connection?.receive(bytes, bytes.length)
-    }, release)
+    })
   }
 
   #read(bytes: Buffer): void {
