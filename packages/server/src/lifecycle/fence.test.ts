@@ -1,4 +1,4 @@
-import { SILENT_LOG } from '@warren/kernel'
+import { Scheduler, SILENT_LOG, SLICE_UNITS, WorkSource } from '@warren/kernel'
 import { NODE_TIMERS } from '@warren/platform'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { Fence } from './fence.ts'
@@ -9,6 +9,7 @@ let nowMs: number
 let wallMs: number
 let verdicts: boolean[]
 let mayServe: boolean
+let scheduler: Scheduler
 let fence: Fence
 
 beforeEach(() => {
@@ -17,11 +18,13 @@ beforeEach(() => {
   wallMs = 0
   verdicts = []
   mayServe = true
+  scheduler = new Scheduler(NODE_TIMERS)
   fence = new Fence({
     clocks: [() => nowMs, () => wallMs],
     staleMs: 1000,
     verify: async () => verdicts.shift() ?? true,
     mayServe: () => mayServe,
+    scheduler,
     timers: NODE_TIMERS,
     log: SILENT_LOG,
   })
@@ -122,6 +125,7 @@ test('an answer to what was asked before another gap does not open it', async ()
     staleMs: 1000,
     verify,
     mayServe: () => mayServe,
+    scheduler,
     timers: NODE_TIMERS,
     log: SILENT_LOG,
   })
@@ -195,4 +199,57 @@ test('requests are dropped when clients are sent away, and their farewells are h
   fence.dropAll()
   expect(order).toEqual(['dropped'])
   expect(fence.holdsInput).toBe(false)
+})
+
+/** Holds one chunk of each of 100 connections, each a slice of work, and lets the release begin. */
+function beginLongRelease() {
+  const received: number[] = []
+  const dropped: number[] = []
+  mayServe = false
+  for (let i = 0; i < 100; i += 1) {
+    const source = new WorkSource('connection', `client ${i}`)
+    const receive = (): void => {
+      scheduler.beginInput(source)
+      scheduler.charge(SLICE_UNITS)
+      received.push(i)
+      scheduler.endInput(source)
+    }
+    fence.waitWithInput(receive, () => dropped.push(i))
+  }
+
+  mayServe = true
+  while (received.length === 0) vi.advanceTimersToNextTimer()
+  return { received, dropped }
+}
+
+test('SCHEDULER-1: the input of many connections is released in order, a few slices in each turn', async () => {
+  const turnUnits: number[] = []
+  scheduler.onTurnEnd = (units) => turnUnits.push(units)
+  const { received } = beginLongRelease()
+  expect(fence.holdsInput, 'other connections are read meanwhile').toBe(false)
+  await pass(500)
+  expect(received).toEqual(Array.from({ length: 100 }, (_, i) => i))
+  expect(Math.max(...turnUnits)).toBeLessThanOrEqual(5 * SLICE_UNITS)
+})
+
+test.each(['stall', 'lost leader'])('a release is interrupted by a %s, and continues afterwards', async (cause) => {
+  const { received } = beginLongRelease()
+  const count = received.length
+  verdicts = [false]
+  if (cause === 'stall') nowMs += 1500
+  else mayServe = false
+  await pass(100)
+  expect(count).toBeLessThan(100)
+  expect(received).toHaveLength(count)
+  mayServe = true
+  await pass(500)
+  expect(received).toHaveLength(100)
+})
+
+test('input that a release has not reached is dropped when clients are disconnected', async () => {
+  const { received, dropped } = beginLongRelease()
+  fence.dropAll()
+  await pass(500)
+  expect(dropped).toContain(99)
+  expect(received.length + dropped.length).toBe(100)
 })

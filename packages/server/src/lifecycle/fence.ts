@@ -12,8 +12,11 @@
  * FENCE-1 A client receives a prefix of its connection's output, so a connection is destroyed when any of its output is
  * dropped. Later output would hide the gap: a stream consumer would skip a chunk, and a publisher would take a
  * `basic.ack` with `multiple` for the confirm of a message whose nack was dropped.
+ * FENCE-2 Held input is released in order and within the scheduler's budget (SCHEDULER-1), so a release may take many
+ * turns. Connections without held input are read meanwhile, or a busy node would never finish the release. The listener
+ * keeps each connection's order: while a connection has a chunk held, its further input goes to `waitWithInput` too.
  */
-import type { Log, Timer, Timers } from '@warren/kernel'
+import { Fifo, type Log, type Scheduler, type Timer, type Timers, WorkSource } from '@warren/kernel'
 
 interface FenceOptions {
   /** In milliseconds. A sleeping machine stops some clocks but not others, and a false alarm costs only one check. */
@@ -24,6 +27,7 @@ interface FenceOptions {
   readonly verify: () => Promise<boolean>
   /** Whether client requests may be processed now. Called for every input, so it must be cheap. */
   readonly mayServe: () => boolean
+  readonly scheduler: Scheduler
   readonly timers: Timers
   readonly log: Log
 }
@@ -44,10 +48,13 @@ export class Fence {
   /** While set, all client input waits. Output is not affected. */
   isInputHeld = false
   readonly #options: FenceOptions
+  readonly #work = new WorkSource('broker', 'held client input')
   #timer: Timer
   #beatsAtMs: readonly number[]
   #waiting: Deferred[] = []
-  #inputs: Deferred[] = []
+  #inputs = new Fifo<Deferred>()
+  /** Held input is being released, now or in a deferred task. */
+  #isReleasing = false
   #inputTimer: Timer | undefined = undefined
   #isShut = false
   /** The number of stalls detected, including those while the fence was already shut. */
@@ -75,9 +82,9 @@ export class Fence {
     this.#waiting.push({ go, drop })
   }
 
-  /** True if client input must be deferred with `waitWithInput`. New input never overtakes waiting input. */
+  /** True if client input must be deferred with `waitWithInput`. During a release, see FENCE-2. */
   get holdsInput(): boolean {
-    return this.isShut || this.#inputs.length > 0 || !(this.#isStopped || this.#mayServe())
+    return this.isShut || (this.#inputs.size > 0 && !this.#isReleasing) || !(this.#isStopped || this.#mayServe())
   }
 
   waitWithInput(go: () => void, drop: () => void): void {
@@ -143,21 +150,41 @@ export class Fence {
     for (const deferred of this.#waiting) deferred[how]() // The list may grow during the loop.
     this.#waiting = []
     this.#isShut = false
-    if (how === 'drop' || this.#mayServe()) this.#releaseInputs(how)
+    if (how === 'drop') this.#dropInputs()
+    else this.#releaseInputs()
   }
 
   #pollInputs(): void {
     this.#inputTimer ??= this.#options.timers.after(INPUT_POLL_MS, () => {
       this.#inputTimer = undefined
-      if (this.#inputs.length === 0) return
-      if (this.isShut || !this.#mayServe()) this.#pollInputs()
-      else this.#releaseInputs('go')
+      this.#releaseInputs()
     })
   }
 
-  #releaseInputs(how: 'go' | 'drop'): void {
+  #releaseInputs(): void {
+    if (this.#isReleasing || this.#inputs.size === 0) return
+    this.#isReleasing = true
+    this.#options.scheduler.runAs(this.#work, () => this.#continueRelease())
+  }
+
+  /** FENCE-2. The node may stall or lose the Raft leader during a release, so each chunk is checked again. */
+  #continueRelease(): void {
+    const { scheduler } = this.#options
+    while (this.#inputs.size > 0 && !this.isShut && this.#mayServe()) {
+      if (!scheduler.mayRun(this.#work)) {
+        scheduler.defer(this.#work, () => this.#continueRelease())
+        return
+      }
+      this.#inputs.shift()?.go()
+    }
+
+    this.#isReleasing = false
+    if (this.#inputs.size > 0) this.#pollInputs()
+  }
+
+  #dropInputs(): void {
     const inputs = this.#inputs
-    this.#inputs = []
-    for (const deferred of inputs) deferred[how]()
+    this.#inputs = new Fifo()
+    while (inputs.size > 0) inputs.shift()?.drop()
   }
 }

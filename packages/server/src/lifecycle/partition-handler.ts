@@ -3,7 +3,7 @@
  */
 
 import type { LocalMember, MetadataService, PartitionEvent } from '@warren/cluster'
-import { type Clock, errorMessage, type Log, type Timer, type Timers } from '@warren/kernel'
+import { type Clock, errorMessage, type Log, type Scheduler, type Timer, type Timers } from '@warren/kernel'
 import type { Broker } from '@warren/session'
 import { Fence } from './fence.ts'
 
@@ -94,10 +94,15 @@ interface FenceOptions {
  * Creates the fence that checks with the cluster after the process was frozen. It triggers at half the time after which
  * the other nodes declare an unreachable node down.
  */
-export function openFence(metadata: MetadataService, { self, heartbeatMs, clock, timers, log }: FenceOptions): Fence {
+export function openFence(
+  metadata: MetadataService,
+  scheduler: Scheduler,
+  { self, heartbeatMs, clock, timers, log }: FenceOptions,
+): Fence {
   return new Fence({
     clocks: [() => clock.nowMs(), () => clock.wallMs()],
     staleMs: heartbeatMs * STALE_HEARTBEATS,
+    scheduler,
     timers,
     mayServe: () => metadata.mayServe(clock.nowMs()),
     verify: () =>

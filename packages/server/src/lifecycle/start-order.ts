@@ -226,7 +226,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
     await announce(metadata)
     await settled(metadata, broker, options)
   }
-  const fence = openFence(metadata, options)
+  const fence = openFence(metadata, broker.turn.scheduler, options)
   onStop('fence', () => fence.stop())
   const clientListeners = host.createListeners(opened, fence, onStop)
   if (metadata.isStandby) clientListeners.close('standby')

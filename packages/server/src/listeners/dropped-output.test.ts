@@ -1,5 +1,5 @@
 /** FENCE-1 as a client sees it, with the real fence, socket transport and stream protocol. */
-import { SILENT_LOG } from '@warren/kernel'
+import { Scheduler, SILENT_LOG } from '@warren/kernel'
 import { BACKGROUND_TIMERS } from '@warren/platform'
 import { streamProtocol } from '@warren/stream-protocol'
 import { publishFrame, StreamClient, u16 } from '@warren/testkit/streams'
@@ -20,6 +20,7 @@ async function connect(cluster: BrokerCluster) {
     staleMs: 60_000,
     verify: () => new Promise(() => {}),
     mayServe: () => true,
+    scheduler: new Scheduler(BACKGROUND_TIMERS),
     timers: BACKGROUND_TIMERS,
     log: SILENT_LOG,
   })

@@ -93,6 +93,7 @@ async function start(proxyTimeoutMs?: number) {
     staleMs: 60_000,
     verify: async () => true,
     mayServe,
+    scheduler: broker.turn.scheduler,
     timers: BACKGROUND_TIMERS,
     log: SILENT_LOG,
   })

@@ -82,3 +82,13 @@ test.each(['fence', 'end', 'destroy'])('nothing is written directly after: %s', 
   else transport[cause]()
   expect(transport.writeNow(Buffer.from('ab'), 1)).toBe(0)
 })
+
+test('reading continues only when the fence has released every chunk of the connection', async () => {
+  const { transport } = await openPair()
+  transport.holdReading()
+  transport.holdReading()
+  transport.releaseReading()
+  expect(transport.hasHeldInput).toBe(true)
+  transport.releaseReading()
+  expect(transport.hasHeldInput).toBe(false)
+})

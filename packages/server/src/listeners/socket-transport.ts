@@ -37,7 +37,7 @@ export class SocketTransport implements Transport {
   readonly #fence: Fence
   /** Paused by the broker. The fence pauses the socket independently. */
   #isPaused = false
-  #awaitsFence = false
+  #heldChunkCount = 0
   /** The bytes from `writeAll` that the socket has not sent yet. */
   #gatheredBytes = 0
   /** The calls that have passed the fence and wait, in order, until those bytes are sent. */
@@ -116,19 +116,23 @@ export class SocketTransport implements Transport {
     this.#readAgain()
   }
 
-  /** Stops reading until the fence opens. Chunks that are already in flight still arrive. */
+  get hasHeldInput(): boolean {
+    return this.#heldChunkCount > 0
+  }
+
+  /** Stops reading until each call has had its `releaseReading`. Chunks that are already in flight still arrive. */
   holdReading(): void {
-    this.#awaitsFence = true
+    this.#heldChunkCount += 1
     this.#socket.pause()
   }
 
   releaseReading(): void {
-    this.#awaitsFence = false
+    this.#heldChunkCount -= 1
     this.#readAgain()
   }
 
   #readAgain(): void {
-    if (!this.#isPaused && !this.#awaitsFence && !this.#socket.destroyed) this.#socket.resume()
+    if (!this.#isPaused && !this.hasHeldInput && !this.#socket.destroyed) this.#socket.resume()
   }
 
   end(): void {

@@ -317,7 +317,8 @@ export class TcpListener {
 
   #received({ connection, transport }: Client, chunk: Buffer, bytes: number): void {
     const { fence } = this.#dependencies
-    if (!fence.holdsInput) {
+    // FENCE-2: a chunk that was in flight must not overtake the connection's held input.
+    if (!fence.holdsInput && transport?.hasHeldInput !== true) {
       connection?.receive(chunk, bytes)
       return
     }
