@@ -24,3 +24,23 @@ test.each([
 
   expect([...recovered.get(QUEUE).indexes]).toEqual([1, 2, 3, 4, 5])
 })
+
+test.each([
+  ['its body', ENTRY_BYTES, 100],
+  ['its checksum', ENTRY_BYTES, 5],
+  ['its length', 200, undefined],
+])('a damaged length with a second damaged byte in %s hides no message', async (_, entryBytes, secondAt) => {
+  const { log, disk } = await openTestLog()
+  for (const index of [1, 2, 3, 4]) append(log, index, entryBytes)
+  await flush(log)
+  append(log, 5)
+  await log.close()
+  const entry = disk.files.get(segmentName(1)).subarray(FIRST_ENTRY_AT)
+
+  entry.writeUInt32BE(3 * entryBytes)
+  if (secondAt !== undefined) entry.writeUInt8(entry.readUInt8(secondAt) ^ 1, secondAt)
+  const { recovered, log: reopened } = await openTestLog(disk)
+
+  expect([...recovered.get(QUEUE).indexes]).toEqual([1, 2, 3, 4, 5])
+  expect(reopened.damage.hasAny, 'the damaged message is reported').toBe(true)
+})

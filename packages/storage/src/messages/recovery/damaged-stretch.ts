@@ -17,6 +17,9 @@ import {
   viewOf,
 } from '../entries/entry.ts'
 
+/** A search within a damaged entry checksums at most this much in vain, which takes some tens of milliseconds. */
+const SEARCH_BYTES_MAX = 64 * 1024 * 1024
+
 interface Stretch {
   readonly bytes: Buffer
   readonly owner: BlockOwner
@@ -79,7 +82,15 @@ function nextIntact(view: DataView, { bytes, owner, to }: Stretch, at: number): 
       (isBlockHeader(bytes, end, owner) || mayBeEntry(view, end, to)) &&
       isEntryIntact(view, at, end, owner.seed)
     const earlierEnds = shorterLengths(claimed - at).map((length) => at + length)
-    return earlierEnds.find(isTrueEnd) ?? claimed
+    const trueEnd = earlierEnds.find(isTrueEnd)
+    if (trueEnd !== undefined) return trueEnd
+
+    // More than one byte of the length is damaged, or the entry is damaged elsewhere. Only an intact entry shows its end.
+    const isIntactEntry = (next: number): boolean =>
+      next + ENTRY_PREFIX_BYTES <= to && mayBeEntry(view, next, to) && isWhole(next)
+    const found = firstIntactEntry(view, at + ENTRY_PREFIX_BYTES, claimed, owner.seed)
+    if (found !== 'abandoned') return found
+    return Math.min(claimed, ...earlierEnds.filter(isIntactEntry))
   }
 
   for (let next = at + 1; next + ENTRY_PREFIX_BYTES <= to; next += 1) {
@@ -89,9 +100,25 @@ function nextIntact(view: DataView, { bytes, owner, to }: Stretch, at: number): 
 }
 
 /**
- * The shorter lengths that differ from `length` in one byte. Wider damage hardly ever leads to an entry, and a search of
- * every offset can take quadratic time in a large body.
+ * Returns the offset of the first intact entry between `from` and `to`, or `to` if there is none. The search is limited,
+ * because it would take quadratic time in a large body that is full of entry prefixes.
  */
+function firstIntactEntry(view: DataView, from: number, to: number, seed: number): number | 'abandoned' {
+  let searchedBytes = 0
+  for (let at = from; at + ENTRY_PREFIX_BYTES <= to; at += 1) {
+    const kind = view.getUint8(at + ENTRY_KIND)
+    if (kind !== KIND_MESSAGE && kind !== KIND_SETTLE && kind !== KIND_NOTE) continue
+    const entryBytes = view.getUint32(at)
+    if (entryBytes > to - at) continue
+    if (endOfIntact(view, at, to, seed) > 0) return at
+
+    searchedBytes += entryBytes
+    if (searchedBytes > SEARCH_BYTES_MAX) return 'abandoned'
+  }
+  return to
+}
+
+/** The shorter lengths that differ from `length` in one byte. Wider damage hardly ever leads to an entry. */
 function shorterLengths(length: number): readonly number[] {
   const lengths: number[] = []
   for (let weight = 1; weight <= length; weight *= 256) {
