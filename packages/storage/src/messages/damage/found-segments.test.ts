@@ -56,9 +56,19 @@ test('an unreadable header is logged and rebuilt, but not written', async () => 
   expect(disk.writes).toBe(0)
 })
 
-test('a retired file is removed if no segment is left, because its blocks could become valid again', async () => {
+test('of several files with zeroed headers, only the newest counts as in use', async () => {
+  const { disk, findIds } = setUp([3, 5, 4])
+  for (const number of [1, 2, 3]) disk.files.get(segmentName(number)).fill(0, 0, FILE_HEADER_BYTES)
+  const newest = disk.files.get(segmentName(2))
+  newest.copy(newest, FILE_HEADER_BYTES, FILE_HEADER_BYTES + 4096)
+
+  expect(await findIds()).toEqual([5])
+})
+
+test('a retired file is removed if no segment is left, because its torn block could become valid', async () => {
   const { disk, first, findIds } = setUp([1])
   first.fill(0, 0, FILE_HEADER_BYTES)
+  damaged(first, FILE_HEADER_BYTES + 4096 + 30)
 
   expect(await findIds()).toEqual([])
   expect(await disk.list()).toEqual([])

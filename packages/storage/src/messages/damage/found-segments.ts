@@ -6,6 +6,7 @@ import { encodeFileHeader, FILE_HEADER_BYTES, type FileHeader, parseFileHeader }
 import { type Segment, segmentOf } from '../segments/segment.ts'
 import { type SegmentFile, type SegmentFiles, sync, write } from '../segments/segment-files.ts'
 import { findLostHeader } from './lost-header.ts'
+import { findNewestSegment, type NewestSegment } from './newest-segment.ts'
 import { logGap, readAround } from './unreadable-sectors.ts'
 
 interface SegmentSearch {
@@ -18,7 +19,7 @@ interface SegmentSearch {
 /** Returns the segments oldest first, with open files. Unused files are recycled only if no segment is missing. */
 export async function findSegments(search: SegmentSearch): Promise<Segment[]> {
   const { files, crc32 } = search
-  const { headers, unused } = await readHeaders(search)
+  const { headers, unused, lost } = await readHeaders(search)
   const segments = Array.from(headers, ([file, header]) => {
     files.adopt(file)
     return Object.assign(segmentOf(header, file.bytes, crc32), { file })
@@ -38,16 +39,19 @@ export async function findSegments(search: SegmentSearch): Promise<Segment[]> {
   }
   for (const file of unused) {
     // Without any segment, ids restart at 1 and seeds may repeat. Remove the file, or old blocks might look valid.
-    if (segments.length === 0) file.bytes = 0
+    if (segments.length === 0 || lost?.isOnly === true) file.bytes = 0
     await files.adoptUnused(file)
   }
+  // The rename comes last: after a crash, a retired file could otherwise pass for the newest segment.
+  if (lost !== undefined) await setAside(lost.file, search)
   return segments
 }
 
 async function readHeaders(search: SegmentSearch) {
   const { files, nodeId, crc32, log } = search
   const headers = new Map<SegmentFile, FileHeader>()
-  const unused: SegmentFile[] = []
+  const spills: SegmentFile[] = []
+  const zeroed: SegmentFile[] = []
   /** The value is the reason why the header is invalid, or undefined if it is all zero. */
   const headerless = new Map<SegmentFile, string | undefined>()
   const unreadable = new Set<SegmentFile>()
@@ -61,7 +65,7 @@ async function readHeaders(search: SegmentSearch) {
     })
     const parsed = parseFileHeader('segment', sector.subarray(0, bytes), crc32)
     if (parsed.kind !== 'valid') headerless.set(file, parsed.kind === 'invalid' ? parsed.reason : undefined)
-    else if (parsed.header.isSpill) unused.push(file)
+    else if (parsed.header.isSpill) spills.push(file)
     else if (parsed.header.nodeId === nodeId) headers.set(file, parsed.header)
     else throw new CorruptLogError(name, 0, `belongs to node ${parsed.header.nodeId}, not to ${nodeId}`)
   }
@@ -74,10 +78,20 @@ async function readHeaders(search: SegmentSearch) {
       // The header is not written again: a write to part of an unreadable OS page fails too.
       headers.set(file, header)
     } else if (header !== undefined) headers.set(file, await writeAgain(file, header, search))
-    else if (reason === undefined) unused.push(file)
+    else if (reason === undefined) zeroed.push(file)
     else throw new CorruptLogError(file.name, 0, reason)
   }
-  return { headers, unused }
+
+  const newest = await findNewestSegment({ headers, zeroed, nodeId, crc32 })
+  if (newest?.isTrusted === true) headers.set(newest.file, await writeAgain(newest.file, newest.header, search))
+  const lost: NewestSegment | undefined = newest?.isTrusted === false ? newest : undefined
+  return { headers, unused: [...spills, ...zeroed.filter((file) => file !== newest?.file)], lost }
+}
+
+async function setAside(file: SegmentFile, { files, log }: SegmentSearch): Promise<void> {
+  const renamedTo = files.damagedName(file)
+  log.error('part of the message log is damaged', { file: file.name, offset: 0, bytes: file.bytes, renamedTo })
+  await files.rename(file, renamedTo)
 }
 
 async function writeAgain(file: SegmentFile, header: FileHeader, { crc32, log }: SegmentSearch): Promise<FileHeader> {

@@ -3,7 +3,7 @@
  * salt. A candidate header is correct if a block in the file is valid under it.
  *
  * A retired file also has a zeroed header and valid old blocks. It differs in that its id is lower than that of every
- * segment in use, and its summary was removed first.
+ * segment in use, and its summary was removed first. newest-segment.ts handles the newest segment if this fails.
  */
 
 import type { Crc32 } from '../../block.ts'
@@ -15,7 +15,7 @@ import type { SegmentFile } from '../segments/segment-files.ts'
 import { readAround } from './unreadable-sectors.ts'
 
 /** Every start searches this much of each spare file too, which takes a millisecond or two. */
-const SEARCH_BYTES = 4 * 1024 * 1024
+export const SEARCH_BYTES = 4 * 1024 * 1024
 
 interface HeaderlessFile {
   readonly file: SegmentFile

@@ -167,6 +167,20 @@ export class SegmentFiles {
     else await this.remove(file)
   }
 
+  /** Returns an unused name for a file that recovery cannot read. Recovery ignores files with such names. */
+  damagedName(file: SegmentFile): string {
+    let name = `${file.name}.damaged`
+    for (let copy = 2; this.listed.includes(name); copy += 1) name = `${file.name}.damaged-${copy}`
+    return name
+  }
+
+  /** Closes and durably renames a file that has not been adopted. */
+  async rename(file: SegmentFile, name: string): Promise<void> {
+    await this.closeFile(file)
+    await this.#disk.rename(file.name, name)
+    await this.#disk.syncDirectory()
+  }
+
   /** Returns a file of at least `capacity` bytes with a durable header for segment `id`. */
   async create(id: number, capacity: number): Promise<SegmentFile> {
     this.#idleCalls = 0
