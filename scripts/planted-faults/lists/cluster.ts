@@ -293,6 +293,14 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     faulty: '',
     test: 'packages/server/src/listeners/dropped-output.test.ts',
   },
+  {
+    name: 'cluster/releases-all-held-input-in-one-turn',
+    rules: ['FENCE-2'],
+    file: 'packages/server/src/lifecycle/fence.ts',
+    original: '!scheduler.mayRun(this.#work)',
+    faulty: 'false',
+    test: 'packages/server/src/lifecycle/fence.test.ts',
+  },
   ...['forget-running', 'away-voters'].map((file) => ({
     name: `cluster/removal-demotes-a-starting-voter/${file}`,
     file: 'packages/cluster/src/membership/membership-coordinator.ts',

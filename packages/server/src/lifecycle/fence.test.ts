@@ -222,7 +222,7 @@ function beginLongRelease() {
   return { received, dropped }
 }
 
-test('SCHEDULER-1: the input of many connections is released in order, a few slices in each turn', async () => {
+test('FENCE-2: the input of many connections is released in order, a few slices in each turn', async () => {
   const turnUnits: number[] = []
   scheduler.onTurnEnd = (units) => turnUnits.push(units)
   const { received } = beginLongRelease()

@@ -21,7 +21,7 @@ import {
 import { assert, type Timers } from '@warren/kernel'
 import type { ProtocolConnection, Transport } from '@warren/session'
 import type { SimBroker } from '../cluster/sim-broker.ts'
-import { SimReader } from '../cluster/sim-reader.ts'
+import { SimReader } from '../network/sim-reader.ts'
 
 const FRAME_BYTES_MAX = 131_072
 /** A content header starts with the class (2 bytes), the weight (2) and the body size (8); the properties follow. */

@@ -5,7 +5,7 @@ import { DEFAULT_MQTT_CONFIG, mqttProtocol } from '@warren/mqtt'
 import type { ProtocolConnection, Transport } from '@warren/session'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { ClusterHooks } from '../cluster/sim-cluster.ts'
-import { SimReader } from '../cluster/sim-reader.ts'
+import { SimReader } from '../network/sim-reader.ts'
 import type { World } from '../world/world.ts'
 
 const CONNECT = 1

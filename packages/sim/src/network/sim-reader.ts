@@ -1,14 +1,18 @@
 /** The input of one simulated connection. As in the server's listeners, it is not read while the fence holds a chunk. */
-import type { SimBroker } from './sim-broker.ts'
+import type { Fence } from '@warren/server/lifecycle'
+
+interface FencedHost {
+  readonly fence: Fence | undefined
+}
 
 export class SimReader {
-  readonly #host: Pick<SimBroker, 'fence'>
+  readonly #host: FencedHost
   readonly #readLater: () => void
   readonly #unread: Buffer[] = []
   #isHeld = false
 
   /** `readLater` must call `read` in a later event. It is called when input has arrived behind a held chunk. */
-  constructor(host: Pick<SimBroker, 'fence'>, readLater: () => void) {
+  constructor(host: FencedHost, readLater: () => void) {
     this.#host = host
     this.#readLater = readLater
   }
