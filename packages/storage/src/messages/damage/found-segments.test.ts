@@ -4,6 +4,7 @@ import { RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
 import { logOptions, SEGMENT_BYTES, segmentName, testFiles } from '../../../test-support/messages/test-log.ts'
 import { blockOf, damaged, fileOf, messageEntry, testSegment } from '../../../test-support/messages/test-memory.ts'
 import { FILE_HEADER_BYTES } from '../../file-header.ts'
+import { segmentOf } from '../segments/segment.ts'
 import { findSegments } from './found-segments.ts'
 
 /** One file for each segment id, numbered from 1. Each has one block, beyond its first OS page. */
@@ -63,6 +64,16 @@ test('of several files with zeroed headers, only the newest counts as in use', a
   newest.copy(newest, FILE_HEADER_BYTES, FILE_HEADER_BYTES + 4096)
 
   expect(await findIds()).toEqual([5])
+})
+
+test('a retired file is not taken for damage because a message in it contains a block of the next segment', async () => {
+  const { disk, errors, findIds } = setUp([2])
+  const [retired, next] = [testSegment(1), segmentOf({ id: 3, nodeId: '', salt: 77 }, SEGMENT_BYTES, crc32)]
+  const blocks = [blockOf(retired, 1, messageEntry([[7, 1]])), blockOf(next, 3, messageEntry([[7, 3]]))]
+  disk.files.set(segmentName(2), fileOf(retired, ...blocks).fill(0, 0, FILE_HEADER_BYTES))
+
+  expect(await findIds()).toEqual([2])
+  expect(errors).toEqual([])
 })
 
 test('a retired file is removed if no segment is left, because its torn block could become valid', async () => {
