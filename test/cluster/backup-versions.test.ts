@@ -17,7 +17,7 @@ test('each version restores the backups of the other', { timeout: TEST_MS }, asy
   const file = join(folder, 'backup')
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const nodes = await localNodes(2, folder)
-  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(folder, COMMIT) })
+  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(COMMIT) })
   const current = nodeNumber(nodes, 2)
   onTestFinished(async () => {
     await Promise.all([released.kill(), current.kill()])

@@ -18,7 +18,7 @@ test('commits between this version and 0.3.0 take effect once', { timeout: 300_0
   const folder = mkdtempSync(join(tmpdir(), 'warren-mixed-commits-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const nodes = await localNodes(2, folder)
-  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(folder, RELEASE_0_3) })
+  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(RELEASE_0_3) })
   const current = nodeNumber(nodes, 2)
   onTestFinished(async () => {
     await Promise.all([released.kill(), current.kill()])

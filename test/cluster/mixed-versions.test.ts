@@ -21,7 +21,7 @@ test('each version runs the actions that the other forwards', { timeout: TEST_MS
   const folder = mkdtempSync(join(tmpdir(), 'warren-mixed-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const nodes = await localNodes(2, folder)
-  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(folder) })
+  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease() })
   const current = nodeNumber(nodes, 2)
   onTestFinished(async () => {
     await Promise.all([released.kill(), current.kill()])

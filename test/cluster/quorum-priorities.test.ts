@@ -48,7 +48,7 @@ test('existing quorum queues keep their order, and new ones have strict prioriti
   writeFileSync(file('sized.conf'), 'quorum_queue.initial_cluster_size = 2\n')
   const nodes = await localNodes(3, folder)
   const [one, three] = [nodeNumber(nodes, 1), nodeNumber(nodes, 3)]
-  const released = new LocalNode({ ...one.options, programs: extractRelease(folder) })
+  const released = new LocalNode({ ...one.options, programs: extractRelease() })
   const two = new LocalNode({ ...nodeNumber(nodes, 2).options, flags: ['--config', file('sized.conf')] })
   onTestFinished(async () => {
     await Promise.all([released, one, two, three].map((node) => node.kill()))

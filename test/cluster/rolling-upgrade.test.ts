@@ -193,7 +193,7 @@ test.for(UPGRADABLE_COMMITS)(
     )
     const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
     writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-    const programs = extractRelease(folder, commit)
+    const programs = extractRelease(commit)
     const hasMqtt = commit !== RELEASED_COMMIT
     const upgraded = await localNodes(3, folder, ['--zone', 'a'], ['mqtt', 'stomp', 'stream'])
     const nodes = upgraded.map(
@@ -276,7 +276,7 @@ test.for(UPGRADABLE_COMMITS)(
     const folder = mkdtempSync(join(tmpdir(), 'warren-downgrade-'))
     writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
     const { options } = nodeNumber(await localNodes(1, folder), 1)
-    const released = new LocalNode({ ...options, programs: extractRelease(folder, commit) })
+    const released = new LocalNode({ ...options, programs: extractRelease(commit) })
     const current = new LocalNode({ ...options, flags: ['--zone', 'a', '--machine', 'm'] })
     onTestFinished(async () => {
       await Promise.all([released.kill(), current.kill()])

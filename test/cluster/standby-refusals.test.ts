@@ -18,7 +18,7 @@ test('a standby node is refused by 0.3.0, without the feature flag, and with a w
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   writeFileSync(join(folder, 'wrong-cookie'), 'WRONGCOOKIE', { mode: 0o600 })
   const [upgraded, second] = await localNodes(2, folder)
-  const old = new LocalNode({ ...upgraded.options, programs: extractRelease(folder, OLD_COMMIT) })
+  const old = new LocalNode({ ...upgraded.options, programs: extractRelease(OLD_COMMIT) })
   const standby = new LocalNode({ ...second.options, site: 'west' })
   const withWrongCookie = new LocalNode({ ...standby.options, cookieFile: join(folder, 'wrong-cookie') })
   onTestFinished(async () => {

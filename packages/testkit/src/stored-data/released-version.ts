@@ -1,6 +1,6 @@
 // The released version of Warren, extracted from git history, for tests of upgrades.
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { LocalNodeOptions } from '../nodes/index.ts'
 
@@ -10,31 +10,58 @@ export const UPGRADABLE_COMMITS: readonly string[] = [RELEASED_COMMIT, 'd92283d5
 /** From 0.3.0 on, the code for `proto/` is not committed, and this script writes it. */
 const PROTO_GENERATOR = 'scripts/generate/generate-proto.js'
 const ROOT = resolve(import.meta.dirname, '../../../..')
+/** Not below node_modules, where Node strips no types. */
+const RELEASES = join(ROOT, '.warren', 'releases')
 
 /** False in a shallow clone or a source archive. */
 export function hasReleasedCommit(commit: string = RELEASED_COMMIT): boolean {
   return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0
 }
 
-/** Extracts the release below `folder`. It uses its own workspace packages and this checkout's other dependencies. */
-export function extractRelease(
-  folder: string,
-  commit: string = RELEASED_COMMIT,
-): NonNullable<LocalNodeOptions['programs']> {
-  const release = join(folder, 'release')
-  const workspaces = join(release, 'node_modules', '@warren')
-  mkdirSync(workspaces, { recursive: true })
+/**
+ * Returns the programs of a release, which is extracted on first use. All tests share one copy, because Node's compile
+ * cache is keyed by path, and a start without it takes several times as long.
+ */
+export function extractRelease(commit: string = RELEASED_COMMIT): NonNullable<LocalNodeOptions['programs']> {
+  const release = join(RELEASES, commit)
+  const programs = {
+    server: join(release, 'packages/server/src/main.ts'),
+    ctl: join(release, 'packages/ctl/src/main.ts'),
+  }
+  if (existsSync(release)) return programs
+
+  mkdirSync(RELEASES, { recursive: true })
+  const draft = mkdtempSync(`${release}-`)
+  try {
+    extractInto(draft, commit)
+    renameSync(draft, release)
+  } catch (error) {
+    rmSync(draft, { recursive: true, force: true })
+    // The rename fails if another test process has extracted the release meanwhile.
+    if (!existsSync(release)) throw error
+  }
+
+  // These runs fill the compile cache. Node writes it only at a normal exit, and most nodes of a test are killed.
+  for (const program of Object.values(programs)) execFileSync(process.execPath, [program, '--version'])
+  return programs
+}
+
+/** The release uses its own workspace packages, and finds this checkout's other dependencies in a parent folder. */
+function extractInto(folder: string, commit: string): void {
   const archive = join(folder, 'release.tar')
   const hasGenerator = spawnSync('git', ['cat-file', '-e', `${commit}:${PROTO_GENERATOR}`], { cwd: ROOT }).status === 0
   const paths = ['package.json', 'packages', 'proto', ...(hasGenerator ? [PROTO_GENERATOR] : [])]
   execFileSync('git', ['archive', '--output', archive, commit, ...paths], { cwd: ROOT })
-  execFileSync('tar', ['-xf', archive, '-C', release])
-  for (const name of readdirSync(join(release, 'packages')))
-    symlinkSync(join(release, 'packages', name), join(workspaces, name))
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
+  execFileSync('tar', ['-xf', archive, '-C', folder])
+  rmSync(archive)
+
+  const workspaces = join(folder, 'node_modules', '@warren')
+  mkdirSync(workspaces, { recursive: true })
+  for (const name of readdirSync(join(folder, 'packages')))
+    symlinkSync(join('..', '..', 'packages', name), join(workspaces, name))
+
   if (hasGenerator) {
     const program = 'require(process.argv[1]).generateProto()'
-    execFileSync(process.execPath, ['--eval', program, join(release, PROTO_GENERATOR)])
+    execFileSync(process.execPath, ['--eval', program, join(folder, PROTO_GENERATOR)])
   }
-  return { server: join(release, 'packages/server/src/main.ts'), ctl: join(release, 'packages/ctl/src/main.ts') }
 }
