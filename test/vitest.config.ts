@@ -30,8 +30,9 @@ const EXHAUSTIVE = [
   'packages/broker/src/queues/wire/record-layout.property.test.ts',
   'packages/mqtt/src/{conformance,connection/fuzz}.test.ts',
   'packages/sim/src/**/*-crash.test.ts',
-  'test/sim/**/*.test.ts',
 ]
+/** Fixed seeds of the simulator's workloads. They run on virtual time and need no other program. */
+const SIMULATOR = ['test/sim/**/*.test.ts']
 /** These freeze and kill a peer process, and wait in real time until the transport notices. */
 const PEER_PROCESSES = ['packages/rpc/src/**/*-process.test.ts']
 const PROCESSES = ['test/cluster/**/*.test.ts', 'test/conformance/**/*.test.ts', ...PEER_PROCESSES]
@@ -71,6 +72,8 @@ const FAST_PROJECTS = [
   project('essential', { ...WITH_NODES, include: ESSENTIAL }),
 ]
 const SLOW_PROJECTS = [
+  // The timeout only ends a run that hangs. CI runs this project beside other work.
+  project('simulator', { ...SHARED, include: SIMULATOR, testTimeout: 600_000 }),
   project('exhaustive', { ...SHARED, include: [...EXHAUSTIVE, ...LONG], exclude: MOCKING, testTimeout: 120_000 }),
   project('isolated', { ...NATIVE, include: [...MEASURING, ...MOCKING.filter(isLong)], testTimeout: 120_000 }),
   project('browser', { ...WITH_NODES, include: ['test/browser/**/*.test.ts'] }),

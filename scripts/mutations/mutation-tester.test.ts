@@ -95,7 +95,7 @@ test('a resumed run forgets the results of a changed test file, and refuses chan
 
 test('each in-process test file is in one stage, and tests of real processes are in none', () => {
   const testFiles = [
-    ['exhaustive', 'test/sim/raft.test.ts', ''],
+    ['simulator', 'test/sim/raft.test.ts', ''],
     ['isolated', 'packages/mqtt/src/heap.test.ts', ''],
     ['processes', 'test/conformance/embedded.test.ts', 'await startBroker()'],
     ['processes', 'test/conformance/real.test.ts', 'await startCluster()'],

@@ -4,8 +4,8 @@ import { holdSeeds, seedsFrom } from './seeds.ts'
 
 test('nothing that either side of a partition confirmed is lost', async () => {
   await holdSeeds(seedsFrom(50_000, 4), (seed) => new SalvageRun(seed).run())
-}, 120_000)
+})
 
 test('a seed is a whole partition: it comes out the same each time', async () => {
   expect(await new SalvageRun(7).run()).toEqual(await new SalvageRun(7).run())
-}, 60_000)
+})
