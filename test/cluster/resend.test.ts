@@ -35,7 +35,7 @@ test('leaders are killed one after the other under a publisher elsewhere: no nac
   try {
     const [one, two, three] = [cluster.node(1), cluster.node(2), cluster.node(3)]
     await declare(one, [one, two])
-    const load = new ConfirmedLoad(QUEUE)
+    const load = new ConfirmedLoad(QUEUE, { perSecondMax: 5_000 })
     await load.start(three.uri)
     for (const [victim, heir] of [[one, two] as const, [two, one] as const]) {
       await until('the mirror is in sync', async () => (await inSync(heir)) === 1, SYNC_MS)
@@ -58,7 +58,7 @@ test('the queue passes from node to node under a publisher on one of them: no na
   try {
     const [one, two, three] = [cluster.node(1), cluster.node(2), cluster.node(3)]
     await declare(one, [one, two, three])
-    const load = new ConfirmedLoad(QUEUE)
+    const load = new ConfirmedLoad(QUEUE, { perSecondMax: 5_000 })
     await load.start(one.uri)
     for (const heir of [two, three, one, two]) {
       await until('the mirrors are in sync', async () => (await inSync(one)) === 2)

@@ -48,7 +48,7 @@ function inSync(via: LocalNode, name: string, count: number): Promise<void> {
 test('every confirmed message is stored once and in order when the leader, and then all nodes, are killed', async () => {
   const [one, two, three] = cluster.nodes
   await declare(one, 'events')
-  const load = new ConfirmedLoad('events')
+  const load = new ConfirmedLoad('events', { perSecondMax: 5_000 })
   await load.start(three.uri)
   await load.flows()
   await one.kill()

@@ -11,13 +11,17 @@ export interface Drained {
   readonly numbers: readonly number[]
 }
 
-/** The size and routing of the messages. */
+/** The size, routing and rate of the messages. */
 interface LoadShape {
   /** At least 16. */
   bodyBytes(number: number): number
   /** Further queues that receive each message. */
   readonly copiesTo: readonly string[]
+  /** Limits the average rate. Without a consumer, the backlog otherwise grows with the speed of the disk. */
+  readonly perSecondMax: number
 }
+
+const DEFAULT_SHAPE: LoadShape = { bodyBytes: () => 256, copiesTo: [], perSecondMax: Number.POSITIVE_INFINITY }
 
 export class ConfirmedLoad {
   readonly queue: string
@@ -28,9 +32,9 @@ export class ConfirmedLoad {
   #running = false
   #done: Promise<void> = Promise.resolve()
 
-  constructor(queue: string, shape: LoadShape = { bodyBytes: () => 256, copiesTo: [] }) {
+  constructor(queue: string, shape: Partial<LoadShape> = {}) {
     this.queue = queue
-    this.#shape = shape
+    this.#shape = { ...DEFAULT_SHAPE, ...shape }
   }
 
   get published(): number {
@@ -80,8 +84,12 @@ export class ConfirmedLoad {
       isBroken = true
       wake?.()
     })
+    const startedMs = performance.now()
+    const firstNumber = this.#next
     while (this.#running) {
-      if (delivered !== undefined && this.confirmed.size - delivered.size >= BACKLOG_MAX) {
+      const isConsumerBehind = delivered !== undefined && this.confirmed.size - delivered.size >= BACKLOG_MAX
+      const dueMs = startedMs + ((this.#next - firstNumber) / this.#shape.perSecondMax) * 1000
+      if (isConsumerBehind || performance.now() < dueMs) {
         await new Promise((retry) => setTimeout(retry, 10))
         continue
       }
