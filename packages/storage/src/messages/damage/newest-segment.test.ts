@@ -45,18 +45,6 @@ test('a segment that has lost its salt and its first block is reported and renam
   expect((await openTestLog(disk, { salt: 4 })).errors, 'the next start').toEqual([])
 })
 
-test('a segment whose first block has a damaged segment id is identified by its next block', async () => {
-  const disk = await filled()
-  await (await openTestLog(disk, { salt: 2 })).log.close()
-  const file = disk.files.get(segmentName(1))
-  file.fill(0, 0, FILE_HEADER_BYTES)
-  file.writeUInt32BE(99, FILE_HEADER_BYTES + 12)
-
-  const { errors } = await openTestLog(disk, { salt: 3 })
-
-  expect(errors).toMatchObject([{ ...DAMAGE, renamedTo: `${segmentName(1)}.damaged` }])
-})
-
 test('a crash after a segment with a torn first block was retired is not damage', async () => {
   const disk = await filled()
   disk.files.get(segmentName(2)).fill(0)

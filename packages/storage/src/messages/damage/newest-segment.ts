@@ -62,16 +62,19 @@ export async function findNewestSegment(search: NewestSearch): Promise<NewestSeg
 
   let newest: NewestSegment | undefined
   for (const file of zeroed) {
-    const namedIds = [...ownersNamedIn(await readStart(file, SEARCH_BYTES))]
-    if (!namedIds.some(mayBeNewest)) continue
-
-    // The first valid block identifies the file's segment. A later one may be in a message body.
-    const found = firstValidBlock(await readStart(file, file.bytes), namedIds, nodeId, crc32)
-    if (found === undefined || !mayBeNewest(found.header.id)) continue
-    if (found.header.id <= (newest?.header.id ?? 0)) continue
+    const candidates = [...possibleIds(await readStart(file, SEARCH_BYTES))].filter(mayBeNewest)
+    if (candidates.length === 0) continue
+    const found = firstValidBlock(await readStart(file, file.bytes), candidates, nodeId, crc32)
+    if (found === undefined || found.header.id <= (newest?.header.id ?? 0)) continue
     newest = { file, header: found.header, isTrusted: found.at === FILE_HEADER_BYTES, isOnly: writtenId === undefined }
   }
   return newest
+}
+
+/** The first block names a file's segment. Later block headers may be in a message body, so they count only without it. */
+function possibleIds(start: Buffer): ReadonlySet<number> {
+  const ofFirstBlock = ownersNamedIn(start.subarray(FILE_HEADER_BYTES, FILE_HEADER_BYTES + BLOCK_HEADER_BYTES))
+  return ofFirstBlock.size > 0 ? ofFirstBlock : ownersNamedIn(start)
 }
 
 /** The id of the newest segment that has a header and is not merely prepared. */
