@@ -46,6 +46,22 @@ test('a message counts once for each of its queues, before any of them has it (Q
   expect(Math.floor(stored().bytes / 4_000)).toBe(2)
 })
 
+test("a rollback names the limit before the client's node has learned the leader's total", async () => {
+  const { cluster, connect } = await open(['a', 'b'], 5_500)
+  await connect('b', 'q')
+  const client = await cluster.open('a')
+  await client.channel()
+  await client.call(1, { kind: 'tx.select' })
+
+  for (let commit = 0; commit < 3; commit += 1) {
+    client.publish(1, 'q', Buffer.alloc(2_000))
+    client.send(1, { kind: 'tx.commit' })
+  }
+  const methods = await client.all()
+
+  expect(JSON.stringify(methods)).toContain("the limit max-length-bytes (5500) of vhost '/' is reached")
+})
+
 test('a deleted queue frees its space', async () => {
   const { connect, stored } = await open()
   const client = await connect('a', 'q')

@@ -228,6 +228,7 @@ describe('the resources of a commit', () => {
       directory.messageLog.buffers.pin = () => isPinned
       directory.lengthLimits = {
         isOn: true,
+        predictRefusal: () => undefined,
         firstRefusing: ([[, bytes]]) => (bytes > 2_000 ? { reason: 'quota' } : undefined),
       }
       committer.outcome = { kind: 'rolledBack', reason: 'refused' }

@@ -218,11 +218,12 @@ export class Transaction {
     const announcements = Array.from(streamsOf(publishes), (stream) => stream.announceCommit())
     const commitLease = scope.host.account.ofVhost(scope.host.vhost).lease('transaction')
     this.#commitLease = commitLease
+    const predictedLimit = this.#predictedLimit(publishes)
     scope.begin()
     scope.broker.committer.commit({ publishes, removals, groups, client: scope }, (outcome) => {
       for (const end of announcements) end()
       if (outcome.kind === 'committed') this.#sendReplies(pinned)
-      const limit = outcome.kind === 'rolledBack' ? this.#exceededLimit(publishes) : undefined
+      const limit = outcome.kind === 'rolledBack' ? (this.#exceededLimit(publishes) ?? predictedLimit) : undefined
       this.#unpin(pinned)
       commitLease.release()
       this.#commitLease = undefined
@@ -233,15 +234,27 @@ export class Transaction {
     })
   }
 
+  /** The other nodes' totals arrive late. The prediction also counts the commits that this node has sent them since. */
+  #predictedLimit(publishes: readonly CommitPublish[]): string | undefined {
+    const { lengthLimits } = this.#scope.broker.directory
+    if (!lengthLimits.isOn) return undefined
+
+    for (const publish of publishes) {
+      const limit = lengthLimits.predictRefusal(publish.targets, recordBytesOf(publish))
+      if (limit !== undefined) return limit
+    }
+    return undefined
+  }
+
   /** A queue refuses a commit without a reason, so this node checks whether the commit exceeds a storage limit. */
   #exceededLimit(publishes: readonly CommitPublish[]): string | undefined {
     const { lengthLimits } = this.#scope.broker.directory
     if (!lengthLimits.isOn) return undefined
 
     const bytesByTarget = new Map<QueueRecord, number>()
-    for (const { targets, buffered } of publishes) {
-      const bytes = buffered instanceof MessageRef ? buffered.recordBytes : buffered.length
-      for (const { record } of targets) bytesByTarget.set(record, (bytesByTarget.get(record) ?? 0) + bytes)
+    for (const publish of publishes) {
+      const bytes = recordBytesOf(publish)
+      for (const { record } of publish.targets) bytesByTarget.set(record, (bytesByTarget.get(record) ?? 0) + bytes)
     }
     return lengthLimits.firstRefusing([...bytesByTarget])?.reason
   }
@@ -373,4 +386,8 @@ function streamsOf(publishes: readonly BufferedPublish[]): ReadonlySet<Stream> {
   const streams = new Set<Stream>()
   for (const { targets } of publishes) for (const target of targets) if (target.kind === 'stream') streams.add(target)
   return streams
+}
+
+function recordBytesOf({ buffered }: CommitPublish): number {
+  return buffered instanceof MessageRef ? buffered.recordBytes : buffered.length
 }
