@@ -39,21 +39,26 @@ test('the vhost that fills the memory of one node is blocked through another, un
   const [consumer, modest] = [await open(leader, 'greedy'), await open(leader, '%2F')]
   const greedy = await open(other, 'greedy')
 
-  const blocked = once(greedy.connection, 'blocked')
-  for (let count = 0; count < MESSAGES_MAX && greedy.blocks.length === 0; count += 1)
-    await Promise.race([greedy.publish(BODY), blocked])
+  // A garbage collection can end the alarm. The publisher then continues, and raises it again.
+  let isPublishing = true
+  const fillQueue = async () => {
+    for (let count = 0; count < MESSAGES_MAX && isPublishing; count += 1) await greedy.publish(BODY)
+  }
+  await Promise.race([once(greedy.connection, 'blocked'), fillQueue()])
   expect(greedy.blocks).toEqual(["low on memory in vhost 'greedy'"])
   expect(await modest.publish(BODY), 'confirmed without an error').toBeNull()
   expect(await consumer.channel.get('q', { noAck: true })).not.toBe(false)
 
   const finding = { type: 'vhost_alarm', object: 'greedy', facts: { resource: 'memory', node: leader.name } }
   const list = async (command) => JSON.parse(await other.mustCtl(command, '--formatter', 'json'))
-  expect((await list('list_findings')).filter(({ type }) => type.endsWith('alarm'))).toMatchObject([finding])
-  const [greatest] = await list('list_vhost_resources')
-  expect(greatest).toMatchObject({ vhost: 'greedy', node: leader.name, alarms: ['memory'] })
-  expect(await other.mustCtl('alarms')).toContain(`Memory alarm on node ${leader.name} for virtual host 'greedy' only`)
+  const alarmFindings = async () => (await list('list_findings')).filter(({ type }) => type.endsWith('alarm'))
+  await expect.poll(alarmFindings).toMatchObject([finding])
+  const greatestUse = async () => (await list('list_vhost_resources'))[0]
+  await expect.poll(greatestUse).toMatchObject({ vhost: 'greedy', node: leader.name, alarms: ['memory'] })
+  const alarm = `Memory alarm on node ${leader.name} for virtual host 'greedy' only`
+  await expect.poll(() => other.mustCtl('alarms')).toContain(alarm)
 
-  // A garbage collection may have ended the alarm already, so the state has been tracked from the start.
+  isPublishing = false
   await consumer.channel.purgeQueue('q')
   await until('the publisher is unblocked', async () => !greedy.state.isBlocked)
   expect(await greedy.publish(BODY), 'confirmed without an error').toBeNull()
