@@ -40,6 +40,12 @@ export { isForQueueType, parsePolicyDefinition, policyDefinitionText } from './p
 export { compilePolicyPattern } from './policies/policy-table.ts'
 export type { PolicyPreview, PreviewedQueue } from './policy-preview.ts'
 export { type PossibleSplits, possibleSplitRecord, possibleSplits } from './possible-splits.ts'
+export {
+  acceptsTombstones,
+  ignoresDeduplicationHeader,
+  servesCleanSessions,
+  servesPersistentSession,
+} from './queue-traits.ts'
 export { delayOf, deliverAtProblem, headersAfterDelay, routedHeaders } from './routing/delay/delay-headers.ts'
 export { declareScheduleExchange } from './routing/delay/schedule-exchange.ts'
 export { bindingIdentity } from './routing/graph/binding-identity.ts'

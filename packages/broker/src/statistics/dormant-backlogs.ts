@@ -1,9 +1,9 @@
 /**
  * The dormant queues of this node that have messages, so that findings and metrics need not visit the empty ones. Offline
- * MQTT sessions are only counted: a backlog is their purpose, and one broadcast gives each of them one.
+ * sessions are only counted: a backlog is their purpose, and one broadcast gives each of them one.
  */
 import type { QueueUid } from '@warren/kernel'
-import { MQTT_SESSION_PREFIX, type QueueRecord } from '@warren/model'
+import { type QueueRecord, servesPersistentSession } from '@warren/model'
 
 export class DormantBacklogs {
   /** Without the sessions. */
@@ -15,12 +15,12 @@ export class DormantBacklogs {
   }
 
   /** Call with 1 when a dormant queue begins to have messages, and with -1 when such a queue wakes or is deleted. */
-  count({ uid, name }: QueueRecord, change: 1 | -1): void {
+  count(record: QueueRecord, change: 1 | -1): void {
     if (change === -1) {
       // The queue may have been renamed since it was counted.
-      const wasSession = !this.queues.delete(uid)
+      const wasSession = !this.queues.delete(record.uid)
       if (wasSession) this.#sessionCount -= 1
-    } else if (name.startsWith(MQTT_SESSION_PREFIX)) this.#sessionCount += 1
-    else this.queues.add(uid)
+    } else if (servesPersistentSession(record)) this.#sessionCount += 1
+    else this.queues.add(record.uid)
   }
 }

@@ -2,11 +2,9 @@
 import type { MetadataAccess } from '@warren/cluster'
 import {
   type ExchangeRecord,
-  isMqttQueue,
-  isMqttSubscriberQueue,
+  ignoresDeduplicationHeader,
   type Metadata,
   type MetadataEvent,
-  MQTT_EXACT_ROUTING,
   type QueueRecord,
 } from '@warren/model'
 
@@ -39,10 +37,9 @@ export class DeduplicatingExchanges {
     return this.#metadata.metadata.routingGeneration
   }
 
-  /** An MQTT queue deduplicates only for QoS 2, which uses the header only until the feature flag is enabled. */
+  /** Whether the queue's own deduplication ignores the id in a message's header. */
   ignoresHeader(queue: QueueRecord): boolean {
-    const isOfMqtt = isMqttQueue(queue.name) || isMqttSubscriberQueue(queue)
-    return isOfMqtt && this.#metadata.metadata.featureFlags.has(MQTT_EXACT_ROUTING.name)
+    return ignoresDeduplicationHeader(queue, this.#metadata.metadata)
   }
 
   /**

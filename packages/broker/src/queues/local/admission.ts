@@ -2,10 +2,10 @@
 
 import type { Brand, LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import {
+  acceptsTombstones,
   COMMIT_QUEUE,
   isBelowMinimum,
   isTransactionQueue,
-  MQTT_RETAINED_QUEUE,
   type QueueRecord,
   type TransactionHeaders,
 } from '@warren/model'
@@ -406,9 +406,9 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     const admittance = this.#checkLengths(message.bodyBytes, 1, message)
     if (!this.#lengthLimits.isOn || admittance === 'refused') return admittance
 
-    const clearsRetained = message.bodyBytes === 0 && this.#queue.record.name === MQTT_RETAINED_QUEUE // Frees space.
+    const freesSpace = message.bodyBytes === 0 && acceptsTombstones(this.#queue.record)
     const isInTransit = message.isDeadLetter || message.isCommitted
-    return clearsRetained || this.#fitsQuota(message.recordBytes, isInTransit) ? admittance : 'refused'
+    return freesSpace || this.#fitsQuota(message.recordBytes, isInTransit) ? admittance : 'refused'
   }
 
   #fitsQuota(recordBytes: number, isInTransit: boolean): boolean {

@@ -29,7 +29,7 @@
  */
 
 import type { MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
-import { MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
+import { type QueueRecord, servesCleanSessions } from '@warren/model'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import { FlowGate, type GateWaiter } from '../../flow-gate.ts'
 import type { Lease } from '../../memory/lease.ts'
@@ -57,8 +57,8 @@ type Target =
   | { readonly kind: 'dormant'; readonly epoch: number }
 
 /** Whether publishes to the queue wait for its leader to become reachable, instead of failing. */
-export function isResent({ mirrors, name }: QueueRecord): boolean {
-  return mirrors.length > 0 || name.startsWith(MQTT_NODE_PREFIX)
+export function isResent(record: QueueRecord): boolean {
+  return record.mirrors.length > 0 || servesCleanSessions(record)
 }
 
 export class ResendBuffer implements GateWaiter {
@@ -92,7 +92,7 @@ export class ResendBuffer implements GateWaiter {
   constructor(record: QueueRecord, resendBuffers: ResendBuffers) {
     this.uid = record.uid
     this.#record = record
-    this.#isOfCleanSessions = record.name.startsWith(MQTT_NODE_PREFIX)
+    this.#isOfCleanSessions = servesCleanSessions(record)
     this.#resendBuffers = resendBuffers
     this.#unconfirmed = new UnconfirmedPublishes(resendBuffers.slabs)
     this.#vhostPart = resendBuffers.partOf(record.vhost)
