@@ -79,7 +79,7 @@ export { IDLE_STATISTICS, type QueueContents } from './queues/local/pump/queue-s
 export { deletionResult } from './queues/local/queue-deletion.ts'
 export { type RestoreSink, SnapshotSource } from './queues/local/views/backup-views.ts'
 export type { NotingQueue, QueueSafety, UnlistedQueue } from './queues/local/views/noting-queue.ts'
-export { guardAdmission, type RetainedQueue } from './queues/local/views/noting-queue.ts'
+export { type BrowsableQueue, guardAdmission } from './queues/local/views/noting-queue.ts'
 export type { MessageDispatcher, QueueHandle } from './queues/message-dispatcher.ts'
 export {
   ackTimeoutMs,

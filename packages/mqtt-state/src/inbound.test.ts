@@ -4,7 +4,7 @@ import {
   MqttContent,
   PUBLISH_MANDATORY,
   readContentHeaders,
-  readMqttPublishId,
+  readPublishId,
   tableToPlain,
 } from '@warren/codec'
 import { EXPIRY_MS_MAX, MQTT_EXACT_ROUTING, MQTT_RETAINED_QUEUE } from '@warren/model'
@@ -273,7 +273,7 @@ describe('a QoS 2 message', () => {
       publish('t', id, QOS2)
       written()
     }
-    const ids = contents.map((content) => readMqttPublishId(content, content.length))
+    const ids = contents.map((content) => readPublishId(content, content.length))
     const expected = { 'old:9': 0, 'me:1': 1, 'old:10': 0, 'me:2': 1, 'me:3': 1, 'me:4': 2 }
     expect(ids).toEqual(Object.entries(expected).map(([id, floor]) => ({ id, floor, ttlMs: 3_660_000 })))
   })

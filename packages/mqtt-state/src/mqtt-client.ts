@@ -304,7 +304,7 @@ export class MqttClient implements MqttSession, ClientContext {
   #willRefusal({ content }: MqttWill): MqttEnd | undefined {
     const { vhost, user } = this.session
     const { meters } = this.broker
-    const limit = meters.isOn ? meters.checkWills(vhost, user) : undefined // METER-3
+    const limit = meters.isOn ? meters.checkForced(vhost, user) : undefined // METER-3
     if (limit !== undefined) return { kind: 'willRateLimit', limit }
     return this.node.subscriptionMemory.check(vhost, willBytes(content), 0)
   }

@@ -107,8 +107,8 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mqtt/routes-a-topic-by-its-key',
     file: 'packages/model/src/routing/mqtt/filter-index.ts',
-    original: "if (mqttTopic !== undefined && mqttTopic !== '') return this.#filters.matchingTopic(mqttTopic)",
-    faulty: "if (mqttTopic !== undefined && mqttTopic.includes('/')) return this.#filters.matchingTopic(mqttTopic)",
+    original: "if (exactTopic !== undefined && exactTopic !== '') return this.#filters.matchingTopic(exactTopic)",
+    faulty: "if (exactTopic !== undefined && exactTopic.includes('/')) return this.#filters.matchingTopic(exactTopic)",
     test: SIMULATION,
   },
   {

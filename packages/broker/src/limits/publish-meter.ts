@@ -5,20 +5,21 @@
  * bucket's debt is at most one publish, however many connections there are. A publish that is larger than the bucket
  * passes too, and causes a correspondingly long pause.
  * METER-2 Waiting publishes pass in the order of their arrival, and before any new one.
- * METER-3 An MQTT will is the exception to METER-1: it never waits, so it can add to the debt, and later publishes wait
- * longer. While the wills alone exceed the rate, connections that bring further wills are refused.
- * METER-4 A will does not count while earlier wills are far ahead of the rate. A network failure ends the connections
- * of a whole fleet, which would otherwise be locked out for a time that grows with its size.
+ * METER-3 A forced publish is the exception to METER-1. The node makes it for a connection that has ended, as with an
+ * MQTT will. It never waits, so it can add to the debt, and later publishes wait longer. While forced publishes alone
+ * exceed the rate, connections that could cause further ones are refused.
+ * METER-4 A forced publish does not count while earlier ones are far ahead of the rate. A network failure ends the
+ * connections of a whole fleet, which would otherwise be locked out for a time that grows with its size.
  */
 import type { Clock, Timer, Timers } from '@warren/kernel'
 import type { LimitOwner } from './limit-table.ts'
 
 /** The size of the bucket, in seconds of the rate. */
 const BURST_SECONDS = 0.1
-/** Wills may be this far ahead of the rate, in seconds, so that a few lost connections lock nobody out (METER-3). */
-const WILL_BURST_SECONDS = 1
-/** METER-4. The longest time for which wills can refuse connections or delay publishes after the last of them. */
-const WILL_DEBT_SECONDS_MAX = 10
+/** METER-3. Forced publishes may be this far ahead of the rate, so that a few lost connections lock nobody out. */
+const FORCED_BURST_SECONDS = 1
+/** METER-4. The longest time for which connections are refused or publishes delayed after a forced publish. */
+const FORCED_DEBT_SECONDS_MAX = 10
 /** Shorter pauses are not worth a timer. */
 const PAUSE_MS_MIN = 5
 /** A longer pause is taken in steps, which also covers a rate of 0. */
@@ -59,9 +60,9 @@ export class PublishMeter {
   #rates: MeterRates
   #messagesLeft: number
   #bytesLeft: number
-  /** The wills for which the rate has not had enough time yet (METER-3). */
-  #willMessages = 0
-  #willBytes = 0
+  /** The forced publishes for which the rate has not had enough time yet (METER-3). */
+  #forcedMessages = 0
+  #forcedBytes = 0
   #refilledAtMs: number
 
   constructor(owner: LimitOwner, limits: MeterRates, share: MeterRates, dependencies: MeterDependencies) {
@@ -107,25 +108,25 @@ export class PublishMeter {
   }
 
   /** METER-3 */
-  countWill(bytes: number): void {
+  countForced(bytes: number): void {
     this.#fill()
     const { messagesPerSecond, bytesPerSecond } = this.#rates
     const isFarAhead =
-      this.#willMessages > messagesPerSecond * WILL_DEBT_SECONDS_MAX ||
-      this.#willBytes > bytesPerSecond * WILL_DEBT_SECONDS_MAX
+      this.#forcedMessages > messagesPerSecond * FORCED_DEBT_SECONDS_MAX ||
+      this.#forcedBytes > bytesPerSecond * FORCED_DEBT_SECONDS_MAX
     if (isFarAhead) return // METER-4
 
     this.count(1, bytes)
-    this.#willMessages += 1
-    this.#willBytes += bytes
+    this.#forcedMessages += 1
+    this.#forcedBytes += bytes
   }
 
-  /** METER-3. Returns the limit that the wills exceed and its value, if a connection with a will must be refused. */
-  checkWills(): readonly [name: string, max: number] | undefined {
+  /** METER-3. Returns the limit that the forced publishes exceed and its value, if there is one. */
+  checkForced(): readonly [name: string, max: number] | undefined {
     this.#fill()
     const { messagesPerSecond, bytesPerSecond } = this.#rates
-    const exceedsMessages = this.#willMessages > messagesPerSecond * WILL_BURST_SECONDS
-    const exceedsBytes = this.#willBytes > bytesPerSecond * WILL_BURST_SECONDS
+    const exceedsMessages = this.#forcedMessages > messagesPerSecond * FORCED_BURST_SECONDS
+    const exceedsBytes = this.#forcedBytes > bytesPerSecond * FORCED_BURST_SECONDS
     if (!exceedsMessages && !exceedsBytes) return undefined
 
     this.hasThrottled = true
@@ -191,8 +192,8 @@ export class PublishMeter {
     this.#refilledAtMs = nowMs
     this.#messagesLeft = refilled(this.#messagesLeft, messagesPerSecond, seconds)
     this.#bytesLeft = refilled(this.#bytesLeft, bytesPerSecond, seconds)
-    this.#willMessages = repaid(this.#willMessages, messagesPerSecond, seconds)
-    this.#willBytes = repaid(this.#willBytes, bytesPerSecond, seconds)
+    this.#forcedMessages = repaid(this.#forcedMessages, messagesPerSecond, seconds)
+    this.#forcedBytes = repaid(this.#forcedBytes, bytesPerSecond, seconds)
   }
 }
 

@@ -89,7 +89,7 @@ describe.each([
     expect(meter.isOpen()).toBe(true)
 
     // The burst is a tenth of a second at half of the rate: 10 messages.
-    meter.countWill(BYTES)
+    meter.countForced(BYTES)
     meter.count(9, 9 * BYTES)
 
     expect(meter.isOpen()).toBe(false)
@@ -128,13 +128,13 @@ describe.each([
   test('wills lock connections out for at most ten seconds (METER-3, METER-4)', () => {
     const { a, time } = open()
 
-    for (let will = 0; will < 100; will += 1) a.countWill('/', 'anna', BYTES)
-    expect(a.checkWills('/', 'anna')).toBeUndefined()
+    for (let will = 0; will < 100; will += 1) a.countForced('/', 'anna', BYTES)
+    expect(a.checkForced('/', 'anna')).toBeUndefined()
 
-    for (let will = 0; will < 3_000; will += 1) a.countWill('/', 'anna', BYTES)
-    expect(a.checkWills('/', 'anna')).toContain(limit)
+    for (let will = 0; will < 3_000; will += 1) a.countForced('/', 'anna', BYTES)
+    expect(a.checkForced('/', 'anna')).toContain(limit)
 
     time.advance(10_000)
-    expect(a.checkWills('/', 'anna')).toBeUndefined()
+    expect(a.checkForced('/', 'anna')).toBeUndefined()
   })
 })

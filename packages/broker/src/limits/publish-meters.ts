@@ -72,14 +72,14 @@ export class PublishMeters {
   }
 
   /** METER-3 */
-  countWill(vhost: string, user: string, bytes: number): void {
-    for (const meter of this.of(vhost, user)) meter.countWill(bytes)
+  countForced(vhost: string, user: string, bytes: number): void {
+    for (const meter of this.of(vhost, user)) meter.countForced(bytes)
   }
 
-  /** METER-3. The text of the limit for which a connection with a will is refused, if there is one. */
-  checkWills(vhost: string, user: string): string | undefined {
+  /** METER-3. The text of the limit that the forced publishes exceed, if there is one. */
+  checkForced(vhost: string, user: string): string | undefined {
     for (const meter of this.of(vhost, user)) {
-      const limit = meter.checkWills()
+      const limit = meter.checkForced()
       if (limit !== undefined) return limitReachedText(meter.owner, ...limit, vhost)
     }
     return undefined

@@ -8,7 +8,7 @@
  */
 
 import type { MetadataAccess } from '@warren/cluster'
-import { contentFrontEnd, type FieldTable, mqttTopicOf } from '@warren/codec'
+import { contentFrontEnd, exactTopicOf, type FieldTable } from '@warren/codec'
 import {
   type Clock,
   type ExchangeName,
@@ -269,7 +269,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     const { router } = this.#options.metadata.metadata
     const extra = extraKeys?.length === 0 ? undefined : extraKeys
     const partOf = routingSource(source, start, headers && (() => headers))
-    const topic = mqttTopicOf(source, start, end)
+    const topic = exactTopicOf(source, start, end)
     const outcome = router.routeInternally(vhost, exchange, routingKey, partOf, records, extra, topic)
     this.#options.scheduler.charge(router.takeExaminedCount() * WORK.binding)
     return outcome === 'routed' ? records : undefined

@@ -39,7 +39,7 @@ test('MQTT topics with the same routing key have separate routes', () => {
   const { find } = open()
   find('a.b', 'a/b')
 
-  expect(find('a.b', 'a.b').mqttTopic).toBe('a.b')
+  expect(find('a.b', 'a.b').exactTopic).toBe('a.b')
 })
 
 test.each([true, false])('routes outlive a connection only in a shared cache: %s', (isShared) => {

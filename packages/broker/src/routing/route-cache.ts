@@ -52,8 +52,8 @@ export class UnopenedQueues extends Error {
 export interface Route {
   readonly exchange: ExchangeName
   readonly routingKey: string
-  /** As `mqttTopicOf` in codec. */
-  readonly mqttTopic: string | undefined
+  /** As `exactTopicOf` in codec. */
+  readonly exactTopic: string | undefined
   readonly outcome: RouteOutcome | 'accessRefused' | 'topicAccessRefused'
   /** Empty unless `routed`. Includes queues that are down, so that a publish with a confirm is nacked. */
   readonly targets: readonly QueueHandle[]
@@ -119,12 +119,12 @@ export class RouteCache implements CacheHolder {
    * The route of the address from `start` to `bits` (exclusive) of `buffer`. If it `dependsOnHeaders`, use
    * `routeMessage`. Both may throw `UnopenedQueues`.
    */
-  find(buffer: Buffer, start: number, bits: number, mqttTopic?: string): Route {
+  find(buffer: Buffer, start: number, bits: number, exactTopic?: string): Route {
     const address = buffer.toString('latin1', start, bits)
-    const key = mqttTopic === undefined ? address : `${address}/${mqttTopic}` // The address states its own length.
+    const key = exactTopic === undefined ? address : `${address}/${exactTopic}` // The address states its own length.
     const cached = this.#routes.get(key)
     if (cached !== undefined && this.isCurrent(cached)) return cached
-    const route = this.#make(contentExchange(buffer, start), contentRoutingKey(buffer, start), mqttTopic)
+    const route = this.#make(contentExchange(buffer, start), contentRoutingKey(buffer, start), exactTopic)
     this.#routes.set(key, route)
     if (this.#routes.calculatedSize - this.#chargedBytes >= CHARGE_STEP_BYTES) this.#charge()
     return route
@@ -151,7 +151,7 @@ export class RouteCache implements CacheHolder {
       headers,
       this.#records,
       extraKeys,
-      route.mqttTopic,
+      route.exactTopic,
     )
     return outcome === 'routed' ? this.#handles() : NO_HANDLES
   }
@@ -163,7 +163,7 @@ export class RouteCache implements CacheHolder {
     account.hold(this, this.#chargedBytes)
   }
 
-  #make(exchangeText: string, routingKey: string, mqttTopic: string | undefined): Route {
+  #make(exchangeText: string, routingKey: string, exactTopic: string | undefined): Route {
     const metadata = this.#source.metadata.metadata
     const exchange = exchangeText as ExchangeName // Only used for a lookup.
     let dependsOnHeaders = false
@@ -171,7 +171,7 @@ export class RouteCache implements CacheHolder {
       metadata,
       this.#user,
       { vhost: this.#vhost, name: exchange },
-      fullRoutingKey(routingKey, mqttTopic),
+      fullRoutingKey(routingKey, exactTopic),
     )
     if (outcome === undefined) {
       const noteHeaders = (): undefined => {
@@ -185,7 +185,7 @@ export class RouteCache implements CacheHolder {
         noteHeaders,
         this.#records,
         undefined,
-        mqttTopic,
+        exactTopic,
       )
     }
     const targets = outcome === 'routed' && !dependsOnHeaders ? this.#handles() : NO_HANDLES
@@ -194,7 +194,7 @@ export class RouteCache implements CacheHolder {
     return {
       exchange,
       routingKey,
-      mqttTopic,
+      exactTopic,
       outcome,
       targets,
       isReply: exchangeText === '' && outcome === 'unroutable' && isReplyName(routingKey),

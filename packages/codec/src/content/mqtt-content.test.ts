@@ -6,11 +6,11 @@ import { EXTENSION_MQTT, endExtension } from './content-extension.ts'
 import { rewriteContent } from './content-rewriter.ts'
 import {
   beginMqttExtension,
+  exactTopicOf,
   hasLongMqttTopic,
   MqttContent,
-  mqttTopicOf,
   readMqttOrigin,
-  readMqttPublishId,
+  readPublishId,
   topicToKey,
   withMqttOrigin,
   withMqttPublishId,
@@ -107,7 +107,7 @@ test.each([
   ['a topic with dots', contentOf('a.b.c', 'a.b/c'), 'a.b/c'],
   ['a long topic with a changed routing key', contentOf('dead', 'a'.repeat(300)), undefined],
 ])('subscriptions match by the topic only if the key cannot restore it: %s', (_, content, expected) => {
-  expect(mqttTopicOf(content, 0, content.length)).toBe(expected)
+  expect(exactTopicOf(content, 0, content.length)).toBe(expected)
 })
 
 test.each([
@@ -120,7 +120,7 @@ test.each([
 
   rewriteContent(content, 0, content.length, changes, writer)
 
-  expect(mqttTopicOf(writer.view(), 0, writer.length)).toBe(expected)
+  expect(exactTopicOf(writer.view(), 0, writer.length)).toBe(expected)
 })
 
 test.each([
@@ -129,7 +129,7 @@ test.each([
 ])('a content with %s has no optional MQTT fields, whatever follows it', (_, content) => {
   const page = Buffer.concat([content, Buffer.alloc(16, 0xff)])
 
-  expect(readMqttPublishId(page, content.length)).toBeUndefined()
+  expect(readPublishId(page, content.length)).toBeUndefined()
   expect(readMqttOrigin(page, content.length)).toBeUndefined()
   expect(hasLongMqttTopic(page, content.length)).toBe(false)
 })
@@ -144,5 +144,5 @@ test('adding an origin and a publish id keeps the MQTT 5.0 properties', () => {
   const { propertiesStart, propertiesEnd } = new MqttContent().read(source, 0, source.length)
   expect(source.toString('utf8', propertiesStart, propertiesEnd)).toBe('properties')
   expect(readMqttOrigin(source, source.length)).toEqual(origin)
-  expect(readMqttPublishId(source, source.length)).toEqual(id)
+  expect(readPublishId(source, source.length)).toEqual(id)
 })

@@ -4,7 +4,7 @@
  *
  *   u8 QoS, plus 4 if retained | shortstr topic | shortstr publisher's client id | MQTT 5.0 properties
  *
- * With 8 added to the first byte, the text of a `MqttPublishId` and its length in one byte follow the properties. With
+ * With 8 added to the first byte, the text of a `PublishId` and its length in one byte follow the properties. With
  * 16 added, the routing key is truncated, because the topic is too long for it, and the topic's length has two bytes.
  * With 32 added, the time at which the publisher connected follows the first byte as u48, and a further 64 marks a will.
  */
@@ -49,8 +49,10 @@ export function truncateKey(key: string): string {
 }
 
 /** The key that bindings and topic permissions see: for a long topic, more than the content's truncated routing key. */
-export function fullRoutingKey(routingKey: string, mqttTopic: string | undefined): string {
-  return mqttTopic !== undefined && mqttTopic.length > routingKey.length ? mqttTopic.replaceAll('/', '.') : routingKey
+export function fullRoutingKey(routingKey: string, exactTopic: string | undefined): string {
+  return exactTopic !== undefined && exactTopic.length > routingKey.length
+    ? exactTopic.replaceAll('/', '.')
+    : routingKey
 }
 
 /** A topic cannot be empty or contain a wildcard or U+0000, so `_` takes their place. */
@@ -87,7 +89,7 @@ export function beginMqttExtension(
 }
 
 /** Lets queues discard a QoS 2 message that its publisher sends again after a reconnect. No client sees it. */
-export interface MqttPublishId {
+export interface PublishId {
   /** `CONNECTION:SERIAL` in ASCII, without spaces. A repeated publish keeps the id of its first connection. */
   readonly id: string
   /** No message of that connection with a lower serial will be sent again. */
@@ -97,7 +99,7 @@ export interface MqttPublishId {
 }
 
 /** A copy of a content that has the MQTT extension, with the id. */
-export function withMqttPublishId(content: Buffer, { id, floor, ttlMs }: MqttPublishId): Buffer {
+export function withMqttPublishId(content: Buffer, { id, floor, ttlMs }: PublishId): Buffer {
   const text = Buffer.from(`${id} ${floor} ${ttlMs}`, 'latin1')
   const payloadStart = contentFramesEnd(content, content.length)
   const writer = new ByteWriter(content.length + text.length + 1)
@@ -109,7 +111,7 @@ export function withMqttPublishId(content: Buffer, { id, floor, ttlMs }: MqttPub
   return writer.view()
 }
 
-export function readMqttPublishId(source: Buffer, end: number): MqttPublishId | undefined {
+export function readPublishId(source: Buffer, end: number): PublishId | undefined {
   if (extensionKind(source, end) !== EXTENSION_MQTT) return undefined
   if (((source[contentFramesEnd(source, end)] as number) & HAS_ID) === 0) return undefined
   const textEnd = end - EXTENSION_TRAILER_BYTES - 1
@@ -125,7 +127,7 @@ export interface MqttOrigin {
   readonly isWill: boolean
 }
 
-/** A copy of a content from MQTT that has neither an origin nor a `MqttPublishId`, with the origin. */
+/** A copy of a content from MQTT that has neither an origin nor a `PublishId`, with the origin. */
 export function withMqttOrigin(source: Buffer, start: number, end: number, origin: MqttOrigin): Buffer {
   const content = new MqttContent().read(source, start, end)
   const writer = new ByteWriter(end - start + 2 * KEY_BYTES_MAX + 32)
@@ -229,7 +231,7 @@ export class MqttContent implements MqttExtension {
  * Hot path. What MQTT subscriptions match a content by: undefined for a message of another protocol, the empty text if the
  * words of the routing key are the levels of the topic, and otherwise the topic, with a Sparkplug namespace as in the key.
  */
-export function mqttTopicOf(source: Buffer, start: number, end: number): string | undefined {
+export function exactTopicOf(source: Buffer, start: number, end: number): string | undefined {
   const keyEnd = contentBitsOffset(source, start)
   const byKey = ((source[keyEnd] as number) & PUBLISH_FROM_MQTT) === 0 ? undefined : ''
   if (extensionKind(source, end) !== EXTENSION_MQTT) return byKey
@@ -271,7 +273,7 @@ function topicEndOf(source: Buffer, extension: number): number {
   return topicStartOf(source, extension) + bytes
 }
 
-/** In the form of `mqttTopicOf`. Undefined if the routing key was not derived from the topic. */
+/** In the form of `exactTopicOf`. Undefined if the routing key was not derived from the topic. */
 function longTopicOfKey(source: Buffer, extension: number, keyStart: number, keyEnd: number): string | undefined {
   const topic = source.toString('utf8', topicStartOf(source, extension), topicEndOf(source, extension))
   const key = source.toString('utf8', keyStart, keyEnd)

@@ -18,7 +18,7 @@ const NO_FIELDS: FieldTable = []
 export class RouteWalk implements RouteVisitor {
   localNode: NodeId | undefined = undefined
   isCommitted = false
-  mqttTopic: string | undefined = undefined
+  exactTopic: string | undefined = undefined
   /** The bindings and exchanges that walks have examined. The router resets it. */
   examinedCount = 0
   #stamp = 0
@@ -106,7 +106,7 @@ export class RouteWalk implements RouteVisitor {
   }
 
   #matchesAny(filters: LocalFilters, key: string, extraKeys: readonly string[]): boolean {
-    return [key, ...extraKeys].some((each) => filters.matching(each, this.mqttTopic).length > 0)
+    return [key, ...extraKeys].some((each) => filters.matching(each, this.exactTopic).length > 0)
   }
 
   #visit(vhost: VhostTopology, exchange: ExchangeNode, key: string, extraKeys: readonly string[]): void {

@@ -71,7 +71,7 @@ export class Router {
   /**
    * Routes a client's publish, which an internal exchange refuses. Replaces the contents of `out` with the distinct
    * target queues, including those that are down. `headers` is called only if an exchange needs more than the key.
-   * `extraKeys` are the values of CC and BCC, and `mqttTopic` is the result of `mqttTopicOf` in codec.
+   * `extraKeys` are the values of CC and BCC, and `exactTopic` is the result of `exactTopicOf` in codec.
    */
   route(
     vhost: VhostName,
@@ -80,14 +80,14 @@ export class Router {
     headers: HeadersSource,
     out: QueueRecord[],
     extraKeys?: readonly string[],
-    mqttTopic?: string,
+    exactTopic?: string,
   ): RouteOutcome {
     out.length = 0
     const topology = this.#vhosts.get(vhost)
     const start = topology?.exchanges.get(exchange)
     if (topology === undefined || start === undefined) return 'noExchange'
     if (start.record.internal) return 'internal'
-    return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys, mqttTopic)
+    return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys, exactTopic)
   }
 
   /** Like `route`, for the broker's own publishes (dead-lettering), which may use an internal exchange. */
@@ -98,13 +98,13 @@ export class Router {
     headers: HeadersSource,
     out: QueueRecord[],
     extraKeys?: readonly string[],
-    mqttTopic?: string,
+    exactTopic?: string,
   ): RouteOutcome {
     out.length = 0
     const topology = this.#vhosts.get(vhost)
     const start = topology?.exchanges.get(exchange)
     if (topology === undefined || start === undefined) return 'noExchange'
-    return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys, mqttTopic)
+    return this.#routeFrom(topology, start, routingKey, headers, out, extraKeys, exactTopic)
   }
 
   /** Like `routeInternally`, for a message that a transactional exchange releases. */
@@ -183,10 +183,10 @@ export class Router {
     headers: HeadersSource,
     out: QueueRecord[],
     extraKeys: readonly string[] | undefined,
-    mqttTopic: string | undefined,
+    exactTopic: string | undefined,
   ): RouteOutcome {
-    this.#walk.mqttTopic = mqttTopic
-    const key = fullRoutingKey(routingKey, mqttTopic)
+    this.#walk.exactTopic = exactTopic
+    const key = fullRoutingKey(routingKey, exactTopic)
     if (
       extraKeys === undefined &&
       key.length <= NAME_BYTES_MAX &&
@@ -206,9 +206,9 @@ export class Router {
     headers: HeadersSource,
     out: QueueRecord[],
   ): void {
-    const { mqttTopic } = this.#walk
+    const { exactTopic } = this.#walk
     const address = start.cachePrefix + routingKey
-    const cacheKey = mqttTopic === undefined ? address : `mqtt ${mqttTopic}\0${address}`
+    const cacheKey = exactTopic === undefined ? address : `mqtt ${exactTopic}\0${address}`
     const cached = this.#cache?.get(cacheKey)
     if (cached !== undefined && cached.version === vhost.version) {
       const records = cached.records

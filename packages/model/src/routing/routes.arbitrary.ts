@@ -10,7 +10,7 @@ interface RoutingFacts {
   /** Serve as the message's properties too. */
   readonly headers?: PlainTable
   readonly extraKeys?: readonly string[]
-  readonly mqttTopic?: string
+  readonly exactTopic?: string
 }
 
 export function routedQueues(
@@ -19,9 +19,9 @@ export function routedQueues(
   key = '',
   facts: RoutingFacts = {},
 ): QueueRecord[] {
-  const { headers = {}, extraKeys, mqttTopic } = facts
+  const { headers = {}, extraKeys, exactTopic } = facts
   const queues: QueueRecord[] = []
-  metadata.router.route(vhost, exchangeName(exchange), key, () => plainToTable(headers), queues, extraKeys, mqttTopic)
+  metadata.router.route(vhost, exchangeName(exchange), key, () => plainToTable(headers), queues, extraKeys, exactTopic)
   return queues
 }
 

@@ -12,9 +12,9 @@ import {
   ByteWriter,
   contentBodyBytes,
   contentRoutingKey,
+  exactTopicOf,
   type FieldTable,
   MqttContent,
-  mqttTopicOf,
   plainToTable,
   rewriteContent,
 } from '@warren/codec'
@@ -175,7 +175,7 @@ export class NodePublisher {
   #route({ vhost, exchange }: TopicSpace, content: Buffer): QueueRecord[] {
     const records: QueueRecord[] = []
     const { router } = this.#broker.metadata.metadata
-    const topic = mqttTopicOf(content, 0, content.length) ?? '' // The will of an older node is not marked.
+    const topic = exactTopicOf(content, 0, content.length) ?? '' // The will of an older node is not marked.
     router.route(vhost, exchange, contentRoutingKey(content, 0), routingSource(content, 0), records, undefined, topic)
     this.#broker.turn.scheduler.charge(router.takeExaminedCount() * WORK.binding)
     return records

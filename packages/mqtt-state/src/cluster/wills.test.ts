@@ -369,7 +369,7 @@ test('the will of a new connection is not published at the end of the delay of t
 
 test("the publish rate counts the will of a connection, but not that of a failed node's client (METER-3)", () => {
   const { node, wills, published, disconnect, receive, tick } = open()
-  node.broker.meters = { isOn: true, countWill: vi.fn() }
+  node.broker.meters = { isOn: true, countForced: vi.fn() }
   wills.connected(KEY, WILL, new Grants(node.broker.metadata, { principal: GUEST, vhost: '/' }))
   receive(1, COPIED, { key: OTHER })
 
@@ -378,7 +378,7 @@ test("the publish rate counts the will of a connection, but not that of a failed
   tick()
 
   expect(published).toHaveLength(2)
-  expect(node.broker.meters.countWill.mock.calls).toEqual([['/', 'guest', CONTENT.length]])
+  expect(node.broker.meters.countForced.mock.calls).toEqual([['/', 'guest', CONTENT.length]])
 })
 
 test('the backup loses its copy as soon as the permission for the will is revoked (WILL-4)', () => {

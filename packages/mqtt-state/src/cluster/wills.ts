@@ -256,7 +256,7 @@ export class Wills {
   /** METER-3 */
   #meter({ isMetered, will: { space, principal, content } }: OwnWill): void {
     const { meters } = this.#broker
-    if (isMetered && meters.isOn) meters.countWill(space.vhost, principal.name, content.length)
+    if (isMetered && meters.isOn) meters.countForced(space.vhost, principal.name, content.length)
   }
 
   /** The will's content with the headers that the broker adds. */

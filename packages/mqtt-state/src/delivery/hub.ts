@@ -117,7 +117,7 @@ export class Hub implements ConsumerSink {
   }
 
   #cachedMatches(message: OfferedMessage): readonly Match[] {
-    const isFromMqtt = message.mqttTopic !== undefined
+    const isFromMqtt = message.exactTopic !== undefined
     const cache = isFromMqtt ? this.#byTopic : this.#byKey
     const key = isFromMqtt ? message.content.topicText() : message.routingKey
     const known = cache.get(key)

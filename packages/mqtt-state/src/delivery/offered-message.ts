@@ -1,5 +1,5 @@
 /** A message that a queue offers to MQTT subscribers, and the terms on which each of them receives it. */
-import { contentRoutingKey, fullRoutingKey, MqttContent, mqttTopicOf, readContentHeader } from '@warren/codec'
+import { contentRoutingKey, exactTopicOf, fullRoutingKey, MqttContent, readContentHeader } from '@warren/codec'
 import { HEAD_HIDDEN_KEYS, headFlags, headHiddenKeys, NO_TTL, type Position } from '@warren/kernel'
 import type { FilterIndex } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
@@ -37,7 +37,7 @@ export class OfferedMessage {
   ttlLeftMs = NO_TTL
   /** Undefined unless the content is in this node's message log. */
   position: Position | undefined = undefined
-  mqttTopic: string | undefined = undefined
+  exactTopic: string | undefined = undefined
   /** By QoS: the form in which the message last began to wait for a client. */
   readonly waiting: (Waiting | undefined)[] = [undefined, undefined, undefined]
   /** The keys of CC and BCC, by which the message was routed too. */
@@ -57,13 +57,13 @@ export class OfferedMessage {
     this.position = this.#messageLog.positionOfLocated(source, start)
     for (let qos = 0; qos <= 2; qos += 1) this.waiting[qos] = undefined
     this.content.read(source, start, end)
-    this.mqttTopic = mqttTopicOf(source, start, end)
-    this.#extraKeys = this.mqttTopic === undefined ? this.#readExtraKeys() : NO_KEYS
+    this.exactTopic = exactTopicOf(source, start, end)
+    this.#extraKeys = this.exactTopic === undefined ? this.#readExtraKeys() : NO_KEYS
     return this
   }
 
   get routingKey(): string {
-    return fullRoutingKey(contentRoutingKey(this.source, this.start), this.mqttTopic)
+    return fullRoutingKey(contentRoutingKey(this.source, this.start), this.exactTopic)
   }
 
   get hasExtraKeys(): boolean {
@@ -72,7 +72,7 @@ export class OfferedMessage {
 
   /** The distinct values whose filter matches the message. */
   matchesIn<Value>(filters: FilterIndex<Value>): readonly Value[] {
-    const found = filters.matching(this.routingKey, this.mqttTopic)
+    const found = filters.matching(this.routingKey, this.exactTopic)
     if (!this.hasExtraKeys) return found
     return [...new Set([...found, ...this.#extraKeys.flatMap((key) => filters.matching(key, undefined))])]
   }

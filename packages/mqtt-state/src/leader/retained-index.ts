@@ -9,7 +9,7 @@
  * before it. Salvage marks it as a dead letter, which no other message of this queue is.
  */
 
-import type { PeekedMessage, QueueSafety, RetainedQueue } from '@warren/broker'
+import type { BrowsableQueue, PeekedMessage, QueueSafety } from '@warren/broker'
 import { contentBodyBytes, fieldInteger, MqttContent, readContentHeaders, tableLookup } from '@warren/codec'
 import {
   HEAD_DEAD_LETTER,
@@ -48,7 +48,7 @@ export function longTopicBytes(topicLength: number): number {
 type CaughtUp = (isCurrent: boolean) => void
 
 export class RetainedIndex {
-  readonly queue: RetainedQueue
+  readonly queue: BrowsableQueue
   /** The sum of `longTopicBytes` for the indexed topics. */
   extraBytes = 0
   readonly #directory: QueueSafety
@@ -64,7 +64,7 @@ export class RetainedIndex {
   /** The callers that wait for the next round. Undefined while no round runs. */
   #waiting: CaughtUp[] | undefined = undefined
 
-  constructor(queue: RetainedQueue, directory: QueueSafety & { readonly turn: { readonly scheduler: Scheduler } }) {
+  constructor(queue: BrowsableQueue, directory: QueueSafety & { readonly turn: { readonly scheduler: Scheduler } }) {
     this.queue = queue
     this.#directory = directory
     this.#scheduler = directory.turn.scheduler

@@ -2,11 +2,11 @@
 
 import type { PeekedMessage, QueueDirectory } from '@warren/broker'
 import {
+  type BrowsableQueue,
   guardAdmission,
   memoryRefusalText,
   NOTES,
   type QueueSafety,
-  type RetainedQueue,
   VhostLeases,
 } from '@warren/broker'
 import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
@@ -90,7 +90,7 @@ export class RetainedLeader {
   readonly #parts: BatchedRequest<ReadQuestion, readonly string[]>
   readonly #dependencies: LeaderDependencies
   readonly #directory: QueueSafety & Pick<QueueDirectory, 'localQueue' | 'replicaSize' | 'account' | 'turn'>
-  readonly #indexes = new WeakMap<RetainedQueue, RetainedIndex>()
+  readonly #indexes = new WeakMap<BrowsableQueue, RetainedIndex>()
   #expiryCheckedAtMs = 0
   readonly #leases: VhostLeases
   #refusalLoggedAtMs = Number.NEGATIVE_INFINITY

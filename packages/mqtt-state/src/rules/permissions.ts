@@ -1,7 +1,7 @@
 /** The permissions that MQTT clients need, as in RabbitMQ. They are the same whether or not the named queue exists. */
 
 import { type Permission, publishRefusal, whenSettled } from '@warren/auth'
-import { contentRoutingKey, fullRoutingKey, mqttTopicOf } from '@warren/codec'
+import { contentRoutingKey, exactTopicOf, fullRoutingKey } from '@warren/codec'
 import { type Brand, fail, ok, type Result } from '@warren/kernel'
 import { type BrokerContext, type ChannelHost, type Grant, routeError, type SessionError } from '@warren/session'
 import { isShared, permissionKey, sharedQueueName, type TopicSpace } from './names.ts'
@@ -94,7 +94,7 @@ export class MqttPermissions {
     const { vhost, exchange: name } = this.#space
     const { principal, grants } = this.#session
     const { metadata } = this.#broker.metadata
-    const routingKey = fullRoutingKey(contentRoutingKey(content, 0), mqttTopicOf(content, 0, content.length))
+    const routingKey = fullRoutingKey(contentRoutingKey(content, 0), exactTopicOf(content, 0, content.length))
     const required: Permission[] = [{ access: 'write', kind: 'exchange', name }]
     if (metadata.exchange(vhost, name)?.type === 'topic')
       required.push({ access: 'write', kind: 'topic', name, routingKey })

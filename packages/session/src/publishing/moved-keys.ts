@@ -31,7 +31,7 @@ export function currentPartitions(
   const partsOf: HeadersSource = (part) =>
     part === undefined ? (headers.ok ? headers.value : undefined) : routingPart(source, contentStart, part)
   const reached: QueueRecord[] = []
-  metadata.router.route(host.vhost, route.exchange, route.routingKey, partsOf, reached, extraKeys, route.mqttTopic)
+  metadata.router.route(host.vhost, route.exchange, route.routingKey, partsOf, reached, extraKeys, route.exactTopic)
 
   const added = reached.filter((now) => isStream(now) && !targets.some(({ record }) => record.uid === now.uid))
   if (added.length === 0) return targets

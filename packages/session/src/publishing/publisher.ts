@@ -19,9 +19,9 @@ import {
   contentBitsOffset,
   contentFramesEnd,
   EXTENSION_NONE,
+  exactTopicOf,
   extensionKind,
   FRAME_HEAD_BYTES,
-  mqttTopicOf,
   PropertyScan,
   PUBLISH_FROM_MQTT,
   PUBLISH_MANDATORY,
@@ -395,21 +395,21 @@ export class ChannelPublisher implements Publisher {
 
   #findRoute(source: Buffer, start: number, bits: number, end: number): Route {
     const isFromMqtt = ((source[bits] as number) & PUBLISH_FROM_MQTT) !== 0
-    const mqttTopic = isFromMqtt ? mqttTopicOf(source, start, end) : undefined
+    const exactTopic = isFromMqtt ? exactTopicOf(source, start, end) : undefined
     const routes = this.#scope.host.routes
     const last = this.#lastRoute
     const bytes = bits - start
     if (
       last !== undefined &&
       bytes === this.#lastAddressBytes &&
-      mqttTopic === last.mqttTopic &&
+      exactTopic === last.exactTopic &&
       bytesEqual(source, start, bits, this.#lastAddress, 0) &&
       routes.isCurrent(last)
     ) {
       return last
     }
     this.countRoute()
-    const route = routes.find(source, start, bits, mqttTopic)
+    const route = routes.find(source, start, bits, exactTopic)
     this.#chargeRouting()
     if (bytes > this.#lastAddress.length) this.#lastAddress = Buffer.allocUnsafe(bytes)
     source.copy(this.#lastAddress, 0, start, bits)

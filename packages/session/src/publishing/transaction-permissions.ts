@@ -27,7 +27,7 @@ export class TransactionPermissions {
     const { exchange: name, metadata } = route
     this.#used.set(name, { access: 'write', kind: 'exchange', name: name || DEFAULT_EXCHANGE_RESOURCE })
     if (metadata.exchange(this.#host.vhost, name)?.type !== 'topic') return
-    for (const routingKey of [fullRoutingKey(route.routingKey, route.mqttTopic), ...extraKeys])
+    for (const routingKey of [fullRoutingKey(route.routingKey, route.exactTopic), ...extraKeys])
       this.#used.set(`${name}\0${routingKey}`, { kind: 'topic', access: 'write', name, routingKey })
   }
 

@@ -16,7 +16,7 @@ export const LIMIT_FAULTS: readonly PlantedFault[] = [
     'a-new-publish-overtakes-the-waiting-ones': ['if (this.hasWaiters) return false', '', 'METER-2'],
   }),
   ...faultsIn('limits', `${LIMITS}/publish-meter.ts`, 'packages/mqtt/src/will-rates.test.ts', {
-    'wills-never-refuse-a-connection': ['this.#willMessages += 1', '', 'METER-3'],
+    'wills-never-refuse-a-connection': ['this.#forcedMessages += 1', '', 'METER-3'],
     'wills-lock-a-fleet-out': ['if (isFarAhead) return', '', 'METER-4'],
     'wills-delay-no-publish': ['this.count(1, bytes)', '', 'METER-3'],
   }),

@@ -4,7 +4,7 @@
  * itself, so that an id is stored atomically with its message.
  */
 
-import { contentExchange, longstr, readContentHeaders, readMqttPublishId } from '@warren/codec'
+import { contentExchange, longstr, readContentHeaders, readPublishId } from '@warren/codec'
 import type { LogIndex, MessageRef } from '@warren/kernel'
 import type { DeduplicationSettings, QueueRecord } from '@warren/model'
 import type { TurnTime } from '../../turn.ts'
@@ -95,17 +95,18 @@ export class Deduplication {
     const exchange = this.#dependencies.deduplicating.isOn ? this.#exchangeOf(message) : undefined
     if (own === undefined && exchange === undefined) return false
     const headers = readContentHeaders(message.source, message.contentStart)
-    const ofMqtt = readMqttPublishId(message.source, message.contentEnd)
-    const id = ofMqtt === undefined ? (headers.ok ? messageId(headers.value) : undefined) : idOf(longstr(ofMqtt.id))
+    const publishId = readPublishId(message.source, message.contentEnd)
+    const id =
+      publishId === undefined ? (headers.ok ? messageId(headers.value) : undefined) : idOf(longstr(publishId.id))
     if (!headers.ok || id === undefined || isForeignDeadLetter(headers.value, this.#queue.record.name)) return false
     if (
       own !== undefined &&
-      (ofMqtt !== undefined || !this.#dependencies.deduplicating.ignoresHeader(this.#queue.record))
+      (publishId !== undefined || !this.#dependencies.deduplicating.ignoresHeader(this.#queue.record))
     )
       this.#takers.push({ ids: this.#idsOf(OWN), settings: own })
-    if (own !== undefined && ofMqtt !== undefined) {
+    if (own !== undefined && publishId !== undefined) {
       this.#floors ??= new PublisherFloors()
-      this.#floors.raise(id, ofMqtt.floor, this.#idsOf(OWN))
+      this.#floors.raise(id, publishId.floor, this.#idsOf(OWN))
     }
     if (exchange?.deduplication !== undefined)
       this.#takers.push({ ids: this.#idsOf(String(exchange.declaredAt)), settings: exchange.deduplication })
@@ -118,7 +119,7 @@ export class Deduplication {
       return true
     }
     this.#id = id
-    this.#ttlMs = ofMqtt?.ttlMs ?? idTtlMs(headers.value)
+    this.#ttlMs = publishId?.ttlMs ?? idTtlMs(headers.value)
     this.#isTransient = !message.isPersistent
     return false
   }

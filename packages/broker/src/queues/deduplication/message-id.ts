@@ -4,7 +4,7 @@ import {
   type FieldValue,
   fieldInteger,
   readContentHeaders,
-  readMqttPublishId,
+  readPublishId,
   tableLookup,
 } from '@warren/codec'
 import type { MessageRef } from '@warren/kernel'
@@ -35,7 +35,7 @@ export function contentMessageId(source: Buffer, start: number): string | undefi
 
 /** Whether a deduplicating queue would find an id in the message. */
 export function hasMessageId({ source, contentStart, contentEnd }: MessageRef): boolean {
-  return readMqttPublishId(source, contentEnd) !== undefined || contentMessageId(source, contentStart) !== undefined
+  return readPublishId(source, contentEnd) !== undefined || contentMessageId(source, contentStart) !== undefined
 }
 
 /** A dead-lettered or moved message is not a duplicate of itself, so a queue accepts it whatever its id. */

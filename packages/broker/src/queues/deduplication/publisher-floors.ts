@@ -1,5 +1,5 @@
 /**
- * Forgets the ids of QoS 2 messages that can no longer be repeated (`MqttPublishId` in codec). So a queue remembers about
+ * Forgets the ids of messages that can no longer be repeated (`PublishId` in codec). So a queue remembers about
  * as many ids as its publishers have in flight, however many messages it has received.
  */
 import type { RememberedIds } from './remembered-ids.ts'
@@ -11,7 +11,7 @@ export class PublisherFloors {
   readonly #floors = new Map<string, number>()
   #untilSweep = SWEEP_GAP_MIN
 
-  /** Called for each QoS 2 message. Amortised O(1). */
+  /** Called for each message that has a `PublishId`. Amortised O(1). */
   raise(id: string, floor: number, ids: RememberedIds): void {
     if (floor > 0) this.#floors.set(connectionOf(id), floor)
     this.#untilSweep -= 1

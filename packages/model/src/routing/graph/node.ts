@@ -74,7 +74,7 @@ export class QueueNode {
 
 /** A `FilterIndex`. */
 export interface LocalFilters {
-  matching(routingKey: string, mqttTopic: string | undefined): readonly unknown[]
+  matching(routingKey: string, exactTopic: string | undefined): readonly unknown[]
 }
 
 export class ExchangeNode {
@@ -149,8 +149,8 @@ export interface RouteVisitor {
   readonly localNode: NodeId | undefined
   /** The message's transaction has committed, so it passes through transactional exchanges. */
   readonly isCommitted?: boolean
-  /** As `mqttTopicOf` in codec. */
-  readonly mqttTopic?: string | undefined
+  /** As `exactTopicOf` in codec. */
+  readonly exactTopic?: string | undefined
   /** Reports work that does not show in the targets: bindings or trie nodes that were compared with the message. */
   examined?(count: number): void
   reach(target: RouteTarget): void

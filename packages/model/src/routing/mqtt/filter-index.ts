@@ -35,13 +35,13 @@ export class FilterIndex<Value> {
     return this.#filters.values()
   }
 
-  /** `mqttTopic` is the result of `mqttTopicOf` in codec. */
-  matching(routingKey: string, mqttTopic: string | undefined): Value[] {
-    if (mqttTopic !== undefined && mqttTopic !== '') return this.#filters.matchingTopic(mqttTopic)
+  /** `exactTopic` is the result of `exactTopicOf` in codec. */
+  matching(routingKey: string, exactTopic: string | undefined): Value[] {
+    if (exactTopic !== undefined && exactTopic !== '') return this.#filters.matchingTopic(exactTopic)
     // A slash does not separate the words of a key. No filter contains U+0000, so only a wildcard matches such a word.
     const topic = routingKey.replaceAll('/', '\0').replaceAll('.', '/')
     const found = this.#filters.matchingTopic(topic)
-    if (mqttTopic !== undefined || this.#dotted === undefined) return found
+    if (exactTopic !== undefined || this.#dotted === undefined) return found
     for (const filters of this.#dotted.matchingTopic(topic)) {
       for (const filter of filters) found.push(this.#filters.get(filter) as Value) // `set` has added both.
     }

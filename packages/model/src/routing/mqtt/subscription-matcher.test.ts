@@ -20,8 +20,8 @@ function subscribed(filter: string, exchange = exchangeWith('x', 'topic')): Repl
 test('two topics with the same routing key reach different subscribers', () => {
   const replica = subscribed('a.b/c')
 
-  expect(routedNames(replica, 'x', 'a.b.c', { mqttTopic: 'a.b/c' })).toEqual(SESSIONS)
-  expect(routedNames(replica, 'x', 'a.b.c', { mqttTopic: 'a/b.c' })).toEqual([])
+  expect(routedNames(replica, 'x', 'a.b.c', { exactTopic: 'a.b/c' })).toEqual(SESSIONS)
+  expect(routedNames(replica, 'x', 'a.b.c', { exactTopic: 'a/b.c' })).toEqual([])
 })
 
 test('unsubscribing leaves the other subscribers of the filter', () => {

@@ -87,6 +87,6 @@ export class SubscriptionMatcher implements Matcher {
   match(key: string, visitor: RouteVisitor): void {
     this.#others.match(key, visitor)
     if (this.#filters === undefined) return
-    for (const bindings of this.#filters.matching(key, visitor.mqttTopic)) visitor.reachAll(bindings)
+    for (const bindings of this.#filters.matching(key, visitor.exactTopic)) visitor.reachAll(bindings)
   }
 }

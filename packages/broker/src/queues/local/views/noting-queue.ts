@@ -10,8 +10,8 @@ export interface NotingQueue extends Pick<LocalQueue, 'uid' | 'record' | 'isClos
   readonly notes: Pick<QueueNotes, 'get' | 'startingWith'>
 }
 
-/** The queue of a vhost's retained MQTT messages. */
-export type RetainedQueue = NotingQueue & Pick<LocalQueue, 'lastIndex' | 'readyCount' | 'peek'>
+/** A queue whose user reads the messages without consuming them, such as a vhost's retained messages. */
+export type BrowsableQueue = NotingQueue & Pick<LocalQueue, 'lastIndex' | 'readyCount' | 'peek'>
 
 /** See `Admission.guard`. */
 export function guardAdmission(queue: LocalQueue, guard: (message: MessageRef) => boolean): void {
