@@ -38,9 +38,13 @@ export class SocketTransport implements Transport {
   /** Paused by the broker. The fence pauses the socket independently. */
   #isPaused = false
   #heldChunkCount = 0
+  #isLoggedIn = false
+  #isDestroyed = false
+  /** Reports the close of the socket. Set while that close waits for held input. */
+  #heldClose: (() => void) | undefined = undefined
   /** The bytes from `writeAll` that the socket has not sent yet. */
   #gatheredBytes = 0
-  /** The calls that have passed the fence and wait, in order, until those bytes are sent. */
+  /** The calls that have passed the fence and wait, in order, until those bytes are sent or the close is reported. */
   #deferred: (() => void)[] | undefined = undefined
 
   /** `loggedIn` is called when the client has opened a session. */
@@ -48,7 +52,10 @@ export class SocketTransport implements Transport {
     this.#socket = socket
     this.#fence = fence
     this.facts = facts
-    this.loggedIn = loggedIn
+    this.loggedIn = () => {
+      this.#isLoggedIn = true
+      loggedIn()
+    }
   }
 
   get pendingInputBytes(): number {
@@ -91,6 +98,7 @@ export class SocketTransport implements Transport {
   }
 
   #runDeferred(): void {
+    if (this.#heldClose !== undefined) return
     const deferred = this.#deferred ?? []
     this.#deferred = undefined
     for (const call of deferred) call()
@@ -128,7 +136,34 @@ export class SocketTransport implements Transport {
 
   releaseReading(): void {
     this.#heldChunkCount -= 1
+    if (!this.hasHeldInput) this.#releaseClose()
     this.#readAgain()
+  }
+
+  /**
+   * FENCE-2. A TLS socket or a WebSocket closes even while it is paused, so `report` waits for the held input, which may
+   * contain acknowledgements or a DISCONNECT. `destroy` ends the wait, so the protocol's deadlines still apply. An
+   * unauthenticated connection does not wait, because the pre-login limit counts only open sockets.
+   */
+  socketClosed(report: () => void): void {
+    if (!this.hasHeldInput || !this.#isLoggedIn || this.#isDestroyed) {
+      report()
+      return
+    }
+    this.#heldClose = report
+    // A closed socket completes every write at once, so a consumer without acknowledgements would drain its queue.
+    this.#deferred ??= []
+  }
+
+  /** Like a socket's own event, the report never comes during a call from the protocol. */
+  #releaseClose(): void {
+    const report = this.#heldClose
+    if (report === undefined) return
+    this.#heldClose = undefined
+    setImmediate(() => {
+      report()
+      this.#runDeferred()
+    })
   }
 
   #readAgain(): void {
@@ -146,6 +181,8 @@ export class SocketTransport implements Transport {
   }
 
   destroy(): void {
+    this.#isDestroyed = true
+    this.#releaseClose()
     if (this.reset === undefined) this.#socket.destroy()
     else this.reset()
   }

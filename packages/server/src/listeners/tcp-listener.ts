@@ -253,11 +253,11 @@ export class TcpListener {
     socket.on('error', (error) => {
       failure = error
     })
-    socket.on('close', () => client.connection?.transportClosed(failure))
     const transport = new SocketTransport(socket, this.#dependencies.fence, this.#facts(endpoints, tls), () => {
       settled()
       if (this.spec.resets === true && tcp !== undefined) transport.reset = () => resetSocket(socket, tcp)
     })
+    socket.on('close', () => transport.socketClosed(() => client.connection?.transportClosed(failure)))
     this.#serve(client, transport, socket)
   }
 
@@ -276,7 +276,7 @@ export class TcpListener {
         transport.isRelayed = isRelayed
         stream.listen(
           (chunk) => this.#received(client, chunk, chunk.length),
-          (error) => client.connection?.transportClosed(error),
+          (error) => transport.socketClosed(() => client.connection?.transportClosed(error)),
         )
         this.#serve(client, transport, socket)
       },

@@ -1,0 +1,135 @@
+/** FENCE-2 for a client that disconnects, with the real fence, listener and sockets. */
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { connect as connectTls } from 'node:tls'
+import { Scheduler, SILENT_LOG } from '@warren/kernel'
+import { BACKGROUND_TIMERS, CertificateReloader, NODE_TIMERS } from '@warren/platform'
+import { Authority } from '@warren/testkit/certificates'
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { WebSocket } from 'ws'
+import { Fence } from '../lifecycle/fence.ts'
+import { PreLoginLimiter } from './pre-login-limiter.ts'
+import { TcpListener } from './tcp-listener.ts'
+
+const authority = new Authority()
+authority.issue('server')
+const keeper = new CertificateReloader({
+  purpose: 'test listener',
+  log: SILENT_LOG,
+  config: {
+    certFile: authority.file('server'),
+    keyFile: authority.file('server-key'),
+    password: undefined,
+    caCertFile: undefined,
+    asksCertificate: false,
+    needsCertificate: false,
+    depth: 10,
+    minVersion: 'TLSv1.2',
+    maxVersion: 'TLSv1.3',
+    ciphers: undefined,
+    honorsCipherOrder: true,
+    revocationLists: [],
+  },
+})
+afterAll(() => {
+  keeper.close()
+  authority.remove()
+})
+
+const LAYERS = {
+  TLS: { tls: { keeper, handshakeMs: 20_000, userName: { from: 'distinguishedName', type: 'dns', index: 0 } } },
+  WebSocket: {
+    webSocket: { path: '/', subprotocols: [], request: {}, idleMs: 0, upgradeTimeoutMs: 20_000, loginBytesMax: 1024 },
+  },
+}
+
+const until = (condition: () => unknown) => vi.waitUntil(condition, { timeout: 20_000, interval: 5 })
+
+async function sendAndClose(layer: string, port: number) {
+  if (layer === 'TLS') {
+    const socket = connectTls({ host: '127.0.0.1', port, ca: readFileSync(authority.file('ca')) })
+    await once(socket, 'secureConnect')
+    socket.resume().end('disconnect')
+    return
+  }
+  const webSocket = new WebSocket(`ws://127.0.0.1:${port}/`)
+  await once(webSocket, 'open')
+  webSocket.send('disconnect', () => webSocket.terminate())
+}
+
+/** Resolves when the node's socket has closed, while the fence still holds the client's last input. */
+async function closeWithHeldInput(layer: string, { logsIn = true } = {}) {
+  const scheduler = new Scheduler(NODE_TIMERS)
+  const log = SILENT_LOG
+  const fence = new Fence({
+    clocks: [],
+    staleMs: 60_000,
+    verify: async () => true,
+    mayServe: () => true,
+    scheduler,
+    timers: BACKGROUND_TIMERS,
+    log,
+  })
+  fence.isInputHeld = true
+
+  const events: string[] = []
+  const accept = vi.fn((transport) => {
+    if (logsIn) transport.loggedIn()
+    return { receive: (chunk) => events.push(String(chunk)), transportClosed: () => events.push('closed') }
+  })
+  const connections = { max: 1, open: 0 }
+  const listener = await TcpListener.listen(
+    { protocol: { accept }, address: { host: '127.0.0.1', port: 0 }, resets: true, connections, ...LAYERS[layer] },
+    { broker: { turn: { scheduler } }, fence, log, preLoginLimiter: new PreLoginLimiter({ inAll: 1, perAddress: 1 }) },
+  )
+  onTestFinished(() => {
+    listener.close()
+    fence.stop()
+  })
+
+  await sendAndClose(layer, listener.port)
+  await until(() => connections.open === 0)
+  await nextTurn()
+  return { events, fence, transport: accept.mock.calls[0][0] }
+}
+
+describe.each(['TLS', 'WebSocket'])('over %s', (layer) => {
+  test('FENCE-2: a close does not overtake held input', async () => {
+    const { events, fence } = await closeWithHeldInput(layer)
+    fence.isInputHeld = false
+    await until(() => events.length === 2)
+    expect(events).toEqual(['disconnect', 'closed'])
+  })
+
+  test('output does not complete while the close waits, so deliveries stop', async () => {
+    const { events, fence, transport } = await closeWithHeldInput(layer)
+    transport.write(Buffer.from('delivery'), () => events.push('written'))
+    await nextTurn()
+    fence.isInputHeld = false
+    await until(() => events.length === 3)
+    expect(events).toEqual(['disconnect', 'closed', 'written'])
+  })
+
+  test('the close is reported when the held input is dropped', async () => {
+    const { events, fence } = await closeWithHeldInput(layer)
+    fence.dropAll()
+    await nextTurn()
+    expect(events).toEqual(['closed'])
+  })
+
+  test('a connection that the node destroys does not wait for the fence, and closes once', async () => {
+    const { events, fence, transport } = await closeWithHeldInput(layer)
+    transport.destroy()
+    await nextTurn()
+    expect(events).toEqual(['closed'])
+    fence.dropAll()
+    await nextTurn()
+    expect(events).toEqual(['closed'])
+  })
+
+  test('an unauthenticated connection does not wait for the fence', async () => {
+    const { events } = await closeWithHeldInput(layer, { logsIn: false })
+    expect(events).toEqual(['closed'])
+  })
+})
