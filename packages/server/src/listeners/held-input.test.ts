@@ -102,13 +102,14 @@ describe.each(['TLS', 'WebSocket'])('over %s', (layer) => {
     expect(events).toEqual(['disconnect', 'closed'])
   })
 
-  test('output does not complete while the close waits, so deliveries stop', async () => {
-    const { events, fence, transport } = await closeWithHeldInput(layer)
-    transport.write(Buffer.from('delivery'), () => events.push('written'))
+  test.each([
+    ['write', [Buffer.from('delivery')]],
+    ['writeAll', [[Buffer.from('delivery')], 8]],
+  ])('%s ends the wait, so deliveries to the closed socket stop', async (method, output) => {
+    const { events, transport } = await closeWithHeldInput(layer)
+    transport[method](...output, () => {})
     await nextTurn()
-    fence.isInputHeld = false
-    await until(() => events.length === 3)
-    expect(events).toEqual(['disconnect', 'closed', 'written'])
+    expect(events).toEqual(['closed'])
   })
 
   test('the close is reported when the held input is dropped', async () => {

@@ -44,7 +44,7 @@ export class SocketTransport implements Transport {
   #heldClose: (() => void) | undefined = undefined
   /** The bytes from `writeAll` that the socket has not sent yet. */
   #gatheredBytes = 0
-  /** The calls that have passed the fence and wait, in order, until those bytes are sent or the close is reported. */
+  /** The calls that have passed the fence and wait, in order, until those bytes are sent. */
   #deferred: (() => void)[] | undefined = undefined
 
   /** `loggedIn` is called when the client has opened a session. */
@@ -73,11 +73,13 @@ export class SocketTransport implements Transport {
   }
 
   #write(buffer: Buffer, done: () => void): void {
+    this.#releaseClose()
     if (this.#deferred === undefined) this.#socket.write(buffer, done)
     else this.#deferred.push(() => this.#write(buffer, done))
   }
 
   #writeAll(parts: readonly Buffer[], bytes: number, done: () => void): void {
+    this.#releaseClose()
     if (this.#gatheredBytes >= GATHERED_BYTES_MAX && this.#socket.isMidFrame !== true) this.#deferred ??= []
     if (this.#deferred !== undefined) {
       this.#deferred.push(() => this.#writeAll(parts, bytes, done))
@@ -98,7 +100,6 @@ export class SocketTransport implements Transport {
   }
 
   #runDeferred(): void {
-    if (this.#heldClose !== undefined) return
     const deferred = this.#deferred ?? []
     this.#deferred = undefined
     for (const call of deferred) call()
@@ -144,6 +145,9 @@ export class SocketTransport implements Transport {
    * FENCE-2. A TLS socket or a WebSocket closes even while it is paused, so `report` waits for the held input, which may
    * contain acknowledgements or a DISCONNECT. `destroy` ends the wait, so the protocol's deadlines still apply. An
    * unauthenticated connection does not wait, because the pre-login limit counts only open sockets.
+   *
+   * Output ends the wait too, as a failed write does over plain TCP. Otherwise a consumer without acknowledgements would
+   * keep losing messages to the closed socket.
    */
   socketClosed(report: () => void): void {
     if (!this.hasHeldInput || !this.#isLoggedIn || this.#isDestroyed) {
@@ -151,8 +155,6 @@ export class SocketTransport implements Transport {
       return
     }
     this.#heldClose = report
-    // A closed socket completes every write at once, so a consumer without acknowledgements would drain its queue.
-    this.#deferred ??= []
   }
 
   /** Like a socket's own event, the report never comes during a call from the protocol. */
@@ -160,10 +162,7 @@ export class SocketTransport implements Transport {
     const report = this.#heldClose
     if (report === undefined) return
     this.#heldClose = undefined
-    setImmediate(() => {
-      report()
-      this.#runDeferred()
-    })
+    setImmediate(report)
   }
 
   #readAgain(): void {
