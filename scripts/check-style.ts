@@ -39,7 +39,7 @@ const WHOLE_QUEUE = {
 }
 /** The core imports nothing that is named after MQTT or STOMP. Its comments may still give examples. */
 const PROTOCOL_IMPORT = {
-  use: /^import [^']*(?:mqtt|stomp)[^']* from '/im,
+  use: /^(?:import|export) (?:type )?\{[^}]*?(\w*(?:mqtt|stomp)\w*)[^}]*\} from '/im,
   forbiddenIn: /^packages\/(?:broker|queue)\/src\/(?!.*\.test\.ts$)/,
 }
 /** The source of the product, in which a class name has one meaning. */
@@ -111,8 +111,9 @@ function checkSource(file: string): void {
     problems.push(`${file}: uses a part of a LocalQueue; add what it needs to a view in queues/local/views`)
   if (WHOLE_QUEUE.forbiddenIn.test(file) && WHOLE_QUEUE.use.test(text))
     problems.push(`${file}: names LocalQueue; use one of the narrow types that local-queue.ts lists`)
-  if (PROTOCOL_IMPORT.forbiddenIn.test(file) && PROTOCOL_IMPORT.use.test(text))
-    problems.push(`${file}: imports a name of MQTT or STOMP; add a trait to packages/model/src/queue-traits.ts`)
+  const protocolImport = PROTOCOL_IMPORT.forbiddenIn.test(file) ? PROTOCOL_IMPORT.use.exec(text)?.[1] : undefined
+  if (protocolImport !== undefined)
+    problems.push(`${file}: imports the protocol-specific ${protocolImport}; add a trait to queue-traits.ts in model`)
   if (PRODUCT_SOURCE.test(file)) checkClassNames(file, text)
   const isCharged = PRODUCT_SOURCE.test(file) && CHARGED_PACKAGES.includes(file.split('/')[1] ?? '')
   if (isCharged) checkAllocations(file, text.match(ALLOCATION)?.length ?? 0)
