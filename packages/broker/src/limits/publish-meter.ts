@@ -16,9 +16,9 @@ import type { LimitOwner } from './limit-table.ts'
 
 /** The size of the bucket, in seconds of the rate. */
 const BURST_SECONDS = 0.1
-/** METER-3. Forced publishes may be this far ahead of the rate, so that a few lost connections lock nobody out. */
+/** METER-3. Forced publishes may be this many seconds ahead of the rate, so a few lost connections lock nobody out. */
 const FORCED_BURST_SECONDS = 1
-/** METER-4. The longest time for which connections are refused or publishes delayed after a forced publish. */
+/** METER-4. The longest time that connections are refused or publishes delayed after the last forced publish. */
 const FORCED_DEBT_SECONDS_MAX = 10
 /** Shorter pauses are not worth a timer. */
 const PAUSE_MS_MIN = 5

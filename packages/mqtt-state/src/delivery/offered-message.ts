@@ -37,6 +37,7 @@ export class OfferedMessage {
   ttlLeftMs = NO_TTL
   /** Undefined unless the content is in this node's message log. */
   position: Position | undefined = undefined
+  /** Defined only for a message that was published over MQTT (`exactTopicOf` in codec). */
   exactTopic: string | undefined = undefined
   /** By QoS: the form in which the message last began to wait for a client. */
   readonly waiting: (Waiting | undefined)[] = [undefined, undefined, undefined]

@@ -17,7 +17,7 @@ import {
   viewOf,
 } from '../entries/entry.ts'
 
-/** A search within a damaged entry checksums at most this much without a match, in some tens of milliseconds. */
+/** A search within a damaged entry checksums at most this many bytes without a match, in tens of milliseconds. */
 const SEARCH_BYTES_MAX = 64 * 1024 * 1024
 
 interface Stretch {

@@ -10,7 +10,7 @@ export interface NotingQueue extends Pick<LocalQueue, 'uid' | 'record' | 'isClos
   readonly notes: Pick<QueueNotes, 'get' | 'startingWith'>
 }
 
-/** A queue whose user reads the messages without consuming them, such as a vhost's retained messages. */
+/** A queue whose messages are read without being consumed, such as the queue of a vhost's retained messages. */
 export type BrowsableQueue = NotingQueue & Pick<LocalQueue, 'lastIndex' | 'readyCount' | 'peek'>
 
 /** See `Admission.guard`. */
