@@ -15,7 +15,8 @@
  * FENCE-2 Held input is released in order and within the scheduler's budget (SCHEDULER-1), so a release may take many
  * turns. Connections without held input are read meanwhile, or a busy node would never finish the release. The listener
  * keeps each connection's order: while a connection has a chunk held, its further input goes to `waitWithInput` too.
- * The close of its socket follows that input (`SocketTransport.socketClosed`).
+ * A logged-in client's orderly close follows that input, unless the node writes to the closed socket first
+ * (`SocketTransport.socketClosed`).
  */
 import { Fifo, type Log, type Scheduler, type Timer, type Timers, WorkSource } from '@warren/kernel'
 

@@ -10,6 +10,7 @@ import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { Fence } from '../lifecycle/fence.ts'
 import { PreLoginLimiter } from './pre-login-limiter.ts'
+import { SocketTransport } from './socket-transport.ts'
 import { TcpListener } from './tcp-listener.ts'
 
 const authority = new Authority()
@@ -94,6 +95,15 @@ async function closeWithHeldInput(layer: string, { logsIn = true } = {}) {
   return { events, fence, transport: accept.mock.calls[0][0] }
 }
 
+test('a socket that has failed does not wait for its held input', () => {
+  const transport = new SocketTransport({ pause: () => {} }, {}, {}, () => {})
+  const report = vi.fn()
+  transport.loggedIn()
+  transport.holdReading()
+  transport.socketClosed(new Error('write EPIPE'), report)
+  expect(report).toHaveBeenCalledOnce()
+})
+
 describe.each(['TLS', 'WebSocket'])('over %s', (layer) => {
   test('FENCE-2: a close does not overtake held input', async () => {
     const { events, fence } = await closeWithHeldInput(layer)
@@ -105,6 +115,7 @@ describe.each(['TLS', 'WebSocket'])('over %s', (layer) => {
   test.each([
     ['write', [Buffer.from('delivery')]],
     ['writeAll', [[Buffer.from('delivery')], 8]],
+    ['end', []],
   ])('%s ends the wait, so deliveries to the closed socket stop', async (method, output) => {
     const { events, transport } = await closeWithHeldInput(layer)
     transport[method](...output, () => {})

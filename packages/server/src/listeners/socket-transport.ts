@@ -146,11 +146,12 @@ export class SocketTransport implements Transport {
    * contain acknowledgements or a DISCONNECT. `destroy` ends the wait, so the protocol's deadlines still apply. An
    * unauthenticated connection does not wait, because the pre-login limit counts only open sockets.
    *
-   * Output ends the wait too, as a failed write does over plain TCP. Otherwise a consumer without acknowledgements would
+   * A failed socket does not wait, and any output ends the wait. Otherwise a consumer without acknowledgements would
    * keep losing messages to the closed socket.
    */
-  socketClosed(report: () => void): void {
-    if (!this.hasHeldInput || !this.#isLoggedIn || this.#isDestroyed) {
+  socketClosed(error: Error | undefined, report: () => void): void {
+    const mayWait = error === undefined && this.#isLoggedIn && !this.#isDestroyed
+    if (!this.hasHeldInput || !mayWait) {
       report()
       return
     }
@@ -171,6 +172,7 @@ export class SocketTransport implements Transport {
 
   end(): void {
     this.descriptor = -1
+    this.#releaseClose()
     const end = (): void => {
       if (this.#deferred === undefined) this.#socket.end()
       else this.#deferred.push(end)

@@ -257,7 +257,7 @@ export class TcpListener {
       settled()
       if (this.spec.resets === true && tcp !== undefined) transport.reset = () => resetSocket(socket, tcp)
     })
-    socket.on('close', () => transport.socketClosed(() => client.connection?.transportClosed(failure)))
+    socket.on('close', () => transport.socketClosed(failure, () => client.connection?.transportClosed(failure)))
     this.#serve(client, transport, socket)
   }
 
@@ -276,7 +276,7 @@ export class TcpListener {
         transport.isRelayed = isRelayed
         stream.listen(
           (chunk) => this.#received(client, chunk, chunk.length),
-          (error) => transport.socketClosed(() => client.connection?.transportClosed(error)),
+          (error) => transport.socketClosed(error, () => client.connection?.transportClosed(error)),
         )
         this.#serve(client, transport, socket)
       },
