@@ -45,7 +45,7 @@ export class CombinedRun {
       world,
       plans: drawQueuePlans(world),
       ledger: new MessageLedger(world, this.#disturbances),
-      order: new OrderChecker(world, this.#disturbances),
+      order: new OrderChecker(world, this.#disturbances, (queue) => this.#hasAllReplicas(queue)),
       disturbances: this.#disturbances,
       isDraining: false,
     }
@@ -112,6 +112,18 @@ export class CombinedRun {
       }
       this.#epochs.set(uid, epoch)
     }
+  }
+
+  /** The metadata lists a failed mirror as in sync until the failure is detected, so the nodes are checked too. */
+  #hasAllReplicas(queue: string): boolean {
+    const { metadata, nodes } = this.#cluster
+    const record = [...metadata.committed.queues()].find(({ name }) => name === queue)
+    if (record === undefined || record.parted.length > 0) return false
+    return record.mirrors.every((id) => {
+      const node = nodes.get(id)
+      const isServing = node?.isServing === true && node.incarnation === metadata.committed.member(id)?.incarnation
+      return isServing && record.syncSet.includes(id)
+    })
   }
 
   #noteUnreachableNodes(): void {

@@ -14,8 +14,9 @@
  * full.
  * SIM-ORDER-8 A message that was delivered before is marked as redelivered, unless the node of either consumer has been
  * unreachable.
- * SIM-ORDER-9 A message is not delivered once its requeues exceed the delivery limit, as long as its queue keeps its
- * leader.
+ * SIM-ORDER-9 A message is not delivered once its requeues exceed the delivery limit, by any leader. A requeue is
+ * exempt only if a node failed or the leader changed while the message was unacknowledged, or before the replicas
+ * are known to have stored the requeue. In a run with all faults, that is never known.
  * SIM-ORDER-10 A consumer receives only messages that match its selector.
  */
 import type { FieldTable } from '@warren/codec'
@@ -72,6 +73,13 @@ export interface Delivery {
   readonly atMs: number
 }
 
+interface Requeue {
+  readonly deliveredMs: number
+  readonly atMs: number
+  /** False if a replica was unavailable, so that the leader may have the only record of the requeue. */
+  readonly isReplicated: boolean
+}
+
 /** What consumers have done with a message in the queue that it was published to. */
 interface History {
   /** A consumer acknowledged or rejected it. It comes back only if a failure loses the settlement. */
@@ -80,9 +88,9 @@ interface History {
   isAbandoned: boolean
   /** The consumer of each delivery. */
   readonly receivers: Subscription[]
-  /** The requeues that no failure or leader change can have lost. */
-  countedRequeues: number
-  requeue: { readonly deliveredMs: number; readonly atMs: number } | undefined
+  /** The requeues that are known to have reached the leader. */
+  readonly countedRequeues: Requeue[]
+  requeue: Requeue | undefined
 }
 
 export class OrderChecker {
@@ -90,12 +98,14 @@ export class OrderChecker {
   readonly counts = { inherited: 0, groupChecks: 0, retryChecks: 0, limitChecks: 0, deadLetterOrder: 0, selected: 0 }
   readonly #world: World
   readonly #disturbances: Disturbances
+  readonly #hasAllReplicas: (queue: string) => boolean
   readonly #histories = new Map<Publish, History>()
   readonly #subscriptions = new Set<Subscription>()
 
-  constructor(world: World, disturbances: Disturbances) {
+  constructor(world: World, disturbances: Disturbances, hasAllReplicas: (queue: string) => boolean) {
     this.#world = world
     this.#disturbances = disturbances
+    this.#hasAllReplicas = hasAllReplicas
   }
 
   delivered(delivery: Delivery): void {
@@ -125,8 +135,12 @@ export class OrderChecker {
     delivery.subscription.unacked.delete(delivery)
     const history = this.#historyOf(delivery)
     if (history === undefined) return
-    if (outcome === 'requeue') history.requeue = { deliveredMs: delivery.atMs, atMs: this.#world.nowMs }
-    else history.isSettled = true
+    if (outcome === 'requeue') {
+      const isReplicated = this.#hasAllReplicas(delivery.subscription.queue)
+      history.requeue = { deliveredMs: delivery.atMs, atMs: this.#world.nowMs, isReplicated }
+    } else {
+      history.isSettled = true
+    }
   }
 
   /** The consumer is cancelled, but its channel stays open and keeps the unacknowledged messages. */
@@ -156,7 +170,7 @@ export class OrderChecker {
         isSettled: false,
         isAbandoned: false,
         receivers: [subscription],
-        countedRequeues: 0,
+        countedRequeues: [],
         requeue: undefined,
       })
     } else {
@@ -237,18 +251,19 @@ export class OrderChecker {
     if (requeue === undefined) return
     const disturbances = this.#disturbances
     if (!disturbances.isStable(plan.name, requeue.deliveredMs - PROPAGATION_MS, requeue.atMs + PROPAGATION_MS)) return
-    history.countedRequeues += 1
+    history.countedRequeues.push(requeue)
     const limit = plan.deliveryLimit ?? Number.POSITIVE_INFINITY
     if (Number.isFinite(limit)) this.counts.limitChecks += 1
-    // A requeue beyond the limit dead-letters the message, and the next leader continues with that. But a message's count
-    // is deleted just before its removal is recorded, and a leader change between the two makes it ready again.
-    if (history.receivers.length > limit && !disturbances.isStable(plan.name, requeue.atMs, atMs)) return
-    if (history.countedRequeues > limit && disturbances.isStable(plan.name, publish.atMs, atMs)) {
+    const isStored = (one: Requeue): boolean => one.isReplicated || disturbances.isStable(plan.name, one.atMs, atMs)
+    if (history.countedRequeues.filter(isStored).length > limit) {
       this.#world.fail(
         `SIM-ORDER-9: ${subscription.tag} received ${publish.name} beyond its delivery limit of ${limit}`,
       )
     }
+
     if (plan.retryDelayMs === undefined) return
+    // A requeue beyond the limit starts no retry delay, and the next leader may not have its record.
+    if (history.receivers.length > limit && !isStored(requeue)) return
     this.counts.retryChecks += 1
     if (atMs + disturbances.clockErrorMs >= requeue.atMs + plan.retryDelayMs) return
     const delay = `${(atMs - requeue.atMs).toFixed(0)} ms into its retry delay of ${plan.retryDelayMs} ms`
