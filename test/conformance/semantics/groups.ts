@@ -40,7 +40,7 @@ export const GROUPS: readonly CaseGroup[] = [
   { name: 'direct-replies', isConcurrent: false, cases: DIRECT_REPLIES },
   { name: 'limits', isConcurrent: false, cases: LIMITS },
   { name: 'expiring', isConcurrent: false, cases: EXPIRING },
-  { name: 'queue-expiry', isConcurrent: true, cases: QUEUE_EXPIRY },
+  { name: 'queue-expiry', isConcurrent: true, needsVirtualTime: true, cases: QUEUE_EXPIRY },
   { name: 'dead-letters', isConcurrent: false, cases: DEAD_LETTERS },
   { name: 'routing', isConcurrent: false, cases: ROUTING },
   { name: 'exchange-types', isConcurrent: false, cases: EXCHANGE_TYPES },

@@ -1,9 +1,9 @@
 // One case being played against a broker: its clients, and the transcript of what they sent and got.
 import type { Method } from '@warren/codec'
-import { type Login, logIn, methodFrames, RawClient } from '@warren/testkit/clients'
+import { type Login, logIn, methodFrames, type RawClient } from '@warren/testkit/clients'
 import { Actor } from './actor.ts'
 import { CONNECTION_CLOSE } from './methods.ts'
-import type { ControlCommand, Target } from './target.ts'
+import type { ControlCommand, Target, TargetClock } from './target.ts'
 
 export interface Case {
   readonly name: string
@@ -17,6 +17,8 @@ export interface CaseGroup {
   readonly cases: readonly Case[]
   /** The cases are compared only with RabbitMQ 4.2. */
   readonly isOnlyFor4?: boolean
+  /** A stall would change the transcripts, so the test uses virtual time. The cases must wait with `Script.clock`. */
+  readonly needsVirtualTime?: boolean
 }
 
 export interface ClientOptions extends Login {
@@ -37,9 +39,13 @@ export class Script {
     this.#target = target
   }
 
+  get clock(): TargetClock {
+    return this.#target.clock
+  }
+
   /** A TCP connection without a handshake. */
   async connect(label = 'a', options: { readonly answersClose?: boolean } = {}): Promise<Actor> {
-    const client = await RawClient.open(this.#target.amqpPort, options)
+    const client = await this.#target.connect(options)
     const { quietMs } = this.#target
     const actor = new Actor(label, client, { log: (line) => this.#log(line), quietMs })
     this.#actors.push(actor)
@@ -72,7 +78,7 @@ export class Script {
 
   /** What comes at the end without being waited for. */
   async rest(): Promise<void> {
-    await new Promise((wake) => setTimeout(wake, this.#target.quietMs))
+    await this.clock.pass(this.#target.quietMs)
     for (const actor of this.#actors) actor.rest()
   }
 
@@ -91,7 +97,7 @@ export class Script {
     const methods: Method[] = []
     for (const actor of this.#actors) if (actor.vhost === vhost) methods.push(...actor.deletions())
     if (methods.length === 0) return
-    const client = await RawClient.open(this.#target.amqpPort)
+    const client = await this.#target.connect()
     await logIn(client, { vhost })
     // A channel each, in one write: one that is refused is no matter.
     client.bytes(

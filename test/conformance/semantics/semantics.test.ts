@@ -9,6 +9,7 @@ import { comparable, differenceFrom4 } from './rabbitmq-4.ts'
 import { type CaseGroup, play } from './script.ts'
 import { prepare, type Target, warrenTarget } from './target.ts'
 import { comparison, playAll, readTranscripts } from './transcripts.ts'
+import { virtualTarget } from './virtual-target.ts'
 
 const RELEASES = ['3.10', '4.2'] as const
 const QUIET_MS = 10
@@ -24,7 +25,8 @@ beforeAll(async () => {
   target = warrenTarget(cluster.node(1), QUIET_MS)
   await prepare(target)
   // These wait for time to pass more than for the broker, so they run beside the others.
-  for (const group of GROUPS) if (group.isConcurrent) concurrent.set(group, playAll(group, target))
+  for (const group of GROUPS)
+    if (group.isConcurrent && group.needsVirtualTime !== true) concurrent.set(group, playAll(group, target))
 })
 afterAll(() => cluster.close())
 
@@ -42,8 +44,10 @@ for (const group of GROUPS) {
           const pair = comparison(release, { group: group.name, name: one.name }, { rabbitmq, warren })
           return pair === undefined ? [] : [{ release, ...pair }]
         })
-      let warren = await (concurrent.get(group)?.get(one.name) ?? play(one, target))
-      if (compare(warren).some(({ expected, actual }) => !isDeepStrictEqual(expected, actual)))
+      const isVirtual = group.needsVirtualTime === true
+      const broker = isVirtual ? await virtualTarget(PATIENT_MS) : target
+      let warren = await (concurrent.get(group)?.get(one.name) ?? play(one, broker))
+      if (!isVirtual && compare(warren).some(({ expected, actual }) => !isDeepStrictEqual(expected, actual)))
         warren = await play(one, { ...target, quietMs: PATIENT_MS })
       for (const { release, expected, actual } of compare(warren))
         expect(actual, `RabbitMQ ${release}`).toEqual(expected)

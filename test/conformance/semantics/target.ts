@@ -1,6 +1,8 @@
-// A broker under comparison: where it listens, and how an operator's command reaches it.
+// A broker under comparison: how clients and an operator's commands reach it, and its clock.
 import { readFileSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
 import { executeControl } from '@warren/rpc/client'
+import { RawClient } from '@warren/testkit/clients'
 import type { LocalNode } from '@warren/testkit/nodes'
 import type { RabbitmqNode } from '@warren/testkit/rabbitmq'
 
@@ -12,11 +14,20 @@ export interface ControlCommand {
   readonly arguments?: readonly string[]
 }
 
+/** The time by which the broker's timers run. */
+export interface TargetClock {
+  nowMs(): number
+  pass(ms: number): Promise<void>
+}
+
+const REAL_CLOCK: TargetClock = { nowMs: () => performance.now(), pass: (ms) => setTimeout(ms) }
+
 export interface Target {
   readonly name: string
-  readonly amqpPort: number
+  readonly clock: TargetClock
   /** How long to wait where nothing should come: longer when it is to be recorded that nothing does. */
   readonly quietMs: number
+  connect(options?: { readonly answersClose?: boolean }): Promise<RawClient>
   /** Rejects when the command fails. */
   control(command: ControlCommand): Promise<void>
 }
@@ -24,8 +35,9 @@ export interface Target {
 export function warrenTarget(node: LocalNode, quietMs: number): Target {
   return {
     name: 'warren',
-    amqpPort: node.options.amqpPort,
+    clock: REAL_CLOCK,
     quietMs,
+    connect: (options) => RawClient.open(node.options.amqpPort, options),
     async control({ command, vhost, arguments: commandArguments = [] }) {
       const result = await executeControl({
         address: { host: '127.0.0.1', port: node.options.clusterPort },
@@ -43,8 +55,9 @@ export function warrenTarget(node: LocalNode, quietMs: number): Target {
 export function rabbitmqTarget(node: RabbitmqNode, quietMs: number): Target {
   return {
     name: 'rabbitmq',
-    amqpPort: node.amqpPort,
+    clock: REAL_CLOCK,
     quietMs,
+    connect: (options) => RawClient.open(node.amqpPort, options),
     async control({ command, vhost, arguments: commandArguments = [] }) {
       const vhostFlag = vhost === undefined ? [] : ['-p', vhost]
       node.ctl(command, ...vhostFlag, ...commandArguments)
