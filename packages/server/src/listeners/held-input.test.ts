@@ -59,8 +59,7 @@ async function sendAndClose(layer: string, port: number) {
   webSocket.send('disconnect', () => webSocket.terminate())
 }
 
-/** Resolves when the node's socket has closed, while the fence still holds the client's last input. */
-async function closeWithHeldInput(layer: string, { logsIn = true } = {}) {
+async function listenBehindFence(layer: string, { logsIn = true } = {}) {
   const scheduler = new Scheduler(NODE_TIMERS)
   const log = SILENT_LOG
   const fence = new Fence({
@@ -88,8 +87,13 @@ async function closeWithHeldInput(layer: string, { logsIn = true } = {}) {
     listener.close()
     fence.stop()
   })
+  return { events, fence, accept, connections, port: listener.port }
+}
 
-  await sendAndClose(layer, listener.port)
+/** Resolves when the node's socket has closed, while the fence still holds the client's last input. */
+async function closeWithHeldInput(layer: string, options = {}) {
+  const { events, fence, accept, connections, port } = await listenBehindFence(layer, options)
+  await sendAndClose(layer, port)
   await until(() => connections.open === 0)
   await nextTurn()
   return { events, fence, transport: accept.mock.calls[0][0] }
@@ -102,6 +106,27 @@ test('a socket that has failed does not wait for its held input', () => {
   transport.holdReading()
   transport.socketClosed(new Error('write EPIPE'), report)
   expect(report).toHaveBeenCalledOnce()
+})
+
+test('a connection that the node has ended does not wait for its held input', () => {
+  const transport = new SocketTransport({ pause: () => {}, end: () => {} }, {}, {}, () => {})
+  const report = vi.fn()
+  transport.loggedIn()
+  transport.holdReading()
+  transport.end()
+  transport.socketClosed(undefined, report)
+  expect(report).toHaveBeenCalledOnce()
+})
+
+test('a WebSocket that is reset does not wait for its held input', async () => {
+  const { events, accept, port } = await listenBehindFence('WebSocket')
+  const webSocket = new WebSocket(`ws://127.0.0.1:${port}/`)
+  const [[{ socket }]] = await Promise.all([once(webSocket, 'upgrade'), once(webSocket, 'open')])
+  webSocket.send('ack')
+  await until(() => accept.mock.calls[0]?.[0].hasHeldInput)
+
+  socket.resetAndDestroy()
+  await expect.poll(() => events).toEqual(['closed'])
 })
 
 describe.each(['TLS', 'WebSocket'])('over %s', (layer) => {

@@ -39,7 +39,7 @@ export class SocketTransport implements Transport {
   #isPaused = false
   #heldChunkCount = 0
   #isLoggedIn = false
-  #isDestroyed = false
+  #isClosedByNode = false
   /** Reports the close of the socket. Set while that close waits for held input. */
   #heldClose: (() => void) | undefined = undefined
   /** The bytes from `writeAll` that the socket has not sent yet. */
@@ -150,7 +150,7 @@ export class SocketTransport implements Transport {
    * keep losing messages to the closed socket.
    */
   socketClosed(error: Error | undefined, report: () => void): void {
-    const mayWait = error === undefined && this.#isLoggedIn && !this.#isDestroyed
+    const mayWait = error === undefined && this.#isLoggedIn && !this.#isClosedByNode
     if (!this.hasHeldInput || !mayWait) {
       report()
       return
@@ -172,6 +172,7 @@ export class SocketTransport implements Transport {
 
   end(): void {
     this.descriptor = -1
+    this.#isClosedByNode = true
     this.#releaseClose()
     const end = (): void => {
       if (this.#deferred === undefined) this.#socket.end()
@@ -182,7 +183,7 @@ export class SocketTransport implements Transport {
   }
 
   destroy(): void {
-    this.#isDestroyed = true
+    this.#isClosedByNode = true
     this.#releaseClose()
     if (this.reset === undefined) this.#socket.destroy()
     else this.reset()

@@ -72,7 +72,8 @@ export class WebSocketStream {
         this.#webSocket.close(UNSUPPORTED_DATA)
       }
     })
-    this.#webSocket.on('close', () => closed(this.#failure))
+    // `ws` does not report the errors of its socket.
+    this.#webSocket.on('close', () => closed(this.#failure ?? this.#socket.errored ?? undefined))
   }
 
   /** Lifts the size limit for unauthenticated clients. */
