@@ -18,6 +18,9 @@ export interface Commits {
 
 export function makeRepository(repository: string): Commits {
   git(ROOT, 'init', '--quiet', '--bare', repository)
+  // Otherwise a commit can start a background repack, which removes files while a machine's clone copies them.
+  git(ROOT, '--git-dir', repository, 'config', 'maintenance.auto', 'false')
+
   const commit = (tree: string): string => {
     const place = ['--git-dir', repository, '--work-tree', tree]
     git(tree, ...place, 'add', '--all')
