@@ -14,7 +14,7 @@ export class LaneNetwork {
   /** Called when a batch has been queued. */
   onSend: (end: LaneEnd) => void = () => {}
   /** Called when a lane breaks at that node's end. */
-  onBroken: (node: NodeId) => void = () => {}
+  onBroken: (node: NodeId, peer: NodeId) => void = () => {}
   readonly #ports = new Map<NodeId, LanePort>()
 
   get ports(): Iterable<LanePort> {
@@ -191,7 +191,7 @@ export class LaneEnd {
     if (!this.isUp) return
     this.isUp = false
     this.discard()
-    port.network.onBroken(port.node)
+    port.network.onBroken(port.node, this.peer)
     if (this.#life === port.process.life) port.process.run(() => port.listener?.onDown(this.peer))
   }
 }

@@ -31,6 +31,8 @@ export class CombinedRun {
   readonly #context: ClientContext
   readonly #clients = new Map<NodeId, NodeClients>()
   readonly #epochs = new Map<QueueUid, number>()
+  /** The names of the queues whose last leader change some node has not applied. */
+  readonly #queuesChangingLeader = new Map<QueueUid, string>()
   #leaderChanges = 0
   #hasBegun = false
 
@@ -86,8 +88,11 @@ export class CombinedRun {
       this.#noteLeaderChanges()
       memoryLosses.observe(metadata.committed)
     })
-    fabric.lanes.onBroken = (node) => this.#disturbances.nodeUnreachable(node)
-    this.#cluster.check = () => this.#noteUnreachableNodes()
+    fabric.lanes.onBroken = (node, peer) => this.#disturbances.laneBroke(node, peer)
+    this.#cluster.check = () => {
+      this.#noteUnreachableNodes()
+      this.#noteOutdatedLeaders()
+    }
 
     return this.#cluster.form({
       onStopping: () => memoryLosses.observe(metadata.committed),
@@ -97,7 +102,7 @@ export class CombinedRun {
         if (this.#hasBegun) clients.begin()
       },
       onEnded: ({ id }) => {
-        this.#disturbances.nodeEnded()
+        this.#disturbances.nodeEnded(id)
         this.#clients.get(id)?.end()
         this.#clients.delete(id)
       },
@@ -109,8 +114,20 @@ export class CombinedRun {
       if (epoch !== (this.#epochs.get(uid) ?? epoch)) {
         this.#leaderChanges += 1
         this.#disturbances.leaderChanged(name)
+        this.#queuesChangingLeader.set(uid, name)
       }
       this.#epochs.set(uid, epoch)
+    }
+  }
+
+  #noteOutdatedLeaders(): void {
+    for (const [uid, name] of this.#queuesChangingLeader) {
+      this.#disturbances.leaderChanging(name)
+      const epoch = this.#cluster.metadata.committed.queueByUid(uid)?.epoch
+      const isApplied = [...this.#clients.values()].every(
+        ({ host }) => host.metadata().queueByUid(uid)?.epoch === epoch,
+      )
+      if (isApplied) this.#queuesChangingLeader.delete(uid)
     }
   }
 

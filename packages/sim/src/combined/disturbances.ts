@@ -16,6 +16,10 @@ export class Disturbances {
   readonly #jumpedMs: () => number
   readonly #crashTimes: number[] = []
   readonly #leaderChangeTimes = new Map<string, number[]>()
+  /** The last time at which each queue changed its leader, or a node still knew an earlier one. */
+  readonly #leaderChangingAtMs = new Map<string, number>()
+  /** The last time at which each node ended, or a peer lost its lane to it. */
+  readonly #failedAtMs = new Map<NodeId, number>()
   /** The last time at which each node ran while other nodes could not reach it. */
   readonly #unreachableAtMs = new Map<NodeId, number>()
 
@@ -31,12 +35,25 @@ export class Disturbances {
     return this.#jumpedMs() + CLOCK_TOLERANCE_MS
   }
 
-  nodeEnded(): void {
+  nodeEnded(node: NodeId): void {
+    this.#failedAtMs.set(node, this.#world.nowMs)
     this.#crashTimes.push(this.#world.nowMs)
   }
 
   leaderChanged(queue: string): void {
     this.#leaderChangeTimes.set(queue, [...(this.#leaderChangeTimes.get(queue) ?? []), this.#world.nowMs])
+    this.leaderChanging(queue)
+  }
+
+  /** A node has not applied the queue's leader change yet, so the previous leader may still serve its clients. */
+  leaderChanging(queue: string): void {
+    this.#leaderChangingAtMs.set(queue, this.#world.nowMs)
+  }
+
+  /** The lane has broken at the end of `node`. The peer may notice that seconds later, and loses what it sends. */
+  laneBroke(node: NodeId, peer: NodeId): void {
+    this.nodeUnreachable(node)
+    if (this.faults === 'all-faults') this.#failedAtMs.set(peer, this.#world.nowMs)
   }
 
   /** The node has lost a data lane, or still runs although the cluster no longer counts it as running. */
@@ -50,11 +67,25 @@ export class Disturbances {
     return (this.#unreachableAtMs.get(node) ?? Number.NEGATIVE_INFINITY) >= sinceMs
   }
 
+  /** True if the node has ended or been unreachable since `sinceMs`. */
+  hasFailed(node: NodeId, sinceMs: number): boolean {
+    return (this.#failedAtMs.get(node) ?? Number.NEGATIVE_INFINITY) >= sinceMs || this.wasUnreachable(node, sinceMs)
+  }
+
+  hasAnyNodeFailed(sinceMs: number): boolean {
+    return [...this.#failedAtMs.values(), ...this.#unreachableAtMs.values()].some((atMs) => atMs >= sinceMs)
+  }
+
+  /** True if all nodes have known the same leader of the queue since `sinceMs`. A restarted leader is a new one. */
+  hasKeptLeader(queue: string, sinceMs: number): boolean {
+    return (this.#leaderChangingAtMs.get(queue) ?? Number.NEGATIVE_INFINITY) < sinceMs
+  }
+
   /**
-   * True if no node failed and the queue kept its leader during the interval. Slow disks and links delay a settlement for
-   * an unknown time, so no interval of a run with all faults is known to be stable.
+   * True if nothing can have lost or delayed a settlement during the interval. In a run with all faults, slow disks and
+   * links can delay it by several seconds at any time.
    */
-  isStable(queue: string, fromMs: number, toMs: number): boolean {
+  settlesPromptly(queue: string, fromMs: number, toMs: number): boolean {
     const times = [...this.#crashTimes, ...(this.#leaderChangeTimes.get(queue) ?? [])]
     return this.faults !== 'all-faults' && !times.some((atMs) => atMs >= fromMs && atMs <= toMs)
   }

@@ -8,7 +8,8 @@
  * it.
  * SIM-MESSAGE-3 A queue that caches deduplication ids never delivers a publish whose id had been confirmed before. A
  * message with an `x-death` header is exempt: the broker takes it for a dead-lettered message, which is never a
- * duplicate. A delayed message reaches the queue after its confirm, so its id counts from its first delivery.
+ * duplicate. A delayed message reaches the queue after its confirm, so its id counts from its first delivery, and
+ * only under the same leader: no client can see when that id is safe.
  * SIM-MESSAGE-4 A message is delayed each time that it passes the delayed exchange, and does not expire before its TTL.
  * SIM-MESSAGE-5 A message is dead-lettered only for a reason that applies to it.
  */
@@ -150,9 +151,9 @@ export class MessageLedger {
 
     const stored = this.#storedDelayed.get(message.id) ?? publish
     this.#storedDelayed.set(message.id, publish)
-    // A failure can undo a message that was delivered before it was safe, together with its id.
-    const isStable = this.#disturbances.isStable(queue, Math.min(stored.atMs, publish.atMs), this.#world.nowMs)
-    if (stored !== publish && isStable) this.#world.fail(`${problem} delivered as ${stored.name}`)
+    // A restart or failover can undo a message that was delivered before it was safe, together with its id.
+    const hasKeptLeader = this.#disturbances.hasKeptLeader(queue, Math.min(stored.atMs, publish.atMs))
+    if (stored !== publish && hasKeptLeader) this.#world.fail(`${problem} delivered as ${stored.name}`)
   }
 
   #mayBeLost({ message, atMs }: Publish): boolean {

@@ -1,38 +1,64 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { Disturbances } from './disturbances.ts'
 import { OrderChecker, Subscription } from './order-checker.ts'
 
-/** Requeues a message with a delivery limit of 0 at 1,000 ms. Returns the violations that its next delivery causes. */
-function violationsOf({ leaderChangeMs, hasAllReplicas }) {
+/**
+ * A consumer on node a requeues a message at 1,000 ms, and one on node b receives it at 2,000 ms. Returns the violations.
+ * `event` is a time, a method of `Disturbances` and its arguments.
+ */
+function violationsOf({ settings, faults = 'crashes', hasAllReplicas = true, event }) {
   const violations = []
-  const world = { nowMs: 1_000, fail: (text) => violations.push(text.split(':')[0]) }
-  const disturbances = new Disturbances(world, 'crashes', undefined, () => 0)
+  const world = { nowMs: 0, fail: (text) => violations.push(text.split(':')[0]) }
+  const disturbances = new Disturbances(world, faults, undefined, () => 0)
   const checker = new OrderChecker(world, disturbances, () => hasAllReplicas)
-  const plan = { name: 'q', type: 'classic', ordering: 'none', deliveryLimit: 0 }
-  const subscription = new Subscription({ tag: 'c', node: 'a', queue: 'q', plan, prefetch: 0, sinceMs: 0 })
-  const publish = { name: 'm', atMs: 0, message: { queue: plan, priority: 0 } }
-  const delivery = { subscription, publish, headers: [], isRedelivered: false, atMs: 1_000 }
+  const plan = { name: 'q', type: 'classic', ordering: 'none', ...settings }
+  const consumerOn = (node) => new Subscription({ tag: node, node, queue: 'q', plan, prefetch: 0, sinceMs: 0 })
+  const publish = { name: 'm', atMs: 200, message: { queue: plan, priority: 0 } }
+  const delivery = { subscription: consumerOn('a'), publish, headers: [], isRedelivered: false, atMs: 1_000 }
+  const [eventMs, method, ...values] = event
 
-  checker.delivered(delivery)
-  checker.settled(delivery, 'requeue')
-  world.nowMs = leaderChangeMs
-  disturbances.leaderChanged('q')
-  checker.delivered({ ...delivery, isRedelivered: true, atMs: 2_000 })
+  const steps = [
+    [eventMs, () => disturbances[method](...values)],
+    [1_000, () => checker.delivered(delivery)],
+    [1_000, () => checker.settled(delivery, 'requeue')],
+    [2_000, () => checker.delivered({ ...delivery, subscription: consumerOn('b'), isRedelivered: true, atMs: 2_000 })],
+  ]
+  for (const [atMs, step] of steps.sort(([first], [second]) => first - second)) {
+    world.nowMs = atMs
+    step()
+  }
   return violations
 }
 
-test('the delivery limit applies after a leader change that precedes the delivery', () => {
-  expect(violationsOf({ leaderChangeMs: 500, hasAllReplicas: false })).toEqual(['SIM-ORDER-9'])
+describe.each([
+  ['SIM-ORDER-5', { retryDelayMs: 5_000 }],
+  ['SIM-ORDER-9', { deliveryLimit: 0 }],
+])('%s', (rule, settings) => {
+  test.each([
+    ['a leader change that precedes the delivery', 'crashes', [500, 'leaderChanged', 'q']],
+    ['a leader change that follows a replicated requeue', 'crashes', [1_500, 'leaderChanged', 'q']],
+    ['the crash of another node', 'crashes', [1_010, 'nodeEnded', 'c']],
+    ['a leader change that precedes the publish', 'all-faults', [100, 'leaderChanged', 'q']],
+    ['a broken lane between other nodes', 'all-faults', [1_010, 'laneBroke', 'c', 'd']],
+  ])('applies after %s (%s)', (_, faults, event) => {
+    expect(violationsOf({ settings, faults, event })).toEqual([rule])
+  })
+
+  test.each([
+    ['the leader changes just after it', 'crashes', [1_010, 'leaderChanged', 'q']],
+    ['its node crashes just after it', 'crashes', [1_010, 'nodeEnded', 'a']],
+    ['a slow mirror may have become the leader', 'all-faults', [1_500, 'leaderChanged', 'q']],
+    ['a node still knows the previous leader', 'all-faults', [1_010, 'leaderChanging', 'q']],
+    ['its node has not noticed a broken lane', 'all-faults', [1_010, 'laneBroke', 'c', 'a']],
+    ['the requeued delivery may be stale', 'all-faults', [500, 'nodeUnreachable', 'a']],
+    ['the next delivery may be stale', 'all-faults', [500, 'nodeUnreachable', 'b']],
+  ])('exempts a requeue if %s (%s)', (_, faults, event) => {
+    expect(violationsOf({ settings, faults, event })).toEqual([])
+  })
 })
 
-test('a replicated requeue counts under the next leader', () => {
-  expect(violationsOf({ leaderChangeMs: 1_500, hasAllReplicas: true })).toEqual(['SIM-ORDER-9'])
-})
-
-test('a requeue just before a leader change need not count', () => {
-  expect(violationsOf({ leaderChangeMs: 1_010, hasAllReplicas: true })).toEqual([])
-})
-
-test('a requeue that a mirror could not store need not count under the next leader', () => {
-  expect(violationsOf({ leaderChangeMs: 1_500, hasAllReplicas: false })).toEqual([])
+test('a requeue that a mirror could not store counts only under the same leader', () => {
+  const options = { settings: { deliveryLimit: 0 }, hasAllReplicas: false }
+  expect(violationsOf({ ...options, event: [500, 'leaderChanged', 'q'] })).toEqual(['SIM-ORDER-9'])
+  expect(violationsOf({ ...options, event: [1_500, 'leaderChanged', 'q'] })).toEqual([])
 })

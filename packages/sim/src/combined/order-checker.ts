@@ -15,8 +15,9 @@
  * SIM-ORDER-8 A message that was delivered before is marked as redelivered, unless the node of either consumer has been
  * unreachable.
  * SIM-ORDER-9 A message is not delivered once its requeues exceed the delivery limit, by any leader. A requeue is
- * exempt only if a node failed or the leader changed while the message was unacknowledged, or before the replicas
- * are known to have stored the requeue. In a run with all faults, that is never known.
+ * exempt from this rule and SIM-ORDER-5 only if a leader change or a failure of a consumer's node may have lost it, or
+ * made either delivery stale. In a run with all faults, mirrors can lag by seconds, so a requeue need not count under
+ * a later leader.
  * SIM-ORDER-10 A consumer receives only messages that match its selector.
  */
 import type { FieldTable } from '@warren/codec'
@@ -74,7 +75,7 @@ export interface Delivery {
 }
 
 interface Requeue {
-  readonly deliveredMs: number
+  readonly delivery: Delivery
   readonly atMs: number
   /** False if a replica was unavailable, so that the leader may have the only record of the requeue. */
   readonly isReplicated: boolean
@@ -137,7 +138,7 @@ export class OrderChecker {
     if (history === undefined) return
     if (outcome === 'requeue') {
       const isReplicated = this.#hasAllReplicas(delivery.subscription.queue)
-      history.requeue = { deliveredMs: delivery.atMs, atMs: this.#world.nowMs, isReplicated }
+      history.requeue = { delivery, atMs: this.#world.nowMs, isReplicated }
     } else {
       history.isSettled = true
     }
@@ -244,17 +245,20 @@ export class OrderChecker {
     }
   }
 
-  /** A requeue that coincides with a failure or a leader change may never reach the leader. */
-  #checkRequeue({ subscription, publish, atMs }: Delivery, plan: QueuePlan, history: History): void {
+  #checkRequeue(delivery: Delivery, plan: QueuePlan, history: History): void {
+    const { subscription, publish, atMs } = delivery
     const { requeue } = history
     history.requeue = undefined
     if (requeue === undefined) return
+
+    const isCausedByRequeue = this.#isUndisturbed(requeue.delivery) && this.#isUndisturbed(delivery)
+    if (!isCausedByRequeue && !this.#wasPrompt(requeue)) return
     const disturbances = this.#disturbances
-    if (!disturbances.isStable(plan.name, requeue.deliveredMs - PROPAGATION_MS, requeue.atMs + PROPAGATION_MS)) return
     history.countedRequeues.push(requeue)
     const limit = plan.deliveryLimit ?? Number.POSITIVE_INFINITY
     if (Number.isFinite(limit)) this.counts.limitChecks += 1
-    const isStored = (one: Requeue): boolean => one.isReplicated || disturbances.isStable(plan.name, one.atMs, atMs)
+    const isStored = (one: Requeue): boolean =>
+      disturbances.hasKeptLeader(plan.name, one.atMs) || (one.isReplicated && this.#wasPrompt(one))
     if (history.countedRequeues.filter(isStored).length > limit) {
       this.#world.fail(
         `SIM-ORDER-9: ${subscription.tag} received ${publish.name} beyond its delivery limit of ${limit}`,
@@ -268,6 +272,22 @@ export class OrderChecker {
     if (atMs + disturbances.clockErrorMs >= requeue.atMs + plan.retryDelayMs) return
     const delay = `${(atMs - requeue.atMs).toFixed(0)} ms into its retry delay of ${plan.retryDelayMs} ms`
     this.#world.fail(`SIM-ORDER-5: ${subscription.tag} received ${publish.name} ${delay}`)
+  }
+
+  /**
+   * True if neither a leader change nor a failure of the consumer's node can have invalidated the delivery. A frozen or
+   * fenced node holds its output, so the interval begins when the leader could first have sent the message.
+   */
+  #isUndisturbed({ subscription, publish }: Delivery): boolean {
+    const { queue, node } = subscription
+    const sinceMs = Math.max(subscription.sinceMs, publish.atMs)
+    return this.#disturbances.hasKeptLeader(queue, sinceMs) && !this.#disturbances.hasFailed(node, sinceMs)
+  }
+
+  /** True if the requeue reached every available replica before any later failure. */
+  #wasPrompt({ delivery, atMs }: Requeue): boolean {
+    const { queue } = delivery.subscription
+    return this.#disturbances.settlesPromptly(queue, delivery.atMs - PROPAGATION_MS, atMs + PROPAGATION_MS)
   }
 
   #checkPriority({ subscription, publish, isRedelivered }: Delivery, plan: QueuePlan): void {
@@ -285,12 +305,15 @@ export class OrderChecker {
 
   /** Dead-lettering is at least once: after a failure or a leader change, a second copy may follow later messages. */
   #checkDeadLetterOrder(delivery: Delivery, plan: QueuePlan): void {
-    const { publish, headers, isRedelivered, atMs } = delivery
+    const { publish, headers, isRedelivered } = delivery
     const { queue: source, expirationMs, inheritedHeaders } = publish.message
     if (source.hasConsumers || source.deadLetter?.target !== plan || source.deadLetter.isDelayed) return
     if (isRedelivered || expirationMs !== undefined || inheritedHeaders.length > 0) return
-    if (![source, plan].every(({ name }) => this.#disturbances.isStable(name, publish.atMs - PROPAGATION_MS, atMs)))
-      return
+    const sinceMs = publish.atMs - PROPAGATION_MS
+    const haveKeptLeaders = [source, plan].every(({ name }) => this.#disturbances.hasKeptLeader(name, sinceMs))
+    // While a replica is down, a target that becomes a quorum queue can nack messages that it has already delivered.
+    const failuresSinceMs = this.#disturbances.converted.has(plan.name) ? 0 : sinceMs
+    if (!haveKeptLeaders || this.#disturbances.hasAnyNodeFailed(failuresSinceMs)) return
     // A queue that refuses a publish dead-letters it at once, ahead of older messages.
     if (publish.confirmedMs === undefined) return
     this.counts.deadLetterOrder += 1
