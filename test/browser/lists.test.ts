@@ -89,6 +89,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['queues'], 'name=q02')
     await page.reload()
     await firstIs('q020')
+    // The leader's name is shortened once the list of nodes has loaded.
+    await page.locator('tbody').getByText('rabbit1', { exact: true }).first().waitFor()
     const before = await places()
     await tour.publish('q020', Array.from({ length: 1_200 }, String))
     await readyOf('q020', '1,200').waitFor()
@@ -222,7 +224,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
         document.dispatchEvent(new Event('visibilitychange'))`)
     await page.clock.install()
     await page.goto('about:blank')
-    await tour.open(['queues'], 'name=q03')
+    // The check for a decoding proxy is the last request of a page load.
+    await Promise.all([page.waitForRequest(/page_size=1&columns=name$/), tour.open(['queues'], 'name=q03')])
     await firstIs('q030')
     await hide(true)
     await page.evaluate(

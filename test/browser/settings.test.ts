@@ -270,7 +270,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.goto(`${base}#/queues`)
     await page.getByRole('columnheader', { name: 'Ready' }).waitFor()
     // One node, and one vhost.
-    expect(await page.getByRole('columnheader', { name: /Replicas|Vhost/ }).count()).toBe(0)
+    await expect.poll(() => page.getByRole('columnheader', { name: /Replicas|Vhost/ }).count()).toBe(0)
     expect(complaints).toEqual([])
   })
 })

@@ -37,7 +37,8 @@ type Finding = { readonly id: string; readonly impact: string; readonly nodes: r
 
 /** Checks a small dark screen and then a large light one, which stays selected. */
 export async function faultsOf(page: Page, name: string): Promise<readonly string[]> {
-  await until('all is there', async () => (await page.locator('.loading').count()) === 0)
+  const loading = page.locator('.loading').or(page.locator('.bar .cluster', { hasNotText: /\S/ }))
+  await until('the page and the cluster name have loaded', async () => (await loading.count()) === 0)
   if (PICTURES !== undefined) await takePictures(page, PICTURES, name)
   // Evaluated by the browser's tools, not by the page, whose policy would refuse it.
   if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(AXE)
