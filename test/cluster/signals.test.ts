@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { until } from '@warren/testkit/nodes'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFailed, onTestFinished, test } from 'vitest'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const LAUNCH = `
@@ -29,18 +29,31 @@ async function started(command: readonly string[]) {
   const starter: ChildProcess = spawn(program, [...args, ...own, ...flags], {
     cwd: ROOT,
     env: { ...process.env, TMPDIR: folder },
-    stdio: ['ignore', 'pipe', 'inherit'],
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
+  onTestFinished(() => {
+    starter.kill('SIGKILL')
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
   })
   let log = ''
-  starter.stdout?.on('data', (chunk: Buffer) => {
-    log += chunk.toString()
+  onTestFailed(() => console.error(log))
+
+  // Only the test's timeout limits this wait, because npm may have to install and build the package first.
+  await new Promise<void>((running, reject) => {
+    for (const stream of [starter.stdout, starter.stderr]) {
+      stream?.on('data', (chunk: Buffer) => {
+        log += chunk.toString()
+        if (log.includes('application started')) running()
+      })
+    }
+    starter.once('error', reject)
+    starter.once('close', (code, signal) =>
+      reject(new Error(`${program} ended (${signal ?? code}) before the node started`)),
+    )
   })
-  const lock = () => JSON.parse(readFileSync(join(folder, 'data', 'node.pid'), 'utf8')) as { pid: number }
-  await until('the node runs', () => log.includes('application started'))
-  const broker = lock().pid
+  const { pid: broker } = JSON.parse(readFileSync(join(folder, 'data', 'node.pid'), 'utf8')) as { pid: number }
   onTestFinished(() => {
     if (isAlive(broker)) process.kill(broker, 'SIGKILL')
-    rmSync(folder, { recursive: true, force: true })
   })
   return { starter, broker, log: () => log }
 }
@@ -61,8 +74,8 @@ test('SIGHUP and SIGTSTP are ignored, SIGINT stops the broker in order', async (
   process.kill(broker, 'SIGHUP')
   starter.kill('SIGINT')
   expect(await once(starter, 'exit')).toEqual([0, null])
-  expect(log()).toMatch(/signal=SIGINT.*warren stopped/s)
   expect(isAlive(broker)).toBe(false)
+  await expect.poll(log).toMatch(/signal=SIGINT.*warren stopped/s)
 })
 
 test.each([
