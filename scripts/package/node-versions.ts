@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
-import { freeClusterPorts } from '@warren/testkit/nodes'
+import { freePortRange } from '@warren/testkit/nodes'
 import { stop } from '../command-line.ts'
 
 const USAGE = 'Usage: npm run soak -- node-versions [VERSION...]'
@@ -59,7 +59,7 @@ function environmentWith(programs: string): NodeJS.ProcessEnv {
 }
 
 async function checkStart(environment: NodeJS.ProcessEnv): Promise<void> {
-  const amqpPort = await freeClusterPorts(PORTS)
+  const amqpPort = await freePortRange(PORTS)
   const httpPort = amqpPort + 3
   const env = {
     ...environment,

@@ -1,13 +1,13 @@
 // `npm start`, as a newcomer has it.
 import { execFile, spawn } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { freePort, portTaken, programFile, until } from '@warren/testkit/nodes'
+import { freePortRange, portTaken, programFile, until } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
-import { beforeEach, expect, onTestFinished, test } from 'vitest'
+import { beforeEach, expect, onTestFailed, onTestFinished, test } from 'vitest'
 
 const START = resolve(import.meta.dirname, '../../scripts/start.ts')
 /** Longer than the scripts wait for anything. */
@@ -18,17 +18,17 @@ const RUNS = 'The cluster is running.'
 let machine = ''
 beforeEach(() => {
   machine = mkdtempSync(join(tmpdir(), 'warren-start-'))
-  return () => rmSync(machine, { recursive: true, force: true })
+  // These hooks run in reverse order, so the nodes have stopped by then.
+  onTestFinished(({ task }) => {
+    const logs = task.result?.state === 'fail' ? globSync(join(machine, '*/*.log')) : []
+    for (const file of logs) console.error(`${file}:\n${readFileSync(file, 'utf8')}`)
+    rmSync(machine, { recursive: true, force: true })
+  })
 })
 
-/** The first of three in a row. */
-async function threePorts(): Promise<string> {
-  for (;;) {
-    const first = await freePort()
-    await freePort()
-    if ((await freePort()) === first + 2) return String(first)
-  }
-}
+const threePorts = async () => String(await freePortRange(3))
+/** Includes the three metrics ports, which begin 20 above the first HTTP port. */
+const httpPorts = async () => String(await freePortRange(23))
 
 /** In the clone `clone`; `settings` are those after WARREN_START_. */
 function npmStart(clone: string, settings: Readonly<Record<string, string>>) {
@@ -49,6 +49,7 @@ function npmStart(clone: string, settings: Readonly<Record<string, string>>) {
       output += chunk.toString()
     })
   }
+  onTestFailed(() => console.error(`The output of npm start in clone ${clone}:\n${output}`))
   return { child, exit, output: () => output }
 }
 
@@ -69,7 +70,7 @@ test('three nodes are one cluster, and go on until they are interrupted', async 
   const { child, exit, output } = npmStart('one', {
     AMQP_PORT: amqpPort,
     CLUSTER_PORT: await threePorts(),
-    HTTP_PORT: await threePorts(),
+    HTTP_PORT: await httpPorts(),
   })
   const lastPort = Number(amqpPort) + 2
   await until('the last node listens', () => portTaken(lastPort), 60_000)
@@ -85,9 +86,9 @@ test('three nodes are one cluster, and go on until they are interrupted', async 
 })
 
 test('a second clone is told what to do; the first one finds its data again at other ports', async () => {
-  const first = npmStart('one', { AMQP_PORT: await threePorts(), HTTP_PORT: await threePorts() })
+  const first = npmStart('one', { AMQP_PORT: await threePorts(), HTTP_PORT: await httpPorts() })
   await until('the cluster runs', () => first.output().includes(RUNS), 60_000)
-  const second = npmStart('two', { AMQP_PORT: await threePorts(), HTTP_PORT: await threePorts() })
+  const second = npmStart('two', { AMQP_PORT: await threePorts(), HTTP_PORT: await httpPorts() })
   expect(await second.exit).toBe(1)
   expect(second.output()).toMatch(/^rabbit1@localhost runs already: process \d+, data in .*one.*WARREN_START_NAME=hare/)
   first.child.kill('SIGTERM')
@@ -95,7 +96,7 @@ test('a second clone is told what to do; the first one finds its data again at o
   const again = npmStart('one', {
     AMQP_PORT: await threePorts(),
     CLUSTER_PORT: await threePorts(),
-    HTTP_PORT: await threePorts(),
+    HTTP_PORT: await httpPorts(),
   })
   await until('the cluster runs', () => again.output().includes(RUNS), 60_000)
   expect(again.output()).toMatch(/^Data found/)
@@ -108,7 +109,7 @@ test('a second clone is told what to do; the first one finds its data again at o
   expect(await again.exit).toBe(0)
 
   rmSync(join(machine, 'one', 'rabbit1@localhost'), { recursive: true })
-  const blank = npmStart('one', { AMQP_PORT: await threePorts(), HTTP_PORT: await threePorts() })
+  const blank = npmStart('one', { AMQP_PORT: await threePorts(), HTTP_PORT: await httpPorts() })
   const advice = 'Run forget_cluster_node rabbit1@localhost'
   await expect.poll(blank.output, { timeout: 60_000 }).toContain(advice)
   expect(blank.output()).toContain('the others go on')

@@ -8,6 +8,10 @@ const FIRST_PORT = 10_000
 /** The start of the ephemeral ports. An outgoing connection must not take the port of a node that is restarting. */
 const FIRST_OUTGOING_PORT = firstOutgoingPort()
 const PORT_COUNT = (FIRST_OUTGOING_PORT > FIRST_PORT + 1000 ? FIRST_OUTGOING_PORT : 32_000) - FIRST_PORT
+const MANAGEMENT_PORT = 15_672
+const METRICS_PORT = 15_692
+/** `npm start` and nodes with default settings take these ports without a reservation. */
+const DEFAULT_PORTS = [DEFAULT_CLUSTER_PORT, MANAGEMENT_PORT, METRICS_PORT]
 const BLOCK_PORTS = 64
 const BLOCK_COUNT = Math.floor(PORT_COUNT / BLOCK_PORTS)
 
@@ -27,13 +31,24 @@ export async function freePort(): Promise<number> {
   }
 }
 
+/** Returns the first of `count` consecutive ports, each with the guarantee of `freePort`. Calls must not overlap. */
+export async function freePortRange(count: number): Promise<number> {
+  let first = await freePort()
+  let last = first
+  while (last - first + 1 < count) {
+    const port = await freePort()
+    if (port !== last + 1) first = port
+    last = port
+  }
+  return first
+}
+
 async function reserveBlock(): Promise<void> {
   for (let tries = 0; tries < BLOCK_COUNT; tries += 1) {
     const first = FIRST_PORT + nextBlock * BLOCK_PORTS
     nextBlock = (nextBlock + 1) % BLOCK_COUNT
     const ports = Array.from({ length: BLOCK_PORTS }, (_, index) => first + index)
-    // `npm start` takes the default inter-node ports without a reservation.
-    if (ports.includes(DEFAULT_CLUSTER_PORT) || !(await tryLock(first))) continue
+    if (DEFAULT_PORTS.some((port) => ports.includes(port)) || !(await tryLock(first))) continue
     reserved.push(...ports)
     return
   }
@@ -48,8 +63,6 @@ function tryLock(port: number): Promise<boolean> {
     socket.bind(port, '127.0.0.1', () => answer(true))
   })
 }
-
-const MANAGEMENT_PORT = 15_672 // RabbitMQ's default.
 
 /**
  * Returns the first of `count` consecutive inter-node ports: RabbitMQ's, or lower ones if those are ephemeral or in
