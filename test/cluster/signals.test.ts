@@ -35,17 +35,16 @@ async function started(command: readonly string[]) {
     starter.kill('SIGKILL')
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
   })
+  starter.stderr?.pipe(process.stderr, { end: false })
   let log = ''
   onTestFailed(() => console.error(log))
 
   // Only the test's timeout limits this wait, because npm may have to install and build the package first.
   await new Promise<void>((running, reject) => {
-    for (const stream of [starter.stdout, starter.stderr]) {
-      stream?.on('data', (chunk: Buffer) => {
-        log += chunk.toString()
-        if (log.includes('application started')) running()
-      })
-    }
+    starter.stdout?.on('data', (chunk: Buffer) => {
+      log += chunk.toString()
+      if (log.includes('application started')) running()
+    })
     starter.once('error', reject)
     starter.once('close', (code, signal) =>
       reject(new Error(`${program} ended (${signal ?? code}) before the node started`)),
