@@ -19,6 +19,7 @@ export {
   positiveInteger,
 } from './arguments/value-types.ts'
 export type { DefinitionGrowth } from './definition-growth.ts'
+export { needsDiskSpace } from './disk-space.ts'
 export * from './domain-error-text.ts'
 export * from './encoding/proposal-encoding.ts'
 export type { SnapshotParts } from './encoding/snapshot.ts'
