@@ -31,7 +31,7 @@ function start() {
   const session = new LinkSession(owner, 0, begin, () => channel)
   sent.length = 0
 
-  const receive = (frame) => session.receive(frame, 0, frame.length)
+  const receive = (frame) => session.incoming.receive(frame, 0, frame.length)
   const nextTurn = () => {
     for (const run of scheduled.splice(0)) run()
   }

@@ -1,7 +1,7 @@
 /**
  * One AMQP 1.0 session (§2.5) on one channel of the broker: it dispatches frames to links and keeps the incoming window.
- * Both ends use the client's channel number. Frames wait while the channel is busy, so each link sees its requests in
- * order. An error ends only its link wherever that is possible.
+ * Both ends use the client's channel number. `IncomingFrames` decides when a frame is processed.
+ * An error ends only its link wherever that is possible.
  */
 import { annotationsProblem } from '@warren/amqp10-codec'
 import type { Json } from '@warren/model'
@@ -9,7 +9,6 @@ import {
   type ChannelSink,
   type CreateChannel,
   heapBytesOf,
-  type Lease,
   type Outbox,
   type SessionChannel,
   type SessionError,
@@ -28,14 +27,12 @@ import { Link } from '../links/link.ts'
 import type { ConnectionContext, LinkHost } from '../links/link-host.ts'
 import { ManagementLinks } from '../management/management-links.ts'
 import { attachLink } from './attach-link.ts'
-import { FRAME_OVERHEAD_BYTES, WithheldFrames } from './withheld-frames.ts'
+import { IncomingFrames } from './incoming-frames.ts'
 
 /** In frames. It is renewed when half is used, and is larger than a publisher's credit so as not to limit it. */
 const INCOMING_WINDOW = 16_384
 /** Some clients read a window as a signed integer. */
 const OUTGOING_WINDOW = 0x7fffffff
-/** More than the socket buffers hold of what a client had sent before its window closed. */
-const WITHHELD_BYTES_MAX = 16_777_216
 /** The heap memory of a link, besides its decoded attach frame and its consumer. */
 const LINK_BYTES = 1_536
 /** Links keep their decoded attach frames. This is 512 bytes for each link that a connection may have by default. */
@@ -59,6 +56,7 @@ export class LinkSession implements LinkHost, ChannelSink {
   readonly number: number
   readonly channel: SessionChannel
   readonly tasks: TaskQueue
+  readonly incoming: IncomingFrames
   readonly transfers: OutgoingTransfers
   readonly unsettled: UnsettledDeliveries
   readonly publishes: Publishes
@@ -72,17 +70,11 @@ export class LinkSession implements LinkHost, ChannelSink {
   onRefusal: (error: SessionError) => void = () => {}
   readonly #links = new Map<number, Link>()
   readonly #management = new ManagementLinks()
-  readonly #withheld: WithheldFrames
-  /** Called when no frame is withheld any more. */
-  readonly #processed: (() => void)[] = []
   #remoteOutgoingWindow: number
   /** `ending`: Warren has sent its end, and waits for the client's. */
   #state: 'running' | 'ending' | 'ended' = 'running'
   #isChannelOpen = true
   #isSuspended = false
-  #isTerminated = false
-  /** Pays for the postponed frames. */
-  readonly #backlog: Lease
   /** Continues `#close` after a link's cleanup. */
   #linkClosed: (() => void) | undefined = undefined
 
@@ -93,13 +85,18 @@ export class LinkSession implements LinkHost, ChannelSink {
     this.nextIncomingId = begin.nextOutgoingId
     this.#remoteOutgoingWindow = begin.outgoingWindow
     this.transfers = new OutgoingTransfers(number, frames, connection.output, begin.incomingWindow)
-    this.#backlog = connection.session.lease('input')
-    this.#withheld = new WithheldFrames(connection.session.account)
     this.channel = create(number, this)
     this.tasks = new TaskQueue({
       timers: broker.services.timers,
       isBusy: () => this.channel.isBusy || this.#isSuspended,
       failed: (thrown) => connection.raise(thrown),
+    })
+    this.incoming = new IncomingFrames(connection, this.tasks, {
+      process: (buffer, start, end, wasWithheld) => this.#process(buffer, start, end, wasWithheld),
+      findLink: (handle) => (this.isRunning ? this.#links.get(handle) : undefined),
+      applyWindow: (flow) => {
+        if (this.isRunning && this.#setWindow(flow)) this.resume()
+      },
     })
     const releasesFailures = (handle: number): boolean =>
       !this.transactions.hasDeclared && this.#links.get(handle)?.isJmsConsumer === true
@@ -126,34 +123,6 @@ export class LinkSession implements LinkHost, ChannelSink {
 
   get nextOutgoingId(): number {
     return this.transfers.nextTransferId
-  }
-
-  get hasWithheldFrames(): boolean {
-    return !this.#withheld.isEmpty
-  }
-
-  /** Calls `done` when all frames that the session has received are processed, which an alarm delays. */
-  whenProcessed(done: () => void): void {
-    const afterWithheld = (): void => {
-      if (this.#withheld.isEmpty) done()
-      else this.#processed.push(done)
-    }
-    if (this.tasks.isIdle) afterWithheld()
-    else this.tasks.add(afterWithheld)
-  }
-
-  /** Hot. The range is the frame's body. */
-  receive(buffer: Buffer, start: number, end: number): void {
-    if (!this.tasks.isIdle) {
-      this.#postpone(Buffer.from(buffer.subarray(start, end)))
-      return
-    }
-    this.tasks.enter()
-    try {
-      this.#dispatch(buffer, start, end)
-    } finally {
-      this.tasks.leave()
-    }
   }
 
   sendFlow(link: LinkFlow | undefined): void {
@@ -217,7 +186,7 @@ export class LinkSession implements LinkHost, ChannelSink {
    * which need the window, its publishing links lose their credit instead.
    */
   alarmChanged(): void {
-    if (!this.#withheld.isEmpty) this.tasks.add(() => this.#dispatchWithheld())
+    this.incoming.alarmChanged()
     const withholdsCredit = this.#hasAlarm && this.#hasLink(({ isRequesting }) => isRequesting)
     if (withholdsCredit !== this.withholdsCredit) {
       this.withholdsCredit = withholdsCredit
@@ -251,9 +220,7 @@ export class LinkSession implements LinkHost, ChannelSink {
   terminate(): void {
     this.#state = 'ended'
     this.#isChannelOpen = false
-    this.#withheld.clear()
-    this.#backlog.release()
-    this.#isTerminated = true
+    this.incoming.terminate()
     this.#release()
   }
 
@@ -291,69 +258,8 @@ export class LinkSession implements LinkHost, ChannelSink {
     return false
   }
 
-  #postpone(frame: Buffer): void {
-    const { broker, client } = this.connection
-    const max = broker.services.config.channelBacklogBytesMax
-    const bytes = frame.length + FRAME_OVERHEAD_BYTES
-    this.#backlog.grow(bytes)
-    if (this.#backlog.bytes > max && this.#backlog.bytes - bytes <= max) client.reading.hold()
-    this.tasks.add(() => {
-      if (this.#isTerminated) return
-      this.#backlog.shrink(bytes)
-      if (this.#backlog.bytes <= max && this.#backlog.bytes + bytes > max) client.reading.release()
-      this.#dispatch(frame, 0, frame.length)
-    })
-  }
-
   /** Hot. */
-  #dispatch(buffer: Buffer, start: number, end: number): void {
-    const { session } = this.connection
-    if (!this.#hasAlarm && this.#withheld.isEmpty) {
-      this.#process(buffer, start, end)
-      return
-    }
-    const code = this.connection.workspace.reader.reset(buffer, start, end).descriptor()
-    const handle = this.#handleOf(code)
-    const link = this.isRunning ? this.#links.get(handle) : undefined
-    const isPublish = code === Code.transfer && link?.isPublishing === true
-    if (!isPublish && !this.#withheld.mustFollow(code, handle, link?.isRequesting === true)) {
-      this.#process(buffer, start, end)
-      return
-    }
-    // Only the first frame of a delivery has to name its transaction.
-    const isTransactional =
-      code === Code.transfer &&
-      link?.isRequesting !== true &&
-      (this.connection.workspace.transfer.state.transactionId !== ABSENT || link?.endpoint?.isInTransaction === true)
-    this.#withheld.add(code, handle, buffer.subarray(start, end), isTransactional)
-    if (session.account.bytesOf('input') > WITHHELD_BYTES_MAX || session.account.isFull('input'))
-      session.holdsPublishes()
-    // Later flows may overtake this one, so its window applies now and only its link's credit waits.
-    if (code === Code.flow && this.isRunning && this.#setWindow(this.connection.workspace.flow)) this.resume()
-  }
-
-  /** The link that the attach, detach, flow or transfer at the reader's position names. Other frames are left unread. */
-  #handleOf(code: number): number {
-    const { reader, flow, transfer } = this.connection.workspace
-    if (code === Code.transfer) return transfer.read(reader).handle
-    if (code === Code.flow) return flow.read(reader).handle
-    if (code !== Code.attach && code !== Code.detach) return ABSENT
-    return required(readFields(reader).number(code === Code.attach ? 1 : 0), 'handle')
-  }
-
-  #dispatchWithheld(): void {
-    if (this.#hasAlarm) return
-    const frame = this.#withheld.take()
-    if (frame === undefined) {
-      for (const done of this.#processed.splice(0)) done()
-      return
-    }
-    this.tasks.add(() => this.#dispatchWithheld())
-    this.#process(frame, 0, frame.length, true)
-  }
-
-  /** Hot. */
-  #process(buffer: Buffer, start: number, end: number, wasWithheld = false): void {
+  #process(buffer: Buffer, start: number, end: number, wasWithheld: boolean): void {
     const { workspace } = this.connection
     const reader = workspace.reader.reset(buffer, start, end)
     const code = reader.descriptor()

@@ -32,7 +32,7 @@ export class LinkSessions {
   }
 
   get hasWithheldFrames(): boolean {
-    return [...this.all()].some((session) => session.hasWithheldFrames)
+    return [...this.all()].some((session) => session.incoming.hasWithheldFrames)
   }
 
   /** Hot. `code` is the descriptor of the frame's performative. */
@@ -41,7 +41,7 @@ export class LinkSessions {
     if (code === Code.begin && session !== undefined)
       this.#beginAgain(session, Buffer.from(buffer.subarray(start, end)))
     else if (code === Code.begin) this.#begin(channel, buffer, start, end)
-    else if (session !== undefined) session.receive(buffer, start, end)
+    else if (session !== undefined) session.incoming.receive(buffer, start, end)
     else if (!this.#refused.has(channel))
       throw new ConnectionError('illegal-state', `channel ${channel} has no session`)
     else if (code === Code.end) this.#refused.delete(channel)
@@ -62,7 +62,7 @@ export class LinkSessions {
 
   /** Calls `done` when every session has processed the frames that it has received. */
   finish(done: () => void): void {
-    whenAll([...this.all()], (session, idle) => session.whenProcessed(idle), done)
+    whenAll([...this.all()], (session, idle) => session.incoming.whenProcessed(idle), done)
   }
 
   /** All links stop before any message is requeued, so that none receives what another returns. */
@@ -95,7 +95,7 @@ export class LinkSessions {
   #beginAgain(session: LinkSession, frame: Buffer): void {
     const { number, tasks } = session
     this.#owner.client.wait<void>(
-      (resume) => tasks.add(() => session.whenProcessed(resume)),
+      (resume) => tasks.add(() => session.incoming.whenProcessed(resume)),
       () => {
         if (this.#sessions.has(number)) throw new ConnectionError('illegal-state', `channel ${number} is in use`)
         this.#begin(number, frame, 0, frame.length)
