@@ -53,7 +53,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mqtt/answers-before-the-session-notes-are-safe',
     rules: ['SESSION-3'],
-    file: 'packages/broker/src/queues/queue-directory.ts',
+    file: 'packages/broker/src/queues/directory/queue-directory.ts',
     original: '    this.whenSafe(queue, done)',
     faulty: '    done(true)',
     test: SIMULATION,

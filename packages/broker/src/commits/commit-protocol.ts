@@ -1,8 +1,8 @@
 /** The requests of a two-phase commit. Each goes to the leader of one queue, as JSON if that is another node. */
 import type { MetadataAccess } from '@warren/cluster'
 import type { LogIndex, QueueUid, Timers } from '@warren/kernel'
+import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { Demand } from '../queues/local/admission.ts'
-import type { QueueDirectory } from '../queues/queue-directory.ts'
 import type { Obstacle, Removals } from './commit.ts'
 
 /** The client's node repeats a commit for this long, which covers the failure detection and a failover. */

@@ -19,10 +19,10 @@ import { assertNever, MessageRef, present, type QueueUid, type Timer } from '@wa
 import { isBelowMinimum, isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { type ConfirmParts, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
+import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { AdmittedDemand, Demand } from '../queues/local/admission.ts'
 import { CommitQueue } from '../queues/local/commit-queue.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
-import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { publishDelayed } from '../routing/delayed-publish.ts'
 import { AcknowledgementCommit } from './acknowledgement-commit.ts'
 import {

@@ -11,12 +11,12 @@
 
 import { assert, type LogIndex, MessageRef, NO_TTL } from '@warren/kernel'
 import type { Lease } from '../memory/lease.ts'
+import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { Demand, Reservation } from '../queues/local/admission.ts'
 import { CommitQueue } from '../queues/local/commit-queue.ts'
 import type { DeliveryHold } from '../queues/local/pump/delivery-notes.ts'
 import { type CommitHead, commitHeads } from '../queues/notes/commit-notes.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
-import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { withBuffer } from '../transactional-exchange/with-buffer.ts'
 import { addDemand, type Obstacle, removedBy } from './commit.ts'
 import type { Part } from './commit-protocol.ts'

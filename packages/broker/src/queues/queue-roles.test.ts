@@ -5,7 +5,7 @@ import { livesAlone, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { A, B, LineLog, type RecordChanges, recordWith } from '../../test-support/queue-fakes.ts'
-import { type QueueParts, QueueRoles } from './queue-roles.ts'
+import { QueueRoles, type QueueRolesDependencies } from './queue-roles.ts'
 
 const STREAM = { settings: { stream: {} } } as RecordChanges
 const MIRRORED = { mirrors: [B] }
@@ -128,7 +128,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       release: call('release'),
       releaseIfStray: ({ uid }: QueueRecord) => calls.push(`strays ${uid}`),
     },
-  } as unknown as QueueParts)
+  } as unknown as QueueRolesDependencies)
   /** Returns the calls that the events of one command cause. */
   const apply = (...events: object[]): string[] => {
     roles.onEvents(events as MetadataEvent[])

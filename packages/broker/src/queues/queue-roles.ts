@@ -37,7 +37,7 @@ const DORMANT_PROMOTION_COST = 64
 const LONG_COMMAND_EVENTS = 2048
 
 /** The components that hold state of queues. */
-export interface QueueParts {
+export interface QueueRolesDependencies {
   readonly nodeId: NodeId
   readonly metadata: MetadataAccess
   readonly leadership: OwnLeadership
@@ -58,7 +58,7 @@ export interface QueueParts {
 }
 
 export class QueueRoles {
-  readonly #parts: QueueParts
+  readonly #parts: QueueRolesDependencies
   /** The queues that wait to be opened, each with the record that made this node its leader. */
   readonly #waiting = new Map<QueueUid, QueueRecord>()
   /** Lasts from slice to slice, because a new iterator would have to skip all deleted entries of `#waiting`. */
@@ -69,7 +69,7 @@ export class QueueRoles {
   readonly #gainedLog: SummaryLog
   readonly #lostLog: SummaryLog
 
-  constructor(parts: QueueParts) {
+  constructor(parts: QueueRolesDependencies) {
     this.#parts = parts
     const backlogOf = (uid: QueueUid) => parts.local.find(uid) ?? parts.mirrors.replica(uid)
     this.#backlogs = new TransientBacklogs({ ...parts, backlogOf })

@@ -12,11 +12,11 @@ import {
 import { keysOf } from '../dead-letters/dead-letter.ts'
 import { DroppedStore } from '../dead-letters/dropped-store.ts'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
+import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { PeekedMessage } from '../queues/local/browsing/message-peek.ts'
 import type { QueueSafety, TransactionQueue } from '../queues/local/views/noting-queue.ts'
 import type { QueueHandle } from '../queues/message-dispatcher.ts'
 import { NOTES } from '../queues/notes/note-kinds.ts'
-import type { QueueDirectory } from '../queues/queue-directory.ts'
 import { acceptedHeaders, routingSource } from '../take-content.ts'
 import { type HeldMessage, queuesOf, withUnstaged } from './staged-message.ts'
 

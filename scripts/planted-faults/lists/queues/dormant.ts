@@ -37,8 +37,8 @@ export const DORMANT_FAULTS: readonly PlantedFault[] = [
       'DORMANT-2',
     ],
   }),
-  ...faultsIn('dormant', `${QUEUES}/queue-directory.ts`, SCRIPTED, {
-    'compaction-ignores-dormant-queues': [' ?? this.#dormant.find(uid) // DORMANT-7', '', 'DORMANT-7'],
+  ...faultsIn('dormant', `${QUEUES}/directory/queue-parts.ts`, SCRIPTED, {
+    'compaction-ignores-dormant-queues': [' ?? this.dormant.find(uid) // DORMANT-7', '', 'DORMANT-7'],
   }),
   ...faultsIn('dormant', `${LOCAL}/dormant/open-queue-memory.ts`, MEMORY, {
     'no-queue-sleeps-early': ['return queue.bytes + replica.bytes > queue.limitBytes / 2', 'return false', 'OPENING-1'],

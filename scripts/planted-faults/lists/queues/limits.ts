@@ -9,7 +9,7 @@ export const LIMIT_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('limits', `${QUEUES}/mirror/replica.ts`, SIMULATION, {
     'a-replica-does-not-count-its-messages': ['messageLog.countFor(this.uid, end - start)', '', 'TOTALS-1'],
   }),
-  ...faultsIn('limits', `${QUEUES}/queue-directory.ts`, SIMULATION, {
+  ...faultsIn('limits', `${QUEUES}/directory/queue-parts.ts`, SIMULATION, {
     'a-promoted-replica-still-counts-as-a-replica': ['this.stored.onEvents(events)', '', 'TOTALS-2'],
   }),
   ...faultsIn('limits', `${LIMITS}/publish-meter.ts`, `${LIMITS}/publish-meter.test.ts`, {

@@ -1,0 +1,48 @@
+/** The dependencies and settings of a node's queues. */
+
+import type { DataLanes, MetadataAccess } from '@warren/cluster'
+import type { Clock, Log, NodeId, QueueUid, Random, Timers } from '@warren/kernel'
+import type { MessageLog, RecoveredQueues } from '@warren/storage'
+import type { LimitTable } from '../../limits/limit-table.ts'
+import type { Account } from '../../memory/account.ts'
+import type { Tracer } from '../../tracing/tracer.ts'
+import type { Turn } from '../../turn.ts'
+import type { TransactionAdmission } from '../local/admission.ts'
+import type { WatchEndings } from '../local/pump/machine-host.ts'
+import type { CommitService } from '../peers/server/peer-server.ts'
+import type { StreamPlugin, StreamPluginHost } from '../stream-plugin.ts'
+
+export interface QueueDirectoryOptions {
+  readonly nodeId: NodeId
+  /** The incarnation of this process. If absent, it is taken to be announced already. */
+  readonly incarnation?: number
+  readonly metadata: MetadataAccess
+  /** If absent, the directory creates a table of its own. */
+  readonly limits?: LimitTable
+  /** For the memory that outlives a connection. */
+  readonly account: Account
+  readonly lanes: DataLanes
+  readonly messageLog: MessageLog
+  /** The messages that `MessageLog.open` recovered. */
+  readonly recovered: RecoveredQueues
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly log: Log
+  /** Publishers wait while the message log has more unsynced bytes than this. */
+  readonly unsyncedBytesMax: number
+  /** An idle queue falls asleep within this time. With Infinity, no queue is ever dormant. */
+  readonly dormantAfterMs: number
+  /** The limit for the missing messages that this node sends to each standby member. If absent, there is none. */
+  readonly standbySyncBytesPerSecond?: number
+  readonly watchEndings?: WatchEndings
+  /** If absent, no queue is traced. */
+  readonly tracer?: Tracer | undefined
+  /** If absent, the queues of transactional exchanges refuse every publish. */
+  readonly transactions?: { transactionAdmissionOf(uid: QueueUid): TransactionAdmission | undefined; tick(): void }
+  /** It may be absent only where no client commits a transaction. */
+  readonly commits?: CommitService
+  /** Creates the node's streams. It may be absent only where no stream is ever used. */
+  readonly createStreams?: ((host: StreamPluginHost) => StreamPlugin) | undefined
+}

@@ -1,0 +1,332 @@
+/**
+ * Gives a handle for every queue of the cluster: a `LocalHandle` if this node leads it, a `RemoteQueue` if another
+ * node does, and a `Stream` for a stream. A queue is open on its leader only while it has work to do
+ * (`DormantQueues`). `QueueRoles` follows the metadata.
+ *
+ * `QueueParts` assembles, starts and stops the parts behind the directory.
+ */
+
+import type { MetadataAccess } from '@warren/cluster'
+import type { LogIndex, MessageRef, NodeId, QueueUid, Timers } from '@warren/kernel'
+import { isStream, type QueueRecord } from '@warren/model'
+import type { MessageLog } from '@warren/storage'
+import type { ConfirmParts } from '../../confirm-parts.ts'
+import type { StorageQuotas } from '../../limits/storage-quotas.ts'
+import type { StoredTotals } from '../../limits/stored-totals.ts'
+import type { Account } from '../../memory/account.ts'
+import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
+import type { NodeCounts } from '../../statistics/node-counts.ts'
+import type { Streams } from '../../stream-operations.ts'
+import type { Turn } from '../../turn.ts'
+import type { ExtensionHook } from '../deduplication/extension-hook.ts'
+import type { DeliveryClaims } from '../delivery-claims.ts'
+import type { GroupHolders } from '../group-holders.ts'
+import type { DormantQueues } from '../local/dormant/dormant-queues.ts'
+import { DormantView } from '../local/dormant/dormant-view.ts'
+import type { DormantTotals } from '../local/dormant-queue.ts'
+import type { ObservedQueue } from '../local/leader-queue.ts'
+import type { LocalHandle } from '../local/local-handle.ts'
+import type { AdmittedMessage, LocalQueue } from '../local/local-queue.ts'
+import type { DepartureListener } from '../local/pump/machine-host.ts'
+import { RestoreSink } from '../local/views/backup-views.ts'
+import { noteInOrder } from '../local/views/cluster-views.ts'
+import type { UnlistedQueue } from '../local/views/noting-queue.ts'
+import type { MessageDispatcher, QueueHandle } from '../message-dispatcher.ts'
+import type { DormantReplica } from '../mirror/dormant-replica.ts'
+import type { FormerMember } from '../mirror/former-members.ts'
+import type { Replica } from '../mirror/replica.ts'
+import type { ReplicaTable } from '../mirror/replica-table.ts'
+import type { Note } from '../notes/note-kinds.ts'
+import { receivedAtSiteChange } from '../notes/standby-notes.ts'
+import type { PeerConnections } from '../peers/peer-connections.ts'
+import type { CommitService, ServedQueues } from '../peers/server/peer-server.ts'
+import type { LedQueues } from '../peers/server/produced-queues.ts'
+import type { ResendBuffers } from '../resend/resend-buffers.ts'
+import type { QueueStandby } from '../standby/queue-standby.ts'
+import type { QueueDirectoryOptions } from './queue-directory-options.ts'
+import { QueueParts } from './queue-parts.ts'
+
+export class QueueDirectory implements ServedQueues, LedQueues {
+  /** For the memory that outlives a connection. `account.node` has the node's totals. */
+  readonly account: Account
+  readonly dispatcher: MessageDispatcher
+  /** For an `InternalPublisher`. */
+  readonly publishing: PublishingDependencies
+  readonly claims: DeliveryClaims
+  readonly commits: CommitService | undefined
+  readonly groupHolders: GroupHolders
+  readonly extensionHook: ExtensionHook
+  readonly messageLog: MessageLog
+  readonly turn: Turn
+  readonly timers: Timers
+  readonly nodeId: NodeId
+  /** How much each vhost and user stores on this node. */
+  readonly stored: StoredTotals
+  readonly lengthLimits: StorageQuotas
+  /** `standby.feeds` is the `StandbySource` of this node's queues. */
+  readonly standby: QueueStandby
+  readonly #metadata: MetadataAccess
+  readonly #parts: QueueParts
+  #generation = 1
+
+  constructor(options: QueueDirectoryOptions) {
+    this.account = options.account
+    this.commits = options.commits
+    this.messageLog = options.messageLog
+    this.turn = options.turn
+    this.timers = options.timers
+    this.nodeId = options.nodeId
+    this.#metadata = options.metadata
+
+    this.#parts = new QueueParts(options, this)
+    this.dispatcher = this.#parts.dispatcher
+    this.publishing = this.#parts.publishing
+    this.claims = this.#parts.claims
+    this.groupHolders = this.#parts.groupHolders
+    this.extensionHook = this.#parts.extensionHook
+    this.stored = this.#parts.stored
+    this.lengthLimits = this.#parts.lengthLimits
+    this.standby = this.#parts.standby
+  }
+
+  /**
+   * Increases when a handle may be outdated, or its `isDown` may have changed. Callers that cache handles compare it.
+   */
+  get generation(): number {
+    return this.#generation
+  }
+
+  get links(): PeerConnections {
+    return this.#parts.links
+  }
+
+  get wakeWindows(): ResendBuffers['windows'] {
+    return this.#parts.resendBuffers.windows
+  }
+
+  /** The number of the remote queues that have a handle. */
+  get remoteCount(): number {
+    return this.#parts.remote.size
+  }
+
+  get streams(): Streams {
+    return this.#parts.streams
+  }
+
+  /** False once the application stops. */
+  get isOpen(): boolean {
+    return this.#parts.isOpen
+  }
+
+  /** Opens the local queues that are not idle, and starts listening to the metadata, the log and the lanes. */
+  open(): void {
+    this.#parts.open()
+  }
+
+  /**
+   * The handle of a queue, valid until `generation` changes. The handle of a deleted queue answers `notFound` and
+   * discards publishes, as if the deletion had come a moment later.
+   */
+  get(record: QueueRecord): QueueHandle {
+    if (isStream(record)) return this.#parts.streams.get(record)
+    this.#parts.roles.openIfWaiting(record.uid)
+    const local = this.#parts.local.handle(record.uid)
+    if (local !== undefined) return local
+    const known = this.#parts.remote.find(record.uid)
+    if (known !== undefined) return known
+    const current = this.#metadata.metadata.queueByUid(record.uid)
+    if (current === undefined) return this.#parts.local.gone(record)
+    if (this.#parts.leadership.covers(current)) return this.#parts.roles.lead(current)
+    return this.#parts.remote.open(current)
+  }
+
+  /** As `QueueRoles.isIdle`. */
+  isIdle(record: QueueRecord): boolean {
+    return this.#parts.roles.isIdle(record)
+  }
+
+  /** Whether the queue is idle, or is dormant without messages and deduplication ids. */
+  isBlank(record: QueueRecord): boolean {
+    return this.#parts.dormant.find(record.uid)?.isBlank ?? this.isIdle(record)
+  }
+
+  /** Finds, opens or wakes a queue that this node leads. It may fall asleep in any later turn (DORMANT-1). */
+  localQueue(uid: QueueUid): LocalQueue | undefined {
+    return this.#parts.local.find(uid) ?? this.localHandle(uid)?.awake()
+  }
+
+  /** Hot. */
+  queueForPeer(uid: QueueUid): LocalQueue | undefined {
+    return this.#parts.local.find(uid) ?? this.localHandle(uid)?.awakeForPeer()
+  }
+
+  /** As `get`, for a queue that this node leads. */
+  localHandle(uid: QueueUid): LocalHandle | undefined {
+    const open = this.#parts.local.find(uid)
+    if (open !== undefined || !this.#parts.isOpen) return open?.handle
+    this.#parts.roles.openIfWaiting(uid)
+    const known = this.#parts.local.handle(uid)
+    if (known !== undefined) return known
+    const record = this.#metadata.metadata.queueByUid(uid)
+    if (record === undefined || isStream(record)) return undefined
+    return this.#parts.leadership.covers(record) ? this.#parts.roles.lead(record) : undefined
+  }
+
+  /** The figures of a queue that this node leads. A dormant queue is not woken. */
+  observe(uid: QueueUid): ObservedQueue | undefined {
+    const handle = this.localHandle(uid)
+    return handle?.dormant === undefined ? handle?.awake().operator : new DormantView(handle.dormant, this.#parts.local)
+  }
+
+  /** The open queues, and the dormant ones that `DormantBacklogs` lists. The caller may pause between two of them. */
+  *observeActive(): Iterable<ObservedQueue> {
+    for (const uid of [...this.#parts.local.uids(), ...this.counts.dormantBacklogs.queues]) {
+      const queue = this.#parts.local.handle(uid)?.isClosed === false ? this.observe(uid) : undefined
+      if (queue !== undefined) yield queue
+    }
+  }
+
+  /** The handles of the open and the dormant queues. Returns a copy. */
+  localHandles(): readonly LocalHandle[] {
+    return [...Array.from(this.#parts.local.all(), ({ handle }) => handle), ...this.#parts.dormant.handles()]
+  }
+
+  /** Opens a transient queue that is not in the metadata, until `closeUnlisted` or until a snapshot is restored. */
+  openUnlisted(record: QueueRecord): UnlistedQueue {
+    return this.#parts.local.open(record, undefined, undefined)
+  }
+
+  closeUnlisted(unlisted: UnlistedQueue): void {
+    const queue = this.#parts.local.find(unlisted.uid)
+    if (queue === unlisted && !queue.isClosed) this.#parts.local.close(queue, 'queueDeleted')
+    this.changed()
+  }
+
+  /** Calls `done` once the queue's present messages are safe, or with false if this node stops leading it first. */
+  whenSafe(queue: LocalQueue, done: (isSafe: boolean) => void): void {
+    this.#parts.publisher.whenSafe(queue, done)
+  }
+
+  /** Reports one part to `tracker` once the log has synced its present entries. It must have an unsynced one. */
+  awaitLog(tracker: ConfirmParts, seqNo: number): void {
+    this.turn.logDirty()
+    this.#parts.publisher.awaitDurable(this.messageLog.appendedSequence, tracker, seqNo)
+  }
+
+  /** Sets a note. As `whenSafe`, which then includes the note and all earlier notes and settlements. */
+  noteSafely(queue: LocalQueue, note: Note, done: (isSafe: boolean) => void): void {
+    noteInOrder(queue, note)
+    this.whenSafe(queue, done)
+  }
+
+  /** As `localQueue`, for a restore. */
+  restoreSink(uid: QueueUid): RestoreSink | undefined {
+    const queue = this.localQueue(uid)
+    return queue && new RestoreSink(queue, this.#parts.local.clock)
+  }
+
+  /** Enqueues a message of a backup, which needs no confirm. `flags` are those of message-meta.ts. */
+  enqueueRestored(admitted: AdmittedMessage, message: MessageRef, flags: number): void {
+    this.#parts.publisher.publish([admitted], 1, message, undefined, 0, flags)
+  }
+
+  /** Each is called for every message that leaves a queue of this node. */
+  get departureListeners(): DepartureListener[] {
+    return this.#parts.local.departureListeners
+  }
+
+  /** The open queues that this node leads. */
+  localQueues(): Iterable<LocalQueue> {
+    return this.#parts.local.all()
+  }
+
+  get dormant(): Pick<DormantQueues, 'size' | 'counts' | 'visits' | 'find' | 'all'> {
+    return this.#parts.dormant
+  }
+
+  /** For each queue that this node leads, the mirrors that have left its sync set, if any have. O(queues). */
+  formerMembers(): ReadonlyMap<QueueUid, readonly FormerMember[]> {
+    const byQueue = new Map<QueueUid, readonly FormerMember[]>()
+    const add = (uid: QueueUid, members: readonly FormerMember[] = []): void => {
+      if (members.length > 0) byQueue.set(uid, members)
+    }
+
+    for (const { uid, mirrors } of this.#parts.local.all()) add(uid, mirrors?.parted)
+    for (const { uid, replication } of this.#parts.dormant.all()) add(uid, replication?.formerMembers.all)
+    return byQueue
+  }
+
+  get dormantTotals(): Readonly<DormantTotals> {
+    return this.#parts.local.dormantTotals
+  }
+
+  get openCount(): number {
+    return this.#parts.local.openCount
+  }
+
+  /** The totals of all queues that this node has led since it started. */
+  get counts(): NodeCounts {
+    return this.#parts.local.counts
+  }
+
+  /** This node's replica of a queue that another node leads. A dormant replica is not woken. */
+  replica(uid: QueueUid): Replica | DormantReplica | undefined {
+    return this.#parts.mirrors.replica(uid)
+  }
+
+  get replicas(): Pick<ReplicaTable, 'counts' | 'dormantCount' | 'findDormant'> {
+    return this.#parts.mirrors.replicas
+  }
+
+  /** Whether this node has the message, in a queue, in a replica, or unclaimed. Only for checks: O(recovered). */
+  holds(uid: QueueUid, index: LogIndex): boolean {
+    const queue = this.#parts.local.find(uid) ?? this.#parts.dormant.find(uid) ?? this.#parts.mirrors.replica(uid)
+    return queue === undefined ? this.#parts.unclaimed.find(uid)?.indexes.includes(index) === true : queue.holds(index)
+  }
+
+  /**
+   * The index up to which this site had every persistent message of a queue when it became the primary site (RECEIVED-2).
+   * Undefined unless this node leads the queue. A dormant queue is not woken.
+   */
+  receivedAtSiteChange(uid: QueueUid): number | undefined {
+    const handle = this.localHandle(uid)
+    const notes = handle?.queue?.notes ?? handle?.dormant?.notes()
+    return notes && receivedAtSiteChange(notes, this.#metadata.metadata.sites.lastChange?.begunAt ?? 0)
+  }
+
+  isKnown(uid: QueueUid): boolean {
+    return this.#metadata.metadata.queueByUid(uid) !== undefined
+  }
+
+  /** The number of messages in this node's mirror of the queue. */
+  replicaSize(uid: QueueUid): number {
+    return this.#parts.mirrors.replica(uid)?.size ?? 0
+  }
+
+  epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
+    return this.#parts.leadership.epochState(uid, epoch)
+  }
+
+  isOver(node: NodeId, incarnation: number): boolean {
+    return incarnation < (this.#metadata.metadata.member(node)?.incarnation ?? 0)
+  }
+
+  /** Hot. */
+  hasProducer({ notes: { producers } }: LocalQueue, node: NodeId): boolean {
+    const member = producers.size === 0 ? undefined : this.#metadata.metadata.member(node)
+    return member?.running === true && producers.find(node, member.incarnation) !== undefined
+  }
+
+  isNotAppliedYet(uid: QueueUid): boolean {
+    return this.#metadata.metadata.mayBeDeclaredLater(uid)
+  }
+
+  /** The application stops. Closes the peer sessions and stops listening. Queues stay as they are in the log. */
+  close(): void {
+    this.#parts.close()
+  }
+
+  changed(): void {
+    this.#generation += 1
+  }
+}

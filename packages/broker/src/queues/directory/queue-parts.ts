@@ -1,0 +1,285 @@
+/**
+ * Assembles the parts behind a `QueueDirectory`, connects them to the metadata, the message log and the lanes, and runs
+ * their periodic work until the application stops.
+ */
+
+import type { MetadataAccess } from '@warren/cluster'
+import type { LogIndex, NodeId, QueueUid, Timer, Timers, VhostName } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import type { MessageLog } from '@warren/storage'
+import { LimitTable } from '../../limits/limit-table.ts'
+import { StorageQuotas } from '../../limits/storage-quotas.ts'
+import { StoredTotals } from '../../limits/stored-totals.ts'
+import type { Account } from '../../memory/account.ts'
+import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
+import type { Turn } from '../../turn.ts'
+import { DamageHandler } from '../damage-handler.ts'
+import { ExtensionHook } from '../deduplication/extension-hook.ts'
+import { DeliveryClaims } from '../delivery-claims.ts'
+import { GroupHolders } from '../group-holders.ts'
+import { DormantQueues } from '../local/dormant/dormant-queues.ts'
+import type { LocalHandle } from '../local/local-handle.ts'
+import { LocalPublisher } from '../local/local-publisher.ts'
+import type { LocalQueue } from '../local/local-queue.ts'
+import { LocalQueues } from '../local/local-queues.ts'
+import { MessageDispatcher, publishingThrough, type QueueHandle } from '../message-dispatcher.ts'
+import type { MirrorLeader } from '../mirror/mirror-leader.ts'
+import { MirrorRegistry } from '../mirror-registry.ts'
+import { OwnLeadership } from '../own-leadership.ts'
+import { PeerConnections } from '../peers/peer-connections.ts'
+import type { CommitService, ServedQueues } from '../peers/server/peer-server.ts'
+import type { LedQueues } from '../peers/server/produced-queues.ts'
+import { QueueRoles } from '../queue-roles.ts'
+import { RemoteQueues } from '../remote-queue.ts'
+import { ResendBuffers } from '../resend/resend-buffers.ts'
+import { QueueStandby } from '../standby/queue-standby.ts'
+import { NO_STREAMS, type StreamPlugin } from '../stream-plugin.ts'
+import { SummaryLog } from '../summary-log.ts'
+import { UnclaimedMessages } from '../unclaimed-messages.ts'
+import type { QueueDirectoryOptions } from './queue-directory-options.ts'
+
+/** The interval of log compaction, mirror timeouts and other periodic work. */
+const MAINTENANCE_MS = 1_000
+const NO_WAKE = 'memory for open queues is used up: refusing or blocking requests that wake a queue'
+
+/** The directory is incomplete until the parts exist, so no part may use it during construction. */
+interface Directory extends ServedQueues, LedQueues {
+  readonly generation: number
+  get(record: QueueRecord): QueueHandle
+  localQueue(uid: QueueUid): LocalQueue | undefined
+  localHandle(uid: QueueUid): LocalHandle | undefined
+  isIdle(record: QueueRecord): boolean
+  changed(): void
+}
+
+export class QueueParts {
+  readonly extensionHook = new ExtensionHook()
+  readonly dispatcher: MessageDispatcher
+  readonly publishing: PublishingDependencies
+  readonly claims: DeliveryClaims
+  readonly groupHolders: GroupHolders
+  readonly stored: StoredTotals
+  readonly lengthLimits: StorageQuotas
+  readonly standby: QueueStandby
+  readonly leadership: OwnLeadership
+  readonly links: PeerConnections
+  readonly mirrors: MirrorRegistry
+  readonly publisher: LocalPublisher
+  readonly resendBuffers: ResendBuffers
+  readonly local: LocalQueues
+  readonly dormant: DormantQueues
+  readonly remote: RemoteQueues
+  readonly unclaimed: UnclaimedMessages
+  readonly roles: QueueRoles
+  readonly streams: StreamPlugin
+  readonly #directory: Directory
+  readonly #account: Account
+  readonly #commits: CommitService | undefined
+  readonly #messageLog: MessageLog
+  readonly #turn: Turn
+  readonly #timers: Timers
+  readonly #nodeId: NodeId
+  readonly #metadata: MetadataAccess
+  readonly #transactions: QueueDirectoryOptions['transactions']
+  readonly #unsubscribe: (() => void)[] = []
+  #maintenance: Timer | undefined = undefined
+  #isOpen = false
+  #isStopped = false
+
+  constructor(options: QueueDirectoryOptions, directory: Directory) {
+    const { recovered, ...settings } = options // The parts must not keep the recovered messages in memory.
+    const { nodeId, metadata, messageLog, turn, clock } = options
+    this.#directory = directory
+    this.#account = options.account
+    this.#messageLog = messageLog
+    this.#turn = turn
+    this.#timers = options.timers
+    this.#nodeId = nodeId
+    this.#metadata = metadata
+    this.#transactions = options.transactions
+    this.#commits = options.commits
+
+    this.leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
+    this.publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax)
+    this.dispatcher = new MessageDispatcher(this.publisher)
+    const limits = options.limits ?? new LimitTable(metadata)
+    this.stored = this.#createTotals()
+    this.lengthLimits = new StorageQuotas({ ...settings, limits, stored: this.stored })
+
+    const shared = {
+      ...settings,
+      ...this.#lookups(),
+      log: options.log.scope('queue'),
+      stored: this.stored,
+      lengthLimits: this.lengthLimits,
+      leadership: this.leadership,
+      publisher: this.publisher,
+      extensionHook: this.extensionHook,
+    }
+
+    const isConnected = (node: NodeId) => shared.openLane(node) !== undefined
+    this.unclaimed = new UnclaimedMessages(recovered, messageLog, turn, metadata, isConnected)
+    this.claims = new DeliveryClaims(shared)
+    this.groupHolders = new GroupHolders(this.claims.holders, shared)
+    this.publishing = publishingThrough(this.dispatcher, { ...shared, isStopped: () => this.#isStopped })
+    this.standby = new QueueStandby(shared)
+
+    this.local = new LocalQueues({
+      ...shared,
+      standby: this.standby.feeds,
+      publishing: this.publishing,
+      mirroredIdBytes: () => this.mirrors.idBytes,
+      collectClaims: (queue) => this.claims.collect(queue),
+      lead: (queue, formerMembers) => this.mirrors.lead(queue, formerMembers),
+    })
+    this.dormant = new DormantQueues(this.local, shared, new SummaryLog(shared.log, 'warn', NO_WAKE, this.#timers))
+    this.mirrors = new MirrorRegistry({
+      ...shared,
+      leads: (queue) => this.leadership.covers(queue),
+      claimRecovered: (uid) => this.unclaimed.claim(uid),
+      sessionWanted: (uid, mirror) => this.dormant.sessionWanted(uid, mirror),
+    })
+
+    const incarnation = options.incarnation ?? metadata.metadata.member(nodeId)?.incarnation ?? 0
+    const { buffers } = options.messageLog
+    this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
+    const lineage = () => metadata.metadata.lineage
+    const replication = { ...shared, mirrors: this.mirrors, standby: this.standby, resendBuffers: this.resendBuffers }
+    const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
+    this.streams = options.createStreams?.(streamHost) ?? NO_STREAMS
+    this.links = new PeerConnections({ ...replication, buffers, served: directory, lineage, streams: this.streams })
+    this.remote = new RemoteQueues(this.links, this.resendBuffers, this.#account)
+
+    const queues = { local: this.local, dormant: this.dormant, remote: this.remote, unclaimed: this.unclaimed }
+    this.roles = new QueueRoles({ ...replication, ...queues, links: this.links })
+    new DamageHandler(shared)
+  }
+
+  /** The parts refer to each other through these functions, which none of them calls during construction. */
+  #lookups() {
+    return {
+      handleOf: (queue: QueueRecord) => this.#directory.get(queue),
+      openLane: (node: NodeId) => this.links.openLane(node),
+      openQueue: (uid: QueueUid) => this.#directory.localQueue(uid),
+      localQueue: (uid: QueueUid) => this.local.find(uid),
+      dormantQueue: (uid: QueueUid) => this.dormant.handle(uid),
+      dormancy: () => this.dormant,
+      mayBeClaimed: (record: QueueRecord) => this.claims.concernsPeers(record),
+      retired: (record: QueueRecord) => {
+        this.links.queueFellAsleep(record.uid)
+        this.resendBuffers.update(record)
+      },
+      suspend: (mirrors: MirrorLeader) => this.mirrors.suspend(mirrors),
+      canReach: (node: NodeId) => this.links.openLane(node)?.isCongested === false,
+      localQueues: () => this.local.all(),
+      localHandle: (uid: QueueUid) => this.#directory.localHandle(uid),
+      replica: (uid: QueueUid) => this.mirrors.replicas.awake(uid),
+      registry: () => this.mirrors,
+      standbyDamaged: (uids: readonly QueueUid[] | 'all') => this.standby.replicas.damaged(uids),
+      isIdle: (record: QueueRecord) => this.#directory.isIdle(record),
+      storedBytes: (uid: QueueUid) => (this.local.find(uid) ?? this.dormant.find(uid))?.storedBytes ?? 0,
+      changed: () => this.#directory.changed(),
+    }
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen
+  }
+
+  open(): void {
+    this.#isOpen = true
+    this.#messageLog.onDurable = (upTo) => {
+      this.publisher.durable(upTo)
+      this.mirrors.durable(upTo)
+      this.standby.replicas.answerMarks()
+      this.#turn.hurry()
+    }
+    this.#messageLog.reportUsageTo(this.stored)
+    this.lengthLimits.start()
+    this.#messageLog.isSettled = (uid, index) => this.#isSettled(uid, index)
+    this.#turn.setLogStart(() => this.#messageLog.flush())
+    this.#maintainLater()
+
+    this.#messageLog.damage.reportAll('found')
+    this.standby.reconcile()
+    this.roles.reconcile()
+    this.#messageLog.damage.reportAll()
+    this.streams.reconcile()
+
+    this.#unsubscribe.push(
+      this.#metadata.onEvents((events) => {
+        this.standby.onEvents(events)
+        this.roles.onEvents(events)
+        this.streams.onEvents(events)
+        this.stored.onEvents(events)
+        this.links.metadataAdvanced()
+      }),
+      this.#metadata.onRestored(() => {
+        this.standby.reconcile()
+        this.streams.reconcile()
+        this.roles.reconcile()
+        this.stored.reconcile()
+      }),
+    )
+
+    const others = Array.from(this.#metadata.metadata.allMembers(), ({ id }) => id).filter((id) => id !== this.#nodeId)
+    this.links.open(others)
+  }
+
+  close(): void {
+    this.#isOpen = false
+    this.#isStopped = true
+    this.roles.stop()
+    this.mirrors.stop()
+    this.standby.stop()
+    this.claims.stop()
+    this.lengthLimits.stop()
+    this.local.stop()
+    this.dormant.stop()
+    this.#maintenance?.cancel()
+    for (const unsubscribe of this.#unsubscribe) unsubscribe()
+    this.resendBuffers.close()
+    this.streams.close()
+    this.links.close()
+  }
+
+  /** For the log's compaction: true only when the queue certainly does not hold the message any more. */
+  #isSettled(uid: QueueUid, index: LogIndex): boolean {
+    const queue = this.local.find(uid) ?? this.dormant.find(uid) // DORMANT-7
+    if (queue !== undefined) return !queue.holds(index)
+    const replica = this.mirrors.replica(uid)
+    if (replica !== undefined) return !replica.holds(index)
+    return this.unclaimed.find(uid) === undefined && !this.#directory.isNotAppliedYet(uid)
+  }
+
+  #createTotals(): StoredTotals {
+    return new StoredTotals({
+      nodeId: this.#nodeId,
+      recordOf: (uid) => this.#metadata.metadata.queueByUid(uid) ?? this.local.find(uid)?.record,
+      streamSizes: () => this.streams.sizes(),
+    })
+  }
+
+  #maintainLater(): void {
+    this.#maintenance = this.#timers.after(MAINTENANCE_MS, () => {
+      this.#messageLog.maintain()
+      this.#messageLog.lag.maintain(this.#messageLog.durableSequence)
+      // The cast is safe, because the name is only looked up.
+      const exists = (vhost: string): boolean => this.#metadata.metadata.vhost(vhost as VhostName) !== undefined
+      this.#turn.scheduler.usage.sample(exists)
+      this.#account.node.forgetDeletedVhosts(exists)
+      this.mirrors.tick()
+      this.standby.tick()
+      this.dormant.visits.tick()
+      this.resendBuffers.tick()
+      this.local.idBudget.update()
+      this.streams.tick()
+      this.stored.tick()
+      this.groupHolders.tick(this.#directory.generation)
+      this.#transactions?.tick()
+      this.#commits?.tick()
+      if (this.leadership.isAnnounced) this.unclaimed.releaseStrays(this.#metadata.metadata, this.#nodeId)
+      this.#maintainLater()
+    })
+  }
+}
