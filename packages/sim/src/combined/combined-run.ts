@@ -4,6 +4,7 @@
  * `message-ledger.ts` (loss, deduplication, timing) and `order-checker.ts`.
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
+import { cannotForm } from '@warren/model'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
@@ -91,7 +92,8 @@ export class CombinedRun {
     fabric.lanes.onBroken = (node, peer) => this.#disturbances.laneBroke(node, peer)
     this.#cluster.check = () => {
       this.#noteUnreachableNodes()
-      this.#noteOutdatedLeaders()
+      this.#noteQueuesUnableToForm()
+      this.#noteUnappliedLeaderChanges()
     }
 
     return this.#cluster.form({
@@ -120,7 +122,17 @@ export class CombinedRun {
     }
   }
 
-  #noteOutdatedLeaders(): void {
+  #noteQueuesUnableToForm(): void {
+    for (const { host } of this.#clients.values()) {
+      const metadata = host.metadata()
+      const isRunning = (node: NodeId): boolean => metadata.member(node)?.running === true
+      for (const queue of metadata.queues()) {
+        if (cannotForm(queue, isRunning)) this.#disturbances.unableToForm(queue.name)
+      }
+    }
+  }
+
+  #noteUnappliedLeaderChanges(): void {
     for (const [uid, name] of this.#queuesChangingLeader) {
       this.#disturbances.leaderChanging(name)
       const epoch = this.#cluster.metadata.committed.queueByUid(uid)?.epoch

@@ -22,6 +22,8 @@ export class Disturbances {
   readonly #failedAtMs = new Map<NodeId, number>()
   /** The last time at which each node ran while other nodes could not reach it. */
   readonly #unreachableAtMs = new Map<NodeId, number>()
+  /** The last time at which each queue could not form its group, according to the metadata of some node. */
+  readonly #unableToFormAtMs = new Map<string, number>()
 
   constructor(world: World, faults: FaultMode, memoryLosses: MemoryLosses, jumpedMs: () => number) {
     this.#world = world
@@ -60,6 +62,15 @@ export class Disturbances {
   nodeUnreachable(node: NodeId): void {
     // In the other modes a lane breaks only because its other end has crashed.
     if (this.faults === 'all-faults') this.#unreachableAtMs.set(node, this.#world.nowMs)
+  }
+
+  /** The queue is being converted to a quorum queue, and too few of its replicas are running (QUORUM-4). */
+  unableToForm(queue: string): void {
+    this.#unableToFormAtMs.set(queue, this.#world.nowMs)
+  }
+
+  wasUnableToForm(queue: string, sinceMs: number): boolean {
+    return (this.#unableToFormAtMs.get(queue) ?? Number.NEGATIVE_INFINITY) >= sinceMs
   }
 
   /** True if the limits for unreachable nodes have applied to the node's clients at any time since `sinceMs`. */

@@ -62,3 +62,44 @@ test('a requeue that a mirror could not store counts only under the same leader'
   expect(violationsOf({ ...options, event: [500, 'leaderChanged', 'q'] })).toEqual(['SIM-ORDER-9'])
   expect(violationsOf({ ...options, event: [1_500, 'leaderChanged', 'q'] })).toEqual([])
 })
+
+/** Two messages are published at 1,000 ms, and the dead-letter target delivers them in reverse order. */
+function deadLetterViolationsOf([eventMs, method, ...values]) {
+  const violations = []
+  const world = { nowMs: eventMs, fail: (text) => violations.push(text.split(':')[0]) }
+  const disturbances = new Disturbances(world, 'all-faults', undefined, () => 0)
+  disturbances.converted.add('target')
+  disturbances[method](...values)
+
+  const checker = new OrderChecker(world, disturbances, () => true)
+  const target = { name: 'target', type: 'classic', ordering: 'none' }
+  const source = { ...target, name: 'source', deadLetter: { target } }
+  const subscription = new Subscription({ tag: 'a', node: 'a', queue: 'target', plan: target, prefetch: 0, sinceMs: 0 })
+  const message = { queue: source, priority: 0, inheritedHeaders: [] }
+  world.nowMs = 2_000
+  for (const sequence of [2, 1]) {
+    const publish = { name: `m${sequence}`, sequence, atMs: 1_000, confirmedMs: 1_010, message }
+    checker.delivered({ subscription, publish, headers: [], isRedelivered: false, atMs: 2_000 })
+  }
+  return violations
+}
+
+describe('SIM-ORDER-7', () => {
+  test.each([
+    ['a crash precedes the publish', [500, 'nodeEnded', 'c']],
+    ['the target forms its group before the publish', [500, 'unableToForm', 'target']],
+    ['the source cannot form its group', [1_500, 'unableToForm', 'source']],
+    ['another queue changes its leader', [1_500, 'leaderChanged', 'other']],
+  ])('applies if %s', (_, event) => {
+    expect(deadLetterViolationsOf(event)).toEqual(['SIM-ORDER-7'])
+  })
+
+  test.each([
+    ['a node crashes', [1_500, 'nodeEnded', 'c']],
+    ['the source changes its leader', [1_500, 'leaderChanged', 'source']],
+    ['the target changes its leader', [1_500, 'leaderChanged', 'target']],
+    ['the target cannot form its group', [1_500, 'unableToForm', 'target']],
+  ])('exempts a published message if %s', (_, event) => {
+    expect(deadLetterViolationsOf(event)).toEqual([])
+  })
+})

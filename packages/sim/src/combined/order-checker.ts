@@ -11,13 +11,15 @@
  * SIM-ORDER-5 A requeued message is not delivered before its retry delay ends.
  * SIM-ORDER-6 A message that was waiting when the consumer subscribed is not overtaken by one of lower priority.
  * SIM-ORDER-7 Messages that a wait queue dead-letters for one reason keep their order, also when the target queue is
- * full.
+ * full. A message is exempt if, since its publish, a node has failed, either queue has changed its leader, or the
+ * target has had too few running replicas to complete its conversion to a quorum queue.
  * SIM-ORDER-8 A message that was delivered before is marked as redelivered, unless the node of either consumer has been
  * unreachable.
  * SIM-ORDER-9 A message is not delivered once its requeues exceed the delivery limit, by any leader. A requeue is
  * exempt from this rule and SIM-ORDER-5 only if a leader change or a failure of a consumer's node may have lost it, or
  * made either delivery stale. In a run with all faults, mirrors can lag by seconds, so a requeue need not count under
- * a later leader.
+ * a later leader. In such a run, a broken lane counts as a failure of both its nodes, even if it broke only because one
+ * of them crashed.
  * SIM-ORDER-10 A consumer receives only messages that match its selector.
  */
 import type { FieldTable } from '@warren/codec'
@@ -251,8 +253,8 @@ export class OrderChecker {
     history.requeue = undefined
     if (requeue === undefined) return
 
-    const isCausedByRequeue = this.#isUndisturbed(requeue.delivery) && this.#isUndisturbed(delivery)
-    if (!isCausedByRequeue && !this.#wasPrompt(requeue)) return
+    const areBothUndisturbed = this.#isUndisturbed(requeue.delivery) && this.#isUndisturbed(delivery)
+    if (!areBothUndisturbed && !this.#wasPrompt(requeue)) return
     const disturbances = this.#disturbances
     history.countedRequeues.push(requeue)
     const limit = plan.deliveryLimit ?? Number.POSITIVE_INFINITY
@@ -311,9 +313,9 @@ export class OrderChecker {
     if (isRedelivered || expirationMs !== undefined || inheritedHeaders.length > 0) return
     const sinceMs = publish.atMs - PROPAGATION_MS
     const haveKeptLeaders = [source, plan].every(({ name }) => this.#disturbances.hasKeptLeader(name, sinceMs))
-    // While a replica is down, a target that becomes a quorum queue can nack messages that it has already delivered.
-    const failuresSinceMs = this.#disturbances.converted.has(plan.name) ? 0 : sinceMs
-    if (!haveKeptLeaders || this.#disturbances.hasAnyNodeFailed(failuresSinceMs)) return
+    if (!haveKeptLeaders || this.#disturbances.hasAnyNodeFailed(sinceMs)) return
+    // While a replica is down, a target that becomes a quorum queue can nack messages that it has stored (MIRROR-7).
+    if (this.#disturbances.wasUnableToForm(plan.name, sinceMs)) return
     // A queue that refuses a publish dead-letters it at once, ahead of older messages.
     if (publish.confirmedMs === undefined) return
     this.counts.deadLetterOrder += 1
