@@ -15,7 +15,7 @@ export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
       'SLEEP-2',
     ],
   }),
-  ...faultsIn(AREA, `${QUEUES}/local/dormant-queue.ts`, SIMULATION, {
+  ...faultsIn(AREA, `${QUEUES}/local/dormant-queue.ts`, SCRIPTED, {
     'a-dormant-leader-confirms-alone': ['if (this.isReplicated) return true', '', 'VISIT-2'],
   }),
   ...faultsIn(AREA, `${QUEUES}/mirror/replica.ts`, SCRIPTED, {
