@@ -87,7 +87,7 @@ function deadLetterViolationsOf([eventMs, method, ...values]) {
 describe('SIM-ORDER-7', () => {
   test.each([
     ['a crash precedes the publish', [500, 'nodeEnded', 'c']],
-    ['the target forms its group before the publish', [500, 'unableToForm', 'target']],
+    ['the target was unable to form its group only before the publish', [500, 'unableToForm', 'target']],
     ['the source cannot form its group', [1_500, 'unableToForm', 'source']],
     ['another queue changes its leader', [1_500, 'leaderChanged', 'other']],
   ])('applies if %s', (_, event) => {
