@@ -21,12 +21,14 @@
 
 import { fail, type Lineage, type Log, type NodeId, type QueueUid, type Result } from '@warren/kernel'
 import { type Command, drawLineage, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
+import type { Message } from '@warren/raft'
 import { clusterStatus } from './cluster-status.ts'
 import { type LineageStart, MetadataReplica } from './consensus/metadata-replica.ts'
 import { newContactsOf, whyNotForced } from './consensus/recovered-node.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
-import { fullDisk, isWithheld } from './host/full-disk.ts'
-import type { OwnVitals, Peer, PeerVitals } from './interfaces/control.ts'
+import { acknowledgesUnstored, fullDisk, isWithheld } from './host/full-disk.ts'
+import { LocalVitals } from './host/local-vitals.ts'
+import type { Peer, PeerVitals } from './interfaces/control.ts'
 import {
   type BarrierDone,
   type ClusterSettings,
@@ -61,7 +63,6 @@ import { Ticker } from './ticker.ts'
 
 const CUT_OFF_TEXT = 'no majority of the disc nodes can be reached'
 const PARTITIONED = { kind: 'unavailable', text: 'the object may exist on the other side of a partition' } as const
-const NO_VITALS: OwnVitals = { connections: 0, alarms: [] }
 const TICKS_OWED_MAX = 20 // The longest election timeout. A leader that was suspended for this long has been replaced.
 
 export class MetadataService implements MetadataAccess {
@@ -70,6 +71,7 @@ export class MetadataService implements MetadataAccess {
   readonly #promotions: PromotionCount
   readonly #watch: PeerWatch
   readonly #replica: MetadataReplica
+  readonly #vitals: LocalVitals
   readonly #host: ClusterHost
   readonly #coordinator: MembershipCoordinator
   readonly #absences: Absences
@@ -101,13 +103,14 @@ export class MetadataService implements MetadataAccess {
     })
     this.#watch = this.#createWatch(log)
     this.#replica = this.#createReplica()
+    this.#vitals = this.#createVitals()
     this.#host = makeClusterHost({
       ...options,
       log,
       replica: this.#replica,
       watch: this.#watch,
       promotions: this.#promotions,
-      ownVitals: () => this.#ownVitals(),
+      ownVitals: () => this.#vitals.current(),
       isDiskFull: (node) => this.#isDiskFull(node),
       startOwnLineage: (lineage, apart) => this.#startOwnLineage(lineage, { forgotten: [], apart }),
       promoteSite: (lineage) => this.#promote(lineage),
@@ -161,7 +164,7 @@ export class MetadataService implements MetadataAccess {
       onVitals: (vitals) => this.#promotions.learn(vitals),
       onLoss: () => this.#duties.checkMembers(),
       lineage: () => this.#replica.lineage,
-      ownVitals: () => this.#ownVitals(),
+      ownVitals: () => this.#vitals.current(),
     })
   }
 
@@ -180,10 +183,7 @@ export class MetadataService implements MetadataAccess {
       lineage: lineage ?? FOUNDING_LINEAGE,
       isSameLineage: (node) => this.#watch.isReachable(node),
       fullDisk: () => fullDisk(this.#host),
-      send: (message) => {
-        if (isWithheld(this.#host, message)) return
-        lanes.send(message.to as NodeId, { kind: 'raft', lineage: this.#replica.lineage, message })
-      },
+      send: (message) => this.#sendRaftMessage(message),
       tell: (node, message) => lanes.send(node, message),
       membersChanged: () => this.#membersChanged(),
       leaderChanged: (leader) => {
@@ -194,6 +194,17 @@ export class MetadataService implements MetadataAccess {
         this.#halt()
         onFailure(error)
       },
+    })
+  }
+
+  #createVitals(): LocalVitals {
+    return new LocalVitals({
+      replica: this.#replica,
+      store: this.#options.store,
+      watch: this.#watch,
+      promotions: this.#promotions,
+      isRunning: () => this.#standing.isAnnounced,
+      applicationLoad: () => this.#options.vitals?.(),
     })
   }
 
@@ -348,7 +359,7 @@ export class MetadataService implements MetadataAccess {
 
   /** The last vitals of a reachable member. */
   vitals(node: NodeId): PeerVitals | undefined {
-    return node === this.#options.self.id ? this.#ownVitals() : this.#watch.vitals(node)
+    return node === this.#options.self.id ? this.#vitals.current() : this.#watch.vitals(node)
   }
 
   /** Sends heartbeats now, so that the peers learn of changed vitals at once. */
@@ -457,28 +468,17 @@ export class MetadataService implements MetadataAccess {
     this.#watch.beat() // Peers must learn the new lineage before its first Raft message.
   }
 
-  #ownVitals(): PeerVitals {
-    const { lineage, metadata } = this.#replica
-    const reachableNodes = this.#watch.reachablePeers().map(({ node }) => node)
-    return {
-      lineage,
-      generation: metadata.lineages.length,
-      ...this.#promotions.reported,
-      isRunning: this.#standing.isAnnounced,
-      reachableNodes,
-      ...this.#ownLoad(),
-    }
-  }
+  #sendRaftMessage(message: Message): void {
+    if (isWithheld(this.#host, message)) return
 
-  /** The application raises its alarms only once it runs, but the Raft log can be full during the start. */
-  #ownLoad(): OwnVitals {
-    const own = this.#options.vitals?.() ?? NO_VITALS
-    const isUnreported = this.#options.store.isBlocked === true && !own.alarms.includes('diskFull')
-    return isUnreported ? { ...own, alarms: [...own.alarms, 'diskFull'] } : own
+    const to = message.to as NodeId
+    // The leader must learn of the full disk first, or it would count these entries as stored (DRIVER-7).
+    if (acknowledgesUnstored(this.#host, message)) this.#watch.beatTo(to)
+    this.#options.lanes.send(to, { kind: 'raft', lineage: this.#replica.lineage, message })
   }
 
   #isDiskFull(node: NodeId): boolean {
-    if (node === this.#options.self.id) return this.#ownLoad().alarms.includes('diskFull')
+    if (node === this.#options.self.id) return this.#vitals.isDiskFull
     return this.reachable(node) && this.#watch.vitals(node)?.alarms.includes('diskFull') === true
   }
 

@@ -19,12 +19,17 @@ export function fullDisk({ self, node, metadata, canReach, isDiskFull }: Cluster
   return withSpace.length * 2 > voters.length ? undefined : metadata.member(full)?.name
 }
 
-/**
- * Whether the message must be dropped because it acknowledges entries that may not be stored (DRIVER-7). A leader of an
- * older version never lowers a voter's match index, and so would not send them again after a restart of this node.
- */
-export function isWithheld({ node, metadata }: ClusterHost, message: Message): boolean {
-  if (!node.isWriteBehind || metadata.featureFlags.has(FULL_DISK_TOLERANCE.name)) return false
+/** Whether the message acknowledges entries that may not be stored (DRIVER-7). */
+export function acknowledgesUnstored({ node }: ClusterHost, message: Message): boolean {
+  if (!node.isWriteBehind) return false
   if (message.kind === 'installSnapshotReply') return message.installed
   return message.kind === 'appendEntriesReply' && message.accepted
+}
+
+/**
+ * Whether an acknowledgement of unstored entries must be dropped (DRIVER-7). A leader of an older version never lowers
+ * a voter's match index, and so would not send them again after a restart of this node.
+ */
+export function isWithheld(host: ClusterHost, message: Message): boolean {
+  return acknowledgesUnstored(host, message) && !host.metadata.featureFlags.has(FULL_DISK_TOLERANCE.name)
 }

@@ -138,11 +138,13 @@ export class LeaderDuties {
    * that starts a lineage may discard what it has only stored (LINEAGE-1).
    */
   #sharedIndex(): number {
-    const { node, metadata, self } = this.#host
+    const { node, metadata, self, detector } = this.#host
     let index = node.commitIndex
-    for (const { id, running, role } of metadata.members()) {
+    for (const { id, incarnation, running, role } of metadata.members()) {
       if (id === self.id) continue
       if (!running || !this.#host.canReach(id) || this.#host.isDiskFull(id)) return 0
+      // A restart loses the entries that the member has acknowledged while its disk was full (DRIVER-7).
+      if (detector.incarnation(id) > incarnation) return 0
       if (role === 'disc') index = Math.min(index, node.progress(id)?.matchIndex ?? 0, this.#host.appliedBy(id))
     }
     return index

@@ -1,6 +1,6 @@
 // A partition begins while the leader discards the recent changes, so that the sides remember different changes.
 import { Metadata } from '@warren/model'
-import { expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { addVhost, TestCluster } from '../../test-support/test-cluster.ts'
 
 const FLAGS = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
@@ -84,6 +84,46 @@ test('a change counts as shared only once every member knows that it is committe
   expect(a.service.metadata.forgottenUpTo).toBeLessThan(index)
   cluster.network.loses = () => false
   cluster.until(() => a.service.metadata.forgottenUpTo >= index, 'the change is shared')
+})
+
+describe('a change that a member has acknowledged without storing it is not shared (DRIVER-7)', () => {
+  /** The leader is due to share the next change at once. `delayMs` shifts that change against the heartbeats. */
+  function changeOnFullDisk(delayMs = 0) {
+    const cluster = new TestCluster()
+    const [leader, other, full] = cluster.running('a', 'b', 'c')
+    cluster.run(25_000 + delayMs)
+    const index = leader.service.status().lastIndex + 1
+    full.disk.fill()
+    leader.commit(addVhost('v'))
+    cluster.run(3_000)
+    expect(full.service.metadata.vhost('v')).toBeDefined()
+    return { cluster, other, full, isShared: () => leader.service.metadata.forgottenUpTo >= index }
+  }
+
+  test.each([0, 250, 500, 750])('before the next regular heartbeat reports the full disk (offset %i ms)', (delayMs) => {
+    const { cluster, full, isShared } = changeOnFullDisk(delayMs)
+    expect(isShared()).toBe(false)
+
+    full.disk.free()
+    cluster.until(isShared, 'the change is shared')
+  })
+
+  test('while the disk has space again, but the write is not durable', () => {
+    const { cluster, full, isShared } = changeOnFullDisk()
+    vi.spyOn(full.disk, 'isBlocked', 'get').mockReturnValue(false)
+    cluster.run(3_000)
+    expect(isShared()).toBe(false)
+  })
+
+  test('after the member has restarted without it', () => {
+    const { cluster, other, full, isShared } = changeOnFullDisk()
+    other.disk.syncMs = 300 // The leader needs several ticks to declare the member down.
+    cluster.network.loses = (from, to, sent) => sent.kind !== 'heartbeat' && (from === full.id || to === full.id)
+    full.crash()
+    full.boot()
+    cluster.run(3_000)
+    expect(isShared()).toBe(false)
+  })
 })
 
 test.each([0, 70_000])(

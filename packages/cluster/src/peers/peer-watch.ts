@@ -130,7 +130,14 @@ export class PeerWatch {
 
   /** Sends heartbeats now, so that changed vitals arrive before the next message. */
   beat(): void {
-    for (const node of this.#book.peers.keys()) this.#beat(node)
+    for (const node of this.#book.peers.keys()) this.beatTo(node)
+  }
+
+  beatTo(node: NodeId): void {
+    const { lanes, self, ownVitals } = this.#options
+    const { incarnation, name, host, clusterPort } = self
+    const sequence = this.#heartbeatSequence
+    lanes.send(node, { kind: 'heartbeat', incarnation, sequence, name, host, clusterPort, ...ownVitals() })
   }
 
   onReachable(listener: (node: NodeId, reachable: boolean) => void): Unsubscribe {
@@ -159,7 +166,7 @@ export class PeerWatch {
     this.#heartbeatAtMs = nowMs
     this.#updatePeers() // Temporary contacts may have expired.
     this.#heartbeatSequence += 1
-    for (const node of this.#book.peers.keys()) this.#beat(node)
+    for (const node of this.#book.peers.keys()) this.beatTo(node)
   }
 
   #updatePeers(): void {
@@ -172,13 +179,6 @@ export class PeerWatch {
       this.#vitals.delete(node)
     }
     lanes.setPeers(this.peers())
-  }
-
-  #beat(node: NodeId): void {
-    const { lanes, self, ownVitals } = this.#options
-    const { incarnation, name, host, clusterPort } = self
-    const sequence = this.#heartbeatSequence
-    lanes.send(node, { kind: 'heartbeat', incarnation, sequence, name, host, clusterPort, ...ownVitals() })
   }
 
   #onMessage(peer: NodeId, message: ControlMessage): void {
@@ -244,7 +244,7 @@ export class PeerWatch {
     this.#ofOtherVersion.delete(peer)
     this.#book.connected(peer)
     this.#detect({ kind: 'connected', node: peer })
-    this.#beat(peer) // The peer need not wait for the next interval.
+    this.beatTo(peer) // The peer need not wait for the next interval.
   }
 
   #onDisconnected(peer: NodeId, reason: DisconnectReason): void {
