@@ -68,7 +68,7 @@ function deadLetterViolationsOf([eventMs, method, ...values]) {
   const violations = []
   const world = { nowMs: eventMs, fail: (text) => violations.push(text.split(':')[0]) }
   const disturbances = new Disturbances(world, 'all-faults', undefined, () => 0)
-  disturbances.converted.add('target')
+  disturbances.converted.add('target') // A conversion alone must exempt nothing.
   disturbances[method](...values)
 
   const checker = new OrderChecker(world, disturbances, () => true)
