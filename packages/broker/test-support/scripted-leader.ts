@@ -12,6 +12,7 @@ export function scriptedQueue(uid: number, epoch: number) {
     isDurable: true,
     isClosed: false,
     takesUnfenced: true,
+    admission: { reachedLimit: undefined as string | undefined },
     notes: { producers: new ProducerTable(2) },
     verdict: { isNacked: false } as { readonly isNacked: boolean } | string,
     /** For each publish, whether its publisher waits for a confirm. */

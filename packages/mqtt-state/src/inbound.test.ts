@@ -72,8 +72,8 @@ function open({ incoming = undefined, ...facts } = {}) {
     for (const done of writes.splice(0)) done()
     return take()
   }
-  function stored(isSafe = true) {
-    retains.shift()(isSafe)
+  function stored(isSafe = true, limit = undefined) {
+    retains.shift()(isSafe, limit)
     node.settle()
     return take()
   }
@@ -430,6 +430,16 @@ test('a retained message that exceeds a storage limit is answered with that limi
 
   publish('a', 1, RETAIN)
   stored(false)
+
+  expect(published).toHaveBeenCalledWith(1, { kind: 'overQuota', limit: 'vhost is full' })
+})
+
+test('a retained message is answered with the limit that its store names, even if space is free again', () => {
+  const { client, publish, stored } = open()
+  const published = vi.spyOn(client.sink, 'published')
+
+  publish('a', 1, RETAIN)
+  stored(false, 'vhost is full')
 
   expect(published).toHaveBeenCalledWith(1, { kind: 'overQuota', limit: 'vhost is full' })
 })

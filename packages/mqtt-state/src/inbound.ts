@@ -336,10 +336,10 @@ export class Inbound implements ChannelSink, ConfirmSink {
     if (publish.step === 'new') publish.step = 'ready'
     if (publish.step !== 'allowed' || publish.checked === undefined) return true
     publish.step = 'storing'
-    this.#client.node.publisher.retain(this.#client.space.vhost, publish.checked, (isSafe) => {
+    this.#client.node.publisher.retain(this.#client.space.vhost, publish.checked, (isSafe, limit) => {
       // The store's queue must not be published to while it reports.
       this.#client.broker.timers.soon(() => {
-        if (!isSafe) this.#answer(publish.packetId, rejection(this.#exceededQuota(publish)))
+        if (!isSafe) this.#answer(publish.packetId, rejection(limit ?? this.#exceededQuota(publish)))
         this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // INBOUND-1
         this.#whenStored?.()
       })
@@ -388,7 +388,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     return false
   }
 
-  /** The storage limit for which the retained store has refused the message, if any. */
+  /** The storage limit that the message probably exceeds. Without `warren_0.4.0`, a remote store does not name it. */
   #exceededQuota({ content }: Publish): string | undefined {
     const { broker, space } = this.#client
     const { lengthLimits } = broker.directory

@@ -1,5 +1,5 @@
 import { plainToTable } from '@warren/codec'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../test-support/broker-cluster.ts'
 
 const LIMIT = { kind: 'setParameter', component: 'vhost-limits', vhost: '/', name: 'limits' } as const
@@ -60,6 +60,26 @@ test("a rollback names the limit before the client's node has learned the leader
   const methods = await client.all()
 
   expect(JSON.stringify(methods)).toContain("the limit max-length-bytes (5500) of vhost '/' is reached")
+})
+
+test.each([
+  ['classic', 'a'],
+  ['classic', 'b'],
+  ['quorum', 'a'],
+  ['quorum', 'b'],
+])('the leader of a %s queue names the limit in its nack to node %s', async (type, node) => {
+  const { cluster, connect } = await open(['a', 'b'])
+  await (await connect('a')).declareQueue(1, 'q', { durable: true, arguments: plainToTable({ 'x-queue-type': type }) })
+  const client = await connect(node)
+  const dispatch = vi.spyOn(cluster.node(node).broker.directory.dispatcher, 'publish')
+  client.publish(1, 'q', Buffer.alloc(6_000), PERSISTENT)
+  expect(await client.kinds()).toEqual(['basic.ack'])
+
+  // A basic.nack has no text, so the test observes the channel's confirm tracker.
+  const partFailed = vi.spyOn(dispatch.mock.lastCall[3], 'partFailed')
+  client.publish(1, 'q', Buffer.alloc(6_000), PERSISTENT)
+  expect(await client.kinds()).toEqual(['basic.nack'])
+  expect(partFailed.mock.calls).toEqual([[2, "the limit max-length-bytes (10000) of vhost '/' is reached"]])
 })
 
 test('a deleted queue frees its space', async () => {

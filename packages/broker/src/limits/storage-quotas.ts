@@ -132,9 +132,16 @@ export class StorageQuotas {
     return true
   }
 
+  /** The text of the limit, if any, that `bytes` of a client's publish would exceed. Nothing is admitted. */
+  exceededLimit(target: QueueRecord, bytes: number): string | undefined {
+    const quotas = [this.#quotas.vhost.get(target.vhost), this.#userQuotaOf(target)]
+    const exceeded = quotas.find((quota) => quota !== undefined && !fits(quota, bytes, false))
+    return exceeded && reachedText(exceeded, target)
+  }
+
   /**
-   * Hot. Call it on the publisher's node before a message is sent to its targets. A queue on another node refuses without
-   * a reason, so this names the limit that the message will probably exceed. It decides nothing.
+   * Hot. Call it on the publisher's node before a message is sent to its targets. Streams, commits and older nodes
+   * refuse without a reason, so this names the limit that the message will probably exceed. It decides nothing.
    */
   predictRefusal(targets: readonly Target[], bytes: number): string | undefined {
     const isUnlimited = this.#quotas.user.size === 0 && !this.#quotas.vhost.has(targets[0]?.record.vhost ?? '')

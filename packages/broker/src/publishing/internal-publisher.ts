@@ -52,8 +52,11 @@ export interface Publication extends Partial<Forwarded> {
   readonly reached?: Set<QueueUid>
   /** Selects from the other target queues. Called once, unless the routing fails for lack of current metadata. */
   choose?(queues: readonly QueueRecord[]): readonly QueueRecord[]
-  /** A queue has refused the message, or the outcome is unknown. Other queues may have yet to answer. */
-  refused?(queue: QueueUid): void
+  /**
+   * A queue has refused the message, or the outcome is unknown. Other queues may have yet to answer. `limit` is as in
+   * `ConfirmParts.partFailed`.
+   */
+  refused?(queue: QueueUid, limit?: string): void
   /** Called once for each queue, before `ended`. */
   answered?(queue: QueueUid, isSafe: boolean): void
   /**
@@ -138,7 +141,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     this.#window = new PublishWindow({
       publishesMax: PENDING_MAX,
       bytesMax: PENDING_BYTES_MAX,
-      onRefusal: ({ publish, queue }) => publish.message.refused?.(queue),
+      onRefusal: ({ publish, queue }, limit) => publish.message.refused?.(queue, limit),
       onOutcome: (part, isSafe) => this.#answered(part, isSafe),
       onCapacity: () => options.onCapacity?.(),
     })

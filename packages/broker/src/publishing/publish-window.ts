@@ -12,8 +12,8 @@ export type Dispatch = (message: MessageRef, tracker: ConfirmParts | undefined, 
 interface PublishWindowOptions<Item> {
   readonly publishesMax: number
   readonly bytesMax: number
-  /** One part of the publish has failed. Other parts may have yet to settle. */
-  readonly onRefusal?: (item: Item) => void
+  /** One part of the publish has failed. Other parts may have yet to settle. `limit` is as in `partFailed`. */
+  readonly onRefusal?: (item: Item, limit?: string) => void
   /** Called once for each publish, possibly during `send`. */
   readonly onOutcome: (item: Item, isSafe: boolean) => void
   /** Called when `hasCapacity` is true again. */
@@ -121,8 +121,8 @@ export class PublishWindow<Item> implements ConfirmParts, GateWaiter {
     this.#settle(seqNo, true)
   }
 
-  partFailed(seqNo: number): void {
-    this.#settle(seqNo, false)
+  partFailed(seqNo: number, limit?: string): void {
+    this.#settle(seqNo, false, limit)
   }
 
   gateOpened(): void {
@@ -130,12 +130,12 @@ export class PublishWindow<Item> implements ConfirmParts, GateWaiter {
     this.notifyIfWritable()
   }
 
-  #settle(seqNo: number, isDone: boolean): void {
+  #settle(seqNo: number, isDone: boolean, limit?: string): void {
     const publish = this.#unconfirmed.get(seqNo)
     if (publish === undefined) return
     publish.parts -= 1
     publish.isSafe &&= isDone
-    if (!isDone) this.#options.onRefusal?.(publish.item)
+    if (!isDone) this.#options.onRefusal?.(publish.item, limit)
     if (publish.parts > 0) return
     this.#unconfirmed.delete(seqNo)
     if (seqNo > this.#exemptUpTo) this.#bytes -= publish.bytes

@@ -50,7 +50,7 @@ test.each([
 
   publisher.retain('/', mqttContent('t', { body }), done)
 
-  expect(done.mock.calls).toEqual([[isSafe]])
+  expect(done.mock.calls.map(([outcome]) => outcome)).toEqual([isSafe])
 })
 
 test('a retained message is stored with its time of expiry in place of its TTL (RETAINED-1)', () => {

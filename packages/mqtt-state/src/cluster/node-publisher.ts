@@ -93,8 +93,8 @@ export class NodePublisher {
     }
   }
 
-  /** Follows `prepareRetained`. `done` means the same as a confirm or a nack. */
-  retain(vhost: VhostName, content: CheckedContent, done: (isSafe: boolean) => void): void {
+  /** Follows `prepareRetained`. `done` means the same as a confirm or a nack, with the limit that has caused it. */
+  retain(vhost: VhostName, content: CheckedContent, done: (isSafe: boolean, limit?: string) => void): void {
     const queue = this.#retainedQueue(vhost)
     if (queue === undefined || contentBodyBytes(content, 0) > this.retainedBytesMax) {
       done(false)
@@ -105,7 +105,15 @@ export class NodePublisher {
     this.#message.dropSource()
     const expiry = ttlMs === NO_TTL ? [] : plainToTable({ [EXPIRES_AT_HEADER]: this.#broker.clock.wallMs() + ttlMs })
     const stored = expiry.length === 0 ? content : withHeaders(content, expiry, true)
-    this.#retainedPublisher.publishTo([queue], { ended: done }, stored, 0, stored.length)
+
+    let reachedLimit: string | undefined
+    const publication: Publication = {
+      refused: (_queue, limit) => {
+        reachedLimit = limit
+      },
+      ended: (isSafe) => done(isSafe, reachedLimit),
+    }
+    this.#retainedPublisher.publishTo([queue], publication, stored, 0, stored.length)
   }
 
   /** A queue that does not confirm the message is tried again for a while. */

@@ -68,7 +68,7 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     isStored: () => state.isStored,
     isDeleted: () => false,
     withholdUntilSafe: () => (state.withheld += 1),
-    lengthLimits: { isOn: true, takes },
+    lengthLimits: { isOn: true, takes, exceededLimit: () => 'vhost is full' },
     stored: { addOutsideQueues() {} },
     extensionHook: { discards: () => false },
     deduplicating: { isOn: true, generation: 0, ignoresHeader: () => false, exchangesLeadingTo: () => EXCHANGES },
@@ -147,6 +147,13 @@ describe('a full queue', () => {
 test('an empty queue refuses a committed message above its limit of bytes', () => {
   const { publish } = open({ settings: { overflow: 'reject-publish', messageBytesMax: 9 } })
   expect(publish(committed(1))).toBe('refused')
+})
+
+test("a storage limit is named only for the client's publish that it has just refused", () => {
+  const { admission, publish, state } = open({})
+  state.ownerAllows = false
+  expect([publish(), admission.reachedLimit]).toEqual(['refused', 'vhost is full'])
+  expect([publish(deadLettered()), admission.reachedLimit]).toEqual(['refused', undefined])
 })
 
 test('a message counts towards the limits of its vhost and of the user who declared the queue', () => {

@@ -56,6 +56,7 @@ function isWritten(admittance: Admittance): admittance is Exclude<Admittance, No
 export interface LengthLimiter {
   readonly isOn: boolean
   takes(target: QueueRecord, bytes: number, isInTransit?: boolean): boolean
+  exceededLimit(target: QueueRecord, bytes: number): string | undefined
 }
 
 /** The messages that one commit publishes to a queue. */
@@ -139,6 +140,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   guard: ((message: MessageRef) => boolean) | undefined = undefined
   /** The publishes that were refused since the queue was opened here, because it was full or lacked replicas. */
   refusedCount = 0
+  /** The text of the storage limit that caused the last `ask` to refuse a client's publish. */
+  reachedLimit: string | undefined = undefined
   /** Set during `writeAdmitted`. */
   #isAdmitted = false
   readonly #admitted: AdmittedFields<Queue>
@@ -240,6 +243,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
   ask(message: MessageRef, isConfirmed: boolean): Admitted<Queue> | NotAdmitted {
+    this.reachedLimit = undefined
     const isAccepted = this.#filter === undefined || this.#filter.accepts(message)
     if (!isAccepted || this.#dependencies.extensionHook.discards(this.#vhost, message)) return 'duplicate'
     const admittance = message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
@@ -408,7 +412,10 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
 
     const freesSpace = message.bodyBytes === 0 && acceptsTombstones(this.#queue.record)
     const isInTransit = message.isDeadLetter || message.isCommitted
-    return freesSpace || this.#fitsQuota(message.recordBytes, isInTransit) ? admittance : 'refused'
+    if (freesSpace || this.#fitsQuota(message.recordBytes, isInTransit)) return admittance
+
+    if (!isInTransit) this.reachedLimit = this.#lengthLimits.exceededLimit(this.#queue.record, message.recordBytes)
+    return 'refused'
   }
 
   #fitsQuota(recordBytes: number, isInTransit: boolean): boolean {

@@ -282,12 +282,24 @@ export class DormantQueue {
     if (this.wakesFor(message, publish)) return 'mustWake'
     if (extensionHook.discards(record.vhost, message)) return 'discarded'
 
-    const isUnsafe =
-      isConfirmed && (isBelowMinimum(record) || (record.durable && !this.#dependencies.isStored(this.uid)))
+    const isUnsafe = isConfirmed && this.#cannotConfirm
     const isTaken =
       !isUnsafe && (!lengthLimits.isOn || lengthLimits.takes(record, message.recordBytes, message.isDeadLetter))
     if (isTaken) return 'taken'
     return message.isDeadLetter ? 'mustWake' : 'refused' // The open queue keeps refused dead letters in order.
+  }
+
+  get #cannotConfirm(): boolean {
+    const { record } = this
+    return isBelowMinimum(record) || (record.durable && !this.#dependencies.isStored(this.uid))
+  }
+
+  /** The text of the storage limit, if that has caused `admit` to refuse a client's publish. */
+  exceededLimit(message: MessageRef, isConfirmed: boolean): string | undefined {
+    const { lengthLimits } = this.#dependencies
+    if (!lengthLimits.isOn || message.isDeadLetter || message.isCommitted) return undefined
+    if (isConfirmed && this.#cannotConfirm) return undefined
+    return lengthLimits.exceededLimit(this.record, message.recordBytes)
   }
 
   /** Dead-lettered and committed messages are not counted, because the broker itself retries them. */

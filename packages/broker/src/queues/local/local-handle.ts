@@ -124,7 +124,7 @@ export class LocalHandle implements QueueOperations {
       return
     }
     this.dormant?.countRefusal(message)
-    targets.addRefusal()
+    targets.addRefusal(answer === 'refused' ? this.dormant?.exceededLimit(message, isConfirmed) : undefined)
   }
 
   /** OPENING-2 to OPENING-5. Undefined if the publish is refused. */

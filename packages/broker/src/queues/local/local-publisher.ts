@@ -42,7 +42,7 @@ export class AdmittedTargets {
   duplicateCount = 0
   /** A target is full or unavailable, so the publisher gets a nack. The admitted queues still get the message. */
   isRefused = false
-  /** OPENING-2. The text of the memory limit, if that has kept a target from waking. */
+  /** The text of the limit that has caused a refusal: a storage limit, or the memory for waking a queue (OPENING-2). */
   reachedLimit: string | undefined = undefined
   /** The queues that have taken the message while they were dormant. */
   readonly dormant: LocalHandle[] = []
@@ -96,12 +96,13 @@ export class AdmittedTargets {
       this.admitted[this.admittedCount++] = answer
       if (answer.isNacked) this.addRefusal()
     } else if (answer === 'duplicate') this.duplicates[this.duplicateCount++] = queue
-    else this.addRefusal()
+    else this.addRefusal(answer === 'refused' ? queue.admission.reachedLimit : undefined)
   }
 
   /** A target, on this node or another, does not take the message. */
-  addRefusal(): void {
+  addRefusal(limit?: string): void {
     this.isRefused = true
+    this.reachedLimit ??= limit
   }
 }
 

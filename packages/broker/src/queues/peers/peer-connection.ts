@@ -54,7 +54,7 @@ interface ResendRecords {
   /** The session with the peer has opened or closed. */
   laneChanged(peer: NodeId): void
   writable(): void
-  produced(buffer: Buffer, start: number): void
+  produced(buffer: Buffer, start: number, end: number): void
 }
 
 /** Handles the records between leaders and mirrors. */
@@ -125,7 +125,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     const { served, publisher, changed, log } = this.#options
     const namesLimits = (): boolean => this.#hasFeatureFlag
     this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
-    this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark })
+    this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark, namesLimits })
     log.info('peer session for queues opened', { peer: this.lane.peer })
     changed()
     this.#options.mirrors.opened(this.lane.peer)
@@ -162,7 +162,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       return standby.record(peer, kind, buffer, start, end)
     if (kind === KIND_PRODUCE) return this.#takeProduced(buffer, start, end)
     if (kind === KIND_PRODUCED) {
-      this.#options.resendBuffers.produced(buffer, start)
+      this.#options.resendBuffers.produced(buffer, start, end)
       return true
     }
     if (kind === KIND_STREAM) return this.#takeStreamRecord(buffer, start, end, isOwned)

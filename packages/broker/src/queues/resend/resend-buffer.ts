@@ -37,7 +37,7 @@ import type { LocalQueue } from '../local/local-queue.ts'
 import { admitProducer } from '../local/views/cluster-views.ts'
 import { LEADERLESS_MS_MAX } from '../mirror/sync-set-changes.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
-import { ProducerIntake } from '../peers/server/producer-intake.ts'
+import { type IntakeAnswer, ProducerIntake } from '../peers/server/producer-intake.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, writeProduce } from '../wire/resend-codec.ts'
 import type { ResendBuffers, VhostPart } from './resend-buffers.ts'
 import { UnconfirmedPublishes } from './unconfirmed-publishes.ts'
@@ -298,10 +298,10 @@ export class ResendBuffer implements GateWaiter {
   }
 
   /** Applies a leader's answer to `count` sequences. */
-  settle(epoch: number, first: number, count: number, isFailed: boolean): void {
+  settle(epoch: number, first: number, count: number, isFailed: boolean, limit?: string): void {
     if (this.#target?.epoch !== epoch) return // RESEND-3
     this.#isKnownOpen = true
-    this.#settle(first, first + count, isFailed)
+    this.#settle(first, first + count, isFailed, limit)
   }
 
   /** WINDOW-4. The leader reports that the queue has fallen asleep. */
@@ -377,7 +377,7 @@ export class ResendBuffer implements GateWaiter {
 
   #intakeOf(queue: LocalQueue): ProducerIntake {
     const { nodeId, incarnation, publisher } = this.#resendBuffers
-    const answer = (sequence: number, isFailed: boolean): void => this.#settle(sequence, sequence + 1, isFailed)
+    const answer: IntakeAnswer = (sequence, isFailed, limit) => this.#settle(sequence, sequence + 1, isFailed, limit)
     const producer = admitProducer(queue, nodeId, incarnation)
     return new ProducerIntake({ queue, producer, publisher, answer })
   }
@@ -424,7 +424,7 @@ export class ResendBuffer implements GateWaiter {
     }
   }
 
-  #settle(from: number, to: number, isFailed: boolean): void {
+  #settle(from: number, to: number, isFailed: boolean, limit?: string): void {
     const unconfirmed = this.#unconfirmed
     const window = this.#window
     const answerGate = this.#answerGate
@@ -436,7 +436,7 @@ export class ResendBuffer implements GateWaiter {
       if (!unconfirmed.take(sequence)) continue
       const { takenTracker, takenSeqNo } = unconfirmed
       this.#resendBuffers.release(this.#vhostPart, unconfirmed.takenBytes)
-      if (isFailed) takenTracker?.partFailed(takenSeqNo)
+      if (isFailed) takenTracker?.partFailed(takenSeqNo, limit)
       else takenTracker?.partDone(takenSeqNo)
     }
     window?.leave()

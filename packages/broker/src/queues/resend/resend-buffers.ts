@@ -9,7 +9,7 @@ import type { Turn, TurnTime } from '../../turn.ts'
 import type { LocalHandle } from '../local/local-handle.ts'
 import type { LocalPublisher } from '../local/local-publisher.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
-import { readProduced, reportsDormancy } from '../wire/resend-codec.ts'
+import { readProduced, readProducedLimit, reportsDormancy } from '../wire/resend-codec.ts'
 import { ResendBuffer } from './resend-buffer.ts'
 import { SlabPool } from './unconfirmed-publishes.ts'
 import { WakeWindows } from './wake-windows.ts'
@@ -185,12 +185,15 @@ export class ResendBuffers {
   }
 
   /** Applies a leader's `produced` record. */
-  produced(buffer: Buffer, start: number): void {
+  produced(buffer: Buffer, start: number, end: number): void {
     const resendBuffer = this.#resendBuffers.get(readU64(buffer, start) as QueueUid)
     const epoch = readU32(buffer, start + 8)
     if (resendBuffer === undefined) return
     if (reportsDormancy(buffer, start + 12)) resendBuffer.fellAsleep()
-    readProduced(buffer, start + 12, (first, count, isFailed) => resendBuffer.settle(epoch, first, count, isFailed))
+    const limit = readProducedLimit(buffer, start + 12, end)
+    readProduced(buffer, start + 12, (first, count, isFailed) =>
+      resendBuffer.settle(epoch, first, count, isFailed, limit),
+    )
   }
 
   /** Counts bytes that a buffer has stored. */

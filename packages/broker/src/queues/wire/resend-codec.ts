@@ -9,6 +9,7 @@
  *              bit 3 the sender has delivered the message, bit 4 too late to be enqueued (hand-on.ts, FORWARD-3).
  * From the leader:
  *   produced   u64 uid | u32 epoch | u8 failed | u32 count | count x (u64 first, u32 length) of sequences
+ *              | optional, with `warren_0.4.0`: the UTF-8 text of the limit that has caused the failure
  *              A count of 0 reports that the queue has fallen asleep, which needs `warren_0.4.0`.
  */
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
@@ -61,15 +62,19 @@ export function writeProduced(
   header: { readonly uid: QueueUid; readonly epoch: number },
   isFailed: boolean,
   writer: BatchWriter,
+  limit = '',
 ): void {
+  const limitBytes = limit === '' ? 0 : Buffer.byteLength(limit)
   for (let from = 0; from < ranges.size; from += RANGES_PER_RECORD_MAX) {
     const to = Math.min(from + RANGES_PER_RECORD_MAX, ranges.size)
-    writer.begin(KIND_PRODUCED, PRODUCED_HEADER_BYTES + RANGES_HEADER_BYTES + (to - from) * RANGE_BYTES)
+    const rangesEnd = PRODUCED_HEADER_BYTES + RANGES_HEADER_BYTES + (to - from) * RANGE_BYTES
+    writer.begin(KIND_PRODUCED, rangesEnd + limitBytes)
     const { buffer, offset } = writer
     writeU64(buffer, offset, header.uid)
     writeU32(buffer, offset + 8, header.epoch)
     buffer[offset + 12] = isFailed ? 1 : 0
     writeRanges(ranges, from, to, buffer, offset + PRODUCED_HEADER_BYTES)
+    if (limitBytes > 0) buffer.write(limit, offset + rangesEnd)
     writer.end()
   }
   ranges.clear()
@@ -89,6 +94,12 @@ export function writeDormancy(header: { readonly uid: QueueUid; readonly epoch: 
 /** Whether `writeDormancy` has written the record. `start` is as in `readProduced`. */
 export function reportsDormancy(buffer: Buffer, start: number): boolean {
   return readU32(buffer, start + 1) === 0
+}
+
+/** The text of the limit that a produced record names, if any. `start` is as in `readProduced`. */
+export function readProducedLimit(buffer: Buffer, start: number, end: number): string | undefined {
+  const rangesEnd = start + 1 + RANGES_HEADER_BYTES + readU32(buffer, start + 1) * RANGE_BYTES
+  return rangesEnd < end ? buffer.toString('utf8', rangesEnd, end) : undefined
 }
 
 /** Calls `settle` for each range of a produced record. `start` is the offset after the uid and the epoch. */

@@ -1,6 +1,6 @@
 import { plainToTable } from '@warren/codec'
 import { present } from '@warren/kernel'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { answer, consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../../../test-support/queue-cluster.ts'
 import { DORMANT_MESSAGES_MAX } from '../dormant-queue.ts'
 
@@ -282,8 +282,10 @@ describe('DORMANT-7: the messages of a dormant queue', () => {
     const limits = { component: 'vhost-limits', name: 'limits', value }
     await cluster.commit({ kind: 'setParameter', vhost: VHOST, ...limits })
     const tracker = new TestTracker()
+    const partFailed = vi.spyOn(tracker, 'partFailed')
     for (const text of ['m2', 'm3']) await publish(text, { tracker })
     expect(tracker.state).toBe('an')
+    expect(partFailed.mock.lastCall[1]).toContain('the limit max-length-bytes')
     expect(isDormant()).toBe(true)
   })
 })

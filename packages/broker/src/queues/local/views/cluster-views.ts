@@ -98,3 +98,8 @@ export function loseMessage(queue: LocalQueue, index: LogIndex): boolean {
   queue.pump.mark()
   return true
 }
+
+/** The text of the storage limit, if any, for which the queue has just refused a publish. */
+export function reachedLimitOf(queue: LocalQueue): string | undefined {
+  return queue.admission.reachedLimit
+}

@@ -71,6 +71,7 @@ import type { PeerLane } from '../../wire/peer-lane.ts'
 import { PeerConsumer, type WindowExcess } from './peer-consumer.ts'
 import { PeerReplies } from './peer-replies.ts'
 import { PublishParts } from './publish-parts.ts'
+import { RefusedSequences } from './refused-sequences.ts'
 import { takeSettles, UnackedMessages } from './unacked-messages.ts'
 
 /** The part of this node in two-phase commits. */
@@ -122,6 +123,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #unacked = new Map<QueueUid, UnackedMessages>()
   readonly #done = new SettleRanges()
   readonly #failed = new SettleRanges()
+  readonly #refused = new RefusedSequences()
   readonly #answers: PeerReplies
   readonly #parts = new PublishParts()
   readonly #targets = new AdmittedTargets()
@@ -186,6 +188,8 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   flush(): void {
     if (this.#done.size > 0) writeSettled(this.#done, false, this.#lane.writer)
     if (this.#failed.size > 0) writeSettled(this.#failed, true, this.#lane.writer)
+    if (this.#refused.isEmpty) return
+    for (const [limit, ranges] of this.#refused.takeAll()) writeSettled(ranges, true, this.#lane.writer, limit)
   }
 
   /** The lane is writable again. */
@@ -244,16 +248,13 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     return true
   }
 
-  /** A nack with a text has a record of its own. */
   #refuse(sequence: number, limit: string | undefined): void {
     if (limit === undefined || this.#isClosed || !this.#namesLimits()) {
       this.partFailed(sequence)
       return
     }
 
-    const refused = new SettleRanges()
-    refused.add(sequence)
-    writeSettled(refused, true, this.#lane.writer, limit)
+    this.#refused.add(sequence, limit)
     this.#mark()
   }
 

@@ -18,7 +18,7 @@ const answer = (isFailed: boolean, first: number, count = 1, epoch = 3) =>
   record(KIND_PRODUCED, u64(7), u32(epoch), u8(isFailed ? 1 : 0), ranges([first, count]))
 
 /** This node leads the queue 7 in epoch 3. The peer's incarnations before 5 are over. */
-function open(epochState = 'over') {
+function open(epochState = 'over', namesLimits = true) {
   const enqueued: string[] = []
   const lane = new RecordedLane()
   const publisher = scriptedPublisher(enqueued)
@@ -28,7 +28,7 @@ function open(epochState = 'over') {
     epochState: () => epochState,
     isOver: (_node: string, incarnation: number) => incarnation < 5,
   }
-  const queues = new ProducedQueues({ lane, served, publisher, mark: lane.mark })
+  const queues = new ProducedQueues({ lane, served, publisher, mark: lane.mark, namesLimits: () => namesLimits })
   /** With `origin`, the peer forwards a message that it had as the leader of epoch 2. */
   function receive(sequence: number, { epoch = 3, incarnation = 5, origin = 0 } = {}): boolean {
     const sent = origin === 0 ? [u32(epoch), u8(0)] : [u32(2), u8(PRODUCE_HAD), u64(origin)]
@@ -48,6 +48,32 @@ test('the answers of each turn are sent once, as ranges', () => {
   served.queue.verdict = 'refused'
   receive(3)
   expect(sent()).toEqual([answer(true, 3)])
+})
+
+test.each([
+  ['names its limit with', true, 'vhost is full'],
+  ['has no text without', false, ''],
+])('a nack %s the feature flag, and the next nack has no text', (_, hasFlag, text) => {
+  const { served, receive, sent } = open('over', hasFlag)
+  served.queue.verdict = 'refused'
+  served.queue.admission.reachedLimit = 'vhost is full'
+  receive(1)
+  expect(sent()).toEqual([record(KIND_PRODUCED, u64(7), u32(3), u8(1), ranges([1, 1]), Buffer.from(text))])
+
+  served.queue.admission.reachedLimit = undefined
+  receive(2)
+  expect(sent()).toEqual([answer(true, 2)])
+})
+
+test('nacks for one limit share a record, which no other nack of the turn joins', () => {
+  const { served, receive, sent } = open()
+  served.queue.verdict = 'refused'
+  receive(1)
+  served.queue.admission.reachedLimit = 'full'
+  receive(2)
+  receive(3)
+  const named = record(KIND_PRODUCED, u64(7), u32(3), u8(1), ranges([2, 2]), Buffer.from('full'))
+  expect(sent()).toEqual([answer(true, 1), named])
 })
 
 test('a received batch is not retained', () => {

@@ -21,7 +21,8 @@ import {
   writeDormancy,
   writeProduced,
 } from '../../wire/resend-codec.ts'
-import { ProducerIntake } from './producer-intake.ts'
+import { type IntakeAnswer, ProducerIntake } from './producer-intake.ts'
+import { RefusedSequences } from './refused-sequences.ts'
 
 /** The queues that this node leads, and the nodes that publish to them. */
 export interface LedQueues {
@@ -39,6 +40,8 @@ interface ProducedQueuesOptions {
   readonly publisher: LocalPublisher
   /** Schedules `flush` for the end of the turn. */
   readonly mark: () => void
+  /** Whether a nack may name the limit that has caused it. */
+  readonly namesLimits: () => boolean
 }
 
 interface ProducedQueue {
@@ -92,6 +95,8 @@ export class ProducedQueues {
       answers.isListed = false
       writeProduced(answers.done, answers, false, writer)
       writeProduced(answers.failed, answers, true, writer)
+      if (answers.refused.isEmpty) continue
+      for (const [limit, ranges] of answers.refused.takeAll()) writeProduced(ranges, answers, true, writer, limit)
     }
   }
 
@@ -128,11 +133,12 @@ export class ProducedQueues {
   }
 
   #open(queue: LocalQueue, incarnation: number): ProducedQueue {
-    const { lane, publisher } = this.#options
+    const { lane, publisher, namesLimits } = this.#options
     this.queueClosed(queue.uid)
     const answers = new ProducedAnswers(queue.uid, queue.epoch)
-    const answer = (sequence: number, isFailed: boolean): void => {
-      if (isFailed) answers.failed.add(sequence)
+    const answer: IntakeAnswer = (sequence, isFailed, limit) => {
+      if (limit !== undefined && namesLimits()) answers.refused.add(sequence, limit)
+      else if (isFailed) answers.failed.add(sequence)
       else answers.done.add(sequence)
       if (queue.visit === undefined) this.#list(answers)
       else this.#listDuringVisit(answers, queue, queue.visit)
@@ -173,6 +179,7 @@ class ProducedAnswers {
   readonly epoch: number
   readonly done = new SettleRanges()
   readonly failed = new SettleRanges()
+  readonly refused = new RefusedSequences()
   isListed = false
   /** VISIT-7. The end of the queue's visit lists the answers. An open queue has only one visit. */
   isWithheld = false

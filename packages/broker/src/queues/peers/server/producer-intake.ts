@@ -8,22 +8,26 @@ import type { Producer, SequenceFate } from '@warren/queue'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import type { LocalParts, LocalPublisher } from '../../local/local-publisher.ts'
 import type { LocalQueue } from '../../local/local-queue.ts'
+import { reachedLimitOf } from '../../local/views/cluster-views.ts'
 import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_LATE, PRODUCE_REDELIVERED } from '../../wire/resend-codec.ts'
 import { PublishParts } from './publish-parts.ts'
+
+/** `isFailed`: the publish was refused, or its outcome is unknown. `limit` is as in `ConfirmParts.partFailed`. */
+export type IntakeAnswer = (sequence: number, isFailed: boolean, limit?: string) => void
 
 interface ProducerIntakeOptions {
   readonly queue: LocalQueue
   readonly producer: Producer
   readonly publisher: LocalPublisher
-  /** Called at most once for each sequence. `isFailed`: the publish was refused, or its outcome is unknown. */
-  readonly answer: (sequence: number, isFailed: boolean) => void
+  /** Called at most once for each sequence. */
+  readonly answer: IntakeAnswer
 }
 
 export class ProducerIntake implements ConfirmParts {
   readonly queue: LocalQueue
   readonly #producer: Producer
   readonly #publisher: LocalPublisher
-  readonly #answer: (sequence: number, isFailed: boolean) => void
+  readonly #answer: IntakeAnswer
   readonly #parts = new PublishParts()
   #isClosed = false
 
@@ -48,14 +52,19 @@ export class ProducerIntake implements ConfirmParts {
       return
     }
     const isLate = (flags & PRODUCE_LATE) !== 0 // hand-on.ts, FORWARD-3
+    if (fate === 'unknown' || isLate) {
+      this.#answer(sequence, true)
+      return
+    }
+
     const isConfirmed = (flags & PRODUCE_CONFIRMED) !== 0
-    const admitted = fate === 'unknown' || isLate ? 'refused' : queue.admit(message, isConfirmed)
+    const admitted = queue.admit(message, isConfirmed)
     if (admitted === 'duplicate') {
       this.#await(sequence, this.#publisher.repeat(queue, isPersistent))
       return
     }
     if (typeof admitted !== 'object') {
-      this.#answer(sequence, true)
+      this.#answer(sequence, true, reachedLimitOf(queue))
       return
     }
     const { isNacked } = admitted
