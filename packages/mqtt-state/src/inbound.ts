@@ -388,7 +388,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     return false
   }
 
-  /** The storage limit that the message probably exceeds. Without `warren_0.4.0`, a remote store does not name it. */
+  /** The storage limit that the message probably exceeds. Without `warren_0.4.0`, a remote store names no limit. */
   #exceededQuota({ content }: Publish): string | undefined {
     const { broker, space } = this.#client
     const { lengthLimits } = broker.directory

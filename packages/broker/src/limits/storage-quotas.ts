@@ -134,9 +134,11 @@ export class StorageQuotas {
 
   /** The text of the limit, if any, that `bytes` of a client's publish would exceed. Nothing is admitted. */
   exceededLimit(target: QueueRecord, bytes: number): string | undefined {
-    const quotas = [this.#quotas.vhost.get(target.vhost), this.#userQuotaOf(target)]
-    const exceeded = quotas.find((quota) => quota !== undefined && !fits(quota, bytes, false))
-    return exceeded && reachedText(exceeded, target)
+    const ofVhost = this.#quotas.vhost.get(target.vhost)
+    if (ofVhost !== undefined && !fits(ofVhost, bytes, false)) return reachedText(ofVhost, target)
+
+    const ofUser = this.#userQuotaOf(target)
+    return ofUser !== undefined && !fits(ofUser, bytes, false) ? reachedText(ofUser, target) : undefined
   }
 
   /**

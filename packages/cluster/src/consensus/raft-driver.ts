@@ -13,7 +13,7 @@
  * DRIVER-7 The exception to DRIVER-1 to DRIVER-3: a follower whose store waits for disk space goes on without it, so that it
  * keeps applying changes and serving clients. Until those writes are durable, it sends no vote and acknowledges only
  * entries that are committed already. No majority therefore depends on state that its restart would lose. A heartbeat
- * that reports the full disk precedes each such acknowledgement, so that the leader does not count it as stored.
+ * that reports the full disk precedes each such acknowledgement, so the leader does not count the entries as stored.
  * DRIVER-8 Such a node may restart without the others, and would then discard the messages of the queues that it leads
  * or mirrors only by unstored entries. So no confirm depends on its copy of those queues (`MetadataAccess.isStored`).
  * DRIVER-9 A snapshot of a large state collects its records over several turns. No entry is applied meanwhile.

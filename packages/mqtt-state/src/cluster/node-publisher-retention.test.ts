@@ -53,6 +53,22 @@ test.each([
   expect(done.mock.calls.map(([outcome]) => outcome)).toEqual([isSafe])
 })
 
+test('a refused retained message is reported with the limit that its queue names', () => {
+  const node = new FakeNode()
+  const refuse = (_message, tracker, seqNo) => tracker.partFailed(seqNo, 'vhost is full')
+  node.broker.directory.publishing = {
+    ...node.broker,
+    scheduler: node.broker.turn.scheduler,
+    publisherTo: () => refuse,
+  }
+  node.declare(MQTT_RETAINED_QUEUE)
+  const done = vi.fn()
+
+  new NodePublisher(node.broker, () => true).retain('/', mqttContent('t', { body: 'x' }), done)
+
+  expect(done.mock.calls).toEqual([[false, 'vhost is full']])
+})
+
 test('a retained message is stored with its time of expiry in place of its TTL (RETAINED-1)', () => {
   const { node, publisher, stored, done } = open()
   node.declare(MQTT_RETAINED_QUEUE)

@@ -93,7 +93,7 @@ export class NodePublisher {
     }
   }
 
-  /** Follows `prepareRetained`. `done` means the same as a confirm or a nack, with the limit that has caused it. */
+  /** Follows `prepareRetained`. `done` means the same as a confirm or a nack, and gets the limit of a refusal. */
   retain(vhost: VhostName, content: CheckedContent, done: (isSafe: boolean, limit?: string) => void): void {
     const queue = this.#retainedQueue(vhost)
     if (queue === undefined || contentBodyBytes(content, 0) > this.retainedBytesMax) {

@@ -11,7 +11,7 @@ function start(count = 0) {
   const gates: FlowGate[] = []
   const sink = {
     confirmed: (seqNo: number, isMultiple: boolean) => announced.push(`ack ${isMultiple ? 'up to ' : ''}${seqNo}`),
-    rejected: (seqNo: number) => announced.push(`nack ${seqNo}`),
+    rejected: (seqNo: number, limit?: string) => announced.push(`nack ${seqNo}${limit ? `: ${limit}` : ''}`),
   }
   const tracker = new ConfirmTracker(turn, sink, { waitAtGate: (gate) => gates.push(gate) })
   let seqNo = 0
@@ -147,4 +147,16 @@ test.each([
   }
 
   expect(limits).toEqual(expected)
+})
+
+test('each nack of a turn has the limit that its queue has named, or else the predicted one', () => {
+  const { tracker, endTurn } = start(4)
+  for (const seqNo of [3, 4]) tracker.explain(seqNo, 'predicted')
+
+  tracker.partFailed(1, 'vhost')
+  tracker.partFailed(2)
+  tracker.partFailed(3, 'user')
+  tracker.partFailed(4)
+
+  expect(endTurn()).toEqual(['nack 1: vhost', 'nack 2', 'nack 3: user', 'nack 4: predicted'])
 })

@@ -57,6 +57,8 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   #announcedUpTo = 0
   /** The limit that the publishes from `first` to `last` have exceeded, if they fail. */
   #exceeded: { readonly limit: string; first: number; last: number } | undefined = undefined
+  /** The limits that queues have named, by sequence number, until each nack is sent. They override `#exceeded`. */
+  #namedLimits: Map<number, string> | undefined = undefined
   #isClosed = false
 
   /** `nacked` is for statistics, and is called before each `sink.rejected`. */
@@ -118,7 +120,6 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
       return
     }
 
-    // The refusals of several nodes arrive in any order.
     exceeded.first = Math.min(exceeded.first, seqNo)
     exceeded.last = Math.max(exceeded.last, seqNo)
   }
@@ -134,7 +135,10 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
 
   partFailed(seqNo: number, limit?: string): void {
     if (this.#isClosed) return
-    this.explain(seqNo, limit)
+    if (limit !== undefined) {
+      this.#namedLimits ??= new Map()
+      this.#namedLimits.set(seqNo, limit)
+    }
     const slot = seqNo & (this.#parts.length - 1)
     this.#flags[slot] = FAILED
     this.partDone(seqNo)
@@ -176,9 +180,12 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     this.#nackedCount += 1
     this.#nacked?.(seqNo)
 
+    const named = this.#namedLimits?.get(seqNo)
+    this.#namedLimits?.delete(seqNo)
+
     const exceeded = this.#exceeded
     const isOverLimit = exceeded !== undefined && seqNo >= exceeded.first && seqNo <= exceeded.last
-    this.#sink.rejected(seqNo, isOverLimit ? exceeded.limit : undefined)
+    this.#sink.rejected(seqNo, named ?? (isOverLimit ? exceeded.limit : undefined))
   }
 
   #openGate(): void {

@@ -152,8 +152,11 @@ test('an empty queue refuses a committed message above its limit of bytes', () =
 test("a storage limit is named only for the client's publish that it has just refused", () => {
   const { admission, publish, state } = open({})
   state.ownerAllows = false
-  expect([publish(), admission.reachedLimit]).toEqual(['refused', 'vhost is full'])
-  expect([publish(deadLettered()), admission.reachedLimit]).toEqual(['refused', undefined])
+  expect(publish()).toBe('refused')
+  expect(admission.reachedLimit).toBe('vhost is full')
+
+  expect(publish(deadLettered())).toBe('refused')
+  expect(admission.reachedLimit).toBeUndefined()
 })
 
 test('a message counts towards the limits of its vhost and of the user who declared the queue', () => {

@@ -124,7 +124,8 @@ export class LocalHandle implements QueueOperations {
       return
     }
     this.dormant?.countRefusal(message)
-    targets.addRefusal(answer === 'refused' ? this.dormant?.exceededLimit(message, isConfirmed) : undefined)
+    const isRefusedByQueue = answer === 'refused' && !this.isDemoted
+    targets.addRefusal(isRefusedByQueue ? this.dormant?.exceededLimit(message, isConfirmed) : undefined)
   }
 
   /** OPENING-2 to OPENING-5. Undefined if the publish is refused. */

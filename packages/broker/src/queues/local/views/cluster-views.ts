@@ -99,7 +99,7 @@ export function loseMessage(queue: LocalQueue, index: LogIndex): boolean {
   return true
 }
 
-/** The text of the storage limit, if any, for which the queue has just refused a publish. */
+/** The text of the storage limit, if any, for which the queue has refused a publish. Valid until the next `admit`. */
 export function reachedLimitOf(queue: LocalQueue): string | undefined {
   return queue.admission.reachedLimit
 }
