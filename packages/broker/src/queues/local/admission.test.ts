@@ -51,7 +51,7 @@ class LimitedQueue extends NotedQueue {
 }
 
 function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(changes))) {
-  const state = { isStored: true, ownerAllows: true, acceptsAll: true, withheld: 0 }
+  const state = { isStored: true, ownerAllows: true, acceptsAll: true, hookDiscards: false, withheld: 0 }
   const ownerAsked: unknown[] = []
   const transactions = {
     decision: undefined as TransactionHeaders | undefined,
@@ -70,7 +70,7 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     withholdUntilSafe: () => (state.withheld += 1),
     lengthLimits: { isOn: true, takes, exceededLimit: () => 'vhost is full' },
     stored: { addOutsideQueues() {} },
-    extensionHook: { discards: () => false },
+    extensionHook: { discards: () => state.hookDiscards },
     deduplicating: { isOn: true, generation: 0, ignoresHeader: () => false, exchangesLeadingTo: () => EXCHANGES },
     time: { nowMs: 0, wallMs: 0 },
     idBudget: { isSpent: () => false },
@@ -147,6 +147,14 @@ describe('a full queue', () => {
 test('an empty queue refuses a committed message above its limit of bytes', () => {
   const { publish } = open({ settings: { overflow: 'reject-publish', messageBytesMax: 9 } })
   expect(publish(committed(1))).toBe('refused')
+})
+
+test('a message that the extension hook excludes is discarded, and does not count as refused', () => {
+  const { admission, publish, state } = open({})
+  state.hookDiscards = true
+
+  expect(publish()).toBe('discarded')
+  expect(admission.refusedCount).toBe(0)
 })
 
 test("a storage limit is named only for the client's publish that it has just refused", () => {

@@ -25,9 +25,10 @@ import { PublishFilter, type SelectorDependencies } from './selectors.ts'
 /**
  * `refusedAndDeadLettered`: the message is still written, to be dead-lettered. `unsafe`: too few replicas are in sync, or
  * this node has not stored the queue (DRIVER-8), so the publisher must retry. `duplicate`: the queue already had the
- * message, or its `PublishFilter` or the `ExtensionHook` excludes it. The message is confirmed without being written.
+ * message. `discarded`: the queue's `PublishFilter` or the `ExtensionHook` excludes the message. A duplicate or discarded
+ * message is confirmed without being written.
  */
-export type Admittance = 'taken' | 'duplicate' | 'refused' | 'refusedAndDeadLettered' | 'unsafe'
+export type Admittance = 'taken' | 'duplicate' | 'discarded' | 'refused' | 'refusedAndDeadLettered' | 'unsafe'
 
 /**
  * The permission to write one message to a queue, which `LocalPublisher` requires. Only `Admission` creates it. A queue
@@ -244,13 +245,15 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   /** Hot. `isConfirmed`: the publisher waits for a confirm, which needs the replicas that `min-in-sync` requires. */
   ask(message: MessageRef, isConfirmed: boolean): Admitted<Queue> | NotAdmitted {
     this.reachedLimit = undefined
-    const isAccepted = this.#filter === undefined || this.#filter.accepts(message)
-    if (!isAccepted || this.#dependencies.extensionHook.discards(this.#vhost, message)) return 'duplicate'
+    const matchesFilter = this.#filter === undefined || this.#filter.accepts(message)
+    if (!matchesFilter || this.#dependencies.extensionHook.discards(this.#vhost, message)) return 'discarded'
+
     const admittance = message.isDeadLetter ? this.#askInOrder(message, isConfirmed) : this.#ask(message, isConfirmed)
     // Dead-lettered and committed messages are not counted, because the broker itself retries them.
     const isRefused = admittance !== 'taken' && admittance !== 'duplicate'
     if (isRefused && !(message.isDeadLetter || message.isCommitted)) this.refusedCount += 1
     if (!isWritten(admittance)) return admittance
+
     const isOverflow = admittance === 'refusedAndDeadLettered'
     // This queue dead-letters such a message in turn, so its source must not retry.
     const isNacked = isOverflow && !message.isDeadLetter && !message.isCommitted

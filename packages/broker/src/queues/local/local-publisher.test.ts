@@ -75,6 +75,7 @@ function open() {
 
 test.each([
   [['duplicate'], false],
+  [['discarded'], false],
   [['refused'], true],
   [['unsafe'], true],
   [['unsafe', 'duplicate'], true],

@@ -37,7 +37,7 @@ export class AdmittedTargets {
   /** The first `admittedCount` are the queues that take the message. */
   readonly admitted: AdmittedMessage[] = []
   admittedCount = 0
-  /** The first `duplicateCount` are the queues that already have it. */
+  /** The first `duplicateCount` are the queues that confirm it without a write: they have it, or discard it. */
   readonly duplicates: LocalQueue[] = []
   duplicateCount = 0
   /** A target is full or unavailable, so the publisher gets a nack. The admitted queues still get the message. */
@@ -95,8 +95,11 @@ export class AdmittedTargets {
     if (typeof answer === 'object') {
       this.admitted[this.admittedCount++] = answer
       if (answer.isNacked) this.addRefusal()
-    } else if (answer === 'duplicate') this.duplicates[this.duplicateCount++] = queue
-    else this.addRefusal(answer === 'refused' ? queue.admission.reachedLimit : undefined)
+    } else if (answer === 'duplicate' || answer === 'discarded') {
+      this.duplicates[this.duplicateCount++] = queue
+    } else {
+      this.addRefusal(answer === 'refused' ? queue.admission.reachedLimit : undefined)
+    }
   }
 
   /** A target, on this node or another, does not take the message. */

@@ -45,6 +45,7 @@ test.each([
 test.each([
   ['refused', ['nack 4']],
   ['duplicate', ['ack 4']],
+  ['discarded', ['ack 4']],
   [{ isNacked: true }, ['m', 'nack 4']],
 ])('a publish that the queue admits as %j gives %j', (verdict, expected) => {
   const { events, queue, publisher, take } = open()

@@ -59,7 +59,7 @@ export class ProducerIntake implements ConfirmParts {
 
     const isConfirmed = (flags & PRODUCE_CONFIRMED) !== 0
     const admitted = queue.admit(message, isConfirmed)
-    if (admitted === 'duplicate') {
+    if (admitted === 'duplicate' || admitted === 'discarded') {
       this.#await(sequence, this.#publisher.repeat(queue, isPersistent))
       return
     }
