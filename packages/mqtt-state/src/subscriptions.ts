@@ -44,6 +44,9 @@ const SHARED_SUBSCRIPTIONS_MAX = 100
 /** These keep the one metadata change of a SUBSCRIBE below the size limit of a command. */
 const BINDINGS_PER_CHANGE_MAX = 2_000
 const LONG_FILTER_BYTES_PER_CHANGE_MAX = 262_144
+/** Values of the subscription option Retain Handling. With the third value, only a new subscription gets the messages. */
+const SEND_ALWAYS = 0
+const SEND_NEVER = 2
 /** For a message that reached the session's queue without a subscription, such as one that was sent to it by name. */
 const UNSUBSCRIBED: Terms = { qos: 1, retainAsPublished: false, subscriptionIds: [] }
 
@@ -131,9 +134,7 @@ export class MqttSubscriptions {
         const [qos, decision] = [outcomes[i], decisions[i]]
         return typeof qos === 'number' && decision?.ok ? [{ ...each, qos, grants: decision.value }] : []
       })
-      const replayed = granted.filter(({ filter, retainHandling }) => {
-        return !isShared(filter) && retainHandling < (this.#byFilter.has(filter) ? 1 : 2)
-      })
+      const replayed = granted.filter((subscription) => this.#receivesRetained(subscription))
       // A message may be routed as soon as one node has applied its binding.
       const added = granted.filter(({ filter }) => !this.#byFilter.has(filter))
       for (const subscription of added) this.#activate(subscription)
@@ -149,6 +150,12 @@ export class MqttSubscriptions {
         }
       })
     })
+  }
+
+  /** Whether a SUBSCRIBE is followed by the retained messages. Call it before the subscription is activated. */
+  #receivesRetained({ filter, retainHandling }: MqttSubscription): boolean {
+    if (isShared(filter) || retainHandling === SEND_NEVER) return false
+    return retainHandling === SEND_ALWAYS || !this.#byFilter.has(filter) // MQTT-3.3.1-9 to MQTT-3.3.1-11
   }
 
   unsubscribe(requested: readonly string[], done: (outcomes: readonly UnsubscribeOutcome[]) => void): void {
